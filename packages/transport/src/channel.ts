@@ -17,6 +17,7 @@ export type ChannelEnds = Required<Pick<Channel, 'remote' | 'selfId'>>;
 export class StreamChannel implements Channel {
   readonly remote: Remote;
   readonly selfId: string;
+  onDrain: (() => void) | undefined;
   readonly #stream: ByteStream;
   readonly #frameBytesMax: number;
   readonly #sender: FrameSender;
@@ -34,6 +35,7 @@ export class StreamChannel implements Channel {
     this.selfId = selfId;
     this.#frameBytesMax = frameBytesMax;
     this.#sender = new FrameSender(stream, (error) => this.abort(this.#broken(error)));
+    this.#sender.onDrain = () => this.onDrain?.();
     this.#receiver = new FrameReceiver(
       stream,
       frameBytesMax,
@@ -49,18 +51,11 @@ export class StreamChannel implements Channel {
     return this.#sender.queuedBytes;
   }
 
-  get onDrain(): (() => void) | undefined {
-    return this.#sender.onDrain;
-  }
-  set onDrain(onDrain: (() => void) | undefined) {
-    this.#sender.onDrain = onDrain;
-  }
-
   get frameBytesMax(): number {
-    return this.#receiver.frameBytesMax;
+    return this.#receiver.reader.frameBytesMax;
   }
   set frameBytesMax(frameBytesMax: number) {
-    this.#receiver.frameBytesMax = frameBytesMax;
+    this.#receiver.reader.frameBytesMax = frameBytesMax;
   }
 
   get onFrame(): ((frame: Uint8Array) => void) | undefined {

@@ -4,7 +4,7 @@ import { dialDirectly } from './direct-dial.ts';
 import { DirectLinks } from './direct-link.ts';
 import { TransportError } from './errors.ts';
 import { defaultHostLimits } from './limits.ts';
-import type { Channel, Dialler } from './ports.ts';
+import type { Dialler } from './ports.ts';
 
 function closed(): TransportError {
   return new TransportError({ code: 'CLOSED', problem: 'the transport is closed' });
@@ -12,35 +12,27 @@ function closed(): TransportError {
 
 /** Opens nothing before the first dial. Its sockets keep the process alive until it is closed, unless `unref` is set. */
 export function createDialler({ unref = false }: { readonly unref?: boolean } = {}): Dialler {
-  return new DirectDialler(new DirectLinks(defaultHostLimits.frameBytesMax, { unref }));
-}
-
-class DirectDialler implements Dialler {
-  readonly #links: DirectLinks;
-  #isClosed = false;
-
-  constructor(links: DirectLinks) {
-    this.#links = links;
-  }
-
-  async dial(text: string, protocol: string, options: { peerId?: string; signal?: AbortSignal }): Promise<Channel> {
-    const target = parseAddress(text);
-    const address = formatAddress(target);
-    const peerId = options.peerId ?? target.peerId;
-    if (target.peerId !== undefined && target.peerId !== peerId) {
-      throw new TransportError({ code: 'WRONG_PEER', address, expected: peerId ?? null, actual: target.peerId });
-    }
-    if (this.#isClosed) throw closed();
-    const signal = options.signal ?? AbortSignal.timeout(defaultHostLimits.dialTimeoutMs);
-    const channel = await dialDirectly(this.#links, { ...target, peerId }, protocol, signal);
-    if (!this.#isClosed) return channel;
-    const error = closed();
-    channel.abort(error);
-    throw error;
-  }
-
-  async close(): Promise<void> {
-    this.#isClosed = true;
-    await this.#links.close();
-  }
+  const links = new DirectLinks(defaultHostLimits.frameBytesMax, { unref });
+  let isClosed = false;
+  return {
+    async dial(text, protocol, options) {
+      const target = parseAddress(text);
+      const address = formatAddress(target);
+      const peerId = options.peerId ?? target.peerId;
+      if (target.peerId !== undefined && target.peerId !== peerId) {
+        throw new TransportError({ code: 'WRONG_PEER', address, expected: peerId ?? null, actual: target.peerId });
+      }
+      if (isClosed) throw closed();
+      const signal = options.signal ?? AbortSignal.timeout(defaultHostLimits.dialTimeoutMs);
+      const channel = await dialDirectly(links, { ...target, peerId }, protocol, signal);
+      if (!isClosed) return channel;
+      const error = closed();
+      channel.abort(error);
+      throw error;
+    },
+    close() {
+      isClosed = true;
+      return links.close();
+    },
+  };
 }

@@ -22,6 +22,7 @@ const keepAliveMs = 30_000;
 
 /** How long `close` lets channels send what they have queued. */
 const closeTimeoutMs = 1_500;
+const unsent = { code: 'CLOSED', problem: 'the transport closed before all data was sent' } as const;
 
 export function tuneSocket(socket: Socket): void {
   socket.setNoDelay(true);
@@ -63,14 +64,17 @@ export class DirectLinks {
     return channel;
   }
 
-  /** Sends what the channels have queued, as far as the far ends take it soon, and closes all. */
   async close(): Promise<void> {
-    const closed = new TransportError({ code: 'CLOSED', problem: 'the transport closed before all data was sent' });
-    const timer = setTimeout(() => {
-      for (const channel of this.#open.values()) channel.abort(closed);
-    }, closeTimeoutMs);
-    await Promise.all([...this.#open.values()].map((channel) => channel.close()));
-    clearTimeout(timer);
-    for (const stream of this.#open.keys()) stream.abort(closed);
+    await closeChannels(this.#open);
+    for (const stream of this.#open.keys()) stream.abort(new TransportError(unsent));
   }
+}
+
+/** Sends what the channels have queued, as far as the far ends take it soon, and closes all. */
+export async function closeChannels(open: { values(): Iterable<Channel> }): Promise<void> {
+  const timer = setTimeout(() => {
+    for (const channel of open.values()) channel.abort(new TransportError(unsent));
+  }, closeTimeoutMs);
+  await Promise.all([...open.values()].map((channel) => channel.close()));
+  clearTimeout(timer);
 }

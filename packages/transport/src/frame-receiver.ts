@@ -9,7 +9,7 @@ import { queueMicrotask } from './timers.ts';
 export class FrameReceiver {
   onPartialFrame: ((sizeBytes: number) => void) | undefined;
   readonly #stream: ByteStream;
-  readonly #reader: FrameReader;
+  readonly reader: FrameReader;
   readonly #onError: (error: unknown) => void;
   readonly #onEnd: () => void;
   #onFrame: ((frame: Uint8Array) => void) | undefined;
@@ -28,7 +28,7 @@ export class FrameReceiver {
    */
   constructor(stream: ByteStream, frameBytesMax: number, onError: (error: unknown) => void, onEnd: () => void) {
     this.#stream = stream;
-    this.#reader = new FrameReader(frameBytesMax);
+    this.reader = new FrameReader(frameBytesMax);
     this.#onError = onError;
     this.#onEnd = onEnd;
     stream.addEventListener('message', ({ data }) => this.#receive(data));
@@ -44,13 +44,6 @@ export class FrameReceiver {
   /** The far end closed in order; some of what it sent may still wait here. */
   get farEnded(): boolean {
     return this.#farEnded;
-  }
-
-  get frameBytesMax(): number {
-    return this.#reader.frameBytesMax;
-  }
-  set frameBytesMax(frameBytesMax: number) {
-    this.#reader.frameBytesMax = frameBytesMax;
   }
 
   get onFrame(): ((frame: Uint8Array) => void) | undefined {
@@ -84,8 +77,8 @@ export class FrameReceiver {
 
   #receive(data: Uint8Array | Iterable<Uint8Array>): void {
     if (this.#stopped) return;
-    if (data instanceof Uint8Array) this.#reader.push(data);
-    else for (const chunk of data) this.#reader.push(chunk);
+    if (data instanceof Uint8Array) this.reader.push(data);
+    else for (const chunk of data) this.reader.push(chunk);
     if (!this.#delivering) this.#continue();
   }
 
@@ -105,8 +98,8 @@ export class FrameReceiver {
       this.#delivering = false;
     }
     if (this.#held()) this.#pauseStream();
-    if (!this.#farEnded || !this.#readEnded || this.#reader.hasUnread || this.#stopped) return;
-    if (this.#reader.isWithinFrame) this.#onError(new Error('the peer stopped sending in the middle of a frame'));
+    if (!this.#farEnded || !this.#readEnded || this.reader.hasUnread || this.#stopped) return;
+    if (this.reader.isWithinFrame) this.#onError(new Error('the peer stopped sending in the middle of a frame'));
     else this.#onEnd();
   }
 
@@ -114,13 +107,13 @@ export class FrameReceiver {
     while (!this.#held() && !this.#stopped) {
       let frame: Uint8Array | undefined;
       try {
-        frame = this.#reader.next();
+        frame = this.reader.next();
       } catch (error) {
         this.#onError(error);
         return;
       }
       if (frame === undefined) {
-        if (this.#reader.partialBytes > 0) this.onPartialFrame?.(this.#reader.partialBytes);
+        if (this.reader.partialBytes > 0) this.onPartialFrame?.(this.reader.partialBytes);
         return;
       }
       this.#onFrame?.(frame);

@@ -1,7 +1,8 @@
 export { type Address, formatAddress, parseAddress } from './address.ts';
 export { TransportError, type TransportFailure, type TransportFailureCode } from './errors.ts';
 export { generatePrivateKey, peerIdOf } from './identity.ts';
-export { createHost, type HostOptions } from './libp2p-host.ts';
+export { createHost } from './libp2p-host.ts';
+export type { HostOptions } from './libp2p-node.ts';
 export { defaultHostLimits, type HostLimits } from './limits.ts';
 export type { Channel, Dialler, Gossip, Host, Remote } from './ports.ts';
 export { atTurnEnd } from './turn.ts';

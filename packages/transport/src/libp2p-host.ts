@@ -1,29 +1,17 @@
 import { isLoopback } from '@holdfast/base';
 import type { Connection, Libp2p, PeerId, Stream } from '@libp2p/interface';
 import { peerIdFromString } from '@libp2p/peer-id';
-import type { CopyDescriptor } from './acceptors.ts';
 import { type Address, formatAddress, parseAddress } from './address.ts';
 import { StreamChannel } from './channel.ts';
 import { addWithResolvers } from './compat.ts';
 import type { DirectDoor } from './direct-door.ts';
+import { closeChannels } from './direct-link.ts';
 import { dialProblemOf, givenUp, problemOf, TransportError } from './errors.ts';
-import { type RunningNode, startNode } from './libp2p-node.ts';
+import { type HostOptions, type RunningNode, startNode } from './libp2p-node.ts';
 import { defaultHostLimits, type HostLimits } from './limits.ts';
 import { hostAndPort, toMultiaddr } from './multiaddr.ts';
 import type { Channel, Gossip, Host, Remote } from './ports.ts';
-import { clearTimeout, setImmediate, setTimeout } from './timers.ts';
-
-export interface HostOptions {
-  /** `host:port` to accept connections on; port 0 takes a free one. Without it the host only dials, and starts faster. */
-  readonly listen?: string;
-  /** From `generatePrivateKey`. Without it the host has a new identity, for this time only. */
-  readonly privateKey?: Uint8Array | undefined;
-  /** Take part in gossip; only a listening host can. Default false. */
-  readonly gossip?: boolean;
-  readonly limits?: Partial<HostLimits>;
-  /** With it, the listener accepts connections faster in a flood. */
-  readonly copyDescriptor?: CopyDescriptor;
-}
+import { setImmediate, setTimeout } from './timers.ts';
 
 /**
  * Starts a host. Close it, or its sockets keep the process alive.
@@ -32,22 +20,11 @@ export interface HostOptions {
 export async function createHost(options: HostOptions): Promise<Host> {
   addWithResolvers();
   const limits = { ...defaultHostLimits, ...options.limits };
-  const node = await startNode(
-    options.listen,
-    options.privateKey,
-    options.gossip === true,
-    limits,
-    options.copyDescriptor,
-  );
-  const address = node.listening === undefined ? undefined : formatAddress(node.listening);
-  return new Libp2pHost(node, address, limits);
+  return new Libp2pHost(await startNode(options, limits), limits);
 }
 
 /** How long after its last connection the records libp2p keeps of a peer are dropped, if it has not come back. */
 const forgetPeerMs = 30_000;
-
-/** How long `close` lets channels send what they have queued. */
-const closeTimeoutMs = 1_500;
 
 class Libp2pHost implements Host {
   readonly peerId: string;
@@ -61,7 +38,7 @@ class Libp2pHost implements Host {
   readonly #protocols = new Set<string>();
   #closed: Promise<void> | undefined;
 
-  constructor({ libp2p, door, gossip }: RunningNode, address: string | undefined, limits: HostLimits) {
+  constructor({ libp2p, door, gossip, address }: RunningNode, limits: HostLimits) {
     this.#libp2p = libp2p;
     this.#door = door;
     this.#limits = limits;
@@ -225,13 +202,7 @@ class Libp2pHost implements Host {
   }
 
   async #stop(): Promise<void> {
-    const timer = setTimeout(() => {
-      for (const channel of this.#channels) {
-        channel.abort(new TransportError({ code: 'CLOSED', problem: 'the transport closed before all data was sent' }));
-      }
-    }, closeTimeoutMs);
-    await Promise.all([this.#door?.close(), ...[...this.#channels].map((channel) => channel.close())]);
-    clearTimeout(timer);
+    await Promise.all([this.#door?.close(), closeChannels(this.#channels)]);
     await this.#libp2p.stop();
   }
 }

@@ -22,11 +22,23 @@ import type { Gossip } from './ports.ts';
 import { quietLogger } from './quiet-logger.ts';
 import { ownContext } from './secure-context.ts';
 
+export interface HostOptions {
+  /** `host:port` to accept connections on; port 0 takes a free one. Without it the host only dials, and starts faster. */
+  readonly listen?: string;
+  /** From `generatePrivateKey`. Without it the host has a new identity, for this time only. */
+  readonly privateKey?: Uint8Array | undefined;
+  /** Take part in gossip; only a listening host can. Default false. */
+  readonly gossip?: boolean;
+  readonly limits?: Partial<HostLimits>;
+  /** With it, the listener accepts connections faster in a flood. */
+  readonly copyDescriptor?: CopyDescriptor;
+}
+
 /** A node, and the gossip service if it has one. */
 export interface RunningNode {
   readonly libp2p: Libp2p;
   /** The IP address and port it listens on. */
-  readonly listening: Pick<Address, 'host' | 'port'> | undefined;
+  readonly address: string | undefined;
   readonly gossip: Gossip | undefined;
   /** Where clients come in directly; undefined when it does not listen. */
   readonly door: DirectDoor | undefined;
@@ -35,13 +47,8 @@ export interface RunningNode {
 /**
  * @throws {TransportError} `ADDRESS_IN_USE`, `INVALID_ADDRESS`
  */
-export async function startNode(
-  listen: string | undefined,
-  privateKey: Uint8Array | undefined,
-  withGossip: boolean,
-  limits: HostLimits,
-  copyDescriptor?: CopyDescriptor,
-): Promise<RunningNode> {
+export async function startNode(settings: HostOptions, limits: HostLimits): Promise<RunningNode> {
+  const { listen, privateKey, gossip: withGossip, copyDescriptor } = settings;
   const identity = privateKey === undefined ? await generateKeyPair('Ed25519') : decodePrivateKey(privateKey);
   const context = ownContext(identity);
   const transport = tcp({ dialOpts: { noDelay: true }, listenOpts: { noDelay: true }, backlog });
@@ -76,7 +83,7 @@ export async function startNode(
     logger: quietLogger,
   };
   if (listen === undefined) {
-    return { libp2p: await createLibp2p(base), listening: undefined, gossip: undefined, door: undefined };
+    return { libp2p: await createLibp2p(base), address: undefined, gossip: undefined, door: undefined };
   }
 
   const where = await resolveListen(listen);
@@ -95,7 +102,7 @@ export async function startNode(
       : { libp2p: await createLibp2p(options), gossip: undefined };
     const [actual] = libp2p.getMultiaddrs();
     const port = actual === undefined ? where.port : hostAndPort(actual).port;
-    return { libp2p, listening: { host: where.host, port }, gossip, door };
+    return { libp2p, address: formatAddress({ host: where.host, port }), gossip, door };
   } catch (error) {
     throw listenError(error, where);
   }

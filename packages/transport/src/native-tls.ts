@@ -45,36 +45,28 @@ class NativeTls implements ConnectionEncrypter {
 
   secureInbound(connection: MessageStream, options: SecureConnectionOptions = {}): Promise<SecuredConnection> {
     return this.#secure(connection, options, (socket, secureContext) => {
-      let muxer: StreamMuxerFactory | undefined;
-      const secured = new TLSSocket(socket, {
+      return new TLSSocket(socket, {
         secureContext,
         isServer: true,
         requestCert: true,
         // Certificates are self-signed; the peer id inside is what is checked.
         rejectUnauthorized: false,
         ...tuning,
-        ALPNCallback: ({ protocols }) => {
-          const muxers = this.#muxers();
-          const chosen = protocols.find((protocol) => protocol === 'libp2p' || muxers.has(protocol));
-          muxer = chosen === undefined ? undefined : muxers.get(chosen);
-          return chosen;
-        },
+        ALPNCallback: ({ protocols }) => protocols.find((name) => name === 'libp2p' || this.#muxers().has(name)),
       });
-      return { secured, muxer: () => muxer };
     });
   }
 
   secureOutbound(connection: MessageStream, options: SecureConnectionOptions = {}): Promise<SecuredConnection> {
     return this.#secure(connection, options, (socket, secureContext) => {
       const muxers = options.skipStreamMuxerNegotiation === true ? [] : [...this.#muxers().keys()];
-      const secured = connect({
+      return connect({
         socket,
         secureContext,
         rejectUnauthorized: false,
         ...tuning,
         ALPNProtocols: [...muxers, 'libp2p'],
       });
-      return { secured, muxer: () => this.#muxers().get(secured.alpnProtocol || '') };
     });
   }
 
@@ -85,17 +77,14 @@ class NativeTls implements ConnectionEncrypter {
   async #secure(
     connection: MessageStream,
     options: SecureConnectionOptions,
-    wrap: (
-      socket: Socket,
-      context: SecureContext,
-    ) => { secured: TLSSocket; muxer: () => StreamMuxerFactory | undefined },
+    wrap: (socket: Socket, context: SecureContext) => TLSSocket,
   ): Promise<SecuredConnection> {
     // At once, before the connection reads what is meant for TLS.
     const socket = takeSocket(connection);
     const context = await this.#context();
     options.signal?.throwIfAborted();
     if (socket.destroyed) throw new Error('the socket closed during the handshake');
-    const { secured, muxer } = wrap(socket, context);
+    const secured = wrap(socket, context);
     // A reset of the socket while TLS still holds its handle crashes Node 20: whoever asks for it gets a plain close.
     socket.resetAndDestroy = () => {
       secured.destroy();
@@ -109,7 +98,7 @@ class NativeTls implements ConnectionEncrypter {
       if (options.remotePeer?.equals(remotePeer) === false) throw new UnexpectedPeerError();
       secured.setTimeout(inactivityTimeoutMs, () => secured.destroy(new Error('the connection is unresponsive')));
       corkTurns(secured);
-      const streamMuxer = muxer();
+      const streamMuxer = this.#muxers().get(secured.alpnProtocol || '');
       return {
         connection: new TlsStream(secured, connection),
         remotePeer,

@@ -13,7 +13,7 @@ interface WithScore {
 
 async function startPeer() {
   addWithResolvers();
-  const { libp2p, gossip } = await startNode('127.0.0.1:0', undefined, true, defaultHostLimits);
+  const { libp2p, gossip } = await startNode({ listen: '127.0.0.1:0', gossip: true }, defaultHostLimits);
   assert.ok(gossip instanceof GossipsubGossip);
   const received = new Set<number | undefined>();
   gossip.subscribe('topic', ([byte]) => received.add(byte));
