@@ -17,6 +17,11 @@ export interface ListOptions extends RequestOptions {
   /** Include each item's encoded `data` (see `decodeValue`). Does not count as an access. Default false. */
   readonly withData?: boolean;
 }
+export interface ListAllOptions extends RequestOptions {
+  /** Number of sessions fetched per request. Default 500. */
+  readonly pageSize?: number;
+}
+
 export interface TouchOptions extends RequestOptions {
   /** A new time to live. Default: unchanged. */
   readonly ttlMs?: number;

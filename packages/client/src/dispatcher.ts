@@ -49,7 +49,7 @@ export class Dispatcher implements LinkEvents {
   readonly #order = new SessionOrder();
   readonly #abandoned = new AbandonedWrites();
   readonly #signals = new SignalWatch((request) => this.#giveUp(request));
-  readonly #time: ClusterTime;
+  readonly time: ClusterTime;
   #identity: Identity;
   readonly #open = new PassingMap<OpenRequest, OpenRequest>();
   readonly #deadlines: Deadlines;
@@ -63,11 +63,11 @@ export class Dispatcher implements LinkEvents {
 
   /** @param identity that of the writes; default: a new client */
   constructor(settings: Settings, clusterId: string | undefined, dialler: Dialler, identity?: Identity) {
-    const { environment, nodes, token } = settings;
+    const { environment } = settings;
     const { clock } = environment;
     this.#settings = settings;
     this.#identity = identity ?? this.#newIdentity(undefined);
-    this.#time = new ClusterTime(environment.steadyMs);
+    this.time = new ClusterTime(environment.steadyMs);
     const newQueue = () => new ReadyQueue(clock, (request, error) => this.#reject(request, error));
     [this.#readyWrites, this.#readyReads, this.#readyLeaderReads] = [newQueue(), newQueue(), newQueue()];
     this.#retries = new Retries(environment, (request) => this.#makeReady(request));
@@ -78,13 +78,11 @@ export class Dispatcher implements LinkEvents {
       onCheck: (nowMs) => this.#check(nowMs),
     });
     this.#link = new Link({
-      environment,
-      nodes,
+      ...settings,
       clusterId,
-      token,
       dialler,
       identity: () => this.#identity,
-      time: this.#time,
+      time: this.time,
       events: this,
     });
     this.#leader = new LeaderRoute({
@@ -101,10 +99,6 @@ export class Dispatcher implements LinkEvents {
   /** Every node known, and the cluster, once there is one. */
   get known(): { readonly nodes: readonly string[]; readonly clusterId: string | undefined } {
     return { nodes: this.#link.addresses, clusterId: this.#link.clusterId };
-  }
-
-  get time(): Pick<ClusterTime, 'nowMs' | 'wallOffsetMs'> {
-    return this.#time;
   }
 
   /** Whether writes go out under that client id now. */
@@ -238,8 +232,8 @@ export class Dispatcher implements LinkEvents {
       const answer = request.readAnswer(request.operation, reply.body);
       // The answer of a repeated write may have been kept for long.
       const { heardAtMs } = connection;
-      if (!request.isRepeat && this.#time.wantsAnswer(heardAtMs)) {
-        this.#time.hearAnswer(request.operation, answer, request.ageMs(heardAtMs), heardAtMs);
+      if (!request.isRepeat && this.time.wantsAnswer(heardAtMs)) {
+        this.time.hearAnswer(request.operation, answer, request.ageMs(heardAtMs), heardAtMs);
       }
       request.resolve(answer);
     } catch (error) {

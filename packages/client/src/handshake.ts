@@ -116,20 +116,17 @@ function nextFrame(channel: Channel, address: string, signal: AbortSignal): Prom
       channel.onFrame = undefined;
       channel.onClose = undefined;
     };
-    const onAbort = (): void => {
+    const fail = (problem: string): void => {
       settle();
-      reject(new RequestError({ code: 'UNREACHABLE', addresses: [address], problem: 'the node did not answer' }));
+      reject(new RequestError({ code: 'UNREACHABLE', addresses: [address], problem }));
     };
+    const onAbort = (): void => fail('the node did not answer');
     signal.addEventListener('abort', onAbort);
     channel.onFrame = (frame) => {
       settle();
       resolve(frame);
     };
-    channel.onClose = (error) => {
-      settle();
-      const problem = error?.message ?? 'the node closed the channel';
-      reject(new RequestError({ code: 'UNREACHABLE', addresses: [address], problem }));
-    };
+    channel.onClose = (error) => fail(error?.message ?? 'the node closed the channel');
     if (signal.aborted) onAbort();
   });
 }

@@ -16,6 +16,7 @@ export {
 } from '@holdfast/protocol';
 export type {
   IncrementOptions,
+  ListAllOptions,
   ListOptions,
   LoadedSession,
   ReadOptions,
@@ -26,6 +27,5 @@ export type {
 export { Client } from './client.ts';
 export type { ClientApi } from './client-api.ts';
 export type { DeleteManyOptions, DeleteMatchingOptions } from './delete-many.ts';
-export type { ListAllOptions } from './list-all.ts';
 export type { ClientOptions, RequestOptions } from './options.ts';
 export { Watch, type WatchApi, type WatchEvent, type WatchOptions } from './watch.ts';

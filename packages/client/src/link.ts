@@ -2,8 +2,8 @@ import { type Failure, isRequestError, isRetryable, mayBeApplied, problemOf, Req
 import type { Dialler } from '@holdfast/transport';
 import type { ClusterTime } from './cluster-time.ts';
 import { Connection, type ConnectionEvents } from './connection.ts';
-import type { Environment } from './environment.ts';
 import type { Identity } from './identity.ts';
+import type { Settings } from './options.ts';
 import { race } from './race.ts';
 import { jitteredBackoffMs, pause, withAttemptTimeout } from './waits.ts';
 
@@ -19,11 +19,8 @@ export interface LinkEvents extends ConnectionEvents {
   onRefused(failure: Failure, final: boolean): void;
 }
 
-export interface LinkOptions {
-  readonly environment: Environment;
-  readonly nodes: readonly string[];
+export interface LinkOptions extends Pick<Settings, 'environment' | 'nodes' | 'token'> {
   readonly clusterId: string | undefined;
-  readonly token: () => readonly Uint8Array[];
   readonly dialler: Dialler;
   /** Who says hello on the next connection. */
   readonly identity: () => Identity;

@@ -25,6 +25,7 @@ import {
 } from '@holdfast/protocol';
 import type {
   IncrementOptions,
+  ListAllOptions,
   ListOptions,
   LoadedSession,
   ReadOptions,
@@ -40,7 +41,6 @@ import {
   deleteMatching,
 } from './delete-many.ts';
 import type { ClientClock } from './environment.ts';
-import { type ListAllOptions, listPages } from './list-all.ts';
 import type { ReadAnswer } from './open-request.ts';
 import type { RequestOptions } from './options.ts';
 import { Watch, type WatchOptions, type WatchPorts } from './watch.ts';
@@ -220,7 +220,7 @@ export abstract class Operations {
    * may not appear.
    */
   async *listAll(filter: ListFilter = {}, options: ListAllOptions = {}): AsyncGenerator<ListItem, undefined> {
-    for await (const items of listPages(this, filter, options, false)) yield* items;
+    for await (const items of this.#pages(filter, options, false)) yield* items;
   }
 
   /** Like `listAll`, but includes each session's data. Does not count as an access. */
@@ -228,11 +228,20 @@ export abstract class Operations {
     filter: ListFilter = {},
     options: ListAllOptions = {},
   ): AsyncGenerator<LoadedSession<T>, undefined> {
-    for await (const items of listPages(this, filter, options, true)) {
+    for await (const items of this.#pages(filter, options, true)) {
       for (const { id, data, metadata } of items) {
         if (data !== null) yield { id, data: decodeStored(data) as T, metadata };
       }
     }
+  }
+
+  async *#pages(filter: ListFilter, { pageSize = 500, ...each }: ListAllOptions, withData: boolean) {
+    let cursor: string | null = null;
+    do {
+      const page: Answers['list'] = await this.list(filter, { ...each, limit: pageSize, cursor, withData });
+      yield page.items;
+      cursor = page.cursor;
+    } while (cursor !== null);
   }
 
   /** Streams session events, starting now or at a given revision. See `Watch`. */
