@@ -62,7 +62,7 @@ export class BackupSchedule {
       this.#tell({ problem });
     }
     const lookMs = Math.min(Math.max(everyMs / 10, lookMsMin), lookMsMax);
-    while (await this.#pause(lookMs)) {
+    while (await setTimeout(lookMs, true, { signal: this.#stopping.signal }).catch(() => false)) {
       if (await this.#isDue()) await this.#take();
     }
   }
@@ -128,12 +128,5 @@ export class BackupSchedule {
   #tell(changed: Partial<BackupStatus>): void {
     this.#status = { ...this.#status, ...changed };
     this.#ports.node.tellBackup(this.#status);
-  }
-
-  /** False when it ends. */
-  async #pause(lengthMs: number): Promise<boolean> {
-    const { signal } = this.#stopping;
-    await setTimeout(lengthMs, undefined, { signal }).catch(() => undefined);
-    return !signal.aborted;
   }
 }

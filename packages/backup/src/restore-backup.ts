@@ -56,10 +56,9 @@ export async function restoreBackup(
   const backup = await openBackup(directory, options);
   const links = linksOf(backup, directory);
   const point = restorePoint(links, options);
-  const [full, ...incremental] = links;
   await backup.checkSizes();
   // The full backup is verified while it is staged or replayed, which is still before the commit.
-  await verifyLinks(backup, incremental, full, progressOf('verify', bytesOf(incremental)));
+  await verifyLinks(backup, links, progressOf('verify', bytesOf(links.slice(1))));
   await requireQuorum(client);
   if (mode === undefined) await refuseOverwrite(client);
   const { clusterId } = await client.execute<'status'>({ type: 'status' });

@@ -38,7 +38,7 @@ export function restorePoint(links: BackupLinks, { at, toRevision, warn }: Point
   const last = incremental.at(-1) ?? full;
   const endless = { full, timeMsMax: Number.POSITIVE_INFINITY, revisionMax: Number.POSITIVE_INFINITY };
   if (at !== undefined) {
-    refuseOutside('--at', formatTime(at), at, wallTimeOf(full, last), wallTimeOf(last), formatTime);
+    refuseOutside('--at', at, wallTimeOf(full, last), wallTimeOf(last), formatTime);
     const { wallOffsetMs = 0 } = last;
     if (links.some((link) => (link.wallOffsetMs ?? 0) !== wallOffsetMs)) warn?.(steppedWarning);
     const timeMsMax = at - wallOffsetMs;
@@ -46,7 +46,7 @@ export function restorePoint(links: BackupLinks, { at, toRevision, warn }: Point
     return { ...endless, replayed: upTo(incremental, ({ logTimeMs }) => logTimeMs > timeMsMax), timeMsMax };
   }
   if (toRevision !== undefined) {
-    refuseOutside('--to-revision', `${toRevision}`, toRevision, full.revision, last.revision, String);
+    refuseOutside('--to-revision', toRevision, full.revision, last.revision, String);
     const replayed = toRevision === full.revision ? [] : upTo(incremental, ({ revision }) => revision >= toRevision);
     return { ...endless, replayed, revisionMax: toRevision };
   }
@@ -59,17 +59,10 @@ function upTo(links: readonly BackupLink[], reaches: (link: BackupLink) => boole
   return end === -1 ? links : links.slice(0, end + 1);
 }
 
-function refuseOutside(
-  flag: string,
-  given: string,
-  value: number,
-  min: number,
-  max: number,
-  format: (value: number) => string,
-): void {
+function refuseOutside(flag: string, value: number, min: number, max: number, format: (value: number) => string): void {
   if (value >= min && value <= max) return;
   throw invalid(
-    `${flag} ${given} is outside the backup, which covers ${format(min)} to ${format(max)}`,
+    `${flag} ${format(value)} is outside the backup, which covers ${format(min)} to ${format(max)}`,
     'specify a point in that range, or omit the option to restore the latest state',
   );
 }

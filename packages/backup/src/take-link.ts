@@ -1,7 +1,7 @@
 import { formatBytes } from '@holdfast/base';
 import { type BackupBegun, invalid, limits, RequestError } from '@holdfast/protocol';
 import { countSessions, readLogRange, sessionBatches } from '@holdfast/sessions';
-import { awaitedLater, type BackupDirectory, type BackupLink, type BackupWriter, checksum } from '@holdfast/storage';
+import { awaitedLater, type BackupDirectory, type BackupLink, checksum } from '@holdfast/storage';
 import type { BackupClient, ProgressSink } from './ports.ts';
 
 /** A node first writes what is only in memory: that may take a while. */
@@ -87,20 +87,25 @@ export async function writeLink(
   const { clusterId, revision, logTimeMs, wallOffsetMs, index, term, machineVersion, sessions, shardsDigest } = begun;
   const facts = { revision, logTimeMs, index, term, machineVersion, sessions, shardsDigest };
   const writer = await backup.begin({ clusterId, chainId, ...facts, ...(wallOffsetMs && { wallOffsetMs }) });
+  let bytes = 0;
+  /** Writes each chunk before it reads the next. */
+  async function* kept(): AsyncGenerator<Uint8Array> {
+    for await (const chunk of source) {
+      await writer.write(chunk);
+      bytes += chunk.length;
+      yield chunk;
+    }
+  }
   try {
-    let bytes = 0;
     let count = 0;
-    const chunks = kept(source, writer, (size) => {
-      bytes += size;
-    });
     // Whoever counts also proves that all of it came, and nothing else.
     if (before === undefined) {
-      for await (const items of sessionBatches(chunks, checksum)) {
+      for await (const items of sessionBatches(kept(), checksum)) {
         count += countSessions(items);
         progress.at(bytes, `${formatBytes(bytes)}  ${count} sessions`);
       }
     } else {
-      for await (const _entry of readLogRange(chunks, before.index, checksum)) {
+      for await (const _entry of readLogRange(kept(), before.index, checksum)) {
         count += 1;
         progress.at(count, `${formatBytes(bytes)}  ${count} log entries`);
       }
@@ -122,19 +127,6 @@ async function* download(client: BackupClient, { backupId, machineVersion }: Bac
     if (reads.length < readsMax) continue;
     const chunk = (await reads.shift())?.chunk ?? null;
     if (chunk === null) return;
-    yield chunk;
-  }
-}
-
-/** Writes each chunk before it reads the next. */
-async function* kept(
-  source: AsyncIterable<Uint8Array>,
-  writer: BackupWriter,
-  onChunk: (sizeBytes: number) => void,
-): AsyncGenerator<Uint8Array> {
-  for await (const chunk of source) {
-    await writer.write(chunk);
-    onChunk(chunk.length);
     yield chunk;
   }
 }

@@ -20,7 +20,7 @@ export async function verifyBackup(backup: BackupDirectory, links: BackupLinks, 
     end: () => {},
   });
   try {
-    await verifyLinks(backup, incremental, full, step(0, logBytes / 4, logBytes));
+    await verifyLinks(backup, links, step(0, logBytes / 4, logBytes));
     const state = await stateAt(backup, restorePoint(links, {}), step(logBytes / 4, (3 * logBytes) / 4, entries));
     try {
       const checking = step(logBytes, full.bytes, state.sessions);

@@ -2,23 +2,18 @@ import { formatBytes } from '@holdfast/base';
 import { corrupt, type RequestError } from '@holdfast/protocol';
 import { readLogRange } from '@holdfast/sessions';
 import { type BackupDirectory, type BackupLink, checksum } from '@holdfast/storage';
+import type { BackupLinks } from './backup-files.ts';
 import type { ProgressSink } from './ports.ts';
 
 /**
- * Reads incremental backups and verifies their checksums.
- * @param previous the link that precedes `links`
+ * Reads the incremental backups of a chain and verifies their checksums.
  * @throws {RequestError | StorageError} CORRUPT or `BACKUP_DAMAGED`
  */
-export async function verifyLinks(
-  backup: BackupDirectory,
-  links: readonly BackupLink[],
-  previous: BackupLink,
-  progress: ProgressSink,
-): Promise<void> {
+export async function verifyLinks(backup: BackupDirectory, links: BackupLinks, progress: ProgressSink): Promise<void> {
   let bytes = 0;
-  let before = previous;
+  let [before] = links;
   try {
-    for (const link of links) {
+    for (const link of links.slice(1)) {
       const report = (done: number) => progress.at(done, `${formatBytes(done)}  link ${link.number}`);
       const expected = link.index - before.index;
       let found = 0;
