@@ -52,7 +52,6 @@ export interface TouchedField {
 export class SessionStore {
   readonly #client: StoreClient;
   readonly #settings: Settings;
-  readonly #onSaved: SessionStoreOptions['onSaved'];
   readonly #ids: SessionIds;
   readonly #availability: Availability;
   readonly #writes: SessionWrites;
@@ -65,15 +64,16 @@ export class SessionStore {
     const client = settings.format === 'json' ? jsonTextClient(options.client) : options.client;
     const ids = new SessionIds(settings.prefix, settings.hashIds);
     const availability = new Availability(client, (isAvailable, failure) =>
-      // As with `#tell`.
+      // As with `tell`.
       queueMicrotask(() => options.onAvailability?.(isAvailable, failure)),
     );
     this.#settings = settings;
-    this.#onSaved = options.onSaved;
+    const { onSaved } = options;
     this.#client = client;
     this.#ids = ids;
     this.#availability = availability;
-    const tell = (saved: SavedEvent) => this.#tell(saved);
+    // Outside of any promise: a listener that throws must not fail what was saved.
+    const tell = (saved: SavedEvent) => queueMicrotask(() => onSaved?.call(this, saved));
     this.#writes = new SessionWrites({ client, settings, ids, availability, spared: this.#spared, tell });
   }
 
@@ -235,11 +235,6 @@ export class SessionStore {
 
   #inTurn(chain: SaveChain, prepare: Prepare): Promise<Baseline | undefined> {
     return chain.run(performance.now() + this.#settings.timeoutMs, prepare);
-  }
-
-  /** Outside of any promise: a listener that throws must not fail what was saved. */
-  #tell(saved: SavedEvent): void {
-    queueMicrotask(() => this.#onSaved?.(saved));
   }
 
   /** Of a call that takes several requests: all of them end in its time. */
