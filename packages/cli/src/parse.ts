@@ -104,3 +104,9 @@ function isHostPort(value: string, portMin: number): boolean {
     return false;
   }
 }
+
+/** Leaves out the options that were not given. */
+export function definedOf<T extends object>(values: T) {
+  const entries = Object.entries(values).filter(([, value]) => value !== undefined);
+  return Object.fromEntries(entries) as { [K in keyof T]?: Exclude<T[K], undefined> };
+}

@@ -5,7 +5,7 @@ import { incrementCommand as commandOfIncrement } from '@holdfast/protocol';
 import type { Command } from 'commander';
 import { sendWrite, type WriteOptions, writeCommand } from '../command.ts';
 import type { Io } from '../io.ts';
-import { durationOption, usageError } from '../parse.ts';
+import { definedOf, durationOption, usageError } from '../parse.ts';
 
 interface IncrementOptions extends WriteOptions {
   readonly by: number;
@@ -24,12 +24,8 @@ export function incrementCommand(io: Io): Command {
     .option('--create', 'create the session if it does not exist')
     .option('--ttl <duration>', 'time to live of a newly created session', durationOption('--ttl', 1))
     .action(async (id: string, field: string, options: IncrementOptions) => {
-      const settings = { by: options.by, create: options.create === true };
-      const command = commandOfIncrement(
-        id,
-        field,
-        options.ttl === undefined ? settings : { ...settings, ttlMs: options.ttl },
-      );
+      const settings = definedOf({ by: options.by, create: options.create === true, ttlMs: options.ttl });
+      const command = commandOfIncrement(id, field, settings);
       await sendWrite(io, options, command, (output, { value, metadata }) => {
         if (output.json)
           output.document({ id, field, value, metadata: metadataDocument(metadata, output.wallOffsetMs) });

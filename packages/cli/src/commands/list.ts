@@ -6,7 +6,7 @@ import type { Command } from 'commander';
 import { type ClusterOptions, clusterCommand, withClient } from '../command.ts';
 import type { Io, SessionClient } from '../io.ts';
 import { size, text } from '../output.ts';
-import { durationOption, integerOption, sizeOption, timeOption } from '../parse.ts';
+import { definedOf, durationOption, integerOption, sizeOption, timeOption } from '../parse.ts';
 
 interface FilterOptions extends ClusterOptions, Omit<ListFilter, 'sizeBytesMin' | 'sizeBytesMax'> {
   readonly expiringIn?: number;
@@ -61,7 +61,7 @@ function filterOf(options: FilterOptions, nowMs: number): ListFilter {
   };
   const expiringBefore = options.expiringIn === undefined ? undefined : nowMs + options.expiringIn;
   const idleBefore = options.idleFor === undefined ? undefined : Math.max(0, nowMs - options.idleFor);
-  const filter = {
+  return definedOf({
     prefix: options.prefix,
     user: options.user,
     tag: options.tag,
@@ -74,8 +74,7 @@ function filterOf(options: FilterOptions, nowMs: number): ListFilter {
     accessedAfter: options.accessedAfter,
     expiresBefore: earliest(options.expiresBefore, expiringBefore),
     expiresAfter: options.expiresAfter,
-  };
-  return Object.fromEntries(Object.entries(filter).filter(([, value]) => value !== undefined));
+  });
 }
 
 export function listCommand(io: Io): Command {

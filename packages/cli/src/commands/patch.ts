@@ -7,7 +7,7 @@ import { sendWrite, type WriteOptions, writeCommand } from '../command.ts';
 import type { Io } from '../io.ts';
 import { printChange } from '../metadata.ts';
 import { text } from '../output.ts';
-import { collect, durationOption, integerOption, usageError } from '../parse.ts';
+import { collect, definedOf, durationOption, integerOption, usageError } from '../parse.ts';
 import { readValue } from '../value-input.ts';
 
 interface FieldOptions extends WriteOptions {
@@ -55,10 +55,7 @@ export function saveCommand(io: Io): Command {
     .action(async (id: string, value: string | undefined, options: SaveOptions) => {
       const set = await readFields(io, value, options);
       const { baseRevision, conflict, ttl, lifetime } = options;
-      const ends = {
-        ...(ttl === undefined ? {} : { ttlMs: ttl }),
-        ...(lifetime === undefined ? {} : { lifetimeMs: lifetime }),
-      };
+      const ends = definedOf({ ttlMs: ttl, lifetimeMs: lifetime });
       const changes = { set, unset: options.unset ?? [] };
       const command = commandOfSave(id, baseRevision, changes, { ...ends, conflict });
       await sendWrite(io, options, command, (output, { metadata, conflicts }) => {

@@ -9,7 +9,7 @@ import { exitAfter } from '../exit-codes.ts';
 import type { Io, OwnClientSettings, StartedNode, StopReason } from '../io.ts';
 import { takeLostPlace } from '../lost-place.ts';
 import { withVariables } from '../option-variables.ts';
-import { usageError } from '../parse.ts';
+import { definedOf, usageError } from '../parse.ts';
 import { type StartOptions, withStartOptions } from '../start/options.ts';
 import { followTokenFile } from '../start/root-secrets.ts';
 import { settingsOf } from '../start/settings.ts';
@@ -76,14 +76,16 @@ const stopAfterFailureMs = 2_000;
 async function scheduleOf(
   io: Io,
   node: StartedNode,
-  settings: OwnClientSettings,
+  { log, token }: OwnClientSettings,
   { backupDir, backupEvery, backupKeep, encryptionKeyFile }: StartOptions,
 ): Promise<BackupSchedule | undefined> {
   if (backupDir === undefined || backupEvery === undefined) return undefined;
-  const { nodeBackups } = await import('../backup/node-backups.ts');
-  const keys = encryptionKeyFile === undefined ? {} : { encryptionKeyFile };
-  const keep = backupKeep === undefined ? {} : { keep: backupKeep };
-  return nodeBackups(io, node, settings, { directory: backupDir, everyMs: backupEvery, ...keep, ...keys });
+  const { BackupSchedule, BackupSeries } = await import('@holdfast/backup');
+  const nowMs = () => io.nowMs();
+  const optional = definedOf({ keep: backupKeep, encryptionKeyFile });
+  const series = new BackupSeries({ directory: backupDir, ...optional, log, nowMs });
+  const client = await io.connect({ nodes: [node.address], timeoutMs: 10_000, token });
+  return new BackupSchedule({ series, everyMs: backupEvery, node, client, log, nowMs });
 }
 
 function halfASchedule(): Error {

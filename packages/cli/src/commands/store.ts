@@ -1,10 +1,10 @@
 /** `store ID [JSON|-|@FILE]`: creates or replaces one session. */
-import { checkCommand, limits, type RequestOf, type UserLimit } from '@holdfast/protocol';
+import { checkCommand, storeCommand as commandOfStore, limits, type UserLimit } from '@holdfast/protocol';
 import { Argument, type Command, Option } from 'commander';
 import { type WriteOptions, withClient, writeCommand, writeOptions } from '../command.ts';
 import type { Io } from '../io.ts';
 import { printChange } from '../metadata.ts';
-import { collect, durationOption, integerOption, usageError } from '../parse.ts';
+import { collect, definedOf, durationOption, integerOption, usageError } from '../parse.ts';
 import { readValue } from '../value-input.ts';
 
 interface StoreOptions extends WriteOptions {
@@ -57,19 +57,10 @@ export function storeCommand(io: Io): Command {
     )
     .option('--raw', 'store raw bytes instead of parsing JSON')
     .action(async (id: string, value: string | undefined, options: StoreOptions) => {
-      const command: RequestOf<'store'> = {
-        type: 'store',
-        id,
-        data: new Uint8Array(),
-        ttlMs: options.ttl ?? null,
-        lifetimeMs: options.lifetime ?? null,
-        user: options.user ?? null,
-        tags: options.tag ?? [],
-        userLimit: userLimitOf(options),
-        ifAbsent: options.ifAbsent === true,
-        ifRevision: options.ifRevision ?? null,
-        keepTtl: options.keepTtl === true,
-      };
+      const { ttl: ttlMs, lifetime: lifetimeMs, user, tag: tags, ifAbsent, ifRevision, keepTtl } = options;
+      const userLimit = userLimitOf(options);
+      const settings = definedOf({ ttlMs, lifetimeMs, user, tags, userLimit, ifAbsent, ifRevision, keepTtl });
+      const command = commandOfStore(id, new Uint8Array(), settings);
       // All but the data first: nothing is read or loaded for a command that cannot be.
       checkCommand(command);
       const data = await readValue(io, value, { raw: options.raw === true, json: options.json });
@@ -82,9 +73,9 @@ export function storeCommand(io: Io): Command {
     });
 }
 
-function userLimitOf({ userLimit, dropOldest }: StoreOptions): UserLimit | null {
+function userLimitOf({ userLimit, dropOldest }: StoreOptions): UserLimit | undefined {
   if (userLimit !== undefined) return { sessions: userLimit, whenFull: dropOldest ? 'drop-oldest' : 'reject' };
   if (dropOldest)
     throw usageError('--drop-oldest requires --user-limit', 'set the maximum number of sessions with --user-limit N');
-  return null;
+  return undefined;
 }

@@ -5,9 +5,9 @@ import { checkQuery, describe, formatPlace, isRequestError, parsePlace } from '@
 import { type Command, Option } from 'commander';
 import { type ClusterOptions, clusterCommand, withClient } from '../command.ts';
 import { exitAfter } from '../exit-codes.ts';
-import type { Io, SessionClient, StopReason } from '../io.ts';
+import type { Io, SessionClient } from '../io.ts';
 import { Output } from '../output.ts';
-import { integerOption } from '../parse.ts';
+import { definedOf, integerOption } from '../parse.ts';
 
 const wallOffsetEveryMs = 1_000;
 
@@ -41,25 +41,15 @@ export function watchCommand(io: Io): Command {
     )
     .action(async (flags: WatchFlags) => {
       const { prefix, user, id, touches, fromRevision, from } = flags;
-      const filter = {
-        ...(prefix !== undefined && { prefix }),
-        ...(user !== undefined && { user }),
-        ...(id !== undefined && { id }),
-        ...(touches === true && { touches }),
-      };
+      const filter = definedOf({ prefix, user, id, touches });
       checkQuery({ type: 'watch', from: null, filter, waitMs: 0 });
       const output = new Output(io, true);
       const stop = new AbortController();
-      let stopped: StopReason | undefined;
-      io.onStop((reason) => {
-        stopped = reason;
-        stop.abort();
-      });
+      io.onStop((reason) => stop.abort(reason));
       await withClient(io, flags, async (client) => {
         const watch = client.watch({
           ...filter,
-          ...(fromRevision !== undefined && { fromRevision }),
-          ...(from !== undefined && { from }),
+          ...definedOf({ fromRevision, from }),
           signal: stop.signal,
           timeoutMs: flags.timeout,
           onInterruption: (failure) => output.hint(`waiting: ${describe(failure)}`),
@@ -73,11 +63,11 @@ export function watchCommand(io: Io): Command {
             if (io.stdout.isGone) return;
           }
         } catch (error) {
-          if (stopped === undefined) throw error;
+          if (!stop.signal.aborted) throw error;
         }
         if (watch.position !== undefined) output.hint(`to resume: --from ${watch.position}`);
       });
-      if (stopped !== undefined) exitAfter(stopped);
+      if (stop.signal.aborted) exitAfter(stop.signal.reason);
     });
 }
 

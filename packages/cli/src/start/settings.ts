@@ -3,14 +3,12 @@
 import { resolve } from 'node:path';
 import type { Io, NodeSettings } from '../io.ts';
 import { nodeLogger } from '../node-log.ts';
-import { usageError } from '../parse.ts';
+import { definedOf, usageError } from '../parse.ts';
 import { readRootSecrets } from '../token-file.ts';
 import type { StartOptions } from './options.ts';
 
 export async function settingsOf(io: Io, options: StartOptions, signal: AbortSignal): Promise<NodeSettings> {
-  const { data, listen, advertise, name, backend, shards, tokenFile } = options;
-  const { sessionMemory, logKeepSize, backupLogLimit, snapshotRate, diskReserve, cleanupInterval } = options;
-  const { encryptionKeyFile, compression, compressionThreshold } = options;
+  const { data, tokenFile, encryptionKeyFile, electionTimeout } = options;
   if (!data) throw usageError('a data directory is required', 'specify one with --data, such as --data ./n1');
   const log = nodeLogger(io, options.logLevel, options.json === true);
   const [token, nextToken] =
@@ -24,43 +22,43 @@ export async function settingsOf(io: Io, options: StartOptions, signal: AbortSig
     join: options.join ?? [],
     log,
     signal,
-    ...(listen === undefined ? {} : { listen }),
-    ...(advertise === undefined ? {} : { advertise }),
-    ...(options.expect === undefined ? {} : { expect: options.expect }),
-    ...(options.http === 'none' ? {} : { http: httpOf(options) }),
     ...redisOf(options),
-    ...(options.holdUpgrade ? { holdUpgrade: true } : {}),
-    ...(name === undefined ? {} : { name }),
-    ...(backend === undefined ? {} : { backend }),
-    ...(encryptionKeyFile === undefined ? {} : { encryptionKeyFile: resolve(encryptionKeyFile) }),
-    ...(compression === undefined ? {} : { compression }),
-    ...(compressionThreshold === undefined ? {} : { compressionThresholdBytes: compressionThreshold }),
-    ...(shards === undefined ? {} : { shards }),
-    ...(token === undefined ? {} : { token }),
-    ...(nextToken === undefined ? {} : { nextToken }),
-    ...(options.auth === undefined ? {} : { auth: options.auth }),
-    ...(options.maxMemory === undefined ? {} : { memoryBytesMax: options.maxMemory }),
-    ...(sessionMemory === undefined ? {} : { sessionMemoryBytes: sessionMemory }),
-    ...(logKeepSize === undefined ? {} : { logKeepBytes: logKeepSize }),
-    ...(backupLogLimit === undefined ? {} : { backupLogBytesMax: backupLogLimit }),
-    ...(snapshotRate === undefined ? {} : { snapshotBytesPerSecond: snapshotRate }),
-    ...(diskReserve === undefined ? {} : { diskReserveBytes: diskReserve }),
-    ...(cleanupInterval === undefined ? {} : { cleanupIntervalMs: cleanupInterval }),
-    // The election timeout is ten ticks.
-    ...(options.electionTimeout === undefined ? {} : { tickMs: options.electionTimeout / 10 }),
-    ...(options.leaseReads ? { leaseReads: true } : {}),
-    ...(options.slowlogThreshold === undefined ? {} : { slowlogThresholdMs: options.slowlogThreshold }),
-    ...(options.backupEvery === undefined ? {} : { backupEveryMs: options.backupEvery }),
+    ...definedOf({
+      listen: options.listen,
+      advertise: options.advertise,
+      expect: options.expect,
+      holdUpgrade: options.holdUpgrade,
+      name: options.name,
+      backend: options.backend,
+      compression: options.compression,
+      compressionThresholdBytes: options.compressionThreshold,
+      shards: options.shards,
+      auth: options.auth,
+      memoryBytesMax: options.maxMemory,
+      sessionMemoryBytes: options.sessionMemory,
+      logKeepBytes: options.logKeepSize,
+      backupLogBytesMax: options.backupLogLimit,
+      snapshotBytesPerSecond: options.snapshotRate,
+      diskReserveBytes: options.diskReserve,
+      cleanupIntervalMs: options.cleanupInterval,
+      leaseReads: options.leaseReads,
+      slowlogThresholdMs: options.slowlogThreshold,
+      backupEveryMs: options.backupEvery,
+      token,
+      nextToken,
+      http: options.http === 'none' ? undefined : httpOf(options),
+      encryptionKeyFile: encryptionKeyFile && resolve(encryptionKeyFile),
+      // The election timeout is ten ticks.
+      tickMs: electionTimeout && electionTimeout / 10,
+    }),
   };
 }
 
 function httpOf({ http, httpCert, httpKey, httpName }: StartOptions): NonNullable<NodeSettings['http']> {
   return {
     isOptional: http === undefined,
-    ...(http === undefined ? {} : { listen: http }),
-    ...(httpCert === undefined ? {} : { certificateFile: resolve(httpCert) }),
-    ...(httpKey === undefined ? {} : { keyFile: resolve(httpKey) }),
-    ...(httpName === undefined ? {} : { names: httpName }),
+    ...definedOf({ listen: http, names: httpName }),
+    ...tlsOf(httpCert, httpKey),
   };
 }
 
@@ -72,28 +70,26 @@ function redisOf(options: StartOptions): Pick<NodeSettings, 'redis'> {
     throw usageError(`${option} requires a Sentinel listener`, 'add --redis-sentinel HOST:PORT');
   }
   if (redis === undefined) {
-    if (redisAdvertise !== undefined) {
-      throw usageError('--redis-advertise requires a Redis listener', 'add --redis HOST:PORT');
-    }
-    if (redisSentinel !== undefined) {
-      throw usageError('--redis-sentinel requires a Redis listener', 'add --redis HOST:PORT');
-    }
-    if (redisCache !== undefined) {
-      throw usageError('--redis-cache requires a Redis listener', 'add --redis HOST:PORT');
-    }
+    const flags = {
+      '--redis-advertise': redisAdvertise,
+      '--redis-sentinel': redisSentinel,
+      '--redis-cache': redisCache,
+    };
+    const [flag] = Object.keys(definedOf(flags));
+    if (flag !== undefined) throw usageError(`${flag} requires a Redis listener`, 'add --redis HOST:PORT');
     if (redisCert === undefined && redisKey === undefined) return {};
     throw usageError('--redis-cert and --redis-key require a Redis listener', 'add --redis HOST:PORT');
   }
-  return {
-    redis: {
-      listen: redis,
-      ...(redisAdvertise === undefined ? {} : { advertise: redisAdvertise }),
-      ...(redisCert === undefined ? {} : { certificateFile: resolve(redisCert) }),
-      ...(redisKey === undefined ? {} : { keyFile: resolve(redisKey) }),
-      ...(redisSentinel === undefined ? {} : { sentinel: redisSentinel }),
-      ...(redisSentinelAdvertise === undefined ? {} : { sentinelAdvertise: redisSentinelAdvertise }),
-      ...(sentinelName === undefined ? {} : { sentinelName }),
-      ...(redisCache === undefined ? {} : { caches: redisCache }),
-    },
-  };
+  const optional = definedOf({
+    advertise: redisAdvertise,
+    sentinel: redisSentinel,
+    sentinelAdvertise: redisSentinelAdvertise,
+    sentinelName,
+    caches: redisCache,
+  });
+  return { redis: { listen: redis, ...optional, ...tlsOf(redisCert, redisKey) } };
+}
+
+function tlsOf(certificate: string | undefined, key: string | undefined) {
+  return definedOf({ certificateFile: certificate && resolve(certificate), keyFile: key && resolve(key) });
 }
