@@ -1,18 +1,14 @@
 /** Figures and times for people. */
+import { durationUnits } from '@holdfast/base';
 
-const units = [
-  ['d', 86_400_000],
-  ['h', 3_600_000],
-  ['m', 60_000],
-  ['s', 1_000],
-] as const;
+const units = ['d', 'h', 'm', 's'] as const;
 
 /** `in 30m`, `2h ago`, `now`: one unit, rounded down. */
 export function formatRelative(timeMs: number, nowMs: number): string {
   const distanceMs = Math.abs(timeMs - nowMs);
-  const unit = units.find(([, sizeMs]) => distanceMs >= sizeMs);
+  const unit = units.find((name) => distanceMs >= durationUnits[name]);
   if (unit === undefined) return 'now';
-  const amount = `${Math.floor(distanceMs / unit[1])}${unit[0]}`;
+  const amount = `${Math.floor(distanceMs / durationUnits[unit])}${unit}`;
   return timeMs > nowMs ? `in ${amount}` : `${amount} ago`;
 }
 

@@ -154,10 +154,10 @@ export class LocalCluster {
     };
     return new Promise((resolve, reject) => {
       process.onOutputLine = (line) => {
-        const ready = readReadyLine(line);
-        if (ready === undefined) return;
+        const ready = readObject(line);
+        if (ready?.event !== 'ready') return;
         served = true;
-        node.redis = ready.redis;
+        node.redis = `${ready.redis}`;
         if (ready.http !== undefined) this.dashboard ??= `http://${ready.http}`;
         this.#io.stdout.write(`ready ${ready.name} ${ready.address} cluster ${ready.clusterId}\n`);
         resolve();
@@ -202,27 +202,6 @@ function readErrorLine(line: string): ReportedError | { readonly log: string } {
   const { time: _, level, message, ...fields } = document;
   const details = Object.entries(fields).map(([name, value]) => ` ${name}=${value}`);
   return { log: `${level} ${message}${details.join('')}` };
-}
-
-interface ReadyNode {
-  readonly name: string;
-  readonly address: string;
-  readonly clusterId: string;
-  readonly redis: string;
-  readonly http?: string;
-}
-
-function readReadyLine(line: string): ReadyNode | undefined {
-  const document = readObject(line);
-  if (document?.event !== 'ready') return undefined;
-  const { name, address, clusterId, http, redis } = document;
-  return {
-    name: `${name}`,
-    address: `${address}`,
-    clusterId: `${clusterId}`,
-    redis: `${redis}`,
-    ...(http === undefined ? {} : { http: `${http}` }),
-  };
 }
 
 function readObject(line: string): Record<string, unknown> | undefined {

@@ -14,19 +14,16 @@ type ClusterClock = Pick<SessionClient, 'clusterNowMs' | 'wallOffsetMs'>;
 
 export class Output {
   readonly #io: Io;
-  readonly #json: boolean;
+  readonly json: boolean;
   readonly #clock: ClusterClock | undefined;
 
   /** @param clock tells by what time the printed ones were made; without it, this machine's own */
   constructor(io: Io, json: boolean, clock?: ClusterClock) {
     this.#io = io;
-    this.#json = json;
+    this.json = json;
     this.#clock = clock;
   }
 
-  get json(): boolean {
-    return this.#json;
-  }
   get isTTY(): boolean {
     return this.#io.stdout.isTTY;
   }

@@ -2,13 +2,13 @@ import type { StoppedNodeOptions } from '@holdfast/node/offline';
 import { warningsOf } from './command.ts';
 import type { Io } from './io.ts';
 
-interface Flags {
+export interface KeyFileFlags {
   readonly encryptionKeyFile?: string;
   readonly json?: true;
 }
 
 /** Opens a data directory with the key file that `start` would use. */
-export function stoppedNodeOptions(io: Io, dataDirectory: string, flags: Flags): StoppedNodeOptions {
+export function stoppedNodeOptions(io: Io, dataDirectory: string, flags: KeyFileFlags): StoppedNodeOptions {
   const encryptionKeyFile = flags.encryptionKeyFile ?? io.env.HOLDFAST_ENCRYPTION_KEY_FILE;
   const warn = warningsOf(io, flags);
   return {

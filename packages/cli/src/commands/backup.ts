@@ -11,11 +11,8 @@ import { type ClusterOptions, clusterCommand, newCommand, warningsOf, withClient
 import type { Io } from '../io.ts';
 import { Output, size, text } from '../output.ts';
 import { pathOption } from '../parse.ts';
-import { stoppedNodeOptions } from '../stopped-node-options.ts';
+import { type KeyFileFlags, stoppedNodeOptions } from '../stopped-node-options.ts';
 
-interface FileOptions extends KeyOptions {
-  readonly json?: true;
-}
 interface CreateOptions extends ClusterOptions, KeyOptions {
   readonly incremental?: true;
   readonly data?: string;
@@ -103,7 +100,7 @@ function verifyCommand(io: Io): Command {
     .argument('<dir>', 'a backup', pathOption('the directory'))
     .option(...keyOption)
     .option('--json', 'print the result as JSON')
-    .action(async (directory: string, options: FileOptions) => {
+    .action(async (directory: string, options: KeyFileFlags) => {
       const backup = await openBackup(directory, { ...options, warn: warningsOf(io, options) });
       const links = linksOf(backup, directory);
       await verifyBackup(backup, links, progressOf(io, 'verify', bytesOf(links), options));
@@ -121,7 +118,7 @@ function inspectCommand(io: Io): Command {
     .argument('<dir>', 'a backup', pathOption('the directory'))
     .option(...keyOption)
     .option('--json', 'print the result as JSON')
-    .action(async (directory: string, options: FileOptions) => {
+    .action(async (directory: string, options: KeyFileFlags) => {
       const output = new Output(io, options.json === true);
       const backup = await openBackup(directory, { ...options, warn: warningsOf(io, options) });
       const links = linksOf(backup, directory);
@@ -154,11 +151,11 @@ function inspectCommand(io: Io): Command {
     });
 }
 
-function progressOf(io: Io, title: string, total: number, { json }: FileOptions): Progress {
+function progressOf(io: Io, title: string, total: number, { json }: KeyFileFlags): Progress {
   return new Progress(io, title, total, json !== true);
 }
 
-function printSummary(io: Io, backup: BackupDirectory, directory: string, { json }: FileOptions): void {
+function printSummary(io: Io, backup: BackupDirectory, directory: string, { json }: KeyFileFlags): void {
   const output = new Output(io, json === true);
   const links = linksOf(backup, directory);
   const summary = summaryOf(backup, directory, links);

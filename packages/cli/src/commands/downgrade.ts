@@ -5,12 +5,10 @@ import { printable } from '../format.ts';
 import type { Io } from '../io.ts';
 import { Output } from '../output.ts';
 import { pathOption } from '../parse.ts';
-import { stoppedNodeOptions } from '../stopped-node-options.ts';
+import { type KeyFileFlags, stoppedNodeOptions } from '../stopped-node-options.ts';
 
-interface DowngradeOptions {
+interface DowngradeOptions extends KeyFileFlags {
   readonly data: string;
-  readonly encryptionKeyFile?: string;
-  readonly json?: true;
 }
 
 export function downgradeCommand(io: Io): Command {

@@ -1,5 +1,5 @@
 /** `step-down`, `promote`, `remove` and `replace`: who leads, and who is in the cluster. */
-import { type MemberInfo, RequestError } from '@holdfast/protocol';
+import type { MemberInfo, RequestError } from '@holdfast/protocol';
 import type { Command } from 'commander';
 import { type ClusterOptions, clusterCommand, withClient } from '../command.ts';
 import { printable } from '../format.ts';
@@ -108,7 +108,7 @@ async function memberOf(client: SessionClient, name: string): Promise<MemberInfo
   if (first === undefined) throw unknownMember(name, items);
   const ids = found.map(({ nodeId }) => nodeId).join(' and ');
   const problem = `${found.length} members are named ${name}: ids ${ids}`;
-  throw new RequestError({ code: 'VALIDATION', problem, hint: 'specify the id shown by holdfast members' });
+  throw usageError(problem, 'specify the id shown by holdfast members');
 }
 
 export function unknownMember(name: string, members: readonly { readonly name: string }[]): RequestError {

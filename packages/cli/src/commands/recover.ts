@@ -9,17 +9,15 @@ import type { Io } from '../io.ts';
 import { Output, text } from '../output.ts';
 import { integerOption, pathOption, usageError } from '../parse.ts';
 import { printLosses } from '../recovery-losses.ts';
-import { stoppedNodeOptions } from '../stopped-node-options.ts';
+import { type KeyFileFlags, stoppedNodeOptions } from '../stopped-node-options.ts';
 
-interface RecoverOptions {
+interface RecoverOptions extends KeyFileFlags {
   readonly data: string;
-  readonly encryptionKeyFile?: string;
   readonly dropSessions?: true;
   readonly until?: number;
   readonly salvage?: true;
   readonly dryRun?: true;
   readonly yes?: true;
-  readonly json?: true;
 }
 
 type Report = ReturnType<typeof reportOf>;

@@ -126,7 +126,7 @@ function listTokens(io: Io, options: ClusterOptions): Promise<void> {
     output.table(
       ['NAME', 'ROLE', 'PREFIX', 'DB', 'STATE', 'EXPIRES', ...quotaColumns],
       items.map((token) => [
-        ...[token.name, token.role, token.prefix, databaseOf(token), stateOf(token)].map(text),
+        ...[token.name, token.role, token.prefix, scopeOf(token)?.db ?? null, stateOf(token)].map(text),
         output.logTime(token.expiresAt),
         ...quotaCells(quota(token)),
       ]),
@@ -144,15 +144,11 @@ function revokeToken(io: Io, name: string, options: ClusterOptions): Promise<voi
   });
 }
 
-function databaseOf({ prefix, db }: TokenInfo): number | null {
-  return db ?? (prefix === null ? null : 0);
-}
-
 function documentOf(token: TokenInfo, { wallOffsetMs }: Output): object {
   const { createdAt, expiresAt } = token;
   return {
     ...token,
-    db: databaseOf(token),
+    db: scopeOf(token)?.db ?? null,
     createdAt: formatTime(createdAt + wallOffsetMs),
     expiresAt: expiresAt === null ? null : formatTime(expiresAt + wallOffsetMs),
   };
