@@ -42,9 +42,7 @@ export function isSameValue(left: Uint8Array, right: Uint8Array): boolean {
 }
 
 function sizeOf(token: number): number {
-  if (token === 0xca) return 4;
-  if (token === 0xcb) return 8;
-  return token >= 0xcc && token <= 0xd3 ? 1 << (token & 3) : Number.NaN;
+  return token >= 0xca && token <= 0xd3 ? 1 << (token & 3) : Number.NaN;
 }
 
 function sized(token: number, bytes: number, write: (view: DataView) => void): Uint8Array {

@@ -108,74 +108,26 @@ export function scanValue(
     if (token >= 0xa0 && token <= 0xbf) textBytes = token & 0x1f;
     else if (token >= 0x90 && token <= 0x9f) arrayItems = token & 0x0f;
     else if (anyValue && token >= 0x80 && token <= 0x8f) arrayItems = (token & 0x0f) * 2;
-    else {
-      switch (token) {
-        case 0xde:
-        case 0xdf:
-          if (!anyValue) return unusedKind(token);
-          arrayItems = readLength(bytes, at, token === 0xde ? 2 : 4) * 2;
-          at += token === 0xde ? 2 : 4;
-          break;
-        case 0xc7:
-        case 0xd6:
-        case 0xd7: {
-          // The one extension in use is msgpack's own: a time, of 4, 8 or 12 bytes.
-          const size = token === 0xc7 ? readLength(bytes, at++, 1) : token === 0xd6 ? 4 : 8;
-          if (!anyValue || bytes[at] !== 0xff || ![4, 8, 12].includes(size)) return unusedKind(token);
-          at += 1 + size;
-          break;
-        }
-        case 0xcc:
-        case 0xd0:
-          at += 1;
-          break;
-        case 0xcd:
-        case 0xd1:
-          at += 2;
-          break;
-        case 0xca:
-        case 0xce:
-        case 0xd2:
-          at += 4;
-          break;
-        case 0xcb:
-        case 0xcf:
-        case 0xd3:
-          at += 8;
-          break;
-        case 0xc4:
-          at += 1 + readLength(bytes, at, 1);
-          break;
-        case 0xc5:
-          at += 2 + readLength(bytes, at, 2);
-          break;
-        case 0xc6:
-          at += 4 + readLength(bytes, at, 4);
-          break;
-        case 0xd9:
-          textBytes = readLength(bytes, at, 1);
-          at += 1;
-          break;
-        case 0xda:
-          textBytes = readLength(bytes, at, 2);
-          at += 2;
-          break;
-        case 0xdb:
-          textBytes = readLength(bytes, at, 4);
-          at += 4;
-          break;
-        case 0xdc:
-          arrayItems = readLength(bytes, at, 2);
-          at += 2;
-          break;
-        case 0xdd:
-          arrayItems = readLength(bytes, at, 4);
-          at += 4;
-          break;
-        default:
-          return unusedKind(token);
-      }
-    }
+    // Floats and integers: the two lowest bits give the size.
+    else if (token >= 0xca && token <= 0xd3) at += 1 << (token & 3);
+    else if (token >= 0xc4 && token <= 0xc6) {
+      const size = 1 << (token - 0xc4);
+      at += size + readLength(bytes, at, size);
+    } else if (token >= 0xd9 && token <= 0xdb) {
+      const size = 1 << (token - 0xd9);
+      textBytes = readLength(bytes, at, size);
+      at += size;
+    } else if (token === 0xdc || token === 0xdd || (anyValue && token >= 0xde)) {
+      const size = 2 << (token & 1);
+      // A map has a key and a value for each entry.
+      arrayItems = readLength(bytes, at, size) * (token >= 0xde ? 2 : 1);
+      at += size;
+    } else if (anyValue && (token === 0xc7 || token === 0xd6 || token === 0xd7)) {
+      // The one extension in use is msgpack's own: a time, of 4, 8 or 12 bytes.
+      const size = token === 0xc7 ? readLength(bytes, at++, 1) : token === 0xd6 ? 4 : 8;
+      if (bytes[at] !== 0xff || ![4, 8, 12].includes(size)) return unusedKind(token);
+      at += 1 + size;
+    } else return unusedKind(token);
     if (at > end) return tooShort;
     if (textBytes >= 0) {
       if (textBytes > end - at) return tooShort;
@@ -197,7 +149,7 @@ function unusedKind(token: number): string {
 }
 
 /** A big-endian length; bytes beyond the end count as zero, the caller's end check catches that. */
-export function readLength(bytes: Uint8Array, at: number, size: 1 | 2 | 4): number {
+export function readLength(bytes: Uint8Array, at: number, size: number): number {
   let length = 0;
   for (let i = 0; i < size; i++) length = length * 256 + (bytes[at + i] ?? 0);
   return length;
