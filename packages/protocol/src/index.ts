@@ -77,7 +77,7 @@ export type { Labels, UserLimit } from './operations/shared/labels.ts';
 export type { ListFilter } from './operations/shared/list-filter.ts';
 export * from './operations/shared/member-changes.ts';
 export * from './operations/shared/scope.ts';
-export { decodeMetadata, encodeMetadata, type Session, type SessionMetadata } from './operations/shared/session.ts';
+export { metadata as metadataPart, type Session, type SessionMetadata } from './operations/shared/session.ts';
 export type * from './operations/table.ts';
 export type { Kind, Shape } from './operations/txn-part.ts';
 export { txnShapes } from './operations/txn-parts.ts';

@@ -1,11 +1,11 @@
 /** Everything of the machine that is neither a session nor a client: one value in the engine, one item in a snapshot. */
 
-import { decodeArray, encodeArray, Fields, unsupportedFormat, wallOffsetSince } from '@holdfast/protocol';
+import { decodeArray, encodeArray, Fields, parts, unsupportedFormat, wallOffsetSince } from '@holdfast/protocol';
 import { type CollectionCounters, newCollectionCounters } from './collections/record-ids.ts';
 import { MemberTable } from './member-table.ts';
 import { QuotaTable } from './quotas/quota-table.ts';
 import { ShardCounters } from './records/shard-counters.ts';
-import { type BackupHold, decodeHolds, encodeHolds } from './restore/backup-holds.ts';
+import { type BackupHold, holdsPart } from './restore/backup-holds.ts';
 import { decodeRestoreState, encodeRestoreState, type RestoreState } from './restore/restore-state.ts';
 import { TokenTable } from './token-table.ts';
 import type { Founding, MemberRecord } from './types.ts';
@@ -115,10 +115,10 @@ export function encodeState(state: MachineState): Uint8Array {
     state.expiredTotal,
     state.expiredAtCleanup,
     state.conflictsTotal,
-    state.members.export(),
+    ...parts.valuesOf(memberTablePart, state.members),
     state.counters.export(),
     encodeRestoreState(state.restore),
-    encodeHolds(state.holds),
+    ...parts.valuesOf(holdsPart, state.holds),
     ...(state.version >= 3 ? [state.tokens.export(), nextId, firstJob, nextJob] : []),
     ...(state.version >= wallOffsetSince ? [state.wallOffsetMs] : []),
     ...(state.quotas.all.length > 0 || lastRound !== null ? [state.quotas.export()] : []),
@@ -143,10 +143,10 @@ export function decodeState(bytes: Uint8Array, versions: MachineVersions = built
     expiredTotal: fields.integer('expiredTotal'),
     expiredAtCleanup: fields.integer('expiredAtCleanup'),
     conflictsTotal: fields.integer('conflictsTotal'),
-    members: readMembers(fields.list('members')),
-    counters: ShardCounters.import(readIntegers(fields.list('counters'))),
+    members: memberTablePart.read(fields, 'members'),
+    counters: ShardCounters.import(integers.read(fields, 'counters')),
     restore: decodeRestoreState(fields.listOrNull('restore')),
-    holds: decodeHolds(fields.list('holds')),
+    holds: holdsPart.read(fields, 'holds'),
     tokens: version >= 3 ? TokenTable.import(fields.list('tokens')) : new TokenTable(),
     collections: version >= 3 ? readCollectionCounters(fields) : newCollectionCounters(),
     wallOffsetMs: version >= wallOffsetSince ? fields.integer('wallOffsetMs') : 0,
@@ -161,35 +161,36 @@ function readCollectionCounters(fields: Fields): CollectionCounters {
   return { nextId: fields.integer('nextId'), firstJob: fields.integer('firstJob'), nextJob: fields.integer('nextJob') };
 }
 
-function readMembers(fields: Fields): MemberTable {
-  const nextNodeId = fields.integer('nextNodeId');
-  const autoLeave = fields.boolean('autoLeave');
-  const voters = readIntegers(fields.list('voters'));
-  const votersOutgoing = readIntegers(fields.list('votersOutgoing'));
-  const learners = readIntegers(fields.list('learners'));
-  const learnersNext = readIntegers(fields.list('learnersNext'));
-  const removedIds = readIntegers(fields.list('removedIds'));
-  const members: MemberRecord[] = [];
-  for (const list = fields.list('members'); list.left > 0; ) {
-    const member = list.list('member');
-    members.push({
-      nodeId: member.integer('nodeId'),
-      peerId: member.text('peerId'),
-      nonce: member.text('nonce'),
-      name: member.text('name'),
-      address: member.text('address'),
-      // States written before versions were registered end here.
-      machineVersion: member.left === 0 ? firstVersion : member.integer('machineVersion'),
-    });
-    member.end();
-  }
-  fields.end();
-  const conf = { voters, votersOutgoing, learners, learnersNext, autoLeave };
-  return MemberTable.import({ nextNodeId, conf, removedIds, members });
-}
+const integers = parts.nested(parts.each(parts.integer, 'number'));
 
-function readIntegers(fields: Fields): number[] {
-  const numbers: number[] = [];
-  while (fields.left > 0) numbers.push(fields.integer('number'));
-  return numbers;
-}
+const memberPart = parts.members<MemberRecord>({
+  nodeId: parts.integer,
+  peerId: parts.text,
+  nonce: parts.text,
+  name: parts.text,
+  address: parts.text,
+  // States written before versions were registered end here.
+  machineVersion: { ...parts.integer, read: (from, name) => (from.left === 0 ? firstVersion : from.integer(name)) },
+});
+
+const storedMembers = parts.members({
+  nextNodeId: parts.integer,
+  autoLeave: parts.boolean,
+  voters: integers,
+  votersOutgoing: integers,
+  learners: integers,
+  learnersNext: integers,
+  removedIds: integers,
+  members: parts.rows(memberPart, 'member'),
+});
+
+const memberTablePart = parts.nested<MemberTable>({
+  write(table, to) {
+    const { nextNodeId, conf } = table;
+    storedMembers.write({ nextNodeId, ...conf, removedIds: table.removedIds(), members: table.all() }, to);
+  },
+  read(from, name) {
+    const { nextNodeId, autoLeave, removedIds, members, ...roles } = storedMembers.read(from, name);
+    return MemberTable.import({ nextNodeId, conf: { ...roles, autoLeave }, removedIds, members });
+  },
+});

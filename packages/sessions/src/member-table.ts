@@ -97,32 +97,15 @@ export class MemberTable {
     this.#conf = conf;
   }
 
-  /** The whole table as plain values. */
-  export(): (number | string | boolean | (number | string | (number | string)[])[])[] {
-    const { voters, votersOutgoing, learners, learnersNext, autoLeave } = this.#conf;
-    return [
-      this.#nextNodeId,
-      autoLeave,
-      [...voters],
-      [...votersOutgoing],
-      [...learners],
-      [...learnersNext],
-      [...this.#removedIds],
-      this.all().map(({ nodeId, peerId, nonce, name, address, machineVersion }) => {
-        return [nodeId, peerId, nonce, name, address, machineVersion];
-      }),
-    ];
-  }
-
   static import(values: {
     readonly nextNodeId: NodeId;
     readonly conf: ConfState;
-    readonly removedIds: NodeId[];
+    readonly removedIds: readonly NodeId[];
     readonly members: readonly MemberRecord[];
   }): MemberTable {
     const table = new MemberTable(values.conf);
     table.#nextNodeId = values.nextNodeId;
-    table.#removedIds = values.removedIds;
+    table.#removedIds = [...values.removedIds];
     for (const member of values.members) table.#members.set(member.nodeId, member);
     return table;
   }

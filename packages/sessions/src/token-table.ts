@@ -5,6 +5,7 @@ import {
   invalid,
   isTokenExpired,
   type Packed,
+  parts,
   type RevokeTokenCommand,
   type TokenInfo,
   type TokenRecord,
@@ -23,9 +24,7 @@ export class TokenTable {
   }
 
   export(): Packed {
-    const rows: Packed[] = [];
-    for (const token of this.#byName.values()) tokenRecordPart.write(token, rows);
-    return rows;
+    return parts.valuesOf(parts.each(tokenRecordPart), [...this.#byName.values()]);
   }
 
   get(name: string): TokenRecord | undefined {

@@ -3,8 +3,9 @@ import {
   decodeArray,
   type EventPlace,
   encodeArray,
-  encodeMetadata,
   isBefore,
+  metadataPart,
+  parts,
   placeAfter,
   RequestError,
   type SessionEvent,
@@ -231,7 +232,7 @@ describe('the event log', () => {
       ...pages.map((page) => {
         const value = encodeArray(
           page.map(({ revision, order, type, id, timeMs, metadata, data }) => {
-            return [revision, order, type, id, timeMs, encodeMetadata(metadata), data];
+            return [revision, order, type, id, timeMs, parts.valuesOf(metadataPart, metadata), data];
           }),
         );
         return { type: 'put', key: eventKey(eventKinds.change, page[0]?.revision ?? 0, 0), value } as const;

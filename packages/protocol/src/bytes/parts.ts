@@ -87,14 +87,17 @@ export function members<T extends object>(parts: { readonly [K in keyof T]-?: Pa
   };
 }
 
+/** The values that a part writes. */
+export function valuesOf<T>(part: Part<T>, value: T): Packed[] {
+  const values: Packed[] = [];
+  part.write(value, values);
+  return values;
+}
+
 /** An array of its own. */
 export function nested<T>(part: Part<T>): Part<T> {
   return {
-    write(value, to) {
-      const own: Packed[] = [];
-      part.write(value, own);
-      to.push(own);
-    },
+    write: (value, to) => void to.push(valuesOf(part, value)),
     read(from, name) {
       const own = from.list(name);
       const value = part.read(own, name);
@@ -126,14 +129,15 @@ export function each<T>(part: Part<T>, itemName = 'an item'): Part<readonly T[]>
   };
 }
 
+/** An array that has an array for each item. */
+export function rows<T>(part: Part<T>, itemName?: string): Part<readonly T[]> {
+  return nested(each(nested(part), itemName));
+}
+
 /** A body that is one array. */
-function body<T>(part: Part<T>, packLimits?: PackLimits): Codec<T> {
+export function body<T>(part: Part<T>, packLimits?: PackLimits): Codec<T> {
   return {
-    encode(value) {
-      const parts: Packed[] = [];
-      part.write(value, parts);
-      return encodeArray(parts);
-    },
+    encode: (value) => encodeArray(valuesOf(part, value)),
     decode(packed, what) {
       const fields = new Fields(decodeArray(packed, what, packLimits), what);
       const value = part.read(fields, what);

@@ -27,7 +27,7 @@ export function writeEvent(to: PackWriter, event: SessionEvent): void {
   else to.binary(event.data);
 }
 
-/** As `encodeMetadata` has it. */
+/** As `metadataPart` has it. */
 function writeMetadata(to: PackWriter, metadata: SessionMetadata): void {
   const { user, tags } = metadata;
   to.array(10);

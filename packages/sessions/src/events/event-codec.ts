@@ -2,11 +2,11 @@
 
 import {
   decodeArray,
-  decodeMetadata,
   type EventPlace,
   encodeArray,
   eventTypes,
   Fields,
+  metadataPart,
   type SessionEvent,
 } from '@holdfast/protocol';
 import { eventHeadsKey, eventKinds, rangeOf } from '../engine/keys.ts';
@@ -42,7 +42,7 @@ function decodeEvent(fields: Fields): SessionEvent {
     type: fields.choice('type', eventTypes),
     id: fields.text('id'),
     timeMs: fields.integer('timeMs'),
-    metadata: decodeMetadata(fields.list('metadata')),
+    metadata: metadataPart.read(fields.list('metadata'), 'metadata'),
     data: fields.bytesOrNull('data'),
   };
   fields.end();

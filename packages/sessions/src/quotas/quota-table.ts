@@ -2,6 +2,7 @@ import {
   type Fields,
   invalid,
   type Packed,
+  parts,
   type QuotaLimits,
   quotaLimitsPart,
   quotasMax,
@@ -37,9 +38,7 @@ export class QuotaTable {
 
   export(): Packed {
     return this.#quotas.map(({ limits, countingSince, sessions, sizeBytes, evictedTotal }) => {
-      const row: Packed[] = [];
-      quotaLimitsPart.write(limits, row);
-      return [...row, countingSince, sessions, sizeBytes, evictedTotal];
+      return [...parts.valuesOf(quotaLimitsPart, limits), countingSince, sessions, sizeBytes, evictedTotal];
     });
   }
 

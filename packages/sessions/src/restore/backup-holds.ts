@@ -3,7 +3,7 @@
  * long a hold lasts is measured in log time, alike on every node.
  */
 import { Threshold } from '@holdfast/base';
-import { type Fields, limits, type Packed } from '@holdfast/protocol';
+import { limits, parts } from '@holdfast/protocol';
 import type { LogIndex } from '@holdfast/raft';
 
 const holdMs = new Threshold('sessions.backupHoldMs', limits.backupHoldMs, [500, 5_000]);
@@ -29,17 +29,5 @@ export function heldIndices(holds: readonly BackupHold[], logTimeMs: number): re
     .sort((a, b) => a - b);
 }
 
-export function encodeHolds(holds: readonly BackupHold[]): Packed {
-  return holds.map(({ chainId, index, timeMs }) => [chainId, index, timeMs]);
-}
-
-/** @throws {RequestError} VALIDATION */
-export function decodeHolds(fields: Fields): readonly BackupHold[] {
-  const holds: BackupHold[] = [];
-  while (fields.left > 0) {
-    const hold = fields.list('hold');
-    holds.push({ chainId: hold.text('chainId'), index: hold.integer('index'), timeMs: hold.integer('timeMs') });
-    hold.end();
-  }
-  return holds;
-}
+const holdPart = parts.members<BackupHold>({ chainId: parts.text, index: parts.integer, timeMs: parts.integer });
+export const holdsPart = parts.rows(holdPart, 'hold');

@@ -1,4 +1,4 @@
-import { answer, boolean, each, integer, members, nested, request, text, textsOrNull } from '../../bytes/parts.ts';
+import { answer, boolean, integer, members, request, rows, text, textsOrNull } from '../../bytes/parts.ts';
 import { query } from '../definition.ts';
 
 /** Hashes of every node at one applied index; `shardHashes` null for a node that did not answer. */
@@ -17,7 +17,7 @@ export const check = query({
   answer: answer<CheckReport>({
     appliedIndex: integer,
     equal: boolean,
-    nodes: nested(each(nested(members({ name: text, shardHashes: textsOrNull })))),
+    nodes: rows(members({ name: text, shardHashes: textsOrNull })),
   }),
   isLinearizable: () => false,
 });

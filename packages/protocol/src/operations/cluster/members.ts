@@ -1,4 +1,4 @@
-import { answer, choice, each, integer, members as membersOf, nested, request, text } from '../../bytes/parts.ts';
+import { answer, choice, integer, members as membersOf, request, rows, text } from '../../bytes/parts.ts';
 import { query } from '../definition.ts';
 
 export interface MemberInfo {
@@ -14,18 +14,14 @@ export interface MemberList {
 
 /** The answer of all operations that tell who is in. */
 export const memberListAnswer = answer<MemberList>({
-  items: nested(
-    each(
-      nested(
-        membersOf<MemberInfo>({
-          nodeId: integer,
-          name: text,
-          peerId: text,
-          address: text,
-          role: choice('voter', 'learner'),
-        }),
-      ),
-    ),
+  items: rows(
+    membersOf<MemberInfo>({
+      nodeId: integer,
+      name: text,
+      peerId: text,
+      address: text,
+      role: choice('voter', 'learner'),
+    }),
   ),
 });
 

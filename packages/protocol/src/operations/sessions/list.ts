@@ -1,13 +1,13 @@
 import {
   answer,
   bytesOrNull,
-  each,
   flag,
   integer,
   members,
   nested,
   type Part,
   request,
+  rows,
   text,
   textOrNull,
 } from '../../bytes/parts.ts';
@@ -59,6 +59,6 @@ export const list = query({
     }
     if (cursor !== null) checkText(cursor, 'the cursor', limits.cursorBytesMax);
   },
-  answer: answer<ListPage>({ cursor: textOrNull, items: nested(each(nested(item))) }),
+  answer: answer<ListPage>({ cursor: textOrNull, items: rows(item) }),
   isLinearizable: () => true,
 });

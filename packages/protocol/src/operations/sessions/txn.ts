@@ -1,7 +1,7 @@
 import { encodeValue } from '../../bytes/encode-value.ts';
 import type { Fields } from '../../bytes/fields.ts';
 import type { Packed } from '../../bytes/pack.ts';
-import { answer, boolean, each, nested, type Part, request } from '../../bytes/parts.ts';
+import { answer, boolean, each, nested, type Part, request, rows } from '../../bytes/parts.ts';
 import { storedName } from '../../bytes/stored-text.ts';
 import { excerpt } from '../../bytes/text.ts';
 import { invalid, RequestError } from '../../errors.ts';
@@ -78,7 +78,7 @@ export const txn = write({
     return [...new Set([...guards.map(({ id }) => id), ...ids])];
   },
   request: request<TxnCommand>('txn', {
-    guards: nested(each(nested({ write: writeGuard, read: readGuard }), 'a guard')),
+    guards: rows({ write: writeGuard, read: readGuard }, 'a guard'),
     thenDo: nested(each(txnOperation)),
     elseDo: nested(each(txnOperation)),
   }),

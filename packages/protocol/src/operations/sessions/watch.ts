@@ -2,15 +2,14 @@ import {
   answer,
   bytesOrNull,
   choice,
-  each,
   flag,
   integer,
   members,
-  nested,
   nestedOrNull,
   optional,
   type Part,
   request,
+  rows,
   text,
   textOrNull,
 } from '../../bytes/parts.ts';
@@ -101,6 +100,6 @@ export const watch = query({
       );
     }
   },
-  answer: answer<EventPage>({ next: place, events: nested(each(nested(event))) }),
+  answer: answer<EventPage>({ next: place, events: rows(event) }),
   isLinearizable: () => true,
 });

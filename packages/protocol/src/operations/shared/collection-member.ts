@@ -1,4 +1,4 @@
-import { bytes, each, members, nested, type Part } from '../../bytes/parts.ts';
+import { bytes, members, type Part, rows } from '../../bytes/parts.ts';
 import type { CollectionMember } from '../../collection.ts';
 
 /** As text, because numbers in a body are finite and lose the sign of zero. */
@@ -11,6 +11,4 @@ const score: Part<number> = {
   },
 };
 
-export const collectionMembers: Part<readonly CollectionMember[]> = nested(
-  each(nested(members<CollectionMember>({ name: bytes, value: bytes, score }))),
-);
+export const collectionMembers = rows(members<CollectionMember>({ name: bytes, value: bytes, score }));

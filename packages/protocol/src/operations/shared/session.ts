@@ -1,6 +1,3 @@
-/** What a session is, as answers and events tell it. Times are milliseconds since 1970 in the cluster's log time. */
-import type { Fields } from '../../bytes/fields.ts';
-import type { Packed } from '../../bytes/pack.ts';
 import { integer, integerOrNull, members, type Part, textOrNull, texts } from '../../bytes/parts.ts';
 
 export interface SessionMetadata {
@@ -42,14 +39,3 @@ export const metadata: Part<SessionMetadata> = members({
   user: textOrNull,
   tags: texts,
 });
-
-export function encodeMetadata(value: SessionMetadata): Packed[] {
-  const parts: Packed[] = [];
-  metadata.write(value, parts);
-  return parts;
-}
-
-/** @throws {RequestError} VALIDATION */
-export function decodeMetadata(fields: Fields): SessionMetadata {
-  return metadata.read(fields, 'metadata');
-}
