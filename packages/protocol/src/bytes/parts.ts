@@ -24,7 +24,7 @@ export interface Part<T> {
   read(from: Fields, name: string): T;
 }
 
-function single<T extends Packed>(read: (from: Fields, name: string) => T): Part<T> {
+export function single<T extends Packed>(read: (from: Fields, name: string) => T): Part<T> {
   return { write: (value, to) => void to.push(value), read };
 }
 
@@ -135,7 +135,7 @@ export function rows<T>(part: Part<T>, itemName?: string): Part<readonly T[]> {
 }
 
 /** A body that is one array. */
-export function body<T>(part: Part<T>, packLimits?: PackLimits): Codec<T> {
+function body<T>(part: Part<T>, packLimits?: PackLimits): Codec<T> {
   return {
     encode: (value) => encodeArray(valuesOf(part, value)),
     decode(packed, what) {

@@ -2,6 +2,7 @@
 
 import { Fields } from '../bytes/fields.ts';
 import { decodeArray, encodeArray, malformed } from '../bytes/pack.ts';
+import * as parts from '../bytes/parts.ts';
 import { type Failure, unsupportedFormat } from '../errors.ts';
 import { decodeFailure, encodeFailure } from './failure-codec.ts';
 import { type FrameKind, frameKind, frameKinds, frameVersion } from './frames.ts';
@@ -33,26 +34,24 @@ export function offersExtended(nonce: Uint8Array): boolean {
   return extendedMarker.equals(nonce.subarray(0, extendedMarker.length));
 }
 
+const versionPart = parts.single((from, name) => checkVersion(from.integer(name)));
+const noncePart = exactly(nonceBytes, 'the nonce');
+
+const helloPart = parts.members<Hello>({
+  protocolVersion: versionPart,
+  clientId: exactly(clientIdBytes, 'the client id'),
+  bornMs: parts.integerOrNull,
+  clusterId: parts.textOrNull,
+  nonce: noncePart,
+});
+
 export function encodeHello(hello: Hello): Uint8Array {
-  return frame(
-    'hello',
-    encodeArray([hello.protocolVersion, hello.clientId, hello.bornMs, hello.clusterId, hello.nonce]),
-  );
+  return frame('hello', encodeArray(parts.valuesOf(helloPart, hello)));
 }
 
 /** @throws {RequestError} UPGRADE_REQUIRED, VALIDATION */
 export function decodeHello(bytes: Uint8Array): Hello {
-  const fields = open(bytes, 'hello');
-  checkVersion(fields.integer('protocolVersion'));
-  const hello: Hello = {
-    protocolVersion,
-    clientId: exactly(fields.bytes('clientId'), clientIdBytes, 'the client id'),
-    bornMs: fields.integerOrNull('bornMs'),
-    clusterId: fields.textOrNull('clusterId'),
-    nonce: exactly(fields.bytes('nonce'), nonceBytes, 'the nonce'),
-  };
-  fields.end();
-  return hello;
+  return decode(bytes, 'hello', helloPart);
 }
 
 export function encodeChallenge({ clusterId, nonce }: Challenge): Uint8Array {
@@ -65,7 +64,7 @@ export function encodeChallenge({ clusterId, nonce }: Challenge): Uint8Array {
  */
 export function decodeChallenge(bytes: Uint8Array): Challenge {
   const fields = open(bytes, 'challenge');
-  return { clusterId: fields.text('clusterId'), nonce: exactly(fields.bytes('nonce'), nonceBytes, 'the nonce') };
+  return { clusterId: fields.text('clusterId'), nonce: noncePart.read(fields, 'nonce') };
 }
 
 export function encodeAuthenticate({ proofs, extensions }: Authenticate): Uint8Array {
@@ -82,7 +81,7 @@ export function decodeAuthenticate(bytes: Uint8Array): Authenticate {
     const item = list.list('a proof');
     const tokenName = item.textOrNull('tokenName');
     if (tokenName !== null && !isTokenName(tokenName)) throw item.wrong('tokenName', 'a token name');
-    return { tokenName, proof: exactly(item.bytes('proof'), nonceBytes, 'the proof') };
+    return { tokenName, proof: exactly(nonceBytes, 'the proof').read(item, 'proof') };
   });
   const extensions = readExtensions(fields);
   fields.end();
@@ -101,44 +100,26 @@ function readExtensions(fields: Fields): Extensions {
   return Object.fromEntries(entries);
 }
 
+const welcomePart = parts.members<Welcome>({
+  protocolVersion: versionPart,
+  clusterId: parts.text,
+  name: parts.text,
+  logTimeMs: parts.integer,
+  leader: parts.textOrNull,
+  members: parts.rows(parts.members({ name: parts.text, address: parts.text, peerId: parts.text }), 'a member'),
+  nonce: noncePart,
+  tokenRequired: parts.boolean,
+  proof: parts.bytesOrNull,
+  extensions: parts.trailing({ write: (value, to) => void to.push(Object.entries(value)), read: readExtensions }),
+});
+
 export function encodeWelcome(welcome: Welcome): Uint8Array {
-  return frame(
-    'welcome',
-    encodeArray([
-      welcome.protocolVersion,
-      welcome.clusterId,
-      welcome.name,
-      welcome.logTimeMs,
-      welcome.leader,
-      welcome.members.map((member) => [member.name, member.address, member.peerId]),
-      welcome.nonce,
-      welcome.tokenRequired,
-      welcome.proof,
-      ...(welcome.extensions === undefined ? [] : [Object.entries(welcome.extensions)]),
-    ]),
-  );
+  return frame('welcome', encodeArray(parts.valuesOf(welcomePart, welcome)));
 }
 
 /** @throws {RequestError} UPGRADE_REQUIRED, VALIDATION */
 export function decodeWelcome(bytes: Uint8Array): Welcome {
-  const fields = open(bytes, 'welcome');
-  checkVersion(fields.integer('protocolVersion'));
-  const clusterId = fields.text('clusterId');
-  const name = fields.text('name');
-  const logTimeMs = fields.integer('logTimeMs');
-  const leader = fields.textOrNull('leader');
-  const members: { name: string; address: string; peerId: string }[] = [];
-  for (const list = fields.list('members'); list.left > 0; ) {
-    const member = list.list('a member');
-    members.push({ name: member.text('name'), address: member.text('address'), peerId: member.text('peerId') });
-    member.end();
-  }
-  const nonce = exactly(fields.bytes('nonce'), nonceBytes, 'the nonce');
-  const tokenRequired = fields.boolean('tokenRequired');
-  const proof = fields.bytesOrNull('proof');
-  const extended = fields.left > 0 && { extensions: readExtensions(fields) };
-  fields.end();
-  return { protocolVersion, clusterId, name, logTimeMs, leader, members, nonce, tokenRequired, proof, ...extended };
+  return decode(bytes, 'welcome', welcomePart);
 }
 
 /** The client's answer to a welcome that requires a token. */
@@ -148,10 +129,7 @@ export function encodeProof(proof: Uint8Array): Uint8Array {
 
 /** @throws {RequestError} UPGRADE_REQUIRED, VALIDATION */
 export function decodeProof(bytes: Uint8Array): Uint8Array {
-  const fields = open(bytes, 'proof');
-  const proof = fields.bytes('proof');
-  fields.end();
-  return proof;
+  return decode(bytes, 'proof', parts.bytes);
 }
 
 /**
@@ -199,12 +177,22 @@ function open(bytes: Uint8Array, kind: FrameKind): Fields {
   return new Fields(decodeArray(bytes.subarray(2), what), what);
 }
 
-function checkVersion(version: number): void {
-  if (version === protocolVersion) return;
+function decode<T>(bytes: Uint8Array, kind: FrameKind, part: parts.Part<T>): T {
+  const fields = open(bytes, kind);
+  const value = part.read(fields, kind);
+  fields.end();
+  return value;
+}
+
+function checkVersion(version: number): typeof protocolVersion {
+  if (version === protocolVersion) return version;
   throw unsupportedFormat(`the peer uses protocol version ${version}; the supported version is ${protocolVersion}`);
 }
 
-function exactly(bytes: Uint8Array, sizeBytes: number, what: string): Uint8Array {
-  if (bytes.length !== sizeBytes) throw malformed(what, `it has ${bytes.length} bytes, not ${sizeBytes}`);
-  return bytes;
+function exactly(sizeBytes: number, what: string): parts.Part<Uint8Array> {
+  return parts.single((from, name) => {
+    const bytes = from.bytes(name);
+    if (bytes.length !== sizeBytes) throw malformed(what, `it has ${bytes.length} bytes, not ${sizeBytes}`);
+    return bytes;
+  });
 }
