@@ -20,5 +20,5 @@ export function changedIdsOf(command: Command): readonly string[] | undefined {
   const definition = definitionOf(command.type);
   if (definition.kind === 'system write') return definition.changedIdsOf?.(command);
   if (definition.kind === 'query' || definition.keys !== 'named') return undefined;
-  return affectedUsers(command as ClientCommand).length === 0 ? definition.idsOf(command) : undefined;
+  return affectedUsers(command as ClientCommand).length === 0 ? definition.idsOf?.(command) : undefined;
 }

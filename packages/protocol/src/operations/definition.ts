@@ -27,6 +27,8 @@ interface Protected<R> {
    * - `none`.
    */
   readonly keys: 'named' | 'filter' | 'user' | 'token' | 'all' | 'none';
+  /** The sessions that it names, also for callers that keep writes on one session in order. Required with `named`. */
+  readonly idsOf?: (request: R) => readonly string[];
 }
 
 /** What clients can write. It goes through the log, and every node applies it at the same place, wholly or not at all. */
@@ -38,8 +40,6 @@ export interface Write<R extends { readonly type: string }, A> extends Definitio
   readonly sinceOf?: (request: R) => number;
   /** Whether there may be more data afterwards: then it is refused while disks are nearly full. */
   readonly grows: boolean;
-  /** The sessions that it names, for callers that keep writes on one session in order. */
-  readonly idsOf: (request: R) => readonly string[];
   /** What its answer takes that the cluster keeps for a retry. Default: little, by the limits of its parts. */
   readonly kept?: {
     readonly bytesOf: (answer: A) => number;
@@ -51,8 +51,6 @@ export interface Write<R extends { readonly type: string }, A> extends Definitio
 /** What goes round the log. */
 export interface Query<R extends { readonly type: string }, A> extends Definition<R, A>, Protected<R> {
   readonly kind: 'query';
-  /** The sessions that it names. */
-  readonly idsOf?: (request: R) => readonly string[];
   /**
    * Whether the answer must include every write that was acknowledged before it was asked for. If not, the asked node tells
    * what it sees.
@@ -74,16 +72,16 @@ export interface SystemWrite<R extends { readonly type: string }, A> extends Def
   readonly changedIdsOf?: (request: R) => readonly string[];
 }
 
-export function write<R extends { readonly type: string }, A>(definition: Omit<Write<R, A>, 'kind'>): Write<R, A> {
+export function write<R extends { readonly type: string }, A>(
+  definition: Omit<Write<R, A>, 'kind'> & NamesItsKeys<'user' | 'all' | 'none'>,
+): Write<R, A> {
   return { kind: 'write', ...definition };
 }
 
-type NamesItsKeys =
-  | { readonly keys: 'filter' | 'token' | 'all' | 'none' }
-  | { readonly keys: 'named'; readonly idsOf: object };
+type NamesItsKeys<Others> = { readonly keys: Others } | { readonly keys: 'named'; readonly idsOf: object };
 
 export function query<R extends { readonly type: string }, A>(
-  definition: Omit<Query<R, A>, 'kind'> & NamesItsKeys,
+  definition: Omit<Query<R, A>, 'kind'> & NamesItsKeys<'filter' | 'token' | 'all' | 'none'>,
 ): Query<R, A> {
   return { kind: 'query', ...definition };
 }

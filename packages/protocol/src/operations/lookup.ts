@@ -63,11 +63,6 @@ export function isQueryCode(operationCode: number): boolean {
   return byCode[operationCode]?.kind === 'query';
 }
 
-/** A command that only the cluster itself proposes. */
-export function isSystemCommandCode(operationCode: number): boolean {
-  return byCode[operationCode]?.kind === 'system write';
-}
-
 /** Whether a request changes anything: writes carry an identity and go through the log. */
 export function isWrite(request: Request | Command): request is Command {
   return definitionOf(request.type).kind !== 'query';
@@ -100,7 +95,7 @@ export function versionNeededBy(operationCode: number, body: Uint8Array): number
 /** The ids of sessions that a client's command names, for callers that keep writes on one session in order. */
 export function idsOf(command: ClientCommand): readonly string[] {
   const definition = definitionOf(command.type);
-  return definition.kind === 'write' ? definition.idsOf(command) : [];
+  return definition.kind === 'write' ? (definition.idsOf?.(command) ?? []) : [];
 }
 
 /**

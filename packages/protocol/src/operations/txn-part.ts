@@ -9,6 +9,7 @@ export type Shape = Readonly<Record<string, Kind>>;
 /** A write as it stands in a transaction that an application gives: values instead of bytes, and only what is not the default. */
 export interface TxnPart<R extends { readonly type: string }, A, W extends { readonly type: R['type'] }>
   extends Write<R, A> {
+  readonly idsOf: (request: R) => readonly string[];
   readonly shape: Shape;
   readonly commandOf: (write: W) => R;
 }

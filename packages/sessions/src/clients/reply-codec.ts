@@ -6,8 +6,7 @@ import {
   encodeAnswer,
   encodeFailure,
   type Failure,
-  isClientCommandCode,
-  isSystemCommandCode,
+  isQueryCode,
   keptBytesOf,
   legacyLimits,
   operationCodes,
@@ -46,10 +45,10 @@ export function writeReply(to: PackWriter, reply: Reply): void {
  */
 export function decodeReply(code: number, body: Uint8Array): Reply {
   if (code === failureCode) return body.length === 0 ? droppedReply : { ok: false, failure: decodeFailure(body) };
-  if (!isClientCommandCode(code) && !isSystemCommandCode(code)) {
+  const operation = operationOf(code) as CommandType | undefined;
+  if (operation === undefined || isQueryCode(code)) {
     throw unsupportedFormat(`a cached reply has unknown operation code ${code}`);
   }
-  const operation = operationOf(code) as CommandType;
   return { ok: true, operation, answer: decodeAnswer(operation, body) };
 }
 

@@ -134,7 +134,6 @@ export const backupHold = write({
   keys: 'all',
   since: 1,
   grows: true,
-  idsOf: () => [],
   request: request<BackupHoldCommand>('backup-hold', { chainId: text, index: integer }),
   check({ chainId, index }) {
     checkText(chainId, 'the id of the backup', limits.nameBytesMax);
@@ -157,7 +156,6 @@ export const backupRelease = write({
   keys: 'all',
   since: 1,
   grows: false,
-  idsOf: () => [],
   request: request<BackupReleaseCommand>('backup-release', { chainId: text }),
   check: ({ chainId }) => checkText(chainId, 'the id of the backup', limits.nameBytesMax),
   answer: answer<{ readonly released: boolean }>({ released: boolean }),

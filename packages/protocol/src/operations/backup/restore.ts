@@ -43,7 +43,6 @@ export const restoreBegin = write({
   keys: 'all',
   since: 1,
   grows: true,
-  idsOf: () => [],
   request: request<RestoreBeginCommand>('restore-begin', {
     restoreId: text,
     mode: choice('replace', 'merge'),
@@ -72,7 +71,6 @@ export const restoreCopy = write({
   keys: 'all',
   since: 5,
   grows: true,
-  idsOf: () => [],
   request: request<RestoreCopyCommand>('restore-copy', { restoreId: text }),
   check: ({ restoreId }) => checkRestoreId(restoreId),
   answer: answer<{ readonly isDone: boolean }>({ isDone: boolean }),
@@ -95,7 +93,6 @@ export const restoreChunk = write({
   keys: 'all',
   since: 1,
   grows: true,
-  idsOf: () => [],
   request: request<RestoreChunkCommand>('restore-chunk', { restoreId: text, number: integer, chunk: bytes }),
   check({ restoreId, number, chunk }) {
     checkRestoreId(restoreId);
@@ -124,7 +121,6 @@ export const restoreCommit = write({
   keys: 'all',
   since: 1,
   grows: true,
-  idsOf: () => [],
   request: request<RestoreCommitCommand>('restore-commit', {
     restoreId: text,
     chunks: integer,
@@ -150,7 +146,6 @@ export const restoreDrop = write({
   keys: 'all',
   since: 1,
   grows: false,
-  idsOf: () => [],
   request: request<RestoreDropCommand>('restore-drop', { restoreId: text }),
   check: ({ restoreId }) => checkRestoreId(restoreId),
   answer: answer<{ readonly dropped: boolean }>({ dropped: boolean }),

@@ -37,33 +37,26 @@ export const stepDown = query({
   isLinearizable: () => false,
 });
 
+const memberChange = { access: 'admin', keys: 'none', answer: memberListAnswer, isLinearizable: () => false } as const;
+
 /** Answers the members that are left. */
 export const removeMember = query({
   type: 'remove-member',
   code: 81,
-  access: 'admin',
-  keys: 'none',
+  ...memberChange,
   request: request<RemoveMemberQuery>('remove-member', { nodeId: integer }),
-  answer: memberListAnswer,
-  isLinearizable: () => false,
 });
 
 export const replaceMember = query({
   type: 'replace-member',
   code: 82,
-  access: 'admin',
-  keys: 'none',
+  ...memberChange,
   request: request<ReplaceMemberQuery>('replace-member', { oldId: integer, newId: integer }),
-  answer: memberListAnswer,
-  isLinearizable: () => false,
 });
 
 export const promoteMember = query({
   type: 'promote-member',
   code: 83,
-  access: 'admin',
-  keys: 'none',
+  ...memberChange,
   request: request<PromoteMemberQuery>('promote-member', { nodeId: integer }),
-  answer: memberListAnswer,
-  isLinearizable: () => false,
 });

@@ -53,7 +53,6 @@ export const setQuota = write({
   since: quotasSince,
   // A flood that has filled the disks is the time to set one.
   grows: false,
-  idsOf: () => [],
   request: request<SetQuotaCommand>('set-quota', limitParts),
   check({ prefix, db, sessionsMax, sizeBytesMax, evictAfterMs }) {
     checkScope(prefix === '' ? null : prefix, db);

@@ -72,7 +72,6 @@ export const createToken = write({
   since: 3,
   // The table is small and bounded, and a leaked token must be replaceable while disks are full.
   grows: false,
-  idsOf: () => [],
   request: request<CreateTokenCommand>('create-token', { ...rights, validMs: integerOrNull, ...verifier }),
   check(command) {
     const { name, validMs, storedKey, serverKey } = command;
@@ -95,7 +94,6 @@ export const revokeToken = write({
   keys: 'none',
   since: 3,
   grows: false,
-  idsOf: () => [],
   request: request<RevokeTokenCommand>('revoke-token', { name: text }),
   check: ({ name }) => checkName(name),
   answer: answer<{ readonly revoked: boolean }>({ revoked: boolean }),

@@ -17,7 +17,6 @@ export const deleteByUser = write({
   keys: 'user',
   since: 1,
   grows: false,
-  idsOf: () => [],
   request: request<DeleteByUserCommand>('delete-by-user', { user: text }),
   check: ({ user }) => checkText(user, 'the user', limits.userBytesMax),
   /** `left`: sessions of the user beyond those that one command can find, or may end; delete them by a list. */

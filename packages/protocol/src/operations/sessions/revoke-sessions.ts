@@ -19,7 +19,6 @@ export const revokeSessions = write({
   keys: 'user',
   since: 4,
   grows: false,
-  idsOf: () => [],
   request: request<RevokeSessionsCommand>('revoke-sessions', { user: text, prefix: text }),
   check({ user, prefix }) {
     checkText(user, 'the user', limits.userBytesMax);
