@@ -3,10 +3,8 @@
  * so nothing is allocated for any of them. `decodeArray` reads them, and so does `PackReader`.
  */
 import { ByteBuffer } from '@holdfast/base';
-import { shortTextMax } from './bytes.ts';
+import { setText } from '@holdfast/protocol';
 import { invariant } from './invariant.ts';
-
-const encoder = new TextEncoder();
 
 export class PackWriter extends ByteBuffer {
   /** An array of less than 65,536 values, which follow; in the form that `encodeArray` gives it. */
@@ -59,19 +57,10 @@ export class PackWriter extends ByteBuffer {
 
   /** Of less than 64 KiB, as ids, users and tags are. */
   text(value: string): void {
-    const characters = value.length;
-    this.reserve(3 + 3 * characters);
+    this.reserve(3 + 3 * value.length);
     const { bytes } = this;
     const start = this.length + 3;
-    let end = start;
-    for (let i = 0; i < characters; i++) {
-      const code = value.charCodeAt(i);
-      if (code >= 0x80 || characters > shortTextMax) {
-        end = start + encoder.encodeInto(value, bytes.subarray(start)).written;
-        break;
-      }
-      bytes[end++] = code;
-    }
+    const end = setText(bytes, start, value);
     invariant(end - start <= 0xffff, 'the length of a string fits into 16 bits');
     bytes[start - 3] = 0xda;
     this.view.setUint16(start - 2, end - start);

@@ -78,9 +78,7 @@ export class Fields {
   }
 
   textsOrNull(name: string): string[] | null {
-    if (this.#values[this.#at] !== null) return this.texts(name);
-    this.#at += 1;
-    return null;
+    return this.skipNull() ? null : this.texts(name);
   }
 
   /** Passes over the next value if it is null. */
@@ -103,9 +101,7 @@ export class Fields {
   }
 
   listOrNull(name: string): Fields | null {
-    if (this.#values[this.#at] !== null) return this.list(name);
-    this.#at += 1;
-    return null;
+    return this.skipNull() ? null : this.list(name);
   }
 
   /** One of a few texts. */
@@ -117,9 +113,7 @@ export class Fields {
   }
 
   choiceOrNull<const T extends string>(name: string, choices: readonly T[]): T | null {
-    if (this.#values[this.#at] !== null) return this.choice(name, choices);
-    this.#at += 1;
-    return null;
+    return this.skipNull() ? null : this.choice(name, choices);
   }
 
   /** Refuses values that this version does not know. */

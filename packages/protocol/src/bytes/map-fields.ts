@@ -7,7 +7,7 @@ import { invalid, type RequestError, tooLarge } from '../errors.ts';
 import { checkItems } from '../limits/check-items.ts';
 import { limits } from '../limits/limits.ts';
 import { textAt } from './in-place.ts';
-import { type ParseCount, readLength, scanValue } from './pack.ts';
+import { type ParseCount, readLength, scan, scanValue } from './pack.ts';
 import { passingBytes } from './passing-bytes.ts';
 
 /** One level less than session data may have: the map around the fields is a level too. */
@@ -41,9 +41,7 @@ export function readFields(data: Uint8Array, count?: ParseCount & { fields: numb
 
 /** What is wrong with bytes that should be the value of one field; undefined when they are sound. */
 export function fieldValueProblem(value: Uint8Array): string | undefined {
-  const end = scanValue(value, 0, fieldLimits);
-  if (typeof end === 'string') return end;
-  return end === value.length ? undefined : 'there are bytes after its end';
+  return scan(value, fieldLimits);
 }
 
 /**
@@ -74,7 +72,8 @@ export function spliceFields(
   if (keptFrom !== undefined) parts.push(data.subarray(keptFrom));
   for (const [name, value] of changes) {
     if (value === undefined || fields.has(name)) continue;
-    parts.push(encodeText(name), value);
+    const key = Buffer.from(name);
+    parts.push(new Uint8Array(textHead(key.length)), key, value);
     count += 1;
   }
   return join(encodeMapHead(count), parts, sizeBytesMax);
@@ -139,16 +138,6 @@ export function textHead(length: number): readonly number[] {
   if (length <= 0xff) return [0xd9, length];
   if (length <= 0xffff) return [0xda, length >>> 8, length & 0xff];
   return [0xdb, length >>> 24, (length >>> 16) & 0xff, (length >>> 8) & 0xff, length & 0xff];
-}
-
-function encodeText(text: string): Uint8Array {
-  const bytes = Buffer.from(text);
-  const { length } = bytes;
-  const head = textHead(length);
-  const encoded = new Uint8Array(head.length + length);
-  encoded.set(head);
-  encoded.set(bytes, head.length);
-  return encoded;
 }
 
 function notFields(problem: string): RequestError {

@@ -2,6 +2,8 @@
  * A collection as native clients see it: a hash is a map, a set or list is an array, and a sorted set is an array of
  * [member, score] pairs. A hash or set gives the same value as if it were stored in one record.
  */
+
+import { copyBytes } from '@holdfast/base';
 import { legacyLimits, limits, textAt, tooLarge } from '@holdfast/protocol';
 import { viewOf } from '../bytes.ts';
 import type { SessionRecord } from '../types.ts';
@@ -45,9 +47,10 @@ function encode({ kind, size, sizeBytes, members, pager }: PagedCollection): Uin
   const view = viewOf(data);
   let end = writeHeader(view, kind === 'hash', size);
   const append = (leaf: Page, at: number, part: Part): void => {
+    const start = leaf.startOf(at, part);
     const length = leaf.lengthOf(at, part);
     if (length > shortBytesMax) data.set(pager.content(leaf, at, part), end);
-    else copy(leaf.buffer, leaf.startOf(at, part), length, data, end);
+    else copyBytes(leaf.buffer, start, start + length, data, end);
     end += length;
   };
   const starts = new Uint32Array(size + 1).fill(sizeBytes);
@@ -74,11 +77,6 @@ function encode({ kind, size, sizeBytes, members, pager }: PagedCollection): Uin
   return reordered(data, starts, sortedIndices(scores, pager.head.nextSequence));
 }
 
-function copy(source: Uint8Array, from: number, length: number, target: Uint8Array, to: number): void {
-  if (length > shortBytesMax) target.set(source.subarray(from, from + length), to);
-  else for (let i = 0; i < length; i++) target[to + i] = source[from + i] as number;
-}
-
 function writeHeader(view: DataView, isMap: boolean, size: number): number {
   if (size <= 0x0f) {
     view.setUint8(0, (isMap ? 0x80 : 0x90) | size);
@@ -101,7 +99,7 @@ function reordered(data: Uint8Array, starts: Uint32Array, order: Uint32Array): U
     const index = order[i] as number;
     const start = starts[index] as number;
     const length = (starts[index + 1] as number) - start;
-    copy(data, start, length, result, end);
+    copyBytes(data, start, start + length, result, end);
     end += length;
   }
   return result;

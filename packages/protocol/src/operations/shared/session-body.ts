@@ -25,11 +25,7 @@ export const sessionAnswer: Codec<Session> = { encode: encodeSessionBody, decode
 export const metadataAnswer: Codec<SessionMetadata> = { encode: encodeMetadataBody, decode: decodeMetadataBody };
 
 function encodeMetadataBody(metadata: SessionMetadata): Uint8Array {
-  return encode('', metadata, noData);
-}
-
-function encodeSessionBody({ id, data, metadata }: Session): Uint8Array {
-  return encode(id, metadata, data);
+  return encodeSessionBody({ id: '', data: noData, metadata });
 }
 
 /** @throws {RequestError} VALIDATION */
@@ -58,7 +54,7 @@ function decodeSessionBody(bytes: Uint8Array, what: string): Session {
   return { id, data, metadata };
 }
 
-function encode(id: string, metadata: SessionMetadata, data: Uint8Array): Uint8Array {
+function encodeSessionBody({ id, data, metadata }: Session): Uint8Array {
   const { user, tags, expiresAt, ttlMs, lifetimeMs } = metadata;
   const set =
     (expiresAt === null ? 0 : flags.expires) |
