@@ -6,7 +6,7 @@ export { newCollection, openCollection } from './collections/paged-collection.ts
 export { deferral } from './commands/entry-budget.ts';
 export { legacyRefusal } from './commands/legacy-refusals.ts';
 export type { Overlay } from './commands/overlay.ts';
-export type { EventLogOptions, EventPageBounds } from './events/event-log.ts';
+export type { EventPageBounds } from './events/event-log.ts';
 export { shardOf } from './hash.ts';
 export { secretParts } from './legacy/row-keys.ts';
 export { hasRowLayout, readEventRows, rowSnapshot } from './legacy/row-reader.ts';

@@ -83,7 +83,7 @@ export class SessionMachine {
     const contents = new Contents(store, state);
     const { records, rosters } = contents.live;
     this.#records = records;
-    this.#events = new EventLog(state.revision, events, options.events);
+    this.#events = new EventLog(state.revision, events);
     const tombstones = new Tombstones(store.tables.tombstones);
     const staging = new RestoreStaging(store.tables.system);
     const kept = { state, records, rosters, events: this.#events, tombstones, contents };

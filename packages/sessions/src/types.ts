@@ -3,7 +3,6 @@
 import type { BatchHeader, Command, CommandType, Failure, RequestIdentity } from '@holdfast/protocol';
 import type { ConfState, LogIndex, NodeId, Term } from '@holdfast/raft';
 import type { BlockOptions } from './blocks/block-io.ts';
-import type { EventLogOptions } from './events/event-log.ts';
 import type { MachineVersions } from './versions.ts';
 
 /** A session as the cluster keeps it. Never changed: a change makes a new one. Times are ms since 1970, log time. */
@@ -117,8 +116,6 @@ export interface SessionMachineOptions {
   readonly hashBytes: (bytes: Uint8Array, seed: number) => number;
   /** Makes list cursors of this cluster recognisable: its cluster id. */
   readonly cursorSecret?: string;
-  /** How far back the event log reaches. */
-  readonly events?: EventLogOptions;
   /** Lets other work run between two slices of a long job. Default: a turn of the microtask queue. */
   readonly yieldTurn?: () => Promise<void>;
   /** Smaller sizes let tests reach many blocks and compactions with little data. */

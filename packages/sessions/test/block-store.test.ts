@@ -3,6 +3,7 @@ import { AccessRows, type Command, type ListFilter } from '@holdfast/protocol';
 import { finish, hashId } from '../src/hash.ts';
 import { isLive, metadataOf, SessionMachine, shardOf } from '../src/index.ts';
 import { loadMachine } from '../src/machine-loader.ts';
+import { itWithEvents } from './event-bounds.ts';
 import { allDueIds, Driven, each, openMachine, options, sessionOf, store, takeSnapshot } from './harness.ts';
 import { reachableKeys } from './stored-tables.ts';
 import { TinyEngine } from './tiny-engine.ts';
@@ -44,7 +45,6 @@ async function compareWithMemory(seed: number): Promise<void> {
     blocks,
     memoryBytes: pick([0, 4_000, 1e6]),
     yieldTurn: turn,
-    events: { eventsMax: 4, touchesMax: 4 },
   };
   const model = await Driven.open({ shards });
   let engine = new TinyEngine();
@@ -118,17 +118,20 @@ async function compareWithMemory(seed: number): Promise<void> {
 }
 
 describe('the block store', () => {
-  it('matches a machine in memory through checkpoints, compactions, hash collisions and crashes', async () => {
-    for (const group of colliding) assert.equal(new Set(group.map(hashId)).size, 1);
-    for (let seed = 1; seed <= 8; seed += 1) {
-      await compareWithMemory(seed).catch((cause: unknown) => {
-        throw new Error(`seed ${seed} failed`, { cause });
-      });
-    }
-  });
+  itWithEvents({ eventsMax: 4, touchesMax: 4 })(
+    'matches a machine in memory through checkpoints, compactions, hash collisions and crashes',
+    async () => {
+      for (const group of colliding) assert.equal(new Set(group.map(hashId)).size, 1);
+      for (let seed = 1; seed <= 8; seed += 1) {
+        await compareWithMemory(seed).catch((cause: unknown) => {
+          throw new Error(`seed ${seed} failed`, { cause });
+        });
+      }
+    },
+  );
 
   const many = Array.from({ length: 600 }, (_, i) => `s${i}`);
-  const tuning = { blocks: { ...blocks, segmentBytes: 8_192 }, events: { eventsMax: 0 } };
+  const tuning = { blocks: { ...blocks, segmentBytes: 8_192 } };
   async function filled(): Promise<Driven> {
     const node = await Driven.open(tuning);
     node.applyAll(
@@ -139,7 +142,7 @@ describe('the block store', () => {
     return node;
   }
 
-  it('bounds its runs and its size under random overwrites', async () => {
+  itWithEvents({ eventsMax: 0 })('bounds its runs and its size under random overwrites', async () => {
     const node = await filled();
     const { size } = node.engine;
     for (let round = 0; round < 150; round += 1) {
@@ -154,7 +157,7 @@ describe('the block store', () => {
     assert.ok(runs.length <= 12, `${runs.length} runs`);
   });
 
-  it('returns space when idle, except while a snapshot needs it', async () => {
+  itWithEvents({ eventsMax: 0 })('returns space when idle, except while a snapshot needs it', async () => {
     const node = await filled();
     const { machine, engine } = node;
     const { size } = engine;
@@ -168,14 +171,17 @@ describe('the block store', () => {
     assert.ok(engine.size < 0.7 * size, `${engine.size} keys, ${size} at first`);
   });
 
-  it('reads only directories to open, one block for a session, and none for an absent one', async () => {
-    const { engine } = await filled();
-    engine.reads = 0;
-    const machine = await openMachine(engine, tuning);
-    assert.ok(engine.reads < engine.size / 10, `${engine.reads} of ${engine.size} keys`);
-    engine.reads = 0;
-    for (const id of many) assert.equal(machine.get(`other ${id}`), undefined);
-    assert.equal(machine.get('s7')?.ttlMs, 1_000);
-    assert.equal(engine.reads, 1);
-  });
+  itWithEvents({ eventsMax: 0 })(
+    'reads only directories to open, one block for a session, and none for an absent one',
+    async () => {
+      const { engine } = await filled();
+      engine.reads = 0;
+      const machine = await openMachine(engine, tuning);
+      assert.ok(engine.reads < engine.size / 10, `${engine.reads} of ${engine.size} keys`);
+      engine.reads = 0;
+      for (const id of many) assert.equal(machine.get(`other ${id}`), undefined);
+      assert.equal(machine.get('s7')?.ttlMs, 1_000);
+      assert.equal(engine.reads, 1);
+    },
+  );
 });

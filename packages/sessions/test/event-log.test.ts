@@ -18,6 +18,7 @@ import { loadEvents } from '../src/events/event-codec.ts';
 import { EventLog } from '../src/events/event-log.ts';
 import { Pacer } from '../src/pacer.ts';
 import { keyOf, Table } from '../src/tables/table.ts';
+import { itWithEvents } from './event-bounds.ts';
 import { TinyEngine } from './tiny-engine.ts';
 
 const bounds = { eventsMax: 40, dataBytesMax: 20_000, touchesMax: 10 };
@@ -116,7 +117,7 @@ const step = fc.oneof(
 /** A log beside its model, with an engine. */
 class Pair {
   readonly engine = new TinyEngine();
-  log = new EventLog(0, undefined, bounds);
+  log = new EventLog(0, undefined);
   model = new Model();
   stored: Model | undefined;
 
@@ -156,7 +157,7 @@ class Pair {
   async reopen(): Promise<void> {
     if (this.stored === undefined) return;
     this.model = this.stored.copy();
-    this.log = new EventLog(this.model.revision, await loadRows(this.engine), bounds);
+    this.log = new EventLog(this.model.revision, await loadRows(this.engine));
     // An entry is applied wholly: what comes next is of a later revision.
     this.model.revision += 1;
   }
@@ -175,33 +176,36 @@ class Pair {
 }
 
 describe('the event log', () => {
-  it('tells what a list of objects would, whatever is written, is dropped or starts again', async () => {
-    const reading = fc.record({
-      events: fc.integer({ min: 1, max: 50 }),
-      bytes: fc.constantFrom(1, 2_000, 1e9),
-      filter: fc.constantFrom<object>(
-        {},
-        { touches: true },
-        { id: 'a' },
-        { prefix: 'a', touches: true },
-        { user: 'é' },
-      ),
-    });
-    const property = fc.asyncProperty(fc.array(fc.tuple(step, reading), { maxLength: 30 }), async (steps) => {
-      const pair = new Pair();
-      for (const [step, { filter, ...page }] of steps) {
-        if (step === 'reopen') await pair.reopen();
-        else if (step === 'restart') {
-          pair.log.restart(pair.model.revision);
-          pair.model.restart();
-        } else if (typeof step === 'string') await pair.flush([]);
-        else if (step.length % 3 === 0) await pair.flush(step);
-        else pair.add(step);
-        check(pair, filter, page);
-      }
-    });
-    await fc.assert(property, { numRuns: 300 });
-  });
+  itWithEvents(bounds)(
+    'tells what a list of objects would, whatever is written, is dropped or starts again',
+    async () => {
+      const reading = fc.record({
+        events: fc.integer({ min: 1, max: 50 }),
+        bytes: fc.constantFrom(1, 2_000, 1e9),
+        filter: fc.constantFrom<object>(
+          {},
+          { touches: true },
+          { id: 'a' },
+          { prefix: 'a', touches: true },
+          { user: 'é' },
+        ),
+      });
+      const property = fc.asyncProperty(fc.array(fc.tuple(step, reading), { maxLength: 30 }), async (steps) => {
+        const pair = new Pair();
+        for (const [step, { filter, ...page }] of steps) {
+          if (step === 'reopen') await pair.reopen();
+          else if (step === 'restart') {
+            pair.log.restart(pair.model.revision);
+            pair.model.restart();
+          } else if (typeof step === 'string') await pair.flush([]);
+          else if (step.length % 3 === 0) await pair.flush(step);
+          else pair.add(step);
+          check(pair, filter, page);
+        }
+      });
+      await fc.assert(property, { numRuns: 300 });
+    },
+  );
 
   const labels = { user: 'ü', tags: ['t'] };
   const metadata = { ...unowned, ...labels, createdAt: 1_700_000_000_000, ttlMs: 300, sizeBytes: 70_000, revision: 1 };

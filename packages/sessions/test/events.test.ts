@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { type EventPlace, RequestError, type SessionEvent } from '@holdfast/protocol';
 import { type EventPageBounds, SessionMachine } from '../src/index.ts';
+import { itWithEvents } from './event-bounds.ts';
 import { Driven, each, openMachine, options, store, takeSnapshot } from './harness.ts';
 import { storedRows } from './stored-tables.ts';
 import { TinyEngine } from './tiny-engine.ts';
@@ -95,24 +96,27 @@ describe('events', () => {
     }
   });
 
-  it('are bounded by number, touches apart, and say from where on they are complete', async () => {
-    const node = await Driven.open({ events: { eventsMax: 3, touchesMax: 2 } });
-    for (let i = 0; i < 5; i++) node.done(1_000, store(`s${i}`));
-    for (let i = 1; i <= 4; i++) node.done(1_000 + i, { type: 'touch', id: 's0', ttlMs: null });
-    assert.equal(
-      compactedAt(() => node.machine.events(at(2), {}, upTo(9))),
-      3,
-    );
-    assert.deepEqual(shown(node.machine.events(at(3), {}, upTo(9))), ['3 create s2', '4 create s3', '5 create s4']);
-    assert.equal(
-      compactedAt(() => node.machine.events(at(6), { touches: true }, upTo(9))),
-      8,
-    );
-    assert.equal(node.machine.events(at(8), { touches: true }, upTo(9)).events.length, 2);
-  });
+  itWithEvents({ eventsMax: 3, touchesMax: 2 })(
+    'are bounded by number, touches apart, and say from where on they are complete',
+    async () => {
+      const node = await Driven.open();
+      for (let i = 0; i < 5; i++) node.done(1_000, store(`s${i}`));
+      for (let i = 1; i <= 4; i++) node.done(1_000 + i, { type: 'touch', id: 's0', ttlMs: null });
+      assert.equal(
+        compactedAt(() => node.machine.events(at(2), {}, upTo(9))),
+        3,
+      );
+      assert.deepEqual(shown(node.machine.events(at(3), {}, upTo(9))), ['3 create s2', '4 create s3', '5 create s4']);
+      assert.equal(
+        compactedAt(() => node.machine.events(at(6), { touches: true }, upTo(9))),
+        8,
+      );
+      assert.equal(node.machine.events(at(8), { touches: true }, upTo(9)).events.length, 2);
+    },
+  );
 
-  it('are bounded by the data they keep', async () => {
-    const node = await Driven.open({ events: { dataBytesMax: 1_000 } });
+  itWithEvents({ dataBytesMax: 1_000 })('are bounded by the data they keep', async () => {
+    const node = await Driven.open();
     for (let i = 0; i < 4; i++) {
       node.done(1_000, store('a', { data: new Uint8Array(400) }));
       node.done(1_000, { type: 'delete', ids: ['a'] });
@@ -124,42 +128,43 @@ describe('events', () => {
     assert.deepEqual(shown(node.machine.events(at(5), {}, upTo(9))).length, 4);
   });
 
-  it('of one command push out none of their own, and are pushed out little by little', async () => {
-    const bounds = { events: { dataBytesMax: 10_000 } };
-    const node = await Driven.open(bounds);
-    const ids = Array.from({ length: 10 }, (_, i) => `s${i}`);
-    for (const id of ids) node.done(1_000, store(id, { data: new Uint8Array(4_000) }));
-    node.done(1_000, store('small'));
-    node.done(1_000, { type: 'delete', ids });
-    const from = at(node.machine.revision);
-    assert.deepEqual(
-      node.machine.events(from, {}, upTo(99)).events.map(({ id }) => id),
-      ids,
-    );
-    // A reader that has taken the first three meets a small deletion, which pushes out two.
-    await node.machine.flush();
-    const again = await openMachine(node.engine, bounds);
-    const entry = node.log.add(1_001, [{ type: 'delete', ids: ['small'] }]);
-    for (const machine of [node.machine, again]) {
-      machine.apply(entry);
-      const { events } = machine.events({ revision: from.revision, order: 2 }, {}, upTo(99));
+  itWithEvents({ dataBytesMax: 10_000 })(
+    'of one command push out none of their own, and are pushed out little by little',
+    async () => {
+      const node = await Driven.open();
+      const ids = Array.from({ length: 10 }, (_, i) => `s${i}`);
+      for (const id of ids) node.done(1_000, store(id, { data: new Uint8Array(4_000) }));
+      node.done(1_000, store('small'));
+      node.done(1_000, { type: 'delete', ids });
+      const from = at(node.machine.revision);
       assert.deepEqual(
-        events.map(({ id }) => id),
-        [...ids.slice(2), 'small'],
+        node.machine.events(from, {}, upTo(99)).events.map(({ id }) => id),
+        ids,
       );
-      assert.equal(
-        compactedAt(() => machine.events({ revision: from.revision, order: 1 }, {}, upTo(99))),
-        from.revision + 1,
-      );
-      assert.deepEqual(shown(machine.events(at(from.revision + 1), {}, upTo(99))), [
-        `${from.revision + 1} delete small`,
-      ]);
-    }
-  });
+      // A reader that has taken the first three meets a small deletion, which pushes out two.
+      await node.machine.flush();
+      const again = await openMachine(node.engine);
+      const entry = node.log.add(1_001, [{ type: 'delete', ids: ['small'] }]);
+      for (const machine of [node.machine, again]) {
+        machine.apply(entry);
+        const { events } = machine.events({ revision: from.revision, order: 2 }, {}, upTo(99));
+        assert.deepEqual(
+          events.map(({ id }) => id),
+          [...ids.slice(2), 'small'],
+        );
+        assert.equal(
+          compactedAt(() => machine.events({ revision: from.revision, order: 1 }, {}, upTo(99))),
+          from.revision + 1,
+        );
+        assert.deepEqual(shown(machine.events(at(from.revision + 1), {}, upTo(99))), [
+          `${from.revision + 1} delete small`,
+        ]);
+      }
+    },
+  );
 
-  it('are there after a restart and a replay, as if there had been none', async () => {
-    const bounds = { events: { eventsMax: 6 } };
-    const node = await Driven.open(bounds);
+  itWithEvents({ eventsMax: 6 })('are there after a restart and a replay, as if there had been none', async () => {
+    const node = await Driven.open();
     const steps: (() => Promise<void>)[] = [async () => {}, () => node.machine.flush(), async () => {}];
     for (let i = 0; i < 40; i++) {
       node.done(1_000 + i, store(`s${i % 4}`, { data: Uint8Array.of(i) }));
@@ -168,7 +173,7 @@ describe('events', () => {
     }
     const from = compactedAt(() => node.machine.events(at(1), {}, upTo(1)));
     const expected = node.machine.events(at(from), {}, upTo(99));
-    const again = await openMachine(node.engine, bounds);
+    const again = await openMachine(node.engine);
     for (const entry of node.log.entries.slice(again.appliedIndex - 1)) again.apply(entry);
     assert.equal(
       compactedAt(() => again.events(at(1), {}, upTo(1))),
@@ -184,29 +189,31 @@ describe('events', () => {
     assert.ok(pages >= 1 && pages <= 6, `${pages} pages of 6 events`);
   });
 
-  it('lie in the engine in pages, which go when all of their events are dropped', async () => {
-    const bounds = { events: { eventsMax: 300 } };
-    const node = await Driven.open(bounds);
-    const fill = async (count: number) => {
-      for (let i = 0; i < count; i++) node.done(1_000, store('a', { data: Uint8Array.of(i) }));
-      await node.machine.flush();
-    };
-    // The other row holds the heads.
-    const pages = async () => (await storedRows(node.engine, 'system')) - 1;
-    await fill(300);
-    assert.equal(await pages(), 3);
-    await fill(127);
-    assert.equal(await pages(), 4);
-    await fill(1);
-    assert.equal(await pages(), 4, 'all of the first were dropped');
-    await fill(1);
-    assert.equal(await pages(), 4, 'a page of one event is written once more, with the next');
-    await fill(15);
-    await fill(1);
-    assert.equal(await pages(), 5);
-    const again = await openMachine(node.engine, bounds);
-    assert.equal(again.events(at(146), {}, upTo(999)).events.length, 300);
-  });
+  itWithEvents({ eventsMax: 300 })(
+    'lie in the engine in pages, which go when all of their events are dropped',
+    async () => {
+      const node = await Driven.open();
+      const fill = async (count: number) => {
+        for (let i = 0; i < count; i++) node.done(1_000, store('a', { data: Uint8Array.of(i) }));
+        await node.machine.flush();
+      };
+      // The other row holds the heads.
+      const pages = async () => (await storedRows(node.engine, 'system')) - 1;
+      await fill(300);
+      assert.equal(await pages(), 3);
+      await fill(127);
+      assert.equal(await pages(), 4);
+      await fill(1);
+      assert.equal(await pages(), 4, 'all of the first were dropped');
+      await fill(1);
+      assert.equal(await pages(), 4, 'a page of one event is written once more, with the next');
+      await fill(15);
+      await fill(1);
+      assert.equal(await pages(), 5);
+      const again = await openMachine(node.engine);
+      assert.equal(again.events(at(146), {}, upTo(999)).events.length, 300);
+    },
+  );
 
   it('begin anew with a snapshot', async () => {
     const node = await Driven.open();

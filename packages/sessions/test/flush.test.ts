@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { itWithEvents } from './event-bounds.ts';
 import { allDueIds, audit, Driven, LogMaker, openMachine, options, sessionOf, store } from './harness.ts';
 import { storedRows } from './stored-tables.ts';
 import { TinyEngine } from './tiny-engine.ts';
@@ -66,20 +67,23 @@ describe('flush', () => {
     await audit(await openMachine(node.engine));
   });
 
-  it('removes every key of a session that was deleted, and leaves its tombstone until it would have expired', async () => {
-    const node = await Driven.open({ events: { eventsMax: 0 } });
-    const rows = () =>
-      Promise.all((['sessions', 'rosters', 'tombstones'] as const).map((name) => storedRows(node.engine, name)));
-    node.done(1_000, store('a', { ttlMs: 5, user: 'u', tags: ['t'], data: new Uint8Array(5_000) }));
-    await node.machine.flush();
-    assert.deepEqual(await rows(), [2, 1, 0]);
-    node.done(1_000, { type: 'delete', ids: ['a'] });
-    await node.machine.flush();
-    assert.deepEqual(await rows(), [0, 0, 1]);
-    node.done(1_005, { type: 'mark' });
-    await node.machine.flush();
-    assert.deepEqual(await rows(), [0, 0, 0]);
-  });
+  itWithEvents({ eventsMax: 0 })(
+    'removes every key of a session that was deleted, and leaves its tombstone until it would have expired',
+    async () => {
+      const node = await Driven.open();
+      const rows = () =>
+        Promise.all((['sessions', 'rosters', 'tombstones'] as const).map((name) => storedRows(node.engine, name)));
+      node.done(1_000, store('a', { ttlMs: 5, user: 'u', tags: ['t'], data: new Uint8Array(5_000) }));
+      await node.machine.flush();
+      assert.deepEqual(await rows(), [2, 1, 0]);
+      node.done(1_000, { type: 'delete', ids: ['a'] });
+      await node.machine.flush();
+      assert.deepEqual(await rows(), [0, 0, 1]);
+      node.done(1_005, { type: 'mark' });
+      await node.machine.flush();
+      assert.deepEqual(await rows(), [0, 0, 0]);
+    },
+  );
 
   it('looks nothing up for the tombstones that it removes, however many those are', async () => {
     const node = await Driven.open();
@@ -121,7 +125,7 @@ describe('flush', () => {
     assert.equal((await openMachine(node.engine)).get('a')?.data.length, 5_000);
   });
 
-  it('moves data between its two places as it grows and shrinks', async () => {
+  itWithEvents({ eventsMax: 0 })('moves data between its two places as it grows and shrinks', async () => {
     const engine = new TinyEngine();
     const log = new LogMaker();
     for (const sizeBytes of [10, 2_000, 1_024, 1_025, 0, 1_048_576, 3]) {
@@ -131,7 +135,7 @@ describe('flush', () => {
       await before.flush();
       assert.deepEqual(Uint8Array.from((await openMachine(engine)).get('a')?.data ?? []), data);
     }
-    const last = await openMachine(engine, { events: { eventsMax: 0 } });
+    const last = await openMachine(engine);
     last.apply(log.add(1_000, [{ type: 'delete', ids: ['a'] }]));
     await last.flush();
     assert.equal(await storedRows(engine, 'sessions'), 0);

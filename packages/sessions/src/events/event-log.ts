@@ -12,23 +12,11 @@ import type { EngineWrite } from '@holdfast/storage';
 import { eventHeadsKey, eventKinds } from '../engine/keys.ts';
 import { sizeOf } from './event-bytes.ts';
 import { encodeHeads, type LoadedEvents } from './event-codec.ts';
-import { EventRing, type Limit } from './event-ring.ts';
+import { EventRing } from './event-ring.ts';
 
 const keptEvents = new Threshold('sessions.keptEvents', 32_768, [8, 256]);
+/** Touches have a place of their own, and push out no change. */
 const keptTouches = new Threshold('sessions.keptTouches', 8_192, [2, 64]);
-const keptDataBytes = new Threshold('sessions.keptEventDataBytes', 16 * 1_048_576, [64, 8_192]);
-
-export interface EventLogOptions {
-  /** Changes kept at most. Default 32,768. */
-  readonly eventsMax?: number;
-  /**
-   * Bytes of the last data that deletions and expiries among them keep. Default 16 MiB. What one command ended is kept
-   * whole, and goes as later events come, by at most twice their data.
-   */
-  readonly dataBytesMax?: number;
-  /** Touches kept at most: they have a place of their own, and push out no change. Default 8,192. */
-  readonly touchesMax?: number;
-}
 
 /** How much one page may hold. */
 export interface EventPageBounds {
@@ -52,14 +40,11 @@ export class EventLog {
    * @param revision of the state
    * @param loaded what the engine holds; undefined: nothing, the log begins behind `revision`
    */
-  constructor(revision: number, loaded: LoadedEvents | undefined, options: EventLogOptions = {}) {
-    const eventsMax = limitOf(options.eventsMax, keptEvents);
-    const touchesMax = limitOf(options.touchesMax, keptTouches);
-    const dataBytesMax = limitOf(options.dataBytesMax, keptDataBytes);
+  constructor(revision: number, loaded: LoadedEvents | undefined) {
     const start = behind(revision);
     const [changesFrom, touchesFrom] = loaded?.keptFrom ?? [start, start];
-    this.#changes = new EventRing(eventKinds.change, changesFrom, { countMax: eventsMax, dataBytesMax });
-    this.#touches = new EventRing(eventKinds.touch, touchesFrom, { countMax: touchesMax, dataBytesMax });
+    this.#changes = new EventRing(eventKinds.change, changesFrom, keptEvents);
+    this.#touches = new EventRing(eventKinds.touch, touchesFrom, keptTouches);
     for (const page of loaded?.changes ?? []) this.#changes.load(page);
     for (const page of loaded?.touches ?? []) this.#touches.load(page);
   }
@@ -132,10 +117,6 @@ export class EventLog {
     }
     return this.#order++;
   }
-}
-
-function limitOf(configured: number | undefined, standard: Limit): Limit {
-  return configured === undefined ? standard : { isExceededBy: (amount) => amount > configured };
 }
 
 /** Where the first event of the next revision will stand. */

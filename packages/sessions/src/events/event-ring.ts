@@ -1,4 +1,4 @@
-import type { Threshold } from '@holdfast/base';
+import { Threshold } from '@holdfast/base';
 import { type EventFilter, type EventPlace, isBefore, placeAfter, type SessionEvent } from '@holdfast/protocol';
 import type { EngineWrite } from '@holdfast/storage';
 import { firstWhere } from '../binary-search.ts';
@@ -7,12 +7,11 @@ import { dataBytesOf, matcherOf, sizeOf } from './event-bytes.ts';
 import type { StoredPage } from './event-codec.ts';
 import { EventPage, wholePageEvents } from './event-page.ts';
 
-export type Limit = Pick<Threshold, 'isExceededBy'>;
-
-export interface RingBounds {
-  readonly countMax: Limit;
-  readonly dataBytesMax: Limit;
-}
+/**
+ * Bytes of the last data that deletions and expiries keep. What one command ended is kept whole, and goes as later events
+ * come, by at most twice their data.
+ */
+const dataBytesMax = new Threshold('sessions.keptEventDataBytes', 16 * 1_048_576, [64, 8_192]);
 
 /** Data that any event may push out, besides twice as much as it brings. */
 const pushedOutBytes = 4_096;
@@ -25,7 +24,7 @@ const capacityBytes = { first: 4_096, max: 131_072 } as const;
  */
 export class EventRing {
   readonly #kind: number;
-  readonly #bounds: RingBounds;
+  readonly #countMax: Threshold;
   /** Oldest first; each has an event that is not dropped. Only the last may be open. */
   #pages: EventPage[] = [];
   #count = 0;
@@ -35,10 +34,10 @@ export class EventRing {
   /** Keys of pages of which every event was dropped. */
   #emptied: Uint8Array[] = [];
 
-  constructor(kind: number, keptFrom: EventPlace, bounds: RingBounds) {
+  constructor(kind: number, keptFrom: EventPlace, countMax: Threshold) {
     this.#kind = kind;
     this.#keptFrom = keptFrom;
-    this.#bounds = bounds;
+    this.#countMax = countMax;
   }
 
   /** From there on none is missing. */
@@ -52,7 +51,6 @@ export class EventRing {
   /** Copies the event: nothing of it is held. */
   add(event: SessionEvent): void {
     this.#append(event);
-    const { countMax, dataBytesMax } = this.#bounds;
     let mayPushOut = Math.max(pushedOutBytes, 2 * dataBytesOf(event));
     for (;;) {
       const oldest = this.#pages[0];
@@ -61,7 +59,7 @@ export class EventRing {
         dataBytesMax.isExceededBy(this.#dataBytes) &&
         mayPushOut > 0 &&
         oldest.placeAt(oldest.dropped).revision < event.revision;
-      if (!countMax.isExceededBy(this.#count) && !isOverData) return;
+      if (!this.#countMax.isExceededBy(this.#count) && !isOverData) return;
       mayPushOut -= this.#dropFirst(oldest);
     }
   }
