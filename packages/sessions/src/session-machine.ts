@@ -26,7 +26,6 @@ import { Quotas } from './quotas/quotas.ts';
 import { Contents } from './records/contents.ts';
 import type { RecordStore } from './records/record-store.ts';
 import { heldIndices } from './restore/backup-holds.ts';
-import { RestoreMover } from './restore/restore-mover.ts';
 import { RestoreStaging } from './restore/restore-staging.ts';
 import { Restores } from './restore/restores.ts';
 import { Tombstones } from './restore/tombstones.ts';
@@ -100,8 +99,7 @@ export class SessionMachine {
     this.#reading = { engine, hashBytes, yieldTurn, versions, sliceBytes: options.blocks?.batchBytes };
     const context = { ...shared, versions, changes, applied: changes, staging, hashBytes };
     this.#context = context;
-    const mover = new RestoreMover({ ...kept, ...this.#reading, staging, flush: () => this.flush() });
-    this.restores = new Restores(state, mover);
+    this.restores = new Restores({ ...kept, ...this.#reading, staging, flush: () => this.flush() });
     this.#runner = new CommandRunner(this.#context, changes);
     const applied = { context, clients, events: this.#events, restores: this.restores };
     this.#applier = new EntryApplier({ ...applied, runner: this.#runner, memory: store, observer: options.observer });

@@ -1,6 +1,6 @@
 /**
  * Staging and committing a restore. A non-blocking restore applies its chunks to a `StagedGeneration`. A blocking one
- * stores them, and `RestoreMover` applies them after the commit.
+ * stores them, and `finishRestore` applies them after the commit.
  */
 import { Threshold } from '@holdfast/base';
 import {

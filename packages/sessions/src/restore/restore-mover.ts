@@ -20,58 +20,50 @@ export interface RestoreMoverPorts extends RestorePorts {
 /**
  * Applies the chunks of a blocking restore after its commit, before anything else is applied or read. The progress is
  * part of every checkpoint, so the restore resumes after a crash.
+ * @param isStopped checked between chunks; the rest is then applied after the next start
  */
-export class RestoreMover {
-  readonly ports: RestoreMoverPorts;
-
-  constructor(ports: RestoreMoverPorts) {
-    this.ports = ports;
+export async function finishRestore(ports: RestoreMoverPorts, isStopped: () => boolean): Promise<void> {
+  const { state, contents, staging, yieldTurn } = ports;
+  const { restore } = state;
+  const { records } = contents.live;
+  if (!isMoving(restore)) return;
+  if (restore.phase === 'clearing') {
+    contents.clearLive();
+    state.counters = new ShardCounters(state.counters.shards);
+    restore.phase = 'moving';
   }
-
-  /** @param isStopped checked between chunks; the rest is then applied after the next start */
-  async finish(isStopped: () => boolean): Promise<void> {
-    const { state, contents, staging, yieldTurn } = this.ports;
-    const { restore } = state;
-    const { records } = contents.live;
-    if (!isMoving(restore)) return;
-    if (restore.phase === 'clearing') {
-      contents.clearLive();
-      state.counters = new ShardCounters(state.counters.shards);
-      restore.phase = 'moving';
+  // Requests are waiting, so a small restore must not flush all earlier changes.
+  let earlierBytes = 1.25 * records.dirtyBytes;
+  while (restore.phase === 'moving' && !isStopped()) {
+    if (restore.moved === restore.chunks) {
+      staging.clear(restore.chunks);
+      restore.phase = 'done';
+      return;
     }
-    // Requests are waiting, so a small restore must not flush all earlier changes.
-    let earlierBytes = 1.25 * records.dirtyBytes;
-    while (restore.phase === 'moving' && !isStopped()) {
-      if (restore.moved === restore.chunks) {
-        staging.clear(restore.chunks);
-        restore.phase = 'done';
-        return;
-      }
-      this.#moveChunk(restore);
-      if (flushBytes.isReachedBy(records.dirtyBytes - earlierBytes) && (await this.#flush())) earlierBytes = 0;
-      else await yieldTurn();
-    }
+    moveChunk(ports, restore);
+    if (flushBytes.isReachedBy(records.dirtyBytes - earlierBytes) && (await tryFlush(ports))) earlierBytes = 0;
+    else await yieldTurn();
   }
+}
 
-  /** False if the disk is nearly full. As with log entries, the changes then stay in memory until there is space. */
-  async #flush(): Promise<boolean> {
-    try {
-      await this.ports.flush();
-      return true;
-    } catch (error) {
-      if (isRequestError(error) && error.code === 'NO_SPACE') return false;
-      throw error;
-    }
+/** False if the disk is nearly full. As with log entries, the changes then stay in memory until there is space. */
+async function tryFlush(ports: RestoreMoverPorts): Promise<boolean> {
+  try {
+    await ports.flush();
+    return true;
+  } catch (error) {
+    if (isRequestError(error) && error.code === 'NO_SPACE') return false;
+    throw error;
   }
+}
 
-  #moveChunk(restore: RestoreState): void {
-    const { engine, state, contents, staging, tombstones, hashBytes } = this.ports;
-    const { records, rosters } = contents.live;
-    for (const part of [records, rosters, tombstones]) part.tidy();
-    const chunk = staging.get(restore.moved);
-    if (chunk === undefined) throw engine.reportDamage(`chunk ${restore.moved} of a restore is missing`);
-    const target = new RestoreTarget(this.ports, restore, restore.timeMs);
-    for (const record of decodeRestoreChunk(chunk, state.counters.shards, hashBytes)) target.add(record);
-    restore.moved += 1;
-  }
+function moveChunk(ports: RestoreMoverPorts, restore: RestoreState): void {
+  const { engine, state, contents, staging, tombstones, hashBytes } = ports;
+  const { records, rosters } = contents.live;
+  for (const part of [records, rosters, tombstones]) part.tidy();
+  const chunk = staging.get(restore.moved);
+  if (chunk === undefined) throw engine.reportDamage(`chunk ${restore.moved} of a restore is missing`);
+  const target = new RestoreTarget(ports, restore, restore.timeMs);
+  for (const record of decodeRestoreChunk(chunk, state.counters.shards, hashBytes)) target.add(record);
+  restore.moved += 1;
 }

@@ -5,23 +5,20 @@ import {
   type RestoreOutcome,
   recoveryRevisionGap,
 } from '@holdfast/protocol';
-import type { MachineState } from '../machine-state.ts';
 import { recordsMisses } from './missed-writes.ts';
 import { ProposalCheck } from './proposal-check.ts';
-import type { RestoreMover } from './restore-mover.ts';
+import { finishRestore, type RestoreMoverPorts } from './restore-mover.ts';
 import { isMoving } from './restore-state.ts';
 import { markIds } from './tombstones.ts';
 
 /** Restores as those around the machine see them. */
 export class Restores {
-  readonly #state: MachineState;
-  readonly #mover: RestoreMover;
+  readonly #ports: RestoreMoverPorts;
   readonly proposalCheck: ProposalCheck;
 
-  constructor(state: MachineState, mover: RestoreMover) {
-    this.#state = state;
-    this.#mover = mover;
-    this.proposalCheck = new ProposalCheck(mover.ports);
+  constructor(ports: RestoreMoverPorts) {
+    this.#ports = ports;
+    this.proposalCheck = new ProposalCheck(ports);
   }
 
   /**
@@ -29,12 +26,12 @@ export class Restores {
    * resolve before another entry is applied or anything is read.
    */
   get isMoving(): boolean {
-    return isMoving(this.#state.restore);
+    return isMoving(this.#ports.state.restore);
   }
 
   /** What requests get while `isMoving`. */
   get refusal(): Failure | undefined {
-    const { restore } = this.#state;
+    const { restore } = this.#ports.state;
     if (!isMoving(restore)) return undefined;
     const percent = Math.floor((100 * restore.moved) / Math.max(1, restore.chunks));
     return { code: 'NOT_READY', problem: `a restore is being applied (${percent} %)` };
@@ -48,7 +45,7 @@ export class Restores {
 
   /** @throws what the engine threw; {RequestError} CORRUPT */
   finish(isStopped: () => boolean): Promise<void> {
-    return this.#mover.finish(isStopped);
+    return finishRestore(this.#ports, isStopped);
   }
 
   /**
@@ -56,8 +53,8 @@ export class Restores {
    * @param doubtful the backups that may hold other outdated sessions: all, or those before a log index
    */
   withhold(ids: readonly string[], doubtful: 'all' | number): void {
-    const { revision, logTimeMs, version } = this.#state;
-    const keep = (id: string, at: number) => this.#mover.ports.tombstones.keep(id, at, logTimeMs, version);
+    const { revision, logTimeMs, version } = this.#ports.state;
+    const keep = (id: string, at: number) => this.#ports.tombstones.keep(id, at, logTimeMs, version);
     for (const id of ids) keep(id, revision + recoveryRevisionGap);
     if (doubtful === 'all') keep(markIds.doubtedRevision, revision + recoveryRevisionGap);
     else if (doubtful > this.#revisionOfMark(markIds.doubtedIndex)) keep(markIds.doubtedIndex, doubtful);
@@ -70,25 +67,25 @@ export class Restores {
 
   /** Whether a write that finds no session must reach the log all the same. */
   get recordsMisses(): boolean {
-    return recordsMisses(this.#state, this.#mover.ports.tombstones);
+    return recordsMisses(this.#ports.state, this.#ports.tombstones);
   }
 
   /** Whether a salvage has lost the evidence of what was changed or deleted after a backup of this cluster. */
   isInDoubt({ revision, index }: BackupPosition): boolean {
     return (
-      revision < this.#mover.ports.tombstones.unrecordedBelow(this.#state.logTimeMs) ||
+      revision < this.#ports.tombstones.unrecordedBelow(this.#ports.state.logTimeMs) ||
       revision < this.#revisionOfMark(markIds.doubtedRevision) ||
       index < this.#revisionOfMark(markIds.doubtedIndex)
     );
   }
 
   #revisionOfMark(id: string): number {
-    return this.#mover.ports.tombstones.mark(id, this.#state.logTimeMs)?.revision ?? 0;
+    return this.#ports.tombstones.mark(id, this.#ports.state.logTimeMs)?.revision ?? 0;
   }
 
   /** What became of a restore, by the id its client gave it. */
   outcome(id: string, backup?: BackupPosition): RestoreOutcome {
-    const { restore } = this.#state;
+    const { restore } = this.#ports.state;
     const doubt = backup && { isInDoubt: this.isInDoubt(backup) };
     if (restore?.id !== id)
       return { state: 'unknown', restored: 0, skipped: 0, skippedDeleted: 0, revision: 0, ...doubt };
