@@ -13,7 +13,8 @@ import {
 } from '@holdfast/protocol';
 import {
   expiryAfterTouch,
-  logicalBytes,
+  isLive,
+  metadataOf,
   requireNativeData,
   type SessionMachine,
   type SessionRecord,
@@ -90,26 +91,18 @@ export class Queries {
   /** Serves without asking the leader. */
   serveLocally(read: WaitingRead): void {
     const { query } = read;
-    const { nowMs } = this.#ports;
-    if (query.type === 'view') {
-      this.#ports.views.serve(read, query, nowMs());
-      return;
-    }
-    if (query.type === 'watch') {
-      this.#ports.watches.submit(query, read.target, read.number);
-      return;
-    }
-    if (!isSessionQuery(query)) {
-      this.#serveOther(read, query, nowMs());
-      return;
-    }
-    this.#lookUp(read, query.id, () => {
-      const record = this.#ports.machine().get(query.id);
-      // Only here may a node's own clock hide a session: nothing better is promised for a stale read.
-      if (record?.expiresAt !== undefined && record.expiresAt !== null && record.expiresAt <= nowMs())
-        notFound(read, query.id);
-      else this.#answerSession(read, query, record, nowMs());
-    });
+    const { nowMs, views } = this.#ports;
+    if (isSessionQuery(query)) this.#lookUp(read, query.id, () => this.#serveStale(read, query));
+    else if (query.type === 'view') views.serve(read, query, nowMs());
+    else this.serve(read, nowMs());
+  }
+
+  #serveStale(read: WaitingRead, query: SessionQuery): void {
+    const record = this.#ports.machine().get(query.id);
+    const nowMs = this.#ports.nowMs();
+    // Only here may a node's own clock hide a session: nothing better is promised for a stale read.
+    if (record !== undefined && !isLive(record, nowMs)) notFound(read, query.id);
+    else this.#answerSession(read, query, record, nowMs);
   }
 
   /** See `LocalState.totals`. */
@@ -136,7 +129,11 @@ export class Queries {
   }
 
   #serveOther(read: WaitingRead, query: OtherQuery, nowMs: number): void {
-    const serve = (): Promise<void> => this.#settle(read, query.type, this.#answer(query, nowMs));
+    const serve = (): Promise<void> =>
+      this.#answer(query, nowMs).then(
+        (answer) => read.target.reply(read.number, query.type, answer),
+        (error) => read.target.fail(read.number, query.type === 'cleanup' ? asFailure(error) : asReadFailure(error)),
+      );
     // The sessions of one user are found without a scan, and must not wait behind slow scans.
     if (query.type === 'list') this.#ports.pages[query.filter.user === undefined ? 'scans' : 'users'].add(read, serve);
     else void serve();
@@ -213,13 +210,13 @@ export class Queries {
 
   #answerSession(read: WaitingRead, query: SessionQuery, record: SessionRecord | undefined, nowMs: number): void {
     const { machine, accesses, pacer } = this.#ports;
-    if (record === undefined || (record.expiresAt !== null && record.expiresAt <= machine().logTimeMs)) {
+    if (record === undefined || !isLive(record, machine().logTimeMs)) {
       notFound(read, query.id);
       return;
     }
     const { id } = query;
     if (query.type === 'meta') {
-      read.target.reply(read.number, 'meta', metadataOf(record, accesses.pending(record)));
+      read.target.reply(read.number, 'meta', metadataWith(record, accesses.pending(record)));
       return;
     }
     // A new session may have taken the ID while the read waited.
@@ -232,7 +229,7 @@ export class Queries {
     if (query.type === 'touch-due') {
       const isDue = isTouchDue(record, query, nowMs);
       if (!isDue) accesses.see(record, nowMs);
-      read.target.reply(read.number, 'touch-due', { isDue, metadata: metadataOf(record, accesses.pending(record)) });
+      read.target.reply(read.number, 'touch-due', { isDue, metadata: metadataWith(record, accesses.pending(record)) });
       return;
     }
     const isSkipped = record.collectionBytes > 0 && 'skipsCollection' in query && query.skipsCollection === true;
@@ -244,7 +241,7 @@ export class Queries {
     }
     pacer.spend(sizeBytes);
     if (mustCount) accesses.count(record, nowMs);
-    const metadata = metadataOf(record, accesses.pending(record));
+    const metadata = metadataWith(record, accesses.pending(record));
     const session: Session = {
       id,
       data: isSkipped ? EMPTY_MAP : requireNativeData(record, machine().readPage),
@@ -307,13 +304,6 @@ export class Queries {
     const { removedSinceLastCleanup } = await commands.run(end, { timeoutMs: COMMAND_TIMEOUT_MS });
     return { removed, removedSinceLastCleanup };
   }
-
-  #settle<O extends Operation>(read: WaitingRead, operation: O, answer: Promise<Answers[Operation]>): Promise<void> {
-    return answer.then(
-      (value) => read.target.reply(read.number, operation, value),
-      (error) => read.target.fail(read.number, operation === 'cleanup' ? asFailure(error) : asReadFailure(error)),
-    );
-  }
 }
 
 type SessionQuery = Extract<StateQuery, { type: 'get' | 'meta' | 'touch-due' | 'read-members' }>;
@@ -342,19 +332,11 @@ function isTouchDue(record: SessionRecord, { ttlMs, skipBelow }: RequestOf<'touc
 }
 
 /** As stored, plus the reads this node has served and not yet replicated. */
-function metadataOf(record: SessionRecord, uncounted: UncountedReads): SessionMetadata {
-  return {
-    createdAt: record.createdAt,
-    lastAccessedAt: Math.max(record.lastAccessedAt, uncounted.lastAccessedAt),
-    expiresAt: record.expiresAt,
-    ttlMs: record.ttlMs,
-    lifetimeMs: record.lifetimeMs,
-    sizeBytes: logicalBytes(record),
-    accessCount: record.accessCount + uncounted.count,
-    revision: record.revision,
-    user: record.user,
-    tags: record.tags,
-  };
+function metadataWith(record: SessionRecord, uncounted: UncountedReads): SessionMetadata {
+  const metadata = metadataOf(record);
+  metadata.lastAccessedAt = Math.max(metadata.lastAccessedAt, uncounted.lastAccessedAt);
+  metadata.accessCount += uncounted.count;
+  return metadata;
 }
 
 function notFound(read: WaitingRead, id: string): void {

@@ -33,7 +33,7 @@ export function logicalBytes(record: Pick<SessionHead, 'sizeBytes' | 'collection
 }
 
 /** What a caller is told of a session. */
-export function metadataOf(record: SessionHead): SessionMetadata {
+export function metadataOf(record: SessionHead): Writable<SessionMetadata> {
   return {
     createdAt: record.createdAt,
     lastAccessedAt: record.lastAccessedAt,
@@ -64,7 +64,8 @@ export function withTimes(
   return touched;
 }
 
-export type WritableRecord = { -readonly [Field in keyof SessionRecord]: SessionRecord[Field] };
+type Writable<T> = { -readonly [Field in keyof T]: T[Field] };
+export type WritableRecord = Writable<SessionRecord>;
 
 /** A copy with data properties instead of getters. Assigning to it is much cheaper than spreading it. */
 export function plain(record: SessionRecord): WritableRecord {
