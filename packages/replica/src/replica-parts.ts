@@ -1,27 +1,15 @@
 import type { Executor } from '@holdfast/protocol';
-import type { LogIndex, Message, NodeId } from '@holdfast/raft';
+import type { Message, NodeId } from '@holdfast/raft';
 import type { Keyring, MasterKey } from '@holdfast/storage';
 import type { Environment } from './environment.ts';
-import type { Promised } from './members/peer-memory.ts';
+import type { PeerFrameHeader } from './peer-codec.ts';
 import type { AppliedLogPorts } from './state/applied-log.ts';
 import type { DiskSpaceOptions } from './state/disk-space.ts';
 import type { IncomingState, WantedState } from './state/state-snapshots.ts';
 import type { Stored } from './state/storage-boot.ts';
-import type { ToldRoom } from './writes/store-gate.ts';
 
 /** What every frame says besides its messages. */
-export interface FrameFacts {
-  /** The sender's log time. */
-  readonly logTimeMs: number;
-  /** The sender's wall clock. */
-  readonly wallMs: number;
-  /** What the sender has promised durably. */
-  readonly promised?: Promised;
-  /** All changes of members up to this index the sender knows durably. */
-  readonly notedIndex?: LogIndex;
-  /** Room on the sender's disk, and what it makes of that of all. */
-  readonly room?: ToldRoom;
-}
+export type FrameFacts = Omit<PeerFrameHeader, 'epoch'>;
 
 /** Who a replica is. */
 interface ReplicaIdentity {
@@ -63,8 +51,6 @@ export interface ReplicaSettings {
    * tens of milliseconds. The same on all nodes. Default 50.
    */
   readonly tickMs?: number | undefined;
-  /** A write of the log that takes longer than this means that the disk hangs. Default 2,000. */
-  readonly diskStallMaxMs?: number | undefined;
   /** While this node leads, it serves reads under a lease, which relies on clocks (Raft thesis §6.4.1). Default false. */
   readonly leaseReads?: boolean | undefined;
   /** How long a follower refuses to vote after it grants a lease. The same on all nodes. Default 80. */

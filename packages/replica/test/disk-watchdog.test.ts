@@ -20,14 +20,14 @@ function startWatchdog(members: { readonly [id: NodeId]: { match: number; isHear
           Object.entries(members).map(([id, member]) => [Number(id), { isLearner: false, isHeard: true, ...member }]),
         ) as unknown as RaftStatus['progress'],
       }),
-    },
-    transferLeader(to) {
-      events.push(`transfer to ${to}`);
-      raft.leadTransferee = to;
-    },
-    stepDown() {
-      events.push('step down');
-      raft.isLeader = false;
+      transferLeader(to) {
+        events.push(`transfer to ${to}`);
+        raft.leadTransferee = to;
+      },
+      stepDown() {
+        events.push('step down');
+        raft.isLeader = false;
+      },
     },
     report: (level, text) => events.push(`${level}: ${text.split(';')[0]}`),
   });

@@ -1,5 +1,5 @@
 import type { Logger } from '@holdfast/base';
-import { NONE, type NodeId, type RaftStatus } from '@holdfast/raft';
+import { NONE, type RaftStatus, type RawNode } from '@holdfast/raft';
 import { bestHeir } from '../members/heirs.ts';
 import type { Clock } from '../time/clock.ts';
 
@@ -12,11 +12,9 @@ const LOOK_MAX_MS = 200;
 
 export interface DiskWatchdogPorts {
   readonly clock: Clock;
-  /** Default 2,000. */
-  readonly stallMaxMs?: number | undefined;
-  readonly raft: { readonly isLeader: boolean; status(): Pick<RaftStatus, 'id' | 'progress' | 'leadTransferee'> };
-  readonly transferLeader: (to: NodeId) => void;
-  readonly stepDown: () => void;
+  readonly raft: Pick<RawNode, 'isLeader' | 'transferLeader' | 'stepDown'> & {
+    status(): Pick<RaftStatus, 'id' | 'progress' | 'leadTransferee'>;
+  };
   readonly report: Logger;
 }
 
@@ -27,7 +25,6 @@ export interface DiskWatchdogPorts {
  */
 export class DiskWatchdog {
   readonly #ports: DiskWatchdogPorts;
-  readonly #stallMaxMs: number;
   /** When each write that is not done was handed in, oldest first, by the watchdog's own time. */
   readonly #startedAtMs: number[] = [];
   #runMs = 0;
@@ -37,7 +34,6 @@ export class DiskWatchdog {
 
   constructor(ports: DiskWatchdogPorts) {
     this.#ports = ports;
-    this.#stallMaxMs = ports.stallMaxMs ?? DISK_STALL_MAX_MS;
     this.#lookedAtMs = ports.clock.monotonicMs();
   }
 
@@ -72,7 +68,7 @@ export class DiskWatchdog {
 
   #look(): void {
     const oldest = this.#startedAtMs[0];
-    const isHung = oldest !== undefined && this.#runMs - oldest >= this.#stallMaxMs;
+    const isHung = oldest !== undefined && this.#runMs - oldest >= DISK_STALL_MAX_MS;
     if (isHung === this.#isHung) return;
     this.#isHung = isHung;
     const { report, raft } = this.#ports;
@@ -89,17 +85,17 @@ export class DiskWatchdog {
   }
 
   #letOthersLead(): void {
-    const { raft, transferLeader, stepDown, report } = this.#ports;
+    const { raft, report } = this.#ports;
     const status = raft.status();
     const hasOthers = [...status.progress].some(([id, { isLearner }]) => id !== status.id && !isLearner);
     if (!hasOthers) return;
     this.#handOverUntilMs ??= this.#runMs + HAND_OVER_MS;
     if (this.#runMs >= this.#handOverUntilMs) {
       report('warn', 'leadership transfer timed out: stepping down');
-      stepDown();
+      raft.stepDown();
       return;
     }
     const heir = status.leadTransferee === NONE ? bestHeir(status) : undefined;
-    if (heir !== undefined) transferLeader(heir);
+    if (heir !== undefined) raft.transferLeader(heir);
   }
 }

@@ -66,7 +66,7 @@ export interface DriverPorts {
   /** Hands messages to the peers; may drop any of them. */
   readonly send: (messages: readonly Message[]) => void;
   readonly work: DriverWork;
-  readonly settings: Pick<ReplicaSettings, 'tickMs' | 'diskStallMaxMs'>;
+  readonly settings: Pick<ReplicaSettings, 'tickMs'>;
 }
 
 /**
@@ -100,14 +100,7 @@ export class Driver {
     this.heartbeats = new HeartbeatPauses(environment, raft, () => this.wake());
     this.stalls = new StallNotices(raft, this.heartbeats);
     this.#notes = new CommitNotes(clock, send);
-    this.#watchdog = new DiskWatchdog({
-      clock,
-      stallMaxMs: settings.diskStallMaxMs,
-      raft,
-      transferLeader: (to) => raft.transferLeader(to),
-      stepDown: () => raft.stepDown(),
-      report,
-    });
+    this.#watchdog = new DiskWatchdog({ clock, raft, report });
   }
 
   start(): void {
