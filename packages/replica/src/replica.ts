@@ -31,7 +31,7 @@ import { Writes } from './writes/writes.ts';
 export class Replica {
   readonly raft: RawNode;
   readonly clusterClock: ClusterClock;
-  readonly requests: RequestSink<StateQuery> & LocalState & Pick<Requests, 'observe' | 'removeExpired'>;
+  readonly requests: RequestSink<StateQuery> & LocalState;
   #fail: (error: Error) => void = () => {};
   /** Resolves with what went wrong when this replica can no longer go on; never otherwise. */
   readonly failed: Promise<Error> = new Promise((resolve) => {
@@ -191,7 +191,7 @@ export class Replica {
   start(): void {
     this.#state.start();
     this.#driver.start();
-    this.#members.start();
+    this.trust.start();
     this.#upkeep.start();
   }
 
@@ -226,7 +226,8 @@ export class Replica {
 
   onLinkDown(nodeId: NodeId): void {
     this.#writes.gate.forget(nodeId);
-    this.#members.onLinkDown(nodeId);
+    // If it led, somebody else may.
+    this.#members.election.onLinkDown(nodeId);
   }
 
   /**

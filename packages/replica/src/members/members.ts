@@ -13,7 +13,7 @@ export class Members {
   readonly known: KnownChanges;
   readonly membership: Membership;
   readonly transfers: LeadershipTransfers;
-  readonly #election: FastElection;
+  readonly election: FastElection;
 
   /** @param life tells this start from every other */
   constructor({ identity, environment, stored, peers }: ReplicaParts, core: Core, life: number) {
@@ -52,7 +52,7 @@ export class Members {
       areMembersKnown,
     });
     this.transfers = new LeadershipTransfers({ clock, raft, conf, transferLeader });
-    this.#election = new FastElection({
+    this.election = new FastElection({
       clock,
       random,
       raft,
@@ -61,23 +61,14 @@ export class Members {
     });
   }
 
-  start(): void {
-    this.trust.start();
-  }
-
   /** What a peer says of itself and of the members. */
   heard(from: NodeId, { promised, notedIndex }: FrameFacts): void {
     if (promised !== undefined) this.trust.heard(from, promised);
     if (notedIndex !== undefined) this.known.heard(from, notedIndex);
   }
 
-  /** The link to a peer broke: if it led, somebody else may. */
-  onLinkDown(nodeId: NodeId): void {
-    this.#election.onLinkDown(nodeId);
-  }
-
   stop(): void {
-    this.#election.stop();
+    this.election.stop();
     this.transfers.stop();
   }
 }

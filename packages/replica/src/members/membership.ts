@@ -1,5 +1,6 @@
 import { invalid, RequestError } from '@holdfast/protocol';
 import type { ConfChange, ConfChangeSingle, ConfState, NodeId, RawNode } from '@holdfast/raft';
+import type { MemberRecord } from '@holdfast/sessions';
 import type { Clock } from '../time/clock.ts';
 import { bestHeir } from './heirs.ts';
 
@@ -8,18 +9,12 @@ const CATCH_UP_ENTRIES = 64;
 /** A change that is neither pending nor in effect by then was dropped: it is proposed again. */
 const PROPOSE_AGAIN_MS = 250;
 
-/** What the member table says of a node. */
-interface KnownMember {
-  readonly peerId: string;
-  readonly name: string;
-}
-
 export interface MembershipPorts {
   readonly raft: RawNode;
   readonly clock: Clock;
   readonly conf: () => ConfState;
   /** From the member table; undefined for an unknown id. */
-  readonly member: (nodeId: NodeId) => KnownMember | undefined;
+  readonly member: (nodeId: NodeId) => Pick<MemberRecord, 'peerId' | 'name'> | undefined;
   readonly isRemoved: (nodeId: NodeId) => boolean;
   /** Whether messages to that peer can be sent now. */
   readonly isReachable: (nodeId: NodeId) => boolean;

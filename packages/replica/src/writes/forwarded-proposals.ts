@@ -1,5 +1,5 @@
-import { decodeBatchHeader, RequestError, stampTime, transferMs } from '@holdfast/protocol';
-import { decodeConfChange, type Message } from '@holdfast/raft';
+import { decodeBatchHeader, stampTime, transferMs } from '@holdfast/protocol';
+import { decodeConfChange, type Entry, type Message } from '@holdfast/raft';
 
 /** For the batches of 0.3.0, which carry no expiry. Their proposer sends them again while somebody waits. */
 const DEFAULT_EXPIRY_MS = 3_000;
@@ -10,11 +10,7 @@ const DEFAULT_EXPIRY_MS = 3_000;
  * @param sentAtMs the follower's log time when it sent them
  */
 export function admitForwarded({ entries }: Message, activeVersion: number, sentAtMs: number): boolean {
-  for (const { type, data } of entries) {
-    if (type === 'EntryNormal') {
-      if (data.length > 0 && !isKnownBatch(data, activeVersion)) return false;
-    } else if (!isKnownConfChange(data)) return false;
-  }
+  if (!entries.every((entry) => isKnown(entry, activeVersion))) return false;
   for (const { type, data } of entries) {
     if (type === 'EntryNormal' && data.length > 0 && decodeBatchHeader(data).timeMs === 0)
       stampTime(data, Math.floor(sentAtMs) + DEFAULT_EXPIRY_MS + transferMs(data.length));
@@ -22,20 +18,11 @@ export function admitForwarded({ entries }: Message, activeVersion: number, sent
   return true;
 }
 
-function isKnownBatch(data: Uint8Array, activeVersion: number): boolean {
+/** A member of a newer version may know batches, or kinds of change, that this one does not. */
+function isKnown({ type, data }: Entry, activeVersion: number): boolean {
   try {
-    decodeBatchHeader(data, activeVersion);
-    return true;
-  } catch (error) {
-    if (error instanceof RequestError) return false;
-    throw error;
-  }
-}
-
-/** A member of a newer version may know kinds of change that this one does not. */
-function isKnownConfChange(data: Uint8Array): boolean {
-  try {
-    decodeConfChange(data);
+    if (type !== 'EntryNormal') decodeConfChange(data);
+    else if (data.length > 0) decodeBatchHeader(data, activeVersion);
     return true;
   } catch {
     return false;

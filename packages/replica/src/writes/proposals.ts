@@ -94,14 +94,10 @@ export class Proposals {
     target: ReplyTarget,
     number: number,
   ): void {
-    if (this.#isClosed) {
-      target.fail(number, stopping);
-      return;
-    }
     const command = { identity, operationCode, body };
-    const overload = this.#pending.refusal(command);
-    if (overload !== undefined) {
-      target.fail(number, overload);
+    const unavailable = this.#isClosed ? stopping : this.#pending.refusal(command);
+    if (unavailable !== undefined) {
+      target.fail(number, unavailable);
       return;
     }
     const version = this.#ports.versionOf(operationCode, body);
