@@ -117,6 +117,9 @@ async function newLeader(version = 4) {
     report: (_level: string, message: string) => warnings.push(message),
     onFatal: assert.ifError,
   } as unknown as SequencerPorts);
+  const propose = (...payloads: Uint8Array[]): void => {
+    for (const payload of payloads) sequencer.propose(payload);
+  };
   /** Ends a turn, and returns the numbers of the batches that wait in the log. */
   const flush = (): number[] => {
     sequencer.flush();
@@ -127,14 +130,13 @@ async function newLeader(version = 4) {
     for (const payload of log.splice(0, count)) machine.apply({ index: machine.appliedIndex + 1, term: 1, payload });
     return decodeValue(machine.get('n')?.data ?? encodeValue(0));
   };
-  return { sequencer, raft, controls, warnings, flush, apply, append, log, machine };
+  return { sequencer, propose, raft, controls, warnings, flush, apply, append, log, machine };
 }
 
 describe('the sequencer', () => {
   it('drops the batches that expire while they are held or on their way', async () => {
-    const { sequencer, controls, flush } = await newLeader();
-    sequencer.propose(increment(1));
-    sequencer.propose(set(2, 5));
+    const { sequencer, propose, controls, flush } = await newLeader();
+    propose(increment(1), set(2, 5));
     controls.elapsedMs = 1_001;
     assert.deepEqual(flush(), []);
     sequencer.holdsForwarded(forwarded(set(3, 5)));
@@ -152,9 +154,8 @@ describe('the sequencer', () => {
   });
 
   it('executes requests on top of each other, once the log is applied and the state is ready', async () => {
-    const { sequencer, controls, flush, apply } = await newLeader();
-    sequencer.propose(set(1, 10));
-    sequencer.propose(increment(2));
+    const { sequencer, propose, controls, flush, apply } = await newLeader();
+    propose(set(1, 10), increment(2));
     assert.ok(sequencer.holdsForwarded(forwarded(increment(3))));
     assert.deepEqual(flush(), [1]);
     apply();
@@ -166,18 +167,18 @@ describe('the sequencer', () => {
   });
 
   it('appends effects before the other writes that it held', async () => {
-    const { sequencer, flush } = await newLeader();
-    for (const payload of [increment(1), set(2, 10), increment(3), set(4, 20)]) sequencer.propose(payload);
+    const { sequencer, propose, flush } = await newLeader();
+    propose(increment(1), set(2, 10), increment(3), set(4, 20));
     assert.deepEqual(flush(), [1, 3, 2, 4]);
     assert.equal(sequencer.propose(set(5, 0)), 'appended');
   });
 
   it('logs the first read of an evictable session in the entry of its request, ahead of held writes', async () => {
-    const { sequencer, controls, flush, apply, machine } = await newLeader();
-    sequencer.propose(set(1, 10));
+    const { propose, controls, flush, apply, machine } = await newLeader();
+    propose(set(1, 10));
     apply();
     controls.isFirstRead = true;
-    for (const payload of [increment(2), increment(3, 'other'), set(4, 0, 'held')]) sequencer.propose(payload);
+    propose(increment(2), increment(3, 'other'), set(4, 0, 'held'));
     assert.deepEqual(flush(), [2, 4]);
     assert.equal(apply(1), 11);
     assert.equal(machine.get('n')?.accessCount, 1);
@@ -187,10 +188,9 @@ describe('the sequencer', () => {
   });
 
   it('executes a resent request once, whether it is still held or already applied', async () => {
-    const { sequencer, controls, flush, apply } = await newLeader();
+    const { sequencer, propose, controls, flush, apply } = await newLeader();
     for (let round = 0; round < 2; round += 1) {
-      sequencer.propose(increment(1));
-      sequencer.propose(increment(1));
+      propose(increment(1), increment(1));
       assert.deepEqual(flush(), [1]);
       assert.equal(apply(), 1);
     }
@@ -199,13 +199,12 @@ describe('the sequencer', () => {
   });
 
   it('drops what it holds when it loses leadership', async () => {
-    const { sequencer, raft, flush } = await newLeader();
-    sequencer.propose(increment(1));
-    sequencer.propose(set(2, 10));
+    const { propose, raft, flush } = await newLeader();
+    propose(increment(1), set(2, 10));
     raft.isLeader = false;
     flush();
     raft.isLeader = true;
-    sequencer.propose(increment(3));
+    propose(increment(3));
     assert.deepEqual(flush(), [3]);
   });
 
@@ -214,11 +213,11 @@ describe('the sequencer', () => {
     [3, [2]],
   ] as const) {
     it(`holds writes during a slow request, and ${term === 1 ? 'appends its effects in the same' : 'drops its effects in a later'} term`, async () => {
-      const { sequencer, raft, controls, flush } = await newLeader();
+      const { propose, raft, controls, flush } = await newLeader();
       controls.finish = async (effects) => effects;
-      sequencer.propose(increment(1));
+      propose(increment(1));
       flush();
-      sequencer.propose(set(2, 10));
+      propose(set(2, 10));
       assert.deepEqual(flush(), []);
       raft.term = term;
       await settled();
@@ -228,15 +227,14 @@ describe('the sequencer', () => {
 
   for (const version of [3, 4]) {
     it(`lets no write overtake effects during the pause for heartbeats, at version ${version}`, async () => {
-      const { sequencer, controls, flush, apply } = await newLeader(version);
+      const { sequencer, propose, controls, flush, apply } = await newLeader(version);
       controls.finish = (effects) => {
         controls.pause = Promise.resolve();
         return effects;
       };
-      sequencer.propose(increment(1));
-      sequencer.propose(increment(2));
+      propose(increment(1), increment(2));
       assert.deepEqual(flush(), []);
-      sequencer.propose(set(3, 10));
+      propose(set(3, 10));
       assert.ok(sequencer.holdsForwarded(forwarded(set(4, 20))));
       await settled();
       assert.deepEqual(flush(), [1, 2, 3, 4]);
@@ -244,10 +242,9 @@ describe('the sequencer', () => {
     });
 
     it(`executes requests again if Raft appended an entry meanwhile, at version ${version}`, async () => {
-      const { sequencer, controls, flush, apply, append } = await newLeader(version);
+      const { propose, controls, flush, apply, append } = await newLeader(version);
       controls.finish = async (effects) => effects;
-      sequencer.propose(increment(1));
-      sequencer.propose(increment(2));
+      propose(increment(1), increment(2));
       flush();
       append(set(3, 10));
       await settled();
@@ -261,9 +258,8 @@ describe('the sequencer', () => {
   }
 
   it('computes effects that apply only at their log index, even if the revision matches elsewhere', async () => {
-    const { sequencer, flush, apply, append, log } = await newLeader();
-    sequencer.propose(increment(1));
-    sequencer.propose(increment(2));
+    const { propose, flush, apply, append, log } = await newLeader();
+    propose(increment(1), increment(2));
     flush();
     append(set(3, 10));
     log.unshift(...log.splice(-1));
@@ -271,21 +267,19 @@ describe('the sequencer', () => {
   });
 
   it('keeps the requests that follow effects which the state machine refuses', async () => {
-    const { sequencer, controls, warnings, flush, apply } = await newLeader();
+    const { propose, controls, warnings, flush, apply } = await newLeader();
     const invalid = collectionEffect(storeCommand('c', Uint8Array.of(0xc1), {}), 'list', null, 4_096);
     controls.finish = (effects) => (controls.executions === 1 ? { ...effects, operations: [invalid] } : effects);
-    sequencer.propose(increment(1));
-    sequencer.propose(increment(2));
+    propose(increment(1), increment(2));
     assert.deepEqual(flush(), [1, 2]);
     assert.equal(apply(), 1);
     assert.deepEqual(warnings, []);
   });
 
   it('drops a batch that throws, and executes the next one in a new round', async () => {
-    const { sequencer, controls, warnings, flush, apply } = await newLeader();
+    const { propose, controls, warnings, flush, apply } = await newLeader();
     controls.finish = (effects) => (controls.executions === 1 ? assert.fail('bad input') : effects);
-    sequencer.propose(increment(1));
-    sequencer.propose(increment(2));
+    propose(increment(1), increment(2));
     assert.deepEqual(flush(), []);
     assert.match(warnings.join(), /dropped: bad input/);
     assert.deepEqual(flush(), [2]);
@@ -293,9 +287,8 @@ describe('the sequencer', () => {
   });
 
   it('retries held writes that the log refused, but never effects', async () => {
-    const { sequencer, controls, flush } = await newLeader();
-    sequencer.propose(increment(1));
-    sequencer.propose(set(2, 10));
+    const { propose, controls, flush } = await newLeader();
+    propose(increment(1), set(2, 10));
     controls.isLogFull = true;
     assert.deepEqual(flush(), []);
     controls.isLogFull = false;
@@ -305,27 +298,25 @@ describe('the sequencer', () => {
 
 describe('the sequencer, while entries are unapplied,', () => {
   it('executes requests on other keys at once, on top of each other', async () => {
-    const { sequencer, flush, apply } = await newLeader();
-    sequencer.propose(set(1, 10));
+    const { propose, flush, apply } = await newLeader();
+    propose(set(1, 10));
     apply();
-    sequencer.propose(set(2, 0, 'other'));
-    sequencer.propose(increment(3));
-    sequencer.propose(increment(4));
+    propose(set(2, 0, 'other'), increment(3), increment(4));
     assert.deepEqual(flush(), [2, 3, 4]);
     assert.equal(apply(), 12);
   });
 
   it('makes every request wait below version 4', async () => {
-    const { sequencer, flush } = await newLeader(3);
-    for (const payload of [set(1, 0, 'other'), increment(2), set(3, 0, 'other')]) sequencer.propose(payload);
+    const { propose, flush } = await newLeader(3);
+    propose(set(1, 0, 'other'), increment(2), set(3, 0, 'other'));
     assert.deepEqual(flush(), [1]);
   });
 
   it('makes only the request wait that depends on one of them, and only for that entry', async () => {
-    const { sequencer, controls, flush, apply } = await newLeader();
-    for (const payload of [set(1, 10), increment(2), increment(3, 'a'), set(4, 0, 'b')]) sequencer.propose(payload);
+    const { propose, controls, flush, apply } = await newLeader();
+    propose(set(1, 10), increment(2), increment(3, 'a'), set(4, 0, 'b'));
     assert.deepEqual(flush(), [1, 3, 4]);
-    sequencer.propose(set(5, 0, 'b'));
+    propose(set(5, 0, 'b'));
     assert.deepEqual(flush(), [1, 3, 4, 5]);
     assert.equal(controls.executions, 2);
     apply(1);
@@ -334,12 +325,12 @@ describe('the sequencer, while entries are unapplied,', () => {
   });
 
   it('holds all writes after a second conflict, so that the request does not starve', async () => {
-    const { sequencer, flush, apply } = await newLeader();
-    for (const payload of [set(1, 10), increment(2), set(3, 20)]) sequencer.propose(payload);
+    const { propose, flush, apply } = await newLeader();
+    propose(set(1, 10), increment(2), set(3, 20));
     assert.deepEqual(flush(), [1, 3]);
     apply(1);
     flush();
-    sequencer.propose(set(4, 30, 'other'));
+    propose(set(4, 30, 'other'));
     assert.deepEqual(flush(), [3]);
     apply();
     assert.deepEqual(flush(), [2, 4]);
@@ -351,8 +342,8 @@ describe('the sequencer, while entries are unapplied,', () => {
     'a deletion by user': ({ sequencer }) => sequencer.propose(batch(1, { type: 'delete-by-user', user: 'u' })),
     'a write with a user limit': ({ sequencer }) => sequencer.propose(set(1, 0, 'other', { user: 'u', userLimit })),
     'an entry that it has not appended itself': ({ append }) => append(set(1, 0, 'other')),
-    'an entry of an earlier term': ({ sequencer, raft }) => {
-      sequencer.propose(set(1, 0, 'other'));
+    'an entry of an earlier term': ({ propose, raft }) => {
+      propose(set(1, 0, 'other'));
       raft.term += 2;
     },
   };
@@ -374,10 +365,10 @@ describe('the sequencer, while entries are unapplied,', () => {
   };
   for (const [name, [command, value]] of Object.entries(missedWrites)) {
     it(`has its effects refused, with those on top of them, if it misses ${name}`, async () => {
-      const { sequencer, flush, apply, log, machine } = await newLeader();
-      sequencer.propose(set(1, 10, 'n', { ttlMs: 60_000 }));
+      const { propose, flush, apply, log, machine } = await newLeader();
+      propose(set(1, 10, 'n', { ttlMs: 60_000 }));
       apply();
-      for (const payload of [set(2, 0, 'other'), increment(3), increment(4)]) sequencer.propose(payload);
+      propose(set(2, 0, 'other'), increment(3), increment(4));
       assert.deepEqual(flush(), [2, 3, 4]);
       log[0] = batch(2, command);
       stampTime(log[0], nowMs + 1);
@@ -387,15 +378,13 @@ describe('the sequencer, while entries are unapplied,', () => {
   }
 
   it('has effects refused that build on those of a duplicate', async () => {
-    const { sequencer, controls, flush, apply } = await newLeader();
-    sequencer.propose(set(1, 10));
+    const { propose, controls, flush, apply } = await newLeader();
+    propose(set(1, 10));
     apply();
     controls.finish = (effects) => (controls.executions === 1 ? { ...effects, operations: [] } : effects);
-    sequencer.propose(set(2, 0, 'other'));
-    sequencer.propose(increment(3));
+    propose(set(2, 0, 'other'), increment(3));
     flush();
-    sequencer.propose(increment(3));
-    sequencer.propose(increment(4));
+    propose(increment(3), increment(4));
     assert.deepEqual(flush(), [2, 3, 3, 4]);
     assert.equal(apply(), 10);
   });
