@@ -131,7 +131,7 @@ class Pair {
       if (isNext) model.revision += 1;
       const place = { revision: model.revision, order: isNext ? 0 : last.order + 1 };
       if (type === 'touch') {
-        log.touched(id, place.revision, timeMs, metadata);
+        log.changed(type, id, place.revision, timeMs, metadata, null);
         model.touch({ ...place, type, id, timeMs, metadata, data: null });
         continue;
       }

@@ -142,7 +142,7 @@ export class AppliedChanges implements SessionChanges {
 
     this.#ports.recent.journal?.push({ id: after.id, revision });
     const metadata = metadataOf(after);
-    if (isTouch) events.touched(after.id, revision, timeMs, metadata);
+    if (isTouch) events.changed('touch', after.id, revision, timeMs, metadata, null);
     else if (before !== undefined && isLive(before, timeMs)) {
       events.changed('update', after.id, revision, timeMs, metadata, null);
     } else {

@@ -50,18 +50,15 @@ export class EventLog {
   }
 
   changed(
-    type: 'create' | 'update' | 'delete' | 'expire',
+    type: SessionEvent['type'],
     id: string,
     revision: number,
     timeMs: number,
     metadata: SessionMetadata,
     data: Uint8Array | null,
   ): void {
-    this.#changes.add({ type, id, revision, order: this.#next(revision), timeMs, metadata, data });
-  }
-
-  touched(id: string, revision: number, timeMs: number, metadata: SessionMetadata): void {
-    this.#touches.add({ type: 'touch', id, revision, order: this.#next(revision), timeMs, metadata, data: null });
+    const ring = type === 'touch' ? this.#touches : this.#changes;
+    ring.add({ type, id, revision, order: this.#next(revision), timeMs, metadata, data });
   }
 
   /**

@@ -3,7 +3,6 @@ import { decodeArray, encodeArray, Fields, limits } from '@holdfast/protocol';
 import { textOf, utf8Copy, viewOf } from '../bytes.ts';
 import { hashId } from '../hash.ts';
 import type { Roster } from '../records/user-rosters.ts';
-import { type Item, itemKinds } from '../snapshots/snapshot-items.ts';
 import type { SessionRecord } from '../types.ts';
 
 /** A user's sessions less those in the index. */
@@ -77,7 +76,7 @@ export class RosterRepair {
   }
 
   /** Listed sessions keep their order, and the others follow by age. */
-  *rebuiltItems(): Generator<Item> {
+  *rebuiltItems(): Generator<Uint8Array> {
     for (const [user, { listedIds, sessions }] of this.#broken) {
       if (sessions.size === 0) continue;
       const byAge = [...sessions].sort((left, right) => left[1] - right[1]).map(([id]) => id);
@@ -85,7 +84,7 @@ export class RosterRepair {
       const ids = [...ordered].slice(0, limits.sessionsPerUserMax);
       const name = utf8Copy(user);
       const length = Uint8Array.of(name.length >> 8, name.length);
-      yield { kind: itemKinds.roster, parts: [length, name, encodeArray([sessions.size - ids.length, ids]).slice()] };
+      yield Buffer.concat([length, name, encodeArray([sessions.size - ids.length, ids])]);
     }
   }
 

@@ -193,11 +193,7 @@ async function salvage(
       bufferedBytes = 0;
       yield* writer.takeChunks();
     }
-    for (const { kind, parts } of rosters.rebuiltItems()) {
-      const buffer = writer.begin(kind);
-      for (const part of parts) buffer.append(part);
-      writer.end();
-    }
+    for (const item of rosters.rebuiltItems()) writer.add(itemKinds.roster, item);
     writer.add(itemKinds.seal, encodeArray([writer.hash, ...counters.export()]));
     yield* writer.takeChunks(true);
   }

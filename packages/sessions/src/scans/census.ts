@@ -91,9 +91,9 @@ export class Census {
     // The scan freezes its view in this same turn, so every change is counted exactly once.
     counters.onChange = add;
     try {
-      await this.#lister.scanAll((heads) => {
+      await this.#lister.count({}, Number.NEGATIVE_INFINITY, (_id, head) => {
         this.#refuseScans();
-        for (const head of heads) add(head, 1);
+        add(head, 1);
       });
       return groups;
     } catch (error) {

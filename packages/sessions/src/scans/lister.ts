@@ -95,13 +95,6 @@ export class Lister {
     });
   }
 
-  /** Visits every session, including expired ones that are not yet swept. */
-  scanAll(visit: (heads: readonly SessionHead[]) => void): Promise<void> {
-    return this.#select({ filter: {}, nowMs: Number.NEGATIVE_INFINITY }, async (found) => {
-      for await (const heads of found) visit(heads);
-    });
-  }
-
   async #select<Result>(
     query: Query,
     use: (found: Slices, view: TableView, pacer: Pacer) => Promise<Result>,
