@@ -5,7 +5,7 @@ import { scan } from './pack.ts';
 import { deeperKey, originalText, signByte } from './stored-text.ts';
 import { Unpacker } from './unpack.ts';
 
-const valueLimits = { depthMax: limits.valueDepthMax, itemsMax: limits.valueItemsMax, anyValue: true };
+export const valueLimits = { depthMax: limits.valueDepthMax, itemsMax: limits.valueItemsMax, anyValue: true };
 /** How often `encodeValue` can pack one deep value inside another. */
 const packingsMax = Math.ceil(limits.valueLevelsMax / (limits.valueDepthMax - 2));
 /** Short ASCII keys by a hash of their bytes. V8 adds a property much faster under a string that it has seen before. */

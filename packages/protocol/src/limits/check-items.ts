@@ -1,8 +1,8 @@
+import { valueLimits } from '../bytes/decode-value.ts';
 import { readLength, scanValue, tooManyItems } from '../bytes/pack.ts';
 import { invalid } from '../errors.ts';
 import { legacyLimits, limits } from './limits.ts';
 
-const scanLimits = { depthMax: limits.valueDepthMax, itemsMax: limits.valueItemsMax, anyValue: true };
 const array32 = 0xdd;
 const map32 = 0xdf;
 const hint = 'split it over several keys';
@@ -23,7 +23,7 @@ export function checkItems(data: Uint8Array): void {
       hint,
     );
   }
-  if (scanValue(data, 0, scanLimits) === tooManyItems(limits.valueItemsMax)) {
+  if (scanValue(data, 0, valueLimits) === tooManyItems(limits.valueItemsMax)) {
     throw invalid(`the value has more than ${limits.valueItemsMax} items`, hint);
   }
 }

@@ -1,6 +1,6 @@
 /** Bodies of requests and answers: what stands in frames and, for commands, the same bytes in the log. */
 
-import { RequestError, tooLarge } from '../errors.ts';
+import { RequestError, tooLarge, unsupportedFormat } from '../errors.ts';
 import { checkData } from '../limits/check-client.ts';
 import { checkText } from '../limits/check-values.ts';
 import { legacyLimits, limits } from '../limits/limits.ts';
@@ -26,8 +26,7 @@ export function decodeCommandBody(operationCode: number, body: Uint8Array): Comm
   checkSize(body);
   if (definition === undefined || definition.kind === 'query') {
     // In the log it must not be skipped, whatever it is.
-    const problem = `operation ${operationCode} is not a command this version knows`;
-    throw new RequestError({ code: 'UPGRADE_REQUIRED', problem });
+    throw unsupportedFormat(`operation ${operationCode} is not a command this version knows`);
   }
   return definition.request.decode(body, `the ${definition.type} command`) as Command;
 }

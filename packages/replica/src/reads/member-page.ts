@@ -3,11 +3,11 @@ import {
   type Collection,
   type CollectionMember,
   invalid,
-  limits,
   type RequestOf,
   readFields,
   readLength,
   scanValue,
+  valueLimits,
 } from '@holdfast/protocol';
 import { openCollection, type SessionMachine, type SessionRecord } from '@holdfast/sessions';
 
@@ -16,7 +16,6 @@ type Members = Pick<Collection, 'kind' | 'size' | 'range'>;
 /** A larger member is a page of its own. */
 const PAGE_BYTES = 1_048_576;
 const empty = new Uint8Array(0);
-const valueLimits = { depthMax: limits.valueDepthMax, itemsMax: limits.valueItemsMax, anyValue: true };
 
 /** @throws {RequestError} VALIDATION if the session is not a collection */
 export function memberPage(

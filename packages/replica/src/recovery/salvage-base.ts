@@ -1,5 +1,5 @@
 /** Chooses the state on which a salvage replays the log. */
-import { invalid, RequestError } from '@holdfast/protocol';
+import { corrupt, invalid } from '@holdfast/protocol';
 import type { SnapshotMeta } from '@holdfast/raft';
 import {
   type Checkpoint,
@@ -86,11 +86,10 @@ export async function openSalvageBase(sources: SalvageSources): Promise<SalvageB
     const base = await unlessDamaged(attempt);
     if (base !== undefined) return base;
   }
-  throw new RequestError({
-    code: 'CORRUPT',
-    problem: `nothing can be salvaged from ${sources.path}: no checkpoint or snapshot is readable, and the log cannot rebuild the state`,
-    hint: 'nothing was changed. Recover another node, or restore a backup into a new cluster',
-  });
+  throw corrupt(
+    `nothing can be salvaged from ${sources.path}: no checkpoint or snapshot is readable, and the log cannot rebuild the state`,
+    'nothing was changed. Recover another node, or restore a backup into a new cluster',
+  );
 }
 
 async function unlessDamaged<T>(attempt: () => Promise<T>): Promise<T | undefined> {

@@ -1,4 +1,4 @@
-import { passingBytes, RequestError } from '@holdfast/protocol';
+import { corrupt, passingBytes, type RequestError } from '@holdfast/protocol';
 import type { Head } from './head.ts';
 import { type Child, childBytes, overflowChild, Page, type Part, pageTypes } from './page.ts';
 import { pageId } from './record-ids.ts';
@@ -117,10 +117,9 @@ export class Pager {
   }
 
   #damaged(number: number, problem: string): RequestError {
-    return new RequestError({
-      code: 'CORRUPT',
-      problem: `page ${number} of collection ${this.head.id} ${problem}`,
-      hint: "this node's state must be rebuilt from a snapshot and the log",
-    });
+    return corrupt(
+      `page ${number} of collection ${this.head.id} ${problem}`,
+      "this node's state must be rebuilt from a snapshot and the log",
+    );
   }
 }

@@ -4,7 +4,7 @@ import type { Packed } from '../../bytes/pack.ts';
 import { answer, boolean, each, nested, type Part, request, rows } from '../../bytes/parts.ts';
 import { storedName } from '../../bytes/stored-text.ts';
 import { excerpt } from '../../bytes/text.ts';
-import { invalid, RequestError } from '../../errors.ts';
+import { invalid, unsupportedFormat } from '../../errors.ts';
 import { checkField, checkValue } from '../../limits/check-client.ts';
 import { checkCount, checkHowMany, checkId, checkList, checkObject } from '../../limits/check-values.ts';
 import { limits } from '../../limits/limits.ts';
@@ -202,8 +202,7 @@ function readPart(from: Fields): PartDefinition {
   const code = from.integer('operation');
   const definition = txnParts.find((each) => each.code === code);
   if (definition !== undefined) return definition;
-  const problem = `operation ${code} is none that this version knows as part of a transaction`;
-  throw new RequestError({ code: 'UPGRADE_REQUIRED', problem });
+  throw unsupportedFormat(`operation ${code} is none that this version knows as part of a transaction`);
 }
 
 function partOf(type: TxnOperation['type']): PartDefinition {
