@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { withThresholds } from '@holdfast/base';
-import { type CollectionKind, encodeValue, type MemberChange } from '@holdfast/protocol';
+import { type CollectionKind, encodeArray, encodeValue, type MemberChange } from '@holdfast/protocol';
 import { Random } from '../../simulation/src/world/random.ts';
 import { isHiddenId, viewOf } from '../src/bytes.ts';
 import { headAt } from '../src/collections/head.ts';
@@ -12,6 +12,8 @@ import { plain } from '../src/records/session-record.ts';
 import { decodeRestoreChunk, encodeRestoreChunk } from '../src/restore/restore-chunk.ts';
 import { runRestoreBegin } from '../src/restore/restore-commands.ts';
 import { encodeItem } from '../src/restore/restore-source.ts';
+import { ItemWriter } from '../src/snapshots/item-writer.ts';
+import { itemBatches, itemKinds } from '../src/snapshots/snapshot-items.ts';
 import { addition, additions, assertEmpty, edit, effects, reclaimAll } from './collection-harness.ts';
 import { audit, Driven, each, openAtVersion, openMachine, options, store, takeSnapshot } from './harness.ts';
 import { backUp, restore } from './restore-harness.ts';
@@ -68,6 +70,22 @@ describe('the checks of a restore', () => {
         await audit(node.machine);
       });
     }
+  });
+
+  it('name the key of a broken collection in a backup', async () => {
+    const { chunks } = await takeSnapshot((await withCollections()).machine);
+    const writer = new ItemWriter(options.hashBytes);
+    for await (const items of itemBatches(each(chunks))) {
+      for (const { kind, payload } of items) {
+        if (kind === itemKinds.session && Buffer.from(payload).includes('small')) writer.add(kind, payload);
+        writer.add(kind, kind === itemKinds.seal ? encodeArray([writer.hash]) : payload);
+      }
+    }
+    const doubled = writer.takeChunks(true);
+    await assert.rejects(
+      checkRestorable(() => each(doubled), options.hashBytes),
+      /the collection "small"/,
+    );
   });
 
   type Craft = (records: SessionRecord[]) => SessionRecord[];

@@ -36,7 +36,10 @@ export async function* checkedRestoreChunks(
     isFirstPass = false;
   } while (collections.endPass());
   for (const { problem, sessionIds } of collections.broken.values()) {
-    throw unrestorable(`the collection ${sessionIds.map(excerpt).join(', ') || 'of a deleted key'}`, problem);
+    throw unrestorable(
+      `the collection ${sessionIds.map((id) => excerpt(id)).join(', ') || 'of a deleted key'}`,
+      problem,
+    );
   }
 }
 
