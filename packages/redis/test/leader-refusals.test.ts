@@ -277,4 +277,14 @@ describe('large writes of many connections', () => {
     const { message } = withoutRetry(new ReplyError(`LOADING ${problem}`));
     assert.equal(message, 'ERR no quorum; nothing was written by this command');
   });
+
+  it('pass large scripts that wait for their turn', async () => {
+    const submitWrite = mock.fn();
+    const requester = new Requester(testService({ submitWrite }), localPrincipal('test'), 0);
+    const dispatcher = new Dispatcher(queueMicrotask, environment);
+    for (const unit of unitsOf(requester, [...Array(20).fill('EVAL return 1'), 'SET k v']))
+      dispatcher.submit({ requester, units: [unit], sizeBytes: 1_048_576, done() {} });
+    await new Promise(setImmediate);
+    assert.equal(submitWrite.mock.callCount(), 2, 'the first script, and SET');
+  });
 });

@@ -47,6 +47,8 @@ export class Dispatcher {
   openUnits = 0;
   readonly #slowRuns = new SlowRuns();
   readonly #largeRuns: LargeRuns<Run>;
+  /** Scripts have their own limit, because they hold their part of it while they wait for a turn in `#slowRuns`. */
+  readonly #largeScripts: LargeRuns<Run>;
   readonly #environment: ExecutionEnvironment;
   readonly #soon: (run: () => void) => void;
   /** The runs for the leader that have arrived in this turn. */
@@ -56,6 +58,7 @@ export class Dispatcher {
     this.#environment = environment;
     this.#soon = soon;
     this.#largeRuns = new LargeRuns(soon, (run) => this.#write(run));
+    this.#largeScripts = new LargeRuns(soon, (run) => this.#write(run));
   }
 
   submit(run: Run): void {
@@ -65,7 +68,8 @@ export class Dispatcher {
       if (readsOnLeader(requester)) this.#forward(run, ids, ids && (() => this.#get(run, ids, false)));
       else if (ids !== undefined) this.#get(run, ids);
       else this.#read(run);
-    } else this.#largeRuns.add(run);
+    } else if (units.some(hasScript)) this.#largeScripts.add(run);
+    else this.#largeRuns.add(run);
   }
 
   #write(run: Run): void {
