@@ -305,6 +305,15 @@ describe('snapshots between members', () => {
     assert.deepEqual([failures, counts], [1, [40]]);
   });
 
+  it('is fetched from the next member if a transfer fails after half a minute', async () => {
+    const world = new World();
+    world.serve(1, { bytesPerSecond: CHUNK_BYTES });
+    world.serve(3);
+    world.beforeChunk = async (number) => assert.ok(number < 35 || world.produced > number);
+    await world.run(world.asker(2).lost([1, 3], async (state) => void (await taken(state))));
+    assert.equal(world.produced, 35 + 40);
+  });
+
   it('is looked for in vain for half a minute, and not at all without other members', async () => {
     const world = new World();
     const { lost } = world.asker(2);

@@ -39,11 +39,13 @@ export async function fetchLostState(
   const untilMs = clock.monotonicMs() + FETCH_TIMEOUT_MS;
   log('warn', 'this node has lost its state; requesting a snapshot from the other members', { members: others.length });
   for (;;) {
+    // Decided first, because one failed transfer can outlast the timeout before another member has been asked.
+    const isLastAttempt = clock.monotonicMs() >= untilMs;
     try {
       return await take(await fetchSnapshot(options, others, { indexMin, signal }));
     } catch (error) {
       if (error instanceof StorageError) throw error;
-      if (others.length === 0 || signal.aborted || clock.monotonicMs() >= untilMs) throw error;
+      if (others.length === 0 || signal.aborted || isLastAttempt) throw error;
       others = await found([...others.slice(1), ...others.slice(0, 1)], ports, record);
       await sleep(clock, FETCH_AGAIN_MS);
     }
