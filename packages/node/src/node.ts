@@ -274,7 +274,7 @@ async function openOrReplace(
     return { record: withLog(record), stored };
   } catch (error) {
     const loss = lossShownBy(error);
-    if (loss === undefined) throw error;
+    if (loss === undefined || context.config.signal?.aborted) throw error;
     const granted = await replacement.replace(record, loss, context.host, context.address);
     const renewed = { ...granted, bootCounter: granted.bootCounter + 1 };
     await context.directory.writeNode(renewed);

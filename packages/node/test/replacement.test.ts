@@ -146,6 +146,16 @@ describe('a node whose data is lost', function () {
     }
   });
 
+  it('does not ask for a new id when it is stopped while it rebuilds its state', async () => {
+    await startThree();
+    await stop('n2');
+    for (const lost of ['engine', 'snapshots']) await rm(join(directory, 'n2', lost), { recursive: true });
+    const stopping = new AbortController();
+    const log: NodeConfig['log'] = (_level, message) => message.includes('lost its state') && stopping.abort();
+    await assert.rejects(restart('n2', { log, signal: stopping.signal }));
+    assert.ok(!(await filesOf('n2')).includes('replacement.json'));
+  });
+
   it('comes back when its disk went back in time, without being told to', async () => {
     await startThree();
     const before = await kept('n2');
