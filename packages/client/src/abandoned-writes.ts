@@ -1,8 +1,7 @@
-import { type ClientCommand, decodeCommandBody, limits, type Operation } from '@holdfast/protocol';
+import { type ClientCommand, decodeCommandBody, isDeletion, limits, type Operation } from '@holdfast/protocol';
 import type { Identity } from './identity.ts';
 import type { OpenRequest } from './open-request.ts';
 
-const deletions: readonly Operation[] = ['delete', 'delete-unchanged', 'take', 'delete-by-user', 'revoke-sessions'];
 /** Writes that do nothing to a session that does not exist. */
 const updates: readonly Operation[] = ['save', 'touch', 'persist'];
 
@@ -24,7 +23,7 @@ export class AbandonedWrites {
 
   add(request: OpenRequest): void {
     const { identity, sequence, operation } = request;
-    if (identity === undefined || deletions.includes(operation)) return;
+    if (identity === undefined || isDeletion(operation)) return;
     // Older ones have left the identity's window.
     if (this.#writes.length >= 2 * limits.clientWindow) this.#prune(identity);
     if (this.#writes.some((write) => write.sequence === sequence && write.identity === identity)) return;
@@ -39,7 +38,7 @@ export class AbandonedWrites {
   fence(request: OpenRequest, identity: Identity): boolean {
     if (this.#writes.length === 0) return true;
     const { operation } = request;
-    if (operation !== 'txn' && operation !== 'regenerate' && !deletions.includes(operation)) return true;
+    if (operation !== 'txn' && operation !== 'regenerate' && !isDeletion(operation)) return true;
     this.#prune(identity);
     const command = commandOf(request);
     const ids = new Set(command.type === 'txn' ? deletedIds([...command.thenDo, ...command.elseDo]) : request.ids);
