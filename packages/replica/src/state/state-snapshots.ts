@@ -1,5 +1,5 @@
 import type { Logger } from '@holdfast/base';
-import { type Failure, problemOf } from '@holdfast/protocol';
+import { type Failure, isRequestError, problemOf } from '@holdfast/protocol';
 import type { LogIndex, Message, NodeId, SnapshotMeta, Term } from '@holdfast/raft';
 import { SessionMachine, type SessionMachineOptions } from '@holdfast/sessions';
 import { type Engine, noCompression, type SnapshotFiles } from '@holdfast/storage';
@@ -147,7 +147,7 @@ export class StateSnapshots {
   }
 
   async #fetch(indexMin: LogIndex, lead: NodeId): Promise<void> {
-    const { fetchState, files, keeper, machine, report } = this.#ports;
+    const { fetchState, files, keeper, machine, report, onFatal } = this.#ports;
     const { signal } = this.#abort;
     this.#isFetching = true;
     try {
@@ -159,8 +159,9 @@ export class StateSnapshots {
       this.#held = meta;
       if (!signal.aborted) this.#step(meta);
     } catch (error) {
+      if (isRequestError(error) && error.code === 'UPGRADE_REQUIRED') onFatal(error);
       // The leader announces it again.
-      if (!signal.aborted) report('warn', 'failed to fetch a snapshot', { problem: problemOf(error) });
+      else if (!signal.aborted) report('warn', 'failed to fetch a snapshot', { problem: problemOf(error) });
     } finally {
       this.#isFetching = false;
     }
