@@ -307,7 +307,7 @@ export const catalog: Readonly<Record<string, SizedProof | ProgramProof>> = {
   transfers: {
     does: 'Interrupts SIZE joins, catch-ups and rebuilds with kills, power cuts, damaged blocks and full disks, and kills merges; plain and encrypted. Needs root.',
     passesIf: 'no reply is wrong, a merge is atomic, and every round ends with three identical voters',
-    minutes: 10,
+    minutes: 20,
     smoke: '1',
     size: 18,
     load: async () => (await import('./transfers.ts')).proveTransfers,

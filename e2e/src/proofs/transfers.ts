@@ -83,7 +83,7 @@ async function interruptTransfer(at: Strike): Promise<string> {
 
 /** A rebuild asks the members in the order of their IDs. */
 async function firstMember(client: Client, nodes: readonly NodeProcess[]): Promise<NodeProcess> {
-  const members = (await client.status()).nodes.toSorted((one, other) => one.nodeId - other.nodeId);
+  const members = (await client.members()).toSorted((one, other) => one.nodeId - other.nodeId);
   return members.flatMap(({ name }) => nodes.filter((node) => node.name === name))[0] ?? assert.fail();
 }
 

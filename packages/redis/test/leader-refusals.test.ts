@@ -280,7 +280,11 @@ describe('large writes of many connections', () => {
 
   it('pass large scripts that wait for their turn', async () => {
     const submitWrite = mock.fn();
-    const requester = new Requester(testService({ submitWrite }), localPrincipal('test'), 0);
+    const requester = new Requester(
+      testService({ submitWrite, submitQuery: () => assert.fail() }),
+      localPrincipal('test'),
+      0,
+    );
     const dispatcher = new Dispatcher(queueMicrotask, environment);
     for (const unit of unitsOf(requester, [...Array(20).fill('EVAL return 1'), 'SET k v']))
       dispatcher.submit({ requester, units: [unit], sizeBytes: 1_048_576, done() {} });

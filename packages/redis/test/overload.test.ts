@@ -19,7 +19,7 @@ const STEPS = 60;
 function connect(ports: Pick<CommandRouterPorts, 'requests' | 'dispatcher'>) {
   const principal = rootPrincipal('test');
   const requester = new Requester(ports.requests, principal);
-  const port = { meter: new Meters(() => 0).redis, isCutOff: () => false };
+  const port = { meter: new Meters(() => 0).redis, backend: { isCutOff: () => false } };
   const session = {
     sender: {},
     principal,
