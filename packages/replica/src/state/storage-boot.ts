@@ -189,7 +189,7 @@ async function fill(
   try {
     if (fetchState === undefined) throw damage ?? new Error('no member is available to send a snapshot');
     return await fetchedState(fetchState, log, ({ meta, chunks }) =>
-      SessionMachine.stage(engine, snapshotFiles.tee(meta, chunks, noCompression), options),
+      SessionMachine.stage(engine, snapshotFiles.tee(meta, chunks), options),
     );
   } catch (error) {
     if (error instanceof StorageError) throw error;
