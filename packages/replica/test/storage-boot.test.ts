@@ -50,15 +50,17 @@ describe('a node that has lost its state and not its log', () => {
     assert.deepEqual([lost.nodeId, await client.read(lost, 'after')], [3, '1']);
   });
 
-  it('begins its log anew behind a state that is newer than its log, and keeps its term', async () => {
+  it('begins its log anew behind a state that is newer than its log, and starts in the term of that state', async () => {
     const [lastIndex, { term }] = [lost.stored.log.lastIndex(), lost.replica.raft];
+    await cluster.reboot(cluster.needLeader());
+    await cluster.elect();
     for (let count = 0; count < 5; count += 1) await client.store(cluster.needLeader(), 'more', count);
     await cluster.converge();
     const { commitIndex } = cluster.needLeader().replica.raft;
     await cluster.boot(lost);
     assert.ok(commitIndex > lastIndex);
     assert.equal(lost.stored.log.firstIndex(), commitIndex + 1);
-    assert.ok(lost.stored.log.initialState().hardState.term >= term);
+    assert.ok(lost.stored.log.initialState().hardState.term > term);
     await cluster.converge();
     assert.deepEqual([lost.nodeId, await client.read(lost, 'more')], [3, '4']);
   });

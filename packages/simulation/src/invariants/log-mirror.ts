@@ -92,6 +92,8 @@ export class LogMirror {
   /** The log was opened: what was reported as durable must be there, and nothing that was never handed in. */
   opened(nodeId: number, log: Log): void {
     const found = LogImage.of(log);
+    if (found.hardState.term < (found.term(found.lastIndex) ?? 0))
+      throw new Violation('terms grow', `node ${nodeId} starts in an older term than its log: ${found.describe()}`);
     if (this.#durable !== undefined && !this.#canBe(found)) {
       throw new Violation(
         'durable stays durable',

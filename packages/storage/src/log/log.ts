@@ -30,8 +30,6 @@ export class Log implements Omit<LogView, 'snapshot'> {
   readonly #spares: SpareSegments;
   /** As last handed in; a newer commit index alone waits for the next record. */
   #hardState: HardState;
-  readonly #initialHardState: HardState;
-  readonly #initialConf: ConfState;
   #checkpoint: Checkpoint;
   /** Trimmed segments whose files are not yet gone, oldest first. */
   #trimmed: Segment[] = [];
@@ -52,8 +50,6 @@ export class Log implements Omit<LogView, 'snapshot'> {
     this.#index = from.index;
     this.#tail = new LogTail(options.cacheBytes ?? logDefaults.cacheBytes);
     this.#hardState = written.hardState;
-    this.#initialHardState = written.hardState;
-    this.#initialConf = written.checkpoint.conf;
     this.#checkpoint = written.checkpoint;
     this.#writer = new LogWriter(
       {
@@ -190,9 +186,9 @@ export class Log implements Omit<LogView, 'snapshot'> {
     return this.#checkpoint;
   }
 
-  /** As found when it was opened; the configuration is that of the checkpoint, and the state machine may know a newer one. */
+  /** Includes what a rebuild has appended. The configuration is the checkpoint's; the state machine may know a newer one. */
   initialState(): { readonly hardState: HardState; readonly conf: ConfState } {
-    return { hardState: this.#initialHardState, conf: this.#initialConf };
+    return { hardState: this.#hardState, conf: this.#checkpoint.conf };
   }
 
   firstIndex(): LogIndex {
