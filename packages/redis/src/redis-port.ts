@@ -113,7 +113,11 @@ export class RedisPort {
   async sendClientsAway(graceMs?: number): Promise<void> {
     const connections = [...this.#connections.values()];
     const open = (): Connection[] => connections.filter(({ id }) => this.#connections.has(id));
-    if (graceMs !== undefined) await this.#pollUntil(graceMs, () => open().length === 0);
+    if (graceMs !== undefined) {
+      const isCancelled = (): boolean => this.#backend.health() === 'ready';
+      await this.#pollUntil(graceMs, () => open().length === 0 || isCancelled());
+      if (isCancelled()) return;
+    }
     const others = open().some(({ moving }) => moving?.wantsAddress) ? await this.#backend.otherPorts() : [];
     const targets = others.filter(({ isAdvertised }) => isAdvertised).map(({ address }) => address);
     // Clients pass over a number that they have seen, from whichever node.

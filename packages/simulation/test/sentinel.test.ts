@@ -148,6 +148,16 @@ describe('the master that Sentinels name', () => {
     assert.ok(isStopped);
   });
 
+  it('keeps its connections if a drain is cancelled', async () => {
+    await open();
+    const client = connectRedis(master);
+    await cluster.drain(master, 60_000);
+    await cluster.run(1_000);
+    await cluster.drain(master, 0);
+    await cluster.run(8_000);
+    assert.ok(!client.isClosed);
+  });
+
   it('closes a connection in a pause of its client, if it is drained', async () => {
     await open();
     const client = connectRedis(master);
