@@ -218,7 +218,7 @@ describe('the Redis executor', () => {
 });
 
 describe('the messages that a script publishes', () => {
-  it('reach the receiving node, and 0.3.0 does not take sharded ones for plain ones', () => {
+  it('reach the receiving node in order, and 0.3.0 does not take sharded ones for plain ones', () => {
     const [plain, sharded] = [false, true].map((isSharded) => ({
       channel: Buffer.from('c'),
       message: Buffer.from(`${isSharded}`),
@@ -226,10 +226,10 @@ describe('the messages that a script publishes', () => {
       isSharded,
     }));
     assert.ok(plain !== undefined && sharded !== undefined);
-    const output = encodeOutput([{ reply: 1 }, { reply: 2, publications: [plain, sharded] }], []);
+    const output = encodeOutput([{ reply: 1 }, { reply: 2, publications: [sharded, plain, sharded] }], []);
     assert.deepEqual(
       decodeOutput(output).map(({ publications }) => publications),
-      [[], [plain, sharded]],
+      [[], [sharded, plain, sharded]],
     );
     const knownFields = (bytes: Uint8Array) =>
       decodeArray(Buffer.from(bytes), 'output', { depthMax: 5, itemsMax: 100 })[0];

@@ -99,32 +99,40 @@ export function decodeOutput(output: Uint8Array): Outcome[] {
   const fields = open(Buffer.from(output), 'the replies to Redis commands');
   const outcomes = rows(fields, (outcome) => ({
     reply: unpackReply(outcome.any()),
-    publications: readPublications(outcome, false),
+    publications: rows(outcome, (row) => readPublication(row, false)),
     reads: outcome.left > 0 ? readReadSet(outcome.list('reads')) : undefined,
   }));
   if (fields.left === 0) return outcomes;
   const tookMs = fields.integer('tookMs') / outcomes.length;
-  const sharded = fields.left > 0 ? repeat(fields.list('sharded'), (list) => readPublications(list, true)) : [];
-  return outcomes.map((outcome, i) => ({
+  const sharded = fields.left > 0 ? fields.list('sharded') : undefined;
+  return outcomes.map((outcome) => ({
     ...outcome,
-    publications: outcome.publications.concat(sharded[i] ?? []),
+    publications: sharded === undefined ? outcome.publications : interleave(outcome.publications, sharded),
     tookMs,
   }));
 }
 
-function packPublications({ publications = [] }: Outcome, isSharded: boolean): Packed[] {
-  return publications
-    .filter((each) => each.isSharded === isSharded)
-    .map(({ channel, message, database }) => [channel, message, database]);
+/** Reads the sharded messages of one unit, and puts them back between its plain ones. */
+function interleave(plain: readonly Publication[], from: Fields): Publication[] {
+  const sharded = new Map(rows(from, (row) => [row.integer('position'), readPublication(row, true)]));
+  let next = 0;
+  return Array.from({ length: plain.length + sharded.size }, (_, at) => sharded.get(at) ?? plain[next++] ?? []).flat();
 }
 
-function readPublications(from: Fields, isSharded: boolean): Publication[] {
-  return rows(from, (row) => ({
+function packPublications({ publications = [] }: Outcome, isSharded: boolean): Packed[] {
+  return publications.flatMap((each, position) => {
+    const row = [each.channel, each.message, each.database];
+    return each.isSharded === isSharded ? [isSharded ? [position, ...row] : row] : [];
+  });
+}
+
+function readPublication(row: Fields, isSharded: boolean): Publication {
+  return {
     channel: bufferOf(row.bytes('channel')),
     message: bufferOf(row.bytes('message')),
     database: row.integer('database'),
     isSharded,
-  }));
+  };
 }
 
 function readReadSet(from: Fields): ReadSet {
