@@ -27,10 +27,12 @@ describe('a start that takes long', () => {
       watch.tellStart();
       await clock.pass(1_000);
     }
+    watch.tellStart();
     assert.deepEqual(told, [
       'waiting for a majority of 3 voters',
       'replaying the log: 30000 entries remaining',
       'replaying the log: 10000 entries remaining',
+      'catching up with the leader',
     ]);
   });
 });

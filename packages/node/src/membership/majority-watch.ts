@@ -52,9 +52,14 @@ export class MajorityWatch {
     return this.#isLossTold && !this.#isConnected;
   }
 
+  get #isFollowing(): boolean {
+    const { selfNodeId, raft, isLinkUp } = this.#ports;
+    return raft.lead !== NONE && raft.lead !== selfNodeId && isLinkUp(raft.lead);
+  }
+
   get #isConnected(): boolean {
-    const { selfNodeId, raft, voters, isLinkUp } = this.#ports;
-    if (raft.lead !== selfNodeId && isLinkUp(raft.lead)) return true;
+    const { selfNodeId, voters, isLinkUp } = this.#ports;
+    if (this.#isFollowing) return true;
     return voters().filter((id) => id === selfNodeId || isLinkUp(id)).length > voters().length / 2;
   }
 
@@ -66,10 +71,9 @@ export class MajorityWatch {
       this.#tellProgress(raft.commitIndex - appliedIndex());
       return;
     }
-    const waiting =
-      length > 0
-        ? `waiting for a majority of ${length} voters; ${this.#reason()}`
-        : 'waiting for a snapshot from another member';
+    let waiting = `waiting for a majority of ${length} voters; ${this.#reason()}`;
+    if (length === 0) waiting = 'waiting for a snapshot from another member';
+    else if (this.#isFollowing) waiting = 'catching up with the leader; a snapshot can take minutes';
     if (waiting !== this.#told) this.#ports.log('warn', waiting);
     this.#told = waiting;
   }
