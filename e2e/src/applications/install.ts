@@ -20,6 +20,7 @@ const debian = `haproxy iproute2 nftables default-jdk-headless maven mediawiki p
   php-sqlite3 ruby-rack-attack ruby-redis-rack ruby-webrick`.split(/\s+/);
 const conda = ['python=3.13', 'pip', 'oauth2-proxy=7.15', 'valkey-server=9'];
 const pypi = 'Django==6.1.4 django-redis==7.0.0 Flask-Session==0.8.0 python-redis-lock==4.0.1 redis==8.2.1'.split(' ');
+const scs = 'github.com/alexedwards/scs';
 const npm = [
   ...['socket.io@4.8.4', 'socket.io-client@4.8.4', '@socket.io/redis-adapter@8.3.0'],
   ...['connect-redis@7.1.1', 'connect-redis@8.1.0', 'connect-redis@9.0.0', 'connect-redis@10.0.0'].map(aliased),
@@ -57,4 +58,6 @@ export async function install(): Promise<void> {
   await step('', ['npm', 'install', '--prefix', cache, '--ignore-scripts', '--legacy-peer-deps', ...npm]);
   await step('java', ['mvn', '--batch-mode', 'compile', 'dependency:copy-dependencies']);
   await step('go', ['go', 'build', '-mod=mod', '-o', 'send-pipelines', './pipelines']);
+  // The recipe is compiled later, without a network.
+  await step('go', ['go', 'build', '-mod=mod', ...['v2', 'goredisstore'].map((name) => `${scs}/${name}`)]);
 }
