@@ -66,7 +66,10 @@ export class Member {
     };
     const network = new PeerNetwork(context);
     this.#network = network;
-    this.#cluster = new ClusterServices(context, network, (forMs) => this.observation.drain(forMs));
+    this.#cluster = new ClusterServices(context, network, (forMs) => {
+      this.sentinels.beforeDrain();
+      this.observation.drain(forMs);
+    });
     this.#clients = new ClientServices(context, network, this.#cluster, () => this.observation.overview());
     this.redisPeers = new RedisPeers(
       network.queries,

@@ -148,7 +148,7 @@ describe('the master that Sentinels name', () => {
     assert.ok(isStopped);
   });
 
-  it('keeps its connections if a drain is cancelled', async () => {
+  it('keeps its connections if a drain is cancelled, unless another follows at once', async () => {
     await open();
     const client = connectRedis(master);
     await cluster.drain(master, 60_000);
@@ -156,6 +156,13 @@ describe('the master that Sentinels name', () => {
     await cluster.drain(master, 0);
     await cluster.run(8_000);
     assert.ok(!client.isClosed);
+    await cluster.drain(master, 60_000);
+    await cluster.run(1_000);
+    await cluster.drain(master, 0);
+    await cluster.run(25);
+    await cluster.drain(master, 60_000);
+    await cluster.run(8_000);
+    assert.ok(client.isClosed);
   });
 
   it('closes a connection in a pause of its client, if it is drained', async () => {

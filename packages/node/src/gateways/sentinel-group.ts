@@ -78,6 +78,11 @@ export class SentinelGroup {
     this.#timer?.cancel();
   }
 
+  /** The previous drain may have ended since the last tick. */
+  beforeDrain(): void {
+    this.#wasInService ||= this.#endpoints().redis !== null;
+  }
+
   /** It has no master while this node hears from no quorum, or no node is in service. */
   topology(): Topology {
     this.#decide();
