@@ -12,6 +12,8 @@ const UPTIME_STEP_MS = 1_000;
  * the wall clock, which may also be set.
  */
 export class MachineClock {
+  /** When it last ran slow. A timer that was set before still fires late. */
+  slowUntilMs = Number.NEGATIVE_INFINITY;
   readonly #scheduler: Scheduler;
   #rate = 1;
   #changedAtMs = 0;
@@ -52,6 +54,7 @@ export class MachineClock {
   /** From now on a second of the world is `rate` seconds here. */
   drift(rate: number): void {
     this.#change();
+    if (this.#rate < 1) this.slowUntilMs = this.#scheduler.nowMs;
     this.#rate = rate;
   }
 
