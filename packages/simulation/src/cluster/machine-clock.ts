@@ -12,9 +12,9 @@ const UPTIME_STEP_MS = 1_000;
  * the wall clock, which may also be set.
  */
 export class MachineClock {
-  /** When it last ran slow. A timer that was set before still fires late. */
-  slowUntilMs = Number.NEGATIVE_INFINITY;
   readonly #scheduler: Scheduler;
+  /** For each timer, a function that multiplies its remaining time. */
+  readonly #timers = new Set<(factor: number) => void>();
   #rate = 1;
   #changedAtMs = 0;
   #awakeAtChangeMs = 0;
@@ -54,7 +54,7 @@ export class MachineClock {
   /** From now on a second of the world is `rate` seconds here. */
   drift(rate: number): void {
     this.#change();
-    if (this.#rate < 1) this.slowUntilMs = this.#scheduler.nowMs;
+    if (rate !== this.#rate) for (const scale of this.#timers) scale(this.#rate / rate);
     this.#rate = rate;
   }
 
@@ -93,8 +93,25 @@ export class MachineClock {
         return lastMs;
       },
       wallMs: () => this.wallMs,
-      after: (delayMs: number, run: () => void): Timer => life.after(Math.max(0, delayMs) / this.#rate, run),
+      after: (delayMs: number, run: () => void): Timer => this.#after(life, Math.max(0, delayMs) / this.#rate, run),
     };
+  }
+
+  #after(life: Life, delayMs: number, run: () => void): Timer {
+    const fire = (): void => {
+      this.#timers.delete(scale);
+      life.enter(run);
+    };
+    let dueAtMs = this.#scheduler.nowMs + delayMs;
+    let timer = this.#scheduler.after(delayMs, fire);
+    const scale = (factor: number): void => {
+      const leftMs = (dueAtMs - this.#scheduler.nowMs) * factor;
+      timer.cancel();
+      dueAtMs = this.#scheduler.nowMs + leftMs;
+      timer = this.#scheduler.after(leftMs, fire);
+    };
+    this.#timers.add(scale);
+    return { cancel: () => this.#timers.delete(scale) && timer.cancel() };
   }
 
   #change(): void {

@@ -6,16 +6,12 @@ import { Violation } from './violation.ts';
 
 /** A second, and time for a slow sync. */
 const IDLE_MS = 1_100;
-/** How much a clock at half speed delays the log's timer. */
-const SLOW_TIMER_MS = 400;
 const IDLE_WAITS_MAX = 4;
 const RECORD_MAGIC = 'HFRC';
 
 /** Once a log has been idle, a copy with zeros over its last records must be refused, or still have every entry. */
 export async function checkDurableEnd({ scheduler, random }: World, machine: Machine): Promise<void> {
   const { node, member } = machine;
-  const lateMs = machine.clock.slowUntilMs + SLOW_TIMER_MS - scheduler.nowMs;
-  if (lateMs > 0) await scheduler.sleep(lateMs);
   let lastIndex: number | undefined;
   // Read counts and sweeps follow the last request.
   for (let left = IDLE_WAITS_MAX; left > 0 && lastIndex !== node?.stored.log.lastIndex(); left -= 1) {

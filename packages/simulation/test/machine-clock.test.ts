@@ -1,0 +1,19 @@
+import assert from 'node:assert/strict';
+import { Life } from '../src/cluster/life.ts';
+import { MachineClock } from '../src/cluster/machine-clock.ts';
+import { Scheduler } from '../src/world/scheduler.ts';
+
+describe('the clock of a simulated machine', () => {
+  it('applies a new rate to the timers that are pending', async () => {
+    const scheduler = new Scheduler(() => {});
+    const machine = new MachineClock(scheduler);
+    const clock = machine.of(new Life(scheduler));
+    const firedAtMs: number[] = [];
+    machine.drift(0.5);
+    const timers = [300, 400].map((delayMs) => clock.after(delayMs, () => firedAtMs.push(scheduler.nowMs)));
+    scheduler.after(200, () => machine.drift(1));
+    scheduler.after(250, () => timers[0]?.cancel());
+    await scheduler.run(() => firedAtMs.length > 0);
+    assert.deepEqual(firedAtMs, [500]);
+  });
+});
