@@ -61,6 +61,21 @@ describe('the write queues of native connections', () => {
     assert.ok(share > 0.4 && share < 0.6, `the first got ${share}`);
   });
 
+  it('leave room on the leader for the writes that followers forward', async () => {
+    const { clock, service } = newNode();
+    const share = { inFlight: 0, isWaiting: false };
+    const windowBeside = async (forwarded: number): Promise<number> => {
+      service.admission.takeForwardedCount = () => forwarded;
+      for (let sample = 0; sample < 40; sample += 1) {
+        service.admission.start(share, 4_000);
+        await clock.pass(200);
+        service.admission.finish(share, 4_000, 4_000);
+      }
+      return Math.round(service.admission.roomOf(share));
+    };
+    assert.deepEqual([await windowBeside(1_000), await windowBeside(9_000), await windowBeside(0)], [3e3, 2e3, 4e3]);
+  });
+
   it('refuse waiting writes before their deadline when nothing completes', async () => {
     const { connect, clock } = newNode();
     const { send, counts } = connect();

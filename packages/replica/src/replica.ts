@@ -188,6 +188,13 @@ export class Replica {
     return this.#driver.stalls.isActive;
   }
 
+  /** The writes that followers have forwarded since the last call. */
+  takeForwardedCount(): number {
+    const count = this.#writes.sequencer.forwardedCount;
+    this.#writes.sequencer.forwardedCount = 0;
+    return count;
+  }
+
   start(): void {
     this.#state.start();
     this.#driver.start();

@@ -29,9 +29,12 @@ export interface Share {
 export class Admission {
   /** The memory of the writes that wait with native connections. */
   waitingBytes = 0;
+  /** The writes that followers have forwarded to this node since the last call. */
+  takeForwardedCount = (): number => 0;
   readonly #clock: Clock;
   /** 0 unless it was measured under load. */
   readonly #servedPerMs = new MovingAverage();
+  readonly #forwardedPerMs = new MovingAverage();
   #served = 0;
   #inFlight = 0;
   #activeShares = 0;
@@ -56,7 +59,9 @@ export class Admission {
    * write may exceed it.
    */
   roomOf({ inFlight }: Share): number {
-    const window = Math.max(windowMin.value, this.#servedPerMs.value * sampleMs.value);
+    // The leader's own writes complete soonest, so its window would grow at the expense of the followers' clients.
+    const perMs = Math.max(this.#servedPerMs.value - this.#forwardedPerMs.value, this.#servedPerMs.value / 2);
+    const window = Math.max(windowMin.value, perMs * sampleMs.value);
     const part = window / Math.max(this.#waitingShares, this.#activeShares + (inFlight === 0 ? 1 : 0));
     return Math.max(part - inFlight, (window - this.#inFlight) / Math.max(1, this.#waitingShares));
   }
@@ -87,6 +92,7 @@ export class Admission {
     const elapsedMs = nowMs - this.#sampledAtMs;
     if (elapsedMs < sampleMs.value) return;
     this.#sampledAtMs = nowMs;
+    this.#forwardedPerMs.add(this.takeForwardedCount() / elapsedMs, elapsedMs);
     // Neither an outage nor a time of light load shows the capacity.
     if (this.#served === 0 || elapsedMs > SAMPLE_LENGTH_MAX * sampleMs.value) this.#servedPerMs.reset();
     else this.#servedPerMs.add(this.#served / elapsedMs, elapsedMs);

@@ -57,6 +57,7 @@ export class ClientServices {
       hasPeers: () => directory.members().length > 1,
       findLeader: () => readThrough(replica, LEADER_PROBE_MS),
     };
+    parts.requests.admission.takeForwardedCount = () => replica.takeForwardedCount();
     const birthTimeMs = (): number => replica.clusterClock.nowMs();
     parts.requests.attach({ local: reception, failover, state: replica.requests, birthTimeMs });
     authenticator.useTokens(tokenSourceOf(context, failover));

@@ -72,6 +72,10 @@ export function firstOperationCode(payload: Uint8Array): number | undefined {
   return payload[batchHeadBytes + 1];
 }
 
+export function commandCountOf(payload: Uint8Array): number {
+  return openBatch(payload, machineVersionMax).getUint32(32);
+}
+
 /** The state machine version that a batch's commands need; 0 for an empty payload. */
 export function versionOfBatch(payload: Uint8Array): number {
   return ((payload[2] ?? 0) << 8) | (payload[3] ?? 0);

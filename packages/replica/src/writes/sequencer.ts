@@ -1,5 +1,5 @@
 import { Threshold } from '@holdfast/base';
-import { decodeBatchHeader, firstOperationCode, operationCodes, problemOf } from '@holdfast/protocol';
+import { commandCountOf, decodeBatchHeader, firstOperationCode, operationCodes, problemOf } from '@holdfast/protocol';
 import type { LogIndex, Message } from '@holdfast/raft';
 import type { Environment } from '../environment.ts';
 import { ExecutionRound, pipelinedSince, type RoundPorts } from './execution-round.ts';
@@ -37,6 +37,7 @@ export interface SequencerPorts extends RoundPorts, Pick<Environment, 'report'> 
  * whole state, all proposals are held until the log is applied to its end, and an exclusive round follows.
  */
 export class Sequencer {
+  forwardedCount = 0;
   readonly #ports: SequencerPorts;
   /** Batches in order of arrival, by origin and number, so that a resent one is held once. */
   readonly #requests = new Map<string, HeldRequests>();
@@ -67,6 +68,7 @@ export class Sequencer {
     const batches = entries.filter(({ type, data }) => type === 'EntryNormal' && data.length > 0);
     if (!raft.isLeader || batches.length === 0) return false;
     for (const { data } of batches) {
+      this.forwardedCount += commandCountOf(data);
       if (this.#mustHold(data)) this.#hold(data);
       else if (!this.#hasExpired(decodeBatchHeader(data).timeMs)) this.#append(data, clusterClock.nowMs());
     }
