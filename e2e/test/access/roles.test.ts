@@ -1,19 +1,12 @@
 /** Every role against every operation, route and command. The expected rights are stated here, apart from the tables. */
 import assert from 'node:assert/strict';
 import fc from 'fast-check';
-import {
-  type AccessLevel,
-  checkCommand,
-  checkQuery,
-  isWrite,
-  type Operation,
-  type Request,
-  type RequestError,
-} from '../../../packages/protocol/src/index.ts';
+import type { AccessLevel, Operation, Request, RequestError } from '../../../packages/protocol/src/index.ts';
 import { queries, writes } from '../../../packages/protocol/src/operations/table.ts';
 import { command, query } from '../../../packages/protocol/test/arbitraries.ts';
 import { commandOf } from '../../../packages/redis/src/commands/table.ts';
 import { Wire } from '../../../packages/redis/test/wire.ts';
+import { isValid } from '../../../packages/simulation/src/mix/session-caller.ts';
 import { EmbeddedCluster, type TokenHolder } from './embedded-cluster.ts';
 
 const rightsOfRoles = {
@@ -46,16 +39,6 @@ function rightOf(request: Request): string {
   if (request.type === 'keys' && request.rotate) return 'admin';
   if (request.type === 'slowlog' && request.reset) return 'admin';
   return Object.entries(operationRights).find(([, names]) => names.split(' ').includes(request.type))?.[0] ?? 'admin';
-}
-
-function isValid(request: Request): boolean {
-  try {
-    if (isWrite(request)) checkCommand(request);
-    else checkQuery(request);
-    return true;
-  } catch {
-    return false;
-  }
 }
 
 /** One valid request of every operation. Those that are written out must not wait or disturb the node. */

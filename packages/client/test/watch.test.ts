@@ -4,10 +4,10 @@ import {
   type EventPlace,
   encodeValue,
   isBefore,
-  RequestError,
   type RequestOf,
   type SessionEvent,
 } from '@holdfast/protocol';
+import { isCode } from '../../protocol/test/comparisons.ts';
 import { metadata } from '../../protocol/test/metadata.ts';
 import { clientOf, closeAll, type FakeNode, type Got, startNode } from './fake-node.ts';
 
@@ -58,10 +58,6 @@ class EventStore {
     const events = [first, second].filter((event) => event !== undefined);
     return { events, next: next ?? { revision: Math.max(this.#revision + 1, from.revision), order: 0 } };
   }
-}
-
-function isCode(code: string): (error: unknown) => boolean {
-  return (error) => error instanceof RequestError && error.code === code;
 }
 
 describe('a watch', () => {

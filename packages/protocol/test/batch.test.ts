@@ -8,10 +8,10 @@ import {
   decodeBatchHeader,
   encodeBatch,
   limits,
-  RequestError,
   stampTime,
 } from '../src/index.ts';
 import { batchCommand, count } from './arbitraries.ts';
+import { isCode } from './comparisons.ts';
 
 const header: fc.Arbitrary<BatchHeader> = fc.record(
   { originNode: fc.integer({ min: 0, max: 0xffff_ffff }), originIncarnation: count, batchNumber: count, timeMs: count },
@@ -57,7 +57,7 @@ describe('batches', () => {
     for (const at of [0, 1, 2, batchHeadBytes]) {
       const payload = encodeBatch(plainHeader, [command]);
       payload[at] = 77;
-      assert.throws(() => decodeBatch(payload), isFailure('UPGRADE_REQUIRED'), `byte ${at}`);
+      assert.throws(() => decodeBatch(payload), isCode('UPGRADE_REQUIRED'), `byte ${at}`);
     }
   });
 
@@ -65,17 +65,13 @@ describe('batches', () => {
     const identity = { clientId: new Uint8Array(16), bornMs: 1, sequence: 1, lowestUnanswered: 1 };
     const payload = encodeBatch(plainHeader, [{ identity, operationCode: 1, body: Uint8Array.of(1, 2) }]);
     for (let length = 0; length < payload.length; length++) {
-      assert.throws(() => decodeBatch(payload.subarray(0, length)), isFailure('CORRUPT'), `${length} bytes`);
+      assert.throws(() => decodeBatch(payload.subarray(0, length)), isCode('CORRUPT'), `${length} bytes`);
     }
-    assert.throws(() => decodeBatch(new Uint8Array([...payload, 0])), isFailure('CORRUPT'));
+    assert.throws(() => decodeBatch(new Uint8Array([...payload, 0])), isCode('CORRUPT'));
   });
 
   it('over the limit are refused when they are made', () => {
     const command = { identity: undefined, operationCode: 1, body: new Uint8Array(limits.entryBytesMax) };
-    assert.throws(() => encodeBatch(plainHeader, [command]), isFailure('TOO_LARGE'));
+    assert.throws(() => encodeBatch(plainHeader, [command]), isCode('TOO_LARGE'));
   });
 });
-
-function isFailure(code: string): (error: unknown) => boolean {
-  return (error) => error instanceof RequestError && error.code === code;
-}

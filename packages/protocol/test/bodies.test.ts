@@ -16,18 +16,10 @@ import {
   type Operation,
   operationCodes,
   operationOf,
-  RequestError,
   type SessionMetadata,
 } from '../src/index.ts';
 import { command, metadata, query } from './arbitraries.ts';
-
-/** The same values with plain Uint8Arrays, however the decoder views them. */
-function plain(value: unknown): unknown {
-  if (value instanceof Uint8Array) return Uint8Array.from(value);
-  if (Array.isArray(value)) return value.map(plain);
-  if (value === null || typeof value !== 'object') return value;
-  return Object.fromEntries(Object.entries(value).map(([name, field]) => [name, plain(field)]));
-}
+import { isCode, plain } from './comparisons.ts';
 
 const someMetadata: SessionMetadata = {
   createdAt: 1,
@@ -267,7 +259,3 @@ describe('bodies', () => {
     );
   });
 });
-
-function isCode(code: string): (error: unknown) => boolean {
-  return (error) => error instanceof RequestError && error.code === code;
-}

@@ -17,6 +17,7 @@ import {
   type Operation,
   type Query,
 } from '../src/index.ts';
+import { plain } from './comparisons.ts';
 
 /** Values, and the bytes that the first release itself made of them, in hex. */
 interface Encoded {
@@ -36,14 +37,6 @@ const encoded: Encoded = JSON.parse(
 
 function isBytes(value: unknown): value is { readonly hex: string } {
   return typeof value === 'object' && value !== null && 'hex' in value;
-}
-
-/** Decoders give some bytes as a Buffer and some as a Uint8Array. */
-function plain(value: unknown): unknown {
-  if (value instanceof Uint8Array) return { hex: Buffer.from(value).toString('hex') };
-  if (Array.isArray(value)) return value.map(plain);
-  if (value === null || typeof value !== 'object') return value;
-  return Object.fromEntries(Object.entries(value).map(([name, field]) => [name, plain(field)]));
 }
 
 function check(value: unknown, bytes: string, encode: () => Uint8Array, decode: (bytes: Uint8Array) => unknown): void {

@@ -10,12 +10,12 @@ import {
   frameHeadBytes,
   frameKind,
   limits,
-  RequestError,
   replyHeadBytes,
   requestHeadBytes,
   type WireReply,
   type WireRequest,
 } from '../src/index.ts';
+import { isCode } from './comparisons.ts';
 
 const u32 = fc.integer({ min: 0, max: 0xffff_ffff });
 const body = fc.uint8Array({ maxLength: 400 });
@@ -97,17 +97,17 @@ describe('request and reply frames', () => {
 
   it('over the limit are refused when they are made', () => {
     const half = { number: 1, ok: true as const, body: new Uint8Array(limits.frameBytesMax / 2) };
-    assert.throws(() => encodeReplyFrame([half, half]), isFailure('TOO_LARGE'));
+    assert.throws(() => encodeReplyFrame([half, half]), isCode('TOO_LARGE'));
   });
 
   it('of another version ask for an upgrade', () => {
     const frame = joined(encodeRequestFrame([]));
     frame[1] = 2;
-    assert.throws(() => decodeRequestFrame(frame), isFailure('UPGRADE_REQUIRED'));
+    assert.throws(() => decodeRequestFrame(frame), isCode('UPGRADE_REQUIRED'));
   });
 
   it('of the other kind are refused', () => {
-    assert.throws(() => decodeReplyFrame(joined(encodeRequestFrame([]))), isFailure('VALIDATION'));
+    assert.throws(() => decodeReplyFrame(joined(encodeRequestFrame([]))), isCode('VALIDATION'));
   });
 
   it('error frames carry the reason a channel ends', () => {
@@ -117,7 +117,3 @@ describe('request and reply frames', () => {
     assert.deepEqual(decodeErrorFrame(frame), failure);
   });
 });
-
-function isFailure(code: string): (error: unknown) => boolean {
-  return (error) => error instanceof RequestError && error.code === code;
-}

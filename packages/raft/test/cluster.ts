@@ -6,6 +6,7 @@ import {
   type ConfChange,
   type ConfChangeType,
   type ConfState,
+  type HardState,
   type Message,
   type MessageType,
   NONE,
@@ -139,6 +140,14 @@ export function bytes(text: string): Uint8Array {
 /** Entries of the given terms, the first at index 2, right after the snapshot. */
 export function entriesOfTerms(...terms: number[]) {
   return terms.map((term, position) => ({ term, index: position + 2, type: 'EntryNormal' as const, data: bytes('x') }));
+}
+
+/** Prepares every log with entries of the given terms. */
+export function stored(terms: readonly number[], hardState: HardState): (log: MemoryLog) => void {
+  return (log) => {
+    log.append(entriesOfTerms(...terms));
+    log.setHardState(hardState);
+  };
 }
 
 export function termsOf({ log }: TestNode): number[] {

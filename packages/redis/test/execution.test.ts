@@ -7,11 +7,8 @@ import { Redis } from 'ioredis';
 import { until } from '../../../e2e/src/waiting.ts';
 import { Requests } from '../../replica/src/requests.ts';
 import { type RedisNode, startRedisNode } from './redis-node.ts';
+import { numbered } from './sample-collections.ts';
 import { Wire } from './wire.ts';
-
-function names(prefix: string, count: number): string[] {
-  return Array.from({ length: count }, (_, i) => `${prefix}${i}`);
-}
 
 async function repliesOf(batch: ReturnType<Redis['multi']>): Promise<unknown[] | undefined> {
   return (await batch.exec())?.map(([error, reply]) => error?.message ?? reply);
@@ -88,15 +85,15 @@ describe('Redis execution through followers of a leader without a Redis listener
 
   it('writes 10,000 keys in one transaction, and hundreds of undeclared ones in a script', async () => {
     using _ = withoutWriteDeadline();
-    const replies = await repliesOf(redis.multi(names('k', 10_000).map((key) => ['set', key, 'v'])));
+    const replies = await repliesOf(redis.multi(numbered('k', 10_000).map((key) => ['set', key, 'v'])));
     assert.deepEqual([replies?.length, new Set(replies)], [10_000, new Set(['OK'])]);
     const script = "local n = 0 for i = 0, 299 do n = n + redis.call('del', 'k' .. i) end return n";
     assert.equal(await other.eval(script, 0), 300);
-    assert.equal(await other.del(names('k', 10_000)), 9_700);
+    assert.equal(await other.del(numbered('k', 10_000)), 9_700);
   });
 
   it('refuses only the unit that is past a limit, and writes nothing of it', async () => {
-    const large = names('big', 3).map((key) => ['setrange', key, String(limits.valueBytesMax - 1), 'x']);
+    const large = numbered('big', 3).map((key) => ['setrange', key, String(limits.valueBytesMax - 1), 'x']);
     const [first, refused, last] = await Promise.all([
       redis.incr('n'),
       repliesOf(redis.multi([['incr', 'n'], ...large])).catch(String),
@@ -107,7 +104,7 @@ describe('Redis execution through followers of a leader without a Redis listener
   });
 
   it('lists keys in transactions and scripts, with their own changes', async () => {
-    await redis.mset(names('p:', 25).flatMap((key) => [key, 'v']));
+    await redis.mset(numbered('p:', 25).flatMap((key) => [key, 'v']));
     assert.deepEqual(await repliesOf(redis.multi().keys('p:7')), [['p:7']]);
     const page = `local page = redis.call('scan', ARGV[1], 'match', 'p:*') return {page[1], redis.call('del', unpack(page[2]))}`;
     const deleted: number[] = [];

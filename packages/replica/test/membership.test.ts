@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
-import { RequestError } from '@holdfast/protocol';
 import type { ConfState, NodeId } from '@holdfast/raft';
+import { isCode } from '../../protocol/test/comparisons.ts';
 import { fakeMembers, type Peer } from './fake-members.ts';
 
 describe('membership', () => {
@@ -386,7 +386,3 @@ describe('membership', () => {
     });
   });
 });
-
-function isCode(code: string): (error: unknown) => boolean {
-  return (error) => error instanceof RequestError && error.code === code;
-}

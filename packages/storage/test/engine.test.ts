@@ -7,7 +7,8 @@ import { ClassicLevel } from 'classic-level';
 import { discardEngine } from '../src/engine/engine-directory.ts';
 import { markerKey } from '../src/engine/engine-markers.ts';
 import { engineChecks } from '../src/engine-suite/engine-checks.ts';
-import { type Engine, type EngineWrite, Keyring, MasterKey, openEngine } from '../src/index.ts';
+import { bytes, put } from '../src/engine-suite/under-test.ts';
+import { type Engine, Keyring, MasterKey, openEngine } from '../src/index.ts';
 
 const external = fileURLToPath(new URL('./external-engine.ts', import.meta.url));
 
@@ -37,16 +38,8 @@ for (const backend of ['memory', 'disk', external]) {
   });
 }
 
-function bytes(text: string): Uint8Array {
-  return new TextEncoder().encode(text);
-}
-
 function text(value: Uint8Array | undefined): string | undefined {
   return value === undefined ? undefined : new TextDecoder().decode(value);
-}
-
-function put(key: string, value: string): EngineWrite {
-  return { type: 'put', key: bytes(key), value: bytes(value) };
 }
 
 /** A closed disk engine of five batches, the first two of them behind a checkpoint. */

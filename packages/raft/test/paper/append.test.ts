@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import type { Message } from '../../src/types.ts';
-import { bytes, Cluster, entriesOfTerms, led, termsOf } from '../cluster.ts';
+import { bytes, Cluster, entriesOfTerms, led, stored, termsOf } from '../cluster.ts';
 import { seededRandom } from '../seeded-random.ts';
 
 describe('§5.3 log replication: what a leader sends', () => {
@@ -99,10 +99,7 @@ describe('§5.3 log replication: what a follower does', () => {
   ] as const) {
     it(`answers an append after ${logTerm}/${index} with ${JSON.stringify(expected)}`, () => {
       const cluster = new Cluster({
-        prepare: (log) => {
-          log.append(entriesOfTerms(1, 2));
-          log.setHardState({ term: 2, vote: 0, commit: 1 });
-        },
+        prepare: stored([1, 2], { term: 2, vote: 0, commit: 1 }),
       });
       cluster.inject('MsgApp', 1, { from: 2, term: 3, index, logTerm });
       cluster.work(1);
@@ -123,10 +120,7 @@ describe('§5.3 log replication: what a follower does', () => {
   ] as const) {
     it(`${name}`, () => {
       const cluster = new Cluster({
-        prepare: (log) => {
-          log.append(entriesOfTerms(...before));
-          log.setHardState({ term: 2, vote: 0, commit: 1 });
-        },
+        prepare: stored(before, { term: 2, vote: 0, commit: 1 }),
       });
       const { index, logTerm, terms } = sent;
       const entries = terms.map((term, position) => {
@@ -145,10 +139,7 @@ describe('§5.3 log replication: what a follower does', () => {
 
   it('stops when an append contradicts what is committed: one of the two logs is damaged', () => {
     const cluster = new Cluster({
-      prepare: (log) => {
-        log.append(entriesOfTerms(1, 1));
-        log.setHardState({ term: 1, vote: 0, commit: 3 });
-      },
+      prepare: stored([1, 1], { term: 1, vote: 0, commit: 3 }),
     });
     const { raw } = cluster.node(1);
     assert.throws(() => {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { createMessage } from '../../src/message.ts';
-import { bytes, Cluster, entriesOfTerms, led, termsOf } from '../cluster.ts';
+import { bytes, Cluster, entriesOfTerms, led, stored, termsOf } from '../cluster.ts';
 
 /**
  * Raft paper, Figure 8 (c): node 1 has an entry of term 2 that is also on node 2; node 5 has one of term 3 at the same
@@ -159,10 +159,7 @@ describe('§5.4.2 commitment', () => {
   for (const inherited of [[], [2], [1, 2], [1]] as const) {
     it(`of the first entry of a term commits all that comes before it: terms [${inherited}]`, () => {
       const cluster = new Cluster({
-        prepare: (log) => {
-          log.append(entriesOfTerms(...inherited));
-          log.setHardState({ term: 2, vote: 0, commit: 1 });
-        },
+        prepare: stored(inherited, { term: 2, vote: 0, commit: 1 }),
       });
       const { applied } = cluster.elect(1);
       assert.deepEqual(
@@ -174,10 +171,7 @@ describe('§5.4.2 commitment', () => {
 
   it('never counts an acknowledgement of entries of earlier terms, only of its own', () => {
     const cluster = new Cluster({
-      prepare: (log) => {
-        log.append(entriesOfTerms(1, 2));
-        log.setHardState({ term: 2, vote: 0, commit: 1 });
-      },
+      prepare: stored([1, 2], { term: 2, vote: 0, commit: 1 }),
     });
     cluster.isDelivered = ({ type }) => type !== 'MsgApp';
     const { raw } = cluster.elect(1);

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import type { Message } from '../../src/types.ts';
-import { bytes, Cluster, entriesOfTerms, led, PRODUCT, singleChange } from '../cluster.ts';
+import { bytes, Cluster, led, PRODUCT, singleChange, stored } from '../cluster.ts';
 
 /** Lets node 1 hand out its messages, and takes the heartbeats to one peer. */
 function heartbeatsTo(cluster: Cluster, id: number): Message[] {
@@ -210,10 +210,7 @@ describe('thesis §6.4 read index', () => {
   it('gives a read that waited for the first commit the commit index of that moment', () => {
     const cluster = new Cluster({
       ...PRODUCT,
-      prepare: (log) => {
-        log.append(entriesOfTerms(1, 1));
-        log.setHardState({ term: 1, vote: 0, commit: 1 });
-      },
+      prepare: stored([1, 1], { term: 1, vote: 0, commit: 1 }),
     });
     cluster.isDelivered = ({ type }) => type !== 'MsgApp';
     cluster.elect(1);

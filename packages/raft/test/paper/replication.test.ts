@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import * as fc from 'fast-check';
 import type { Entry } from '../../src/types.ts';
-import { Cluster, entriesOfTerms, termsOf } from '../cluster.ts';
+import { Cluster, entriesOfTerms, stored, termsOf } from '../cluster.ts';
 
 describe('§5.3 log replication: the log of a follower (Figure 7)', () => {
   const leader = [1, 1, 1, 4, 4, 5, 5, 6, 6, 6];
@@ -53,10 +53,7 @@ describe('§5.3 log replication: the log of a follower (Figure 7)', () => {
 describe('§5.3 log replication: an append at a follower', () => {
   const follower = (terms: readonly number[]) =>
     new Cluster({
-      prepare: (log) => {
-        log.append(entriesOfTerms(...terms));
-        log.setHardState({ term: 2, vote: 0, commit: 1 });
-      },
+      prepare: stored(terms, { term: 2, vote: 0, commit: 1 }),
     });
 
   /** Delivers an append of term 2 that follows the entry at `index`. */
@@ -130,10 +127,7 @@ describe('§5.3 log replication: an append at a follower', () => {
       fc.property(history, ({ leader, shared, follower: own, appends }) => {
         const entries = entriesOfTerms(...leader);
         const cluster = new Cluster({
-          prepare: (log) => {
-            log.append(entriesOfTerms(...leader.slice(0, shared), ...own));
-            log.setHardState({ term: 9, vote: 2, commit: 1 });
-          },
+          prepare: stored([...leader.slice(0, shared), ...own], { term: 9, vote: 2, commit: 1 }),
         });
         const { raw, log } = cluster.node(1);
         let acknowledged = 1;

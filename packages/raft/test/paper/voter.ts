@@ -1,15 +1,12 @@
 /** One voter that candidates ask. */
 
 import type { Message } from '../../src/types.ts';
-import { Cluster, type ClusterOptions, entriesOfTerms } from '../cluster.ts';
+import { Cluster, type ClusterOptions, stored } from '../cluster.ts';
 
 /** A voter in term 3 whose log ends with the entry 5 of term 2. */
 export function voter(options: ClusterOptions = {}): Cluster {
   return new Cluster({
-    prepare: (log) => {
-      log.append(entriesOfTerms(1, 1, 2, 2));
-      log.setHardState({ term: 3, vote: 0, commit: 2 });
-    },
+    prepare: stored([1, 1, 2, 2], { term: 3, vote: 0, commit: 2 }),
     ...options,
   });
 }

@@ -259,7 +259,7 @@ function idsIn(request: Request): readonly string[] {
 }
 
 /** Some combinations of drawn inputs exceed a limit. */
-function isValid(request: Request): boolean {
+export function isValid(request: Request): boolean {
   try {
     if (isWrite(request)) checkCommand(request);
     else checkQuery(request);
