@@ -2,7 +2,7 @@
 import { type Clock, Threshold } from '@holdfast/base';
 import { MovingAverage, sampleMs } from '@holdfast/protocol';
 
-/** The window is what the cluster completes in one sample, but at least this. */
+/** The window is what this node completes in one sample, less what followers forward to it, but at least this. */
 const windowMin = new Threshold('frontend.admissionWindow', 1_024, [1, 8]);
 /** A write costs 1, and 1 more for each this many bytes. */
 const COST_BYTES = 1_024;
