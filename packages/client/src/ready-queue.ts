@@ -7,6 +7,7 @@ import {
   notExecuted,
   RequestError,
   retryRules,
+  sampleMs,
   type WireReply,
 } from '@holdfast/protocol';
 import type { Connection } from './connection.ts';
@@ -35,6 +36,7 @@ export class ReadyQueue {
   readonly #reject: (request: OpenRequest, error: RequestError) => void;
   readonly #shedder = new LoadShedder();
   #latencyMs = 0;
+  #fastestWriteMs: number | undefined;
   /**
    * The limit for writes in flight, halved when a node has no room for them. The others wait here, where they can be
    * refused for certain. Sent again and again, they would take the node's time and end with an unknown outcome.
@@ -81,6 +83,8 @@ export class ReadyQueue {
     if (!reply.ok && retryRules[reply.failure.code]?.applied !== 'no') return;
     this.#shedder.served(1);
     if (request.isWrite || isQuick(request.operation)) this.#latencyMs = nowMs - request.sentAtMs;
+    if (request.isWrite && reply.ok)
+      this.#fastestWriteMs = Math.min(this.#fastestWriteMs ?? this.#latencyMs, this.#latencyMs);
   }
 
   /**
@@ -117,7 +121,9 @@ export class ReadyQueue {
 
   #roomWhileShedding(connection: Connection): number {
     if (!this.#shedder.isShedding || this.#requests[0]?.isWrite !== true) return Number.POSITIVE_INFINITY;
-    return Math.max(IN_FLIGHT_MIN, IN_FLIGHT_PER_WAITING * this.#shedder.servedPerSample) - connection.writesUnderWay;
+    // A limit that covers less than one round trip would lower the throughput, and with it the next limit.
+    const served = this.#shedder.servedPerSample * Math.max(1, (this.#fastestWriteMs ?? 0) / sampleMs.value);
+    return Math.max(IN_FLIGHT_MIN, IN_FLIGHT_PER_WAITING * served) - connection.writesUnderWay;
   }
 
   /** A write that is sent too late ends with an unknown outcome. One that is not sent has a definite one. */
