@@ -173,6 +173,8 @@ export class TokenWorkload implements Scenario {
       const isInScope = this.#random.chance(0.85);
       const response = await use(isInScope ? `${prefix}key` : 'tokens/forbidden', this.#random.chance(writeChance));
       counts.operations += 1;
+      // A node that has just started estimates the time, until a leader corrects it.
+      if (known !== undefined && token.info.expiresAt !== null && !hasEnded(token, known.node)) known = undefined;
       if (response === 'refused') {
         if (token.state === 'valid') throw new Violation('valid tokens are accepted', `${machine.who} refuses ${name}`);
         counts.tokenRefusals += 1;
