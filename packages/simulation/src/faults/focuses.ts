@@ -47,7 +47,7 @@ const three = { nodes: 3, seconds: 4, faultEveryMs: 1_500, fixed: quick(60) } as
 const chunks = ['sessions.snapshotChunkBytes'];
 const steps = [...chunks, 'sessions.restoreCopyBytes'];
 const hedges = ['frontend.hedgeAfterMs', 'node.localAttemptMs'];
-const lag = ['redis.changeLagMs'];
+const caching = { workload: 'caching', thresholds: ['redis.changeLagMs'] } as const;
 
 /** Consecutive seeds take turns, so that a short search has them all. */
 const focuses: readonly Focus[] = [
@@ -99,7 +99,7 @@ const focuses: readonly Focus[] = [
     thresholds: ['sessions.clientTableBytes'],
     fixed: { entries: 30, inputBytesMax: 3_000 },
   },
-  { ...alone, workload: 'caching', thresholds: lag, fixed: { ...quick(1), cleanupIntervalMs: 0 } },
+  { ...alone, ...caching, fixed: { ...quick(1), cleanupIntervalMs: 0 } },
   { ...raft, faults: ['crash', 'crash-many', 'bit-flip', 'copy'], faultEveryMs: 2_000, fixed: small(20) },
   { ...alone, workload: 'reads', seconds: 15, faults: ['sleep', 'clock-jump'], faultEveryMs: 3_000, fixed: quick(25) },
   { ...alone, workload: 'population', faults: ['lost-quorum'], fixed: small(50) },
@@ -108,14 +108,7 @@ const focuses: readonly Focus[] = [
   { ...raft, faults: ['isolation', 'one-way', 'kill', 'hung-disk'], faultEveryMs: 1_500 },
   { ...three, workload: 'counters', faults: ['transfer', 'isolation', 'slow-disk'] },
   { ...three, workload: 'queues', faults: ['isolation', 'partition'], fixed: small(30) },
-  {
-    ...three,
-    workload: 'caching',
-    seconds: 10,
-    faults: ['delay', 'isolation', 'forwarding'],
-    thresholds: lag,
-    fixed: quick(1),
-  },
+  { ...three, ...caching, seconds: 10, faults: ['delay', 'isolation', 'forwarding'], fixed: quick(1) },
   { ...alone, workload: 'boundaries', fixed: { entries: 80, inputBytesMax: 200_000 } },
   { ...busy, workload: 'strings' },
   { workload: 'mix' },
