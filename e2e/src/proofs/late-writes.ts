@@ -14,6 +14,8 @@ const NODES = 3;
 const USERS_PER_PROTOCOL = 6;
 /** Longer than the pauses that a node does not detect, and short enough that a user logs out within the shortest freeze. */
 const TIMEOUT_MS = 2_500;
+/** A native save is aborted before its client would send it to another node. Its user then waits out the timeout. */
+const ABORT_MS = 300;
 /** After a thaw, for late writes to land. */
 const SETTLE_MS = 4_000;
 
@@ -126,7 +128,8 @@ function nativeUser(addresses: readonly string[], opened: Client[]): Write {
   const clients = addresses.map((address) => new Client({ nodes: [address], timeoutMs: TIMEOUT_MS }));
   opened.push(...clients);
   return async (node, id, isSave) => {
-    await (isSave ? clients[node]?.store(id, 'ann') : clients[node]?.delete(id));
-    return true;
+    const client = clients[node] ?? assert.fail();
+    const write = isSave ? client.store(id, 'ann', { signal: AbortSignal.timeout(ABORT_MS) }) : client.delete(id);
+    return write.then(() => true).catch(() => sleep(TIMEOUT_MS - ABORT_MS, false));
   };
 }
