@@ -2,7 +2,7 @@
 import { randomBytes } from 'node:crypto';
 import { join } from 'node:path';
 import { formatBytes } from '@holdfast/base';
-import { decodeBatchHeader, exactTextSince, isRequestError, problemOf } from '@holdfast/protocol';
+import { decodeBatchHeader, isRequestError, problemOf, sinceVersion } from '@holdfast/protocol';
 import { builtInVersions, type LogEntry, readLogRange, SessionMachine } from '@holdfast/sessions';
 import {
   type BackupDirectory,
@@ -61,7 +61,7 @@ export async function replayChain(
   let replay = await run(point, { hasExactText });
   // Before version 4, a node dropped a leading byte order mark unless it had msgpackr's addon. Only the digest at the
   // end of a link tells which kind of node took the backup.
-  if (point.full.machineVersion < exactTextSince && replay.hasByteOrderMark && !(isWhole && isExact(replay))) {
+  if (point.full.machineVersion < sinceVersion.exactText && replay.hasByteOrderMark && !(isWhole && isExact(replay))) {
     await replay.close();
     const whole = { ...point, timeMsMax: Number.POSITIVE_INFINITY, revisionMax: Number.POSITIVE_INFINITY };
     replay = await run(whole, { hasExactText: true });

@@ -1,5 +1,5 @@
 import { formatBytes } from '@holdfast/base';
-import { type BackupBegun, invalid, limits, RequestError } from '@holdfast/protocol';
+import { type BackupBegun, invalid, limits, RequestError, sinceVersion } from '@holdfast/protocol';
 import { countSessions, readLogRange, sessionBatches } from '@holdfast/sessions';
 import { awaitedLater, type BackupDirectory, type BackupLink, checksum } from '@holdfast/storage';
 import type { BackupClient, ProgressSink } from './ports.ts';
@@ -120,7 +120,7 @@ export async function writeLink(
 
 async function* download(client: BackupClient, { backupId, machineVersion }: BackupBegun): AsyncGenerator<Uint8Array> {
   // Before version 3, the node may run a release that rejects concurrent reads.
-  const readsMax = machineVersion >= 3 ? limits.backupReadsMax : 1;
+  const readsMax = machineVersion >= sinceVersion.parallelBackupReads ? limits.backupReadsMax : 1;
   const reads: Promise<{ readonly chunk: Uint8Array | null }>[] = [];
   for (let number = 0; ; number += 1) {
     reads.push(awaitedLater(client.execute<'backup-read'>({ type: 'backup-read', backupId, number }, timeout)));

@@ -86,7 +86,7 @@ export interface NodeConfig {
   readonly diskReserveBytes?: number;
   /** Interval between cleanups of expired sessions; 0 disables automatic cleanup. Default 10,000. */
   readonly cleanupIntervalMs?: number;
-  /** Keeps the cluster at its state machine version, so that nodes can be rolled back to 0.3.0. Default false. */
+  /** Keeps the cluster at its state machine version, so that nodes can be rolled back to the previous release. Default false. */
   readonly holdUpgrade?: boolean;
   /**
    * Raft tick interval. Heartbeats are sent every 2 ticks, and the election timeout is 10 to 19 ticks. Increase it if

@@ -1,6 +1,13 @@
 import type { ReplicaGauges } from '@holdfast/monitoring';
-import type { LocalState, RequestSink } from '@holdfast/protocol';
-import { type DiskRoom, type Failure, operationCodes, type StateQuery, wallOffsetSince } from '@holdfast/protocol';
+import {
+  type DiskRoom,
+  type Failure,
+  type LocalState,
+  operationCodes,
+  type RequestSink,
+  type StateQuery,
+  sinceVersion,
+} from '@holdfast/protocol';
 import { type LogIndex, type Message, NONE, type NodeId, RawNode } from '@holdfast/raft';
 import type { Applied, SessionMachine } from '@holdfast/sessions';
 import type { Core } from './core.ts';
@@ -62,7 +69,7 @@ export class Replica {
       voters: () => machine().conf.voters,
       wallOffsetMs() {
         if (logged !== undefined && machine().appliedIndex < logged.index) return logged.wallOffsetMs;
-        return machine().version >= wallOffsetSince ? machine().wallOffsetMs : undefined;
+        return machine().version >= sinceVersion.wallOffset ? machine().wallOffsetMs : undefined;
       },
     });
     this.raft = new RawNode(raftConfig(parts, machine));

@@ -207,7 +207,7 @@ describe('a data directory of version 0.1.0', () => {
     assert.equal((await downgrade(ports, joiner)).sessions, 0);
   });
 
-  for (const version of [3, 4, 5])
+  for (const version of [3, 4, 5, 6])
     it(`${version < 5 ? 'can' : 'cannot'} be downgraded once its log contains the switch to version ${version}`, async () => {
       await create(idle);
       const { log, engine } = await openStorage(ports, record);
@@ -228,8 +228,8 @@ describe('a data directory of version 0.1.0', () => {
       await log.close();
       await engine.close();
       const outcome = downgrade(ports, record);
-      if (version < 5) assert.equal((await outcome).machineVersion, version);
-      else await assert.rejects(outcome, /switched to state machine version 5, which version 0\.3\.0 cannot run/);
+      if (version < 6) assert.equal((await outcome).machineVersion, version);
+      else await assert.rejects(outcome, /switched to state machine version 6, which version 0\.4\.0 cannot run/);
       await assertOpensAs(idle);
     });
 });

@@ -1,6 +1,6 @@
 /** Everything of the machine that is neither a session nor a client: one value in the engine, one item in a snapshot. */
 
-import { decodeArray, encodeArray, Fields, parts, unsupportedFormat, wallOffsetSince } from '@holdfast/protocol';
+import { decodeArray, encodeArray, Fields, parts, sinceVersion, unsupportedFormat } from '@holdfast/protocol';
 import { type CollectionCounters, newCollectionCounters } from './collections/record-ids.ts';
 import { MemberTable } from './member-table.ts';
 import { QuotaTable } from './quotas/quota-table.ts';
@@ -119,8 +119,8 @@ export function encodeState(state: MachineState): Uint8Array {
     state.counters.export(),
     encodeRestoreState(state.restore),
     ...parts.valuesOf(holdsPart, state.holds),
-    ...(state.version >= 3 ? [state.tokens.export(), nextId, firstJob, nextJob] : []),
-    ...(state.version >= wallOffsetSince ? [state.wallOffsetMs] : []),
+    ...(state.version >= sinceVersion.tokens ? [state.tokens.export(), nextId, firstJob, nextJob] : []),
+    ...(state.version >= sinceVersion.wallOffset ? [state.wallOffsetMs] : []),
     ...(state.quotas.all.length > 0 || lastRound !== null ? [state.quotas.export()] : []),
     ...(lastRound === null ? [] : [lastRound.round, lastRound.applied]),
   ]);
@@ -147,9 +147,9 @@ export function decodeState(bytes: Uint8Array, versions: MachineVersions = built
     counters: ShardCounters.import(integers.read(fields, 'counters')),
     restore: decodeRestoreState(fields.listOrNull('restore')),
     holds: holdsPart.read(fields, 'holds'),
-    tokens: version >= 3 ? TokenTable.import(fields.list('tokens')) : new TokenTable(),
-    collections: version >= 3 ? readCollectionCounters(fields) : newCollectionCounters(),
-    wallOffsetMs: version >= wallOffsetSince ? fields.integer('wallOffsetMs') : 0,
+    tokens: version >= sinceVersion.tokens ? TokenTable.import(fields.list('tokens')) : new TokenTable(),
+    collections: version >= sinceVersion.collections ? readCollectionCounters(fields) : newCollectionCounters(),
+    wallOffsetMs: version >= sinceVersion.wallOffset ? fields.integer('wallOffsetMs') : 0,
     quotas: fields.left > 0 ? QuotaTable.import(fields.list('quotas')) : new QuotaTable(),
     lastRound: fields.left > 0 ? { round: fields.integer('round'), applied: fields.integer('applied') } : null,
   };

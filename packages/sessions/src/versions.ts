@@ -2,10 +2,10 @@
 import {
   type Command,
   decodeCommandBody,
-  exactTextSince,
   type Failure,
   machineVersionMax,
   type RequestError,
+  sinceVersion,
   unsupportedFormat,
   versionNeededBy,
   withLegacyText,
@@ -16,7 +16,7 @@ export const firstVersion = 1;
 /** The lowest version at which nodes of another release can run beside this one: that of a held 0.3.0 cluster. */
 export const oldestPeerVersion = 3;
 /** The newest version of the previous release. */
-export const previousVersion = 4;
+export const previousVersion = 5;
 
 export interface MachineVersions {
   /** The oldest and the newest version that this machine can run as. */
@@ -64,6 +64,6 @@ export function decodeLoggedCommand(
   operationCode: number,
   body: Uint8Array,
 ): Command {
-  if (state.version >= exactTextSince || versions.hasExactText) return decodeCommandBody(operationCode, body);
+  if (state.version >= sinceVersion.exactText || versions.hasExactText) return decodeCommandBody(operationCode, body);
   return withLegacyText(() => decodeCommandBody(operationCode, body));
 }

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { machineVersionMax } from '@holdfast/protocol';
+import { machineVersionMax, sinceVersion } from '@holdfast/protocol';
 import { WALL_START_MS } from '../src/cluster/machine-clock.ts';
 import { connectRedis } from '../src/redis/simulated-socket.ts';
 import { ScriptedCluster, type ScriptedNode } from './scripted-cluster.ts';
@@ -65,7 +65,7 @@ describe('a step of the wall clocks', () => {
   }
 
   it('is followed after the switch, if the cluster was at an older version', async () => {
-    await startWrong(2 * HOUR_MS, machineVersionMax - 1);
+    await startWrong(2 * HOUR_MS, sinceVersion.wallOffset - 1);
     for (const node of cluster.live) {
       node.machine.version = machineVersionMax;
       await cluster.reboot(node);

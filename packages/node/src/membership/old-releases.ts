@@ -6,7 +6,7 @@ import type { Clock, Logger } from '@holdfast/base';
 import { parseFacts } from '@holdfast/monitoring';
 import { encodeArray, encodeFailure, invalid, RequestError } from '@holdfast/protocol';
 import type { NodeId } from '@holdfast/raft';
-import { previousVersion } from '@holdfast/sessions';
+import { oldestPeerVersion } from '@holdfast/sessions';
 import type { NodeRecord } from '@holdfast/storage';
 import type { Host } from '@holdfast/transport';
 import { laneProtocol, peerHandshake } from '../raft-transport/peer-handshake.ts';
@@ -40,7 +40,7 @@ export async function refuseOldMembers(
       return 0;
     });
     // No old node runs in a cluster that has switched, so that answer ends the wait for members that are down.
-    if (version < previousVersion) throw new Error('an old member may be running');
+    if (version <= oldestPeerVersion) throw new Error('an old member may be running');
   });
   await Promise.any(answers).catch(() => {
     const admitted = `this node was added as a learner, which delays the upgrade: run holdfast remove ${record.name}, and empty its data directory`;

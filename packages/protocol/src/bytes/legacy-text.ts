@@ -5,9 +5,6 @@
 import { utf8Bytes } from './text.ts';
 import { Unpacker } from './unpack.ts';
 
-/** The first state machine version that decodes every string exactly. */
-export const exactTextSince = 4;
-
 const byteOrderMark = '\uFEFF';
 const encodedMark = Buffer.from(byteOrderMark);
 const exactBytesMax = 64;

@@ -10,7 +10,7 @@
 import { plainBytes } from '../bytes/in-place.ts';
 import { corrupt, type RequestError, tooLarge, unsupportedFormat } from '../errors.ts';
 import { limits } from '../limits/limits.ts';
-import { machineVersionMax } from '../operations/lookup.ts';
+import { machineVersionMax } from '../machine-versions.ts';
 import { isCount } from './frames.ts';
 import type { BatchCommand, BatchHeader, RequestIdentity } from './wire.ts';
 

@@ -1,3 +1,5 @@
+import { sinceVersion } from '../machine-versions.ts';
+
 /** What one request may be. Every limit is checked where bytes enter: by the client, the CLI and the node. */
 export const limits = {
   /** Session id, UTF-8 bytes: room for a binary Redis key of 32 KiB. Stored formats have 16 bits for its length. */
@@ -99,7 +101,7 @@ export const legacyLimits = {
 } as const;
 
 export function hasLegacyLimits(machineVersion: number): boolean {
-  return machineVersion < 3;
+  return machineVersion < sinceVersion.largeValues;
 }
 
 export function limitsAt(machineVersion: number): Readonly<Record<keyof typeof legacyLimits, number>> {

@@ -1,7 +1,9 @@
-/** Until the cluster has switched to `exactTextSince`, nodes refuse writes with strings that the log would change. */
-import { containsByteOrderMark, exactTextSince, isAmbiguousText } from '../bytes/legacy-text.ts';
+/** Until the cluster has switched to `sinceVersion.exactText`, nodes refuse writes with strings that the log would change. */
+
+import { containsByteOrderMark, isAmbiguousText } from '../bytes/legacy-text.ts';
 import { excerpt } from '../bytes/text.ts';
 import { type Failure, RequestError } from '../errors.ts';
+import { sinceVersion } from '../machine-versions.ts';
 import { decodeCommandBody } from './bodies.ts';
 import { isClientCommandCode, operationCodes } from './lookup.ts';
 
@@ -17,12 +19,12 @@ const carriers: ReadonlySet<number> = new Set([
 
 /** Why a cluster at `version` must not log a write that names this ID; undefined if it may. */
 export function refuseAmbiguousId(version: number, id: string): Failure | undefined {
-  return version < exactTextSince && isAmbiguousText(id) ? refusalOf(version, id) : undefined;
+  return version < sinceVersion.exactText && isAmbiguousText(id) ? refusalOf(version, id) : undefined;
 }
 
 /** Why a cluster at `version` must not log this command; undefined if it may. */
 export function refuseAmbiguousText(version: number, operationCode: number, body: Uint8Array): Failure | undefined {
-  if (version >= exactTextSince) return undefined;
+  if (version >= sinceVersion.exactText) return undefined;
   const text = findInBody(operationCode, body);
   return text === undefined ? undefined : refusalOf(version, text);
 }

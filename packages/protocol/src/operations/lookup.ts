@@ -34,9 +34,6 @@ export const operationCodes = Object.fromEntries(definitions.map(({ type, code }
   readonly [T in OperationType]: number;
 };
 
-/** The newest state machine version that this code can run. */
-export const machineVersionMax = 5;
-
 /** The definition of a code; undefined when this version knows none. */
 export function definitionOfCode(operationCode: number): AnyDefinition | undefined {
   return byCode[operationCode];

@@ -1,6 +1,6 @@
 /** An unconditional EXPIRE or PEXPIRE, the most frequent write of a session store. The leader need not execute it. */
 import type { Requester } from '@holdfast/frontend';
-import { type RefreshCommand, refreshSince } from '@holdfast/protocol';
+import { type RefreshCommand, sinceVersion } from '@holdfast/protocol';
 import { plainCall, type Unit } from './unit.ts';
 
 /** Undefined unless the run is one such command, and the cluster supports it. */
@@ -9,5 +9,7 @@ export function plainRefresh({ service }: Requester, units: readonly Unit[]): Re
   const ttlMs = call?.command.plainTtlMs?.(call);
   if (call === undefined || ttlMs === undefined) return undefined;
   // The request may be forwarded to any member, so the check of the local replica comes too late.
-  return service.state.committed().version >= refreshSince ? { type: 'refresh', id: call.key, ttlMs } : undefined;
+  return service.state.committed().version >= sinceVersion.refresh
+    ? { type: 'refresh', id: call.key, ttlMs }
+    : undefined;
 }

@@ -1,3 +1,4 @@
+import { sinceVersion } from '@holdfast/protocol';
 import type { RaftConfig } from '@holdfast/raft';
 import type { SessionMachine } from '@holdfast/sessions';
 import type { ReplicaParts } from '../replica-parts.ts';
@@ -10,8 +11,6 @@ const ELECTION_TICKS = 10;
 const HEARTBEAT_TICKS = 2;
 /** The most that a lease adds to a failover. The lease itself, 64 ms, outlasts a tick, at which it is renewed. */
 const LEASE_PROMISE_MS = 80;
-/** From this state machine version on, every member makes the promise that a heartbeat asks for. */
-const SHORT_LEASE_SINCE = 4;
 const UNCOMMITTED_BYTES_MAX = 32 * 1_048_576;
 const UNAPPLIED_BYTES_MAX = 16 * 1_048_576;
 
@@ -47,7 +46,7 @@ export function raftConfig(
       tickMs,
       leaderNowMs: () => leaseClock.leaderNowMs(),
       followerNowMs: () => leaseClock.followerNowMs(),
-      isSupportedByAll: () => machine().version >= SHORT_LEASE_SINCE,
+      isSupportedByAll: () => machine().version >= sinceVersion.shortLease,
     },
     askerConfirmsRead: true,
     uncommittedBytesMax,

@@ -19,7 +19,7 @@ export async function downgrade(ports: StorageBootPorts, record: NodeRecord): Pr
   await survivor.close();
   if (machineVersion <= previousVersion) return { changed: false, machineVersion, sessions };
   throw invalid(
-    `the cluster has switched to state machine version ${machineVersion}, which version 0.3.0 cannot run`,
+    `the cluster has switched to state machine version ${machineVersion}, which version 0.4.0 cannot run`,
     'nothing was changed. To go back, restore a backup from before the upgrade into a new cluster',
   );
 }

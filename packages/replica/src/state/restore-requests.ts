@@ -9,8 +9,9 @@ import {
   RequestError,
   type RequestIdentity,
   type RestoreCommitCommand,
+  sinceVersion,
 } from '@holdfast/protocol';
-import { type SessionMachine, strictRestoreSince } from '@holdfast/sessions';
+import type { SessionMachine } from '@holdfast/sessions';
 import type { ReadRounds } from '../reads/read-rounds.ts';
 import type { Proposals } from '../writes/proposals.ts';
 
@@ -33,7 +34,7 @@ export class RestoreRequests {
     if (operationCode === operationCodes['restore-commit']) return true;
     const isUpload =
       operationCode === operationCodes['restore-chunk'] || operationCode === operationCodes['restore-begin'];
-    return isUpload && this.#ports.machine().version < strictRestoreSince;
+    return isUpload && this.#ports.machine().version < sinceVersion.strictRestore;
   }
 
   submit(

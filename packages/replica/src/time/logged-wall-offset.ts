@@ -1,4 +1,4 @@
-import { decodeBatch, decodeCommandBody, operationCodes, versionOfBatch, wallOffsetSince } from '@holdfast/protocol';
+import { decodeBatch, decodeCommandBody, operationCodes, sinceVersion, versionOfBatch } from '@holdfast/protocol';
 import type { LogIndex } from '@holdfast/raft';
 import type { Log } from '@holdfast/storage';
 
@@ -20,7 +20,7 @@ export function loggedWallOffset(log: Log, appliedIndex: LogIndex): LoggedWallOf
     if (entries.length === 0) break;
     next += entries.length;
     for (const { index, type, data } of entries) {
-      if (type !== 'EntryNormal' || versionOfBatch(data) !== wallOffsetSince) continue;
+      if (type !== 'EntryNormal' || versionOfBatch(data) < sinceVersion.wallOffset) continue;
       for (const { operationCode, body } of decodeBatch(data).commands) {
         if (operationCode !== operationCodes['set-wall-offset']) continue;
         const command = decodeCommandBody(operationCode, body);

@@ -17,6 +17,7 @@ import {
   limits,
   operationCodes,
   refuseAmbiguousId,
+  sinceVersion,
 } from '@holdfast/protocol';
 import type { LogIndex } from '@holdfast/raft';
 import { isLive, type Overlay, type SessionMachine } from '@holdfast/sessions';
@@ -33,8 +34,6 @@ const roundBytes = new Threshold('replica.roundBytes', 4 * 1_048_576, [64, 2_048
 /** A command's head and identity, and the body of a deferral. */
 const COMMAND_OVERHEAD_BYTES = 96;
 const LIST_PAGE = 5_000;
-/** The first state machine version whose effects name their log index, and may name their dependencies. */
-export const pipelinedSince = 4;
 
 /** Effects that match no revision: the proposer sends its request again. */
 const deferral = encodeCommandBody({
@@ -194,7 +193,7 @@ export class ExecutionRound {
   }
 
   #guard(): Pick<EffectsCommand, 'revision' | 'index' | 'dependencies'> {
-    if (this.#machine.version < pipelinedSince) return { revision: this.#overlay.revision };
+    if (this.#machine.version < sinceVersion.pipelinedExecution) return { revision: this.#overlay.revision };
     const index = this.baseIndex + this.#batches + 1;
     if (this.#pipelined === undefined) return { revision: this.#overlay.revision, index };
     const dependencies = { round: this.baseIndex, position: this.#position, reads: this.#pipelined.reads };

@@ -1,8 +1,15 @@
 import { Threshold } from '@holdfast/base';
-import { commandCountOf, decodeBatchHeader, firstOperationCode, operationCodes, problemOf } from '@holdfast/protocol';
+import {
+  commandCountOf,
+  decodeBatchHeader,
+  firstOperationCode,
+  operationCodes,
+  problemOf,
+  sinceVersion,
+} from '@holdfast/protocol';
 import type { LogIndex, Message } from '@holdfast/raft';
 import type { Environment } from '../environment.ts';
-import { ExecutionRound, pipelinedSince, type RoundPorts } from './execution-round.ts';
+import { ExecutionRound, type RoundPorts } from './execution-round.ts';
 import { PendingWrites } from './pending-writes.ts';
 import { WHOLE_LOG } from './pipelined-view.ts';
 import type { ProposeOutcome } from './proposals.ts';
@@ -97,7 +104,7 @@ export class Sequencer {
   #nextStep(): 'exclusive' | 'pipelined' | 'hold' | 'pass' {
     const { appliedIndex, version } = this.#ports.machine();
     if (appliedIndex === this.#ports.raft.lastIndex) return 'exclusive';
-    if (version < pipelinedSince) return 'hold';
+    if (version < sinceVersion.pipelinedExecution) return 'hold';
     let isDue = false;
     for (const { awaitedIndex } of this.#requests.values()) {
       if (awaitedIndex === WHOLE_LOG) return 'hold';

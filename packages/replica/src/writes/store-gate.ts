@@ -1,12 +1,10 @@
-import { type DiskRoom, type Failure, needsRoom } from '@holdfast/protocol';
+import { type DiskRoom, type Failure, needsRoom, sinceVersion } from '@holdfast/protocol';
 import { type ConfState, NONE, type NodeId, type RaftStatus } from '@holdfast/raft';
 import { bestHeir } from '../members/heirs.ts';
 import type { Clock } from '../time/clock.ts';
 
 /** So long a leader without room goes on taking data while it tries to let one with room lead. */
 const HAND_OVER_MS = 2_000;
-/** The state machine version from which all members can decode `lacksMemory`. */
-const LACKS_MEMORY_SINCE = 4;
 
 /** What a node tells with every frame about free disk space and memory. */
 export interface ToldRoom {
@@ -51,7 +49,7 @@ export class StoreGate {
     const { ownRoom, version, raft } = this.#ports;
     const disk = ownRoom();
     if (!this.#lacksMemory()) return { disk, refusesStores: this.#refuses };
-    if (version() >= LACKS_MEMORY_SINCE) return { disk, refusesStores: this.#refuses, lacksMemory: true };
+    if (version() >= sinceVersion.lacksMemory) return { disk, refusesStores: this.#refuses, lacksMemory: true };
     return { disk: disk === 'ok' ? 'low' : disk, refusesStores: raft.isLeader };
   }
 

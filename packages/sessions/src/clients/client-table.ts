@@ -23,7 +23,7 @@
  * 5. Whether a write is applied depends neither on where its client is nor on which bodies were dropped.
  */
 import { Threshold } from '@holdfast/base';
-import { bornTooLate, type Failure, limits, type RequestIdentity } from '@holdfast/protocol';
+import { bornTooLate, type Failure, limits, type RequestIdentity, sinceVersion } from '@holdfast/protocol';
 import type { EngineWrite } from '@holdfast/storage';
 import { clientKey } from '../engine/keys.ts';
 import { invariant } from '../invariant.ts';
@@ -33,7 +33,6 @@ import type { Reply } from '../types.ts';
 import { type Client, decodeClient, encodeClient, idOf, nameOf, type ReplyTotals } from './client-record.ts';
 import { KeptReplies, largeReplyBytes } from './kept-replies.ts';
 import { SpilledClients } from './spilled-clients.ts';
-import { spillsClientsSince } from './spilled-format.ts';
 import { isTemporaryRefusal } from './temporary-refusals.ts';
 import { refuseNewClient, refuseReply } from './version-3-limits.ts';
 
@@ -95,7 +94,7 @@ export class ClientTable {
       if (client.lastUsedMs >= timeMs - forgottenAfterMs) break;
       this.#remove(name, client);
     }
-    if (this.#state.version >= spillsClientsSince && this.#isOverLimit()) {
+    if (this.#state.version >= sinceVersion.spilledClients && this.#isOverLimit()) {
       this.#dropLargeBodies();
       this.#spill();
     }
@@ -135,7 +134,7 @@ export class ClientTable {
     const { clientId, sequence } = identity;
     if (clientId !== this.#named?.id) this.#named = { id: clientId, name: nameOf(clientId) };
     const { name } = this.#named;
-    const isVersion3 = this.#state.version < spillsClientsSince;
+    const isVersion3 = this.#state.version < sinceVersion.spilledClients;
     const inMemory = this.#clients.get(name);
     const known = inMemory ?? (isVersion3 ? undefined : this.#spilled.get(clientId, timeMs));
     const stored = known?.replies.get(sequence);
@@ -176,7 +175,7 @@ export class ClientTable {
 
   /** Version 3 keeps temporary refusals. After the switch, they must not block their retries. */
   #unlessTemporary(reply: Reply | undefined): Reply | undefined {
-    return isTemporaryRefusal(reply) && this.#state.version >= spillsClientsSince ? undefined : reply;
+    return isTemporaryRefusal(reply) && this.#state.version >= sinceVersion.spilledClients ? undefined : reply;
   }
 
   /** Why a request that has no reply must not run, if so. */
@@ -184,7 +183,8 @@ export class ClientTable {
     if (known === undefined) {
       if (identity.bornMs < timeMs - limits.clientIdleMs) return { code: 'CLIENT_EXPIRED' };
       if (identity.bornMs > timeMs + bornAheadMs) return bornTooLate(identity.bornMs - timeMs);
-      const problem = this.#state.version < spillsClientsSince ? refuseNewClient(this.#clients.size) : undefined;
+      const problem =
+        this.#state.version < sinceVersion.spilledClients ? refuseNewClient(this.#clients.size) : undefined;
       if (problem !== undefined) return { code: 'OVERLOADED', problem };
     } else if (identity.sequence < known.lowestUnanswered) {
       // Acknowledged and forgotten: a late copy that nobody waits for.

@@ -1,7 +1,7 @@
 /** Counted reads are too many to be changes like others, and nobody but the counters need know. */
-import { type AccessCommand, type AccessRow, type AccessRows, limits } from '@holdfast/protocol';
+import { type AccessCommand, type AccessRow, type AccessRows, limits, sinceVersion } from '@holdfast/protocol';
 import { hashIdAt } from '../hash.ts';
-import { type AccessTable, accessTableSince } from '../records/access-table.ts';
+import type { AccessTable } from '../records/access-table.ts';
 import { groupLength } from '../records/record-store.ts';
 import { isLive } from '../records/session-record.ts';
 import type { Reply } from '../types.ts';
@@ -12,7 +12,7 @@ export function runAccess(context: Context, { accesses }: AccessCommand): Reply 
   const { state, records } = context;
   // A non-blocking merge copies each change to its own generation, which has no access table.
   const isMerging = state.restore?.mode === 'merge' && state.restore.generation !== null;
-  const table = state.version >= accessTableSince && !isMerging ? records.accesses : undefined;
+  const table = state.version >= sinceVersion.accessTable && !isMerging ? records.accesses : undefined;
   const counted = table === undefined ? countInSessions(context, accesses) : countInTable(context, table, accesses);
   if (counted > 0) state.revision += 1;
   return done('access', { counted });

@@ -1,8 +1,7 @@
 /** When each top-level field of a session's data was last changed. */
 import { Threshold } from '@holdfast/base';
-import { limits, utf8Bytes } from '@holdfast/protocol';
+import { limits, sinceVersion, utf8Bytes } from '@holdfast/protocol';
 import { hashFields } from '../hash.ts';
-import { boundedFieldsSince } from '../records/field-history.ts';
 import type { FieldRevision, SessionRecord } from '../types.ts';
 
 /**
@@ -33,7 +32,7 @@ export function withChanged(
 ): Fields {
   let fields = before.fields.filter(({ field }) => !changed.has(field));
   for (const field of changed.keys()) fields.push({ field, revision });
-  if (version >= boundedFieldsSince) fields = fields.filter(isNameable);
+  if (version >= sinceVersion.boundedFields) fields = fields.filter(isNameable);
   const dropped = fieldsMax.isExceededBy(fields.length) ? fields.splice(0, fields.length - fieldsMax.value) : none;
   const fieldsRevision = dropped.at(-1)?.revision ?? before.fieldsRevision;
   return { fieldsRevision, fields, fieldsHash: hashFields(fields) };

@@ -6,10 +6,11 @@ import {
   RequestError,
   readFields,
   refuseAmbiguousText,
+  sinceVersion,
   utf8Bytes,
 } from '@holdfast/protocol';
 import { requireNativeData } from '../collections/native-data.ts';
-import { boundedFieldsSince, fieldNameBytesMax } from '../records/field-history.ts';
+import { fieldNameBytesMax } from '../records/field-history.ts';
 import { logicalBytes } from '../records/session-record.ts';
 import type { SessionMachine } from '../session-machine.ts';
 
@@ -18,7 +19,7 @@ type Machine = Pick<SessionMachine, 'version' | 'get' | 'readPage'>;
 /** Why the active version must not be given this command; undefined if it may. */
 export function legacyRefusal(machine: Machine, operationCode: number, body: Uint8Array): Failure | undefined {
   const refusal = refuseAmbiguousText(machine.version, operationCode, body);
-  if (refusal !== undefined || machine.version >= boundedFieldsSince) return refusal;
+  if (refusal !== undefined || machine.version >= sinceVersion.boundedFields) return refusal;
   try {
     if (!removesLongField(machine, operationCode, body)) return undefined;
   } catch (error) {

@@ -1,6 +1,6 @@
 /** Commands and limits about all sessions of a user, and deletions by a list. */
 
-import { isInScope, type RequestOf, type UserLimit } from '@holdfast/protocol';
+import { isInScope, type RequestOf, sinceVersion, type UserLimit } from '@holdfast/protocol';
 import { hashId } from '../hash.ts';
 import { logicalBytes } from '../records/session-record.ts';
 import type { Roster } from '../records/user-rosters.ts';
@@ -9,8 +9,6 @@ import { type Context, done, peekLive, refused } from './context.ts';
 import { endInTurn, removeInTurn } from './end-in-turn.ts';
 import { lookupBytes } from './work-meter.ts';
 
-/** From this version on, `delete-by-user` never stops early, like `revoke-sessions`. */
-const atomicSince = 4;
 /** Keeps the logins of one transaction to as many lookups as those of a log entry: about 30,000, perhaps all from disk. */
 const atomicLookupSurchargeBytes = 3 * lookupBytes;
 
@@ -51,7 +49,10 @@ export function makeRoom(
 
 export function runDeleteByUser(context: Context, { user }: RequestOf<'delete-by-user'>): Reply {
   const { ids, untracked } = sessionsOf(context, user);
-  const { deleted, left } = removeInTurn({ ...context, isAtomic: context.state.version >= atomicSince }, ids);
+  const { deleted, left } = removeInTurn(
+    { ...context, isAtomic: context.state.version >= sinceVersion.atomicRevocation },
+    ids,
+  );
   return done('delete-by-user', { deleted, left: untracked + left });
 }
 

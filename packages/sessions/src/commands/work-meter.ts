@@ -3,14 +3,12 @@
  * counts the same. Replies depend on the count: a change to what is charged needs a new state machine version.
  */
 import { Threshold } from '@holdfast/base';
-import { limits, type RequestError, tooLarge } from '@holdfast/protocol';
+import { limits, type RequestError, sinceVersion, tooLarge } from '@holdfast/protocol';
 import { utf8 } from '../bytes.ts';
 import type { MachineState } from '../machine-state.ts';
 import type { UserRosters } from '../records/user-rosters.ts';
 import type { SessionRecord } from '../types.ts';
 
-/** Earlier versions count the work too, but enforce no budget. */
-const workBudgetSince = 4;
 export const commandWorkBytes = new Threshold('sessions.commandWorkBytes', limits.commandWorkBytesMax, [8_192, 65_536]);
 /** The charge for finding a record, which may read a block. */
 export const lookupBytes = 1_024;
@@ -39,7 +37,7 @@ export class WorkMeter {
   }
 
   get isEnforced(): boolean {
-    return this.#state.version >= workBudgetSince;
+    return this.#state.version >= sinceVersion.workBudget;
   }
 
   beginEntry(): void {

@@ -16,8 +16,6 @@ import type { SessionReads, SessionRecord } from '../types.ts';
 import { headAt } from './record-codec.ts';
 import { type ReadsOf, recordHeadAt } from './stored-record.ts';
 
-/** The state machine version from which the table is used. */
-export const accessTableSince = 4;
 export const accessValueBytes = 24;
 const at = { createdRevision: 0, count: 8, lastAccessedAt: 16 } as const;
 

@@ -9,8 +9,6 @@ import { viewOf } from '../bytes.ts';
 import type { FieldRevision } from '../types.ts';
 import { headAt, headFlags, labelsEnd, type ViewedBytes } from './record-codec.ts';
 
-/** The first state machine version that records no name over `limits.fieldBytesMax`. */
-export const boundedFieldsSince = 4;
 /** The longest name whose length fits. */
 export const fieldNameBytesMax = 0xffff;
 

@@ -1,3 +1,4 @@
+import { sinceVersion } from '@holdfast/protocol';
 import { utf8OfId } from '../bytes.ts';
 import { invariant } from '../invariant.ts';
 import type { MachineState } from '../machine-state.ts';
@@ -6,7 +7,6 @@ import type { Place } from '../memory/heap.ts';
 import type { Table } from '../tables/table.ts';
 import type { SessionRecord } from '../types.ts';
 import type { AccessTable } from './access-table.ts';
-import { boundedFieldsSince } from './field-history.ts';
 import { headAt, headBytesOf, isApart, type ViewedBytes, writeHead } from './record-codec.ts';
 import { recordHeadAt, StoredRecord, writePreface } from './stored-record.ts';
 
@@ -36,7 +36,7 @@ export class RecordStore {
 
   /** Every `StoredRecord` that a command sees must be told this. */
   get hasLegacyFields(): boolean {
-    return this.#state.version < boundedFieldsSince;
+    return this.#state.version < sinceVersion.boundedFields;
   }
 
   /** Memory held by changes since the last checkpoint. */

@@ -1,4 +1,3 @@
 export { checkedRestoreChunks, checkRestorable } from './restore-check.ts';
-export { strictRestoreSince } from './restore-chunk.ts';
 export { type RestoreChunk, restoreChunks, shiftTimes } from './restore-source.ts';
 export { revisionOfOtherCluster, tombstoneKeptMs, tombstoneRetention } from './tombstones.ts';

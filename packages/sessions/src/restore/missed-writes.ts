@@ -2,18 +2,18 @@
  * After a salvage and during a restore, sessions are missing that a backup is about to bring back. A write that finds one of
  * them missing may be a logout, so it leaves a tombstone, and so does a deletion by user.
  */
-import { type Command, filtersOfScope } from '@holdfast/protocol';
+import { type Command, filtersOfScope, sinceVersion } from '@holdfast/protocol';
 import type { Context } from '../commands/context.ts';
 import { hashId } from '../hash.ts';
 import type { MachineState } from '../machine-state.ts';
 import { isRoutine, namedIds, unwrapped } from '../salvage/logged-writes.ts';
 import type { Reply } from '../types.ts';
-import { missesSince, type Revocation, type Tombstones } from './tombstones.ts';
+import type { Revocation, Tombstones } from './tombstones.ts';
 
 export function recordsMisses({ version, restore, logTimeMs }: MachineState, tombstones: Tombstones): boolean {
   // A commit takes effect only at the end of its entry.
   const isRestoring = restore?.phase === 'staging' || restore?.phase === 'committed';
-  return version >= missesSince && (isRestoring || tombstones.isSalvageRecent(logTimeMs));
+  return version >= sinceVersion.missedWrites && (isRestoring || tombstones.isSalvageRecent(logTimeMs));
 }
 
 /** Call after the command has run. */

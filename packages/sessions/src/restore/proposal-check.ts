@@ -3,6 +3,7 @@ import {
   type RestoreBeginCommand,
   type RestoreChunkCommand,
   type RestoreCommitCommand,
+  sinceVersion,
 } from '@holdfast/protocol';
 import type { Row } from '../blocks/row.ts';
 import { hiddenIdByte, textOf } from '../bytes.ts';
@@ -12,13 +13,7 @@ import { headFlags } from '../records/record-codec.ts';
 import { hasFlag } from '../records/session-format.ts';
 import { recordOf } from '../records/stored-record.ts';
 import { CollectionCheck } from './collection-check.ts';
-import {
-  checkStructure,
-  collectionIdsPerRestore,
-  decodeRestoreChunk,
-  invalidChunk,
-  strictRestoreSince,
-} from './restore-chunk.ts';
+import { checkStructure, collectionIdsPerRestore, decodeRestoreChunk, invalidChunk } from './restore-chunk.ts';
 import { committable, refuseIfExhausted } from './restore-commands.ts';
 import type { RestoreMoverPorts } from './restore-mover.ts';
 import type { RestoreState } from './restore-state.ts';
@@ -54,7 +49,7 @@ export class ProposalCheck {
   async checkCommit({ type, restoreId, chunks }: RestoreCommitCommand): Promise<RestoreCommitCommand> {
     const command = { type, restoreId, chunks };
     const { collections } = await this.#checked(command);
-    const isBound = collections !== null && this.#ports.state.version >= strictRestoreSince;
+    const isBound = collections !== null && this.#ports.state.version >= sinceVersion.strictRestore;
     return isBound ? { ...command, firstCollectionId: collections.firstId } : command;
   }
 

@@ -7,6 +7,7 @@ import {
   invalid,
   problemOf,
   RequestError,
+  sinceVersion,
   storeCommand,
 } from '@holdfast/protocol';
 import { isHiddenId, viewOf } from '../bytes.ts';
@@ -21,8 +22,6 @@ export const lengthBytes = 4;
 const noData = new Uint8Array(0);
 /** Collection IDs in chunks are below this. Every restore reserves that many. */
 export const collectionIdsPerRestore = 2 ** 32;
-/** Earlier versions accept pages and counters that later stop a node, so nodes check those before they propose them. */
-export const strictRestoreSince = 4;
 
 export function encodeRestoreChunk(items: readonly Uint8Array[]): Uint8Array {
   const chunk = new Uint8Array(items.reduce((sum, item) => sum + restoreItemBytes(item), 0));
@@ -66,7 +65,7 @@ export function decodeRestoreChunk(chunk: Uint8Array, shards: number, hashBytes:
 export function checkRecords(records: readonly SessionRecord[], version: number, allowsCollections: boolean): number {
   const audit = new CollectionAudit();
   for (const record of records) {
-    if (version >= strictRestoreSince) checkStructure(record);
+    if (version >= sinceVersion.strictRestore) checkStructure(record);
     const isHidden = isHiddenId(record.id);
     if (!isHidden) checkSession(record, version);
     if (!isHidden && record.collectionBytes === 0) continue;

@@ -11,6 +11,7 @@ import {
   type RestoreCommitCommand,
   type RestoreCopyCommand,
   type RestoreDropCommand,
+  sinceVersion,
 } from '@holdfast/protocol';
 import { noKey } from '../blocks/row.ts';
 import { isHiddenId } from '../bytes.ts';
@@ -21,22 +22,15 @@ import type { MachineState } from '../machine-state.ts';
 import { ShardCounters } from '../records/shard-counters.ts';
 import type { Reply } from '../types.ts';
 import { counterMax } from './page-summary.ts';
-import {
-  checkRecords,
-  collectionIdsPerRestore,
-  decodeRestoreChunk,
-  invalidChunk,
-  strictRestoreSince,
-} from './restore-chunk.ts';
+import { checkRecords, collectionIdsPerRestore, decodeRestoreChunk, invalidChunk } from './restore-chunk.ts';
 import type { RestoreState } from './restore-state.ts';
 import { StagedGeneration } from './staged-generation.ts';
-import { deletionTimeSince, missesSince, revisionOfOtherCluster } from './tombstones.ts';
+import { revisionOfOtherCluster } from './tombstones.ts';
 
 /** Another restore may take over from one that has been idle for this long. */
 const idleMs = new Threshold('sessions.restoreIdleMs', 60_000, [500, 5_000]);
 /** The next entry drops a restore that has been idle for this long. */
 const abandonedMs = new Threshold('sessions.restoreAbandonedMs', 600_000, [300, 5_000]);
-const nonBlockingSince = 3;
 /**
  * Staged sessions get their revision before the commit. It must exceed every revision that clients see until then, so it
  * is reserved this far ahead: hours of writes at full speed.
@@ -47,14 +41,15 @@ export function runRestoreBegin(context: Context, command: RestoreBeginCommand):
   const { restoreId: id, mode } = command;
   const { state, times } = context;
   const { restore, counters, revision, version } = state;
-  const exhausted = version >= strictRestoreSince ? refuseIfExhausted(state) : undefined;
+  const exhausted = version >= sinceVersion.strictRestore ? refuseIfExhausted(state) : undefined;
   if (exhausted !== undefined) return refused(exhausted);
-  const isForeign = version >= deletionTimeSince && command.deletedAfter === revisionOfOtherCluster;
+  const isForeign = version >= sinceVersion.deletionTime && command.deletedAfter === revisionOfOtherCluster;
   const givenAfter = isForeign ? 0 : command.deletedAfter;
-  const isNonBlocking = version >= nonBlockingSince && (mode === 'replace' || counters.totalSessions() === 0);
+  const isNonBlocking =
+    version >= sinceVersion.stagedRestores && (mode === 'replace' || counters.totalSessions() === 0);
   // Deletions during the restore always count.
   const deletedAfter =
-    isNonBlocking || version >= missesSince ? Math.min(givenAfter ?? revision, revision) : givenAfter;
+    isNonBlocking || version >= sinceVersion.missedWrites ? Math.min(givenAfter ?? revision, revision) : givenAfter;
   if (restore !== null && restore.phase !== 'done') {
     if (restore.phase !== 'staging' || !idleMs.isReachedBy(times.timeMs - restore.timeMs)) {
       const problem = 'another restore is under way; an interrupted one gives way after a minute';
@@ -62,7 +57,7 @@ export function runRestoreBegin(context: Context, command: RestoreBeginCommand):
     }
     drop(context);
   }
-  const collections = version < nonBlockingSince ? null : { firstId: state.collections.nextId, checksum: 0 };
+  const collections = version < sinceVersion.stagedRestores ? null : { firstId: state.collections.nextId, checksum: 0 };
   if (collections !== null) state.collections.nextId += collectionIdsPerRestore;
   const counts = { chunks: 0, moved: 0, restored: 0, skipped: 0, skippedDeleted: 0, revision: 0 };
   const { timeMs } = times;

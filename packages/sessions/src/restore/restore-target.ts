@@ -1,3 +1,4 @@
+import { sinceVersion } from '@holdfast/protocol';
 import { isHiddenId } from '../bytes.ts';
 import { HiddenRecords } from '../collections/hidden-records.ts';
 import { Reclaimer } from '../collections/reclaimer.ts';
@@ -10,7 +11,7 @@ import { isLive, type WritableRecord } from '../records/session-record.ts';
 import type { UserRosters } from '../records/user-rosters.ts';
 import type { SessionRecord } from '../types.ts';
 import type { GenerationCounters, RestoreState } from './restore-state.ts';
-import { deletionTimeSince, latestExpirySince, missesSince, type Tombstone } from './tombstones.ts';
+import type { Tombstone } from './tombstones.ts';
 
 export type RestorePorts = Pick<Context, 'state' | 'contents' | 'tombstones' | 'hashBytes'>;
 
@@ -103,7 +104,7 @@ export class RestoreTarget {
   #isRevoked(session: SessionRecord): boolean {
     const { live, tombstones, timeMs, version } = this.#ports;
     const { id, idHash, user } = session;
-    if (version < missesSince || user === null) return false;
+    if (version < sinceVersion.missedWrites || user === null) return false;
     return tombstones.revocationsOf(id, user, timeMs).some((tombstone) => {
       // A session that was there at the time, and still is, was not among those that it deleted.
       const current = new LazyRecords(live).get(id, idHash);
@@ -121,7 +122,7 @@ export class RestoreTarget {
 
   /** The backup has no revision of this cluster. An earlier deletion concerns another session with the same ID. */
   #comparesTimes(): boolean {
-    return this.#ports.version >= deletionTimeSince && this.#ports.restore.deletedAfter === 0;
+    return this.#ports.version >= sinceVersion.deletionTime && this.#ports.restore.deletedAfter === 0;
   }
 
   #judge(record: SessionRecord, before: SessionRecord | undefined): Verdict {
@@ -134,7 +135,7 @@ export class RestoreTarget {
     // It expired early and has not been swept yet.
     const hasEnded = restore.deletedAfter !== null && before.revision > restore.deletedAfter;
     const isKnown = !this.#comparesTimes() || tombstones.get(record, timeMs) !== undefined;
-    if (hasEnded && isKnown && version >= latestExpirySince) return 'deleted';
+    if (hasEnded && isKnown && version >= sinceVersion.latestExpiry) return 'deleted';
     // A copy of a live session belongs to the live generation, which frees its pages.
     return restore.generation === null ? 'restored' : 'skipped';
   }

@@ -1,4 +1,5 @@
 import { Threshold } from '@holdfast/base';
+import { sinceVersion } from '@holdfast/protocol';
 import { isHiddenId, textOf } from '../bytes.ts';
 import { collectionIdOf, isPageId, jobId } from '../collections/record-ids.ts';
 import { entryWorkBytes } from '../commands/entry-budget.ts';
@@ -9,7 +10,6 @@ import { plain } from '../records/session-record.ts';
 import type { SessionRecord } from '../types.ts';
 import type { GenerationCounters, RestoreState } from './restore-state.ts';
 import { type RestorePorts, RestoreTarget } from './restore-target.ts';
-import { missesSince } from './tombstones.ts';
 
 const noData = new Uint8Array(0);
 /** The work of one step of a copy, which takes about as long as a chunk. */
@@ -65,7 +65,7 @@ export class StagedGeneration {
       } else if (!isHiddenId(id) || (isPageId(id) && this.#isKept({ id, data: noData }))) {
         const current = live.records.get(id, idHash);
         // Even if it has expired or was evicted, a later chunk must not bring back what it replaced.
-        if (current === undefined && state.version >= missesSince && !isHiddenId(id))
+        if (current === undefined && state.version >= sinceVersion.missedWrites && !isHiddenId(id))
           tombstones.missed([id], [], state.revision + 1, state.logTimeMs);
         this.#supersede(id, idHash, current);
       }

@@ -1,4 +1,5 @@
 import { Threshold } from '@holdfast/base';
+import { sinceVersion } from '@holdfast/protocol';
 import { utf8OfId, viewOf } from '../bytes.ts';
 import { hashId } from '../hash.ts';
 import { isLive } from '../records/session-record.ts';
@@ -26,16 +27,11 @@ export interface Revocation {
 export const tombstoneRetention = new Threshold('sessions.tombstoneKeptMs', 7 * 86_400_000, [1_000, 8_000]);
 export const tombstoneKeptMs = tombstoneRetention.defaultValue;
 const salvageRetentionMs = 3_650 * 86_400_000;
-export const deletionTimeSince = 4;
 /**
  * The `deletedAfter` of a backup from another cluster, whose revisions mean nothing here. A deletion then counts if it
  * followed the creation of the session. Before version 4, this value has the effect of null.
  */
 export const revisionOfOtherCluster = Number.MAX_SAFE_INTEGER;
-/** From this state machine version on, a tombstone lasts until the latest expiry that its session ever had. */
-export const latestExpirySince = 3;
-/** From this version on, writes to missing sessions may be recorded, and `markIds` are reserved. */
-export const missesSince = 5;
 /** Snapshots take no hidden IDs for tombstones. */
 const markPrefix = '\0holdfast:';
 /** Tombstones that are about a salvage, or a user, instead of a session. */
@@ -84,8 +80,8 @@ export class Tombstones {
 
   /** Records an expiry that is being shortened: a backup may hold the longer one. */
   changed(before: SessionRecord, after: SessionRecord, timeMs: number, version: number): void {
-    if (version < latestExpirySince || isReserved(before.id, version)) return;
-    if (version >= deletionTimeSince && !isLive(before, timeMs)) {
+    if (version < sinceVersion.latestExpiry || isReserved(before.id, version)) return;
+    if (version >= sinceVersion.deletionTime && !isLive(before, timeMs)) {
       this.removed(before, after.revision, timeMs, version);
       return;
     }
@@ -100,7 +96,7 @@ export class Tombstones {
   removed(record: SessionRecord, revision: number, timeMs: number, version: number): void {
     if (isReserved(record.id, version)) return;
     const isDeleted = isLive(record, timeMs);
-    if (version < latestExpirySince) {
+    if (version < sinceVersion.latestExpiry) {
       const untilMs = record.expiresAt ?? timeMs + tombstoneRetention.value;
       if (isDeleted) this.#set(record, { revision, untilMs, deletedAt: timeMs }, version);
       return;
@@ -109,7 +105,8 @@ export class Tombstones {
     if (!isDeleted && earlier === undefined) return;
     // A backup may hold a later expiry, or none. Locks and the like are too many to remember for that case.
     const isLikeLock = record.user === null && record.revision === record.createdRevision;
-    const minimumMs = isDeleted && version >= deletionTimeSince && !isLikeLock ? timeMs + tombstoneRetention.value : 0;
+    const minimumMs =
+      isDeleted && version >= sinceVersion.deletionTime && !isLikeLock ? timeMs + tombstoneRetention.value : 0;
     const untilMs = Math.max(earlier?.untilMs ?? 0, restorableUntil(record, timeMs), minimumMs);
     // The clock of the cluster that created a restored session may have been ahead.
     const deletedAt = record.createdAt > timeMs ? record.createdAt + 1 : timeMs;
@@ -138,15 +135,19 @@ export class Tombstones {
   missed(ids: readonly string[], revocations: readonly Revocation[], revision: number, timeMs: number): void {
     const salvage = this.#lastSalvage();
     if (salvage?.deletedAt === Number.POSITIVE_INFINITY)
-      this.#set(keyOf(markIds.salvage), { ...salvage, deletedAt: timeMs }, missesSince);
+      this.#set(keyOf(markIds.salvage), { ...salvage, deletedAt: timeMs }, sinceVersion.missedWrites);
     const marks = revocations.flatMap(({ user, prefix }) => [
       markIds.ofUser(user),
       markIds.ofRevocation(user, charactersOf(prefix).join('')),
     ]);
-    for (const key of [...ids.filter((id) => !isReserved(id, missesSince)), ...marks].map(keyOf)) {
+    for (const key of [...ids.filter((id) => !isReserved(id, sinceVersion.missedWrites)), ...marks].map(keyOf)) {
       const earlier = this.get(key, timeMs);
       const untilMs = Math.max(earlier?.untilMs ?? 0, timeMs + tombstoneRetention.value);
-      this.#set(key, { revision, untilMs, deletedAt: Math.max(earlier?.deletedAt ?? 0, timeMs) }, missesSince);
+      this.#set(
+        key,
+        { revision, untilMs, deletedAt: Math.max(earlier?.deletedAt ?? 0, timeMs) },
+        sinceVersion.missedWrites,
+      );
     }
   }
 
@@ -173,7 +174,7 @@ export class Tombstones {
     encodedView.setFloat64(0, tombstone.revision);
     encodedView.setFloat64(untilAt, tombstone.untilMs);
     encodedView.setFloat64(tombstoneBytes, tombstone.deletedAt);
-    this.#table.set(utf8OfId(id), version >= deletionTimeSince ? encoded : encodedWithoutTime, idHash);
+    this.#table.set(utf8OfId(id), version >= sinceVersion.deletionTime ? encoded : encodedWithoutTime, idHash);
   }
 
   /** Of the last deletion of a session, unless it is too old. */
@@ -195,7 +196,7 @@ function charactersOf(text: string): string[] {
 }
 
 function isReserved(id: string, version: number): boolean {
-  return version >= missesSince && id.startsWith(markPrefix);
+  return version >= sinceVersion.missedWrites && id.startsWith(markPrefix);
 }
 
 /**
@@ -204,7 +205,7 @@ function isReserved(id: string, version: number): boolean {
  */
 function isPartOfCreation(before: SessionRecord, timeMs: number, version: number): boolean {
   const isNew = before.expiresAt === null && timeMs - before.createdAt < resolutionMs;
-  return isNew && (version < deletionTimeSince || before.user === null);
+  return isNew && (version < sinceVersion.deletionTime || before.user === null);
 }
 
 function restorableUntil({ expiresAt }: SessionRecord, timeMs: number): number {

@@ -13,13 +13,13 @@ import {
   type KeyRead,
   keptBytesMaxOf,
   needsRoom,
+  sinceVersion,
 } from '@holdfast/protocol';
 import type { Engine } from '@holdfast/storage';
 import { entryWorkBytes } from '../commands/entry-budget.ts';
 import { lookupBytes } from '../commands/work-meter.ts';
 import type { CommandFilter } from '../entry-applier.ts';
 import type { LoaderOptions } from '../machine-loader.ts';
-import { accessTableSince } from '../records/access-table.ts';
 import { UserRosters } from '../records/user-rosters.ts';
 import { SessionMachine } from '../session-machine.ts';
 import type { LogEntry, SessionMachineOptions, SessionRecord } from '../types.ts';
@@ -143,7 +143,7 @@ export class LossyReplay {
 
   /** Restores, and commands that may take a revision although they change no session. */
   #skipsUpkeep(command: Command): boolean {
-    const countsInSessions = this.machine.version < accessTableSince || this.openRestores.size > 0;
+    const countsInSessions = this.machine.version < sinceVersion.accessTable || this.openRestores.size > 0;
     if (command.type === 'reclaim' || (command.type === 'access' && countsInSessions)) this.#drift.widen();
     else if (command.type === 'restore-begin') this.openRestores.set(command.restoreId, command.mode);
     else if (command.type === 'restore-commit' || command.type === 'restore-drop') {

@@ -13,7 +13,6 @@ import type { CheckpointView, TableStore } from '../tables/table-store.ts';
 import type { ItemWriter } from './item-writer.ts';
 import { damagedSnapshot, itemKinds } from './snapshot-items.ts';
 
-export const blockItemsSince = 5;
 /** By their numbers in `run` items. The system table is left out, because its events are not replicated. */
 const blockTables = [
   'sessions',

@@ -1,4 +1,4 @@
-import { encodeArray, RequestError } from '@holdfast/protocol';
+import { encodeArray, RequestError, sinceVersion } from '@holdfast/protocol';
 import type { SnapshotMeta } from '@holdfast/raft';
 import type { Engine } from '@holdfast/storage';
 import type { Row } from '../blocks/row.ts';
@@ -13,7 +13,7 @@ import { tombstoneBytes } from '../restore/tombstones.ts';
 import type { CheckpointView } from '../tables/table-store.ts';
 import { TokenTable } from '../token-table.ts';
 import type { MachineVersions } from '../versions.ts';
-import { type BlockTable, blockItemsSince, writeBlockItems } from './block-items.ts';
+import { type BlockTable, writeBlockItems } from './block-items.ts';
 import { ItemWriter } from './item-writer.ts';
 import { writeFixedItem, writeRosterItem, writeSessionItem } from './row-items.ts';
 import { itemKinds } from './snapshot-items.ts';
@@ -64,7 +64,7 @@ export function takeSnapshot(view: CheckpointView, ports: ReadingPorts, options:
     const writer = new ItemWriter(ports.hashBytes);
     writer.add(itemKinds.preamble, encodePreamble(preambles.state, state.version));
     writer.add(itemKinds.state, encodeState(state));
-    const read = options.prefersBlocks && state.version >= blockItemsSince ? readBlocks : readRows;
+    const read = options.prefersBlocks && state.version >= sinceVersion.blockSnapshots ? readBlocks : readRows;
     for await (const _slice of read(view, state, ports, writer)) yield* writer.takeChunks();
     writer.add(itemKinds.seal, encodeArray([writer.hash, ...state.counters.export()]));
     yield* writer.takeChunks(true);

@@ -1,12 +1,12 @@
+import { sinceVersion } from '@holdfast/protocol';
 import type { Engine, EngineWrite } from '@holdfast/storage';
 import { BlockIo, type BlockOptions } from '../blocks/block-io.ts';
 import { type EncodedState, Manifest, type Root } from '../blocks/manifest.ts';
 import type { RunSet } from '../blocks/run-set.ts';
-import { spilledClientFormat, spillsClientsSince } from '../clients/spilled-format.ts';
+import { spilledClientFormat } from '../clients/spilled-format.ts';
 import type { HashBytes } from '../hash.ts';
 import { encodeState, type MachineState } from '../machine-state.ts';
 import { Pacer } from '../pacer.ts';
-import { accessTableSince } from '../records/access-table.ts';
 import { sessionFormat } from '../records/session-format.ts';
 import { tombstoneFormat } from '../restore/tombstones.ts';
 import { keyOf, type StoredTable, Table } from './table.ts';
@@ -33,8 +33,8 @@ const tableNames = [
 type TableName = (typeof tableNames)[number];
 /** The state machine version from which the root has a table. */
 const tableSince: Partial<Record<TableName, number>> = {
-  spilledClients: spillsClientsSince,
-  accesses: accessTableSince,
+  spilledClients: sinceVersion.spilledClients,
+  accesses: sinceVersion.accessTable,
 };
 type Tables = Record<TableName, Table>;
 type StoredTables = Record<TableName, StoredTable>;

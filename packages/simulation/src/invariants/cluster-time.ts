@@ -1,4 +1,4 @@
-import { wallOffsetSince } from '@holdfast/protocol';
+import { sinceVersion } from '@holdfast/protocol';
 import type { Replica } from '@holdfast/replica';
 import type { MachineClock } from '../cluster/machine-clock.ts';
 import { Violation } from './violation.ts';
@@ -67,6 +67,6 @@ export function followsClocks(nodes: readonly { readonly clock: MachineClock; re
     const timeMs = clusterClock.nowMs() + machine.wallOffsetMs;
     const isMajority = (side: number): boolean =>
       voters.filter(({ clock }) => side * (clock.wallMs - timeMs) > WRONG_MS).length > voters.length / 2;
-    return machine.version < wallOffsetSince || !(isMajority(1) || isMajority(-1));
+    return machine.version < sinceVersion.wallOffset || !(isMajority(1) || isMajority(-1));
   });
 }

@@ -6,13 +6,13 @@ import {
   isRequestError,
   operationCodes,
   readFields,
+  sinceVersion,
   utf8Bytes,
 } from '@holdfast/protocol';
 import type { NodeId } from '@holdfast/raft';
 import { type Applied, type LogEntry, requireNativeData, type SessionMachine } from '@holdfast/sessions';
 import { Violation } from './violation.ts';
 
-const BOUNDED_SINCE = 4;
 const LOOKUP_BYTES = 1_024;
 /** A write and a deletion that begin within their budgets run to their ends. Each may read and write everything once. */
 const PASSES_MAX = 4;
@@ -27,7 +27,7 @@ export class WorkBound {
   #dataBytes = 0;
 
   apply(nodeId: NodeId, machine: SessionMachine, entry: LogEntry, apply: (entry: LogEntry) => Applied): Applied {
-    const isBounded = machine.version >= BOUNDED_SINCE;
+    const isBounded = machine.version >= sinceVersion.workBudget;
     const { totalSessions, totalSizeBytes } = machine.stats();
     this.#dataBytes = Math.max(this.#dataBytes, totalSizeBytes);
     const parseBytes = isBounded ? widestParseBytes(machine, entry) : 0;

@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import { exactTextSince } from '@holdfast/protocol';
+import { sinceVersion } from '@holdfast/protocol';
 import { commandGroups } from '@holdfast/redis/simulated';
 import { idOf } from '@holdfast/redis/values';
 import { Violation } from '../invariants/violation.ts';
@@ -204,7 +204,8 @@ export class RedisCaller implements Caller {
     if (!(error instanceof Error)) return 'answered';
     const isForbidden = principal.role !== 'root' && reply === error && /^(NOPERM|EXECABORT)/.test(error.message);
     const { world, isCalm } = this.#ports;
-    const mayBeOutdated = !isCalm && world.profile.firstVersion < exactTextSince && /version/.test(error.message);
+    const mayBeOutdated =
+      !isCalm && world.profile.firstVersion < sinceVersion.exactText && /version/.test(error.message);
     return isRefusal(error) || isForbidden || mayBeOutdated ? 'refusedWrites' : 'answered';
   }
 }

@@ -5,7 +5,6 @@ import {
   checkCommand,
   checkQuery,
   type EventPlace,
-  exactTextSince,
   type Failure,
   idsOf,
   isRequestError,
@@ -16,6 +15,7 @@ import {
   mayBeApplied,
   type Request,
   type RequestOf,
+  sinceVersion,
 } from '@holdfast/protocol';
 import { Violation } from '../invariants/violation.ts';
 import { matches, show } from '../model/compare.ts';
@@ -227,7 +227,7 @@ export class SessionCaller implements Caller {
     if (isUnjustified) throw new Violation('valid writes succeed', `${show(request)} fails with ${show(failure)}`);
     if (failure.code !== 'VALIDATION') return verdicts.includes(failure.code);
     // Older versions refuse some inputs.
-    const mayBeOutdated = !isCalm && world.profile.firstVersion < exactTextSince;
+    const mayBeOutdated = !isCalm && world.profile.firstVersion < sinceVersion.exactText;
     return isWrite(request) && bornTooLateMs(failure) === undefined && !mayBeOutdated;
   }
 

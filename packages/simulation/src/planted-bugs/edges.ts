@@ -9,7 +9,7 @@ const membership = 'packages/replica/src/members/membership.ts';
 
 const keepsLongNames: SourcePatch = {
   file: 'packages/sessions/src/commands/field-revisions.ts',
-  find: 'if (version >= boundedFieldsSince) fields = fields.filter(isNameable);',
+  find: 'if (version >= sinceVersion.boundedFields) fields = fields.filter(isNameable);',
   replace: '',
 };
 
@@ -122,7 +122,7 @@ export const edgeBugs: readonly PlantedBug[] = [
     patches: [
       {
         file: 'packages/sessions/src/commands/work-meter.ts',
-        find: 'return this.#state.version >= workBudgetSince;',
+        find: 'return this.#state.version >= sinceVersion.workBudget;',
         replace: 'return false;',
       },
     ],
@@ -142,7 +142,7 @@ export const edgeBugs: readonly PlantedBug[] = [
       },
       {
         file: clientTable,
-        find: 'if (this.#state.version >= spillsClientsSince && this.#isOverLimit()) {',
+        find: 'if (this.#state.version >= sinceVersion.spilledClients && this.#isOverLimit()) {',
         replace: 'if (false) {',
       },
     ],

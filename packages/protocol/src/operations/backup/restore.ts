@@ -16,6 +16,7 @@ import {
 import { tooLarge } from '../../errors.ts';
 import { checkCount, checkText } from '../../limits/check-values.ts';
 import { limits } from '../../limits/limits.ts';
+import { sinceVersion } from '../../machine-versions.ts';
 import { query, write } from '../definition.ts';
 
 /**
@@ -69,7 +70,7 @@ export const restoreCopy = write({
   code: 22,
   access: 'admin',
   keys: 'all',
-  since: 5,
+  since: sinceVersion.steppedMerge,
   grows: true,
   request: request<RestoreCopyCommand>('restore-copy', { restoreId: text }),
   check: ({ restoreId }) => checkRestoreId(restoreId),

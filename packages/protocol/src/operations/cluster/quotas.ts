@@ -2,12 +2,12 @@
 
 import { answer, boolean, each, integer, integerOrNull, members, nested, request, text } from '../../bytes/parts.ts';
 import { invalid } from '../../errors.ts';
+import { sinceVersion } from '../../machine-versions.ts';
 import { query, write } from '../definition.ts';
 import type { Scope } from '../shared/scope.ts';
 import { checkScope } from './tokens.ts';
 
 export const quotasMax = 256;
-export const quotasSince = 4;
 /** A key counts as at least this many bytes. That covers its metadata, and regenerating a session adds nothing. */
 export const quotaKeyBytesMin = 256;
 
@@ -50,7 +50,7 @@ export const setQuota = write({
   code: 21,
   access: 'admin',
   keys: 'none',
-  since: quotasSince,
+  since: sinceVersion.quotas,
   // A flood that has filled the disks is the time to set one.
   grows: false,
   request: request<SetQuotaCommand>('set-quota', limitParts),

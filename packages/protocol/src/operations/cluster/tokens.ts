@@ -18,6 +18,7 @@ import { invalid } from '../../errors.ts';
 import type { Verifier } from '../../frames/handshake-proofs.ts';
 import { isTokenName } from '../../frames/token-format.ts';
 import { checkText } from '../../limits/check-values.ts';
+import { sinceVersion } from '../../machine-versions.ts';
 import { query, write } from '../definition.ts';
 
 export const tokenRoles = ['monitor', 'read', 'app', 'admin'] as const;
@@ -69,7 +70,7 @@ export const createToken = write({
   code: 19,
   access: 'admin',
   keys: 'none',
-  since: 3,
+  since: sinceVersion.tokens,
   // The table is small and bounded, and a leaked token must be replaceable while disks are full.
   grows: false,
   request: request<CreateTokenCommand>('create-token', { ...rights, validMs: integerOrNull, ...verifier }),
@@ -92,7 +93,7 @@ export const revokeToken = write({
   code: 20,
   access: 'admin',
   keys: 'none',
-  since: 3,
+  since: sinceVersion.tokens,
   grows: false,
   request: request<RevokeTokenCommand>('revoke-token', { name: text }),
   check: ({ name }) => checkName(name),

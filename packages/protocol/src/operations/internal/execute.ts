@@ -16,6 +16,7 @@ import {
   trailing,
 } from '../../bytes/parts.ts';
 import { collectionKinds } from '../../collection.ts';
+import { sinceVersion } from '../../machine-versions.ts';
 import { systemWrite } from '../definition.ts';
 import { type TxnOperation, txnOperation } from '../sessions/txn.ts';
 import { type CollectionEffect, collectionEffect } from '../shared/member-changes.ts';
@@ -124,7 +125,7 @@ function idsOfEffect(effect: Effect): readonly string[] {
 export const effects = systemWrite({
   type: 'effects',
   code: 143,
-  since: 3,
+  since: sinceVersion.redisExecution,
   grows: true,
   changedIdsOf: ({ operations }: EffectsCommand) => operations.flatMap(idsOfEffect),
   request: request<EffectsCommand>(
@@ -148,7 +149,7 @@ export const effects = systemWrite({
 export const execute = systemWrite({
   type: 'execute',
   code: 142,
-  since: 3,
+  since: sinceVersion.redisExecution,
   request: request<ExecuteCommand>('execute', { commands: integer, reads: integer, input: bytes }),
   answer: effects.answer,
 });

@@ -1,6 +1,7 @@
 /** What the leader proposes for quotas. */
+
 import { answer, boolean, each, integer, request, text } from '../../bytes/parts.ts';
-import { quotasSince } from '../cluster/quotas.ts';
+import { sinceVersion } from '../../machine-versions.ts';
 import { systemWrite } from '../definition.ts';
 import type { Scope } from '../shared/scope.ts';
 
@@ -16,7 +17,7 @@ export interface QuotaBaselineCommand extends Scope {
 export const quotaBaseline = systemWrite({
   type: 'quota-baseline',
   code: 145,
-  since: quotasSince,
+  since: sinceVersion.quotas,
   request: request<QuotaBaselineCommand>('quota-baseline', {
     prefix: text,
     db: integer,
@@ -36,7 +37,7 @@ export interface EvictCommand extends Scope {
 export const evict = systemWrite({
   type: 'evict',
   code: 146,
-  since: quotasSince,
+  since: sinceVersion.quotas,
   request: request<EvictCommand>('evict', { prefix: text, db: integer, ids: each(text, 'id') }),
   /** `left` is as in `delete`. */
   answer: answer<{ readonly evicted: number; readonly left: number }>({ evicted: integer, left: integer }),

@@ -1,4 +1,5 @@
 import { answer, boolean, integer, request } from '../../bytes/parts.ts';
+import { sinceVersion } from '../../machine-versions.ts';
 import { systemWrite } from '../definition.ts';
 
 /** Frees pages that deleted or trimmed collections have left behind. */
@@ -11,7 +12,7 @@ export interface ReclaimCommand {
 export const reclaim = systemWrite({
   type: 'reclaim',
   code: 144,
-  since: 3,
+  since: sinceVersion.collections,
   // It frees only pages that hold no members.
   changedIdsOf: () => [],
   request: request<ReclaimCommand>('reclaim', { pages: integer }),

@@ -1,5 +1,6 @@
 import { idRequest } from '../../bytes/id-request.ts';
 import { answer, boolean, integer, request, text } from '../../bytes/parts.ts';
+import { sinceVersion } from '../../machine-versions.ts';
 import { systemWrite } from '../definition.ts';
 
 /** Redis's `EXPIRE`. Unlike `touch`, it gives the session a new revision even if its TTL stays the same. */
@@ -13,12 +14,10 @@ export interface RefreshAnswer {
   readonly isFound: boolean;
 }
 
-export const refreshSince = 4;
-
 export const refresh = systemWrite({
   type: 'refresh',
   code: 147,
-  since: refreshSince,
+  since: sinceVersion.refresh,
   changedIdsOf: ({ id }: RefreshCommand) => [id],
   request: idRequest(
     request<RefreshCommand>('refresh', { id: text, ttlMs: integer }),

@@ -2,7 +2,9 @@
  * A scoped token's write that affects the sessions of a user: a deletion by user, or a write with a user limit. The request
  * service wraps it, so that only sessions in the scope count. The reply is that of the wrapped command.
  */
+
 import { answer, boolean, bytes, each, integer, members, nested, request, text, texts } from '../../bytes/parts.ts';
+import { sinceVersion } from '../../machine-versions.ts';
 import { systemWrite } from '../definition.ts';
 
 /** A user's sessions in the scope, listed just before the write: the state machine tracks only 1,000 of each user. */
@@ -34,7 +36,7 @@ const fields = {
 export const scopedWrite = systemWrite({
   type: 'scoped-write',
   code: 140,
-  since: 3,
+  since: sinceVersion.tokens,
   grows: true,
   request: request<ScopedCommand<'scoped-write'>>('scoped-write', fields),
   answer: answer<Record<never, never>>({}),
@@ -44,7 +46,7 @@ export const scopedWrite = systemWrite({
 export const scopedDelete = systemWrite({
   type: 'scoped-delete',
   code: 141,
-  since: 3,
+  since: sinceVersion.tokens,
   request: request<ScopedCommand<'scoped-delete'>>('scoped-delete', fields),
   answer: scopedWrite.answer,
 });

@@ -1,4 +1,5 @@
 import { answer, integer, request } from '../../bytes/parts.ts';
+import { sinceVersion } from '../../machine-versions.ts';
 import { systemWrite } from '../definition.ts';
 
 /** Records a step of the members' wall clocks. Log time does not follow it, so no TTL changes. */
@@ -8,12 +9,10 @@ export interface SetWallOffsetCommand {
   readonly wallOffsetMs: number;
 }
 
-export const wallOffsetSince = 5;
-
 export const setWallOffset = systemWrite({
   type: 'set-wall-offset',
   code: 148,
-  since: wallOffsetSince,
+  since: sinceVersion.wallOffset,
   request: request<SetWallOffsetCommand>('set-wall-offset', { wallOffsetMs: integer }),
   answer: answer<{ readonly previousMs: number }>({ previousMs: integer }),
 });

@@ -7,6 +7,7 @@ import { invalid, tooLarge } from '../../errors.ts';
 import { checkData, checkValue } from '../../limits/check-client.ts';
 import { checkHowMany, checkId, checkTags, checkTtl } from '../../limits/check-values.ts';
 import { limits } from '../../limits/limits.ts';
+import { sinceVersion } from '../../machine-versions.ts';
 import { write } from '../definition.ts';
 import { collectionMembers } from '../shared/collection-member.ts';
 import type { SessionMetadata } from '../shared/session.ts';
@@ -36,7 +37,7 @@ export const loadMembers = write({
   code: 33,
   access: 'write',
   keys: 'named',
-  since: 3,
+  since: sinceVersion.collections,
   grows: true,
   idsOf: ({ id, base }: LoadMembersCommand) => (base === null || base.id === id ? [id] : [id, base.id]),
   request: request<LoadMembersCommand>('load-members', {

@@ -1,5 +1,6 @@
 import { request, text } from '../../bytes/parts.ts';
 import { checkId } from '../../limits/check-values.ts';
+import { sinceVersion } from '../../machine-versions.ts';
 import { metadataAnswer } from '../shared/session-body.ts';
 import { part } from '../txn-part.ts';
 
@@ -14,7 +15,7 @@ export const persist = part({
   code: 18,
   access: 'write',
   keys: 'named',
-  since: 2,
+  since: sinceVersion.persist,
   grows: false,
   idsOf: ({ id }: PersistCommand) => [id],
   request: request<PersistCommand>('persist', { id: text }),

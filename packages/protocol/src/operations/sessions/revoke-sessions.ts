@@ -1,6 +1,7 @@
 import { answer, integer, request, text } from '../../bytes/parts.ts';
 import { checkPrefix, checkText } from '../../limits/check-values.ts';
 import { limits } from '../../limits/limits.ts';
+import { sinceVersion } from '../../machine-versions.ts';
 import { write } from '../definition.ts';
 import type { Deleted } from './delete.ts';
 
@@ -17,7 +18,7 @@ export const revokeSessions = write({
   code: 34,
   access: 'write',
   keys: 'user',
-  since: 4,
+  since: sinceVersion.atomicRevocation,
   grows: false,
   request: request<RevokeSessionsCommand>('revoke-sessions', { user: text, prefix: text }),
   check({ user, prefix }) {
