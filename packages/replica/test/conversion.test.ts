@@ -208,7 +208,7 @@ describe('a data directory of version 0.1.0', () => {
   });
 
   for (const version of [3, 4, 5, 6])
-    it(`${version < 5 ? 'can' : 'cannot'} be downgraded once its log contains the switch to version ${version}`, async () => {
+    it(`${version < 6 ? 'can' : 'cannot'} be downgraded once its log contains the switch to version ${version}`, async () => {
       await create(idle);
       const { log, engine } = await openStorage(ports, record);
       const commands = [

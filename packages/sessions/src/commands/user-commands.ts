@@ -49,10 +49,8 @@ export function makeRoom(
 
 export function runDeleteByUser(context: Context, { user }: RequestOf<'delete-by-user'>): Reply {
   const { ids, untracked } = sessionsOf(context, user);
-  const { deleted, left } = removeInTurn(
-    { ...context, isAtomic: context.state.version >= sinceVersion.atomicRevocation },
-    ids,
-  );
+  const isAtomic = context.state.version >= sinceVersion.atomicRevocation;
+  const { deleted, left } = removeInTurn({ ...context, isAtomic }, ids);
   return done('delete-by-user', { deleted, left: untracked + left });
 }
 

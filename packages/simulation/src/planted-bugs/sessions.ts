@@ -192,8 +192,8 @@ export const sessionBugs: readonly PlantedBug[] = [
     patches: [
       {
         file: 'packages/sessions/src/commands/user-commands.ts',
-        find: 'context.state.version >= sinceVersion.atomicRevocation }, ids)',
-        replace: 'context.state.version >= sinceVersion.atomicRevocation }, ids.slice(1))',
+        find: '...context, isAtomic }, ids)',
+        replace: '...context, isAtomic }, ids.slice(1))',
       },
     ],
     foundBy: wrongReplies,
