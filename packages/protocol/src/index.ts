@@ -44,7 +44,7 @@ export type * from './operations/cluster/status.ts';
 export * from './operations/cluster/tokens.ts';
 export type { AccessLevel } from './operations/definition.ts';
 export type * from './operations/internal/execute.ts';
-export { sessionEffect } from './operations/internal/execute.ts';
+export { keptOutputBytesMax, sessionEffect } from './operations/internal/execute.ts';
 export type * from './operations/internal/expire.ts';
 export type * from './operations/internal/members.ts';
 export type { RefreshAnswer, RefreshCommand } from './operations/internal/refresh.ts';

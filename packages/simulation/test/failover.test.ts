@@ -43,6 +43,14 @@ describe('failover in virtual time', function () {
     assert.equal(cluster.world.counts.forwardedFrames, forwardedFrames);
   });
 
+  it('returns a reply of 100 KB through a peer, although the first attempt has already been applied', async () => {
+    const redis = connectRedis(follower);
+    const value = 'v'.repeat(100_000);
+    await cluster.complete(redis.send('SET', 'k', value));
+    cluster.world.network.setLink(leader.name, follower.name, 'lossy');
+    assert.ok(String(await cluster.complete(redis.send('GETDEL', 'k'))) === value);
+  });
+
   it('calls the outcome of a forwarded write unknown if the peer applies it and does not answer', async () => {
     const { network } = cluster.world;
     network.setLink(leader.name, follower.name, 'lossy');

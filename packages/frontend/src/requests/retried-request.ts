@@ -55,7 +55,7 @@ const clockUnsettled: Failure = { code: 'NOT_READY', problem: "this node does no
  * attempts of a write have one identity, so it is applied at most once.
  *
  * Attempts follow each other, except that a slow `execute` request is hedged: it is sent to a peer as well. Only the attempt
- * that is applied first receives a long output, so neither may be abandoned for the other.
+ * that is applied first is sure to receive a long output, so neither may be abandoned for the other.
  *
  * Every attempt of a write first checks that it is not late. The replica proposes nothing after the attempt's timeout.
  */

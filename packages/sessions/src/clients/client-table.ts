@@ -32,6 +32,7 @@ import type { Table } from '../tables/table.ts';
 import type { Reply } from '../types.ts';
 import { type Client, decodeClient, encodeClient, idOf, nameOf, type ReplyTotals } from './client-record.ts';
 import { KeptReplies, largeReplyBytes } from './kept-replies.ts';
+import { LongOutputs } from './long-outputs.ts';
 import { SpilledClients } from './spilled-clients.ts';
 import { isTemporaryRefusal } from './temporary-refusals.ts';
 import { refuseNewClient, refuseReply } from './version-3-limits.ts';
@@ -70,6 +71,7 @@ export class ClientTable {
   /** Those with large bodies, in the same order. */
   readonly #withLarge = new Map<string, Client>();
   readonly #spilled: SpilledClients;
+  readonly #longOutputs = new LongOutputs();
   readonly #totals: ReplyTotals = { count: 0, sizeBytes: 0, droppableBytes: 0, largeBytes: 0 };
   /** By client name: the size of its large replies in the current entry. */
   readonly #entryBytes = new Map<string, number>();
@@ -90,6 +92,7 @@ export class ClientTable {
   /** Forgets idle clients, and returns to the memory limit. Called once per entry, before its commands. */
   forgetIdle(timeMs: number): void {
     if (this.#entryBytes.size > 0) this.#entryBytes.clear();
+    this.#longOutputs.expire(timeMs);
     for (const [name, client] of this.#clients) {
       if (client.lastUsedMs >= timeMs - forgottenAfterMs) break;
       this.#remove(name, client);
@@ -139,7 +142,7 @@ export class ClientTable {
     const known = inMemory ?? (isVersion3 ? undefined : this.#spilled.get(clientId, timeMs));
     const stored = known?.replies.get(sequence);
     const kept = this.#unlessTemporary(stored);
-    if (kept !== undefined) return kept;
+    if (kept !== undefined) return this.#longOutputs.complete(name, sequence, kept);
     const failure = this.#check(identity, known, timeMs);
     if (failure !== undefined) return { ok: false, failure };
 
@@ -154,6 +157,7 @@ export class ClientTable {
     client.lowestUnanswered = lowestUnanswered;
     if (stored !== undefined) client.replies.removeFailure(sequence);
     client.replies.forgetBelow(lowestUnanswered);
+    this.#longOutputs.acknowledge(name, lowestUnanswered);
     this.#count(client, 1);
     // In version 3, even a refused write acknowledges replies.
     if (isVersion3) problem ??= refuseReply(client, sequence, this.#totals);
@@ -161,6 +165,7 @@ export class ClientTable {
 
     const reply = execute();
     this.#keep(name, client, sequence, reply, isVersion3);
+    this.#longOutputs.add(name, sequence, reply, timeMs);
     if (inMemory === undefined) this.#changed.add(name);
     if (known !== inMemory) this.#spilled.delete(clientId);
     this.#markUsed(name, client, timeMs);
@@ -169,8 +174,10 @@ export class ClientTable {
 
   /** The reply to a request that was applied, as long as that is remembered. */
   replyTo({ clientId, sequence }: RequestIdentity): Reply | undefined {
-    const client = this.#clients.get(nameOf(clientId)) ?? this.#spilled.get(clientId, this.#state.logTimeMs);
-    return this.#unlessTemporary(client?.replies.get(sequence));
+    const name = nameOf(clientId);
+    const client = this.#clients.get(name) ?? this.#spilled.get(clientId, this.#state.logTimeMs);
+    const kept = this.#unlessTemporary(client?.replies.get(sequence));
+    return kept && this.#longOutputs.complete(name, sequence, kept);
   }
 
   /** Version 3 keeps temporary refusals. After the switch, they must not block their retries. */

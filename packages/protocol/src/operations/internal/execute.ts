@@ -84,12 +84,12 @@ export interface EffectsDependencies {
 export interface EffectsAnswer {
   /** `retry`: nothing was applied, and the request may be sent again under a new identity. */
   readonly outcome: 'applied' | 'retry';
-  /** Null in the reply to a duplicate, if it was too long to keep. */
+  /** Null in the reply to a duplicate, if it was too long for the deduplication table and the node no longer has it. */
   readonly output: Uint8Array | null;
 }
 
 /** Answers are encoded only for the deduplication table, which must stay small. */
-const keptOutputBytesMax = 512;
+export const keptOutputBytesMax = 512;
 const keptOutput: Part<Uint8Array | null> = {
   write: (value, to) => bytesOrNull.write(value !== null && value.length <= keptOutputBytesMax ? value : null, to),
   read: bytesOrNull.read,

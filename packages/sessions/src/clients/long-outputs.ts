@@ -1,0 +1,83 @@
+import { Threshold } from '@holdfast/base';
+import { type EffectsAnswer, keptOutputBytesMax } from '@holdfast/protocol';
+import type { Reply } from '../types.ts';
+
+const bytesMax = new Threshold('sessions.longOutputBytes', 16 * 1_048_576, [512, 16_384]);
+/** A single reply must not displace all others. */
+const OUTPUT_BYTES_MAX = 4 * 1_048_576;
+/** What the objects of an output take in memory besides its bytes. */
+const OVERHEAD_BYTES = 256;
+/** Longer than any listener or proxy retries a request. */
+const KEPT_MS = 30_000;
+
+interface LongOutput {
+  readonly client: string;
+  readonly sequence: number;
+  readonly timeMs: number;
+  readonly bytes: Uint8Array;
+}
+
+/**
+ * The Redis replies that are too long for the deduplication table. Every node sees each of them in the log, and keeps it
+ * until the client acknowledges it, so that a retry through any node still gets its reply.
+ *
+ * This is a cache and no part of the replicated state: checkpoints and snapshots omit it, and no decision depends on it.
+ */
+export class LongOutputs {
+  /** Oldest first. */
+  readonly #all = new Set<LongOutput>();
+  readonly #byClient = new Map<string, Map<number, LongOutput>>();
+  #sizeBytes = 0;
+
+  /** Keeps the output of a write that was just applied, if the output is long. */
+  add(client: string, sequence: number, reply: Reply, timeMs: number): void {
+    const output = appliedEffects(reply)?.output;
+    if (!output || output.length <= keptOutputBytesMax || output.length > OUTPUT_BYTES_MAX) return;
+    // A view would keep the whole log entry in memory.
+    const kept = { client, sequence, timeMs, bytes: new Uint8Array(output) };
+    this.#all.add(kept);
+    this.#byClient.set(client, (this.#byClient.get(client) ?? new Map<number, LongOutput>()).set(sequence, kept));
+    this.#sizeBytes += output.length + OVERHEAD_BYTES;
+    for (const oldest of this.#all) {
+      if (!bytesMax.isExceededBy(this.#sizeBytes)) break;
+      this.#remove(oldest);
+    }
+  }
+
+  /** Puts the output back into a reply from the deduplication table, if the output is still here. */
+  complete(client: string, sequence: number, reply: Reply): Reply {
+    const output = this.#byClient.get(client)?.get(sequence)?.bytes;
+    if (output === undefined || appliedEffects(reply) === undefined) return reply;
+    return { ok: true, operation: 'effects', answer: { outcome: 'applied', output } };
+  }
+
+  acknowledge(client: string, lowestUnanswered: number): void {
+    if (this.#sizeBytes === 0) return;
+    // Outputs are in the order of the log. One that a retry has put out of sequence leaves with those before it.
+    for (const kept of this.#byClient.get(client)?.values() ?? []) {
+      if (kept.sequence >= lowestUnanswered) break;
+      this.#remove(kept);
+    }
+  }
+
+  expire(timeMs: number): void {
+    if (this.#sizeBytes === 0) return;
+    for (const oldest of this.#all) {
+      if (timeMs - oldest.timeMs < KEPT_MS) break;
+      this.#remove(oldest);
+    }
+  }
+
+  #remove(kept: LongOutput): void {
+    const own = this.#byClient.get(kept.client);
+    own?.delete(kept.sequence);
+    if (own?.size === 0) this.#byClient.delete(kept.client);
+    this.#all.delete(kept);
+    this.#sizeBytes -= kept.bytes.length + OVERHEAD_BYTES;
+  }
+}
+
+function appliedEffects(reply: Reply): EffectsAnswer | undefined {
+  const answer = reply.ok && reply.operation === 'effects' ? (reply.answer as EffectsAnswer) : undefined;
+  return answer?.outcome === 'applied' ? answer : undefined;
+}
