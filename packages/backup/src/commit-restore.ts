@@ -1,9 +1,9 @@
 /** The last step of a restore. Nodes answer nothing while they apply a blocking one, which can take minutes. */
-import { setTimeout as sleep } from 'node:timers/promises';
 import { describe, type Failure, isRequestError, RequestError, type RestoreOutcome } from '@holdfast/protocol';
-import type { BackupClient, ProgressSink } from './ports.ts';
+import type { BackupClient, ProgressSink, RestoreHost } from './ports.ts';
 
 const pollMs = 5_000;
+const pauseMs = 100;
 /** Two minutes in which no node says that it is busy. */
 const unansweredPollsMax = 120_000 / pollMs;
 const pollsMax = (6 * 3_600_000) / pollMs;
@@ -16,7 +16,7 @@ export async function commitRestore(
   client: Pick<BackupClient, 'execute'>,
   { restoreId, chunks }: { readonly restoreId: string; readonly chunks: number },
   progress: ProgressSink,
-  pause: () => Promise<void> = () => sleep(100),
+  sleep: RestoreHost['sleep'],
 ): Promise<RestoreOutcome> {
   const commit = (timeoutMs: number) =>
     client.execute<'restore-commit'>({ type: 'restore-commit', restoreId, chunks }, { timeoutMs });
@@ -38,7 +38,7 @@ export async function commitRestore(
       if (failure.code === 'NOT_READY' || failure.code === 'OUTCOME_UNKNOWN') unanswered = 0;
       progress.waiting?.(failure.code === 'NOT_READY' ? failure.problem : describe(failure));
     }
-    await pause();
+    await sleep(pauseMs);
   }
   throw new RequestError({ code: 'OUTCOME_UNKNOWN', requestId: restoreId });
 }

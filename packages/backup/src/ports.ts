@@ -1,6 +1,7 @@
 /** Interfaces that callers of the backup functions provide. */
 import type { Logger } from '@holdfast/base';
 import type { Answers, BackupStatus, Operation, Request } from '@holdfast/protocol';
+import type { BackupDirectory, Engine } from '@holdfast/storage';
 
 /** The client methods that backups need. Satisfied by `Client` and by an embedded node's client. */
 export interface BackupClient {
@@ -32,4 +33,30 @@ export interface BackedUpNode {
   readonly peerId: string;
   /** Reports the node's backup status, which `status` displays. */
   tellBackup(status: BackupStatus): void;
+}
+
+/** An empty engine in which a chain is replayed. */
+export interface ScratchEngine {
+  readonly engine: Engine;
+  /** Closes the engine and removes its files. */
+  readonly close: () => Promise<void>;
+}
+
+/** The clock, disk and randomness that a restore uses. The simulator provides its own. */
+export interface RestoreHost {
+  /** Milliseconds since 1970. */
+  readonly nowMs: () => number;
+  /** Resolves after the duration, or earlier if the signal aborts. */
+  readonly sleep: (durationMs: number, signal?: AbortSignal) => Promise<void>;
+  readonly yieldTurn: () => Promise<void>;
+  /** The size of the chunks that are uploaded. */
+  readonly chunkBytes: number;
+  readonly newRestoreId: () => string;
+  readonly openScratchEngine: () => Promise<ScratchEngine>;
+}
+
+/** The files of a backup, and the host on which they are replayed. */
+export interface ReplaySource {
+  readonly backup: Pick<BackupDirectory, 'read'>;
+  readonly host: Pick<RestoreHost, 'yieldTurn' | 'chunkBytes' | 'openScratchEngine'>;
 }

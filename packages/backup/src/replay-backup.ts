@@ -14,14 +14,11 @@ import {
   snapshotFacts,
   writesOf,
 } from '@holdfast/sessions';
-import { type BackupDirectory, type BackupLink, checksum, StorageError } from '@holdfast/storage';
-import type { ProgressSink } from './ports.ts';
+import { type BackupLink, checksum, StorageError } from '@holdfast/storage';
+import type { ProgressSink, ReplaySource } from './ports.ts';
 import { entriesUpTo, type Replay, replayChain } from './replay-chain.ts';
 import type { RestorePoint } from './restore-point.ts';
 import { wrongCount } from './verify-links.ts';
-
-/** Large enough for few log entries, and small enough not to delay other requests. */
-const chunkBytes = 393_216;
 
 /** What a salvage leaves out of a backup. */
 export interface BackupLoss {
@@ -51,13 +48,14 @@ export interface StateAtPoint
  * @throws {RequestError} CORRUPT; {StorageError}
  */
 export async function stateAt(
-  backup: BackupDirectory,
+  source: ReplaySource,
   point: RestorePoint,
   progress: ProgressSink,
   salvage = false,
 ): Promise<StateAtPoint> {
-  if (point.replayed.length === 0) return stateOfFull(backup, point.full, salvage);
-  const replay = await replayChain(backup, point, progress);
+  const { backup, host } = source;
+  if (point.replayed.length === 0) return stateOfFull(source, point.full, salvage);
+  const replay = await replayChain(source, point, progress);
   const { machine, close } = replay;
   try {
     const problems = problemsOf(replay);
@@ -67,26 +65,27 @@ export async function stateAt(
       const checkpoint = readCheckpoint(replay.engine, checksum);
       if (checkpoint === undefined) throw new Error('a flush leaves a checkpoint');
       const loss = { problems, lostWrites: await lostWrites(backup, point, replay) };
-      return salvaged(facts, await salvageCheckpoint(checkpoint, checksum), loss, close);
+      return salvaged(host, facts, await salvageCheckpoint(checkpoint, checksum), loss, close);
     }
     for (const problem of problems) throw needsSalvage(problem);
-    return { ...facts, chunks: chunksOf(() => snapshotOf(machine)), close };
+    return { ...facts, chunks: chunksOf(host, () => snapshotOf(machine)), close };
   } catch (error) {
     await close();
     throw error;
   }
 }
 
-async function stateOfFull(backup: BackupDirectory, full: BackupLink, salvage: boolean): Promise<StateAtPoint> {
+async function stateOfFull({ backup, host }: ReplaySource, full: BackupLink, salvage: boolean): Promise<StateAtPoint> {
   const read = () => backup.read(full);
   const close = () => Promise.resolve();
   const { revision, index, logTimeMs, sessions } = full;
   const { sizeBytes, wallOffsetMs } = await snapshotFacts(read(), checksum);
   const facts = { revision, index, logTimeMs, wallOffsetMs, sessions, sizeBytes };
-  if (salvage) return salvaged(facts, await salvageSnapshot(read, checksum), { problems: [], lostWrites: [] }, close);
+  if (salvage)
+    return salvaged(host, facts, await salvageSnapshot(read, checksum), { problems: [], lostWrites: [] }, close);
   async function* chunks(skipsPlain?: boolean): AsyncGenerator<RestoreChunk> {
     let found = 0;
-    for await (const chunk of chunksOf(read)(skipsPlain)) {
+    for await (const chunk of chunksOf(host, read)(skipsPlain)) {
       found += chunk.sessions;
       yield chunk;
     }
@@ -95,11 +94,15 @@ async function stateOfFull(backup: BackupDirectory, full: BackupLink, salvage: b
   return { ...facts, chunks, close };
 }
 
-function chunksOf(readSnapshot: () => AsyncIterable<Uint8Array>): StateAtPoint['chunks'] {
+function chunksOf(
+  { chunkBytes }: ReplaySource['host'],
+  readSnapshot: () => AsyncIterable<Uint8Array>,
+): StateAtPoint['chunks'] {
   return (skipsPlain) => checkedRestoreChunks(readSnapshot, checksum, chunkBytes, skipsPlain);
 }
 
 function salvaged(
+  host: ReplaySource['host'],
   facts: Omit<StateAtPoint, 'chunks' | 'close'>,
   { dropped, unidentified, chunks }: Salvage,
   { problems, lostWrites }: Omit<BackupLoss, 'dropped'>,
@@ -109,7 +112,7 @@ function salvaged(
   return {
     ...facts,
     sessions: facts.sessions - dropped.length - unidentified,
-    chunks: chunksOf(chunks),
+    chunks: chunksOf(host, chunks),
     loss: { dropped, problems: [...problems, ...missing], lostWrites },
     close,
   };
@@ -133,7 +136,11 @@ function problemsOf({ mismatch, failure }: Replay): string[] {
   return [mismatch, failed].filter((problem) => problem !== undefined);
 }
 
-async function lostWrites(backup: BackupDirectory, point: RestorePoint, { failure }: Replay): Promise<LoggedWrite[]> {
+async function lostWrites(
+  backup: ReplaySource['backup'],
+  point: RestorePoint,
+  { failure }: Replay,
+): Promise<LoggedWrite[]> {
   const writes: LoggedWrite[] = [];
   if (failure === undefined) return writes;
   for await (const [entry] of entriesUpTo(backup, point)) {

@@ -1,30 +1,16 @@
 /** Applies the log of a chain's incremental backups to its full backup. */
-import { randomBytes } from 'node:crypto';
-import { join } from 'node:path';
 import { formatBytes } from '@holdfast/base';
 import { decodeBatchHeader, isRequestError, problemOf, sinceVersion } from '@holdfast/protocol';
 import { builtInVersions, type LogEntry, readLogRange, SessionMachine } from '@holdfast/sessions';
-import {
-  type BackupDirectory,
-  type BackupLink,
-  checksum,
-  type Engine,
-  Keyring,
-  MasterKey,
-  noCompression,
-  openEngine,
-  StorageError,
-} from '@holdfast/storage';
-import type { ProgressSink } from './ports.ts';
+import { type BackupLink, checksum, type Engine, StorageError } from '@holdfast/storage';
+import type { ProgressSink, ReplaySource } from './ports.ts';
 import type { RestorePoint } from './restore-point.ts';
-import { temporaryDirectory } from './temporary-directory.ts';
 
 /** Changes are written out at so many bytes. */
 const flushBytes = 64 * 1_048_576;
-const keyBytes = 32;
 const byteOrderMark = Buffer.from('\ufeff');
 
-/** A machine in a temporary directory, encrypted with a key that only this process has. */
+/** A state machine on a scratch engine. */
 export interface Replay {
   readonly machine: SessionMachine;
   readonly engine: Engine;
@@ -50,12 +36,8 @@ interface AttemptOptions {
  * @param progress in entries of the log
  * @throws {RequestError | StorageError} if the files are damaged
  */
-export async function replayChain(
-  backup: BackupDirectory,
-  point: RestorePoint,
-  progress: ProgressSink,
-): Promise<Replay> {
-  const run = (to: RestorePoint, options: AttemptOptions) => attempt(backup, to, progress, options);
+export async function replayChain(source: ReplaySource, point: RestorePoint, progress: ProgressSink): Promise<Replay> {
+  const run = (to: RestorePoint, options: AttemptOptions) => attempt(source, to, progress, options);
   const isWhole = point.timeMsMax === Number.POSITIVE_INFINITY && point.revisionMax === Number.POSITIVE_INFINITY;
   let hasExactText = false;
   let replay = await run(point, { hasExactText });
@@ -78,7 +60,7 @@ export async function replayChain(
 
 /** The log entries of a chain up to the point's time, each with its link. */
 export async function* entriesUpTo(
-  backup: BackupDirectory,
+  backup: ReplaySource['backup'],
   point: RestorePoint,
 ): AsyncGenerator<readonly [LogEntry, BackupLink]> {
   let after = point.full.index;
@@ -96,27 +78,20 @@ function isExact({ mismatch, failure }: Replay): boolean {
 }
 
 async function attempt(
-  backup: BackupDirectory,
+  { backup, host }: ReplaySource,
   point: RestorePoint,
   progress: ProgressSink,
   { hasExactText, failure }: AttemptOptions,
 ): Promise<Attempt> {
-  const directory = await temporaryDirectory('holdfast-restore-');
-  const opened: (() => Promise<void>)[] = [() => directory.remove()];
+  const { engine, close: closeEngine } = await host.openScratchEngine();
+  const opened = [closeEngine];
   const close = async () => {
     for (const one of opened.splice(0).reverse()) await one();
   };
   try {
-    const engine = await openEngine({
-      backend: 'disk',
-      directory: join(directory.path, 'engine'),
-      compression: noCompression,
-      sealing: { keyring: new Keyring([new MasterKey(randomBytes(keyBytes))]) },
-    });
-    opened.push(() => engine.close());
     const machine = await SessionMachine.install(engine, backup.read(point.full), {
       hashBytes: checksum,
-      yieldTurn: () => new Promise<void>((resolve) => setImmediate(resolve)),
+      yieldTurn: host.yieldTurn,
       versions: { ...builtInVersions, hasExactText },
     });
     opened.push(() => machine.close());
@@ -133,7 +108,7 @@ async function attempt(
 
 async function applyLinks(
   replay: Attempt,
-  backup: BackupDirectory,
+  backup: ReplaySource['backup'],
   point: RestorePoint,
   progress: ProgressSink,
 ): Promise<void> {

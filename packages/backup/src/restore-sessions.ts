@@ -1,10 +1,10 @@
-import { randomBytes } from 'node:crypto';
 import { formatBytes } from '@holdfast/base';
 import { isRequestError, type RestoreOutcome } from '@holdfast/protocol';
 import type { RestoreChunk } from '@holdfast/sessions';
 import { awaitedLater } from '@holdfast/storage';
 import { commitRestore } from './commit-restore.ts';
-import type { BackupClient, ProgressSink } from './ports.ts';
+import type { BackupClient, ProgressSink, RestoreHost } from './ports.ts';
+import type { Registration } from './restore-registration.ts';
 
 /** Enough to keep the cluster busy. Other writes queue behind these bytes. */
 const inFlightBytesMax = 1_500_000;
@@ -12,37 +12,39 @@ const timeout = { timeoutMs: 60_000 };
 /** Below the minute after which another restore may take over. */
 const sweepTimeoutMs = 30_000;
 
-export interface RestorePlan {
-  readonly mode: 'replace' | 'merge';
-  /** As of `restore-begin`. */
-  readonly deletedAfter: number | null;
+interface UploadPorts {
+  readonly client: BackupClient;
+  readonly host: Pick<RestoreHost, 'sleep'>;
+  readonly registration: Registration;
+}
+
+interface RestorePlan {
   /** A merge may block the cluster, because it is small. That saves copying the existing sessions. */
   readonly mayBlock: boolean;
   /** Called before the upload if the commit will block the cluster. */
   readonly onBlocking: () => void;
-  /** Called before anything is staged. If the signal aborts before the commit, the upload is dropped and its reason thrown. */
-  readonly cancellation?: (() => AbortSignal) | undefined;
+  /** If it aborts before the commit, its reason is thrown. */
+  readonly signal?: AbortSignal | undefined;
 }
 
 /**
- * Brings sessions into a cluster: all of them take effect at one moment, or none.
+ * Uploads and commits the sessions of a registered restore: all of them take effect at one moment, or none.
  * @throws {RequestError} nothing was changed then, unless it is OUTCOME_UNKNOWN
  */
 export async function restoreSessions(
-  client: BackupClient,
+  { client, host, registration }: UploadPorts,
   chunks: AsyncIterable<RestoreChunk>,
-  { mayBlock, onBlocking, cancellation, ...plan }: RestorePlan,
+  { mayBlock, onBlocking, signal }: RestorePlan,
   progress: ProgressSink,
 ): Promise<RestoreOutcome> {
-  const restoreId = randomBytes(16).toString('hex');
-  const signal = cancellation?.();
-  await client.execute<'restore-begin'>({ type: 'restore-begin', restoreId, ...plan }, timeout);
-  const drop = () => client.execute<'restore-drop'>({ type: 'restore-drop', restoreId }, timeout).catch(() => {});
+  const { restoreId, terms } = registration;
   const upload = new Upload(client, restoreId);
   try {
     const { revision } = await client.execute<'restore-status'>({ type: 'restore-status', restoreId }, timeout);
     let isBlocking = revision === 0;
-    if (isBlocking && !mayBlock) isBlocking = !(await copyExisting(client, restoreId, progress, signal));
+    if ((isBlocking && !mayBlock) || registration.mayBeCopying) {
+      if (await copyExisting(registration, progress, signal)) isBlocking = false;
+    }
     if (isBlocking) onBlocking();
     let bytes = 0;
     let sessions = 0;
@@ -54,38 +56,24 @@ export async function restoreSessions(
       progress.at(sessions, `${formatBytes(bytes)}  ${sessions} sessions`);
     }
     await upload.drain(0);
-    if (plan.mode === 'replace' && plan.deletedAfter !== null) await sweep(client);
+    if (terms.mode === 'replace' && terms.deletedAfter !== null) await sweep(client);
     signal?.throwIfAborted();
-  } catch (error) {
-    await drop();
-    throw error;
   } finally {
     progress.end();
   }
-  return commitRestore(client, { restoreId, chunks: upload.count }, progress).catch(async (error: unknown) => {
-    if (isRequestError(error) && error.code !== 'OUTCOME_UNKNOWN') await drop();
-    throw error;
-  });
+  return commitRestore(client, { restoreId, chunks: upload.count }, progress, host.sleep);
 }
 
 /** Returns false if the cluster cannot do that before its upgrade is complete. */
 async function copyExisting(
-  client: BackupClient,
-  restoreId: string,
+  registration: Registration,
   progress: ProgressSink,
   signal?: AbortSignal,
 ): Promise<boolean> {
-  const copyMore = async () =>
-    !(await client.execute<'restore-copy'>({ type: 'restore-copy', restoreId }, timeout)).isDone;
-  try {
-    if (!(await copyMore())) return true;
-    progress.waiting?.('the cluster copies its existing sessions');
-    while (await copyMore()) signal?.throwIfAborted();
-    return true;
-  } catch (error) {
-    if (isRequestError(error) && ['NOT_SUPPORTED', 'UPGRADE_REQUIRED'].includes(error.code)) return false;
-    throw error;
-  }
+  let step = await registration.copy();
+  if (step === 'more') progress.waiting?.('the cluster copies its existing sessions');
+  for (; step === 'more'; step = await registration.copy()) signal?.throwIfAborted();
+  return step === 'done';
 }
 
 /**

@@ -1,5 +1,6 @@
 import type { BackupDirectory } from '@holdfast/storage';
 import { type BackupLinks, bytesOf } from './backup-files.ts';
+import { localHost } from './local-host.ts';
 import type { ProgressSink } from './ports.ts';
 import { stateAt } from './replay-backup.ts';
 import { restorePoint } from './restore-point.ts';
@@ -21,7 +22,11 @@ export async function verifyBackup(backup: BackupDirectory, links: BackupLinks, 
   });
   try {
     await verifyLinks(backup, links, step(0, logBytes / 4, logBytes));
-    const state = await stateAt(backup, restorePoint(links, {}), step(logBytes / 4, (3 * logBytes) / 4, entries));
+    const state = await stateAt(
+      { backup, host: localHost },
+      restorePoint(links, {}),
+      step(logBytes / 4, (3 * logBytes) / 4, entries),
+    );
     try {
       const checking = step(logBytes, full.bytes, state.sessions);
       let sessions = 0;

@@ -9,7 +9,11 @@ import type { ProgressSink } from './ports.ts';
  * Reads the incremental backups of a chain and verifies their checksums.
  * @throws {RequestError | StorageError} CORRUPT or `BACKUP_DAMAGED`
  */
-export async function verifyLinks(backup: BackupDirectory, links: BackupLinks, progress: ProgressSink): Promise<void> {
+export async function verifyLinks(
+  backup: Pick<BackupDirectory, 'read'>,
+  links: BackupLinks,
+  progress: ProgressSink,
+): Promise<void> {
   let bytes = 0;
   let [before] = links;
   try {

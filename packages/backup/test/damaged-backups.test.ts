@@ -8,6 +8,7 @@ import { isHiddenId } from '../../sessions/src/bytes.ts';
 import { decodeRestoreChunk } from '../../sessions/src/restore/restore-chunk.ts';
 import { addition, additions, edit, effects } from '../../sessions/test/collection-harness.ts';
 import { linksOf, openBackup, type PointOptions, restoreBackup, verifyBackup } from '../src/index.ts';
+import { localHost } from '../src/local-host.ts';
 import { noProgress } from '../src/ports.ts';
 import { stateAt } from '../src/replay-backup.ts';
 import { restorePoint } from '../src/restore-point.ts';
@@ -38,7 +39,12 @@ describe('backups of state machine version 3', () => {
   const verify = () => verifyBackup(backup, linksOf(backup, directory), noProgress);
 
   async function restored(salvage = false, point: PointOptions = {}) {
-    const state = await stateAt(backup, restorePoint(linksOf(backup, directory), point), noProgress, salvage);
+    const state = await stateAt(
+      { backup, host: localHost },
+      restorePoint(linksOf(backup, directory), point),
+      noProgress,
+      salvage,
+    );
     const ids: string[] = [];
     try {
       for await (const { chunk } of state.chunks())

@@ -56,15 +56,16 @@ export class FakeCluster {
     this.apply(timeMs, ...ids.map((id) => storeOf(id, new Uint8Array(this.dataBytes).fill(this.machine.revision))));
   }
 
-  apply(timeMs: number, ...requests: Command[]): void {
+  apply(timeMs: number, ...requests: Command[]) {
     const commands = requests.map((request) => {
       return { identity: undefined, operationCode: operationCodes[request.type], body: encodeCommandBody(request) };
     });
     const index = this.machine.appliedIndex + 1;
     const header = { originNode: 1, originIncarnation: 1, batchNumber: index, timeMs };
     const entry = { index, term: 1, payload: encodeBatch(header, commands) };
-    this.machine.apply(entry);
+    const { replies } = this.machine.apply(entry);
     this.entries.push(entry);
+    return replies;
   }
 
   async #answer(request: {

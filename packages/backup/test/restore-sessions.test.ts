@@ -1,6 +1,8 @@
 import assert from 'node:assert/strict';
 import { invalid, RequestError } from '@holdfast/protocol';
+import { localHost } from '../src/local-host.ts';
 import { type BackupClient, noProgress } from '../src/ports.ts';
+import { Registration } from '../src/restore-registration.ts';
 import { restoreSessions } from '../src/restore-sessions.ts';
 
 describe('uploading a restore', () => {
@@ -27,13 +29,11 @@ describe('uploading a restore', () => {
         yield { chunk: new Uint8Array(400_000), sessions: 1, hasCollections: false };
       }
     }
-    const plan = {
-      mode: 'merge',
-      deletedAfter: null,
-      mayBlock,
-      onBlocking: () => calls.push(`warned at ${staged.length}`),
-    } as const;
-    return restoreSessions({ execute } as unknown as BackupClient, chunks(), plan, noProgress);
+    const client = { execute } as unknown as BackupClient;
+    const registration = new Registration(client, localHost, { mode: 'merge', deletedAfter: null });
+    const plan = { mayBlock, onBlocking: () => calls.push(`warned at ${staged.length}`) };
+    calls.push('restore-begin');
+    return restoreSessions({ client, host: localHost, registration }, chunks(), plan, noProgress);
   }
 
   it('resends chunks that overtook an earlier one', async () => {
@@ -42,14 +42,9 @@ describe('uploading a restore', () => {
     assert.ok(calls.includes('rejected') && calls.includes('restore-commit'));
   });
 
-  it('drops the restore if the backup turns out to be damaged', async () => {
+  it('commits nothing if the backup turns out to be damaged', async () => {
     await assert.rejects(upload({ damagedAt: 9 }), /damaged/);
-    assert.deepEqual(calls, ['restore-begin', 'restore-status', 'restore-drop']);
-  });
-
-  it('drops the restore if its commit is refused', async () => {
-    await assert.rejects(upload({ refused: 'restore-commit' }), { code: 'NO_SPACE' });
-    assert.deepEqual(calls.slice(-2), ['restore-commit', 'restore-drop']);
+    assert.deepEqual(calls, ['restore-begin', 'restore-status']);
   });
 
   it('warns before the first chunk if the commit will block', async () => {

@@ -5,6 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { BackupDirectory, type BackupLink, Keyring, MasterKey, MemoryDisk } from '@holdfast/storage';
 import type { BackupLinks } from '../../backup/src/backup-files.ts';
+import { localHost } from '../../backup/src/local-host.ts';
 import { stateAt } from '../../backup/src/replay-backup.ts';
 import { restorePoint } from '../../backup/src/restore-point.ts';
 import { takeLink } from '../../backup/src/take-link.ts';
@@ -105,7 +106,11 @@ describe('the state of a backup at a moment', () => {
   }
 
   async function sessionsAt(backup: BackupDirectory, options: Parameters<typeof restorePoint>[1]) {
-    const state = await stateAt(backup, restorePoint(backup.links as unknown as BackupLinks, options), progress());
+    const state = await stateAt(
+      { backup, host: localHost },
+      restorePoint(backup.links as unknown as BackupLinks, options),
+      progress(),
+    );
     let count = 0;
     for await (const chunk of state.chunks()) count += chunk.sessions;
     const { revision, logTimeMs, sessions } = state;

@@ -40,7 +40,7 @@ describe('restoring a backup', () => {
   }
 
   for (const [signal, during, exitCode, last] of [
-    ['SIGINT', 'restore-begin', 130, ['restore-status', 'restore-drop']],
+    ['SIGINT', 'restore-begin', 130, ['restore-begin', 'restore-drop']],
     ['SIGINT', 'restore-chunk', 130, ['restore-chunk', 'restore-drop']],
     ['SIGTERM', 'restore-chunk', 143, ['restore-chunk', 'restore-drop']],
     ['SIGINT', 'restore-commit', 0, ['restore-commit', 'restore-status']],
@@ -83,7 +83,7 @@ describe('restoring a backup', () => {
       const outcome = { state: 'done', restored: 2, skipped: 0, skippedDeleted: 0, revision: 9, isInDoubt: true };
       io.answer = ({ type }) => (type === 'restore-status' ? outcome : { clusterId: 'c', nodes: [] });
       const { stderr } = await io.run(['restore', directory, '--merge', ...flags]);
-      return { stderr, isBegun: io.requests.some(({ request }) => request.type === 'restore-begin') };
+      return { stderr, isBegun: io.requests.some(({ request }) => request.type === 'restore-chunk') };
     };
     const [skipped, overridden] = [await run(), await run('--include-uncertain')];
     assert.deepEqual([skipped.isBegun, overridden.isBegun], [false, true]);

@@ -28,6 +28,7 @@ interface RestoreOptions extends ClusterOptions, KeyOptions, PointOptions {
   readonly salvage?: true;
 }
 
+const registered = 'registered with the cluster: sessions that are deleted from now on stay deleted';
 const exitCodeBySignal = { SIGINT: exitCodes.interrupted, SIGTERM: exitCodes.terminated, SIGHUP: exitCodes.hungUp };
 
 export function restoreCommand(io: Io): Command {
@@ -65,6 +66,7 @@ async function restore(io: Io, directory: string, options: RestoreOptions): Prom
       warn,
       mode: options.replace ? 'replace' : options.merge ? 'merge' : undefined,
       progressOf: (part, total) => new Progress(io, part, total, isShown),
+      onRegistered: () => isShown && io.stderr.write(`${registered}\n`),
       cancellation: () => abortOnStop(io, isShown),
     });
     printOutcome(output, restored, options);

@@ -28,7 +28,7 @@ import { StagedGeneration } from './staged-generation.ts';
 import { revisionOfOtherCluster } from './tombstones.ts';
 
 /** Another restore may take over from one that has been idle for this long. */
-const idleMs = new Threshold('sessions.restoreIdleMs', 60_000, [500, 5_000]);
+export const restoreIdleMs = new Threshold('sessions.restoreIdleMs', 60_000, [500, 5_000]);
 /** The next entry drops a restore that has been idle for this long. */
 const abandonedMs = new Threshold('sessions.restoreAbandonedMs', 600_000, [300, 5_000]);
 /**
@@ -50,8 +50,13 @@ export function runRestoreBegin(context: Context, command: RestoreBeginCommand):
   // Deletions during the restore always count.
   const deletedAfter =
     isNonBlocking || version >= sinceVersion.missedWrites ? Math.min(givenAfter ?? revision, revision) : givenAfter;
+  if (version >= sinceVersion.mergeRule && open(state, id)?.chunks === 0 && restore?.mode === mode) {
+    restore.deletedAfter = Math.min(restore.deletedAfter ?? revision, deletedAfter ?? revision);
+    restore.timeMs = times.timeMs;
+    return done('restore-begin', { nextChunk: 0 });
+  }
   if (restore !== null && restore.phase !== 'done') {
-    if (restore.phase !== 'staging' || !idleMs.isReachedBy(times.timeMs - restore.timeMs)) {
+    if (restore.phase !== 'staging' || !restoreIdleMs.isReachedBy(times.timeMs - restore.timeMs)) {
       const problem = 'another restore is under way; an interrupted one gives way after a minute';
       return refused({ code: 'OVERLOADED', problem });
     }

@@ -21,7 +21,7 @@ export interface RestoreState {
   readonly id: string;
   readonly mode: (typeof restoreModes)[number];
   /** Sessions deleted after this revision stay deleted; null: they come back. */
-  readonly deletedAfter: number | null;
+  deletedAfter: number | null;
   phase: (typeof restorePhases)[number];
   /** Log time of its last command, and of the switch. */
   timeMs: number;

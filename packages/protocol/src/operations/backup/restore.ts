@@ -21,7 +21,8 @@ import { query, write } from '../definition.ts';
 
 /**
  * Opens a staging place for sessions of a backup. Nothing of it is seen before `restore-commit`. There is one place: it
- * is refused while another restore uses it, and an unused one gives way after a minute.
+ * is refused while another restore uses it, and an unused one gives way after a minute. From version 6, a repetition
+ * before the first chunk lowers `deletedAfter`.
  */
 export interface RestoreBeginCommand {
   readonly type: 'restore-begin';

@@ -1,0 +1,36 @@
+/** The real clock, disk and randomness of a restore. */
+import { randomBytes } from 'node:crypto';
+import { join } from 'node:path';
+import { setImmediate, setTimeout } from 'node:timers/promises';
+import { Keyring, MasterKey, noCompression, openEngine } from '@holdfast/storage';
+import type { RestoreHost, ScratchEngine } from './ports.ts';
+import { temporaryDirectory } from './temporary-directory.ts';
+
+const keyBytes = 32;
+
+export const localHost: RestoreHost = {
+  nowMs: () => Date.now(),
+  sleep: (durationMs, signal) => setTimeout(durationMs, undefined, { signal }).catch(() => {}),
+  yieldTurn: () => setImmediate(),
+  // Large enough for few log entries, and small enough not to delay other requests.
+  chunkBytes: 393_216,
+  newRestoreId: () => randomBytes(16).toString('hex'),
+  openScratchEngine,
+};
+
+/** The engine is in a temporary directory, and is encrypted with a key that only this process has. */
+async function openScratchEngine(): Promise<ScratchEngine> {
+  const directory = await temporaryDirectory('holdfast-restore-');
+  try {
+    const engine = await openEngine({
+      backend: 'disk',
+      directory: join(directory.path, 'engine'),
+      compression: noCompression,
+      sealing: { keyring: new Keyring([new MasterKey(randomBytes(keyBytes))]) },
+    });
+    return { engine, close: () => engine.close().finally(() => directory.remove()) };
+  } catch (error) {
+    await directory.remove();
+    throw error;
+  }
+}

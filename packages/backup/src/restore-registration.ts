@@ -1,0 +1,121 @@
+/**
+ * A restore registers with the cluster before it reads the backup, because the cluster records the deletions of missing
+ * sessions only while a restore is open. Verifying and replaying a chain can take longer than an idle restore may stay
+ * open, so the registration is renewed until the upload begins.
+ */
+import { type FailureCode, invalid, isRequestError, type RestoreBeginCommand } from '@holdfast/protocol';
+import { restoreIdleMs } from '@holdfast/sessions';
+import type { BackupClient, RestoreHost } from './ports.ts';
+
+const timeout = { timeoutMs: 60_000 };
+const renewalsPerIdlePeriod = 4;
+const attemptMs = 2_000;
+/** Several times as long as an idle restore takes to give way. */
+const attemptsMax = 100;
+/** How a cluster before state machine version 5 refuses `restore-copy`. */
+const unsupported: readonly FailureCode[] = ['NOT_SUPPORTED', 'UPGRADE_REQUIRED'];
+
+type Terms = Pick<RestoreBeginCommand, 'mode' | 'deletedAfter'>;
+
+/** An open restore, from `restore-begin` until its commit or drop. */
+export class Registration {
+  readonly restoreId: string;
+  /** A renewal may have begun to copy the existing sessions, and the copy must be finished before the upload. */
+  mayBeCopying = false;
+  readonly #client: BackupClient;
+  readonly #host: RestoreHost;
+  #terms: Terms;
+  /** Cleared if the cluster turns out to be too old to record anything for a registration. */
+  #isRecorded = true;
+
+  constructor(client: BackupClient, host: RestoreHost, terms: Terms) {
+    this.restoreId = host.newRestoreId();
+    this.#client = client;
+    this.#host = host;
+    this.#terms = terms;
+  }
+
+  get terms(): Terms {
+    return this.#terms;
+  }
+
+  async begin(options = timeout): Promise<void> {
+    const command = { type: 'restore-begin', restoreId: this.restoreId, ...this.#terms } as const;
+    await this.#client.execute<'restore-begin'>(command, options);
+  }
+
+  /** Never fails: the cluster drops an abandoned restore by itself. */
+  async drop(): Promise<void> {
+    const command = { type: 'restore-drop', restoreId: this.restoreId } as const;
+    await this.#client.execute<'restore-drop'>(command, timeout).catch(() => {});
+  }
+
+  /** Keeps the restore open while `work` runs. */
+  async renewDuring<T>(work: () => Promise<T>): Promise<T> {
+    const stop = new AbortController();
+    const renewing = this.#renewUntil(stop.signal);
+    try {
+      return await work();
+    } finally {
+      stop.abort();
+      await renewing;
+    }
+  }
+
+  /**
+   * Copies more of the existing sessions, which also renews the registration.
+   * @returns `unsupported` if the cluster cannot do that before its upgrade is complete
+   */
+  async copy(): Promise<'more' | 'done' | 'unsupported'> {
+    this.mayBeCopying = true;
+    try {
+      const command = { type: 'restore-copy', restoreId: this.restoreId } as const;
+      return (await this.#client.execute<'restore-copy'>(command, timeout)).isDone ? 'done' : 'more';
+    } catch (error) {
+      if (!isRequestError(error) || !unsupported.includes(error.code)) throw error;
+      this.#isRecorded = false;
+      return 'unsupported';
+    }
+  }
+
+  /**
+   * Tells the cluster the revision that the replay has reached, which is not known in advance for a point in time. From
+   * state machine version 6, a second `restore-begin` does that at once. At version 5, it takes over from the first one
+   * when that has been idle for a minute, so that no deletion falls between the two.
+   * @param onWaiting called while the cluster refuses; it may throw to give up
+   */
+  async settle(deletedAfter: number | null, onWaiting: () => void): Promise<void> {
+    const isChanged = deletedAfter !== this.#terms.deletedAfter;
+    this.#terms = { ...this.#terms, deletedAfter };
+    for (let attempt = 1; isChanged && this.#isRecorded; attempt += 1) {
+      await this.#requireOpen();
+      try {
+        return await this.begin({ timeoutMs: attemptMs });
+      } catch (error) {
+        if (!isRequestError(error) || attempt === attemptsMax) throw error;
+      }
+      // Finds out whether the cluster records anything that is worth the wait.
+      if (attempt === 1) await this.copy();
+      onWaiting();
+      await this.#host.sleep(restoreIdleMs.value / 60);
+    }
+    if (this.#isRecorded) return;
+    await this.drop();
+    await this.begin();
+  }
+
+  async #requireOpen(): Promise<void> {
+    const query = { type: 'restore-status', restoreId: this.restoreId } as const;
+    if ((await this.#client.execute<'restore-status'>(query, timeout)).state !== 'unknown') return;
+    throw invalid('the cluster has dropped this restore', 'run the restore again; nothing of it was applied');
+  }
+
+  async #renewUntil(stop: AbortSignal): Promise<void> {
+    while (this.#isRecorded) {
+      await this.#host.sleep(restoreIdleMs.value / renewalsPerIdlePeriod, stop);
+      if (stop.aborted) return;
+      // If the restore is no longer open, the next step reports that.
+      await this.copy().catch(() => {});
+    }
+  }
+}

@@ -1,0 +1,203 @@
+/** The steps of a restore, in order: register, verify, replay, upload and commit. */
+import { formatTime, Threshold } from '@holdfast/base';
+import { invalid, isRequestError, type RestoreOutcome } from '@holdfast/protocol';
+import { revisionOfOtherCluster, tombstoneKeptMs } from '@holdfast/sessions';
+import type { BackupDirectory, BackupLink } from '@holdfast/storage';
+import { type BackupLinks, bytesOf } from './backup-files.ts';
+import { type BackupClient, noProgress, type ProgressSink, type RestoreHost } from './ports.ts';
+import { type BackupLoss, type StateAtPoint, stateAt } from './replay-backup.ts';
+import { requireQuorum } from './require-quorum.ts';
+import { type PointOptions, type RestorePoint, restorePoint } from './restore-point.ts';
+import { Registration } from './restore-registration.ts';
+import { restoreSessions } from './restore-sessions.ts';
+import { shiftBetween, shifted, timeOf } from './time-shift.ts';
+import { verifyLinks } from './verify-links.ts';
+
+/** The approximate cost of a merge, per session and per byte of data. */
+const mergeSessionsPerSecond = 35_000;
+const mergeBytesPerSecond = 100_000_000;
+/** A longer merge first copies the existing sessions, which takes time and disk space but blocks nothing. */
+const blockingMergeMs = new Threshold('backup.blockingMergeMs', 100, [0, 1]);
+
+export interface RestorePorts {
+  readonly client: BackupClient;
+  readonly backup: Pick<BackupDirectory, 'read' | 'checkSizes'>;
+  readonly host: RestoreHost;
+}
+
+export interface RestoreOptions extends PointOptions {
+  /**
+   * `replace` removes existing sessions. `merge` keeps them and adds the missing ones. By default the cluster must be
+   * empty.
+   */
+  readonly mode?: 'replace' | 'merge' | undefined;
+  /** Also restore sessions that this cluster deleted after the backup. Default false. */
+  readonly includeDeleted?: boolean | undefined;
+  /** Merge even if a salvage of this cluster has lost the evidence of later changes. Default false. */
+  readonly includeUncertain?: boolean | undefined;
+  /** Restore what is intact of a damaged backup, and report the rest as `loss`. Default false. */
+  readonly salvage?: boolean | undefined;
+  /** Called once per phase. `total` is in bytes (verify), log entries (replay) or sessions (restore). */
+  readonly progressOf?: (part: 'verify' | 'replay' | 'restore', total: number) => ProgressSink;
+  /** Called when the cluster has registered the restore. No deletion that is sent from then on is undone. */
+  readonly onRegistered?: (() => void) | undefined;
+  /** Called before the registration. If the signal aborts before the commit, the restore is dropped and the reason thrown. */
+  readonly cancellation?: (() => AbortSignal) | undefined;
+}
+
+/** The result of a restore, including the point in time that was restored. */
+export interface RestoredBackup extends RestoreOutcome {
+  readonly backupRevision: number;
+  /** Milliseconds since 1970 by the members' wall clocks. */
+  readonly backupTimeMs: number;
+  /** The backup is of another cluster, whose running clients refuse this one until they are restarted. */
+  readonly isOtherCluster: boolean;
+  /** Set with `salvage`. */
+  readonly loss?: BackupLoss;
+}
+
+/** What the steps after the registration share. */
+interface Run extends RestorePorts {
+  readonly options: RestoreOptions;
+  readonly registration: Registration;
+  readonly isOtherCluster: boolean;
+  readonly signal: AbortSignal | undefined;
+}
+
+/** @throws {RequestError | StorageError} no session was changed, unless the code is OUTCOME_UNKNOWN */
+export async function runRestore(
+  ports: RestorePorts,
+  links: BackupLinks,
+  options: RestoreOptions = {},
+): Promise<RestoredBackup> {
+  const { client, host } = ports;
+  const point = restorePoint(links, options);
+  await requireQuorum(client);
+  if (options.mode === undefined) await refuseOverwrite(client);
+  const { clusterId } = await client.execute<'status'>({ type: 'status' });
+  const isOtherCluster = clusterId !== point.full.clusterId;
+  // Only the replay finds the exact revision of a point in time, so the registration names the highest possible one.
+  const revision = Math.min(point.revisionMax, lastLinkOf(point).revision);
+  const deletedAfter = deletedAfterOf(revision, isOtherCluster, options);
+  const registration = new Registration(client, host, { mode: options.mode ?? 'merge', deletedAfter });
+  const run = { ...ports, options, registration, isOtherCluster, signal: options.cancellation?.() };
+  await registration.begin();
+  try {
+    options.onRegistered?.();
+    const state = await registration.renewDuring(() => verifyAndReplay(run, links, point));
+    return await upload(run, state).finally(state.close);
+  } catch (error) {
+    // A commit whose outcome is unknown may still be in flight.
+    if (!isRequestError(error) || error.code !== 'OUTCOME_UNKNOWN') await registration.drop();
+    throw error;
+  }
+}
+
+function lastLinkOf({ full, replayed }: RestorePoint): BackupLink {
+  return replayed.at(-1) ?? full;
+}
+
+function deletedAfterOf(revision: number, isOtherCluster: boolean, options: RestoreOptions): number | null {
+  if (options.includeDeleted) return null;
+  return isOtherCluster ? revisionOfOtherCluster : revision;
+}
+
+async function verifyAndReplay(run: Run, links: BackupLinks, point: RestorePoint): Promise<StateAtPoint> {
+  const { host, signal } = run;
+  const { progressOf = () => noProgress, salvage } = run.options;
+  async function* read(link: BackupLink): AsyncGenerator<Uint8Array> {
+    for await (const bytes of run.backup.read(link)) {
+      signal?.throwIfAborted();
+      yield bytes;
+    }
+  }
+  await run.backup.checkSizes();
+  // The full backup is verified while it is staged or replayed, which is still before the commit.
+  await verifyLinks({ read }, links, progressOf('verify', bytesOf(links.slice(1))));
+  const entries = lastLinkOf(point).index - point.full.index;
+  return stateAt({ backup: { read }, host }, point, progressOf('replay', entries), salvage);
+}
+
+async function upload(run: Run, state: StateAtPoint): Promise<RestoredBackup> {
+  const { client, host, options, registration, isOtherCluster, signal } = run;
+  const { mode, includeDeleted = false, progressOf = () => noProgress } = options;
+  const target = await timeOf(client);
+  // The log time of one cluster is continuous.
+  const shiftMs = isOtherCluster ? shiftBetween(state, target) : 0;
+  const backupTimeMs = state.logTimeMs + shiftMs + (target?.wallOffsetMs ?? 0);
+  const source = {
+    backupRevision: state.revision,
+    backupTimeMs,
+    isOtherCluster,
+    ...(state.loss && { loss: state.loss }),
+  };
+  if (!includeDeleted && !isOtherCluster && (await isInDoubt(client, state))) {
+    if (mode !== 'replace' && options.includeUncertain !== true) {
+      await registration.drop();
+      const counts = { restored: 0, skipped: state.sessions, skippedDeleted: 0, revision: 0 };
+      return { state: 'done', ...counts, isInDoubt: true, ...source };
+    }
+    options.warn?.(
+      'a salvage has lost the record of changes after this backup: logouts may be undone, and old values may return',
+    );
+  }
+  if (!includeDeleted) warnOfUndoneLogouts(run, backupTimeMs);
+  const progress = progressOf('restore', state.sessions);
+  await registration.settle(deletedAfterOf(state.revision, isOtherCluster, options), () => {
+    signal?.throwIfAborted();
+    progress.waiting?.('until its upgrade is complete, the cluster takes a minute to accept the restore point');
+  });
+  const seconds = state.sessions / mergeSessionsPerSecond + state.sizeBytes / mergeBytesPerSecond;
+  const plan = {
+    mayBlock: !blockingMergeMs.isReachedBy(1_000 * seconds),
+    onBlocking: () => options.warn?.(blockingWarning(seconds)),
+    signal,
+  };
+  // A cluster that tells its time also checks every session before it stages it. Only valid chunks can be shifted.
+  const chunks = shifted(state.chunks(target !== undefined && shiftMs === 0), shiftMs);
+  const outcome = await restoreSessions({ client, host, registration }, chunks, plan, progress).catch(
+    (error: unknown) => explainRefusal(error, state),
+  );
+  return { ...outcome, ...source };
+}
+
+/** If the backup is the cause, our own check names the session and the next step. */
+async function explainRefusal(error: unknown, state: StateAtPoint): Promise<never> {
+  const isRefusal = isRequestError(error) && ['VALIDATION', 'TOO_LARGE'].includes(error.code);
+  if (isRefusal) for await (const _chunk of state.chunks());
+  throw error;
+}
+
+async function isInDoubt(client: BackupClient, { revision, index }: StateAtPoint): Promise<boolean> {
+  try {
+    const query = { type: 'restore-status', restoreId: 'none', backup: { revision, index } } as const;
+    return (await client.execute<'restore-status'>(query)).isInDoubt === true;
+  } catch (error) {
+    // A node of an earlier release does not know the question, and its salvages record no doubt.
+    if (isRequestError(error) && error.code === 'VALIDATION') return false;
+    throw error;
+  }
+}
+
+function blockingWarning(seconds: number): string {
+  const duration = seconds < 0.5 ? 'less than a second' : `about ${Math.ceil(seconds)} s`;
+  return `after the upload, the cluster will serve no requests for ${duration} while it applies the restore`;
+}
+
+/** Before anything is staged, so that the operator can still interrupt. */
+function warnOfUndoneLogouts({ host, isOtherCluster, options: { warn } }: Run, backupTimeMs: number): void {
+  if (isOtherCluster) {
+    warn?.(`the backup is from another cluster: logouts and deletions after ${formatTime(backupTimeMs)} are undone`);
+  } else if (host.nowMs() - backupTimeMs > tombstoneKeptMs) {
+    const until = formatTime(host.nowMs() - tombstoneKeptMs);
+    warn?.(`sessions without an expiry are restored even if they were deleted between the backup and ${until}`);
+  }
+}
+
+/** An empty cluster is filled; of one that holds sessions it must be said what becomes of them. */
+async function refuseOverwrite(client: BackupClient): Promise<void> {
+  const { totalSessions } = await client.execute<'stats'>({ type: 'stats' });
+  if (totalSessions === 0) return;
+  const problem = `the cluster holds ${totalSessions} ${totalSessions === 1 ? 'session' : 'sessions'}`;
+  throw invalid(problem, 'use --replace to remove the existing sessions, or --merge to keep them');
+}

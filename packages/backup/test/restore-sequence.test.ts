@@ -1,0 +1,162 @@
+/** The order of a restore's steps, against a real state machine with an injected clock. */
+import assert from 'node:assert/strict';
+import { type Command, machineVersionMax, RequestError, type RestoreStatusQuery } from '@holdfast/protocol';
+import type { BackupDirectory } from '@holdfast/storage';
+import { useTemporaryDirectory } from '../../base/test/temporary-directory.ts';
+import { openBackup } from '../src/backup-files.ts';
+import {
+  type BackupClient,
+  linksOf,
+  noProgress,
+  type RestoreHost,
+  type RestoreOptions,
+  runRestore,
+  takeLink,
+} from '../src/core.ts';
+import { localHost } from '../src/local-host.ts';
+import { FakeCluster } from './fake-cluster.ts';
+
+describe('the steps of a restore', () => {
+  const directory = useTemporaryDirectory();
+  let backup: BackupDirectory;
+  let target: FakeCluster;
+  let nowMs: number;
+  let sleepers: { readonly untilMs: number; readonly wake: () => void }[];
+  let isReplaying: boolean;
+  let refused: string | undefined;
+
+  beforeEach(async () => {
+    const source = await FakeCluster.start();
+    backup = await openBackup(directory, {});
+    for (const [i, id] of ['a', 'b', 'c'].entries()) {
+      source.store(1_000 * (i + 1), id);
+      if (id === 'c') source.store(4_000, 'd');
+      await takeLink(source.client, backup, () => noProgress);
+    }
+    nowMs = 10_000;
+    sleepers = [];
+    refused = undefined;
+  });
+
+  /** A cluster that has lost the sessions of the backup. */
+  async function startAt(version: number): Promise<void> {
+    target = await FakeCluster.start();
+    target.apply(1, { type: 'allocate-member', peerId: 'p', nonce: 'n', name: 'n1', address: 'a' });
+    target.apply(1, { type: 'update-member', nodeId: 1, name: 'n1', address: 'a', machineVersion: machineVersionMax });
+    target.apply(1, { type: 'set-version', version });
+    for (let i = 0; i < 5; i++) target.store(1, 'kept');
+  }
+
+  async function execute(request: { readonly type: string }): Promise<unknown> {
+    const { restores } = target.machine;
+    if (request.type === 'status') return { clusterId: 'c' };
+    if (request.type === 'time') return { logTimeMs: nowMs, wallOffsetMs: 0 };
+    if (request.type === 'watch' || request.type === 'stats') return {};
+    if (request.type === 'restore-status') {
+      const { restoreId, backup } = request as RestoreStatusQuery;
+      return restores.outcome(restoreId, backup);
+    }
+    if (request.type === refused) throw new RequestError({ code: 'NO_SPACE', problem: 'the disk is full' });
+    const [reply] = target.apply(nowMs, request as Command);
+    await restores.finish(() => false);
+    if (reply?.ok === false) throw new RequestError(reply.failure);
+    return reply?.answer;
+  }
+
+  /** Time passes only in `pass` during the replay, and in every sleep after it. */
+  const sleep: RestoreHost['sleep'] = async (durationMs, signal) => {
+    if (signal === undefined) nowMs += durationMs;
+    else
+      await new Promise<void>((wake) => {
+        sleepers.push({ untilMs: nowMs + durationMs, wake });
+        signal.onabort = () => wake();
+      });
+  };
+
+  async function pass(durationMs: number): Promise<void> {
+    for (const endMs = nowMs + durationMs; nowMs < endMs; nowMs += 5_000) {
+      for (const { untilMs, wake } of sleepers) if (untilMs <= nowMs) wake();
+      await new Promise(setImmediate);
+    }
+  }
+
+  /** @param duringReplay runs when the replay of the chain begins */
+  async function merge(duringReplay: () => unknown, options: RestoreOptions = {}): Promise<string[]> {
+    const openScratchEngine = async () => {
+      isReplaying = true;
+      await duringReplay();
+      return localHost.openScratchEngine();
+    };
+    isReplaying = false;
+    const host = { ...localHost, nowMs: () => nowMs, sleep, openScratchEngine };
+    const client = { execute } as BackupClient;
+    await runRestore({ client, backup, host }, linksOf(backup, directory), { mode: 'merge', ...options });
+    return ['a', 'b', 'c', 'd', 'kept'].filter((id) => target.machine.get(id) !== undefined);
+  }
+
+  const logOut = () => target.apply(nowMs, { type: 'delete', ids: ['a'] });
+
+  for (const version of [5, 6]) {
+    it(`keeps a logout during the replay of a chain, at version ${version}`, async () => {
+      await startAt(version);
+      const onRegistered = () => assert.ok(!isReplaying);
+      assert.deepEqual(await merge(logOut, { onRegistered }), ['b', 'c', 'd', 'kept']);
+    });
+
+    it(`stays registered through a replay of half an hour, at version ${version}`, async () => {
+      await startAt(version);
+      assert.deepEqual(await merge(() => pass(1_800_000).then(logOut)), ['b', 'c', 'd', 'kept']);
+    });
+
+    it(`keeps that logout in a restore to a point in time, at version ${version}`, async () => {
+      await startAt(version);
+      assert.deepEqual(await merge(logOut, { at: 3_500 }), ['b', 'c', 'kept']);
+      assert.equal(nowMs >= 70_000, version === 5, 'only version 5 waits for the first registration to give way');
+    });
+  }
+
+  it('keeps that logout if the cluster switches its version during the replay', async () => {
+    await startAt(5);
+    const switchAfterLogout = () => [logOut(), target.apply(nowMs, { type: 'set-version', version: 6 })];
+    assert.deepEqual(await merge(switchAfterLogout, { at: 3_500 }), ['b', 'c', 'kept']);
+  });
+
+  it('registers again after a long replay at version 4, which records nothing', async () => {
+    await startAt(4);
+    const writeMuchLater = () => pass(1_800_000).then(() => target.store(nowMs, 'kept'));
+    assert.deepEqual(await merge(writeMuchLater), ['a', 'b', 'c', 'd', 'kept']);
+  });
+
+  it('fails if the cluster has dropped the registration, because logouts were not recorded since', async () => {
+    await startAt(6);
+    const standStill = () => {
+      nowMs += 1_800_000;
+      logOut();
+    };
+    for (const options of [{}, { at: 3_500 }]) await assert.rejects(merge(standStill, options), { code: 'VALIDATION' });
+    assert.equal(target.machine.get('a'), undefined);
+  });
+
+  for (const type of ['restore-chunk', 'restore-commit']) {
+    it(`gives up its registration if ${type} is refused`, async () => {
+      await startAt(6);
+      refused = type;
+      await assert.rejects(
+        merge(() => {}),
+        { code: 'NO_SPACE' },
+      );
+      refused = undefined;
+      assert.deepEqual(await merge(() => {}), ['a', 'b', 'c', 'd', 'kept']);
+    });
+  }
+
+  it('gives up its registration if it is cancelled during the replay', async () => {
+    await startAt(6);
+    const stop = new AbortController();
+    await assert.rejects(
+      merge(() => stop.abort(new Error('cancelled')), { cancellation: () => stop.signal }),
+      /cancelled/,
+    );
+    assert.deepEqual(await merge(() => {}), ['a', 'b', 'c', 'd', 'kept']);
+  });
+});
