@@ -584,6 +584,9 @@ importers:
       '@holdfast/redis':
         specifier: workspace:*
         version: link:../redis
+      '@holdfast/transport':
+        specifier: workspace:*
+        version: link:../transport
     devDependencies:
       ioredis:
         specifier: 5.11.1

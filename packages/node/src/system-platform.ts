@@ -5,7 +5,7 @@ import { invalid } from '@holdfast/protocol';
 import { RedisPort } from '@holdfast/redis';
 import { DataDirectory, NodeDisk, setEngineAside } from '@holdfast/storage';
 import { atTurnEnd, createHost, generatePrivateKey, peerIdOf } from '@holdfast/transport';
-import { placesOf } from './clients/places.ts';
+import { promptPlacesOf } from './clients/places.ts';
 import { copyDescriptor } from './libc.ts';
 import type { Platform } from './platform.ts';
 import { canConnect } from './status/can-connect.ts';
@@ -34,7 +34,7 @@ export const systemPlatform: Platform = {
   generatePrivateKey,
   peerIdOf,
   createHost: (options) => createHost({ ...options, copyDescriptor }),
-  placesOf,
+  placesOf: promptPlacesOf,
   canConnect,
   openRedisPort: (settings, backend, statistics) => RedisPort.open(settings, backend, statistics),
   process: {

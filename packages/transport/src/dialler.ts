@@ -4,6 +4,7 @@ import { dialDirectly } from './direct-dial.ts';
 import { DirectLinks } from './direct-link.ts';
 import { TransportError } from './errors.ts';
 import { defaultHostLimits } from './limits.ts';
+import { names } from './names.ts';
 import type { Dialler } from './ports.ts';
 
 function closed(): TransportError {
@@ -14,6 +15,7 @@ function closed(): TransportError {
 export function createDialler({ unref = false }: { readonly unref?: boolean } = {}): Dialler {
   const links = new DirectLinks(defaultHostLimits.frameBytesMax, { unref });
   let isClosed = false;
+  let releaseNames: (() => void) | undefined;
   return {
     async dial(text, protocol, options) {
       const target = parseAddress(text);
@@ -23,6 +25,7 @@ export function createDialler({ unref = false }: { readonly unref?: boolean } = 
         throw new TransportError({ code: 'WRONG_PEER', address, expected: peerId ?? null, actual: target.peerId });
       }
       if (isClosed) throw closed();
+      releaseNames ??= names.retain();
       const signal = options.signal ?? AbortSignal.timeout(defaultHostLimits.dialTimeoutMs);
       const channel = await dialDirectly(links, { ...target, peerId }, protocol, signal);
       if (!isClosed) return channel;
@@ -32,6 +35,7 @@ export function createDialler({ unref = false }: { readonly unref?: boolean } = 
     },
     close() {
       isClosed = true;
+      releaseNames?.();
       return links.close();
     },
   };

@@ -4,6 +4,7 @@ import { connect as connectTls, createSecureContext, type SecureContext, type TL
 import { type Address, formatAddress } from './address.ts';
 import { bindingOf, type DirectLinks, tlsSettings, tuneSocket, tuning } from './direct-link.ts';
 import { dialProblemOf, givenUp, TransportError } from './errors.ts';
+import { names } from './names.ts';
 import { provenPeerId } from './peer-proof.ts';
 import type { Channel } from './ports.ts';
 
@@ -21,7 +22,7 @@ export async function dialDirectly(
   signal: AbortSignal,
 ): Promise<Channel> {
   const address = formatAddress(target);
-  const socket = connectSocket({ host: target.host, port: target.port });
+  const socket = connectSocket({ host: target.host, port: target.port, ...names.connectOptions });
   let secured: TLSSocket | undefined;
   const giveUp = (): void => void (secured ?? socket).destroy();
   signal.addEventListener('abort', giveUp);

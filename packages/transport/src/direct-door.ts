@@ -108,8 +108,13 @@ export class DirectDoor {
       socket.unshift(bytes);
       if (bytes[0] !== tlsHandshake) {
         this.#settle(socket);
-        leave();
-        socket.resume();
+        try {
+          leave();
+          socket.resume();
+        } catch {
+          // libp2p throws if it has stopped listening since the socket was accepted.
+          socket.destroy();
+        }
       } else if (this.#links.size < connectionsMax) this.#enqueue(socket);
       else turnAway(socket);
     });

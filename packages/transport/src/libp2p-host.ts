@@ -10,6 +10,7 @@ import { dialProblemOf, givenUp, problemOf, TransportError } from './errors.ts';
 import { type HostOptions, type RunningNode, startNode } from './libp2p-node.ts';
 import { defaultHostLimits, type HostLimits } from './limits.ts';
 import { hostAndPort, toMultiaddr } from './multiaddr.ts';
+import { names } from './names.ts';
 import type { Channel, Gossip, Host, Remote } from './ports.ts';
 import { setImmediate, setTimeout } from './timers.ts';
 
@@ -36,6 +37,7 @@ class Libp2pHost implements Host {
   readonly #limits: HostLimits;
   readonly #channels = new Set<Channel>();
   readonly #protocols = new Set<string>();
+  readonly #releaseNames = names.retain();
   #closed: Promise<void> | undefined;
 
   constructor({ libp2p, door, gossip, address }: RunningNode, limits: HostLimits) {
@@ -202,6 +204,7 @@ class Libp2pHost implements Host {
   }
 
   async #stop(): Promise<void> {
+    this.#releaseNames();
     await Promise.all([this.#door?.close(), closeChannels(this.#channels)]);
     await this.#libp2p.stop();
   }

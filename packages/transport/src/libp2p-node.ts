@@ -17,9 +17,11 @@ import { decodePrivateKey } from './identity.ts';
 import { withLazyWindows } from './lazy-windows.ts';
 import type { HostLimits } from './limits.ts';
 import { hostAndPort, toMultiaddr } from './multiaddr.ts';
+import { names } from './names.ts';
 import { nativeTls } from './native-tls.ts';
 import type { Gossip } from './ports.ts';
 import { quietLogger } from './quiet-logger.ts';
+import { withSafeWrites } from './safe-muxer.ts';
 import { ownContext } from './secure-context.ts';
 
 export interface HostOptions {
@@ -51,19 +53,25 @@ export async function startNode(settings: HostOptions, limits: HostLimits): Prom
   const { listen, privateKey, gossip: withGossip, copyDescriptor } = settings;
   const identity = privateKey === undefined ? await generateKeyPair('Ed25519') : decodePrivateKey(privateKey);
   const context = ownContext(identity);
-  const transport = tcp({ dialOpts: { noDelay: true }, listenOpts: { noDelay: true }, backlog });
+  const transport = tcp({
+    dialOpts: { noDelay: true, ...names.connectOptions },
+    listenOpts: { noDelay: true },
+    backlog,
+  });
   const base: Libp2pOptions = {
     privateKey: identity,
     transports: [transport],
     connectionEncrypters: [nativeTls(context)],
     streamMuxers: [
-      withLazyWindows(
-        yamux({
-          maxInboundStreams: 1_024,
-          maxOutboundStreams: 1_024,
-          // A paused stream is sent one more window, which must fit its buffer, or it is reset.
-          streamOptions: { maxStreamWindowSize: 1_048_576, maxReadBufferLength: 8 * 1_048_576 },
-        }),
+      withSafeWrites(
+        withLazyWindows(
+          yamux({
+            maxInboundStreams: 1_024,
+            maxOutboundStreams: 1_024,
+            // A paused stream is sent one more window, which must fit its buffer, or it is reset.
+            streamOptions: { maxStreamWindowSize: 1_048_576, maxReadBufferLength: 8 * 1_048_576 },
+          }),
+        ),
       ),
     ],
     connectionManager: {

@@ -95,6 +95,8 @@ class NativeTls implements ConnectionEncrypter {
       const certificate = secured.getPeerX509Certificate();
       if (certificate === undefined) throw new Error('the peer sent no certificate');
       const remotePeer = await peerOf(certificate);
+      // The stream below would never report a close that has already happened.
+      if (connection.status !== 'open') throw new Error('the socket closed during the handshake');
       if (options.remotePeer?.equals(remotePeer) === false) throw new UnexpectedPeerError();
       secured.setTimeout(inactivityTimeoutMs, () => secured.destroy(new Error('the connection is unresponsive')));
       corkTurns(secured);

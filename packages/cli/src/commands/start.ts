@@ -3,10 +3,11 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { BackupSchedule } from '@holdfast/backup';
 import { pathProblem } from '@holdfast/base';
+import { isRequestError } from '@holdfast/protocol';
 import type { Command } from 'commander';
 import { newCommand } from '../command.ts';
 import { exitAfter } from '../exit-codes.ts';
-import type { Io, OwnClientSettings, StartedNode, StopReason } from '../io.ts';
+import type { Io, NodeSettings, OwnClientSettings, StartedNode, StopReason } from '../io.ts';
 import { takeLostPlace } from '../lost-place.ts';
 import { withVariables } from '../option-variables.ts';
 import { definedOf, usageError } from '../parse.ts';
@@ -47,6 +48,7 @@ async function runNode(io: Io, options: StartOptions): Promise<void> {
   const node = await io.startNode(settings).catch((error: unknown) => {
     // Asked to stop before it served: that is what was wanted.
     if (starting.signal.aborted) return undefined;
+    logUnexpected(settings.log, error);
     throw error;
   });
   if (node === undefined) return exitAfter(await stopAsked);
@@ -62,6 +64,7 @@ async function runNode(io: Io, options: StartOptions): Promise<void> {
   };
   const ended = await Promise.race([stopAsked, node.failed]);
   if (ended instanceof Error) {
+    logUnexpected(settings.log, ended);
     // Its data is safe already; what is left to do may hang on the very fault.
     await Promise.race([stop().catch(() => undefined), sleep(stopAfterFailureMs)]);
     throw ended;
@@ -71,6 +74,12 @@ async function runNode(io: Io, options: StartOptions): Promise<void> {
 }
 
 const stopAfterFailureMs = 2_000;
+
+/** A `RequestError` explains itself. Any other error is a bug, which only its stack can locate. */
+function logUnexpected(log: NodeSettings['log'], error: unknown): void {
+  if (isRequestError(error) || !(error instanceof Error)) return;
+  log('error', 'the node failed unexpectedly; please report this as a bug', { stack: error.stack ?? error.message });
+}
 
 /** Undefined: this node takes no backups. Else its parts are loaded only now: a start must be quick. */
 async function scheduleOf(

@@ -1,5 +1,6 @@
-import { lookup } from 'node:dns/promises';
+import { isIP } from 'node:net';
 import { formatAddress, parseAddress } from '@holdfast/transport';
+import { names, slowLookupMs } from '@holdfast/transport/names';
 
 /** What an address stands for, as of now. */
 export type PlacesOf = (address: string) => Promise<readonly string[]>;
@@ -11,14 +12,24 @@ export type PlacesOf = (address: string) => Promise<readonly string[]>;
 export const placesOf: PlacesOf = async (address) => {
   try {
     const { host, port, peerId } = parseAddress(address);
-    const found = await lookup(host, { all: true });
+    const found = await names.resolve(host);
     // A machine may have one address of each family, as `localhost` has: whoever dials the name finds the right one.
-    const isOne = [4, 6].every((version) => found.filter(({ family }) => family === version).length <= 1);
-    return isOne || peerId !== undefined
-      ? [address]
-      : found.map((place) => formatAddress({ host: place.address, port }));
+    const isOne = [4, 6].every((version) => found.filter((ip) => isIP(ip) === version).length <= 1);
+    return isOne || peerId !== undefined ? [address] : found.map((ip) => formatAddress({ host: ip, port }));
   } catch {
     // Whoever dials it learns what is wrong with it.
     return [address];
   }
 };
+
+/**
+ * As `placesOf`, but a slow name stands for itself, so that a caller with several names is not held up by one. The
+ * lookup continues, and the caller's next round uses its result.
+ */
+export const promptPlacesOf: PlacesOf = (address) =>
+  new Promise((resolve) => {
+    const timer = setTimeout(() => resolve([address]), 2 * slowLookupMs);
+    void placesOf(address)
+      .then(resolve)
+      .finally(() => clearTimeout(timer));
+  });

@@ -72,7 +72,9 @@ async function askAll(host: Host, options: Attempt): Promise<JoinReply> {
   const startedAtMs = clock.monotonicMs();
   for (;;) {
     const failures: Failure[] = [];
-    const places = (await Promise.all(addresses.map(placesOf))).flat();
+    // In the order in which the names resolve, so that a slow name is tried last.
+    const places: string[] = [];
+    await Promise.all(addresses.map(async (address) => places.push(...(await placesOf(address)))));
     for (const address of places) {
       try {
         return await askOne(host, address, options);

@@ -6,6 +6,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { connect as connectTls, type SecureContext } from 'node:tls';
 import { invalid, problemOf } from '@holdfast/protocol';
 import { ReplyError } from '@holdfast/redis/values';
+import { names } from '@holdfast/transport/names';
 import type { RedisAddress } from './address.ts';
 import { commandError, RedisUnavailable } from './errors.ts';
 import { Pushed, type RedisReply, ReplyReader } from './reply-reader.ts';
@@ -177,8 +178,14 @@ async function dial(
 ): Promise<Socket> {
   const context = tls === undefined ? {} : { secureContext: tls };
   const socket = isEncrypted
-    ? connectTls({ host, port, ...context, ...(/^[\d.]+$|:/.test(host) ? {} : { servername: host }) })
-    : connect({ host, port, noDelay: true });
+    ? connectTls({
+        host,
+        port,
+        ...names.connectOptions,
+        ...context,
+        ...(/^[\d.]+$|:/.test(host) ? {} : { servername: host }),
+      })
+    : connect({ host, port, ...names.connectOptions, noDelay: true });
   const signal = AbortSignal.timeout(connectTimeoutMs);
   try {
     await once(socket, isEncrypted ? 'secureConnect' : 'connect', { signal });
