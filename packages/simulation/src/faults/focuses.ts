@@ -44,6 +44,8 @@ const busy = {
   fixed: quick(400),
 } as const;
 const three = { nodes: 3, seconds: 4, faultEveryMs: 1_500, fixed: quick(60) } as const;
+/** Each timeout takes seconds, in which one idle node costs almost nothing. */
+const timeouts = { ...alone, seconds: 60, faults: ['timeout'], faultEveryMs: 2_000 } as const;
 const chunks = ['sessions.snapshotChunkBytes'];
 const steps = [...chunks, 'sessions.restoreCopyBytes'];
 const hedges = ['frontend.hedgeAfterMs', 'node.localAttemptMs'];
@@ -87,10 +89,12 @@ const focuses: readonly Focus[] = [
   },
   {
     ...raft,
-    faults: ['delay', 'reordering', 'duplication', 'clog', 'slow-disk'],
+    faults: ['delay', 'reordering', 'duplication', 'clog', 'slow-disk', 'stragglers'],
     faultEveryMs: 1_500,
     thresholds: ['replica.readRetryMs'],
   },
+  { ...raft, faults: ['lag'], faultEveryMs: 1_200, thresholds: ['replica.readRetryMs'], fixed: quick(80) },
+  { ...timeouts, workload: 'queues' },
   { ...alone, workload: 'quotas', faults: ['slow-disk'], fixed: { entries: 1 } },
   { workload: 'late-writes', nodes: 3, seconds: 50, faults: [], fixed: { entries: 1, tickMs: 200 } },
   {
@@ -112,6 +116,8 @@ const focuses: readonly Focus[] = [
   { ...alone, workload: 'boundaries', fixed: { entries: 80, inputBytesMax: 200_000 } },
   { ...busy, workload: 'strings' },
   { workload: 'mix' },
+  { ...timeouts, workload: 'strings' },
+  { ...three, workload: 'counters', seconds: 20, faults: ['lag', 'timeout'], faultEveryMs: 4_000 },
   { ...busy, workload: 'sessions' },
   { workload: 'restores' },
   { ...busy, workload: 'mix' },

@@ -9,12 +9,14 @@ import { leaseFaults } from './lease-faults.ts';
 import { networkFaults } from './network-faults.ts';
 import { operationFaults } from './operation-faults.ts';
 import { processFaults } from './process-faults.ts';
+import { timeoutFaults } from './timeout-faults.ts';
 
 /** The others are phases of a run. */
 type RecurringKind = Exclude<FaultKind, 'lost-quorum' | 'bootstrap'>;
 
 const faults: Readonly<Record<RecurringKind, Fault>> = {
   ...networkFaults,
+  ...timeoutFaults,
   ...electionFaults,
   ...leaseFaults,
   ...processFaults,
@@ -90,6 +92,6 @@ export class Nemesis {
 /** Most faults are short, so that clients get answers between them. Some outlast several election timeouts. */
 function lengthMs(kind: FaultKind, random: Random, runMs: number): number {
   if (kind === 'sleep') return random.between(0.1, 0.7) * runMs;
-  if (kind === 'forwarding') return random.between(300, 2_500);
+  if (kind === 'forwarding' || kind === 'lag') return random.between(300, 2_500);
   return random.between(5, random.pick([50, 50, 300, 300, 1_500, 0.6 * runMs]));
 }

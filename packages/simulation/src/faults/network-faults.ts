@@ -9,6 +9,7 @@ export const networkFaults = {
   loss: ({ world }) => changeWeather(world, { lost: world.random.nemesis.pick([0.01, 0.1, 0.4]) }),
   duplication: ({ world }) => changeWeather(world, { duplicated: world.random.nemesis.pick([0.05, 0.5]) }),
   reordering: ({ world }) => changeWeather(world, { reorderMsMax: 40 }),
+  stragglers: ({ world }) => changeWeather(world, { straggling: world.random.nemesis.pick([0.05, 0.3, 0.6]) }),
   delay: ({ world }) => changeWeather(world, { delayMsMax: world.random.nemesis.pick([20, 100, 600]) }),
   unnoticed: ({ world }) => changeWeather(world, { noticed: world.random.nemesis.pick([0, 0.5]) }),
 

@@ -75,7 +75,10 @@ export class Connection {
     const { nowMs } = this.#medium.scheduler;
     const last = this.#bursts.at(-1);
     if (last?.sentAtMs === nowMs) last.packets.push(packet);
-    else this.#bursts.push({ sentAtMs: nowMs, arrivesAtMs: nowMs + this.#medium.latencyMs(), packets: [packet] });
+    else {
+      const arrivesAtMs = nowMs + this.#medium.latencyMs() + (this.#link.lagMs?.() ?? 0);
+      this.#bursts.push({ sentAtMs: nowMs, arrivesAtMs, packets: [packet] });
+    }
     if (!this.#isDelivering) this.#scheduleNext();
   }
 

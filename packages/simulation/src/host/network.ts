@@ -20,10 +20,12 @@ const KEEPALIVE_MS = [500, 15_000] as const;
 export interface Weather {
   readonly delayMsMin: number;
   readonly delayMsMax: number;
-  /** These three affect Raft messages only: see `raft-tap.ts`. */
+  /** These four affect Raft messages only: see `raft-tap.ts`. */
   readonly lost: number;
   readonly duplicated: number;
   readonly reorderMsMax: number;
+  /** That a frame, or a copy of it, is overtaken by seconds of later ones. */
+  readonly straggling: number;
   /** That a stream other than a Raft lane breaks: a join, a snapshot transfer, a peer or client request. */
   readonly streamResets: number;
   /** That the end of a process, or a cut, resets its connections. Otherwise they fall silent. */
@@ -36,6 +38,7 @@ const fairWeather: Weather = {
   lost: 0,
   duplicated: 0,
   reorderMsMax: 0,
+  straggling: 0,
   streamResets: 0,
   noticed: 1,
 };
@@ -178,6 +181,9 @@ export class Network implements Fabric {
     this.weather = fairWeather;
     this.interceptor = undefined;
     this.traps.clear();
-    for (const link of this.#links.values()) link.state = 'open';
+    for (const link of this.#links.values()) {
+      link.lagMs = undefined;
+      link.state = 'open';
+    }
   }
 }

@@ -8,6 +8,9 @@ import { describeMessages } from './describe-message.ts';
 
 type RaftTap = NonNullable<Instruments['raftTap']>;
 
+/** Longer than a node waits before it repeats a request, or campaigns again. */
+const STRAGGLER_MS_MAX = 2_500;
+
 /**
  * Shows the checker what a node sends, and loses, duplicates and reorders what it receives. Raft must tolerate all three,
  * but an ordered stream produces them only around a reconnection.
@@ -30,7 +33,7 @@ export function raftTap(
         trace.line(`n${ownId()}`, () => `to n${message.to}: ${describeMessages([message])}`);
     },
     received(from, messages, deliver) {
-      const { lost, duplicated, reorderMsMax } = network.weather;
+      const { lost, duplicated, reorderMsMax, straggling } = network.weather;
       if (network.link(machineNameOf(from) ?? name, name).state === 'lossy' || (lost > 0 && random.chance(lost))) {
         counts.lostFrames += 1;
         return;
@@ -48,6 +51,11 @@ export function raftTap(
       if (duplicated > 0 && random.chance(duplicated)) {
         counts.duplicatedFrames += 1;
         arriveLater(copyOf(messages), reorderMsMax + network.weather.delayMsMax);
+      }
+      if (straggling > 0 && random.chance(straggling)) {
+        counts.reorderedFrames += 1;
+        arriveLater(copyOf(messages), STRAGGLER_MS_MAX);
+        if (random.chance(0.5)) return;
       }
       if (reorderMsMax === 0) return arrive(messages);
       counts.reorderedFrames += 1;

@@ -25,4 +25,6 @@ export function watchAnswers(
     submitWrite(identity, code, body, timeoutMs, once('write', target), number);
   requests.submitQuery = (query, timeoutMs, target, number) =>
     submitQuery(query, timeoutMs, once('read', target), number);
+  const submitView = requests.submitView.bind(requests);
+  requests.submitView = (query, timeoutMs, target) => submitView(query, timeoutMs, once('read', target));
 }

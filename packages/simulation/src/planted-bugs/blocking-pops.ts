@@ -34,6 +34,19 @@ export const blockingPopBugs: readonly PlantedBug[] = [
     foundBy: wrongReplies,
   },
   {
+    name: 'blocked client keeps waiting after an unknown pop',
+    source: 'Jepsen: an indefinite error must be reported',
+    breaks: 'the pop of a woken client times out, and the element that it has taken is lost without an error',
+    patches: [
+      {
+        file: waiters,
+        find: 'if (!isOverload || !waiter.isBlocked) waiter.finish(reply);',
+        replace: 'if ((isRead && !isOverload) || !waiter.isBlocked) waiter.finish(reply);',
+      },
+    ],
+    foundBy: ['blocked clients are woken', 'elements are delivered or reported', ...wrongReplies],
+  },
+  {
     name: 'blocked client sleeps through a snapshot',
     source: 'a lost wake-up: a snapshot changes keys without an event for each',
     breaks: 'a node that may have missed changes does not read the keys of its blocked clients again',

@@ -53,6 +53,19 @@ export const readBugs: readonly PlantedBug[] = [
     options: aimedAt(['deposal']),
   },
   {
+    name: 'new reads join a retried ReadIndex round',
+    source: 'Raft thesis §6.4: the read index must be taken after the read has arrived',
+    breaks: 'a late response to the first attempt confirms reads that arrived after a newer write was acknowledged',
+    patches: [
+      {
+        file: 'packages/replica/src/reads/read-rounds.ts',
+        find: '    round.askedAtMs = nowMs;\n',
+        replace: '    round.askedAtMs = nowMs;\n    round.reads.push(...this.#waiting.splice(0));\n',
+      },
+    ],
+    foundBy: wrongReplies,
+  },
+  {
     name: 'lease-like stale read',
     source: 'etcd#6005, tikv#964, nebula#2723',
     breaks: 'a leader answers at once while it has heard a majority since its last look, by its own clock',

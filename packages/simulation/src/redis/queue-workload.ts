@@ -4,7 +4,7 @@ import type { Scenario } from '../workload/scenario.ts';
 import type { Random } from '../world/random.ts';
 import type { World } from '../world/world.ts';
 import { Connection } from './connection.ts';
-import type { Resp, RespClient } from './resp-client.ts';
+import { isUnknownOutcome, type Resp, type RespClient } from './resp-client.ts';
 import { connectRedis } from './simulated-socket.ts';
 import { type RedisTarget, simulatedTarget } from './simulated-target.ts';
 
@@ -12,7 +12,17 @@ const handovers = 3;
 /** After the faults have ended. */
 const wakeWithinMs = 30_000;
 
-/** Hands elements to blocked clients. Each handover has a list of its own, where no later push can hide a missed wake-up. */
+interface Pushes {
+  readonly acknowledged: readonly string[];
+  /** A push with an unknown outcome may take effect late. */
+  readonly isOrdered: boolean;
+  readonly isGivenUp: boolean;
+}
+
+/**
+ * Hands elements to blocked clients. Each handover has a list of its own, where no later push can hide a missed wake-up or
+ * a lost element.
+ */
 export class QueueWorkload implements Scenario {
   readonly #world: World;
   readonly #machines: readonly Machine[];
@@ -53,7 +63,7 @@ export class QueueWorkload implements Scenario {
     const count = random.pick([1, 1, 2, 4]);
     const isFilled = random.chance(0.2);
     let pushes = isFilled ? await this.#fill(key, count) : undefined;
-    if (pushes === 'given up') return;
+    if (pushes?.isGivenUp) return;
     const clients: RespClient[] = [];
     const pops: Promise<Resp>[] = [];
     while (clients.length < count) {
@@ -64,32 +74,56 @@ export class QueueWorkload implements Scenario {
     }
     await this.#target.sleep(random.between(0, random.pick([5, 500, 3_000])));
     pushes ??= await this.#fill(key, count);
-    if (pushes === 'given up') for (const { end } of clients) end();
+    if (pushes.isGivenUp) for (const { end } of clients) end();
     const replies = await this.#untilWoken(Promise.all(pops), `${key} on ${machine.name}`);
     for (const { end } of clients) end();
+    // A client that has closed its sending half gets no reply to a pop that found nothing.
+    const inDoubt = replies.filter((reply, at) =>
+      reply instanceof Error ? isUnknownOutcome(reply) : reply === undefined && clients[at]?.isBroken,
+    );
     if (replies.includes(null))
       throw new Violation('blocked clients are woken', `${key}: a timeout despite an element`);
     const received = replies.flatMap((reply) => (Array.isArray(reply) ? Number(reply[1]) : []));
-    if (pushes === 'in order' && received.some((element, at) => element < (received[at - 1] ?? 0))) {
+    if (pushes.isOrdered && received.some((element, at) => element < (received[at - 1] ?? 0))) {
       throw new Violation('blocked clients are served in order', `${key}: they received ${received.join(' ')}`);
     }
+    await this.#checkDelivery(key, pushes, received.map(String), inDoubt.length);
   }
 
-  /** Pushes until that many elements are acknowledged. A push with an unknown outcome may take effect late. */
-  async #fill(key: string, count: number): Promise<'in order' | 'in any order' | 'given up'> {
+  /** Each element was delivered once or is still in the list, except one for each client that was left in doubt. */
+  async #checkDelivery(key: string, pushes: Pushes, received: readonly string[], inDoubt: number): Promise<void> {
     const redis = new Connection(this.#world, this.#target);
-    let hasFailed = false;
-    for (let left = count; left > 0; ) {
-      if (this.#isOver) return 'given up';
-      const some = Math.min(left, this.#random.pick([1, 2]));
+    let left: Resp;
+    for (; !Array.isArray(left); await this.#target.sleep(50)) {
+      // Clients stop before healing only if the cluster loses data with its quorum.
+      if (this.#isOver && !this.#world.hasHealed) return;
+      const outcome = await redis.send(['LRANGE', key, '0', '-1']);
+      if (typeof outcome !== 'string') left = outcome.reply;
+    }
+    const found = [...received, ...left];
+    const missing = pushes.acknowledged.filter((element) => !found.includes(element));
+    if (missing.length <= inDoubt && new Set(found).size === found.length) return;
+    const problem = `pushed ${pushes.acknowledged}, received ${received}, left ${left}, ${inDoubt} unknown outcomes`;
+    throw new Violation('elements are delivered or reported', `${key}: ${problem}`);
+  }
+
+  /** Pushes until that many elements are acknowledged. */
+  async #fill(key: string, count: number): Promise<Pushes> {
+    const redis = new Connection(this.#world, this.#target);
+    const acknowledged: string[] = [];
+    let isOrdered = true;
+    while (acknowledged.length < count) {
+      if (this.#isOver) return { acknowledged, isOrdered: false, isGivenUp: true };
+      const some = Math.min(count - acknowledged.length, this.#random.pick([1, 2]));
       const elements = Array.from({ length: some }, () => String(this.#count++));
-      if (typeof (await redis.send(['RPUSH', key, ...elements])) !== 'string') left -= some;
+      const outcome = await redis.send(['RPUSH', key, ...elements]);
+      if (typeof outcome !== 'string' && typeof outcome.reply === 'number') acknowledged.push(...elements);
       else {
-        hasFailed = true;
+        isOrdered = false;
         await this.#target.sleep(50);
       }
     }
-    return hasFailed ? 'in any order' : 'in order';
+    return { acknowledged, isOrdered, isGivenUp: false };
   }
 
   async #untilWoken<T>(replies: Promise<T>, where: string): Promise<T> {

@@ -21,6 +21,8 @@ export function newCounts() {
     entries: 0,
     /** Computations that took virtual time. */
     stalls: 0,
+    /** Requests whose response was withheld for longer than their timeout. */
+    outages: 0,
     crashes: 0,
     stops: 0,
     /** Snapshots that a running node installed. */

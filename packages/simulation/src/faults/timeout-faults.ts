@@ -1,0 +1,80 @@
+/**
+ * Faults that outlast a timeout or a retry interval. The request or its response is late but not lost, so it meets whatever
+ * its sender has done since giving up.
+ */
+import type { Machine } from '../cluster/machine.ts';
+import type { Link } from '../host/link.ts';
+import { type Fault, installed, type Target, victim } from './fault.ts';
+
+/** Retry intervals and timeouts lie between 100 ms and 5 s. */
+const LAGS_MS = [150, 600, 1_500, 1_500, 2_500, 6_000];
+/** Longer than a Redis command waits, and than an HTTP request waits. */
+const OUTAGES_MS = [3_500, 3_500, 5_500];
+/** A command leads to about this many requests to a replica, at most. */
+const FOLLOW_UPS_MAX = 6;
+const REQUEST_WAIT_MS = 2_000;
+
+export const timeoutFaults = {
+  /**
+   * Packets to or from one node queue up, and arrive in order but ever later. Heartbeats keep arriving, so nobody starts an
+   * election, and the node acts on responses to requests that it has long since repeated.
+   */
+  lag: (target) => {
+    const { scheduler, random } = target.world;
+    const { nemesis } = random;
+    const machine = target.aim ?? nemesis.pick(target.cluster.machines.slice(0, target.world.profile.nodes));
+    const links = linksOf(target, machine, nemesis.pick(['to', 'to', 'from'] as const));
+    const [sinceMs, lagMsMax, growth] = [scheduler.nowMs, nemesis.pick(LAGS_MS), nemesis.pick([1, 3])];
+    const lagMs = (): number => Math.min(lagMsMax, growth * (scheduler.nowMs - sinceMs));
+    for (const link of links) link.lagMs = lagMs;
+    return () => {
+      for (const link of links) if (link.lagMs === lagMs) link.lagMs = undefined;
+    };
+  },
+
+  /**
+   * One of the next requests to a replica gets no response until its caller has timed out, and a write takes effect all the
+   * same. Counting requests also hits those that a node sends by itself: the pop of a woken client, the next step of a
+   * deletion, or a retry.
+   */
+  timeout: (target) => {
+    const { world, cluster } = target;
+    const { nemesis } = world.random;
+    const kind = nemesis.pick(['write', 'write', 'read'] as const);
+    const afterRequests = (count: number): void =>
+      world.triggers.wait(kind, REQUEST_WAIT_MS, (name) => {
+        if (world.hasHealed || name === undefined) return;
+        if (count > 0) return afterRequests(count - 1);
+        const machine = victim({ ...target, aim: cluster.machines.find((other) => other.name === name) });
+        if (machine !== undefined) withholdResponses(target, machine, kind);
+      });
+    afterRequests(nemesis.below(FOLLOW_UPS_MAX));
+    return undefined;
+  },
+} satisfies Record<string, Fault>;
+
+/** Forwarding to a peer must not help, so either all disks hang, or the node hears nobody. */
+function withholdResponses(target: Target, machine: Machine, kind: 'write' | 'read'): void {
+  const { scheduler, random, counts, trace } = target.world;
+  const machines = installed(target);
+  const links = linksOf(target, machine, 'to');
+  // Outages that overlap would leave no time for requests.
+  if (machines.some(({ trouble }) => trouble.isHung) || links.some(({ isBlocked }) => isBlocked)) return;
+  const hangsDisks = machines.length === 1 || (kind === 'write' && random.nemesis.chance(0.3));
+  trace.line('nemesis', () => `a ${kind} of ${machine.who} times out: ${hangsDisks ? 'disks hang' : 'it is deaf'}`);
+  counts.outages += 1;
+  if (hangsDisks) for (const { trouble } of machines) trouble.hang();
+  else for (const link of links) link.state = 'stalled';
+  scheduler.after(random.nemesis.pick(OUTAGES_MS), () => {
+    if (hangsDisks) for (const { trouble } of machines) trouble.letGo();
+    else for (const link of links) link.state = 'open';
+  });
+}
+
+/** Between the machine and the other machines. What it sends includes its responses to native clients. */
+function linksOf(target: Target, { name }: Machine, direction: 'to' | 'from'): Link[] {
+  const { network } = target.world;
+  const peers = installed(target).flatMap((other) => (other.name === name ? [] : other.name));
+  if (direction === 'to') return peers.map((peer) => network.link(peer, name));
+  return [...peers, 'client'].map((peer) => network.link(name, peer));
+}
