@@ -46,6 +46,14 @@ describe('requests of Redis', () => {
     ]);
   });
 
+  it('may be lines with any byte that Redis does not take for a separator', () => {
+    for (let byte = 1; byte < 256; byte += 1) {
+      const word = `a${String.fromCharCode(byte)}`;
+      if (!/[ \t\r\n"']/.test(word)) assert.deepEqual(read(Buffer.from(`${word} b\r\n`, 'latin1')), [[word, 'b']]);
+    }
+    assert.deepEqual(read(Buffer.from('\xa0 \v\f"a"\vb\r\n', 'latin1')), [['\xa0', 'a', 'b']]);
+  });
+
   it('that are too long are passed over, and what follows is served', () => {
     const reader = new RequestReader();
     reader.isTrusted = true;

@@ -3,14 +3,22 @@
 const doubleQuoted = /"((?:[^"\\]|\\.)*)"/s;
 /** Only a quote can be escaped here. */
 const singleQuoted = /'((?:[^'\\]|\\'|\\(?!'))*)'/;
+/** Only ASCII counts: `\s` would also match 0xA0, a byte of many UTF-8 characters. */
+const space = /[ \t-\r\0]+/;
+const leadingSpace = new RegExp(`^${space.source}`);
+/** As in Redis, a vertical tab or form feed does not end an unquoted word. The lookahead prevents backtracking. */
+const unquoted = /([^ \t\n\r\0"']*)(?![^ \t\n\r\0"'])/;
 /** Plain characters, an optional quoted part, and the space after them. No alternatives overlap, so matching is linear. */
-const word = new RegExp(String.raw`([^\s\0"']*)(?:${doubleQuoted.source}|${singleQuoted.source})?(?:[\s\0]+|$)`, 'sy');
+const word = new RegExp(
+  `${unquoted.source}(?:${doubleQuoted.source}|${singleQuoted.source})?(?:${space.source}|$)`,
+  'sy',
+);
 const escapes: Readonly<Record<string, string>> = { n: '\n', r: '\r', t: '\t', b: '\b', a: '\x07' };
 
 /** The words of a line; undefined when a quote is not closed, or something stands right behind one. */
 export function inlineWords(line: Buffer): Buffer[] | undefined {
   // Byte by byte, whatever they mean.
-  const text = line.toString('latin1').replace(/^[\s\0]+/, '');
+  const text = line.toString('latin1').replace(leadingSpace, '');
   const words: Buffer[] = [];
   word.lastIndex = 0;
   while (word.lastIndex < text.length) {
