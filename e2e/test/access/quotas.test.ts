@@ -73,4 +73,20 @@ describe('quotas, through a follower', function () {
     assert.deepEqual((await redis.keys('*')).sort(), read);
     for (const id of read) assert.equal((await native.meta(id))?.accessCount, 1);
   });
+
+  it('count a read that follows EXISTS or TTL in the same pipeline', async () => {
+    const { native, redis } = await tenant('d', { sessionsMax: 1_000, evictAfterMs: 600_000 });
+    const fields = Array.from({ length: 2_000 }, (_, i) => [`field ${i}`, 'x']).flat();
+    for (const first of ['exists', 'ttl']) {
+      const id = `d:${first}`;
+      await redis.multi().hset(id, fields).expire(id, 600).exec();
+      await redis
+        .pipeline([
+          [first, id],
+          ['type', id],
+        ])
+        .exec();
+      assert.equal((await native.meta(id))?.accessCount, 1);
+    }
+  });
 });

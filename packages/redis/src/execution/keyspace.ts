@@ -1,5 +1,5 @@
 import type { Requester } from '@holdfast/frontend';
-import type { ChangeCause, MemberChange, SessionMetadata, StateView, ViewedSession } from '@holdfast/protocol';
+import type { ChangeCause, MemberChange, SessionMetadata, StateView } from '@holdfast/protocol';
 import { collectionPageBytes, IdMap, limits, memberChangeBytes } from '@holdfast/protocol';
 import type { Publication } from '../messages/channels.ts';
 import { changedMembers } from '../protocol/limits.ts';
@@ -88,7 +88,13 @@ export class Keyspace {
   has(id: string, withData = false): boolean {
     const key = this.#key(id);
     if (key.isPresent !== undefined) return key.isPresent;
-    if (key.loaded === undefined) this.#load(id, key, withData);
+    const { loaded } = key;
+    // Loading the data is what counts as a read, also if an earlier command has loaded the metadata.
+    const lacksData = withData && loaded !== null && (loaded?.data ?? loaded?.collection) === undefined;
+    if (loaded === undefined || lacksData) {
+      key.loaded = this.view.read(id, withData);
+      this.#memory.count(key.loaded?.data?.length ?? 0);
+    }
     return key.loaded !== null;
   }
 
@@ -96,7 +102,7 @@ export class Keyspace {
     if (!this.has(id, true)) return undefined;
     const key = this.#key(id);
     const { value } = key;
-    if (value === undefined) return key.loaded?.collectionKind ?? typeOf(this.#dataOf(id, key));
+    if (value === undefined) return key.loaded?.collectionKind ?? typeOf(this.#dataOf(key));
     if (value instanceof PagedValue) return value.collection.kind;
     if (value instanceof EncodedValue) return typeOf(value.data);
     return value instanceof Map ? 'hash' : value instanceof Set ? 'set' : 'string';
@@ -284,8 +290,8 @@ export class Keyspace {
     if (!this.has(id, true)) return undefined;
     const key = this.#key(id);
     if (key.value !== undefined) return key.value;
-    const collection = key.loaded?.collectionKind && (key.loaded.collection ?? this.#load(id, key, true)?.collection);
-    key.value = collection ? new PagedValue(collection, id) : new EncodedValue(this.#dataOf(id, key));
+    const collection = key.loaded?.collection;
+    key.value = collection ? new PagedValue(collection, id) : new EncodedValue(this.#dataOf(key));
     return key.value;
   }
 
@@ -355,16 +361,10 @@ export class Keyspace {
     key.labels = undefined;
   }
 
-  #dataOf(id: string, key: Key): Uint8Array {
-    const data = key.loaded?.data ?? this.#load(id, key, true)?.data;
+  #dataOf({ loaded }: Key): Uint8Array {
+    const data = loaded?.data;
     if (data === undefined) throw new Error('a key vanished from a view of the state');
     return data;
-  }
-
-  #load(id: string, key: Key, withData: boolean): ViewedSession | null {
-    key.loaded = this.view.read(id, withData);
-    this.#memory.count(key.loaded?.data?.length ?? 0);
-    return key.loaded;
   }
 
   /** The absolute limit counts from now on, since the new session begins now. */
