@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { formatDuration } from '@holdfast/base';
 import fc from 'fast-check';
-import { parseDurationMs, parseSizeBytes } from '../src/index.ts';
+import { parseDurationMs, parseSizeBytes, parseTimeMs } from '../src/index.ts';
 
 describe('durations and sizes', () => {
   for (const [text, durationMs] of [
@@ -53,5 +53,11 @@ describe('durations and sizes', () => {
       }),
     );
     assert.deepEqual([formatDuration(90_000), formatDuration(3_600_000)], ['90s', '1h']);
+  });
+
+  it('refuse a day that the month does not have', () => {
+    for (const text of ['2027-02-31', '2027-02-29T10:00Z', '2027-04-31 23:30-05:00', '2027-01-00', '2027-13-01'])
+      assert.throws(() => parseTimeMs(text, '--at'), /is not a time/, text);
+    assert.equal(parseTimeMs('2028-02-29T23:30-05:00', '--at'), Date.UTC(2028, 2, 1, 4, 30));
   });
 });
