@@ -36,7 +36,10 @@ export class ReadyQueue {
   readonly #reject: (request: OpenRequest, error: RequestError) => void;
   readonly #shedder = new LoadShedder();
   #latencyMs = 0;
-  #fastestWriteMs: number | undefined;
+  /** The lowest latency of a write since the last one that had no queue ahead of it. */
+  #fastestWriteMs = 0;
+  /** Such a write, until its reply. Only it can raise the minimum, because the others also measure this client's own load. */
+  #unqueuedWrite: OpenRequest | undefined;
   /**
    * The limit for writes in flight, halved when a node has no room for them. The others wait here, where they can be
    * refused for certain. Sent again and again, they would take the node's time and end with an unknown outcome.
@@ -83,8 +86,10 @@ export class ReadyQueue {
     if (!reply.ok && retryRules[reply.failure.code]?.applied !== 'no') return;
     this.#shedder.served(1);
     if (request.isWrite || isQuick(request.operation)) this.#latencyMs = nowMs - request.sentAtMs;
-    if (request.isWrite && reply.ok)
-      this.#fastestWriteMs = Math.min(this.#fastestWriteMs ?? this.#latencyMs, this.#latencyMs);
+    if (!request.isWrite || !reply.ok) return;
+    const isUnqueued = request === this.#unqueuedWrite;
+    this.#fastestWriteMs = isUnqueued ? this.#latencyMs : Math.min(this.#fastestWriteMs, this.#latencyMs);
+    if (isUnqueued) this.#unqueuedWrite = undefined;
   }
 
   /**
@@ -113,6 +118,8 @@ export class ReadyQueue {
       } else if (!request.settled) held.push(request);
     }
     if (at > 0) this.#requests = at < ready.length ? held.concat(ready.slice(at)) : held;
+    if (connection.writesUnderWay < IN_FLIGHT_MIN && this.#unqueuedWrite?.settled !== false)
+      this.#unqueuedWrite = batch.find(({ isWrite }) => isWrite);
     connection.send(batch);
     for (const { timeoutMs } of late) this.#shedder.missed(timeoutMs);
     this.#refuse(late, tooLate);
@@ -122,7 +129,7 @@ export class ReadyQueue {
   #roomWhileShedding(connection: Connection): number {
     if (!this.#shedder.isShedding || this.#requests[0]?.isWrite !== true) return Number.POSITIVE_INFINITY;
     // A limit that covers less than one round trip would lower the throughput, and with it the next limit.
-    const served = this.#shedder.servedPerSample * Math.max(1, (this.#fastestWriteMs ?? 0) / sampleMs.value);
+    const served = this.#shedder.servedPerSample * Math.max(1, this.#fastestWriteMs / sampleMs.value);
     return Math.max(IN_FLIGHT_MIN, IN_FLIGHT_PER_WAITING * served) - connection.writesUnderWay;
   }
 
