@@ -14,9 +14,16 @@ Holdfast accepts the commands below, grouped by the [permission](../operating/ac
 require. Any other command returns an error. See also the
 [differences from Redis](../using/redis.md#differences-from-redis).
 
-Administrative commands support only some subcommands. \`CLUSTER\`, \`READONLY\` and \`READWRITE\` report that cluster mode
-is disabled. \`FUNCTION\` accepts only \`LIST\` and \`FLUSH\`, and no functions can be loaded. \`CLIENT\` includes
-\`TRACKING\`, \`CACHING\`, \`GETREDIR\` and \`TRACKINGINFO\` for [client-side caching](../using/redis-caching.md).
+Administrative commands support only some subcommands. \`CLUSTER\` reports that cluster mode is disabled.
+\`FUNCTION\` accepts only \`LIST\` and \`FLUSH\`, and no functions can be loaded. \`CLIENT\` includes \`TRACKING\`,
+\`CACHING\`, \`GETREDIR\` and \`TRACKINGINFO\` for [client-side caching](../using/redis-caching.md). Libraries can send
+\`READONLY\`, \`READWRITE\` and \`CLIENT CAPA\`, \`NO-EVICT\` or \`NO-TOUCH\` when they connect. These are accepted and change
+nothing, because every node serves reads and writes.
+
+For locks, \`SET\` and \`DELEX\` accept the conditions \`IFEQ\` and \`IFNE\` of Redis 8, and \`DELIFEQ\` works as in Valkey 9.
+For example, \`DELEX lock IFEQ owner\` releases a lock only if it still holds the value \`owner\`. The conditions \`IFDEQ\`
+and \`IFDNE\`, which compare digests, are not supported. During an upgrade, these conditions and \`MSETEX\` are refused
+while the leader runs a release that lacks them.
 `;
 
 const collections = `## Collections

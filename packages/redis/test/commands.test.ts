@@ -142,4 +142,62 @@ describe('a command of Redis', () => {
     assert.match(await wire.ask('CLIENT LIST\r\nECHO end\r\n', 'end\r\n'), new RegExp(` laddr=${laddr} `));
     assert.equal(await wire.ask(`CLIENT KILL LADDR ${laddr} SKIPME yes\r\n`, '\r\n'), ':0\r\n');
   });
+
+  it('SET with IFEQ or IFNE compares the current value', async () => {
+    assert.equal(await say('SET cas a IFEQ x', 'SET cas a IFEQ x GET', 'SET cas a IFNE x'), '$-1 $-1 +OK');
+    assert.equal(await say('SET cas b IFEQ x', 'SET cas b IFNE a GET', 'GET cas'), '$-1 $1 a $1 a');
+    assert.equal(await say('SET cas nx EX 100 IFEQ a GET', 'SET cas c IFEQ nx KEEPTTL', 'TTL cas'), '$1 a +OK :100');
+    for (const options of ['IFEQ', 'IFEQ c NX', 'XX IFNE x', 'IFEQ c IFEQ c', 'IFEQ c IFNE x'])
+      assert.equal(await say(`SET cas d ${options}`), '-ERR syntax error', options);
+    assert.match(await say('RPUSH cas-list a', 'SET cas-list b IFNE a', 'TYPE cas-list'), /-WRONGTYPE .* \+list$/);
+  });
+
+  it('DELIFEQ and DELEX release a lock only for its owner', async () => {
+    assert.equal(await say('SET lock a', 'DELIFEQ lock b', 'DELIFEQ lock a', 'DELIFEQ lock a'), '+OK :0 :1 :0');
+    assert.equal(
+      await say('SET lock a', 'DELEX lock IFEQ b', 'DELEX lock IFNE a', 'DELEX lock ifeq a'),
+      '+OK :0 :0 :1',
+    );
+    assert.equal(await say('DELEX lock IFNE a', 'SET lock a', 'DELEX lock IFNE b'), ':0 +OK :1');
+    assert.match(await say('SADD lock a', 'DELIFEQ lock a', 'DELEX lock IFNE a'), /^:1( -WRONGTYPE [^-]*){2}$/);
+    assert.match(await say('DELEX lock IFEQ', 'DELEX lock NX a', 'DELEX lock'), /^(-ERR [^-]*){2} :1$/);
+  });
+
+  it('MSETEX sets all keys with one TTL, or none', async () => {
+    assert.equal(await say('MSETEX 2 m:a 1 m:b 2 XX', 'MSETEX 2 m:a 1 m:b 2 EX 100 NX', 'TTL m:b'), ':0 :1 :100');
+    assert.equal(await say('MSETEX 2 m:a 3 m:c 3 NX', 'MSETEX 2 m:a 3 m:c 3 XX', 'EXISTS m:c'), ':0 :0 :0');
+    assert.equal(await say('MSETEX 2 m:a 3 m:a 4 XX KEEPTTL', 'GET m:a', 'TTL m:a'), ':1 $1 4 :100');
+    assert.equal(await say('MSETEX 1 m:a 5', 'TTL m:a', 'MSETEX 1 m:a 6 PXAT 1', 'EXISTS m:a'), ':1 :-1 :1 :0');
+    assert.equal(await say('COMMAND GETKEYS MSETEX 2 a 1 b 2 EX 1'), '*2 $1 a $1 b');
+    for (const count of ['0', '-1', 'x', '99999999999'])
+      assert.equal(await say(`MSETEX ${count} m:a 1`), '-ERR invalid numkeys value or out of range');
+    for (const rest of ['2 m:a 1', '2 m:a 1 m:b', '1 m:a 1 GET', '1 m:a 1 NX XX', '1 m:a 1 IFEQ 1'])
+      assert.equal(await say(`MSETEX ${rest}`, 'EXISTS m:a'), '-ERR syntax error :0', rest);
+  });
+
+  it('says what is unsupported about field expiry and digests', async () => {
+    const names = 'HSETEX HGETEX HEXPIRE HPEXPIRE HEXPIREAT HPEXPIREAT HEXPIRETIME HPEXPIRETIME HTTL HPTTL HPERSIST';
+    for (const name of names.split(' ')) assert.match(await say(`${name} h`), /does not support hash field expiry/);
+    for (const line of ['DIGEST k', 'SET k v IFDEQ 0', 'DELEX k IFDNE 0'])
+      assert.match(await say(line), /does not support digests/);
+  });
+
+  it('accepts every expiry time that Redis accepts, and shortens it to 100 years', async () => {
+    const limitS = 100 * 365 * 86_400;
+    for (const line of ['PEXPIREAT far 9223372036854775807', 'EXPIREAT far 9223372036854775'])
+      assert.match(await say('SET far v', 'MULTI', line, 'TTL far', 'EXEC'), new RegExp(`:1 :${limitS}$`));
+    assert.equal(await say('SET far v PXAT 9223372036854775807', 'PEXPIRE far -9223372036854775808'), '+OK :1');
+    for (const line of [
+      'EXPIREAT far 9223372036854776',
+      'EXPIRE far -9223372036854776',
+      'PEXPIRE far 9223372036854775807',
+    ])
+      assert.match(await say(line), /^-ERR invalid expire time/);
+  });
+
+  it('accepts what client libraries can send when they connect', async () => {
+    const lines = ['CLIENT CAPA redirect', 'READONLY', 'READWRITE', 'CLIENT NO-TOUCH ON', 'CLIENT NO-EVICT ON'];
+    for (const line of lines) assert.equal(await say(line), '+OK', line);
+    assert.equal(await say('CLUSTER SLOTS'), '-ERR This instance has cluster support disabled');
+  });
 });

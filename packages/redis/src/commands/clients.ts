@@ -27,6 +27,8 @@ const subcommands: Readonly<Record<string, readonly [arity: number, run: Subcomm
   getredir: [2, redirectIdOf],
   trackinginfo: [2, trackingInfo],
   maint_notifications: [-3, askForMoving],
+  // Every node accepts writes, so no client is ever redirected.
+  capa: [-3, () => ok],
   // Nothing is evicted, and reading a key never makes it live longer.
   'no-evict': [3, () => ok],
   'no-touch': [3, () => ok],

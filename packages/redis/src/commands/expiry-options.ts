@@ -1,7 +1,8 @@
 /** Times at which keys end, as options and arguments tell them. */
-import type { StateView } from '@holdfast/protocol';
+import { limits, type StateView } from '@holdfast/protocol';
 import { ReplyError } from '../protocol/reply.ts';
 import type { Call } from './call.ts';
+import { integerMax, integerMin } from './numbers-in-text.ts';
 
 /** How a time is told: in seconds or milliseconds, from now on or since 1970. */
 export interface TimeUnit {
@@ -18,18 +19,15 @@ export const units = {
 
 type Now = Pick<StateView, 'nowMs' | 'wallOffsetMs'>;
 
-/** Beyond it Redis cannot count. */
-const timeMsMax = 2 ** 63;
-
 /**
- * The log time that an argument stands for.
- * @throws {ReplyError}
+ * The log time that an argument stands for. A time beyond the longest TTL is shortened to that.
+ * @throws {ReplyError} for a time that does not fit 64 bits, as in Redis
  */
 export function timeIn(call: Call, at: number, unit: TimeUnit, { nowMs, wallOffsetMs }: Now): number {
-  const told = Number(call.integer(at)) * unit.ms;
-  const timeMs = unit.isAbsolute ? told : nowMs + wallOffsetMs + told;
-  if (Math.abs(told) >= timeMsMax || timeMs >= timeMsMax) throw invalidTime(call);
-  return timeMs - wallOffsetMs;
+  const givenMs = call.integer(at) * BigInt(unit.ms);
+  const timeMs = unit.isAbsolute ? givenMs : BigInt(Math.floor(nowMs + wallOffsetMs)) + givenMs;
+  if (givenMs < integerMin || timeMs > integerMax) throw invalidTime(call);
+  return Math.min(Number(givenMs) + (unit.isAbsolute ? -wallOffsetMs : nowMs), nowMs + limits.ttlMsMax);
 }
 
 /** @throws {ReplyError} also for a time that is not above 0, which those who store a value refuse */

@@ -108,8 +108,9 @@ export const server: readonly ConnectionCommand[] = [
     run: config,
   },
   { ...one, name: 'cluster', arity: -2, run: cluster },
-  { ...one, name: 'readonly', arity: 1, run: cluster },
-  { ...one, name: 'readwrite', arity: 1, run: cluster },
+  // As in Valkey, clients may declare this without cluster mode. Reads stay linearizable.
+  { ...one, name: 'readonly', arity: 1, run: () => ok },
+  { ...one, name: 'readwrite', arity: 1, run: () => ok },
   { ...one, name: 'function', subcommandAccess: new Map([['flush', 'admin']]), arity: -2, run: functions },
   { ...one, name: 'role', arity: 1, run: role },
   { ...one, name: 'time', arity: 1, run: ({ port }) => timeReply(port.backend.timeMs) },

@@ -8,37 +8,19 @@ import { type Call, type KeyCommand, readsKey, writesKey, wrongArity } from './c
 import { mapKeys } from './collections/work-limit.ts';
 import { positiveTimeIn, syntaxError, type TimeUnit, units } from './expiry-options.ts';
 import { setMany } from './many-keys.ts';
+import { integerIn } from './numbers-in-text.ts';
+import { comparisonWords, expiryWords, type OptionGroups, StringOptions } from './string-options.ts';
 
 const empty = Buffer.alloc(0);
 /** Longer strings are refused when they are written; no memory is taken for them before. */
 const lengthMax = limits.valueBytesMax;
 
-interface SetOptions {
-  readonly expiry: { readonly unit: TimeUnit; readonly at: number } | undefined;
-  readonly words: ReadonlySet<string>;
-}
-
-/** Words that may stand behind the value, and those that exclude each other. */
-const setWords: readonly (readonly string[])[] = [['NX', 'XX'], ['GET'], ['KEEPTTL', 'EX', 'PX', 'EXAT', 'PXAT']];
-const getexWords: readonly (readonly string[])[] = [['PERSIST', 'EX', 'PX', 'EXAT', 'PXAT']];
-
-function optionsOf(call: Call, from: number, groups: readonly (readonly string[])[]): SetOptions {
-  const words = new Set<string>();
-  let expiry: SetOptions['expiry'];
-  for (let at = from; at < call.args.length; at += 1) {
-    const word = call.word(at);
-    const group = groups.find((each) => each.includes(word));
-    if (group === undefined || group.some((other) => other !== word && words.has(other)))
-      throw new ReplyError(syntaxError);
-    words.add(word);
-    const unit = (units as Readonly<Record<string, TimeUnit>>)[word];
-    if (unit === undefined) continue;
-    at += 1;
-    if (expiry !== undefined || at >= call.args.length) throw new ReplyError(syntaxError);
-    expiry = { unit, at };
-  }
-  return { expiry, words };
-}
+const setWords: OptionGroups = [['NX', 'XX', ...comparisonWords], ['GET'], ['KEEPTTL', ...expiryWords]];
+const msetexWords: OptionGroups = [
+  ['NX', 'XX'],
+  ['KEEPTTL', ...expiryWords],
+];
+const getexWords: OptionGroups = [['PERSIST', ...expiryWords]];
 
 function set(keyspace: Keyspace, call: Call): Reply {
   const { key } = call;
@@ -47,14 +29,13 @@ function set(keyspace: Keyspace, call: Call): Reply {
     keyspace.set(key, value, null);
     return ok;
   }
-  const { expiry, words } = optionsOf(call, 3, setWords);
-  const expiresAt = expiry === undefined ? null : positiveTimeIn(call, expiry.at, expiry.unit, keyspace.view);
-  const isGet = words.has('GET');
+  const options = new StringOptions(keyspace, call, 3, setWords);
+  const isGet = options.has('GET');
   const before = isGet ? (keyspace.string(key) ?? null) : null;
-  const isRefused = (words.has('NX') && keyspace.has(key)) || (words.has('XX') && !keyspace.has(key));
-  if (!isRefused) keyspace.set(key, value, words.has('KEEPTTL') ? undefined : expiresAt);
+  const isAllowed = options.allows(keyspace, key);
+  if (isAllowed) keyspace.set(key, value, options.expiresAt);
   if (isGet) return before;
-  return isRefused ? null : ok;
+  return isAllowed ? ok : null;
 }
 
 function plainSet(call: Call): Call['plainSet'] {
@@ -88,11 +69,11 @@ function setWithTime(unit: TimeUnit): KeyCommand['run'] {
 }
 
 function getex(keyspace: Keyspace, call: Call): Reply {
-  const { expiry, words } = optionsOf(call, 2, getexWords);
-  const expiresAt = expiry === undefined ? null : positiveTimeIn(call, expiry.at, expiry.unit, keyspace.view);
+  const options = new StringOptions(keyspace, call, 2, getexWords);
+  const expiresAt = options.expiresAt ?? null;
   const value = keyspace.string(call.key);
   if (value === undefined) return null;
-  if (expiry !== undefined || (words.has('PERSIST') && keyspace.expiresAt(call.key) !== null)) {
+  if (expiresAt !== null || (options.has('PERSIST') && keyspace.expiresAt(call.key) !== null)) {
     keyspace.expire(call.key, expiresAt);
   }
   return value;
@@ -110,6 +91,15 @@ function getdel(keyspace: Keyspace, call: Call): Reply {
   return value;
 }
 
+function delifeq(keyspace: Keyspace, call: Call): Reply {
+  return keyspace.string(call.key)?.equals(call.bytes(2)) === true && keyspace.delete(call.key) ? 1 : 0;
+}
+
+function delex(keyspace: Keyspace, call: Call): Reply {
+  const options = new StringOptions(keyspace, call, 2, [comparisonWords]);
+  return options.allows(keyspace, call.key) && keyspace.delete(call.key) ? 1 : 0;
+}
+
 function mget(keyspace: Keyspace, call: Call): Reply {
   return mapKeys(keyspace, call, (key) => (keyspace.typeOf(key) === 'string' ? (keyspace.string(key) ?? null) : null));
 }
@@ -125,6 +115,22 @@ function msetnx(keyspace: Keyspace, call: Call): Reply {
   // All are looked at: what is read must be read together.
   if (call.keys.filter((key) => keyspace.has(key)).length > 0) return 0;
   mset(keyspace, call);
+  return 1;
+}
+
+/** The positions of the keys of MSETEX. There are none if the arguments do not match their count. */
+function pairedKeys(args: readonly Buffer[]): readonly number[] {
+  const count = Number(integerIn(args[1] ?? empty) ?? 0);
+  return 2 + count * 2 <= args.length ? Array.from({ length: count }, (_, i) => 2 + i * 2) : [];
+}
+
+function msetex(keyspace: Keyspace, call: Call): Reply {
+  const count = integerIn(call.bytes(1)) ?? 0n;
+  if (count < 1n || count >= 2n ** 31n) throw new ReplyError('ERR invalid numkeys value or out of range');
+  if (call.keys.length === 0) throw new ReplyError(syntaxError);
+  const options = new StringOptions(keyspace, call, 2 + call.keys.length * 2, msetexWords);
+  if (!call.keys.every((key) => options.allows(keyspace, key))) return 0;
+  for (const [i, key] of call.keys.entries()) keyspace.set(key, call.bytes(3 + i * 2), options.expiresAt);
   return 1;
 }
 
@@ -174,10 +180,13 @@ export const strings: readonly KeyCommand[] = [
   { ...writesKey, name: 'setnx', arity: 3, run: setnx },
   { ...writesKey, name: 'getset', arity: 3, run: getset },
   { ...writesKey, name: 'getdel', arity: 2, run: getdel },
+  { ...writesKey, name: 'delifeq', arity: 3, run: delifeq },
+  { ...writesKey, name: 'delex', arity: -2, run: delex },
   { ...writesKey, name: 'getex', arity: -2, run: getex },
   { ...readsKey, name: 'mget', arity: -2, keys: [1, -1, 1], run: mget },
   { ...writesKey, name: 'mset', arity: -3, keys: [1, -1, 2], run: mset, inParts: setMany },
   { ...writesKey, name: 'msetnx', arity: -3, keys: [1, -1, 2], run: msetnx },
+  { ...writesKey, name: 'msetex', arity: -4, keys: [1, 0, 1], movableKeys: pairedKeys, run: msetex },
   { ...writesKey, name: 'append', arity: 3, run: append },
   { ...readsKey, name: 'strlen', arity: 2, run: strlen },
   { ...readsKey, name: 'getrange', arity: 4, run: getrange },

@@ -104,7 +104,6 @@ function operationsOn(id: string, key: Key, view: StateView, writer: ValueWriter
     const isTransient = key.isValueChanged && view.read(id, false) === null;
     return isTransient ? [storeCommand(id, encodeValue(Buffer.alloc(0)), {}), remove] : [remove];
   }
-  // A time beyond the limit means for ever.
   const ttlMs = expiresAt === null ? null : Math.min(expiresAt - view.nowMs, limits.ttlMsMax);
   if (key.isValueChanged && value !== undefined) {
     const effect = writer.effectOf(value, (data) => {

@@ -1,0 +1,52 @@
+/** The options of SET and the commands that share them. */
+import type { Keyspace } from '../execution/keyspace.ts';
+import { ReplyError } from '../protocol/reply.ts';
+import type { Call } from './call.ts';
+import { positiveTimeIn, syntaxError, type TimeUnit, units } from './expiry-options.ts';
+import { unsupportedDigests } from './unsupported.ts';
+
+/** The options that a command accepts. The options of one group exclude each other. */
+export type OptionGroups = readonly (readonly string[])[];
+
+export const expiryWords: readonly string[] = Object.keys(units);
+/** Each is followed by the value, or the digest, to compare with. */
+export const comparisonWords: readonly string[] = ['IFEQ', 'IFNE', 'IFDEQ', 'IFDNE'];
+
+export class StringOptions {
+  /** In log time. Null: the key never expires. Undefined: it keeps its expiry, as `KEEPTTL` asks. */
+  readonly expiresAt: number | null | undefined;
+  readonly #words = new Set<string>();
+  #operand: Buffer | undefined;
+
+  /** Parses the arguments from the position `from` on. @throws {ReplyError} */
+  constructor(keyspace: Keyspace, call: Call, from: number, groups: OptionGroups) {
+    let expiry: { readonly unit: TimeUnit; readonly at: number } | undefined;
+    for (let at = from; at < call.args.length; at += 1) {
+      const word = call.word(at);
+      const group = groups.find((each) => each.includes(word));
+      if (group === undefined || group.some((other) => other !== word && this.has(other)))
+        throw new ReplyError(syntaxError);
+      this.#words.add(word);
+      const unit = (units as Readonly<Record<string, TimeUnit>>)[word];
+      if (unit === undefined && !comparisonWords.includes(word)) continue;
+      at += 1;
+      if (at >= call.args.length) throw new ReplyError(syntaxError);
+      if (unit !== undefined) expiry = { unit, at };
+      else if (this.#operand === undefined) this.#operand = call.bytes(at);
+      else throw new ReplyError(syntaxError);
+    }
+    if (this.has('IFDEQ') || this.has('IFDNE')) throw new ReplyError(`${syntaxError} ${unsupportedDigests}`);
+    if (expiry !== undefined) this.expiresAt = positiveTimeIn(call, expiry.at, expiry.unit, keyspace.view);
+    else this.expiresAt = this.has('KEEPTTL') ? undefined : null;
+  }
+
+  has(word: string): boolean {
+    return this.#words.has(word);
+  }
+
+  /** Whether the key meets the condition, if there is one. @throws {ReplyError} WRONGTYPE for a comparison */
+  allows(keyspace: Keyspace, key: string): boolean {
+    if (this.#operand !== undefined) return (keyspace.string(key)?.equals(this.#operand) ?? false) === this.has('IFEQ');
+    return this.has('NX') ? !keyspace.has(key) : !this.has('XX') || keyspace.has(key);
+  }
+}
