@@ -129,7 +129,7 @@ export const catalog: Readonly<Record<string, SizedProof | ProgramProof>> = {
     requires: 'DIR',
   },
   upgrade: {
-    does: 'Upgrades from 0.3.0, built in DIR, at versions 4 and 3: holds, catches up, rolls back and switches, under load.',
+    does: 'Upgrades from 0.4.0, built in DIR, at versions 5, 4 and 3: holds, catches up, rolls back and switches, under load.',
     passesIf: 'no acknowledged native or Redis write is lost, and the replicas agree after every restart',
     minutes: 4,
     program: 'e2e/src/upgrade/main.ts',

@@ -10,7 +10,7 @@ import { freePort } from '../free-port.ts';
 import { print } from '../proofs/telling.ts';
 import { sleep, until } from '../waiting.ts';
 import { RedisWriter } from './redis-writer.ts';
-import { hasListeners, hasRowLayout, isPrevious, released, releasedClient, runReleased } from './release.ts';
+import { hasListeners, hasPeerProtocol, hasRowLayout, released, releasedClient, runReleased } from './release.ts';
 
 const TIMEOUT_MS = 60_000;
 const SESSIONS = 2_000;
@@ -33,13 +33,13 @@ const redis = hasListeners ? new RedisWriter([...redisAddresses.values()]) : und
 await until('Redis writes are acknowledged', async () => redis === undefined || redis.streak >= 200, TIMEOUT_MS);
 await redis?.stop();
 
-if (!isPrevious) await refusesRunningCluster();
+if (!hasPeerProtocol) await refusesRunningCluster();
 await Promise.all([n1.stop(), n2.kill(), n3.stop()]);
 await Promise.all([start(n1), start(n2)]);
 await waitsForLastMember();
 await start(n3);
 for (const node of [n1, n2, n3])
-  await until('the switch is logged', async () => /switched to state machine version 5/.test(node.stderr), TIMEOUT_MS);
+  await until('the switch is logged', async () => /switched to state machine version 6/.test(node.stderr), TIMEOUT_MS);
 // A node that could not read its directory would have rejoined under a new id.
 assert.deepEqual(JSON.parse(await run('members', '--json')), JSON.parse(members));
 for (const { stderr } of [n1, n2, n3]) assert.doesNotMatch(stderr, /damaged|rebuilding/);
@@ -123,7 +123,7 @@ async function waitsForLastMember(): Promise<void> {
   const status = async () => (await holdfast(['status', '--node', n1.address])).stderr;
   await until('status names the member', async () => /upgrade is waiting for n3/.test(await status()), TIMEOUT_MS);
   assert.deepEqual(await contentsOf(n1.address), expected);
-  if (isPrevious) return;
+  if (hasPeerProtocol) return;
   if (hasRowLayout) {
     await until('the log names the member', async () => /upgrade is waiting for n3/.test(n2.stderr), TIMEOUT_MS);
     const client = new Redis(`redis://${redisAddresses.get(n1)}`);
@@ -170,7 +170,7 @@ async function servesReleasedClients(): Promise<void> {
 }
 
 async function refusesReleasedJoiner(): Promise<void> {
-  const refusal = isPrevious ? /ended with exit 1.*a newer release/s : /ended with exit 1.*too old to join/s;
+  const refusal = hasPeerProtocol ? /ended with exit 1.*a newer release/s : /ended with exit 1.*too old to join/s;
   await assert.rejects(joinCluster(await newNode('late'), released), refusal);
   assert.deepEqual(JSON.parse(await run('members', '--json')), JSON.parse(members));
   print('join: a node of the release is refused, and leaves no member behind');

@@ -1,6 +1,6 @@
 /**
- * A held rolling upgrade, a rollback, a second upgrade and the switch, all under load. The part `v4` starts from the
- * previous release's state machine version, and `v3` from a cluster that it holds at the one before.
+ * A held rolling upgrade, a rollback, a second upgrade and the switch, all under load. The part `v5` starts from the
+ * previous release's state machine version, and `v4` and `v3` from clusters that it holds at earlier ones.
  */
 import assert from 'node:assert/strict';
 import { rename } from 'node:fs/promises';
@@ -15,12 +15,13 @@ import { LoadedCluster, TIMEOUT_MS } from './loaded-cluster.ts';
 import { isPrevious, released } from './release.ts';
 
 const HOLD = ['--hold-upgrade'];
-/** No release after 0.2.0 bootstraps a cluster at version 3. */
-const secondRelease = new URL('../../../packages/backup/test/fixtures/second-release.json.br', import.meta.url);
+/** A release bootstraps a cluster only at its own version, so earlier versions begin with a directory of their release. */
+const fixtures = { 3: 'second-release', 4: 'third-release' } as const;
 
-assert.ok(isPrevious, 'only version 0.3.0 can be upgraded node by node: use the stress test full-stop');
+assert.ok(isPrevious, 'only version 0.4.0 can be upgraded node by node: use the stress test full-stop');
 const parts: Readonly<Record<string, () => Promise<void>>> = {
   bootstrap: bootstrapsBesideRelease,
+  v5: () => upgradesFrom(5),
   v4: () => upgradesFrom(4),
   v3: () => upgradesFrom(3),
 };
@@ -47,17 +48,18 @@ async function bootstrapsBesideRelease(): Promise<void> {
       await node.start(flags(i));
     }
     const status = async () => (await holdfast(['status', '--node', addresses.join(',')])).stderr;
-    await until('the hold is reported', async () => /held at state machine version 4/.test(await status()), TIMEOUT_MS);
+    await until('the hold is reported', async () => /held at state machine version 5/.test(await status()), TIMEOUT_MS);
     for (const { stderr } of mixed.nodes) assert.doesNotMatch(stderr, /switched to/);
   }
-  print('bootstrap: clusters of both releases start at version 4, and a founder holds them there');
+  print('bootstrap: clusters of both releases start at version 5, and a founder holds them there');
 }
 
-async function upgradesFrom(version: 3 | 4): Promise<void> {
+async function upgradesFrom(version: 3 | 4 | 5): Promise<void> {
   await using processes = await ClusterProcess.start(0);
-  const oldFlags = version === 3 ? HOLD : [];
-  if (version === 3) {
-    await unpackArchive(secondRelease, processes.directory);
+  const oldFlags = version < 5 ? HOLD : [];
+  if (version !== 5) {
+    const archive = new URL(`../../../packages/backup/test/fixtures/${fixtures[version]}.json.br`, import.meta.url);
+    await unpackArchive(archive, processes.directory);
     await rename(join(processes.directory, 'plain'), join(processes.directory, 'n1'));
   }
   await using cluster = await LoadedCluster.start(processes, oldFlags, released);
@@ -75,7 +77,7 @@ async function upgradesFrom(version: 3 | 4): Promise<void> {
       const { code, stderr } = await holdfast(['downgrade', '--data', node.dataDirectory]);
       assert.equal(code, 0, stderr);
       assert.match(stderr, new RegExp(`at state machine version ${version};`));
-      assert.equal(stderr.includes('--hold-upgrade'), version === 3);
+      assert.equal(stderr.includes('--hold-upgrade'), version < 5);
     }
     await cluster.start(node, flags, executable);
     // Both releases lead a mixed cluster, and compute the same state.
@@ -105,7 +107,7 @@ async function upgradesFrom(version: 3 | 4): Promise<void> {
   for (const node of [n1, n2, n3])
     await until(
       'the switch is logged',
-      async () => /switched to state machine version 5/.test(node.stderr),
+      async () => /switched to state machine version 6/.test(node.stderr),
       TIMEOUT_MS,
     );
   assert.equal(await isHeld(), false);
@@ -113,7 +115,7 @@ async function upgradesFrom(version: 3 | 4): Promise<void> {
 
   await n1.stop();
   assert.match((await holdfast(['downgrade', '--data', n1.dataDirectory])).stderr, /has switched/);
-  await assert.rejects(cluster.start(n1, [], released), /ended with exit 1.*version 5/s);
+  await assert.rejects(cluster.start(n1, [], released), /ended with exit 1.*version 6/s);
   await cluster.start(n1, []);
   await cluster.run('check');
   await verify('rollback refused after the switch, and check passes');

@@ -1,6 +1,6 @@
 /** The built clone of a release that the first argument names. */
 import assert from 'node:assert/strict';
-import { existsSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import type { Client } from '@holdfast/client';
@@ -14,13 +14,17 @@ export const released = commandIn(clone);
 export const hasListeners = existsSync(resolve(clone, 'packages/redis'));
 /** The engine of version 0.1.0 must be converted. */
 export const hasRowLayout = !existsSync(resolve(clone, 'packages/sessions/src/blocks'));
-/** It is 0.3.0, the only release that runs beside this one. */
-export const isPrevious = existsSync(resolve(clone, 'packages/node/src/rpc/legacy.ts'));
 
 if (process.argv[2] === undefined || !existsSync(released)) {
   console.error('the first argument must be the directory of a built clone of a release');
   process.exit(2);
 }
+
+const { version } = JSON.parse(readFileSync(resolve(clone, 'package.json'), 'utf8'));
+/** The release from which a rolling upgrade is supported. */
+export const isPrevious = version === '0.4.0';
+/** Nodes of earlier releases cannot talk to this one, and are refused. */
+export const hasPeerProtocol = isPrevious || version === '0.3.0';
 
 /** Runs a command of the release, which must succeed. @returns its output */
 export async function runReleased(...args: string[]): Promise<string> {

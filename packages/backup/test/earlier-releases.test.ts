@@ -18,6 +18,7 @@ const releases = [
   { name: 'first', heldVersion: 3 },
   { name: 'second', heldVersion: 3 },
   { name: 'third', heldVersion: 4 },
+  { name: 'fourth', heldVersion: 5 },
 ] as const;
 
 for (const { name, heldVersion } of releases) {
@@ -57,7 +58,7 @@ for (const { name, heldVersion } of releases) {
 
         const node = await start(kind, keys);
         await checkLast(node);
-        if (name === 'third') await assert.rejects(node.client().store('q:2', 1), { code: 'QUOTA_EXCEEDED' });
+        if (heldVersion >= 4) await assert.rejects(node.client().store('q:2', 1), { code: 'QUOTA_EXCEEDED' });
         const backup = join(directory, `backup-${kind}`);
         await restoreBackup(node.client(), backup, { ...keys, mode: 'replace', toRevision: 4, includeDeleted: true });
         assert.deepEqual(await dataOf(node, 'gone', 'counter', 'bob'), [1, { n: 1 }, undefined]);
