@@ -239,6 +239,9 @@ importers:
       '@holdfast/protocol':
         specifier: workspace:*
         version: link:../protocol
+      '@holdfast/proxy':
+        specifier: workspace:*
+        version: link:../proxy
       '@holdfast/redis-import':
         specifier: workspace:*
         version: link:../redis-import
@@ -510,6 +513,36 @@ importers:
       fast-check:
         specifier: 4.10.2
         version: 4.10.2
+
+  packages/proxy:
+    dependencies:
+      '@holdfast/base':
+        specifier: workspace:*
+        version: link:../base
+      '@holdfast/client':
+        specifier: workspace:*
+        version: link:../client
+      '@holdfast/frontend':
+        specifier: workspace:*
+        version: link:../frontend
+      '@holdfast/http':
+        specifier: workspace:*
+        version: link:../http
+      '@holdfast/monitoring':
+        specifier: workspace:*
+        version: link:../monitoring
+      '@holdfast/node':
+        specifier: workspace:*
+        version: link:../node
+      '@holdfast/protocol':
+        specifier: workspace:*
+        version: link:../protocol
+      '@holdfast/redis':
+        specifier: workspace:*
+        version: link:../redis
+      '@holdfast/transport':
+        specifier: workspace:*
+        version: link:../transport
 
   packages/raft:
     devDependencies:

@@ -24,6 +24,12 @@ export const commandTable: readonly CommandEntry[] = [
     load: async (io) => (await import('./commands/dev.ts')).devCommand(io),
   },
   {
+    name: 'proxy',
+    summary: 'run a Redis proxy that survives node failures',
+    elsewhere: ['sidecar', 'gateway'],
+    load: async (io) => (await import('./commands/proxy.ts')).proxyCommand(io),
+  },
+  {
     name: 'store',
     summary: 'create or replace a session',
     elsewhere: ['set', 'put', 'write', 'create', 'add', 'insert'],

@@ -19,7 +19,13 @@ interface AbandonedWrite {
  * write, and from then on the cluster refuses the write.
  */
 export class AbandonedWrites {
+  readonly #fencesAll: boolean;
   #writes: AbandonedWrite[] = [];
+
+  /** @param fencesAll every new write gives up all abandoned ones, because the writes of a proxy hide their keys */
+  constructor(fencesAll = false) {
+    this.#fencesAll = fencesAll;
+  }
 
   add(request: OpenRequest): void {
     const { identity, sequence, operation } = request;
@@ -37,6 +43,10 @@ export class AbandonedWrites {
    */
   fence(request: OpenRequest, identity: Identity): boolean {
     if (this.#writes.length === 0) return true;
+    if (this.#fencesAll) {
+      this.#prune(identity);
+      return this.#writes.every(({ sequence }) => identity.giveUpThrough(sequence));
+    }
     const { operation } = request;
     if (operation !== 'txn' && operation !== 'regenerate' && !isDeletion(operation)) return true;
     this.#prune(identity);

@@ -76,6 +76,11 @@ export class Client extends Operations implements AsyncDisposable {
     return this.#dispatcher.time.wallOffsetMs;
   }
 
+  /** The addresses that were given, and those of the members that the client has discovered. */
+  get knownNodes(): readonly string[] {
+    return this.#dispatcher.known.nodes;
+  }
+
   protected submit(
     request: Request,
     options: RequestOptions,
@@ -99,7 +104,8 @@ export class Client extends Operations implements AsyncDisposable {
       checkCommand(request);
       const body = encodeCommandBody(request);
       const keptBytesMax = keptBytesMaxOf(request);
-      return new OpenRequest(request.type, body, idsOf(request), timeoutMs, read, absentAsUndefined, keptBytesMax);
+      const ids = this.#settings.proxy === undefined ? idsOf(request) : [];
+      return new OpenRequest(request.type, body, ids, timeoutMs, read, absentAsUndefined, keptBytesMax);
     }
     checkQuery(request);
     return new OpenRequest(request.type, encodeQuery(request), readIds(request), timeoutMs, read, absentAsUndefined, 0);

@@ -3,6 +3,7 @@ import {
   decodeErrorFrame,
   decodeLeader,
   decodeReplyFrame,
+  type Extensions,
   encodeRequestFrame,
   type Failure,
   frameKind,
@@ -46,6 +47,8 @@ export interface ConnectionOptions {
   readonly token: () => readonly Uint8Array[];
   readonly signal: AbortSignal;
   readonly events: ConnectionEvents;
+  /** Further extensions of the handshake. */
+  readonly extensions?: Extensions | undefined;
 }
 
 const answerSpareMs = 300;
@@ -97,7 +100,7 @@ export class Connection {
         clusterId,
         clientPeerId: channel.selfId ?? dialler.peerId ?? '',
         credentials: options.token(),
-        extensions: { memberUpdates: true, largeFrames: true, wallMs: environment.wallMs() },
+        extensions: { ...options.extensions, memberUpdates: true, largeFrames: true, wallMs: environment.wallMs() },
         signal,
       });
       return new Connection(channel, address, welcome, sentAtMs, options);

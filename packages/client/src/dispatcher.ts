@@ -47,7 +47,7 @@ export class Dispatcher implements LinkEvents {
   readonly #link: Link;
   readonly #leader: LeaderRoute;
   readonly #order = new SessionOrder();
-  readonly #abandoned = new AbandonedWrites();
+  readonly #abandoned: AbandonedWrites;
   readonly #signals = new SignalWatch((request) => this.#giveUp(request));
   readonly time: ClusterTime;
   #identity: Identity;
@@ -66,6 +66,7 @@ export class Dispatcher implements LinkEvents {
     const { environment } = settings;
     const { clock } = environment;
     this.#settings = settings;
+    this.#abandoned = new AbandonedWrites(settings.proxy !== undefined);
     this.#identity = identity ?? this.#newIdentity(undefined);
     this.time = new ClusterTime(environment.steadyMs);
     const newQueue = () => new ReadyQueue(clock, (request, error) => this.#reject(request, error));
@@ -305,6 +306,8 @@ export class Dispatcher implements LinkEvents {
       request.inDoubt ||= changesState(request);
       if (failure !== undefined) request.lastFailure = failure;
       if (final) this.#fail(request, unlessUnknown(failure, request, this.#way));
+      // A message has no request ID, and must not be delivered twice.
+      else if (request.operation === 'redis-publish') this.#fail(request, outcomeUnknown(request, this.#way));
     }
     this.#leader.lost(connection);
     // What was under way goes before what has not been sent yet.
@@ -315,7 +318,9 @@ export class Dispatcher implements LinkEvents {
   }
 
   onRefused(failure: Failure, final: boolean): void {
-    if (!final) return;
+    // A proxy must tell a caller that its password is wrong, also while some node is down.
+    const isWrongPassword = this.#settings.proxy !== undefined && failure.code === 'NOT_AUTHORISED';
+    if (!final && !isWrongPassword) return;
     for (const request of [...this.#open.values()]) this.#fail(request, unlessUnknown(failure, request, this.#way));
   }
 

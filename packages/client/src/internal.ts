@@ -3,4 +3,5 @@ export { type Environment, environmentOption } from './environment.ts';
 export { ClientIdentity, EarlierIdentity, formatRequestId, type Identity, parseRequestId } from './identity.ts';
 export type { ReadAnswer } from './open-request.ts';
 export { Operations } from './operations.ts';
+export { proxyOption } from './options.ts';
 export { pause } from './waits.ts';

@@ -19,7 +19,7 @@ export interface LinkEvents extends ConnectionEvents {
   onRefused(failure: Failure, final: boolean): void;
 }
 
-export interface LinkOptions extends Pick<Settings, 'environment' | 'nodes' | 'token'> {
+export interface LinkOptions extends Pick<Settings, 'environment' | 'nodes' | 'token' | 'proxy'> {
   readonly clusterId: string | undefined;
   readonly dialler: Dialler;
   /** Who says hello on the next connection. */
@@ -171,7 +171,7 @@ export class Link {
     const { environment, dialler, identity, token } = this.#options;
     const options = { environment, identity: identity(), clusterId: this.#clusterId, token, events: this.#events };
     const connection = await withAttemptTimeout(environment.clock, stopped, (signal) =>
-      Connection.open(dialler, address, { ...options, signal }),
+      Connection.open(dialler, address, { ...options, signal, extensions: this.#options.proxy }),
     );
     if (connection.welcome.clusterId === this.#clusterId) this.#checkEpoch(connection);
     return connection;

@@ -1,4 +1,4 @@
-import { credentialsMax, invalid } from '@holdfast/protocol';
+import { credentialsMax, type Extensions, invalid } from '@holdfast/protocol';
 import type { Host } from '@holdfast/transport';
 import { type Environment, environmentOption, systemEnvironment } from './environment.ts';
 import { nodeAddresses } from './node-addresses.ts';
@@ -49,8 +49,15 @@ export interface RequestOptions {
   readonly requestId?: string;
 }
 
+/**
+ * The key of the option that makes a client that of a Redis proxy. It holds what the proxy tells nodes about itself, and is
+ * not part of the public API. Such a client speaks for many callers, who keep their own order, so it orders no requests.
+ */
+export const proxyOption = Symbol('proxy');
+
 /** Options with their defaults. */
 export interface Settings {
+  readonly proxy?: Extensions | undefined;
   readonly environment: Environment;
   readonly nodes: readonly string[];
   readonly timeoutMs: number;
@@ -65,7 +72,8 @@ export interface Settings {
 
 /** @throws {RequestError} VALIDATION */
 export function settingsOf(options: ClientOptions): Settings {
-  const given: Partial<ClientOptions> & { [environmentOption]?: Environment } = Object(options);
+  const given: Partial<ClientOptions> & { [environmentOption]?: Environment; [proxyOption]?: Extensions } =
+    Object(options);
   const { timeoutMs = 5_000, token, inFlightMax = 1_024, leaderWrites = true } = given;
   const nodes = nodeAddresses(given.nodes);
   if (!Number.isSafeInteger(inFlightMax) || inFlightMax < 1) {
@@ -74,6 +82,7 @@ export function settingsOf(options: ClientOptions): Settings {
   checkTimeout(timeoutMs);
   return {
     environment: given[environmentOption] ?? systemEnvironment(),
+    proxy: given[proxyOption],
     nodes,
     timeoutMs,
     token: credentialSource(token),

@@ -30,6 +30,16 @@ export interface Grant {
   readonly verifier: Verifier | undefined;
 }
 
+/** What a listener needs to authenticate its callers. A proxy has the nodes decide. */
+export interface Authentication extends Pick<Authenticator, 'clock' | 'anonymous' | 'authenticate' | 'watch'> {
+  /** Present if `anonymous` may grant more once the cluster has been asked. */
+  readonly anonymousCheck?: {
+    appliesTo(caller: Caller): boolean;
+    /** Rejects if the cluster cannot be asked now. */
+    run(caller: Caller): Promise<void>;
+  };
+}
+
 export interface AuthenticatorOptions {
   readonly mode: AuthMode;
   readonly clock: { monotonicMs(): number; after(delayMs: number, run: () => void): { cancel(): void } };

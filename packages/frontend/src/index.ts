@@ -4,13 +4,20 @@ export * from './authenticator.ts';
 export { hasAccess, mayUseKey, missingAccess, outsideScope } from './authorization/rights.ts';
 export type { Backend } from './backend.ts';
 export * from './credential.ts';
-export { listenAt } from './listen.ts';
+export { isSocketPath, listenAt } from './listen.ts';
 export { OpenSockets } from './open-sockets.ts';
 export * from './principal.ts';
 export { type Admission, type Share, writeCost } from './requests/admission.ts';
 export type { AuditLog } from './requests/audit-log.ts';
-export { isLateWrite, type Sender } from './requests/late-writes.ts';
+export { isLateWrite, lateWrite, type Sender } from './requests/late-writes.ts';
 export type { PauseWatch } from './requests/pause-watch.ts';
+export type {
+  ProxyConnection,
+  ProxyHandler,
+  RedisCommand,
+  RequestOrigin,
+  RequestRelay,
+} from './requests/proxy-ports.ts';
 export type { MeteredRequest, RequestDescription } from './requests/recorder.ts';
 export { type FailoverSink, RequestService } from './requests/request-service.ts';
 export { Requester } from './requests/requester.ts';

@@ -50,6 +50,8 @@ export type * from './operations/internal/members.ts';
 export type { RefreshAnswer, RefreshCommand } from './operations/internal/refresh.ts';
 export type { ListedUser, ScopedCommand } from './operations/internal/scoped.ts';
 export * from './operations/lookup.ts';
+export type * from './operations/proxy/queries.ts';
+export { type ProxyWrite, storesOf } from './operations/proxy/writes.ts';
 export { type IncrementSettings, incrementCommand } from './operations/sessions/increment.ts';
 export type { ListItem } from './operations/sessions/list.ts';
 export { loadedTag } from './operations/sessions/load-members.ts';

@@ -1,5 +1,6 @@
-import type { Backend } from '@holdfast/frontend';
+import type { Authentication, Backend, Requester } from '@holdfast/frontend';
 import type { SharedState } from './cluster/shared-state.ts';
+import type { ChangeSource } from './messages/change-feed.ts';
 import type { Publication } from './messages/channels.ts';
 
 /** The Redis port of another node. */
@@ -16,8 +17,20 @@ export interface OtherPort {
  */
 export type Health = 'ready' | 'draining' | 'no_quorum' | 'not_ready';
 
+/** What a proxy gets from the nodes, where a node uses its own replica and its peers. */
+export interface RemoteCluster {
+  readonly changes: ChangeSource;
+  /** Resolves when a node has the current subscriptions of the caller's token, or none could be reached. */
+  announceSubscriptions(requester: Requester): Promise<void>;
+  /** Sends a message at most once, and resolves to the number of its receivers. */
+  publish(requester: Requester, publication: Publication): Promise<number>;
+}
+
 /** The node behind the port. It can be asked at any time, also while the node starts or builds its engine again. */
-export interface RedisBackend extends Backend {
+export interface RedisBackend extends Omit<Backend, 'authenticator'> {
+  readonly authenticator: Authentication;
+  /** Set in a proxy. */
+  readonly remote?: RemoteCluster;
   readonly shared: SharedState;
   readonly health: () => Health;
   /** It has had no leader for longer than a request waits, and is connected to too few voters to elect one. */

@@ -10,6 +10,7 @@ export { redisExecutor } from './execution/leader.ts';
 export { limitRedisMemory } from './memory-limits.ts';
 export type { Publication } from './messages/channels.ts';
 export { portFacts } from './port-facts.ts';
+export { ProxyService } from './proxies/proxy-service.ts';
 export { RedisPort } from './redis-port.ts';
 export { isMasterName, MasterNames } from './sentinel/master-names.ts';
 export { SentinelPort } from './sentinel/sentinel-port.ts';

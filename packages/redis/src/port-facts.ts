@@ -1,7 +1,10 @@
 import { randomBytes } from 'node:crypto';
 import { localPrincipal, Requester } from '@holdfast/frontend';
 import type { RedisBackend } from './backend.ts';
+import { infoText } from './commands/server-info.ts';
 import type { PortFacts } from './connection/client-session.ts';
+import type { ExecutionEnvironment } from './execution/keyspace.ts';
+import { valueBytesWithin } from './memory-limits.ts';
 import { ChangeFeed } from './messages/change-feed.ts';
 import { KeyEvents } from './messages/key-events.ts';
 import type { Statistics } from './statistics.ts';
@@ -14,10 +17,11 @@ export function portFacts(
   sessions: PortFacts['sessions'] = new Map(),
   tcpPort = (): number => 0,
 ): PortFacts {
-  const { shared, requests, report } = backend;
+  const { shared, requests, report, remote } = backend;
   const { channels } = shared;
-  const changes = new ChangeFeed(requests);
-  const watcher = new Requester(requests, { ...localPrincipal('keyspace notifications'), role: 'read' });
+  const changes = remote?.changes ?? new ChangeFeed(requests);
+  const reader = { ...localPrincipal('keyspace notifications'), role: 'read' } as const;
+  const watcher = remote === undefined ? new Requester(requests, reader) : undefined;
   return {
     shared,
     channels,
@@ -30,5 +34,16 @@ export function portFacts(
     startedMs: performance.now(),
     ...statistics,
     tcpPort,
+  };
+}
+
+/** For the commands that this process executes on its own replica. */
+export function environmentOf(facts: PortFacts): ExecutionEnvironment {
+  const { backend } = facts;
+  return {
+    random: backend.random,
+    valueBytesMax: valueBytesWithin(backend.requests.resources.memory),
+    subscriberCount: (publication) => backend.shared.counts.receivers(publication),
+    info: (requester, args) => infoText(facts, requester, args),
   };
 }

@@ -6,14 +6,12 @@ import { listenAt, OpenSockets, ServedCertificate } from '@holdfast/frontend';
 import { problemOf, RequestError } from '@holdfast/protocol';
 import type { RedisBackend } from './backend.ts';
 import { Waiters } from './blocking/waiters.ts';
-import { infoText } from './commands/server-info.ts';
 import type { PortFacts } from './connection/client-session.ts';
 import { Connection } from './connection/connection.ts';
 import { movingPush, movingSeconds } from './connection/moving.ts';
 import { tooManyClients } from './connection/reserved-commands.ts';
 import { Dispatcher } from './execution/dispatcher.ts';
-import { valueBytesWithin } from './memory-limits.ts';
-import { portFacts } from './port-facts.ts';
+import { environmentOf, portFacts } from './port-facts.ts';
 import { nullList } from './protocol/reply.ts';
 import { ReplyWriter } from './protocol/reply-writer.ts';
 import type { RedisSettings } from './settings.ts';
@@ -67,14 +65,9 @@ export class RedisPort {
     this.#sockets = new OpenSockets(server, slots);
     backend.requests.pauses.waitFor(() => this.#hasBacklog());
     this.#backend = backend;
-    this.#dispatcher = new Dispatcher(backend.soon, {
-      random: backend.random,
-      valueBytesMax: valueBytesWithin(backend.requests.resources.memory),
-      subscriberCount: (publication) => backend.shared.counts.receivers(publication),
-      info: (requester, args) => infoText(this.facts, requester, args),
-    });
     const tcpPort = (): number => (server.address() as AddressInfo | null)?.port ?? 0;
     this.facts = portFacts(backend, statistics, this.#connections, tcpPort);
+    this.#dispatcher = new Dispatcher(backend.soon, environmentOf(this.facts));
     this.#waiters = new Waiters(backend.requests, this.facts.changes);
   }
 
@@ -150,11 +143,14 @@ export class RedisPort {
       await new Promise<void>((resolve) => clock.after(pollMs, resolve));
   }
 
-  /** Replies that are ready leave still. */
-  async close(): Promise<void> {
+  /**
+   * Replies that are ready leave still.
+   * @param graceMs see `sendClientsAway`
+   */
+  async close(graceMs?: number, withinMs = closeWithinMs): Promise<void> {
     const closed = new Promise<void>((resolve) => this.#server.close(() => resolve()));
-    await this.sendClientsAway();
-    const timer = setTimeout(() => this.#sockets.destroy(), closeWithinMs);
+    await this.sendClientsAway(graceMs);
+    const timer = setTimeout(() => this.#sockets.destroy(), withinMs);
     await closed;
     clearTimeout(timer);
   }

@@ -15,9 +15,11 @@ import {
   type FailureCode,
   failureOf,
   invalid,
+  isProxyRequest,
   type LocalState,
   limits,
   operationCodes,
+  type ProxyQuery,
   type Query,
   type RefreshCommand,
   type ReplyTarget,
@@ -38,6 +40,7 @@ import { Admission, writeCost } from './admission.ts';
 import { AuditLog } from './audit-log.ts';
 import { IdentityPools } from './identity-pool.ts';
 import { PauseWatch } from './pause-watch.ts';
+import { answeringAs, type ProxyHandler, type RequestRelay } from './proxy-ports.ts';
 import { Recorder, type RecorderPorts } from './recorder.ts';
 import { Submission } from './submission.ts';
 import { WriteQueue } from './write-queue.ts';
@@ -121,6 +124,10 @@ export class RequestService {
   /** Retry identities for callers whose protocol has none. */
   readonly identities: IdentityPools;
   readonly recorder: Recorder;
+  /** Set on a node. */
+  proxies: ProxyHandler | undefined;
+  /** Set in a proxy, which has no replica. */
+  relay: RequestRelay | undefined;
   readonly #soon: RecorderPorts['soon'];
   readonly #closing = new AbortController();
   readonly #log: Logger;
@@ -165,6 +172,12 @@ export class RequestService {
     this.#member = member;
   }
 
+  /** For a proxy, which has no member, and knows only this much of the state. */
+  useRelay(relay: RequestRelay, state: Pick<LocalState, 'causeOf' | 'committed'>): void {
+    this.relay = relay;
+    this.#member = { ...detached, failover: { ...refusing, isForwarding: true }, state: { ...noState, ...state } };
+  }
+
   /** Releases a member that has stopped. */
   detach(): void {
     this.#member = detached;
@@ -190,7 +203,8 @@ export class RequestService {
     try {
       if (definition?.kind === 'query') {
         const query = admit(submission, definition, decodeQuery(operationCode, body));
-        this.#member.local.submitQuery(query, timeoutMs, submission, number);
+        if (isProxyRequest(query)) this.#answerProxy(client, query, timeoutMs, submission, number);
+        else this.#member.local.submitQuery(query, timeoutMs, submission, number);
       } else if (definition?.kind === 'write') {
         const command = admit(submission, definition, decodeCommandBody(operationCode, body) as ClientCommand);
         if (sequence < 1 || lowestUnanswered < 1) {
@@ -201,14 +215,17 @@ export class RequestService {
         }
         if (this.pauses.delayMs(submission.startedAtMs) >= timeoutMs) throw new RequestError(paused);
         const identity = { clientId: client.clientId, bornMs: client.bornMs, sequence, lowestUnanswered };
-        const write = prepare(client.principal, identity, command, body, number);
+        const replacement = isProxyRequest(command) ? this.#proxies.commandOf(client.principal, command) : undefined;
+        const proposed = replacement === undefined ? body : encodeCommandBody(replacement);
+        const write = prepare(client.principal, identity, replacement ?? command, proposed, number);
+        if (replacement !== undefined) countCommands(submission, replacement);
         writes.add({
           operation: command.type,
           sizeBytes: body.length,
           cost: writeCost(body.length),
           timeoutMs,
           deadlineMs: submission.startedAtMs + timeoutMs,
-          target: submission,
+          target: isProxyRequest(command) ? answeringAs(command, submission) : submission,
           number,
           start: (leftMs, started) => propose(this.#member.local, write, leftMs, started),
         });
@@ -221,6 +238,20 @@ export class RequestService {
     } catch (error) {
       submission.fail(number, failureOf(error));
     }
+  }
+
+  get #proxies(): ProxyHandler {
+    if (this.proxies === undefined) throw new RequestError(starting);
+    return this.proxies;
+  }
+
+  #answerProxy(client: NativeClient, query: ProxyQuery, timeoutMs: number, to: Submission, number: number): void {
+    // The reads that the handler makes are counted instead.
+    to.commands = 0;
+    this.#proxies.answer(client, query, timeoutMs).then(
+      (answer) => to.reply(number, query.type, answer),
+      (error) => to.fail(number, failureOf(error)),
+    );
   }
 
   /** Fails a request that its connection has no capacity for, and counts it. */
@@ -266,8 +297,7 @@ export class RequestService {
     const operations = operationsOf(command);
     const counted = (command.type === 'refresh' ? undefined : operations[0]?.type) ?? 'txn';
     const submission = new Submission(this, principal, operationCodes[counted], target);
-    submission.commands = command.type === 'execute' ? command.commands : operations.length;
-    if (command.type === 'execute') submission.reads = command.reads;
+    countCommands(submission, command);
     try {
       for (const operation of operations)
         admit(submission, definitionOf(operation.type) as ClientDefinition, operation);
@@ -327,6 +357,13 @@ function admit<R extends Request>(submission: Submission, definition: ClientDefi
   const authorized = authorize(submission.principal, definition, request);
   if (accessOf(definition, request) === 'admin') submission.audited = request;
   return authorized;
+}
+
+function countCommands(submission: Submission, command: ListenerWrite): void {
+  if (command.type === 'effects') submission.commands = command.operations.length;
+  if (command.type !== 'execute') return;
+  submission.commands = command.commands;
+  submission.reads = command.reads;
 }
 
 function isClientCommand(command: ListenerWrite): command is ClientCommand {

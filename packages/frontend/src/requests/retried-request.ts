@@ -98,6 +98,12 @@ export class RetriedRequest implements ReplyTarget {
    * @param startedAtMs when the write was first submitted, if it has been deferred since
    */
   start(repeated?: Ticket, startedAtMs?: number): void {
+    const { relay } = this.#service;
+    // A second layer of retries would repeat a write under a new identity.
+    if (relay !== undefined) {
+      relay.send(this.#origin, this.#request, this.#timeoutMs, this.#target, this.#others);
+      return;
+    }
     const nowMs = this.#service.clock.monotonicMs();
     this.#startedAtMs = startedAtMs ?? nowMs;
     this.#deadlineMs = nowMs + this.#timeoutMs;

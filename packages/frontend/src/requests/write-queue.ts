@@ -59,11 +59,15 @@ export class WriteQueue implements Share {
     this.#ports = ports;
   }
 
+  /** A new write would start at once. */
+  get hasRoom(): boolean {
+    return this.#waiting.length === 0 && this.#ports.admission.roomOf(this) > 0;
+  }
+
   add(write: QueuedWrite): void {
     const { admission } = this.#ports;
-    const hasRoom = this.#waiting.length === 0 && admission.roomOf(this) > 0;
     // The queue is checked once per sample, which is too seldom for a short timeout.
-    if (hasRoom || write.timeoutMs <= 2 * sampleMs.value) {
+    if (this.hasRoom || write.timeoutMs <= 2 * sampleMs.value) {
       if (write.timeoutMs < admission.latencyMs) write.target.fail(write.number, tooLate);
       else this.#start(write, write.timeoutMs);
     } else if (waitingBytesMax.isExceededBy(admission.waitingBytes)) write.target.fail(write.number, full);

@@ -22,16 +22,18 @@ export function metrics(backend: MetricsBackend): Route {
 /** What a node knows of itself, as Prometheus reads it. */
 export class MetricsPage {
   readonly #backend: MetricsBackend;
+  readonly #metrics: typeof nodeMetrics;
 
-  constructor(backend: MetricsBackend) {
+  constructor(backend: MetricsBackend, metrics = nodeMetrics) {
     this.#backend = backend;
+    this.#metrics = metrics;
   }
 
   text(): Promise<string> {
     // Once for all metrics: they are of one moment.
     const look = { meters: this.#backend.meters, gauges: this.#backend.gauges() };
     const registry = new Registry();
-    for (const { name, help, type, read } of nodeMetrics) {
+    for (const { name, help, type, read } of this.#metrics) {
       // All that is asked of a metric to print it. Those of the library keep values of their own, and ours are in the meters.
       const printed = { name, get: async () => ({ name, help, type, values: read(look) }) };
       registry.registerMetric(printed as unknown as ClientMetric);

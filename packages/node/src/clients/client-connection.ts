@@ -228,7 +228,13 @@ export class ClientConnection implements ReplyTarget, BufferHolder {
     } else if (this.#hasTooManyOpen(request)) {
       const problem = `this client has too many pending requests: ${this.#open.size} (${this.#openBytes} bytes)`;
       requests.reject(client.principal, request, { code: 'OVERLOADED', problem }, this);
-    } else requests.submitEncoded(client, request, this, this.#writes);
+    } else requests.submitEncoded(client, request, this, this.#queueOf(client, request));
+  }
+
+  /** Each write of a proxy belongs to another Redis connection, so each gets the share that such a connection would. */
+  #queueOf({ extensions }: AcceptedClient, { sequence }: WireRequest): WriteQueue {
+    const needsOwnShare = extensions.proxy !== undefined && sequence > 0 && !this.#writes.hasRoom;
+    return needsOwnShare ? this.#ports.requests.newWriteQueue() : this.#writes;
   }
 
   #hasTooManyOpen(request: WireRequest): boolean {
@@ -247,10 +253,10 @@ export class ClientConnection implements ReplyTarget, BufferHolder {
     return true;
   }
 
-  /** Writes are answered always: that nothing was written, as OVERLOADED says, would not be true of them. */
+  /** Writes and messages are answered always: that nothing was written, as OVERLOADED says, would not be true of them. */
   #isOverfull(operation: Operation): boolean {
     if (!queuedQueryBytesMax.isExceededBy(this.waitingReplyBytes)) return false;
-    return isQueryCode(operationCodes[operation]);
+    return isQueryCode(operationCodes[operation]) && operation !== 'redis-publish';
   }
 
   #push(reply: WireReply): void {
@@ -288,6 +294,7 @@ export class ClientConnection implements ReplyTarget, BufferHolder {
     this.#timer?.cancel();
     this.#open.clear();
     this.#writes.close();
+    if (this.#client !== undefined) this.#ports.requests.proxies?.onClose(this.#client);
     this.#openBytes = 0;
     this.#replies = [];
     this.#repliesBytes = 0;

@@ -1,6 +1,6 @@
 /** Serves `/holdfast/client/1`: lets clients in and bounds how many there are. */
 import type { ListenerSlots } from '@holdfast/frontend';
-import { definitionOfCode, type Failure } from '@holdfast/protocol';
+import { definitionOfCode, type Failure, isProxyRequest } from '@holdfast/protocol';
 import type { Channel, Host } from '@holdfast/transport';
 import { ClientConnection, type ClientConnectionPorts } from './client-connection.ts';
 import { type ClientDoor, turnAway } from './client-door.ts';
@@ -13,7 +13,7 @@ const stopping: Failure = { code: 'NOT_READY', problem: 'this node is stopping' 
 /** Whether a connection beyond the limit may use the operation: it may use those that need no access to sessions. */
 function isForOperators(operationCode: number): boolean {
   const definition = definitionOfCode(operationCode);
-  if (definition === undefined || !('access' in definition)) return false;
+  if (definition === undefined || !('access' in definition) || isProxyRequest(definition)) return false;
   const { access, keys } = definition;
   return access === 'admin' || access === 'monitor' || keys === 'none' || keys === 'token';
 }

@@ -12,6 +12,7 @@ import {
   limitRedisMemory,
   MasterNames,
   type PortFacts,
+  ProxyService,
   portFacts,
   type RedisPort,
   SentinelPort,
@@ -112,10 +113,12 @@ export class Gateways {
     };
     if (redis === undefined) {
       this.#redisFacts = portFacts(subject, statistics);
+      this.requests.proxies = new ProxyService(this.#redisFacts);
       return;
     }
     const port = await this.#platform.openRedisPort(redis, subject, statistics);
     this.#redisFacts = port.facts;
+    this.requests.proxies = new ProxyService(port.facts);
     this.#redis = port;
     this.meters.facts.provide('redis-listener', () => ({
       redisAddress: redis.advertise ?? reachedAt(port.address, advertised ?? nodeListen),

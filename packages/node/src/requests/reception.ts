@@ -5,6 +5,7 @@ import {
   hasLegacyLimits,
   isAlwaysAnswered,
   isClusterQuery,
+  isProxyRequest,
   type Overview,
   problemOf,
   type Query,
@@ -23,6 +24,7 @@ import type { ClusterView } from '../status/cluster-view.ts';
 
 /** Of the cluster's own commands that an answer may take. */
 const COMMAND_TIMEOUT_MS = 5_000;
+const onlyForClients: Failure = { code: 'NOT_SUPPORTED', problem: 'this operation needs a native connection' };
 
 export interface ReceptionPorts {
   readonly replica: Pick<Replica, 'requests' | 'notReady' | 'machine'>;
@@ -63,6 +65,7 @@ export class Reception implements RequestSink {
       ? undefined
       : (notReady() ?? (this.#hasLegacyLimits() ? legacyQueryFailure(query) : undefined));
     if (failure !== undefined) reply.fail(replyNumber, failure);
+    else if (isProxyRequest(query)) reply.fail(replyNumber, onlyForClients);
     else if (!isClusterQuery(query)) replica.requests.submitQuery(query, timeoutMs, reply, replyNumber);
     else {
       this.#answer(query).then(

@@ -4,6 +4,8 @@ import { excerpt } from '../bytes/text.ts';
 import { invalid } from '../errors.ts';
 import type { Query as QueryDefinition, SystemWrite, Write } from './definition.ts';
 import { scopedDelete, scopedWrite } from './internal/scoped.ts';
+import { type ProxyQuery, proxyQueries } from './proxy/queries.ts';
+import { type ProxyWrite, proxyWrites } from './proxy/writes.ts';
 import {
   type ClientCommand,
   type ClusterQuery,
@@ -115,6 +117,13 @@ const clusterTypes: ReadonlySet<string> = new Set(clusterQueries.map(({ type }) 
 /** Whether a query is about the cluster, not about what it stores. */
 export function isClusterQuery(query: Query): query is ClusterQuery {
   return clusterTypes.has(query.type);
+}
+
+const proxyTypes: ReadonlySet<string> = new Set([...proxyWrites, ...proxyQueries].map(({ type }) => type));
+
+/** Whether a node's Redis front end handles the request, instead of its replica. */
+export function isProxyRequest(request: AnyRequest): request is ProxyWrite | ProxyQuery {
+  return proxyTypes.has(request.type);
 }
 
 /** Whether an answer must include every write that was acknowledged before it was asked for. */

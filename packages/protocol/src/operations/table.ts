@@ -34,6 +34,8 @@ import { refresh } from './internal/refresh.ts';
 import { scopedDelete, scopedWrite } from './internal/scoped.ts';
 import { setVersion } from './internal/set-version.ts';
 import { setWallOffset } from './internal/set-wall-offset.ts';
+import { proxyQueries } from './proxy/queries.ts';
+import { proxyWrites } from './proxy/writes.ts';
 import { count } from './sessions/count.ts';
 import { deleteByUser } from './sessions/delete-by-user.ts';
 import { deleteUnchanged } from './sessions/delete-unchanged.ts';
@@ -70,6 +72,7 @@ export const writes = [
   createToken,
   revokeToken,
   setQuota,
+  ...proxyWrites,
 ] as const;
 
 /** What clients can ask of the state: codes 64 to 127, as those below. */
@@ -107,7 +110,7 @@ export const clusterQueries = [
   slowlog,
 ] as const;
 
-export const queries = [...stateQueries, ...clusterQueries] as const;
+export const queries = [...stateQueries, ...clusterQueries, ...proxyQueries] as const;
 
 /** What only the cluster itself writes: codes from 128 on. A client may never send one. */
 export const systemWrites = [

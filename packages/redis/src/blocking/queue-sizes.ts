@@ -3,7 +3,7 @@ import type { Requester } from '@holdfast/frontend';
 import type { StateView } from '@holdfast/protocol';
 import { Call } from '../commands/call.ts';
 import { executableOf } from '../commands/table.ts';
-import { executeOnLeader } from '../execution/dispatcher.ts';
+import { executeOnLeader, readRemotely } from '../execution/dispatcher.ts';
 import { readView } from '../execution/requests.ts';
 import { EncodedReply, isError, type Reply } from '../protocol/reply.ts';
 import { databaseOf, keyOf } from '../values/ids.ts';
@@ -24,15 +24,38 @@ export async function readSizes(requester: Requester, queues: readonly WaitQueue
       if (!isForwarding()) throw error;
     }
   }
+  return new Map(await countWith(executeOnLeader, requester, queues));
+}
+
+/** A proxy has no rights of its own, so it reads each key with the token of its first waiter. */
+export async function readSizesRemotely(queues: readonly WaitQueue[]): Promise<Map<WaitQueue, number>> {
+  const groups = new Map<string, { readonly requester: Requester; readonly queues: WaitQueue[] }>();
+  for (const queue of queues) {
+    const [waiter] = queue.waiters;
+    if (waiter === undefined) continue;
+    const { requester } = waiter.request.call;
+    const group = groups.get(requester.principal.name) ?? { requester, queues: [] };
+    group.queues.push(queue);
+    groups.set(requester.principal.name, group);
+  }
+  const counting = Array.from(groups.values(), (group) => countWith(readRemotely, group.requester, group.queues));
+  return new Map((await Promise.all(counting)).flat());
+}
+
+async function countWith(
+  execute: typeof executeOnLeader,
+  requester: Requester,
+  queues: readonly WaitQueue[],
+): Promise<[WaitQueue, number][]> {
   const calls = queues.map(({ id, type }) => {
     const database = databaseOf(id);
     const name = sizeCommands[type];
     return new Call(requester, executableOf(name), [name, keyOf(database, id) ?? Buffer.alloc(0)], [id], database);
   });
-  const [outcome] = await executeOnLeader(requester, [{ calls, watched: [], version: 2 }]);
+  const [outcome] = await execute(requester, [{ calls, watched: [], version: 2 }]);
   const replies = outcome?.reply;
   if (!Array.isArray(replies)) throw replies;
-  return new Map(queues.map((queue, at) => [queue, sizeOfReply(replies[at])]));
+  return queues.map((queue, at) => [queue, sizeOfReply(replies[at])]);
 }
 
 function sizeIn(view: StateView, { id, type }: WaitQueue): number {

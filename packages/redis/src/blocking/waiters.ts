@@ -3,11 +3,11 @@ import { isRequestError, type SessionChange } from '@holdfast/protocol';
 import { executeOnLeader, runUnits } from '../execution/dispatcher.ts';
 import { replyErrorOf } from '../execution/problems.ts';
 import { timeoutMs } from '../execution/requests.ts';
-import type { ChangeFeed, ChangeListener } from '../messages/change-feed.ts';
+import type { ChangeListener, ChangeSource } from '../messages/change-feed.ts';
 import { EncodedReply, isError, type Reply } from '../protocol/reply.ts';
 import { KeyQueues } from './key-queues.ts';
 import { planPops } from './pop-plan.ts';
-import { readSizes } from './queue-sizes.ts';
+import { readSizes, readSizesRemotely } from './queue-sizes.ts';
 import { type PopRequest, Waiter, type WaitQueue } from './waiter.ts';
 
 const overloadPauseMs = 100;
@@ -20,7 +20,7 @@ const overloadPauseMs = 100;
  */
 export class Waiters implements ChangeListener {
   readonly #reader: Requester;
-  readonly #changes: ChangeFeed;
+  readonly #changes: ChangeSource;
   readonly #queues = new KeyQueues<Waiter>();
   /** Not blocked yet, in the order of arrival. */
   readonly #newcomers = new Set<Waiter>();
@@ -28,7 +28,7 @@ export class Waiters implements ChangeListener {
   #isServing = false;
   #isOverloaded = false;
 
-  constructor(requests: RequestService, changes: ChangeFeed) {
+  constructor(requests: RequestService, changes: ChangeSource) {
     this.#reader = new Requester(requests, { ...localPrincipal('blocking pops'), role: 'read' }, timeoutMs);
     this.#changes = changes;
   }
@@ -84,7 +84,7 @@ export class Waiters implements ChangeListener {
     const { newcomers, queues } = this.#takeWork();
     let sizes: Map<WaitQueue, number>;
     try {
-      sizes = await readSizes(this.#reader, queues);
+      sizes = await this.#readSizes(newcomers, queues);
     } catch (error) {
       // A node that cannot read would leave its waiters blocked while other nodes have elements for them.
       const blocked = queues.flatMap(({ waiters }) => [...waiters].filter(({ isBlocked }) => isBlocked));
@@ -101,6 +101,13 @@ export class Waiters implements ChangeListener {
     if (deferred.length === 0 && results.every(Boolean)) for (const waiter of unserved) this.#block(waiter);
     // A pop that failed or was not sent leaves its element, and causes no change.
     for (const [queue, size] of sizes) if (size > 0) this.#queues.markChanged(queue);
+  }
+
+  #readSizes(newcomers: readonly Waiter[], queues: readonly WaitQueue[]): Promise<Map<WaitQueue, number>> {
+    const changes = this.#changes;
+    if (changes.follow === undefined) return readSizes(this.#reader, queues);
+    const followed = newcomers.map(({ request }) => changes.follow?.(request.call.requester));
+    return Promise.allSettled(followed).then(() => readSizesRemotely(queues));
   }
 
   /** Limits each kind of work, so that neither starves. All keys of a newcomer are read together. */

@@ -1,6 +1,6 @@
 import type { Clock, Timer } from '@holdfast/base';
 import { encodeArray, type Fields, type Packed } from '@holdfast/protocol';
-import { Channels } from '../messages/channels.ts';
+import { Channels, type SubscriptionKind } from '../messages/channels.ts';
 import { fieldsOf, Peers, type PeerTransport, type RequestKind, requestKinds } from './peers.ts';
 import { ScanCursors } from './scan-cursors.ts';
 import { ScriptCache } from './script-cache.ts';
@@ -25,11 +25,17 @@ export class SharedState {
   #announcement: Promise<unknown> | undefined;
   #timer: Timer | undefined;
 
-  constructor(transport: PeerTransport, random: () => number) {
+  /** @param onSubscription the subscribers of a channel or pattern have changed */
+  constructor(
+    transport: PeerTransport,
+    random: () => number,
+    onSubscription?: (kind: SubscriptionKind, name: string) => void,
+  ) {
     this.#peers = new Peers(transport);
     this.#random = random;
     this.channels = new Channels((kind, name) => {
       this.#hadSubscribers = true;
+      onSubscription?.(kind, name);
       for (const feed of this.#feeds.values()) feed.note(kind, name);
       void this.announceSubscriptions();
     });

@@ -15,7 +15,7 @@ interface Arguments {
   readonly redirectId: number;
 }
 
-export function tracking(session: ClientSession, args: readonly Buffer[]): Reply {
+export function tracking(session: ClientSession, args: readonly Buffer[]): Reply | Promise<Reply> {
   const { tracking, sessions } = session.port;
   const given = argumentsIn(session, args);
   const action = String(args[2]).toLowerCase();
@@ -31,8 +31,11 @@ export function tracking(session: ClientSession, args: readonly Buffer[]): Reply
   const prefixes = mode === 'bcast' && given.prefixes.length === 0 && !own.includes('') ? [''] : given.prefixes;
   const options = { mode, isNoLoop: given.flags.has('noloop'), redirectId: given.redirectId };
   // The connection may have ended during its transaction.
-  if (sessions.has(session.id)) tracking.enable(session, options, prefixes);
-  return ok;
+  if (!sessions.has(session.id)) return ok;
+  tracking.enable(session, options, prefixes);
+  // If that fails, the proxy keeps trying, and invalidates every read meanwhile.
+  const done = (): Reply => ok;
+  return session.port.changes.follow?.(session.requester).then(done, done) ?? ok;
 }
 
 function argumentsIn(session: ClientSession, args: readonly Buffer[]): Arguments {

@@ -36,7 +36,7 @@ const subcommands: Readonly<Record<string, readonly [arity: number, run: Subcomm
 
 const subcommandNames = Object.keys(subcommands).map((name) => name.toUpperCase());
 
-function client(session: ClientSession, args: readonly Buffer[]): Reply {
+function client(session: ClientSession, args: readonly Buffer[]): Reply | Promise<Reply> {
   const name = String(args[1]).toLowerCase();
   const found = Object.hasOwn(subcommands, name) ? subcommands[name] : undefined;
   if (found === undefined) return helpFor(args, subcommandNames);

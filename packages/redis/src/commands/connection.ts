@@ -131,10 +131,20 @@ const anyone = { kind: 'connection', access: 'monitor', isForAnyone: true } as c
 
 function authenticate(session: ClientSession, user: string, password: Uint8Array): Promise<void> {
   const before = readableKeys(session.principal);
+  const nameBefore = session.principal?.name;
   return session.login.authenticate(user, password).finally(() => {
     session.port.channels.principalChanged(session);
     if (readableKeys(session.principal) !== before) session.tracker?.invalidateAll();
+    return session.principal === undefined || session.principal.name === nameBefore ? undefined : followAnew(session);
   });
+}
+
+/** A proxy receives changes and messages for each token separately. */
+async function followAnew({ port, requester, tracker, subscriptions }: ClientSession): Promise<void> {
+  const { remote } = port.backend;
+  if (remote === undefined || (tracker === undefined && subscriptions === 0)) return;
+  await Promise.allSettled([remote.changes.follow?.(requester), remote.announceSubscriptions(requester)]);
+  tracker?.invalidateAll();
 }
 
 export const connection: readonly ConnectionCommand[] = [

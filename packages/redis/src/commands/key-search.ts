@@ -7,6 +7,7 @@ import { keyOf, prefixesOf } from '../values/ids.ts';
 import { typeOf } from '../values/value.ts';
 import type { Database } from './definition.ts';
 import { checkPattern, literalStart, MatchBudget } from './glob.ts';
+import { readTypesRemotely } from './on-node.ts';
 
 const pageSize = 1_000;
 
@@ -36,6 +37,10 @@ export async function ofType(
   { type }: Search,
 ): Promise<readonly ListItem[]> {
   if (type === undefined) return items;
+  if (requester.service.relay !== undefined) {
+    const types = await readTypesRemotely(requester, items);
+    return items.filter((_, at) => types[at] === type);
+  }
   return readView(
     requester,
     (view) =>

@@ -1,7 +1,7 @@
 /** Publish and subscribe. */
 
 import type { Requester } from '@holdfast/frontend';
-import type { ClientSession } from '../connection/client-session.ts';
+import type { ClientSession, PortFacts } from '../connection/client-session.ts';
 import type { Publication, SubscriptionKind } from '../messages/channels.ts';
 import { isAboutKeys } from '../messages/channels.ts';
 import { channelBytesMax, messageBytesMax } from '../protocol/limits.ts';
@@ -10,6 +10,7 @@ import { invalidationChannel } from '../tracking/tracker.ts';
 import type { ConnectionCommand } from './definition.ts';
 import { checkPattern, MatchBudget } from './glob.ts';
 import { helpFor } from './help.ts';
+import { callOnNode } from './on-node.ts';
 import { requireChannel } from './permissions.ts';
 
 const nothing = Buffer.alloc(0);
@@ -27,9 +28,14 @@ function confirmation(session: ClientSession, verb: string, kind: SubscriptionKi
   return [verb, name === undefined ? null : Buffer.from(name, 'latin1'), count];
 }
 
+function announce(session: ClientSession): Promise<unknown> {
+  const { backend, shared } = session.port;
+  return backend.remote?.announceSubscriptions(session.requester) ?? shared.announceSubscriptions();
+}
+
 function subscribing(verb: string, kind: SubscriptionKind): ConnectionCommand {
   const run: ConnectionCommand['run'] = async (session, args) => {
-    const { channels, keyEvents, sessions } = session.port;
+    const { channels, changes, keyEvents, sessions } = session.port;
     const names = args.slice(1).map(nameOf);
     // Patterns, keyspace notifications and invalidations are filtered message by message.
     for (const name of kind === 'patterns' ? [] : names) {
@@ -44,8 +50,10 @@ function subscribing(verb: string, kind: SubscriptionKind): ConnectionCommand {
     };
     // The connection may have ended while the watch began.
     const subscribe = (): Reply => (sessions.has(session.id) ? new Push(names.map(add)) : null);
-    const reply = kind !== 'shard' && names.some(isAboutKeys) ? await keyEvents.whenWatching(subscribe) : subscribe();
-    await session.port.shared.announceSubscriptions();
+    const wantsKeys = kind !== 'shard' && names.some(isAboutKeys);
+    if (wantsKeys && changes.follow !== undefined) await changes.follow(session.requester);
+    const reply = wantsKeys ? await keyEvents.whenWatching(subscribe) : subscribe();
+    await announce(session);
     return reply;
   };
   return { kind: 'connection', name: verb, access: 'read', arity: -2, isForSubscribers: true, isAlone: true, run };
@@ -61,7 +69,7 @@ function unsubscribing(verb: string, kind: SubscriptionKind): ConnectionCommand 
       return confirmation(session, verb, kind, name);
     });
     keyEvents.endIfUnwanted();
-    await session.port.shared.announceSubscriptions();
+    await announce(session);
     return new Push(confirmations);
   };
   return { kind: 'connection', name: verb, access: 'monitor', arity: -1, isForSubscribers: true, isAlone: true, run };
@@ -78,8 +86,13 @@ export function publicationIn(requester: Requester, database: number, args: read
   return { channel, message, database: requester.principal.scope?.db ?? database, isSharded: verb === 'spublish' };
 }
 
-function publish({ port, requester, database }: ClientSession, args: readonly Buffer[]): Reply {
-  const given = publicationIn(requester, database, args);
+function publish({ port, requester, database }: ClientSession, args: readonly Buffer[]): Reply | Promise<Reply> {
+  const publication = publicationIn(requester, database, args);
+  return port.backend.remote?.publish(requester, publication) ?? publishOnNode(port, publication);
+}
+
+/** Returns the number of receivers. */
+export function publishOnNode(port: PortFacts, given: Publication): number {
   // Copies: a message that waits would keep all the bytes that came with it.
   const publication = { ...given, channel: Buffer.from(given.channel), message: Buffer.from(given.message) };
   port.backend.publishElsewhere(publication);
@@ -90,7 +103,9 @@ function publish({ port, requester, database }: ClientSession, args: readonly Bu
 
 const usage = ['CHANNELS [<pattern>]', 'NUMPAT', 'NUMSUB', 'SHARDCHANNELS [<pattern>]', 'SHARDNUMSUB'];
 
-function pubsub({ port, requester }: ClientSession, args: readonly Buffer[]): Reply {
+function pubsub(session: ClientSession, args: readonly Buffer[]): Reply | Promise<Reply> {
+  const { port, requester } = session;
+  if (port.backend.remote !== undefined) return callOnNode(session, args);
   const { counts } = port.shared;
   const { principal } = requester;
   const subcommand = String(args[1]).toLowerCase();

@@ -1,6 +1,7 @@
 /** Scripts in Lua: run here over the same functions as other commands, so they never become part of the replicated state. */
 
 import { hasAccess, mayUseKey } from '@holdfast/frontend';
+import type { Answers } from '@holdfast/protocol';
 import type { ClientSession } from '../connection/client-session.ts';
 import type { Keyspace } from '../execution/keyspace.ts';
 import { afterPause, paced } from '../execution/pacing.ts';
@@ -13,10 +14,11 @@ import { type Call, type KeyCommand, wrongArity } from './call.ts';
 import type { Command } from './definition.ts';
 import { helpFor } from './help.ts';
 import { countedKeys, idsOfKeys } from './key-places.ts';
+import { callOnNode, linesOf } from './on-node.ts';
 import { audit, mayUseChannel } from './permissions.ts';
 import { scriptCaller } from './script-calls.ts';
 
-const scriptBytesMax = 262_144;
+export const scriptBytesMax = 262_144;
 
 const noScript = 'NOSCRIPT No matching script. Please use EVAL.';
 
@@ -46,18 +48,41 @@ function bindText(args: readonly Buffer[], session: ClientSession): readonly Buf
 }
 
 /** Turns EVALSHA into EVAL, if any node has the script. */
-function bindSha(args: readonly Buffer[], { port }: ClientSession): readonly Buffer[] | Promise<readonly Buffer[]> {
-  const { scripts } = port.shared;
+function bindSha(args: readonly Buffer[], session: ClientSession): readonly Buffer[] | Promise<readonly Buffer[]> {
+  const { scripts } = session.port.shared;
   const sha = String(args[1]).toLowerCase();
   const withText = (source: Buffer | undefined): readonly Buffer[] =>
     source === undefined ? args : [Buffer.from(String(args[0]).replace(/sha/i, '')), source, ...args.slice(2)];
   const cached = scripts.get(sha);
-  return cached === undefined ? scripts.fetch(sha).then(withText) : withText(cached);
+  return cached === undefined ? fetchScript(session, sha).then(withText) : withText(cached);
+}
+
+async function fetchScript({ port, requester }: ClientSession, sha: string): Promise<Buffer | undefined> {
+  const { scripts } = port.shared;
+  if (port.backend.remote === undefined) return scripts.fetch(sha);
+  const { source } = await requester.request<Answers['redis-script']>({ type: 'redis-script', sha: sha.slice(0, 41) });
+  if (source !== null) scripts.add(source);
+  return scripts.get(sha);
+}
+
+/** SCRIPT in a proxy, whose own cache is only a part of that of the cluster. */
+async function scriptOnNode(session: ClientSession, args: readonly Buffer[]): Promise<Reply> {
+  const { scripts } = session.port.shared;
+  const subcommand = String(args[1]).toLowerCase();
+  const reply = await callOnNode(session, args);
+  if (subcommand === 'flush') scripts.clear();
+  else if (subcommand === 'load' && args[2] !== undefined) scripts.add(args[2], true);
+  if (subcommand !== 'exists') return reply;
+  const found = linesOf(reply).slice(1);
+  return args
+    .slice(2)
+    .map((sha, at) => Number(found[at] === ':1' || scripts.get(String(sha).toLowerCase()) !== undefined));
 }
 
 const usage = ['LOAD <script>', 'EXISTS <sha1>...', 'FLUSH', 'KILL'];
 
 async function script(session: ClientSession, args: readonly Buffer[]): Promise<Reply> {
+  if (session.port.backend.remote !== undefined) return scriptOnNode(session, args);
   const { scripts } = session.port.shared;
   const subcommand = String(args[1]).toLowerCase();
   const first = args[2];

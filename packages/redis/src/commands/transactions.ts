@@ -1,5 +1,7 @@
 /** Commands around transactions. What stands between MULTI and EXEC is queued by the connection. */
 
+import type { Requester } from '@holdfast/frontend';
+import type { Answers, StateView } from '@holdfast/protocol';
 import { Transaction } from '../connection/transaction.ts';
 import { readView } from '../execution/requests.ts';
 import { ok, ReplyError } from '../protocol/reply.ts';
@@ -8,7 +10,7 @@ import type { ConnectionCommand } from './definition.ts';
 import { requireKeys } from './permissions.ts';
 
 /** EXEC checks each on the leader. */
-const watchedKeysMax = 100_000;
+export const watchedKeysMax = 100_000;
 /** Stands for keys that could not be watched. No key has this expiry time, so EXEC fails. */
 const unwatchable = { revision: 0, expiresAt: 1 };
 
@@ -39,6 +41,20 @@ const discard: ConnectionCommand['run'] = (session) => {
   return ok;
 };
 
+/** What WATCH remembers. It is the same on every node, so it outlasts the failover of a proxy. */
+export function watchedIn(view: StateView, ids: readonly string[]): Answers['redis-watch'] {
+  const expiries = ids.map((id) => {
+    const found = view.read(id, false);
+    return found === null ? 0 : found.metadata.expiresAt;
+  });
+  return { revision: view.revision, expiries };
+}
+
+function readWatched(requester: Requester, ids: readonly string[]): Promise<Answers['redis-watch']> {
+  if (requester.service.relay !== undefined) return requester.request({ type: 'redis-watch', ids });
+  return readView(requester, (view) => watchedIn(view, ids));
+}
+
 const watch: ConnectionCommand['run'] = async (session, args) => {
   if (session.transaction !== undefined) throw new ReplyError('ERR WATCH inside MULTI is not allowed');
   const ids = [...new Set(args.slice(1).map((key) => idOf(session.database, key)))];
@@ -49,17 +65,13 @@ const watch: ConnectionCommand['run'] = async (session, args) => {
     watched.set(id, { id, ...unwatchable });
     throw new ReplyError(`ERR a connection can watch at most ${watchedKeysMax} keys: send UNWATCH, and watch fewer`);
   }
-  const keys = await readView(session.requester, (view) =>
-    ids.map((id) => {
-      const found = view.read(id, false);
-      return { id, revision: view.revision, expiresAt: found === null ? 0 : found.metadata.expiresAt };
-    }),
-  ).catch((error) => {
+  const { revision, expiries } = await readWatched(session.requester, ids).catch((error) => {
     // A client that has pipelined its EXEC must not get an unconditional transaction.
     for (const id of ids) watched.set(id, { id, ...unwatchable });
     throw error;
   });
-  for (const key of keys) if (!watched.has(key.id)) watched.set(key.id, key);
+  for (const [at, id] of ids.entries())
+    if (!watched.has(id)) watched.set(id, { id, revision, expiresAt: expiries[at] ?? null });
   return ok;
 };
 

@@ -1,5 +1,6 @@
 /** WAIT. An acknowledged write is on a quorum already, so only a request for more replicas has to ask the leader. */
 import type { Requester } from '@holdfast/frontend';
+import type { ProxyStatus } from '@holdfast/protocol';
 import type { ClientSession } from '../connection/client-session.ts';
 import { executeOnLeader } from '../execution/dispatcher.ts';
 import { EncodedReply, type Reply, ReplyError } from '../protocol/reply.ts';
@@ -35,10 +36,14 @@ async function run(session: ClientSession, args: readonly Buffer[]): Promise<Rep
   const timeoutMs = requireInteger(args[2], 'ERR timeout is not an integer or out of range');
   if (timeoutMs < 0n) throw new ReplyError('ERR timeout is negative');
   const { requester } = session;
-  const { clock, state } = requester.service;
+  const { clock, state, relay } = requester.service;
   const untilMs = timeoutMs === 0n ? Number.POSITIVE_INFINITY : clock.monotonicMs() + Number(timeoutMs);
   const leftMs = (): number => untilMs - clock.monotonicMs();
-  let { index, replicas } = state.committed();
+  // A proxy knows no log index, and asks for one that includes the writes of this connection.
+  const mustAsk = relay !== undefined && state.committed().replicas < wanted;
+  let { index, replicas } = mustAsk
+    ? await requester.request<ProxyStatus>({ type: 'redis-status' })
+    : state.committed();
   for (
     let pollMs = pollMsMin;
     replicas < wanted && leftMs() > 0 && !session.isEnding;

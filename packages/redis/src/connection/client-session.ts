@@ -2,7 +2,7 @@ import type { Principal, Requester } from '@holdfast/frontend';
 import type { RedisBackend } from '../backend.ts';
 import type { Waiter } from '../blocking/waiter.ts';
 import type { WatchedKey } from '../execution/keyspace.ts';
-import type { ChangeFeed } from '../messages/change-feed.ts';
+import type { ChangeSource } from '../messages/change-feed.ts';
 import type { Channels } from '../messages/channels.ts';
 import type { KeyEvents } from '../messages/key-events.ts';
 import type { ProtocolVersion } from '../protocol/reply-writer.ts';
@@ -67,7 +67,7 @@ export interface ClientSession extends TrackedClient {
 export interface PortFacts extends Pick<RedisBackend, 'shared'>, Statistics {
   readonly backend: RedisBackend;
   readonly channels: Channels;
-  readonly changes: ChangeFeed;
+  readonly changes: ChangeSource;
   readonly keyEvents: KeyEvents;
   readonly tracking: Tracking;
   readonly sessions: ReadonlyMap<number, ClientSession>;

@@ -16,7 +16,7 @@ import { TrackedUnit } from '../tracking/tracked-unit.ts';
 import type { ClientSession } from './client-session.ts';
 import { CommandMeter, type MeteredCommand } from './command-meter.ts';
 import { halfCloseMs } from './redis-sender.ts';
-import { authorize, needsQuorum, noQuorum, whyNot } from './refusal.ts';
+import { authorize, bringsPassword, needsQuorum, noQuorum, whyNot } from './refusal.ts';
 import { RepeatGuard } from './repeat-guard.ts';
 import type { ReplyQueue } from './reply-queue.ts';
 import { Transaction } from './transaction.ts';
@@ -44,7 +44,7 @@ export class CommandRouter {
   readonly #repeats = new RepeatGuard();
   /** The next command waits until all before have their replies. */
   #next: (() => void) | undefined;
-  #isBinding = false;
+  #pauses = 0;
   /** Its last INFO came while the node was cut off. */
   #knowsOutage = false;
 
@@ -59,7 +59,7 @@ export class CommandRouter {
 
   /** No further request may be taken for now. */
   get isBlocked(): boolean {
-    return this.#next !== undefined || this.#isBinding || this.waiter !== undefined || this.#pipeline.isFull;
+    return this.#next !== undefined || this.#pauses > 0 || this.waiter !== undefined || this.#pipeline.isFull;
   }
 
   get isIdle(): boolean {
@@ -110,6 +110,18 @@ export class CommandRouter {
 
   /** Handles the request that the reader returned last. */
   take(args: readonly Buffer[]): void {
+    if (!this.#session.login.isUndecided || bringsPassword(args)) {
+      this.#take(args);
+      return;
+    }
+    const decided = this.#session.login.decide().then(
+      () => this.#ports.isClosing() || this.#take(args),
+      (error) => this.#replies.add(replyErrorOf(error, true), this.#session.version),
+    );
+    this.#pauseFor(decided);
+  }
+
+  #take(args: readonly Buffer[]): void {
     const name = args[0] ?? Buffer.alloc(0);
     const command = commandOf(name);
     this.#session.tracker?.onRequest(command?.name);
@@ -194,9 +206,9 @@ export class CommandRouter {
 
   /** Reads no further request until it has settled. */
   #pauseFor(work: Promise<unknown>): void {
-    this.#isBinding = true;
+    this.#pauses += 1;
     const resume = (): void => {
-      this.#isBinding = false;
+      this.#pauses -= 1;
       this.#ports.wake();
     };
     work.then(resume, resume);
@@ -302,18 +314,24 @@ export class CommandRouter {
     const isTracked = hasClientCommand || this.#session.tracker !== undefined;
     const tracked = isTracked ? new TrackedUnit(this.#session, calls, hasClientCommand) : undefined;
     if (tracked !== undefined) this.#replies.afterLast(tracked.onReplied);
+    const { requester } = this.#session;
     const settle = (outcome: Outcome): void => {
       const { reply, publications } = outcome;
       if (tracked !== undefined) tracked.outcome = outcome;
       done(reply);
       if (publications === undefined) return;
+      const { port } = this.#session;
       for (const publication of publications) {
-        this.#session.port.backend.publishElsewhere(publication);
-        this.#session.port.channels.deliver(publication);
+        if (port.backend.remote === undefined) {
+          port.backend.publishElsewhere(publication);
+          port.channels.deliver(publication);
+        }
+        // The proxy counts a message that it could not send.
+        else port.backend.remote.publish(requester, publication).catch(() => {});
       }
     };
     this.#pipeline.add({
-      requester: this.#session.requester,
+      requester,
       calls,
       watched,
       version: this.#session.version,

@@ -245,7 +245,7 @@ export class Connection implements ClientSession, BufferHolder {
     let isStarved = false;
     try {
       for (let count = 1; this.#mayRead(); count += 1) {
-        this.#socket.reader.isTrusted = this.principal !== undefined;
+        this.#socket.reader.isTrusted = this.principal !== undefined || this.login.isUndecided;
         const args = this.#socket.reader.next();
         isStarved = args === undefined;
         if (args === undefined) break;

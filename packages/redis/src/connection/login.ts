@@ -1,5 +1,5 @@
 import {
-  type Authenticator,
+  type Authentication,
   type Caller,
   type Credential,
   type Grant,
@@ -17,7 +17,7 @@ const retryMs = 100;
 
 /** The authentication state of one connection to the Redis or Sentinel listener. */
 export class Login {
-  readonly #authenticator: Authenticator;
+  readonly #authenticator: Authentication;
   readonly #caller: Caller;
   readonly #onRevoked: () => void;
   readonly #onWait: (() => void) | undefined;
@@ -31,7 +31,7 @@ export class Login {
    * @param onRevoked must close the connection, as Redis does when a user is deleted
    * @param onWait a token must be confirmed with the leader
    */
-  constructor(authenticator: Authenticator, caller: Caller, onRevoked: () => void, onWait?: () => void) {
+  constructor(authenticator: Authentication, caller: Caller, onRevoked: () => void, onWait?: () => void) {
     this.#authenticator = authenticator;
     this.#caller = caller;
     this.#onRevoked = onRevoked;
@@ -42,6 +42,18 @@ export class Login {
   /** Undefined: not authenticated. */
   get principal(): Principal | undefined {
     return this.#grant?.principal;
+  }
+
+  /** A proxy has yet to learn what this caller may do without a password. */
+  get isUndecided(): boolean {
+    if (this.#grant !== undefined || this.#hasPresentedToken) return false;
+    return this.#authenticator.anonymousCheck?.appliesTo(this.#caller) === true;
+  }
+
+  /** Call while `isUndecided`. Rejects if the cluster cannot be asked now. */
+  async decide(): Promise<void> {
+    await this.#authenticator.anonymousCheck?.run(this.#caller);
+    if (!this.#isClosed) this.reset();
   }
 
   get hasPassword(): boolean {

@@ -45,6 +45,12 @@ export function authorize(command: Command, args: readonly Buffer[], session: Cl
   }
 }
 
+/** AUTH, or HELLO with that option. */
+export function bringsPassword(args: readonly Buffer[]): boolean {
+  const [name, ...rest] = args.slice(0, 7).map((arg) => arg.toString('latin1', 0, 6).toLowerCase());
+  return name === 'auth' || (name === 'hello' && rest.includes('auth'));
+}
+
 export function needsQuorum({ kind, name }: Command): boolean {
   return kind !== 'connection' || name === 'watch';
 }

@@ -7,7 +7,7 @@ import { requestBytesMax } from '../protocol/limits.ts';
 import { type Reply, ReplyError } from '../protocol/reply.ts';
 import { replyBytes } from '../protocol/reply-size.ts';
 
-const commandsMax = 100_000;
+export const commandsMax = 100_000;
 /** Of the replies to connection commands. That of COMMAND takes many times its size in memory. */
 const deferredBytesMax = 4 * 1_048_576;
 /** Connection commands yield to the event loop after this long. */

@@ -16,6 +16,15 @@ const numberedBytesMin = 256;
 const writer = new ReplyWriter();
 
 export function encodeInput({ name, role, address, scope }: Principal, units: readonly Unit[]): Uint8Array {
+  return encodeArray([[name, role, address, scope === undefined ? null : [scope.prefix, scope.db]], packUnits(units)]);
+}
+
+/** What a proxy sends. This and the output are part of the client protocol. */
+export function encodeUnits(units: readonly Unit[]): Uint8Array {
+  return encodeArray([packUnits(units)]);
+}
+
+function packUnits(units: readonly Unit[]): Packed[] {
   const numbers = new Map<Buffer, number>();
   const packArgument = (arg: Buffer): Packed => {
     if (arg.length < numberedBytesMin) return arg;
@@ -23,14 +32,11 @@ export function encodeInput({ name, role, address, scope }: Principal, units: re
     if (number === undefined) numbers.set(arg, numbers.size);
     return number ?? arg;
   };
-  return encodeArray([
-    [name, role, address, scope === undefined ? null : [scope.prefix, scope.db]],
-    units.map(({ version, watched, calls, tracking }) => [
-      version,
-      watched?.map(({ id, revision, expiresAt }) => [id, revision, expiresAt]) ?? null,
-      calls.map(({ database, args }) => [database, ...args.map(packArgument)]),
-      ...(tracking === undefined ? [] : [tracking]),
-    ]),
+  return units.map(({ version, watched, calls, tracking }) => [
+    version,
+    watched?.map(({ id, revision, expiresAt }) => [id, revision, expiresAt]) ?? null,
+    calls.map(({ database, args }) => [database, ...args.map(packArgument)]),
+    ...(tracking === undefined ? [] : [tracking]),
   ]);
 }
 
@@ -41,7 +47,15 @@ export function decodeInput(
   commandOf: (name: Buffer) => KeyCommand,
 ): Unit[] {
   const fields = open(input, 'a run of Redis commands');
-  const requester = new Requester(service, readPrincipal(fields.list('principal')));
+  return readUnits(fields, new Requester(service, readPrincipal(fields.list('principal'))), commandOf);
+}
+
+/** @throws {ReplyError} for a command that the requester may not use */
+export function decodeUnits(units: Uint8Array, requester: Requester, commandOf: (name: Buffer) => KeyCommand): Unit[] {
+  return readUnits(open(units, 'a run of Redis commands'), requester, commandOf);
+}
+
+function readUnits(fields: Fields, requester: Requester, commandOf: (name: Buffer) => KeyCommand): Unit[] {
   const numbered: Buffer[] = [];
   const readArgument = (from: Fields): Buffer => {
     const packed = from.any();

@@ -1,6 +1,7 @@
 import { PassingMap, Threshold } from '@holdfast/base';
 import type { Requester } from '@holdfast/frontend';
 import {
+  type Answers,
   describe,
   type EffectsAnswer,
   isRequestError,
@@ -10,17 +11,16 @@ import {
 } from '@holdfast/protocol';
 import { deleteMany } from '../commands/many-keys.ts';
 import { ok, ReplyError } from '../protocol/reply.ts';
-import { decodeOutput, encodeInput } from './codec.ts';
-import { Abort, ListingNeeded, WorkTimeExceeded } from './interruptions.ts';
+import { decodeOutput, encodeInput, encodeUnits } from './codec.ts';
+import { Abort } from './interruptions.ts';
 import type { ExecutionEnvironment } from './keyspace.ts';
 import { LargeRuns } from './large-runs.ts';
-import { afterPause, mustPause } from './pacing.ts';
+import { readLocally } from './local-reads.ts';
 import { plainRefresh } from './plain-expiry.ts';
 import { forwardGet, LocalGets, mayReadMuch, plainGets } from './plain-gets.ts';
 import { plainStores } from './plain-strings.ts';
 import { isOwnFault, isResultDropped, LateWrite, OutcomeUnknown, pastByteLimit, replyErrorOf } from './problems.ts';
 import { readView, writeEffects } from './requests.ts';
-import { executeRun } from './run.ts';
 import { hasScript, type RunHistory, SlowRuns, scriptOf } from './slow-runs.ts';
 import { isRead, type OnOutcomes, type Outcome, soleCall, type Unit } from './unit.ts';
 
@@ -65,7 +65,8 @@ export class Dispatcher {
     const { requester, units } = run;
     if (units.every(isRead)) {
       const ids = plainGets(units);
-      if (readsOnLeader(requester)) this.#forward(run, ids, ids && (() => this.#get(run, ids, false)));
+      if (requester.service.relay !== undefined) this.#readRemotely(run, ids);
+      else if (readsOnLeader(requester)) this.#forward(run, ids, ids && (() => this.#get(run, ids, false)));
       else if (ids !== undefined) this.#get(run, ids);
       else this.#read(run);
     } else if (units.some(hasScript)) this.#largeScripts.add(run);
@@ -112,22 +113,26 @@ export class Dispatcher {
     else this.#sendToLeader(run);
   }
 
+  /** @param ids of a run of GETs */
+  #readRemotely(run: Run, ids: readonly string[] | undefined): void {
+    const { requester, units, done } = run;
+    if (ids?.length === 1) forwardGet(requester, ids, done);
+    else {
+      readOnNode(requester, units).then(
+        (outcomes) => (outcomes === undefined ? this.#sendToLeader(run) : done(outcomes)),
+        (error) => done(failed(units, error)),
+      );
+    }
+  }
+
   #read(run: Run): void {
     const { requester, units, done } = run;
-    const { clock } = requester.service;
-    const environment = this.#environment;
-    readView(
-      requester,
-      (view) =>
-        mustPause(clock, units) ? [] : executeRun(units, { view, clock, environment }, (outcomes) => outcomes),
-      { commands: units.length },
-    ).then(
-      (result) => {
-        if (result instanceof ListingNeeded) this.#sendToLeader(run);
-        else if (result.length === 0) void afterPause(clock, () => this.#read(run));
-        else if (result[0]?.reply instanceof WorkTimeExceeded) this.#sendToLeader(run);
-        else done(result);
-      },
+    readLocally(units, {
+      clock: requester.service.clock,
+      environment: this.#environment,
+      readView: (read) => readView(requester, read, { commands: units.length }),
+    }).then(
+      (outcomes) => (outcomes === undefined ? this.#sendToLeader(run) : done(outcomes)),
       (error) =>
         isRequestError(error) && error.code === 'NOT_READY' && readsOnLeader(requester)
           ? this.#sendToLeader(run)
@@ -214,7 +219,8 @@ function firstUnits(runs: readonly Run[]): Unit[] {
 /** Returns the outcomes of the first units, at least one. */
 export async function executeOnLeader(requester: Requester, units: readonly Unit[]): Promise<readonly Outcome[]> {
   try {
-    const input = encodeInput(requester.principal, units);
+    // A node takes the principal of a proxy's request from its connection.
+    const input = requester.service.relay === undefined ? encodeInput(requester.principal, units) : encodeUnits(units);
     const counts = { commands: units.length, reads: units.filter(isRead).length };
     const others = units.flatMap(({ calls: [call] }) => (call && call.requester !== requester ? call.requester : []));
     const { output } = await requester.request<EffectsAnswer>({ type: 'execute', ...counts, input }, others);
@@ -235,6 +241,17 @@ export async function executeOnLeader(requester: Requester, units: readonly Unit
     const isPastBudget = failure.code === 'TOO_LARGE' && failure.sizeBytesMax !== limits.commandBytesMax;
     return [{ reply: isPastBudget ? new Abort(`ERR ${describe(failure)}, and nothing was written`) : pastByteLimit() }];
   }
+}
+
+/** For a proxy: executes the first units of a read-only run, at least one. */
+export async function readRemotely(requester: Requester, units: readonly Unit[]): Promise<readonly Outcome[]> {
+  return (await readOnNode(requester, units)) ?? executeOnLeader(requester, units);
+}
+
+/** Undefined: only the leader can execute the first unit. */
+async function readOnNode(requester: Requester, units: readonly Unit[]): Promise<readonly Outcome[] | undefined> {
+  const { output } = await requester.request<Answers['redis-read']>({ type: 'redis-read', units: encodeUnits(units) });
+  return output === null ? undefined : decodeOutput(output);
 }
 
 /** While the local replica is unavailable, reads are executed like writes. */

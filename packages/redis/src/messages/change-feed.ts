@@ -6,13 +6,14 @@ import { readView } from '../execution/requests.ts';
 
 const checkIntervalMs = 250;
 /** A check vouches for this long from its start. An election ends within it. */
-const changeLagMs = new Threshold('redis.changeLagMs', 2_750, [400, 1_500]);
+export const changeLagMs = new Threshold('redis.changeLagMs', 2_750, [400, 1_500]);
 
 /**
  * Any key may have changed without a report. `bulk`: a restore or a mass expiry. `missed`: the replica has installed a
  * snapshot, has restarted, or is behind. In that last case, the gap is reported again at every check interval.
+ * `start`: a proxy has begun to follow more keys, whose earlier changes it does not know.
  */
-export type Gap = 'bulk' | 'missed';
+export type Gap = 'bulk' | 'missed' | 'start';
 
 /** It is called in the apply loop, so it must be quick and must not throw. */
 export interface ChangeListener {
@@ -20,6 +21,15 @@ export interface ChangeListener {
   readonly needsExpiries?: boolean;
   onChanges(changes: readonly SessionChange[]): void;
   onGap(gap: Gap): void;
+}
+
+/** The changes of keys: from the local replica, or in a proxy from the nodes. */
+export interface ChangeSource extends Pick<ChangeFeed, 'revision' | 'isBehind' | 'subscribe' | 'unsubscribe'> {
+  /**
+   * Present in a proxy, which sees changes only with the token of a caller. Resolves once the changes of the keys that this
+   * caller may read are reported.
+   */
+  follow?(requester: Requester): Promise<void>;
 }
 
 /** A listener gets each change, or a gap, within `changeLagMs` of its commit. Without listeners, the feed does nothing. */

@@ -21,6 +21,8 @@ export interface Publication {
 export interface Subscriber {
   /** Checked for every message: it can change after subscribing. */
   readonly principal: Principal | undefined;
+  /** Set if it stands for this many subscribers at a proxy, which gets the events of keys in another way. */
+  readonly proxied?: number;
   /** Sends what was not asked for. It may end the connection. */
   push(message: Push, sizeBytes: number): void;
   destroy(): void;
@@ -45,15 +47,19 @@ class Audience {
 
   get groups(): SubscriberGroup[] {
     const groups = new Map<string | undefined, SubscriberGroup>();
-    for (const { principal } of this.subscribers) {
+    for (const { principal, proxied = 1 } of this.subscribers) {
       if (principal === undefined || !hasAccess(principal, 'read')) continue;
       const { scope } = principal;
       const key = scope && `${scope.db}:${scope.prefix}`;
-      groups.set(key, { scope, count: (groups.get(key)?.count ?? 0) + 1 });
+      groups.set(key, { scope, count: (groups.get(key)?.count ?? 0) + proxied });
     }
     return [...groups.values()];
   }
 }
+
+/** In a proxy, selects the subscribers of one token. */
+export type PrincipalFilter = (principal: Principal) => boolean;
+const everyone: PrincipalFilter = () => true;
 
 const noNames: ReadonlySet<string> = new Set();
 
@@ -148,8 +154,8 @@ export class Channels {
   }
 
   /** Delivers a keyspace notification to the subscribers that may read the key. */
-  notify(channel: Buffer, message: Uint8Array, id: string): void {
-    this.#send(channel, message, 'key-event', (principal) => mayUseKey(principal, id));
+  notify(channel: Buffer, message: Uint8Array, id: string, isFor: PrincipalFilter = everyone): void {
+    this.#send(channel, message, 'key-event', (principal) => mayUseKey(principal, id) && isFor(principal));
   }
 
   /** A pattern such as `*` gets no key events: what it gets must not depend on who else listens. */
@@ -164,7 +170,7 @@ export class Channels {
       for (const subscriber of subscribers) {
         const { principal } = subscriber;
         if (principal === undefined || !hasAccess(principal, 'read') || !isFor(principal)) continue;
-        subscriber.push(push, sizeBytes);
+        if (type !== 'key-event' || subscriber.proxied === undefined) subscriber.push(push, sizeBytes);
       }
     };
     const named = (type === 'shard' ? this.shard : this.named).audiences.get(channel.toString('latin1'));
@@ -193,9 +199,12 @@ export class Channels {
   }
 
   /** A lost connection is the only sign of lost messages that clients of Redis know. */
-  dropListenersOfKeys(): void {
+  dropListenersOfKeys(isFor: PrincipalFilter = everyone): void {
     for (const [name, { subscribers }] of [...this.named.audiences, ...this.patterns.audiences]) {
-      if (isAboutKeys(name)) for (const subscriber of subscribers) subscriber.destroy();
+      for (const subscriber of isAboutKeys(name) ? subscribers : []) {
+        const { principal, proxied } = subscriber;
+        if (proxied === undefined && (principal === undefined || isFor(principal))) subscriber.destroy();
+      }
     }
   }
 }

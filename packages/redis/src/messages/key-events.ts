@@ -5,7 +5,7 @@ import type { ClientApi, WatchEvent } from '@holdfast/client';
 import { type ChangeCause, type LocalState, problemOf } from '@holdfast/protocol';
 import { ReplyError } from '../protocol/reply.ts';
 import { databaseOf, keyOf } from '../values/ids.ts';
-import type { Channels } from './channels.ts';
+import type { Channels, PrincipalFilter } from './channels.ts';
 
 type Watch = ReturnType<ClientApi['watch']>;
 
@@ -47,13 +47,19 @@ export class KeyEvents {
   /** On from the start: an application sets it once, at one node, and may listen at any other later. */
   flags = 'AKE';
   readonly #channels: Channels;
-  readonly #source: Pick<ClientApi, 'watch'>;
+  /** Undefined in a proxy, which passes the events to `tell` itself. */
+  readonly #source: Pick<ClientApi, 'watch'> | undefined;
   readonly #report: Logger;
   readonly #causeOf: LocalState['causeOf'];
   #watch: Watch | undefined;
   #joining = 0;
 
-  constructor(channels: Channels, source: Pick<ClientApi, 'watch'>, report: Logger, causeOf: LocalState['causeOf']) {
+  constructor(
+    channels: Channels,
+    source: Pick<ClientApi, 'watch'> | undefined,
+    report: Logger,
+    causeOf: LocalState['causeOf'],
+  ) {
     this.#causeOf = causeOf;
     this.#channels = channels;
     this.#source = source;
@@ -65,6 +71,7 @@ export class KeyEvents {
    * @throws {RequestError} when the cluster does not answer
    */
   async whenWatching<T>(subscribe: () => T): Promise<T> {
+    if (this.#source === undefined) return subscribe();
     if (this.#watch === undefined) {
       this.#watch = this.#source.watch();
       void this.#follow(this.#watch);
@@ -87,7 +94,7 @@ export class KeyEvents {
 
   async #follow(watch: Watch): Promise<void> {
     try {
-      for await (const event of watch) this.#tell(event);
+      for await (const event of watch) this.tell(event);
     } catch (error) {
       if (this.#watch !== watch) return;
       this.#watch = undefined;
@@ -97,16 +104,22 @@ export class KeyEvents {
     }
   }
 
-  #tell({ type, id, revision }: WatchEvent<unknown>): void {
+  tell({ type, id, revision }: Pick<WatchEvent<unknown>, 'type' | 'id' | 'revision'>, isFor?: PrincipalFilter): void {
     const database = databaseOf(id);
     const key = keyOf(database, id);
     if (key === undefined) return;
     for (const { name, flags } of noticesOf(type, this.#causeOf(id, revision))) {
       if (!flags.test(this.flags)) continue;
       if (this.flags.includes('K')) {
-        this.#channels.notify(Buffer.concat([Buffer.from(`__keyspace@${database}__:`), key]), Buffer.from(name), id);
+        this.#channels.notify(
+          Buffer.concat([Buffer.from(`__keyspace@${database}__:`), key]),
+          Buffer.from(name),
+          id,
+          isFor,
+        );
       }
-      if (this.flags.includes('E')) this.#channels.notify(Buffer.from(`__keyevent@${database}__:${name}`), key, id);
+      if (this.flags.includes('E'))
+        this.#channels.notify(Buffer.from(`__keyevent@${database}__:${name}`), key, id, isFor);
     }
   }
 }

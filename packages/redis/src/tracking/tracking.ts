@@ -2,7 +2,7 @@
 import { type Logger, Threshold } from '@holdfast/base';
 import type { RequestService } from '@holdfast/frontend';
 import type { SessionChange } from '@holdfast/protocol';
-import type { ChangeFeed, ChangeListener, Gap } from '../messages/change-feed.ts';
+import type { ChangeListener, ChangeSource, Gap } from '../messages/change-feed.ts';
 import { databaseOf, keyOf } from '../values/ids.ts';
 import { PrefixIndex } from './prefix-index.ts';
 import { RecentRevisions } from './recent-revisions.ts';
@@ -20,7 +20,7 @@ export class Tracking implements ChangeListener {
   readonly table: TrackingTable<Tracker>;
   readonly prefixes = new PrefixIndex<Tracker>();
   readonly trackers = new Set<Tracker>();
-  readonly #feed: ChangeFeed;
+  readonly #feed: ChangeSource;
   readonly #requests: RequestService;
   readonly #report: Logger;
   readonly #tableBytes: number;
@@ -29,7 +29,7 @@ export class Tracking implements ChangeListener {
   /** Only while a connection tracks. */
   #active: { readonly recent: RecentRevisions; readonly leaveBudget: () => void } | undefined;
 
-  constructor(feed: ChangeFeed, requests: RequestService, report: Logger) {
+  constructor(feed: ChangeSource, requests: RequestService, report: Logger) {
     this.#feed = feed;
     this.#requests = requests;
     this.#report = report;
@@ -87,6 +87,7 @@ export class Tracking implements ChangeListener {
 
   onGap(gap: Gap): void {
     if (this.#active !== undefined) this.#active.recent.unknownUntil = this.#feed.revision;
+    if (gap === 'start') return;
     const affected = [...this.trackers].filter(({ mayHaveCached, isLost }) => mayHaveCached && !isLost);
     if (gap === 'bulk') {
       for (const tracker of affected) if (tracker.options.mode === 'bcast') tracker.invalidateAll();

@@ -76,6 +76,11 @@ const runs: { readonly [T in Exclude<CommandType, 'mark'>]: Run<T> } = {
   effects: runEffects,
   // The leader replaces it before it reaches the log.
   execute: retryExecution,
+  // The node that receives these from a proxy replaces them.
+  'redis-write': retryExecution,
+  'redis-set': retryExecution,
+  'redis-expire': retryExecution,
+  'redis-flush': retryExecution,
   expire: runExpire,
   reclaim: runReclaim,
   access: runAccess,

@@ -1,0 +1,132 @@
+/** `proxy`: runs a Redis proxy until it is asked to stop. */
+import { resolve } from 'node:path';
+import { logLevels } from '@holdfast/base';
+import { problemOf, tokenNameOf } from '@holdfast/protocol';
+import type { ProxyConfig } from '@holdfast/proxy';
+import { type Command, Option } from 'commander';
+import { defaultPort, newCommand } from '../command.ts';
+import { exitAfter } from '../exit-codes.ts';
+import type { Io, LogLevel, StopReason } from '../io.ts';
+import { nodeLogger } from '../node-log.ts';
+import { withVariables } from '../option-variables.ts';
+import { addressList, definedOf, listenAddress, pathOption, sizeOption, usageError } from '../parse.ts';
+import { readSecrets } from '../token-file.ts';
+
+const defaultNode = `127.0.0.1:${defaultPort}`;
+const defaultRedis = '127.0.0.1:6379';
+const tokenCheckMs = 2_000;
+
+interface ProxyOptions {
+  readonly node?: string;
+  readonly redis?: string;
+  readonly redisCert?: string;
+  readonly redisKey?: string;
+  readonly socketMode?: number;
+  readonly localTokenFile?: string;
+  readonly http?: string;
+  readonly maxMemory?: number;
+  readonly logLevel: LogLevel;
+  readonly json?: true;
+}
+
+export function proxyCommand(io: Io): Command {
+  return newCommand(io, 'proxy')
+    .description(
+      'Runs a Redis proxy until Ctrl-C. Run it beside the application, and point the Redis URL at it: connections then ' +
+        "survive the failure of any node. It stores nothing, and each client's password is its token.",
+    )
+    .option(
+      '--node <addr,...>',
+      `nodes to connect to, as HOST:PORT; the others are discovered (default ${defaultNode})`,
+    )
+    .option(
+      '--redis <address>',
+      `listen address for Redis clients: HOST:PORT, or the path of a Unix socket (default ${defaultRedis})`,
+      (value) => (/^\.{0,2}\//.test(value) ? resolve(value) : listenAddress('--redis')(value)),
+    )
+    .option('--redis-cert <file>', 'TLS certificate chain for the Redis listener (PEM)', pathOption('--redis-cert'))
+    .option('--redis-key <file>', 'private key of that certificate (PEM)', pathOption('--redis-key'))
+    .option('--socket-mode <mode>', 'permissions of the Unix socket, in octal (default 660)', socketMode)
+    .option(
+      '--local-token-file <file>',
+      'file containing the token for clients on this host that send no password; reloaded when it changes',
+      pathOption('--local-token-file'),
+    )
+    .option('--http <host:port>', 'listen address for probes and metrics (default: disabled)', listenAddress('--http'))
+    .option(
+      '--max-memory <size>',
+      'memory limit of the proxy; 0 disables it (default 512MiB)',
+      sizeOption('--max-memory'),
+    )
+    .addOption(
+      new Option('--log-level <level>', 'minimum level of messages logged to stderr')
+        .choices(logLevels)
+        .default('warn'),
+    )
+    .option('--json', 'print events and logs as JSON lines')
+    .addHelpText(
+      'after',
+      '\n' +
+        'Every option can also be set by an environment variable, such as HOLDFAST_NODE for\n' +
+        '--node. Flags take precedence. The proxy never reads HOLDFAST_TOKEN_FILE.',
+    )
+    .action(withVariables(io, (options: ProxyOptions) => runProxy(io, options)));
+}
+
+async function runProxy(io: Io, options: ProxyOptions): Promise<void> {
+  const stopAsked = new Promise<StopReason>((resolve) => io.onStop(resolve));
+  const nodes = addressList('--node', options.node ?? defaultNode);
+  const log = nodeLogger(io, options.logLevel, options.json === true);
+  const { redis: listen = defaultRedis, redisCert: certificateFile, redisKey: keyFile, localTokenFile } = options;
+  if (options.socketMode !== undefined && !listen.startsWith('/'))
+    throw usageError('--socket-mode applies only to a Unix socket', 'omit it, or specify --redis PATH');
+  const localToken = localTokenFile === undefined ? undefined : await followLocalToken(localTokenFile, log);
+  const { startProxy } = await import('@holdfast/proxy');
+  const proxy = await startProxy({
+    nodes,
+    log,
+    localToken,
+    redis: { listen, ...definedOf({ certificateFile, keyFile }) },
+    socketMode: options.socketMode,
+    http: options.http,
+    memoryBytesMax: options.maxMemory,
+  });
+  const { redis, http } = proxy;
+  if (options.json === true) io.stdout.write(`${JSON.stringify({ event: 'ready', redis, http, nodes })}\n`);
+  else io.stdout.write(`ready proxy ${redis} nodes ${nodes.join(',')}${http === undefined ? '' : ` http ${http}`}\n`);
+  const reason = await stopAsked;
+  await proxy.stop();
+  exitAfter(reason);
+}
+
+function socketMode(value: string): number {
+  if (/^0?[0-7]{3}$/.test(value)) return Number.parseInt(value, 8);
+  throw usageError(`--socket-mode ${value} is not valid`, 'use three octal digits, such as 660');
+}
+
+/** Returns a function that gives the token that the file had last. */
+async function followLocalToken(path: string, log: ProxyConfig['log']): Promise<() => Uint8Array> {
+  let token = await readLocalToken(path, (warning) => log('warn', warning));
+  let reported: string | undefined;
+  const reload = async (): Promise<void> => {
+    try {
+      token = await readLocalToken(path, () => {});
+      reported = undefined;
+    } catch (error) {
+      if (problemOf(error) !== reported) log('warn', `keeping the previous local token: ${problemOf(error)}`);
+      reported = problemOf(error);
+    }
+    setTimeout(reload, tokenCheckMs).unref();
+  };
+  setTimeout(reload, tokenCheckMs).unref();
+  return () => token;
+}
+
+async function readLocalToken(path: string, warn: (warning: string) => void): Promise<Uint8Array> {
+  const [token] = await readSecrets(path, warn);
+  if (tokenNameOf(token) !== null) return token;
+  throw usageError(
+    `${path} contains no token; a root secret would give every local program all rights`,
+    'create a token with: holdfast token create NAME --role app',
+  );
+}

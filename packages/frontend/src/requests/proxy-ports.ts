@@ -1,0 +1,58 @@
+/** Where the request service meets Redis proxies: in a proxy, its way to the nodes; on a node, what serves a proxy. */
+import type {
+  ClientCommand,
+  EffectsCommand,
+  ExecuteCommand,
+  ProxyQuery,
+  ProxyWrite,
+  Query,
+  RefreshCommand,
+  ReplyTarget,
+  ViewQuery,
+} from '@holdfast/protocol';
+import type { Principal } from '../principal.ts';
+import type { Sender } from './late-writes.ts';
+
+/** On whose behalf a request is made. */
+export interface RequestOrigin {
+  readonly principal: Principal;
+  readonly sender: Sender | undefined;
+  isLate(nowMs: number): boolean;
+}
+
+/** The internal commands of the Redis front end. */
+export type RedisCommand = ExecuteCommand | EffectsCommand | RefreshCommand;
+
+/** Takes every request of a proxy, and is the only layer that retries it. */
+export interface RequestRelay {
+  /** @param others whose commands the request carries too */
+  send(
+    origin: RequestOrigin,
+    request: Query | ViewQuery | ClientCommand | RedisCommand,
+    timeoutMs: number,
+    target: ReplyTarget,
+    others: readonly RequestOrigin[] | undefined,
+  ): void;
+}
+
+/** One native connection, with the principal that its handshake has authenticated. */
+export interface ProxyConnection {
+  readonly principal: Principal;
+}
+
+/** Handles the requests of proxies after the request service has authorized them as a whole. */
+export interface ProxyHandler {
+  /** The command to propose in place of a write. @throws {RequestError} VALIDATION, FORBIDDEN */
+  commandOf(principal: Principal, write: ProxyWrite): RedisCommand;
+  answer(connection: ProxyConnection, query: ProxyQuery, timeoutMs: number): Promise<object>;
+  onClose(connection: ProxyConnection): void;
+}
+
+/** Passes on the answer to an internal command as that of the write which it stands for. */
+export function answeringAs({ type }: ProxyWrite, target: ReplyTarget): ReplyTarget {
+  return {
+    sinceMs: target.sinceMs,
+    reply: (number, _operation, answer) => target.reply(number, type, answer),
+    fail: (number, failure) => target.fail(number, failure),
+  };
+}

@@ -1,0 +1,218 @@
+/** The queries of a Redis proxy. The node that receives one answers it with its own Redis front end. */
+import {
+  answer,
+  boolean,
+  bytes,
+  bytesOrNull,
+  choice,
+  choiceOrNull,
+  each,
+  integer,
+  integerOrNull,
+  members,
+  nestedOrNull,
+  type Part,
+  request,
+  rows,
+  text,
+  texts,
+} from '../../bytes/parts.ts';
+import { checkId } from '../../limits/check-values.ts';
+import { query, type RequestOfDefinition } from '../definition.ts';
+import type { ChangeCause } from '../internal/execute.ts';
+import { eventTypes, type SessionEvent, watch } from '../sessions/watch.ts';
+import type { EventPlace } from '../shared/event-place.ts';
+import type { Scope } from '../shared/scope.ts';
+
+/** The caller's rights and the state of the cluster, confirmed by a quorum. */
+export interface ProxyStatus {
+  readonly name: string;
+  readonly role: 'root' | 'admin' | 'app' | 'read' | 'monitor';
+  readonly scope: Scope | null;
+  readonly machineVersion: number;
+  /** The applied log index, and how many replicas besides the leader are certain to have it. */
+  readonly index: number;
+  readonly replicas: number;
+  /** The time on the members' wall clocks. */
+  readonly wallTimeMs: number;
+}
+
+export interface KeyChange extends Pick<SessionEvent, 'type' | 'id' | 'revision'> {
+  readonly cause: ChangeCause | null;
+}
+
+export interface KeyChangePage {
+  readonly next: EventPlace;
+  /** The page reaches the last change that was committed before the request. */
+  readonly isCurrent: boolean;
+  readonly changes: readonly KeyChange[];
+}
+
+/** A channel, a pattern or a shard channel. */
+interface SubscriptionName {
+  readonly kind: 'named' | 'patterns' | 'shard';
+  readonly name: Uint8Array;
+}
+
+export interface ProxySubscription extends SubscriptionName {
+  /** The number of subscribers at the proxy. 0 ends the subscription. */
+  readonly count: number;
+}
+
+export interface ProxyMessage extends SubscriptionName {
+  readonly channel: Uint8Array;
+  /** Null: the node has ended the subscription, and its subscribers must be disconnected. */
+  readonly message: Uint8Array | null;
+}
+
+export interface MessagePage {
+  /** The number of the first message, counted from 0 in each stream. Null: this connection has no such stream. */
+  readonly first: number | null;
+  readonly messages: readonly ProxyMessage[];
+}
+
+type Asking<Type extends string, Fields = unknown> = { readonly type: Type } & Readonly<Fields>;
+
+type ChangesQuery = Asking<'redis-changes', { from: EventPlace | null; waitMs: number; removesExpired: boolean }>;
+type PublishQuery = Asking<
+  'redis-publish',
+  { database: number; isSharded: boolean; channel: Uint8Array; message: Uint8Array }
+>;
+
+const place: Part<EventPlace> = members({ revision: integer, order: integer });
+const subscriptionName = { kind: choice('named', 'patterns', 'shard'), name: bytes };
+/** As many keys as a connection may watch. */
+const manyItems = { depthMax: 3, itemsMax: 100_008 };
+/** Other access is checked command by command. */
+const common = { access: 'read', keys: 'none', isLinearizable: () => false } as const;
+
+export const proxyQueries = [
+  query({
+    ...common,
+    type: 'redis-status',
+    code: 110,
+    access: 'monitor',
+    request: request<Asking<'redis-status'>>('redis-status', {}),
+    answer: answer<ProxyStatus>({
+      name: text,
+      role: choice('root', 'admin', 'app', 'read', 'monitor'),
+      scope: nestedOrNull(members<Scope>({ prefix: text, db: integer })),
+      machineVersion: integer,
+      index: integer,
+      replicas: integer,
+      wallTimeMs: integer,
+    }),
+    isQuick: true,
+  }),
+  query({
+    ...common,
+    type: 'redis-read',
+    code: 111,
+    access: 'monitor',
+    request: request<Asking<'redis-read', { units: Uint8Array }>>('redis-read', { units: bytes }),
+    // A null output means that only the leader can execute the first unit.
+    answer: answer<{ readonly output: Uint8Array | null }>({ output: bytesOrNull }),
+    isQuick: true,
+  }),
+  query({
+    ...common,
+    type: 'redis-watch',
+    code: 112,
+    keys: 'named',
+    idsOf: ({ ids }: Asking<'redis-watch', { ids: readonly string[] }>) => ids,
+    request: request<Asking<'redis-watch', { ids: readonly string[] }>>('redis-watch', { ids: texts }, manyItems),
+    check({ ids }) {
+      for (const id of ids) checkId(id);
+    },
+    // An expiry is 0 for a key that is absent, and null for one that never expires.
+    answer: answer<{ readonly revision: number; readonly expiries: readonly (number | null)[] }>({
+      revision: integer,
+      expiries: each(integerOrNull),
+    }),
+    isQuick: true,
+  }),
+  query({
+    ...common,
+    type: 'redis-changes',
+    code: 113,
+    request: request<ChangesQuery>('redis-changes', {
+      from: nestedOrNull(place),
+      waitMs: integer,
+      removesExpired: boolean,
+    }),
+    check: ({ from, waitMs }) => watch.check?.({ type: 'watch', from, waitMs, filter: {} }),
+    answer: answer<KeyChangePage>({
+      next: place,
+      isCurrent: boolean,
+      changes: rows(
+        members<KeyChange>({
+          type: choice(...eventTypes),
+          id: text,
+          revision: integer,
+          cause: choiceOrNull('rename_from', 'rename_to', 'flush'),
+        }),
+      ),
+    }),
+  }),
+  query({
+    ...common,
+    type: 'redis-subscribe',
+    code: 114,
+    request: request<Asking<'redis-subscribe', { stream: number | null; changes: readonly ProxySubscription[] }>>(
+      'redis-subscribe',
+      { stream: integerOrNull, changes: rows(members<ProxySubscription>({ ...subscriptionName, count: integer })) },
+      manyItems,
+    ),
+    answer: answer<{ readonly stream: number | null }>({ stream: integerOrNull }),
+    isQuick: true,
+  }),
+  query({
+    ...common,
+    type: 'redis-receive',
+    code: 115,
+    request: request<Asking<'redis-receive', { stream: number; waitMs: number }>>('redis-receive', {
+      stream: integer,
+      waitMs: integer,
+    }),
+    check: ({ waitMs }) => watch.check?.({ type: 'watch', from: null, waitMs, filter: {} }),
+    answer: answer<MessagePage>({
+      first: integerOrNull,
+      messages: rows(members<ProxyMessage>({ ...subscriptionName, channel: bytes, message: bytesOrNull })),
+    }),
+  }),
+  query({
+    ...common,
+    type: 'redis-publish',
+    code: 116,
+    access: 'write',
+    request: request<PublishQuery>('redis-publish', {
+      database: integer,
+      isSharded: boolean,
+      channel: bytes,
+      message: bytes,
+    }),
+    answer: answer<{ readonly receivers: number }>({ receivers: integer }),
+    isQuick: true,
+  }),
+  query({
+    ...common,
+    type: 'redis-call',
+    code: 117,
+    access: 'monitor',
+    request: request<Asking<'redis-call', { version: number; args: readonly Uint8Array[] }>>(
+      'redis-call',
+      { version: integer, args: each(bytes) },
+      manyItems,
+    ),
+    answer: answer<{ readonly reply: Uint8Array }>({ reply: bytes }),
+  }),
+  query({
+    ...common,
+    type: 'redis-script',
+    code: 118,
+    request: request<Asking<'redis-script', { sha: string }>>('redis-script', { sha: text }),
+    answer: answer<{ readonly source: Uint8Array | null }>({ source: bytesOrNull }),
+  }),
+] as const;
+
+export type ProxyQuery = RequestOfDefinition<(typeof proxyQueries)[number]>;

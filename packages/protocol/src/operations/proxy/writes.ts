@@ -1,0 +1,115 @@
+/**
+ * The writes of a Redis proxy. The node that receives one authorizes it as the token of the connection, and proposes an
+ * internal command in its place, so none of these codes reaches the log.
+ */
+import {
+  answer,
+  boolean,
+  bytes,
+  bytesOrNull,
+  choice,
+  each,
+  integer,
+  integerOrNull,
+  members,
+  request,
+  text,
+} from '../../bytes/parts.ts';
+import { sinceVersion } from '../../machine-versions.ts';
+import { write } from '../definition.ts';
+import type { EffectsAnswer } from '../internal/execute.ts';
+import type { RefreshAnswer } from '../internal/refresh.ts';
+import { deleteSessions } from '../sessions/delete.ts';
+import { store, storeCommand } from '../sessions/store.ts';
+import { touch } from '../sessions/touch.ts';
+
+/** Redis commands, transactions and scripts, which the leader executes in order. */
+export interface RedisWriteCommand {
+  readonly type: 'redis-write';
+  /** The arguments of the commands, as the client protocol reference describes. They name no principal. */
+  readonly units: Uint8Array;
+}
+
+/** Unconditional `SET` commands, which are applied together. */
+export interface RedisSetCommand {
+  readonly type: 'redis-set';
+  readonly items: readonly { readonly id: string; readonly data: Uint8Array; readonly ttlMs: number | null }[];
+}
+
+/** An unconditional `EXPIRE`. */
+export interface RedisExpireCommand {
+  readonly type: 'redis-expire';
+  readonly id: string;
+  readonly ttlMs: number;
+}
+
+/** One step of `FLUSHDB`. Unlike `delete`, it causes no keyspace notifications, and empties client-side caches. */
+export interface RedisFlushCommand {
+  readonly type: 'redis-flush';
+  readonly ids: readonly string[];
+}
+
+export type ProxyWrite = RedisWriteCommand | RedisSetCommand | RedisExpireCommand | RedisFlushCommand;
+
+const effectsAnswer = answer<EffectsAnswer>({ outcome: choice('applied', 'retry'), output: bytesOrNull });
+const since = sinceVersion.proxies;
+
+export function storesOf({ items }: RedisSetCommand): ReturnType<typeof storeCommand>[] {
+  return items.map(({ id, data, ttlMs }) => storeCommand(id, data, ttlMs === null ? {} : { ttlMs }));
+}
+
+export const proxyWrites = [
+  write({
+    type: 'redis-write',
+    code: 40,
+    since,
+    grows: true,
+    // The leader executes some reads too. Each command is authorized by itself.
+    access: 'read',
+    keys: 'none',
+    request: request<RedisWriteCommand>('redis-write', { units: bytes }),
+    answer: effectsAnswer,
+  }),
+  write({
+    type: 'redis-set',
+    code: 41,
+    since,
+    grows: true,
+    access: 'write',
+    keys: 'named',
+    idsOf: ({ items }: RedisSetCommand) => items.map(({ id }) => id),
+    request: request<RedisSetCommand>(
+      'redis-set',
+      { items: each(members({ id: text, data: bytes, ttlMs: integerOrNull })) },
+      { depthMax: 2, itemsMax: 3 * 1_024 },
+    ),
+    check(command) {
+      for (const each of storesOf(command)) store.check?.(each);
+    },
+    answer: effectsAnswer,
+  }),
+  write({
+    type: 'redis-expire',
+    code: 42,
+    since,
+    grows: false,
+    access: 'write',
+    keys: 'named',
+    idsOf: ({ id }: RedisExpireCommand) => [id],
+    request: request<RedisExpireCommand>('redis-expire', { id: text, ttlMs: integer }),
+    check: ({ id, ttlMs }) => touch.check?.({ type: 'touch', id, ttlMs }),
+    answer: answer<RefreshAnswer>({ isFound: boolean }),
+  }),
+  write({
+    type: 'redis-flush',
+    code: 43,
+    since,
+    grows: false,
+    access: 'write',
+    keys: 'named',
+    idsOf: ({ ids }: RedisFlushCommand) => ids,
+    request: request<RedisFlushCommand>('redis-flush', { ids: each(text, 'id') }),
+    check: ({ ids }) => deleteSessions.check?.({ type: 'delete', ids }),
+    answer: effectsAnswer,
+  }),
+] as const;

@@ -1,0 +1,48 @@
+/** What a proxy is given, and what its parts share. */
+import type { Clock, Logger } from '@holdfast/base';
+import type { Environment } from '@holdfast/client/internal';
+import type { MemoryGauge } from '@holdfast/frontend';
+import type { ProcessGauges } from '@holdfast/monitoring';
+import type { Dialler } from '@holdfast/transport';
+
+/** Everything that a proxy takes from its process. The simulator supplies its own. */
+export interface ProxyPlatform extends Pick<Environment, 'random' | 'randomBytes' | 'soon'> {
+  readonly clock: Clock;
+  /** Opens the native connections. The proxy does not close it. */
+  readonly dialler: Dialler;
+  readonly gauges: () => ProcessGauges;
+  /** Default: no memory budget. */
+  readonly memoryLimit?: { readonly sizeBytes: number; readonly gauge: MemoryGauge } | undefined;
+  readonly descriptorsMax?: number | undefined;
+}
+
+export interface ProxySettings {
+  /** Native addresses of some members. The proxy learns those of the others. */
+  readonly nodes: readonly string[];
+  readonly log: Logger;
+  /** Returns the current token for local callers that bring no password. */
+  readonly localToken?: (() => Uint8Array) | undefined;
+  /** All callers come through a Unix socket. They are local, but not on loopback. */
+  readonly isOnUnixSocket?: boolean;
+}
+
+/** Totals since the start. */
+export class ProxyCounters {
+  /** Writes that the proxy stopped retrying, because their clients had gone. */
+  abandonedWrites = 0;
+  unknownOutcomes = 0;
+  /** Times at which subscribers may have missed messages. */
+  messageGaps = 0;
+  /** Messages whose node failed before it confirmed them. They are not sent again. */
+  unconfirmedMessages = 0;
+  /** Times at which the proxy missed changes of keys, or could not tell whether it had. */
+  changeGaps = 0;
+  refusedPasswords = 0;
+}
+
+export interface ProxyContext {
+  readonly platform: ProxyPlatform;
+  readonly clock: Clock;
+  readonly log: Logger;
+  readonly counters: ProxyCounters;
+}

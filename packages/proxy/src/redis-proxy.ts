@@ -1,0 +1,169 @@
+import type { Timer } from '@holdfast/base';
+import { pause } from '@holdfast/client/internal';
+import { RequestService, Resources } from '@holdfast/frontend';
+import { Meters } from '@holdfast/monitoring';
+import { describe, problemOf } from '@holdfast/protocol';
+import {
+  limitRedisMemory,
+  type PortFacts,
+  type RedisBackend,
+  type RedisPort,
+  SharedState,
+  type Statistics,
+} from '@holdfast/redis';
+import { type ProxyContext, ProxyCounters, type ProxyPlatform, type ProxySettings } from './context.ts';
+import { ProxyAuthenticator } from './proxy-authenticator.ts';
+import { Relay } from './relay.ts';
+import { RemoteChanges } from './remote-changes.ts';
+import { RemoteMessages } from './remote-messages.ts';
+import { requestTimeoutMs } from './upstream.ts';
+import { Upstreams } from './upstreams.ts';
+
+const CONNECT_RETRY_MS = 1_000;
+/** See `Meters.turn`. */
+const METER_TURN_MS = 10_000;
+const PROBE_MS = 1_000;
+const noPeers = { reachable: () => [], request: () => Promise.reject(new Error('a proxy has no peers')) };
+
+/** Creates the Redis listener. The simulator uses `RedisPort.unbound`, and passes its connections to `accept`. */
+export type OpenPort = (backend: RedisBackend, statistics: Statistics) => RedisPort | Promise<RedisPort>;
+
+/** The Redis front end of a node, with the cluster in the place of a replica. It stores nothing. */
+export class RedisProxy {
+  readonly meters: Meters;
+  readonly counters = new ProxyCounters();
+  readonly upstreams: Upstreams;
+  readonly #context: ProxyContext;
+  readonly #requests: RequestService;
+  readonly #authenticator: ProxyAuthenticator;
+  readonly #backend: RedisBackend;
+  #port: RedisPort | undefined;
+  #releaseCaches: (() => void) | undefined;
+  #meterTimer: Timer | undefined;
+  #isStopping = false;
+
+  private constructor(platform: ProxyPlatform, settings: ProxySettings) {
+    const { clock, soon, random, randomBytes, memoryLimit, descriptorsMax } = platform;
+    const { log } = settings;
+    const context = { platform, clock, log, counters: this.counters };
+    this.#context = context;
+    const meters = new Meters(() => clock.monotonicMs(), clock.idleMs?.bind(clock));
+    this.meters = meters;
+    const resources = new Resources({ clock, log, meters, memoryLimit, descriptorsMax });
+    const requests = new RequestService({ resources, clock, soon, randomBytes, meter: meters.requests, log });
+    this.#requests = requests;
+    const proxyId = Buffer.from(randomBytes(4)).toString('hex');
+    const upstreams = new Upstreams(context, settings.nodes, { proxy: platform.gauges().version, proxyId });
+    this.upstreams = upstreams;
+    this.#authenticator = new ProxyAuthenticator(context, settings, upstreams, requests.audit);
+    const facts = (): PortFacts => this.port.facts;
+    const changes = new RemoteChanges(context, upstreams, facts);
+    const messages = new RemoteMessages(context, upstreams, facts);
+    requests.useRelay(new Relay(context, upstreams), {
+      causeOf: (id) => changes.causeOf(id),
+      committed() {
+        const { index = 0, machineVersion: version = 0, replicas = 0 } = upstreams.some?.status ?? {};
+        return { index, version, replicas };
+      },
+    });
+    this.#backend = {
+      authenticator: this.#authenticator,
+      report: log,
+      requests,
+      soon,
+      random,
+      remote: {
+        changes,
+        announceSubscriptions: (requester) => messages.announceSubscriptions(requester),
+        publish: (requester, publication) => messages.publish(requester, publication),
+      },
+      shared: new SharedState(noPeers, random, (kind, name) => messages.onSubscription(kind, name)),
+      hasStarted: () => true,
+      health: () => (this.#isStopping ? 'draining' : upstreams.problem === undefined ? 'ready' : 'no_quorum'),
+      // A node closes connections when it is cut off, so that clients try another. The clients of a proxy have no other.
+      isCutOff: () => false,
+      otherPorts: async () => [],
+      publishElsewhere: () => {},
+      get timeMs() {
+        const upstream = upstreams.some;
+        return Math.floor(upstream === undefined ? clock.wallMs() : clock.monotonicMs() + upstream.timeOffsetMs);
+      },
+    };
+  }
+
+  /** Resolves once the proxy listens. It needs no cluster for that. */
+  static async start(platform: ProxyPlatform, settings: ProxySettings, openPort: OpenPort): Promise<RedisProxy> {
+    const proxy = new RedisProxy(platform, settings);
+    const { meters } = proxy;
+    proxy.#port = await openPort(proxy.#backend, {
+      meter: meters.redis,
+      meters,
+      gauges: () => ({ process: platform.gauges(), member: undefined }),
+      countKeys: async () => {},
+      keyspace: () => undefined,
+    });
+    const { resources, pauses } = proxy.#requests;
+    proxy.#releaseCaches = limitRedisMemory(resources.memory, proxy.#backend.shared);
+    resources.memory.start();
+    pauses.start();
+    proxy.#turnMeters();
+    void proxy.#connectEarly();
+    return proxy;
+  }
+
+  get port(): RedisPort {
+    if (this.#port === undefined) throw new Error('the proxy does not listen yet');
+    return this.#port;
+  }
+
+  /** Why commands would fail now; undefined if they would not. Without any token, it can only try to reach a node. */
+  async problem(): Promise<string | undefined> {
+    if (this.#isStopping) return 'the proxy is stopping';
+    const { accepted, problem, nodes } = this.upstreams;
+    if (accepted.size > 0) return problem && describe(problem);
+    const { clock, dialler } = this.#context.platform;
+    const timeout = new AbortController();
+    const timer = clock.after(PROBE_MS, () => timeout.abort());
+    const reach = async (address: string): Promise<void> =>
+      void (await dialler.dial(address, '/holdfast/client/1', { signal: timeout.signal })).close();
+    try {
+      await Promise.any(nodes.map(reach));
+      return undefined;
+    } catch (error) {
+      return `no node answered at ${nodes.join(', ')}: ${problemOf((error as AggregateError).errors[0])}`;
+    } finally {
+      timer.cancel();
+      timeout.abort();
+    }
+  }
+
+  /** Stops listening, lets the commands in progress finish, and closes each connection between two requests. */
+  async stop(): Promise<void> {
+    this.#isStopping = true;
+    await this.port.close(0, requestTimeoutMs);
+    this.#requests.close();
+    this.#requests.resources.memory.stop();
+    this.#releaseCaches?.();
+    this.#meterTimer?.cancel();
+    await this.upstreams.close();
+    this.#requests.audit.flush();
+  }
+
+  /** If callers may come without a password, the proxy learns their rights and the members before the first one comes. */
+  async #connectEarly(): Promise<void> {
+    const { anonymousCheck } = this.#authenticator;
+    const { closing } = this.#requests;
+    while (anonymousCheck.appliesTo({ address: '', isLocal: true }) && !closing.aborted) {
+      try {
+        return await anonymousCheck.run();
+      } catch {
+        await pause(this.#context.clock, CONNECT_RETRY_MS, closing);
+      }
+    }
+  }
+
+  readonly #turnMeters = (): void => {
+    this.#meterTimer = this.#context.clock.after(METER_TURN_MS, this.#turnMeters);
+    this.meters.turn();
+  };
+}

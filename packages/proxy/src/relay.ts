@@ -1,0 +1,102 @@
+import { lateWrite, type RedisCommand, type RequestOrigin, type RequestRelay } from '@holdfast/frontend';
+import {
+  type EffectsAnswer,
+  type Failure,
+  failureOf,
+  isWrite,
+  type ReplyTarget,
+  type Request,
+  RequestError,
+  transferMs,
+} from '@holdfast/protocol';
+import type { ProxyContext } from './context.ts';
+import { requestTimeoutMs, type Upstream } from './upstream.ts';
+import type { Upstreams } from './upstreams.ts';
+import { type OpenWrite, WriteFence } from './write-fence.ts';
+
+const notFound: Failure = { code: 'NOT_FOUND', id: '' };
+const noReplica: Failure = { code: 'INTERNAL', problem: 'a proxy has no replica, and no rights of its own' };
+const deferred: Failure = { code: 'OVERLOADED', problem: 'the write was deferred repeatedly, and nothing was written' };
+const stuck: Failure = { code: 'NO_QUORUM', problem: 'the cluster has not completed an earlier write' };
+/** With less time than this left, a write would only end with an unknown outcome. */
+const ATTEMPT_MS_MIN = 500;
+
+/** Sends the requests of the Redis front end to the cluster, each with the credential of its caller. */
+export class Relay implements RequestRelay {
+  readonly #context: ProxyContext;
+  readonly #upstreams: Upstreams;
+  readonly #fence: WriteFence;
+
+  constructor(context: ProxyContext, upstreams: Upstreams) {
+    this.#context = context;
+    this.#upstreams = upstreams;
+    this.#fence = new WriteFence(context);
+  }
+
+  readonly send: RequestRelay['send'] = (origin, given, timeoutMs, target, others = []) => {
+    const upstream = this.#upstreams.of(origin.principal);
+    if (upstream === undefined || given.type === 'view') {
+      target.fail(0, noReplica);
+      return;
+    }
+    const request = publicFormOf(given);
+    const waitMs = Math.max(timeoutMs, requestTimeoutMs + ('units' in request ? transferMs(request.units.length) : 0));
+    const answer = isWrite(request)
+      ? this.#write(upstream, request, waitMs, [origin, ...others])
+      : upstream.request(request, { timeoutMs: waitMs });
+    pass(answer, request, target);
+  };
+
+  async #write(upstream: Upstream, request: Request, timeoutMs: number, origins: RequestOrigin[]): Promise<object> {
+    const { clock } = this.#context;
+    const deadlineMs = clock.monotonicMs() + timeoutMs;
+    const earlier = this.#fence.orphans();
+    const write = this.#fence.open(upstream, origins);
+    let failure: Failure | undefined;
+    try {
+      if (earlier !== undefined) await earlier;
+      if (deadlineMs - clock.monotonicMs() < ATTEMPT_MS_MIN) throw new RequestError(stuck);
+      return await this.#apply(write, request, deadlineMs);
+    } catch (error) {
+      failure = failureOf(error);
+      throw error;
+    } finally {
+      this.#fence.close(write, failure);
+    }
+  }
+
+  async #apply({ upstream, origins, signal }: OpenWrite, request: Request, deadlineMs: number): Promise<object> {
+    const { clock } = this.#context;
+    for (let nowMs = clock.monotonicMs(); deadlineMs - nowMs >= ATTEMPT_MS_MIN; nowMs = clock.monotonicMs()) {
+      if (origins.some((origin) => origin.isLate(nowMs))) throw new RequestError(lateWrite);
+      const answer = await upstream.request(request, { timeoutMs: deadlineMs - nowMs, signal });
+      // A deferral is the recorded result of that request ID and has written nothing, so the write needs a new ID.
+      if ((answer as Partial<EffectsAnswer>).outcome === 'retry') continue;
+      // A command with several steps counts from its last completed write.
+      const sender = origins[0]?.sender;
+      if (sender !== undefined) sender.receivedAtMs = nowMs;
+      return answer;
+    }
+    throw new RequestError(deferred);
+  }
+}
+
+/** The client operation for one of the front end's internal commands. */
+function publicFormOf(request: Request | RedisCommand): Request {
+  if (request.type === 'execute') return { type: 'redis-write', units: request.input };
+  if (request.type === 'refresh') return { type: 'redis-expire', id: request.id, ttlMs: request.ttlMs };
+  if (request.type !== 'effects') return request;
+  if (request.causes.length > 0) return { type: 'redis-flush', ids: request.causes.map(({ id }) => id) };
+  const items = request.operations.map((operation) => {
+    if (operation.type !== 'store') throw new Error(`the front end has proposed a ${operation.type} directly`);
+    return { id: operation.id, data: operation.data, ttlMs: operation.ttlMs };
+  });
+  return { type: 'redis-set', items };
+}
+
+function pass(answer: Promise<object | undefined>, { type }: Request, target: ReplyTarget): void {
+  answer.then(
+    (value) => (value === undefined ? target.fail(0, notFound) : target.reply(0, type, value)),
+    (error) => target.fail(0, failureOf(error)),
+  );
+}

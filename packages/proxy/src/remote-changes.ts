@@ -1,0 +1,196 @@
+import type { Timer } from '@holdfast/base';
+import { pause } from '@holdfast/client/internal';
+import type { Principal, Requester } from '@holdfast/frontend';
+import { type ChangeCause, type EventPlace, failureOf, type KeyChange } from '@holdfast/protocol';
+import type { PortFacts } from '@holdfast/redis';
+import { type ChangeListener, type ChangeSource, changeLagMs, type Gap } from '@holdfast/redis/proxy';
+import type { ProxyContext } from './context.ts';
+import { requestTimeoutMs, type Upstream } from './upstream.ts';
+import type { Upstreams } from './upstreams.ts';
+
+/** How long a node waits for a change. With client-side caches, each request also removes the expired keys. */
+const WAIT_MS = { usual: 1_000, forCaches: 200 };
+/** Between two pages, so that a busy cluster answers few requests with many changes. */
+const PAGE_PAUSE_MS = 2;
+const RETRY_MS = 100;
+/** A stream is kept this long after its last use, because workers send one blocking pop after another. */
+const LINGER_MS = 5_000;
+
+/** The changes that one token may see. */
+interface Stream {
+  readonly upstream: Upstream;
+  /** Undefined until a node has named the start. */
+  place: EventPlace | undefined;
+  /** Settles with the attempt to start that is in progress, or that has succeeded. */
+  started: Promise<void> | undefined;
+  /** A change that was committed `changeLagMs` ago may not have been reported. */
+  isBehind: boolean;
+  deadline: Timer | undefined;
+  usedAtMs: number;
+}
+
+/**
+ * The changes of keys, for blocking pops, client-side caches and keyspace notifications. Each token in use has a stream,
+ * which continues on another node without a gap. If scopes overlap, a listener hears of a change twice, which is harmless.
+ * Notifications go only to the subscribers of the stream's token.
+ */
+export class RemoteChanges implements ChangeSource {
+  readonly #context: ProxyContext;
+  readonly #upstreams: Upstreams;
+  readonly #port: () => PortFacts;
+  readonly #listeners = new Set<ChangeListener>();
+  readonly #streams = new Map<Upstream, Stream>();
+  /** Those of the revision that is being reported. */
+  #causes = new Map<string, ChangeCause>();
+
+  constructor(context: ProxyContext, upstreams: Upstreams, port: () => PortFacts) {
+    this.#context = context;
+    this.#upstreams = upstreams;
+    this.#port = port;
+  }
+
+  get revision(): number {
+    return Math.max(0, ...Array.from(this.#streams.values(), ({ place }) => lastRevisionBefore(place)));
+  }
+
+  get isBehind(): boolean {
+    for (const { isBehind } of this.#streams.values()) if (isBehind) return true;
+    return false;
+  }
+
+  subscribe(listener: ChangeListener): void {
+    this.#listeners.add(listener);
+  }
+
+  unsubscribe(listener: ChangeListener): void {
+    this.#listeners.delete(listener);
+  }
+
+  causeOf(id: string): ChangeCause | undefined {
+    return this.#causes.get(id);
+  }
+
+  /** Even if it rejects, the stream starts as soon as the cluster answers. */
+  async follow({ principal }: Requester): Promise<void> {
+    const upstream = this.#upstreams.of(principal);
+    if (upstream === undefined || principal.role === 'monitor') return;
+    const known = this.#streams.get(upstream);
+    const stream = known ?? {
+      upstream,
+      place: undefined,
+      started: undefined,
+      isBehind: true,
+      deadline: undefined,
+      usedAtMs: 0,
+    };
+    stream.usedAtMs = this.#context.clock.monotonicMs();
+    if (known === undefined) void this.#run(stream);
+    await this.#start(stream);
+  }
+
+  #start(stream: Stream): Promise<void> {
+    stream.started ??= this.#poll(stream).then(
+      () => this.#report('start'),
+      (error) => {
+        stream.started = undefined;
+        throw error;
+      },
+    );
+    return stream.started;
+  }
+
+  async #run(stream: Stream): Promise<void> {
+    const { clock } = this.#context;
+    const { upstream } = stream;
+    this.#streams.set(upstream, stream);
+    while (!upstream.ended.aborted && this.#isInUse(stream)) {
+      try {
+        await this.#start(stream);
+        await this.#poll(stream);
+        await pause(clock, PAGE_PAUSE_MS, upstream.ended);
+      } catch (error) {
+        if (failureOf(error).code === 'COMPACTED') this.#onLost(stream);
+        else await pause(clock, RETRY_MS, upstream.ended);
+      }
+    }
+    stream.deadline?.cancel();
+    this.#streams.delete(upstream);
+  }
+
+  async #poll(stream: Stream): Promise<void> {
+    const { clock } = this.#context;
+    const { upstream, place: from = null } = stream;
+    const startedAtMs = clock.monotonicMs();
+    const removesExpired = [...this.#listeners].some(({ needsExpiries }) => needsExpiries === true);
+    const waitMs = removesExpired ? WAIT_MS.forCaches : WAIT_MS.usual;
+    const query = { type: 'redis-changes', from, waitMs, removesExpired } as const;
+    const { next, isCurrent, changes } = await upstream.request(query, { timeoutMs: waitMs + requestTimeoutMs });
+    stream.place = next;
+    for (let at = 0, end = 1; at < changes.length; end += 1) {
+      if (changes[end]?.revision === changes[at]?.revision) continue;
+      this.#tell(upstream, changes.slice(at, end));
+      at = end;
+    }
+    const leftMs = startedAtMs + changeLagMs.value - clock.monotonicMs();
+    if (!isCurrent || leftMs <= 0) return;
+    stream.isBehind = false;
+    stream.deadline?.cancel();
+    stream.deadline = clock.after(leftMs, () => this.#onBehind(stream));
+  }
+
+  /** @param changes of one revision */
+  #tell(upstream: Upstream, changes: readonly KeyChange[]): void {
+    const { channels, keyEvents } = this.#port();
+    this.#causes = new Map(changes.flatMap(({ id, cause }) => (cause === null ? [] : [[id, cause]])));
+    for (const listener of this.#listeners) listener.onChanges(changes);
+    const isFor = this.#usersOf(upstream);
+    if (channels.areKeysWanted) for (const change of changes) keyEvents.tell(change, isFor);
+  }
+
+  /** Caches are emptied, and until the stream has caught up, every read is invalidated at once. */
+  #onBehind(stream: Stream): void {
+    stream.deadline?.cancel();
+    stream.isBehind = true;
+    this.#context.counters.changeGaps += 1;
+    this.#report('bulk');
+  }
+
+  /** The cluster no longer has the next change, as after a restore. The stream starts again. */
+  #onLost(stream: Stream): void {
+    const { upstream } = stream;
+    this.#onBehind(stream);
+    stream.place = undefined;
+    stream.started = undefined;
+    const { channels } = this.#port();
+    if (!channels.areKeysWanted) return;
+    const fields = { token: upstream.status?.name ?? null };
+    this.#context.log('warn', 'disconnected Redis subscribers that missed keyspace notifications', fields);
+    channels.dropListenersOfKeys(this.#usersOf(upstream));
+  }
+
+  #report(gap: Gap): void {
+    for (const listener of this.#listeners) listener.onGap(gap);
+  }
+
+  #usersOf(upstream: Upstream): (principal: Principal | undefined) => boolean {
+    return (principal) => this.#upstreams.of(principal) === upstream;
+  }
+
+  #isInUse(stream: Stream): boolean {
+    const nowMs = this.#context.clock.monotonicMs();
+    if (nowMs - stream.usedAtMs < LINGER_MS) return true;
+    stream.usedAtMs = nowMs;
+    const { sessions, channels } = this.#port();
+    const isUser = this.#usersOf(stream.upstream);
+    return [...sessions.values()].some(
+      ({ principal, waiter, tracker, subscriptions }) =>
+        isUser(principal) &&
+        (waiter !== undefined || tracker !== undefined || (subscriptions > 0 && channels.areKeysWanted)),
+    );
+  }
+}
+
+/** The latest revision of which a stream at this place may have reported a change. */
+function lastRevisionBefore(place: EventPlace | undefined): number {
+  return place === undefined ? 0 : place.revision - Number(place.order === 0);
+}

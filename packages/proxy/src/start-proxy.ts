@@ -1,0 +1,95 @@
+/** A proxy with the clock, the sockets and the memory of this process. */
+import { randomBytes } from 'node:crypto';
+import { chmod, lstat, unlink } from 'node:fs/promises';
+import { connect } from 'node:net';
+import { isLoopback, splitHostPort } from '@holdfast/base';
+import { isSocketPath } from '@holdfast/frontend';
+import {
+  descriptorsMax,
+  machineMemoryBytes,
+  processGauges,
+  processMemoryGauge,
+  systemClock,
+} from '@holdfast/node/process';
+import { invalid } from '@holdfast/protocol';
+import { RedisPort, type RedisSettings } from '@holdfast/redis';
+import { createDialler } from '@holdfast/transport/dialler';
+import { atTurnEnd } from '@holdfast/transport/turn';
+import type { ProxyPlatform, ProxySettings } from './context.ts';
+import { RedisProxy } from './redis-proxy.ts';
+
+/** Enough for 8,000 connections. A proxy shares its host with the application, so it does not take all that there is. */
+const MEMORY_BYTES = 512 * 1_048_576;
+
+export interface ProxyConfig extends Omit<ProxySettings, 'isOnUnixSocket'> {
+  /** `listen` is `host:port`, or the absolute path of a Unix socket. */
+  readonly redis: Pick<RedisSettings, 'listen' | 'certificateFile' | 'keyFile'>;
+  /** The permissions of a Unix socket. Default 0o660. */
+  readonly socketMode?: number | undefined;
+  /** `host:port` for probes and metrics. Default: disabled. */
+  readonly http?: string | undefined;
+  /** 0 disables the memory budget. Default: 512 MiB, or the container's limit if that is lower. */
+  readonly memoryBytesMax?: number | undefined;
+}
+
+export interface RunningProxy {
+  /** Where it listens. */
+  readonly redis: string;
+  readonly http: string | undefined;
+  /** Lets the commands in progress finish. */
+  stop(): Promise<void>;
+}
+
+/**
+ * Resolves once the proxy listens, whether or not the cluster is running.
+ * @throws {RequestError} VALIDATION
+ */
+export async function startProxy(config: ProxyConfig): Promise<RunningProxy> {
+  const { redis, log, memoryBytesMax = Math.min(MEMORY_BYTES, machineMemoryBytes()) } = config;
+  const isOnUnixSocket = isSocketPath(redis.listen);
+  if (isOnUnixSocket && redis.certificateFile !== undefined)
+    throw invalid('TLS is not available on a Unix socket', 'omit --redis-cert and --redis-key, or use HOST:PORT');
+  if (isOnUnixSocket) await removeStaleSocket(redis.listen);
+  else if (redis.certificateFile === undefined && !isLoopback(splitHostPort(redis.listen).host))
+    log('warn', 'Redis clients send tokens and data unencrypted; use --redis-cert and --redis-key');
+  const platform = systemPlatform(memoryBytesMax);
+  const proxy = await RedisProxy.start(platform, { ...config, isOnUnixSocket }, (backend, statistics) =>
+    RedisPort.open(redis, backend, statistics),
+  );
+  const stopRedis = (): Promise<void> => proxy.stop().finally(() => platform.dialler.close());
+  try {
+    if (isOnUnixSocket) await chmod(redis.listen, config.socketMode ?? 0o660);
+    const http =
+      config.http === undefined
+        ? undefined
+        : await (await import('./endpoints.ts')).openEndpoints(config.http, proxy, platform.gauges);
+    return { redis: proxy.port.address, http: http?.address, stop: () => stopRedis().finally(() => http?.close()) };
+  } catch (error) {
+    await stopRedis();
+    throw error;
+  }
+}
+
+function systemPlatform(sizeBytes: number): ProxyPlatform {
+  return {
+    clock: systemClock,
+    random: Math.random,
+    randomBytes: (count) => new Uint8Array(randomBytes(count)),
+    soon: atTurnEnd,
+    dialler: createDialler(),
+    gauges: processGauges,
+    memoryLimit: sizeBytes === 0 ? undefined : { sizeBytes, gauge: processMemoryGauge(sizeBytes) },
+    descriptorsMax: descriptorsMax(),
+  };
+}
+
+/** A proxy that was killed leaves its socket behind. Any other file stays, and so does a socket that is in use. */
+async function removeStaleSocket(path: string): Promise<void> {
+  const stats = await lstat(path).catch(() => undefined);
+  if (stats?.isSocket() !== true) return;
+  const isStale = await new Promise<boolean>((resolve) => {
+    const socket = connect(path, () => resolve(!socket.destroy()));
+    socket.on('error', (error: NodeJS.ErrnoException) => resolve(error.code === 'ECONNREFUSED'));
+  });
+  if (isStale) await unlink(path).catch(() => {});
+}

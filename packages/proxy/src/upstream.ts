@@ -1,0 +1,190 @@
+import { Threshold, type Timer } from '@holdfast/base';
+import { Client, type ClientOptions, type RequestOptions } from '@holdfast/client';
+import { environmentOption, proxyOption } from '@holdfast/client/internal';
+import {
+  type Answers,
+  decodeAnswer,
+  describe,
+  type Extensions,
+  type Failure,
+  failureOf,
+  type ProxyStatus,
+  type Request,
+  RequestError,
+  sinceVersion,
+} from '@holdfast/protocol';
+import type { Host } from '@holdfast/transport';
+import type { ProxyContext } from './context.ts';
+
+/** How long a request waits for the cluster. A failover takes less than a second, and an election a few. */
+export const requestTimeoutMs = 5_000;
+/** A credential is accepted for this long after a node has confirmed it. */
+const graceMs = new Threshold('proxy.tokenGraceMs', 10_000, [3_000, 6_000]);
+const TICK_MS = 500;
+const CONFIRM_EVERY_MS = 900;
+
+const tooOld: Failure = {
+  code: 'NOT_SUPPORTED',
+  problem:
+    'the proxy needs a cluster that has finished the upgrade to 0.5.0 or later: upgrade every node, and remove --hold-upgrade',
+};
+const changedRights: Failure = { code: 'NOT_AUTHORISED', problem: 'the rights of the token have changed', hint: '' };
+
+export interface UpstreamOptions {
+  /** Undefined: the nodes are asked to trust the proxy as a program on their own host. */
+  readonly secret: Uint8Array | undefined;
+  readonly nodes: readonly string[];
+  /** What the proxy tells nodes about itself. */
+  readonly extensions: Extensions;
+  /** Called twice a second. */
+  readonly onTick: () => void;
+  /** Called after each attempt to confirm the credential. */
+  readonly onChecked: () => void;
+}
+
+class NativeClient extends Client {
+  /** Like `execute`, but `get` resolves to undefined for a missing key, which saves an exception. */
+  send(request: Request, options: RequestOptions): Promise<unknown> {
+    return this.submit(request, options, decodeAnswer, request.type === 'get');
+  }
+}
+
+/**
+ * The way to the cluster for one credential: a native client, which fails over and retries, and what the nodes last said
+ * about that credential. The nodes authorize every request, so an outdated confirmation gives no access to data.
+ */
+export class Upstream {
+  /** Undefined until a node has accepted the credential. */
+  status: ProxyStatus | undefined;
+  /** Why the last confirmation failed. */
+  problem: Failure | undefined;
+  /** The members' wall clock time minus the local monotonic time. */
+  timeOffsetMs = 0;
+  /** Each function closes one Redis connection that has authenticated with the credential. */
+  readonly connections = new Set<(reason: Failure) => void>();
+  readonly hasSecret: boolean;
+  readonly #context: ProxyContext;
+  readonly #options: UpstreamOptions;
+  readonly #client: NativeClient;
+  readonly #ended = new AbortController();
+  #confirmedAtMs = Number.NEGATIVE_INFINITY;
+  #confirming: Promise<void> | undefined;
+  #wasOverdue = false;
+  #timer: Timer;
+
+  constructor(context: ProxyContext, options: UpstreamOptions) {
+    const { clock, random, randomBytes, soon, dialler } = context.platform;
+    const { secret, nodes, extensions } = options;
+    this.#context = context;
+    this.#options = options;
+    this.hasSecret = secret !== undefined;
+    const [steadyMs, wallMs] = [() => clock.monotonicMs(), () => clock.wallMs()];
+    this.#client = new NativeClient({
+      nodes,
+      ...(secret !== undefined && { token: secret }),
+      // A client only dials with its host.
+      host: dialler as Host,
+      [environmentOption]: { clock, steadyMs, wallMs, random, randomBytes, soon },
+      [proxyOption]: extensions,
+    } as ClientOptions);
+    this.#timer = clock.after(TICK_MS, this.#tick);
+  }
+
+  /** Aborts when the nodes have refused the credential, or the proxy no longer needs it. */
+  get ended(): AbortSignal {
+    return this.#ended.signal;
+  }
+
+  get knownNodes(): readonly string[] {
+    return this.#client.knownNodes;
+  }
+
+  get isClusterTooOld(): boolean {
+    return this.problem === tooOld;
+  }
+
+  /** New connections may use the credential without waiting for a node. */
+  get isConfirmed(): boolean {
+    const ageMs = this.#context.clock.monotonicMs() - this.#confirmedAtMs;
+    return ageMs < graceMs.value && !this.isClusterTooOld && !this.ended.aborted;
+  }
+
+  /** Sends a request, and retries it until its timeout. A write keeps its request ID. @throws {RequestError} */
+  async request<R extends Request>(
+    request: R,
+    options: RequestOptions = { timeoutMs: requestTimeoutMs },
+  ): Promise<Answers[R['type']]> {
+    if (this.isClusterTooOld && request.type !== 'redis-status')
+      throw new RequestError({ code: 'NOT_READY', problem: describe(tooOld) });
+    try {
+      return (await this.#client.send(request, options)) as Answers[R['type']];
+    } catch (error) {
+      const failure = failureOf(error);
+      if (failure.code === 'NOT_AUTHORISED' || failure.code === 'WRONG_CLUSTER') void this.end(failure);
+      throw error;
+    }
+  }
+
+  /** Asks a node about the credential, or joins a request in progress. The result is in `status` and `problem`. */
+  confirm(): Promise<void> {
+    this.#confirming ??= this.#confirm().finally(() => {
+      this.#confirming = undefined;
+      this.#options.onChecked();
+    });
+    return this.#confirming;
+  }
+
+  /** Disconnects the callers, and closes the native connections. */
+  end(reason: Failure): Promise<void> {
+    if (!this.ended.aborted) {
+      this.problem = reason;
+      this.#timer.cancel();
+      this.#ended.abort();
+      this.#disconnect(reason);
+    }
+    return this.#client.close();
+  }
+
+  async #confirm(): Promise<void> {
+    const { clock } = this.#context;
+    const startedAtMs = clock.monotonicMs();
+    try {
+      const status = await this.request({ type: 'redis-status' });
+      if (this.status !== undefined && rightsOf(status) !== rightsOf(this.status)) void this.end(changedRights);
+      if (this.ended.aborted) return;
+      this.status = status;
+      this.timeOffsetMs = status.wallTimeMs - clock.monotonicMs();
+      this.#confirmedAtMs = startedAtMs;
+      this.problem = status.machineVersion < sinceVersion.proxies ? tooOld : undefined;
+    } catch (error) {
+      const failure = failureOf(error);
+      if (!this.ended.aborted) this.problem = failure.code === 'NOT_SUPPORTED' ? tooOld : failure;
+    }
+  }
+
+  readonly #tick = (): void => {
+    const { clock } = this.#context;
+    this.#timer = clock.after(TICK_MS, this.#tick);
+    const ageMs = clock.monotonicMs() - this.#confirmedAtMs;
+    if (ageMs >= CONFIRM_EVERY_MS) void this.confirm();
+    // It takes two ticks, so that a proxy that was paused asks a node first.
+    const isOverdue = this.hasSecret && this.connections.size > 0 && graceMs.isReachedBy(ageMs + 2 * TICK_MS);
+    if (isOverdue && this.#wasOverdue) this.#disconnect({ code: 'NO_QUORUM', problem: 'the token is unconfirmed' });
+    this.#wasOverdue = isOverdue;
+    this.#options.onTick();
+  };
+
+  #disconnect(reason: Failure): void {
+    if (this.connections.size === 0) return;
+    this.#context.log('warn', `disconnected the Redis clients of a token: ${describe(reason)}`, {
+      token: this.status?.name ?? null,
+      clients: this.connections.size,
+    });
+    for (const close of [...this.connections]) close(reason);
+    this.connections.clear();
+  }
+}
+
+function rightsOf({ name, role, scope }: ProxyStatus): string {
+  return JSON.stringify([name, role, scope]);
+}

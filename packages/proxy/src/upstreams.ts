@@ -1,0 +1,207 @@
+import { createHash } from 'node:crypto';
+import { Threshold } from '@holdfast/base';
+import { pause } from '@holdfast/client/internal';
+import type { Principal } from '@holdfast/frontend';
+import { describe, type Extensions, type Failure, RequestError } from '@holdfast/protocol';
+import type { ProxyContext } from './context.ts';
+import { requestTimeoutMs, Upstream } from './upstream.ts';
+
+/** Unknown credentials that are checked at once. Each takes a connection to every node. */
+const checksMax = new Threshold('proxy.credentialChecks', 4, [1, 2]);
+const WAITING_CHECKS_MAX = 256;
+/** A check that fails keeps its turn for this long, which limits the handshakes that wrong passwords cost the nodes. */
+const FAILED_CHECK_MS = 100;
+/** A refusal is remembered for this long. */
+const REFUSAL_MS = 1_000;
+const REFUSALS_MAX = 1_024;
+/** An upstream without Redis connections is kept for this long, because PHP opens one for each request. */
+const idleMs = new Threshold('proxy.idleUpstreamMs', 300_000, [1_000, 5_000]);
+const NODES_MAX = 64;
+
+const busy: Failure = { code: 'OVERLOADED', problem: 'too many passwords are waiting to be checked' };
+const stopping: Failure = { code: 'NOT_READY', problem: 'the proxy is stopping' };
+const unused: Failure = { code: 'NOT_READY', problem: 'the token is no longer in use' };
+const replaced: Failure = { code: 'NOT_AUTHORISED', problem: 'a new token has taken its name', hint: '' };
+/** A node without a root secret accepts any password from its own host, and so from a proxy there. */
+export const needsNoPassword: Failure = { code: 'NOT_AUTHORISED', problem: 'the node has no root secret', hint: '' };
+
+/** Undefined stands for no credential. */
+type Secret = Uint8Array | undefined;
+
+/** One `Upstream` for each credential that the nodes have accepted, and the checks of new credentials. */
+export class Upstreams {
+  /** By the hash of the credential. */
+  readonly accepted = new Map<string, Upstream>();
+  /** The configured addresses, and then those of the members that any upstream has learned. */
+  nodes: readonly string[];
+  readonly #context: ProxyContext;
+  readonly #configured: readonly string[];
+  readonly #extensions: Extensions;
+  readonly #byPrincipal = new WeakMap<Principal, Upstream>();
+  readonly #usedAtMs = new WeakMap<Upstream, number>();
+  readonly #checks = new Map<string, Promise<Upstream>>();
+  readonly #refusals = new Map<string, { readonly failure: Failure; readonly untilMs: number }>();
+  readonly #unchecked = new Set<Upstream>();
+  /** The checks that wait for a turn. */
+  readonly #waiting: (() => void)[] = [];
+  #turns = 0;
+  readonly #closing = new AbortController();
+  /** The kind of problem that was logged last, while it lasts. */
+  #reported: string | undefined;
+
+  constructor(context: ProxyContext, nodes: readonly string[], extensions: Extensions) {
+    this.#context = context;
+    this.#configured = nodes;
+    this.nodes = nodes;
+    this.#extensions = extensions;
+  }
+
+  /** Why no credential can be served now. Undefined if one can, or if there is none. */
+  get problem(): Failure | undefined {
+    let problem: Failure | undefined;
+    for (const upstream of this.accepted.values()) {
+      if (upstream.problem === undefined) return undefined;
+      problem ??= upstream.problem;
+    }
+    return problem;
+  }
+
+  /** Any upstream that knows the state of the cluster. */
+  get some(): Upstream | undefined {
+    for (const upstream of this.accepted.values()) if (upstream.status !== undefined) return upstream;
+    return undefined;
+  }
+
+  /** Undefined for a principal that `principalOf` did not create, such as one of the front end itself. */
+  of(principal: Principal | undefined): Upstream | undefined {
+    return principal && this.#byPrincipal.get(principal);
+  }
+
+  /** Creates the principal of one Redis connection, with the rights that the nodes have confirmed. */
+  principalOf(upstream: Upstream, address: string): Principal {
+    if (upstream.status === undefined) throw new Error('a credential was used before a node had confirmed it');
+    const { name, role, scope } = upstream.status;
+    const principal = { name, role, scope: scope ?? undefined, address };
+    this.#byPrincipal.set(principal, upstream);
+    this.#usedAtMs.set(upstream, this.#context.clock.monotonicMs());
+    return principal;
+  }
+
+  /** The upstream of a credential, if it can be used without asking a node. */
+  confirmed(secret: Secret): Upstream | undefined {
+    const upstream = this.accepted.get(keyOf(secret));
+    return upstream?.isConfirmed === true ? upstream : undefined;
+  }
+
+  /** @throws {RequestError} NOT_AUTHORISED if the nodes refuse the credential; any other code if they cannot be asked */
+  async confirm(secret: Secret): Promise<Upstream> {
+    const key = keyOf(secret);
+    const known = this.accepted.get(key);
+    if (known !== undefined) this.#usedAtMs.set(known, this.#context.clock.monotonicMs());
+    await known?.confirm();
+    const upstream = known ?? (await this.#checkOnce(key, secret));
+    if (upstream.isConfirmed) return upstream;
+    throw new RequestError(upstream.problem ?? { code: 'TIMEOUT', timeoutMs: requestTimeoutMs });
+  }
+
+  async close(): Promise<void> {
+    this.#closing.abort();
+    await Promise.all([...this.accepted.values(), ...this.#unchecked].map((upstream) => upstream.end(stopping)));
+  }
+
+  #checkOnce(key: string, secret: Secret): Promise<Upstream> {
+    const refusal = this.#refusals.get(key);
+    if (refusal !== undefined && refusal.untilMs > this.#context.clock.monotonicMs())
+      throw new RequestError(refusal.failure);
+    const check = this.#checks.get(key) ?? this.#check(key, secret).finally(() => this.#checks.delete(key));
+    this.#checks.set(key, check);
+    return check;
+  }
+
+  async #check(key: string, secret: Secret): Promise<Upstream> {
+    const { clock } = this.#context;
+    await this.#takeTurn();
+    const upstream: Upstream = new Upstream(this.#context, {
+      // A copy, because the original is a part of all that its connection has received.
+      secret: secret && new Uint8Array(secret),
+      nodes: this.nodes,
+      extensions: this.#extensions,
+      onTick: () => this.#endIfIdle(upstream),
+      onChecked: () => this.#onChecked(upstream),
+    });
+    this.#unchecked.add(upstream);
+    await upstream.confirm();
+    this.#unchecked.delete(upstream);
+    const isTrustedAsLocal = secret !== undefined && upstream.status?.name === 'local';
+    // An upstream to a cluster that is too old stays, and notices the upgrade.
+    const failure = isTrustedAsLocal ? needsNoPassword : upstream.isClusterTooOld ? undefined : upstream.problem;
+    if (failure === undefined) {
+      this.#passTurn();
+      this.#accept(key, upstream);
+      return upstream;
+    }
+    void Promise.all([upstream.end(failure), pause(clock, FAILED_CHECK_MS, this.#closing.signal)]).then(this.#passTurn);
+    if (failure.code === 'NOT_AUTHORISED') {
+      if (this.#refusals.size >= REFUSALS_MAX) this.#refusals.clear();
+      this.#refusals.set(key, { failure, untilMs: clock.monotonicMs() + REFUSAL_MS });
+    } else this.#report(failure);
+    throw new RequestError(failure);
+  }
+
+  async #takeTurn(): Promise<void> {
+    const { clock } = this.#context;
+    const untilMs = clock.monotonicMs() + requestTimeoutMs;
+    if (!checksMax.isReachedBy(this.#turns)) this.#turns += 1;
+    else if (this.#waiting.length >= WAITING_CHECKS_MAX) throw new RequestError(busy);
+    else await new Promise<void>((resolve) => this.#waiting.push(resolve));
+    if (clock.monotonicMs() <= untilMs && !this.#closing.signal.aborted) return;
+    this.#passTurn();
+    throw new RequestError(this.#closing.signal.aborted ? stopping : busy);
+  }
+
+  readonly #passTurn = (): void => {
+    const next = this.#waiting.shift();
+    if (next === undefined) this.#turns -= 1;
+    else next();
+  };
+
+  #accept(key: string, upstream: Upstream): void {
+    this.accepted.set(key, upstream);
+    this.#usedAtMs.set(upstream, this.#context.clock.monotonicMs());
+    upstream.ended.addEventListener('abort', () => this.accepted.delete(key));
+    this.#onChecked(upstream);
+  }
+
+  #onChecked(upstream: Upstream): void {
+    if (this.#unchecked.has(upstream) || upstream.ended.aborted) return;
+    this.#report(this.problem);
+    if (upstream.problem !== undefined) return;
+    this.nodes = [...new Set([...this.#configured, ...upstream.knownNodes, ...this.nodes])].slice(0, NODES_MAX);
+    // The front end joins the commands of callers with the same token name, so a revoked token must not outlive its name.
+    for (const other of this.accepted.values()) {
+      if (other === upstream) break;
+      if (other.status?.name === upstream.status?.name && other.status?.role !== 'root') void other.end(replaced);
+    }
+  }
+
+  /** The last upstream stays, because it keeps the list of members current. */
+  #endIfIdle(upstream: Upstream): void {
+    const nowMs = this.#context.clock.monotonicMs();
+    if (upstream.connections.size > 0) this.#usedAtMs.set(upstream, nowMs);
+    const isLast = this.accepted.size === 1;
+    if (!isLast && idleMs.isReachedBy(nowMs - (this.#usedAtMs.get(upstream) ?? nowMs))) void upstream.end(unused);
+  }
+
+  #report(problem: Failure | undefined): void {
+    const { log } = this.#context;
+    const kind = problem && (problem.code === 'NOT_SUPPORTED' ? 'version' : 'outage');
+    if (kind === this.#reported || this.#closing.signal.aborted) return;
+    this.#reported = kind;
+    if (problem === undefined) log('warn', 'the proxy can serve again');
+    else log('warn', `the proxy cannot serve, and keeps trying: ${describe(problem)}`, { code: problem.code });
+  }
+}
+
+function keyOf(secret: Secret): string {
+  return secret === undefined ? '' : createHash('sha256').update(secret).digest('base64');
+}

@@ -1,0 +1,123 @@
+/**
+ * An application that gives up on a write closes its connection, and goes on: it may log the user out through another
+ * connection or another proxy. The write that it left behind, an orphan, must not take effect after that. Three rules see
+ * to it, and none needs to know the keys of a write:
+ *
+ * 1. The proxy stops retrying an orphan.
+ * 2. A frozen node may still hold a copy. So after every unknown outcome the proxy sends an empty write, which declares
+ *    all earlier request IDs as finished. Once that is applied, the cluster refuses the copy.
+ * 3. Later writes through this proxy wait until the orphan has ended, and until that empty write has.
+ */
+import { Threshold, type Timer } from '@holdfast/base';
+import { lateWrite, type RequestOrigin } from '@holdfast/frontend';
+import { type Failure, RequestError } from '@holdfast/protocol';
+import type { ProxyContext } from './context.ts';
+import type { Upstream } from './upstream.ts';
+
+/** No application gives up on a write sooner. Younger writes are not examined, so a healthy cluster pays nothing. */
+const orphanAfterMs = new Threshold('proxy.orphanAfterMs', 50, [1, 10]);
+/** The write of a client that has only closed its connection early, as `nc` does, gets this long. */
+const ABANDON_AFTER_MS = 250;
+const CHECK_MS = 50;
+
+export interface OpenWrite {
+  readonly upstream: Upstream;
+  /** The connections whose commands it carries. */
+  readonly origins: readonly RequestOrigin[];
+  readonly signal: AbortSignal;
+}
+
+interface Progress {
+  readonly sinceMs: number;
+  readonly controller: AbortController;
+  /** Created for the first write that waits. */
+  ended?: Promise<void>;
+  onEnded?: () => void;
+}
+
+export class WriteFence {
+  readonly #context: ProxyContext;
+  /** Oldest first. */
+  readonly #open = new Map<OpenWrite, Progress>();
+  /** The empty writes in progress. */
+  readonly #fences = new Set<Promise<unknown>>();
+  /** Those that have not been sent yet, which further unknown outcomes can share. */
+  readonly #unsent = new Map<Upstream, Promise<unknown>>();
+  #timer: Timer | undefined;
+
+  constructor(context: ProxyContext) {
+    this.#context = context;
+  }
+
+  /** What a new write must wait for, if anything. It never rejects. */
+  orphans(): Promise<unknown> | undefined {
+    const waits = [...this.#fences];
+    const nowMs = this.#context.clock.monotonicMs();
+    for (const [{ origins }, progress] of this.#open) {
+      if (!orphanAfterMs.isReachedBy(nowMs - progress.sinceMs)) break;
+      if (!origins.some(hasClosed)) continue;
+      progress.ended ??= new Promise((resolve) => {
+        progress.onEnded = resolve;
+      });
+      waits.push(progress.ended);
+    }
+    return waits.length === 0 ? undefined : Promise.all(waits);
+  }
+
+  open(upstream: Upstream, origins: readonly RequestOrigin[]): OpenWrite {
+    const { clock } = this.#context;
+    const controller = new AbortController();
+    const write = { upstream, origins, signal: controller.signal };
+    this.#open.set(write, { sinceMs: clock.monotonicMs(), controller });
+    this.#timer ??= clock.after(CHECK_MS, this.#check);
+    return write;
+  }
+
+  close(write: OpenWrite, failure: Failure | undefined): void {
+    const onEnded = this.#open.get(write)?.onEnded;
+    this.#open.delete(write);
+    if (failure?.code !== 'OUTCOME_UNKNOWN') {
+      onEnded?.();
+      return;
+    }
+    this.#context.counters.unknownOutcomes += 1;
+    void this.#fence(write.upstream).then(onEnded);
+  }
+
+  /** If the empty write fails, the next write of that token has the same effect. */
+  #fence(upstream: Upstream): Promise<unknown> {
+    const unsent = this.#unsent.get(upstream);
+    if (unsent !== undefined) return unsent;
+    const fence: Promise<unknown> = new Promise<void>((resolve) => this.#context.platform.soon(resolve))
+      .then(() => {
+        this.#unsent.delete(upstream);
+        return upstream.request({ type: 'redis-set', items: [] });
+      })
+      .catch(() => {})
+      .finally(() => this.#fences.delete(fence));
+    this.#unsent.set(upstream, fence);
+    this.#fences.add(fence);
+    return fence;
+  }
+
+  readonly #check = (): void => {
+    const { clock, counters } = this.#context;
+    const nowMs = clock.monotonicMs();
+    this.#timer = this.#open.size > 0 ? clock.after(CHECK_MS, this.#check) : undefined;
+    for (const [{ origins, signal }, { sinceMs, controller }] of this.#open) {
+      if (nowMs - sinceMs < ABANDON_AFTER_MS) break;
+      // A write that carries the commands of several connections goes on while one of them waits for it.
+      if (signal.aborted || !origins.every((origin) => hasGivenUp(origin) || origin.isLate(nowMs))) continue;
+      counters.abandonedWrites += 1;
+      controller.abort(new RequestError(lateWrite));
+    }
+  };
+}
+
+function hasClosed({ sender }: RequestOrigin): boolean {
+  return sender !== undefined && sender.waitedUntilMs !== Number.POSITIVE_INFINITY;
+}
+
+function hasGivenUp({ sender }: RequestOrigin): boolean {
+  return sender?.waitedUntilMs === Number.NEGATIVE_INFINITY;
+}

@@ -1,0 +1,221 @@
+/** A node's side of the operations of Redis proxies. Everything runs as the principal of the native connection. */
+import {
+  localPrincipal,
+  mayUseKey,
+  type Principal,
+  type ProxyConnection,
+  type ProxyHandler,
+  type RedisCommand,
+  Requester,
+  type RequestService,
+} from '@holdfast/frontend';
+import {
+  type Answers,
+  answerTo,
+  invalid,
+  type ProxyQuery,
+  type ProxyWrite,
+  RequestError,
+  type RequestOf,
+  type StateView,
+  storesOf,
+  type ViewQuery,
+} from '@holdfast/protocol';
+import { fitsArity, wrongArity } from '../commands/call.ts';
+import { publicationIn, publishOnNode } from '../commands/messages.ts';
+import { commandOf } from '../commands/table.ts';
+import { watchedIn } from '../commands/transactions.ts';
+import type { ClientSession, PortFacts } from '../connection/client-session.ts';
+import { authorize } from '../connection/refusal.ts';
+import { encodeInput, encodeOutput } from '../execution/codec.ts';
+import type { ExecutionEnvironment } from '../execution/keyspace.ts';
+import { readLocally } from '../execution/local-reads.ts';
+import { isRead } from '../execution/unit.ts';
+import { environmentOf } from '../port-facts.ts';
+import { type Reply, ReplyError } from '../protocol/reply.ts';
+import { ReplyWriter } from '../protocol/reply-writer.ts';
+import { checkDatabase, checkedUnits } from './checked-units.ts';
+import { MessageStream } from './message-stream.ts';
+
+/** The commands of `redis-call`. They use nothing of a connection but its port, its requester and its version. */
+const callable: ReadonlySet<string> = new Set(['info', 'pubsub', 'script']);
+const noOutput = new Uint8Array(0);
+
+export class ProxyService implements ProxyHandler {
+  readonly #port: PortFacts;
+  readonly #requests: RequestService;
+  readonly #environment: ExecutionEnvironment;
+  readonly #streams = new Map<ProxyConnection, MessageStream>();
+
+  constructor(port: PortFacts) {
+    this.#port = port;
+    this.#requests = port.backend.requests;
+    this.#environment = environmentOf(port);
+  }
+
+  commandOf(principal: Principal, write: ProxyWrite): RedisCommand {
+    const effects = { type: 'effects', revision: null, causes: [], output: noOutput } as const;
+    if (write.type === 'redis-expire') return { type: 'refresh', id: write.id, ttlMs: write.ttlMs };
+    if (write.type === 'redis-set') return { ...effects, operations: storesOf(write) };
+    if (write.type === 'redis-flush') {
+      const { ids } = write;
+      return { ...effects, operations: [{ type: 'delete', ids }], causes: ids.map((id) => ({ id, cause: 'flush' })) };
+    }
+    try {
+      const units = checkedUnits(write.units, new Requester(this.#requests, principal));
+      const input = encodeInput(principal, units);
+      return { type: 'execute', commands: units.length, reads: units.filter(isRead).length, input };
+    } catch (error) {
+      return throwAsFailure(error);
+    }
+  }
+
+  answer(connection: ProxyConnection, query: ProxyQuery, timeoutMs: number): Promise<object> {
+    return this.#answer(connection, query, timeoutMs).catch(throwAsFailure);
+  }
+
+  onClose(connection: ProxyConnection): void {
+    this.#streams.get(connection)?.destroy();
+    this.#streams.delete(connection);
+  }
+
+  async #answer(connection: ProxyConnection, query: ProxyQuery, timeoutMs: number): Promise<object> {
+    const { principal } = connection;
+    const requester = new Requester(this.#requests, principal, timeoutMs);
+    switch (query.type) {
+      case 'redis-status':
+        return this.#status(principal, timeoutMs);
+      case 'redis-read':
+        return this.#read(requester, query, timeoutMs);
+      case 'redis-watch':
+        return this.#view(principal, timeoutMs, 1, (view) => watchedIn(view, query.ids));
+      case 'redis-changes':
+        return this.#changes(principal, query, timeoutMs);
+      case 'redis-subscribe':
+        return this.#subscribe(connection, query);
+      case 'redis-receive':
+        return this.#streamOf(connection, query.stream)?.receive(query.waitMs) ?? { first: null, messages: [] };
+      case 'redis-publish': {
+        checkDatabase(query.database);
+        const args = [query.isSharded ? 'spublish' : 'publish', query.channel, query.message];
+        const publication = publicationIn(
+          requester,
+          query.database,
+          args.map((arg) => Buffer.from(arg)),
+        );
+        return { receivers: publishOnNode(this.#port, publication) };
+      }
+      case 'redis-call':
+        return this.#call(requester, query);
+      case 'redis-script': {
+        const { scripts } = this.#port.shared;
+        return { source: scripts.get(query.sha) ?? (await scripts.fetch(query.sha)) ?? null };
+      }
+    }
+  }
+
+  /** Makes one attempt, because the proxy retries, and would rather do so on another node. */
+  #view<T extends object>(
+    principal: Principal,
+    timeoutMs: number,
+    commands: number,
+    read: (view: StateView) => T,
+  ): Promise<T> {
+    const query: ViewQuery = { type: 'view', stale: false, commands, read };
+    return answerTo((target) => this.#requests.submitQuery(principal, query, timeoutMs, target));
+  }
+
+  #status(principal: Principal, timeoutMs: number): Promise<Answers['redis-status']> {
+    const { name, role, scope = null } = principal;
+    return this.#view(principal, timeoutMs, 0, ({ nowMs, wallOffsetMs }) => {
+      const { version, index, replicas } = this.#requests.state.committed();
+      const wallTimeMs = Math.floor(nowMs + wallOffsetMs);
+      return { name, role, scope, machineVersion: version, index, replicas, wallTimeMs };
+    });
+  }
+
+  async #read(requester: Requester, query: RequestOf<'redis-read'>, timeoutMs: number): Promise<Answers['redis-read']> {
+    const units = checkedUnits(query.units, requester);
+    if (!units.every(isRead)) throw invalid('the request has a command that may write', 'send it with redis-write');
+    const outcomes = await readLocally(units, {
+      clock: this.#requests.clock,
+      environment: this.#environment,
+      readView: (read) => this.#view(requester.principal, timeoutMs, units.length, read),
+    });
+    return { output: outcomes === undefined ? null : encodeOutput(outcomes, units) };
+  }
+
+  async #changes(
+    principal: Principal,
+    { from, waitMs, removesExpired }: RequestOf<'redis-changes'>,
+    timeoutMs: number,
+  ): Promise<Answers['redis-changes']> {
+    const { state } = this.#requests;
+    const now = await this.#view(principal, timeoutMs, 0, ({ revision, nowMs }) => ({ revision, nowMs }));
+    if (from === null) return { next: { revision: now.revision + 1, order: 0 }, isCurrent: true, changes: [] };
+    const isSwept = !removesExpired || (await state.removeExpired(now.nowMs));
+    // The filter of a watch cannot select the binary keys of a scope too, so the node filters the events itself.
+    const reader = { ...localPrincipal(principal.address), role: 'read' } as const;
+    const watch = { type: 'watch', from, filter: { touches: true }, waitMs } as const;
+    const { events, next } = await answerTo<Answers['watch']>((target) =>
+      this.#requests.submitQuery(reader, watch, timeoutMs, target),
+    );
+    const changes = events
+      .filter(({ id }) => mayUseKey(principal, id))
+      .map(({ type, id, revision }) => ({ type, id, revision, cause: state.causeOf(id, revision) ?? null }));
+    return { next, isCurrent: isSwept && next.revision > now.revision, changes };
+  }
+
+  #streamOf(connection: ProxyConnection, id: number): MessageStream | undefined {
+    const stream = this.#streams.get(connection);
+    return stream?.id === id && !stream.isClosed ? stream : undefined;
+  }
+
+  async #subscribe(
+    connection: ProxyConnection,
+    query: RequestOf<'redis-subscribe'>,
+  ): Promise<Answers['redis-subscribe']> {
+    const stream = query.stream === null ? this.#newStream(connection) : this.#streamOf(connection, query.stream);
+    if (stream === undefined) return { stream: null };
+    for (const change of query.changes) stream.update(change);
+    await this.#port.shared.announceSubscriptions();
+    return { stream: stream.id };
+  }
+
+  #newStream(connection: ProxyConnection): MessageStream {
+    this.onClose(connection);
+    const id = Math.floor(this.#port.backend.random() * 2 ** 48);
+    const stream = new MessageStream(id, connection.principal, this.#port.channels, this.#requests);
+    this.#streams.set(connection, stream);
+    return stream;
+  }
+
+  async #call(requester: Requester, query: RequestOf<'redis-call'>): Promise<Answers['redis-call']> {
+    const args = query.args.map((arg) => Buffer.from(arg));
+    const command = args[0] && commandOf(args[0]);
+    if (command?.kind !== 'connection' || !callable.has(command.name))
+      throw invalid('this command cannot be called', `send one of ${[...callable].join(', ')}`);
+    const version = query.version === 3 ? 3 : 2;
+    const session = { port: this.#port, requester, version } as ClientSession;
+    let reply: Reply;
+    try {
+      if (!fitsArity(command.arity, args)) throw wrongArity(command.name);
+      authorize(command, args, session);
+      reply = (await command.run(session, args)) as Reply;
+    } catch (error) {
+      if (!(error instanceof ReplyError)) throw error;
+      reply = error;
+    }
+    const writer = new ReplyWriter();
+    writer.write(reply, version);
+    return { reply: writer.take() };
+  }
+}
+
+/** A proxy makes the same checks first, so it meets these refusals only if its release differs from that of the node. */
+function throwAsFailure(error: unknown): never {
+  if (!(error instanceof ReplyError)) throw error;
+  const problem = error.message.replace(/^[A-Z]+ /, '');
+  if (!error.message.startsWith('NOPERM ')) throw invalid(problem, 'correct the command');
+  throw new RequestError({ code: 'FORBIDDEN', problem, hint: 'use a token that has this right' });
+}

@@ -1,0 +1,4 @@
+/** What a proxy needs besides the Redis port: `@holdfast/redis/proxy`. Not a stable interface. */
+export { type ChangeListener, type ChangeSource, changeLagMs, type Gap } from './messages/change-feed.ts';
+export { type Subscriber, type SubscriptionKind, subscriptionKinds } from './messages/channels.ts';
+export { Push, ReplyError } from './protocol/reply.ts';
