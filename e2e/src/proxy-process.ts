@@ -1,4 +1,3 @@
-import { splitHostPort } from '@holdfast/base';
 import { command } from './cluster-process.ts';
 import { freePort } from './free-port.ts';
 import { Program } from './program.ts';
@@ -35,7 +34,7 @@ export class ProxyProcess implements AsyncDisposable {
   }
 
   get port(): number {
-    return splitHostPort(this.address).port;
+    return Number(this.address.split(':').at(-1));
   }
 
   get pid(): number | undefined {

@@ -1,0 +1,86 @@
+import assert from 'node:assert/strict';
+import { Redis } from 'ioredis';
+import { SecuredCluster } from '../src/access/secured-cluster.ts';
+import type { NodeProcess } from '../src/cluster-process.ts';
+import { ProxyProcess } from '../src/proxy-process.ts';
+import { sleep, until } from '../src/waiting.ts';
+
+describe('holdfast proxy', function () {
+  this.timeout(240_000);
+
+  it('keeps every connection and applies every command once while nodes are killed and frozen', async () => {
+    await using cluster = await SecuredCluster.create();
+    for (let count = 0; count < 3; count += 1) await cluster.add();
+    const password = await cluster.createToken('shop');
+    const nodes = cluster.nodes.map(({ process }) => process);
+    // It is given one node, and must discover the others before that one fails.
+    await using proxy = await ProxyProcess.start([cluster.last.process.address], ['--http', '127.0.0.1:0']);
+    const connections: Redis[] = [];
+    const connect = async (): Promise<Redis> => {
+      const redis = new Redis(proxy.port, '127.0.0.1', { password, retryStrategy: null, lazyConnect: true });
+      connections.push(redis);
+      await redis.connect();
+      return redis;
+    };
+    using _ = { [Symbol.dispose]: () => connections.map((redis) => redis.disconnect()) };
+    const [main, watcher, worker, listener] = await Promise.all([connect(), connect(), connect(), connect()]);
+    const deleted: string[] = [];
+    listener.on('message', (_channel, key) => deleted.push(key));
+    await listener.subscribe('__keyevent@0__:del');
+    await watcher.watch('untouched');
+    const popped = worker.blpop('jobs', 0);
+
+    let isRunning = true;
+    const repeat = async (step: (redis: Redis, count: number) => Promise<unknown>): Promise<number> => {
+      const redis = await connect();
+      let count = 0;
+      for (; isRunning; await sleep(5)) await step(redis, ++count);
+      return count;
+    };
+    const loops = Promise.all([
+      repeat(async (redis, count) => {
+        await redis.set(`session:${count}`, 'x');
+        assert.equal(await redis.del(`session:${count}`), 1);
+      }),
+      repeat(async (redis, count) => assert.equal(await redis.incr('plain'), count)),
+      repeat(async (redis, count) => assert.equal(await redis.eval('return redis.call("incr", "lua")', 0), count)),
+      repeat(async (redis, count) => {
+        const replies = await redis.multi().incr('multi').get('multi').exec();
+        assert.deepEqual(replies?.flat(), [null, count, null, String(count)]);
+      }),
+      repeat(async () => {
+        const fresh = await connect();
+        assert.equal(await fresh.get('absent'), null);
+        fresh.disconnect();
+        await sleep(50);
+      }),
+    ]);
+    const leader = (): Promise<NodeProcess> =>
+      until('a node leads', async () => {
+        const { leader } = JSON.parse((await cluster.attempt('status', '--json')).stdout || '{}');
+        return nodes.find(({ name }) => name === leader);
+      });
+    const faults = async (): Promise<void> => {
+      for (const node of [cluster.last.process, await leader()]) {
+        await node.kill();
+        await sleep(1_000);
+        await node.start();
+      }
+      const frozen = await leader();
+      frozen.freeze();
+      await sleep(4_000);
+      frozen.thaw();
+      await sleep(1_000);
+      isRunning = false;
+    };
+    const [[sessions]] = await Promise.all([loops, faults()]);
+
+    assert.deepEqual(await watcher.multi().set('untouched', 1).exec(), [[null, 'OK']]);
+    await main.rpush('jobs', 'job');
+    assert.deepEqual(await popped, ['jobs', 'job']);
+    await until('all deletions are reported', async () => deleted.includes('jobs'), 10_000);
+    assert.deepEqual(deleted, [...Array.from({ length: sessions }, (_, at) => `session:${at + 1}`), 'jobs']);
+    assert.equal(await proxy.metric('holdfast_proxy_unknown_outcomes_total'), 0);
+    assert.ok(!proxy.stderr.includes(password.slice(-64)));
+  });
+});
