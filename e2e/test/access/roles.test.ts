@@ -19,10 +19,10 @@ const rightsOfRoles = {
 
 /** All others need admin access. */
 const operationRights: Partial<Record<AccessLevel, string>> = {
-  monitor: 'status members overview stats check keys slowlog list-quotas time',
-  read: 'get meta read-members list count watch',
+  monitor: 'status members overview stats check keys slowlog list-quotas time redis-status redis-read redis-call',
+  read: 'get meta read-members list count watch redis-write redis-watch redis-changes redis-subscribe redis-receive redis-script',
   write:
-    'store touch touch-due persist patch save increment regenerate take delete delete-by-user delete-unchanged revoke-sessions txn load-members cleanup',
+    'store touch touch-due persist patch save increment regenerate take delete delete-by-user delete-unchanged revoke-sessions txn load-members cleanup redis-set redis-expire redis-flush redis-publish',
 };
 const monitorRoutes = ['/v1/cluster', '/v1/cluster/stream', '/v1/stats', '/v1/slowlog', '/v1/openapi.json'];
 const adminCommands = [
@@ -71,6 +71,20 @@ function sampleRequests(): readonly Request[] {
     { type: 'set-quota', prefix: 'x', db: 0, sessionsMax: null, sizeBytesMax: null, evictAfterMs: null },
     { type: 'list-quotas' },
     { type: 'time' },
+    { type: 'redis-status' },
+    // The proxy's own tests check the commands inside these.
+    { type: 'redis-read', units: key },
+    { type: 'redis-write', units: key },
+    { type: 'redis-call', version: 2, args: [] },
+    { type: 'redis-set', items: [{ id: 'elsewhere', data: Uint8Array.of(1), ttlMs: null }] },
+    { type: 'redis-expire', id: 'elsewhere', ttlMs: 1 },
+    { type: 'redis-flush', ids: ['elsewhere'] },
+    { type: 'redis-watch', ids: ['elsewhere'] },
+    { type: 'redis-changes', from: null, waitMs: 0, removesExpired: false },
+    { type: 'redis-subscribe', stream: 1, changes: [] },
+    { type: 'redis-receive', stream: 1, waitMs: 0 },
+    { type: 'redis-publish', database: 0, isSharded: false, channel: key, message: key },
+    { type: 'redis-script', sha: '' },
     { type: 'restore-begin', restoreId: 'r', mode: 'merge', deletedAfter: null },
     { type: 'restore-drop', restoreId: 'r' },
     ...(fc.sample(fc.oneof(command, query), { seed: 1, numRuns: 1_500 }) as Request[]),
@@ -179,6 +193,14 @@ describe('roles', function () {
       'delete-by-user',
       'keys',
       'members',
+      'redis-call',
+      'redis-changes',
+      'redis-read',
+      'redis-receive',
+      'redis-script',
+      'redis-status',
+      'redis-subscribe',
+      'redis-write',
       'revoke-sessions',
       'slowlog',
       'status',

@@ -7,6 +7,7 @@ import {
   encodeValue,
   limits,
   operationCodes,
+  type ProxyWrite,
   type RequestOf,
   type TxnOperation,
   verifierOf,
@@ -77,7 +78,7 @@ export class BoundaryCommands {
     }),
   };
 
-  readonly #others: Makers<Exclude<ClientCommand['type'], TxnOperation['type']>> = {
+  readonly #others: Makers<Exclude<ClientCommand['type'], TxnOperation['type'] | ProxyWrite['type']>> = {
     save: () => ({
       type: 'save',
       id: this.#id(),
