@@ -128,6 +128,14 @@ export const catalog: Readonly<Record<string, SizedProof | ProgramProof>> = {
     program: 'e2e/src/clocks.ts',
     requires: 'DIR',
   },
+  'clock-corrections': {
+    does: 'Sets the clocks of one node and of three back by two days, also under release 0.4.0 in DIR, and corrects them in every way.',
+    passesIf:
+      'no session or token is lost, real downtime still ends them, and a restore undoes a start with clocks that were ahead',
+    minutes: 8,
+    program: 'e2e/src/clock-corrections.ts',
+    requires: 'DIR',
+  },
   upgrade: {
     does: 'Upgrades from 0.4.0, built in DIR, at versions 5, 4 and 3: holds, catches up, rolls back and switches, under load.',
     passesIf: 'no acknowledged native or Redis write is lost, and the replicas agree after every restart',

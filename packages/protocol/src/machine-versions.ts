@@ -65,6 +65,8 @@ export const sinceVersion = {
   // Version 6, release 0.5.0.
   /** A restore registers before its backup is read, and may lower its restore point until the first chunk. */
   mergeRule: 6,
+  /** The state holds the last step back of the wall clocks, and its time. */
+  stepBack: 6,
 } as const;
 
 /** The newest state machine version that this code can run. */

@@ -6,7 +6,6 @@ import {
   operationCodes,
   type RequestSink,
   type StateQuery,
-  sinceVersion,
 } from '@holdfast/protocol';
 import { type LogIndex, type Message, NONE, type NodeId, RawNode } from '@holdfast/raft';
 import type { Applied, SessionMachine } from '@holdfast/sessions';
@@ -26,7 +25,7 @@ import type { Backups } from './state/backups.ts';
 import { ReplicatedState } from './state/replicated-state.ts';
 import type { ServedState } from './state/state-snapshots.ts';
 import { ClusterClock } from './time/cluster-clock.ts';
-import { loggedWallOffset } from './time/logged-wall-offset.ts';
+import { RecordedSteps } from './time/recorded-steps.ts';
 import { Upkeep } from './upkeep/upkeep.ts';
 import { changesMembers, type SystemCommands } from './writes/system-commands.ts';
 import { Writes } from './writes/writes.ts';
@@ -63,14 +62,10 @@ export class Replica {
 
     // Tells this start from every other: its proposals, and its links.
     const life = Math.floor(random() * 2 ** 48);
-    const logged = loggedWallOffset(stored.log, stored.machine.appliedIndex);
     this.clusterClock = new ClusterClock(clock, stored.machine.logTimeMs, {
       nodeId: parts.identity.nodeId,
       voters: () => machine().conf.voters,
-      wallOffsetMs() {
-        if (logged !== undefined && machine().appliedIndex < logged.index) return logged.wallOffsetMs;
-        return machine().version >= sinceVersion.wallOffset ? machine().wallOffsetMs : undefined;
-      },
+      steps: new RecordedSteps(stored.log, machine),
     });
     this.raft = new RawNode(raftConfig(parts, machine));
     const firstContext = Math.floor(random() * 2 ** 20) * 2 ** 32;
@@ -321,6 +316,7 @@ export class Replica {
 
   #onApplied({ header, replies }: Applied): void {
     this.clusterClock.observeEntry(this.#machine.logTimeMs);
+    if (this.#machine.appliedTerm === this.raft.term) this.#upkeep.clockSteps.reportStart();
     this.#changes.onApplied();
     if (header !== undefined) this.#writes.proposals.onApplied(header, replies);
     this.#reads.watches.onApplied();

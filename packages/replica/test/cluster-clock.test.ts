@@ -22,7 +22,8 @@ class TwoClocks {
 
 /** Node 1, by default at a version without a wall offset. */
 function started(clocks: TwoClocks, lastLogTimeMs: number, voters = [1], wallOffsetMs?: number): ClusterClock {
-  return new ClusterClock(clocks, lastLogTimeMs, { nodeId: 1, voters: () => voters, wallOffsetMs: () => wallOffsetMs });
+  const steps = { stoppedAtMs: lastLogTimeMs, wallOffsetMs: () => wallOffsetMs, uncorrectedMs: () => 0 };
+  return new ClusterClock(clocks, lastLogTimeMs, { nodeId: 1, voters: () => voters, steps });
 }
 
 function leading(clocks: TwoClocks, lastLogTimeMs = 0, voters = [1], wallOffsetMs?: number): ClusterClock {
@@ -259,6 +260,39 @@ describe('the cluster clock', () => {
         assert.ok(clock.nowMs() <= nowMs + 21_000);
       });
     }
+  });
+
+  describe('when it starts with clocks that were corrected by an hour', () => {
+    const hourMs = 3_600_000;
+    const steps = { stoppedAtMs: 9_000_000, wallOffsetMs: () => -hourMs, uncorrectedMs: () => hourMs };
+    let clocks: TwoClocks;
+    let clock: ClusterClock;
+
+    beforeEach(() => {
+      clocks = new TwoClocks(9_005_000);
+      clock = new ClusterClock(clocks, 1_000, { nodeId: 1, voters: () => [1, 2, 3], steps });
+    });
+
+    it('counts only the rest as downtime, also if the third clock decides late', () => {
+      clock.observePeerWall(2, clocks.wall + year);
+      clock.lead();
+      assert.deepEqual(clock.takeStart(), { stoppedAtMs: 9_000_000, startedAtMs: 9_005_000, correctionMs: hourMs });
+      clock.observePeerWall(3, clocks.wall);
+      assert.deepEqual([clock.nowMs(), clock.takeStart()], [9_005_000, undefined]);
+    });
+
+    it('does not prefer a fast clock to one that has not been corrected', () => {
+      clocks.wall -= hourMs;
+      clock.observePeerWall(2, clocks.wall + year);
+      clock.lead();
+      assert.equal(clock.nowMs(), 9_000_000);
+    });
+
+    it('withholds its vote for 10 s from a candidate that counts the hour as downtime', () => {
+      assert.deepEqual([clock.withholdsVote(9_005_000), clock.withholdsVote(9_005_000 + hourMs)], [false, true]);
+      clocks.pass(10_000);
+      assert.equal(clock.withholdsVote(9_015_000 + hourMs), false);
+    });
   });
 
   it('takes over nothing of the start once it has a leader', () => {

@@ -71,7 +71,11 @@ async function startDriver(nodeId: NodeId, voters: NodeId[]) {
     },
     raft,
     log,
-    clusterClock: new ClusterClock(clock, 0, { nodeId: 1, voters: () => [1], wallOffsetMs: () => 0 }),
+    clusterClock: new ClusterClock(clock, 0, {
+      nodeId: 1,
+      voters: () => [1],
+      steps: { stoppedAtMs: 0, wallOffsetMs: () => 0, uncorrectedMs: () => 0 },
+    }),
     send: (messages) => sent.push([...messages]),
     work: {
       flush: () => {},

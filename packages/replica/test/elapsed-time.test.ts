@@ -132,7 +132,7 @@ describe('cluster time after a suspend or a clock step', () => {
     const clock = new ClusterClock({ monotonicMs: () => elapsed.nowMs(), wallMs: machine.wallMs, after }, 0, {
       nodeId: 1,
       voters: () => [1],
-      wallOffsetMs: () => 0,
+      steps: { stoppedAtMs: 0, wallOffsetMs: () => 0, uncorrectedMs: () => 0 },
     });
     clock.lead();
     return {

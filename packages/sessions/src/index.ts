@@ -36,3 +36,4 @@ export {
   previousVersion,
   refuseAbove,
 } from './versions.ts';
+export { afterStep, stepBackOf, uncorrectedMs, type WallOffset } from './wall-offset.ts';

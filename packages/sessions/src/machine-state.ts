@@ -10,20 +10,19 @@ import { decodeRestoreState, encodeRestoreState, type RestoreState } from './res
 import { TokenTable } from './token-table.ts';
 import type { Founding, MemberRecord } from './types.ts';
 import { builtInVersions, firstVersion, type MachineVersions, oldestPeerVersion, upgradeRequired } from './versions.ts';
+import type { StepBack, WallOffset } from './wall-offset.ts';
 
 const stateFormat = 1;
 const packLimits = { depthMax: 4, itemsMax: 100_000 };
 
 /** The mutable middle of the machine. */
-export interface MachineState {
+export interface MachineState extends WallOffset {
   /** As which the machine works: changed by an entry, from the next one on. */
   version: number;
   appliedIndex: number;
   appliedTerm: number;
   /** Of the newest entry; never falls. */
   logTimeMs: number;
-  /** The members' wall clock time minus log time. 0, and not encoded, before version 5. */
-  wallOffsetMs: number;
   /** One more for every command that changed a session. */
   revision: number;
   /** Sessions removed by sweeps, ever, and up to the last cleanup. */
@@ -65,6 +64,7 @@ export function foundingState(shards: number, founding: Founding): MachineState 
     appliedTerm: founding.term,
     logTimeMs: 0,
     wallOffsetMs: 0,
+    stepBack: null,
     revision: 0,
     expiredTotal: 0,
     expiredAtCleanup: 0,
@@ -104,7 +104,7 @@ export function factsOf({ revision, logTimeMs, wallOffsetMs, version, counters }
 
 export function encodeState(state: MachineState): Uint8Array {
   const { nextId, firstJob, nextJob } = state.collections;
-  const { lastRound } = state;
+  const { lastRound, stepBack } = state;
   return encodeArray([
     stateFormat,
     state.version,
@@ -121,6 +121,7 @@ export function encodeState(state: MachineState): Uint8Array {
     ...parts.valuesOf(holdsPart, state.holds),
     ...(state.version >= sinceVersion.tokens ? [state.tokens.export(), nextId, firstJob, nextJob] : []),
     ...(state.version >= sinceVersion.wallOffset ? [state.wallOffsetMs] : []),
+    ...(state.version >= sinceVersion.stepBack ? [stepBack && [stepBack.fromOffsetMs, stepBack.atMs]] : []),
     ...(state.quotas.all.length > 0 || lastRound !== null ? [state.quotas.export()] : []),
     ...(lastRound === null ? [] : [lastRound.round, lastRound.applied]),
   ]);
@@ -150,11 +151,16 @@ export function decodeState(bytes: Uint8Array, versions: MachineVersions = built
     tokens: version >= sinceVersion.tokens ? TokenTable.import(fields.list('tokens')) : new TokenTable(),
     collections: version >= sinceVersion.collections ? readCollectionCounters(fields) : newCollectionCounters(),
     wallOffsetMs: version >= sinceVersion.wallOffset ? fields.integer('wallOffsetMs') : 0,
+    stepBack: version >= sinceVersion.stepBack ? readStepBack(fields.listOrNull('stepBack')) : null,
     quotas: fields.left > 0 ? QuotaTable.import(fields.list('quotas')) : new QuotaTable(),
     lastRound: fields.left > 0 ? { round: fields.integer('round'), applied: fields.integer('applied') } : null,
   };
   fields.end();
   return state;
+}
+
+function readStepBack(fields: Fields | null): StepBack | null {
+  return fields && { fromOffsetMs: fields.integer('fromOffsetMs'), atMs: fields.integer('atMs') };
 }
 
 function readCollectionCounters(fields: Fields): CollectionCounters {

@@ -86,22 +86,19 @@ export class SessionMachine {
     const tombstones = new Tombstones(store.tables.tombstones);
     const staging = new RestoreStaging(store.tables.system);
     const kept = { state, records, rosters, events: this.#events, tombstones, contents };
-    const isApplying = () => this.#applier.isApplying;
-    this.#flusher = new Flusher({ ...kept, store, clients, staging, isApplying });
+    this.#flusher = new Flusher({ ...kept, store, clients, staging, isApplying: () => this.#applier.isApplying });
     this.versions = versions;
     const times = { timeMs: state.logTimeMs };
-    const recent = new RecentChanges(state.revision);
-    this.recent = recent;
+    this.recent = new RecentChanges(state.revision);
     const work = new WorkMeter(state);
     const pages = new HiddenRecords(state, records, hashBytes, work);
-    const shared = { ...kept, work, times, recent, pages, reclaimer: new Reclaimer(pages) };
+    const shared = { ...kept, work, times, recent: this.recent, pages, reclaimer: new Reclaimer(pages) };
     const changes = new AppliedChanges(shared);
     this.#reading = { engine, hashBytes, yieldTurn, versions, sliceBytes: options.blocks?.batchBytes };
-    const context = { ...shared, versions, changes, applied: changes, staging, hashBytes };
-    this.#context = context;
+    this.#context = { ...shared, versions, changes, applied: changes, staging, hashBytes };
     this.restores = new Restores({ ...kept, ...this.#reading, staging, flush: () => this.flush() });
     this.#runner = new CommandRunner(this.#context, changes);
-    const applied = { context, clients, events: this.#events, restores: this.restores };
+    const applied = { context: this.#context, clients, events: this.#events, restores: this.restores };
     this.#applier = new EntryApplier({ ...applied, runner: this.#runner, memory: store, observer: options.observer });
     this.#lister = new Lister({ records, rosters, shards: this.shards, cursorSecret, yieldTurn });
     this.treeCheck = new TreeCheck(state, records, yieldTurn, hashBytes);
@@ -165,6 +162,10 @@ export class SessionMachine {
   /** The members' wall clock time minus log time. */
   get wallOffsetMs(): number {
     return this.#state.wallOffsetMs;
+  }
+
+  get stepBack(): MachineState['stepBack'] {
+    return this.#state.stepBack;
   }
 
   /** Number of commands that changed a session, ever. */
@@ -322,8 +323,7 @@ export class SessionMachine {
 
   /** Hash of everything but the kept replies: version, configuration, members, log time, and by its counters each session. */
   stateHash(): string {
-    const hash = this.#context.hashBytes(encodeState(this.#state), 0);
-    return (hash >>> 0).toString(16).padStart(8, '0');
+    return (this.#context.hashBytes(encodeState(this.#state), 0) >>> 0).toString(16).padStart(8, '0');
   }
 
   /** The hashes as of the mark command at `index`; undefined when it was not applied here or eight others came since. */

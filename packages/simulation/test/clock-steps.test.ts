@@ -60,6 +60,9 @@ describe('a step of the wall clocks', () => {
       await cluster.run(60_000);
       await cluster.boot(...cluster.nodes.slice(0, 3));
       await cluster.grow(4);
+      // After a step back, downtime counts as its correction.
+      if (errorMs > 0) oldEndsAtMs += cluster.needLeader().replica.machine.wallOffsetMs + errorMs;
+      assert.ok(oldEndsAtMs < trueMs() + TTL_MS);
       await assertTimeIsRight();
     });
   }

@@ -1,4 +1,4 @@
-import { decodeBatchHeader, stampTime } from '@holdfast/protocol';
+import { decodeBatchHeader, sinceVersion, stampTime } from '@holdfast/protocol';
 import {
   APPEND_THREAD,
   APPLY_THREAD,
@@ -131,6 +131,8 @@ export class Driver {
           continue;
         }
         if (message.type === 'MsgTimeoutNow' && this.#watchdog.isHung) continue;
+        const mayBeOlder = isVoteRequest(message) && work.activeVersion() < sinceVersion.stepBack;
+        if (mayBeOlder && clusterClock.withholdsVote(times.logTimeMs)) continue;
         if (message.type === 'MsgProp') {
           if (raft.isLeader && !admitForwarded(message, work.activeVersion(), times.logTimeMs)) continue;
           if (work.holdsForwarded(message)) continue;
@@ -357,4 +359,8 @@ export class Driver {
     this.stop();
     this.#ports.work.onFatal(error instanceof Error ? error : new Error(String(error)));
   }
+}
+
+function isVoteRequest({ type }: Message): boolean {
+  return type === 'MsgPreVote' || type === 'MsgVote';
 }

@@ -1,6 +1,7 @@
 import type { NodeId } from '@holdfast/raft';
 import type { Clock } from './clock.ts';
 import { PeerWallClock } from './peer-wall-clock.ts';
+import type { RecordedSteps } from './recorded-steps.ts';
 
 /** The cluster's time may run at most this much faster or slower than a second per second. */
 const SLEW_MAX = 0.1;
@@ -12,12 +13,22 @@ const FRAME_LATE_MAX_MS = 30_000;
 const PEER_CLOCK_MS = 10_000;
 /** Correct clocks, log time among them, differ by no more than this. */
 const AGREEMENT_MS = 1_000;
+/** A start withholds its vote for at most this long, and only to protect a correction of at least the second amount. */
+const VOTE_WITHHELD_MS = 10_000;
+const PROTECTED_CORRECTION_MS = 60_000;
 
 interface ClockMembers {
   readonly nodeId: NodeId;
   readonly voters: () => readonly NodeId[];
-  /** Wall clock time minus log time. Undefined if the cluster's version cannot record one. */
-  readonly wallOffsetMs: () => number | undefined;
+  readonly steps: Pick<RecordedSteps, 'stoppedAtMs' | 'wallOffsetMs' | 'uncorrectedMs'>;
+}
+
+/** What a first leader made of the time for which all nodes were down. The two times are log times. */
+export interface ClusterStart {
+  readonly stoppedAtMs: number;
+  readonly startedAtMs: number;
+  /** The apparent downtime that was taken for the correction of a step back, and so lies in neither time. */
+  readonly correctionMs: number;
 }
 
 /**
@@ -27,7 +38,8 @@ interface ClockMembers {
  * that as the wall offset, through which all wall clocks are read here.
  *
  * After a start it follows nobody yet: how long the node was down only wall clocks can tell, so log time is their
- * median, at least the last log time. The first leader that is heard, or its own leadership, ends that.
+ * median, at least the last log time. The first leader that is heard, or its own leadership, ends that. If the clocks have
+ * recently gone back, apparent downtime first counts as the correction of that step, and only the rest as downtime.
  *
  * The first leader may have heard only clocks that disagree. It then takes the lower middle one, because an expiry cannot
  * be undone, and steps forward when another clock outvotes it or an entry of an earlier term proves it wrong.
@@ -48,6 +60,12 @@ export class ClusterClock {
   #provenMs: number;
   /** While this leader's start time is in doubt: the number of clocks that it was chosen from. */
   #doubtedClocks: number | undefined;
+  /** Log time minus monotonic time if there was no downtime at all. */
+  readonly #resumedOffsetMs: number;
+  /** The wall offset once the recent steps back from before the start are corrected. */
+  readonly #correctedWallOffsetMs: number;
+  #unreportedStart: ClusterStart | undefined;
+  #withheldSinceMs: number | undefined;
   readonly #peerClocks = new Map<number, PeerWallClock>();
 
   constructor(clock: Clock, lastLogTimeMs: number, members: ClockMembers) {
@@ -58,6 +76,8 @@ export class ClusterClock {
     this.#lastMs = lastLogTimeMs;
     this.#entryMs = lastLogTimeMs;
     this.#provenMs = lastLogTimeMs;
+    this.#resumedOffsetMs = members.steps.stoppedAtMs - this.#slewedAtMs;
+    this.#correctedWallOffsetMs = this.wallOffsetMs + members.steps.uncorrectedMs();
   }
 
   /** Log time now in whole ms; never goes back once this node leads, and never behind an entry. */
@@ -71,7 +91,35 @@ export class ClusterClock {
 
   /** Wall clock time minus log time. */
   get wallOffsetMs(): number {
-    return this.#members.wallOffsetMs() ?? 0;
+    return this.#members.steps.wallOffsetMs() ?? 0;
+  }
+
+  /** Whether a start would now take apparent downtime for the correction of a step back. */
+  awaitsCorrection(): boolean {
+    return this.#members.steps.uncorrectedMs() > AGREEMENT_MS;
+  }
+
+  /** Returns a start of this node as the first leader once, and again if more clocks have moved its time forward. */
+  takeStart(): ClusterStart | undefined {
+    const start = this.#unreportedStart;
+    this.#unreportedStart = undefined;
+    return start;
+  }
+
+  /**
+   * Whether this starting node should ignore a candidate whose log time counts the correction as downtime, as that of
+   * release 0.4.0 does. The other nodes can then win the election. The candidate may be the only one that can win, so
+   * the wait is limited.
+   */
+  withholdsVote(candidateTimeMs: number): boolean {
+    if (this.#isAnchored) return false;
+    const monotonicMs = this.#clock.monotonicMs();
+    const apparentMs = this.#apparentOffsetMs(monotonicMs);
+    const correctionMs = this.#correctionMs(apparentMs);
+    if (correctionMs < PROTECTED_CORRECTION_MS || candidateTimeMs < monotonicMs + apparentMs - correctionMs / 2)
+      return false;
+    this.#withheldSinceMs ??= monotonicMs;
+    return monotonicMs - this.#withheldSinceMs < VOTE_WITHHELD_MS;
   }
 
   /** For the leader: the wall offset that a step of the clocks requires, if there has been one. */
@@ -87,6 +135,7 @@ export class ClusterClock {
     this.#isFollowing = false;
     if (this.#isAnchored) return;
     this.#anchor(this.#startOffsetMs(monotonicMs), monotonicMs);
+    this.#noteStart(monotonicMs);
     this.#doubtedClocks = this.#readingsMs(monotonicMs).length;
     this.#reviewStart();
   }
@@ -150,12 +199,32 @@ export class ClusterClock {
     this.#slewedAtMs = monotonicMs;
   }
 
-  /** Of two middle clocks, the lower one counts unless it is provably wrong. */
   #startOffsetMs(monotonicMs: number): number {
+    const apparentMs = this.#apparentOffsetMs(monotonicMs);
+    return Math.max(this.#offsetMs, apparentMs - this.#correctionMs(apparentMs));
+  }
+
+  /** The part of the apparent downtime that corrects a recent step back. */
+  #correctionMs(apparentOffsetMs: number): number {
+    const uncorrectedMs = this.#correctedWallOffsetMs - this.wallOffsetMs;
+    return Math.max(0, Math.min(uncorrectedMs, apparentOffsetMs - this.#resumedOffsetMs));
+  }
+
+  /** Of two middle clocks, the lower one counts unless it is provably wrong. */
+  #apparentOffsetMs(monotonicMs: number): number {
     const offsets = this.#readingsMs(monotonicMs);
     const lower = lowerMedian(offsets);
     const isDisproved = monotonicMs + lower < this.#provenMs - AGREEMENT_MS;
-    return Math.max(this.#offsetMs, isDisproved ? (offsets[offsets.length >> 1] ?? lower) : lower);
+    return isDisproved ? (offsets[offsets.length >> 1] ?? lower) : lower;
+  }
+
+  #noteStart(monotonicMs: number): void {
+    const { stoppedAtMs } = this.#members.steps;
+    // A new cluster has had no downtime.
+    if (stoppedAtMs === 0) return;
+    const correctionMs = Math.round(this.#correctionMs(this.#apparentOffsetMs(monotonicMs)));
+    const startedAtMs = Math.floor(monotonicMs + this.#offsetMs);
+    this.#unreportedStart = { stoppedAtMs, startedAtMs, correctionMs: correctionMs > AGREEMENT_MS ? correctionMs : 0 };
   }
 
   /** The doubt ends once a majority of the clocks agrees. From then on, log time only slews. */
@@ -164,7 +233,9 @@ export class ClusterClock {
     const monotonicMs = this.#clock.monotonicMs();
     const offsets = this.#readingsMs(monotonicMs);
     if (offsets.length < this.#doubtedClocks) return;
+    const beforeMs = this.#offsetMs;
     this.#offsetMs = this.#startOffsetMs(monotonicMs);
+    if (this.#offsetMs - beforeMs > AGREEMENT_MS) this.#noteStart(monotonicMs);
     const median = lowerMedian(offsets);
     const agreeing = offsets.filter((offsetMs) => Math.abs(offsetMs - median) <= AGREEMENT_MS);
     if (agreeing.length > offsets.length / 2) this.#doubtedClocks = undefined;
@@ -180,7 +251,7 @@ export class ClusterClock {
   }
 
   #isStep(driftMs: number): boolean {
-    return Math.abs(driftMs) > AGREEMENT_MS && this.#members.wallOffsetMs() !== undefined;
+    return Math.abs(driftMs) > AGREEMENT_MS && this.#members.steps.wallOffsetMs() !== undefined;
   }
 
   /** How far a majority of the voters' clocks is ahead at least, or behind if negative. A minority has no say. */

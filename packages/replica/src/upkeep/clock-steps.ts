@@ -1,18 +1,23 @@
 import { formatDuration, type Logger, Threshold } from '@holdfast/base';
-import type { ClusterClock } from '../time/cluster-clock.ts';
+import type { ClusterClock, ClusterStart } from '../time/cluster-clock.ts';
 import { PeriodicTask, type UpkeepPorts } from './periodic-task.ts';
 
 const POLL_EVERY_MS = 500;
 const COMMAND_TIMEOUT_MS = 5_000;
 /** Delayed frames make clocks look slow, so a step must be seen in this many consecutive polls. */
 const pollsMin = new Threshold('replica.clockStepPolls', 6, [1, 3]);
+/** While a start would forgive downtime, an idle leader logs its time this often, so that idle time is not forgiven too. */
+const idleMs = new Threshold('replica.clockIdleMs', 10_000, [500, 2_000]);
+/** A start is reported if it skips this much time, or ends this many sessions. */
+const REPORTED_DOWNTIME_MS = 60_000;
+const REPORTED_SESSIONS = 100;
 
-interface ClockStepsPorts extends Omit<UpkeepPorts, 'machine'> {
+interface ClockStepsPorts extends UpkeepPorts {
   readonly clusterClock: ClusterClock;
   readonly report: Logger;
 }
 
-/** On the leader: records a step of a majority of the wall clocks as a new wall offset. */
+/** On the leader: records a step of a majority of the wall clocks as a new wall offset, and reports what a start did. */
 export class ClockSteps extends PeriodicTask {
   readonly #ports: ClockStepsPorts;
   #polls = 0;
@@ -22,17 +27,73 @@ export class ClockSteps extends PeriodicTask {
     this.#ports = ports;
   }
 
+  /** To be called when an entry of the current term is applied: the log is replayed then, and nothing is swept yet. */
+  reportStart(): void {
+    const start = this.#ports.clusterClock.takeStart();
+    if (start === undefined) return;
+    // Both fail only if this node stops leading or its state is replaced. A later poll then records the correction.
+    this.#recordCorrection(start).catch(() => {});
+    this.#reportDowntime(start).catch(() => {});
+  }
+
   protected async run(): Promise<void> {
-    const { clusterClock, commands, isLeader, report } = this.#ports;
-    const wallOffsetMs = isLeader() ? clusterClock.steppedWallOffsetMs() : undefined;
+    const { clusterClock, commands, isLeader, machine } = this.#ports;
+    // Followers ask too, because at version 5 a node knows only the steps that it has seen.
+    const awaitsCorrection = clusterClock.awaitsCorrection();
+    const wallOffsetMs = this.#steppedWallOffsetMs();
     this.#polls = wallOffsetMs === undefined ? 0 : this.#polls + 1;
-    if (wallOffsetMs === undefined || !pollsMin.isReachedBy(this.#polls)) return;
+    if (wallOffsetMs !== undefined && pollsMin.isReachedBy(this.#polls)) return this.#record(wallOffsetMs);
+    if (awaitsCorrection && isLeader() && idleMs.isReachedBy(clusterClock.nowMs() - machine().logTimeMs))
+      await commands.passTime(COMMAND_TIMEOUT_MS);
+  }
+
+  /** Absolute times are wrong until the correction is recorded, so this does not wait for the polls. */
+  async #recordCorrection({ correctionMs }: ClusterStart): Promise<void> {
+    if (correctionMs === 0) return;
+    const message = `the members' clocks recently went back, so ${rounded(correctionMs)} of the apparent downtime counts as the correction of that step and shortens no TTL`;
+    this.#ports.report('warn', message, { correctionMs });
+    const wallOffsetMs = this.#steppedWallOffsetMs();
+    if (wallOffsetMs !== undefined) await this.#record(wallOffsetMs);
+  }
+
+  #steppedWallOffsetMs(): number | undefined {
+    const { clusterClock, isLeader } = this.#ports;
+    return isLeader() ? clusterClock.steppedWallOffsetMs() : undefined;
+  }
+
+  async #record(wallOffsetMs: number): Promise<void> {
+    const { commands, report } = this.#ports;
     this.#polls = 0;
     const command = { type: 'set-wall-offset', wallOffsetMs } as const;
     const { previousMs } = await commands.run(command, { timeoutMs: COMMAND_TIMEOUT_MS });
     const stepMs = wallOffsetMs - previousMs;
-    const step = `${stepMs < 0 ? 'back' : 'forward'} by ${formatDuration(1_000 * Math.round(Math.abs(stepMs) / 1_000))}`;
+    const step = `${stepMs < 0 ? 'back' : 'forward'} by ${rounded(Math.abs(stepMs))}`;
     const message = `the members' clocks were set ${step}: absolute times now follow them, and remaining TTLs are unchanged`;
     if (stepMs !== 0) report('warn', message, { stepMs, wallOffsetMs });
   }
+
+  async #reportDowntime({ stoppedAtMs, startedAtMs }: ClusterStart): Promise<void> {
+    const machine = this.#ports.machine();
+    const downtimeMs = startedAtMs - stoppedAtMs;
+    const isLong = downtimeMs >= REPORTED_DOWNTIME_MS;
+    // The count reads every session, which an ordinary restart must not pay for.
+    if (!isLong && (await machine.dueIds(startedAtMs, REPORTED_SESSIONS)).length < REPORTED_SESSIONS) return;
+    const { revision } = machine;
+    const sessions = machine.stats().totalSessions;
+    const ended = await machine.count({ expiresBefore: startedAtMs + 1 }, stoppedAtMs);
+    if (!isLong && ended < REPORTED_SESSIONS) return;
+    const message = `by the members' clocks, this start counts ${rounded(downtimeMs)} as downtime, which ends ${ended} of ${sessions} sessions`;
+    const advice = '. If the clocks are ahead, correct them, and see "After a wrong clock" in docs/operating/clocks.md';
+    this.#ports.report(ended > 0 ? 'warn' : 'info', ended > 0 ? message + advice : message, {
+      downtimeMs,
+      ended,
+      revision,
+    });
+  }
+}
+
+/** Rounds to a unit that keeps the number short, because no clock is stepped by an exact amount. */
+function rounded(durationMs: number): string {
+  const unitMs = [3_600_000, 60_000].find((unit) => durationMs >= 10 * unit) ?? 1_000;
+  return formatDuration(unitMs * Math.round(durationMs / unitMs));
 }

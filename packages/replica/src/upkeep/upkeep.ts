@@ -18,6 +18,7 @@ import { VersionSwitch } from './version-switch.ts';
 export class Upkeep {
   readonly accesses: ReadCounter;
   readonly sweeper: Sweeper;
+  readonly clockSteps: ClockSteps;
   readonly versions: VersionSwitch;
   readonly #tasks: readonly Pick<PeriodicTask, 'start' | 'stop'>[];
 
@@ -45,14 +46,14 @@ export class Upkeep {
     });
     const pages = new PageSweeper(ports);
     const quotas = new QuotaKeeper({ ...ports, sweeper: this.sweeper });
-    const clockSteps = new ClockSteps({ ...ports, clusterClock });
+    this.clockSteps = new ClockSteps({ ...ports, clusterClock });
     this.versions = new VersionSwitch({
       ...ports,
       nodeId: identity.nodeId,
       isHeld: settings.holdUpgrade === true,
       hasLeader: () => raft.lead !== NONE,
     });
-    this.#tasks = [this.sweeper, pages, quotas, clockSteps, this.versions];
+    this.#tasks = [this.sweeper, pages, quotas, this.clockSteps, this.versions];
     meters.facts.provide('upgrade', () => ({
       machineVersion: machine().version,
       machineVersionMax: machine().versions.max,

@@ -7,6 +7,7 @@ import {
   RequestError,
   type RequestOf,
   type ScopedCommand,
+  sinceVersion,
 } from '@holdfast/protocol';
 import type { LogIndex } from '@holdfast/raft';
 import { runEvict, runQuotaBaseline, runSetQuota } from '../quotas/quota-commands.ts';
@@ -21,6 +22,7 @@ import {
 } from '../restore/restore-commands.ts';
 import type { Reply } from '../types.ts';
 import { decodeLoggedCommand, upgradeRequired } from '../versions.ts';
+import { afterStep, stepBackOf } from '../wall-offset.ts';
 import { runAccess } from './access-command.ts';
 import { runReclaim } from './collection-commands.ts';
 import { type Context, done, refused } from './context.ts';
@@ -172,6 +174,7 @@ export class CommandRunner {
 function runSetVersion({ state, versions }: Context, { version }: RequestOf<'set-version'>): Reply {
   if (version > state.version && version <= state.members.commonVersion) {
     if (version > versions.max) throw upgradeRequired('the cluster', version, versions);
+    state.stepBack = stepBackOf(state, state.logTimeMs);
     state.version = version;
   }
   return done('set-version', { version: state.version });
@@ -179,6 +182,7 @@ function runSetVersion({ state, versions }: Context, { version }: RequestOf<'set
 
 function runSetWallOffset({ state }: Context, { wallOffsetMs }: RequestOf<'set-wall-offset'>): Reply {
   const previousMs = state.wallOffsetMs;
+  if (state.version >= sinceVersion.stepBack) state.stepBack = afterStep(state, wallOffsetMs, state.logTimeMs).stepBack;
   state.wallOffsetMs = wallOffsetMs;
   return done('set-wall-offset', { previousMs });
 }

@@ -1,0 +1,187 @@
+// npm run prove -- clock-corrections DIR [PATTERN]: real nodes whose clocks go two days back and are corrected.
+// DIR is a built clone of release 0.4.0. PATTERN selects cases by their names.
+import assert from 'node:assert/strict';
+import { Client } from '@holdfast/client';
+import { temporaryDirectory } from '../../packages/base/test/temporary-directory.ts';
+import { ClusterProcess, command } from './cluster-process.ts';
+import { NodeClocks } from './node-clocks.ts';
+import { released } from './upgrade/release.ts';
+import { until } from './waiting.ts';
+
+const DAY_MS = 86_400_000;
+const SESSIONS = 100;
+const ids = Array.from({ length: SESSIONS }, (_, index) => `s${index}`);
+
+/** A cluster with sessions and a token that are valid for a day, and with clocks of its own. */
+class Deployment {
+  readonly cluster: ClusterProcess;
+  readonly #clocks: NodeClocks;
+  #errorMs = 0;
+  #storedAtMs = 0;
+
+  constructor(cluster: ClusterProcess, clocks: NodeClocks) {
+    this.cluster = cluster;
+    this.#clocks = clocks;
+  }
+
+  /** What the nodes have logged since their last start. */
+  get log(): string {
+    return this.cluster.nodes.map(({ stderr }) => stderr).join('');
+  }
+
+  async create(executables: readonly string[]): Promise<void> {
+    await this.#clocks.set(0);
+    for (const executable of executables) await this.cluster.add([], ['env', this.#clocks.variable], executable);
+    await using client = this.#client();
+    this.#storedAtMs = Date.now();
+    await Promise.all(ids.map((id) => client.store(id, { id }, { ttlMs: DAY_MS })));
+    await this.cluster.run('token', 'create', 'web', '--role', 'app', '--expires', '1d');
+  }
+
+  /** Sets the clocks while the nodes run, and waits until the cluster has recorded that. */
+  async step(errorMs: number): Promise<void> {
+    await this.#set(errorMs);
+    await this.followed();
+  }
+
+  /** Stops all nodes, sets the clocks, and starts the nodes again, each with its executable. */
+  async restart(errorMs: number, executables: readonly string[] = [], flags: readonly string[] = []): Promise<void> {
+    const { nodes } = this.cluster;
+    await Promise.all(nodes.map((node) => node.stop()));
+    await this.#set(errorMs);
+    await Promise.all(
+      nodes.map((node, index) => node.start(executables[index] === released ? [] : flags, executables[index])),
+    );
+  }
+
+  async followed(): Promise<void> {
+    await using client = this.#client();
+    const hasFollowed = async (): Promise<boolean> => {
+      const { logTimeMs, wallOffsetMs } = await client.execute<'time'>({ type: 'time' });
+      return Math.abs(logTimeMs + wallOffsetMs - Date.now() - this.#errorMs) < 5_000;
+    };
+    await until('the cluster follows its clocks', hasFollowed, 120_000, 500);
+  }
+
+  /** Asserts how many sessions are left, that none of them will end early, and the state of the token. */
+  async expect(sessions: number, token: 'active' | 'expired'): Promise<void> {
+    await using client = this.#client();
+    const left = (await Promise.all(ids.map((id) => client.get(id)))).flatMap((session) => session ?? []);
+    const { logTimeMs } = await client.execute<'time'>({ type: 'time' });
+    const earliestMs = Math.min(...left.map(({ metadata }) => Number(metadata.expiresAt) - logTimeMs));
+    const state = /\b(active|expired)\b/.exec(await this.cluster.run('token', 'list'))?.[1];
+    console.log(`  ${left.length} of ${SESSIONS} sessions are left, and the token is ${state}`);
+    assert.deepEqual([left.length, state], [sessions, token]);
+    assert.ok(earliestMs > DAY_MS - (Date.now() - this.#storedAtMs) - 2_000, `a TTL has only ${earliestMs} ms left`);
+  }
+
+  async #set(errorMs: number): Promise<void> {
+    this.#errorMs = errorMs;
+    await this.#clocks.set(errorMs);
+  }
+
+  #client(): Client {
+    return new Client({ nodes: this.cluster.addresses, timeoutMs: 60_000 });
+  }
+}
+
+interface Case {
+  readonly name: string;
+  /** The executable of each node at the first start. */
+  readonly first: readonly string[];
+  readonly run: (deployment: Deployment) => Promise<void>;
+}
+
+async function correctWhileStopped(deployment: Deployment, executables?: string[], flags?: string[]): Promise<void> {
+  await deployment.restart(0, executables, flags);
+  await deployment.expect(SESSIONS, 'active');
+  assert.match(deployment.log, /of the apparent downtime counts as the correction/);
+  await deployment.followed();
+}
+
+function casesOf(size: number): Case[] {
+  const current = Array<string>(size).fill(command);
+  const old = Array<string>(size).fill(released);
+  const hold = ['--hold-upgrade'];
+  const steps: Record<string, (deployment: Deployment) => Promise<void>> = {
+    'while running': (deployment) => deployment.step(-2 * DAY_MS),
+    'at a restart': (deployment) => deployment.restart(-2 * DAY_MS).then(() => deployment.followed()),
+  };
+  const corrections: typeof steps = {
+    'while stopped': correctWhileStopped,
+    async 'while running'(deployment) {
+      await deployment.step(0);
+      await deployment.expect(SESSIONS, 'active');
+      await deployment.restart(0);
+      await deployment.expect(SESSIONS, 'active');
+    },
+  };
+  const cases: Case[] = Object.entries(steps).flatMap(([back, step]) =>
+    Object.entries(corrections).map(([corrected, correct]) => ({
+      name: `back ${back}, corrected ${corrected}`,
+      first: current,
+      run: (deployment) => step(deployment).then(() => correct(deployment)),
+    })),
+  );
+  cases.push(
+    {
+      name: 'back under 0.4.0, corrected before the upgrade',
+      first: old,
+      run: (deployment) => deployment.step(-2 * DAY_MS).then(() => correctWhileStopped(deployment)),
+    },
+    {
+      name: 'back under 0.4.0, corrected after the upgrade',
+      first: old,
+      async run(deployment) {
+        await deployment.step(-2 * DAY_MS);
+        await deployment.restart(-2 * DAY_MS);
+        await correctWhileStopped(deployment);
+      },
+    },
+    {
+      name: 'back during a held upgrade, corrected over several starts, then two days of downtime',
+      first: old,
+      async run(deployment) {
+        await deployment.restart(0, current, hold);
+        await deployment.step(-2 * DAY_MS);
+        await deployment.restart(-2 * DAY_MS, current, hold);
+        await deployment.restart(-DAY_MS, current, hold);
+        await correctWhileStopped(deployment, current, hold);
+        await deployment.restart(2 * DAY_MS, current, hold);
+        await deployment.expect(0, 'expired');
+      },
+    },
+    {
+      name: 'control: two days of downtime with right clocks',
+      first: current,
+      async run(deployment) {
+        // Stopped nodes cannot tell two days from clocks that are moved by two days.
+        await deployment.restart(2 * DAY_MS);
+        await deployment.expect(0, 'expired');
+        assert.match(deployment.log, /counts 2d as downtime, which ends 100 of 100 sessions/);
+      },
+    },
+  );
+  if (size > 1) {
+    const mixed = [released, command, command];
+    cases.push({
+      name: 'back in a cluster with one node of 0.4.0, corrected while stopped',
+      first: mixed,
+      run: (deployment) => deployment.step(-2 * DAY_MS).then(() => correctWhileStopped(deployment, mixed)),
+    });
+  }
+  return cases.map((each) => ({ ...each, name: `${size === 1 ? 'one node' : 'three nodes'}, ${each.name}` }));
+}
+
+const pattern = new RegExp(process.argv[3] ?? '');
+const selected = [1, 3].flatMap(casesOf).filter(({ name }) => pattern.test(name));
+assert.ok(selected.length > 0, `no case matches ${pattern}`);
+for (const { name, first, run } of selected) {
+  console.log(name);
+  await using directory = await temporaryDirectory();
+  await using cluster = await ClusterProcess.start(0);
+  const deployment = new Deployment(cluster, await NodeClocks.create(directory.path));
+  await deployment.create(first);
+  await run(deployment);
+}
+console.log('holds');

@@ -1,0 +1,45 @@
+/**
+ * What the state knows about the members' wall clocks. A step back is remembered for a day, because an operator may
+ * correct the clocks while all nodes are stopped, and that correction looks like downtime.
+ */
+import { Threshold } from '@holdfast/base';
+import { sinceVersion } from '@holdfast/protocol';
+
+/** A step back is recent for this much log time. */
+const recentStepMs = new Threshold('sessions.recentStepMs', 86_400_000, [2_000, 60_000]);
+
+export interface StepBack {
+  /** The wall offset before the step. If earlier steps were still recent, the highest offset before any of them. */
+  readonly fromOffsetMs: number;
+  /** The log time at which the step was recorded. */
+  readonly atMs: number;
+}
+
+export interface WallOffset {
+  /** The members' wall clock time minus log time. 0, and not encoded, before version 5. */
+  wallOffsetMs: number;
+  /** The last step back. Null, and not encoded, before version 6. */
+  stepBack: StepBack | null;
+}
+
+/** The record after the clocks were stepped to `wallOffsetMs` at the log time `timeMs`. */
+export function afterStep(before: WallOffset, wallOffsetMs: number, timeMs: number): WallOffset {
+  if (wallOffsetMs >= before.wallOffsetMs) return { wallOffsetMs, stepBack: before.stepBack };
+  const fromOffsetMs = before.wallOffsetMs + uncorrectedMs(before, timeMs);
+  return { wallOffsetMs, stepBack: { fromOffsetMs, atMs: timeMs } };
+}
+
+/** How far the clocks have recently gone back, less how far they have gone forward since. */
+export function uncorrectedMs({ wallOffsetMs, stepBack }: WallOffset, timeMs: number): number {
+  if (stepBack === null || recentStepMs.isReachedBy(timeMs - stepBack.atMs)) return 0;
+  return Math.max(0, stepBack.fromOffsetMs - wallOffsetMs);
+}
+
+/**
+ * The last step back of a state of this version. Version 5 stores only the sum of all steps. If that sum is negative, it
+ * counts as one step that was recorded just now.
+ */
+export function stepBackOf(state: WallOffset & { readonly version: number }, timeMs: number): StepBack | null {
+  if (state.version !== sinceVersion.wallOffset) return state.stepBack;
+  return state.wallOffsetMs < 0 ? { fromOffsetMs: 0, atMs: timeMs } : null;
+}
