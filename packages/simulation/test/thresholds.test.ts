@@ -19,8 +19,17 @@ const ABANDONED: ProfileOptions = {
   seconds: 10,
   thresholds: ['replica.backupIdleMs', 'replica.openBackupsMax', 'sessions.backupHoldMs', 'sessions.restoreIdleMs'],
 };
+const STEPPED_BACK: ProfileOptions = {
+  workload: 'tokens',
+  nodes: 1,
+  seconds: 15,
+  faults: ['crash-after-step'],
+  faultEveryMs: 3_000,
+};
 /** Thresholds that need one particular workload or fault. */
 const RARE: Readonly<Record<string, ProfileOptions>> = {
+  'replica.clockIdleMs': STEPPED_BACK,
+  'sessions.recentStepMs': STEPPED_BACK,
   'replica.readRetryMs': { workload: 'reads', faults: ['delay'] },
   'redis.scriptMs': { workload: 'strings', nodes: 1 },
   'redis.slowRunMs': { workload: 'strings' },

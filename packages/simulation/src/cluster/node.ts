@@ -73,11 +73,10 @@ export class RunningNode {
   #checkTime(): void {
     const { replica } = this;
     // The clocks may be stepped between its election and its first entry.
-    if (replica.raft.isLeader && !this.isServing()) this.#doubtFirstLeader();
-    const { time, leader, isTimeInDoubt, profile, scheduler } = this.#world;
+    if (replica.raft.isLeader && !this.isServing()) this.#noteFirstLeader();
+    const { time, leader, profile, scheduler } = this.#world;
     time.observe(replica);
-    if (leader?.replica !== replica || !replica.raft.isLeader || isTimeInDoubt || profile.faults.has('clock-drift'))
-      return;
+    if (leader?.replica !== replica || !replica.raft.isLeader || profile.faults.has('clock-drift')) return;
     time.checkPace(replica.clusterClock.nowMs(), scheduler.nowMs, profile.faults.has('sleep'));
   }
 
@@ -90,13 +89,15 @@ export class RunningNode {
     if (lead === nodeId && term > (world.leader?.term ?? 0))
       world.leader = { replica: this.replica, term, life: this.#life };
     if (lead === nodeId) this.#fire('election');
-    if (lead === nodeId) this.#doubtFirstLeader();
+    if (lead === nodeId) this.#noteFirstLeader();
     this.#hasFollowed ||= lead !== NONE && lead !== nodeId;
   }
 
   /** Who leads without ever having followed goes by the wall clocks (`replica/cluster-clock`). */
-  #doubtFirstLeader(): void {
+  #noteFirstLeader(): void {
+    if (this.#hasFollowed) return;
     const world = this.#world;
-    if (!this.#hasFollowed && !world.time.canTellDowntime(world.clocks, this.replica)) world.isTimeInDoubt = true;
+    world.time.noteFirstLeader(world.clocks, this.replica, world.scheduler.nowMs);
+    world.isTimeInDoubt ||= world.time.isInDoubt;
   }
 }

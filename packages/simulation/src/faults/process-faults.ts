@@ -9,7 +9,7 @@ const START_EFFECTS_MAX = 150;
 const SYNC_WAIT_MS = 500;
 const HOUR_MS = 3_600_000;
 /** Longer than a leader needs to record a step of the clocks. */
-const STEP_RECORDED_MS = 4_000;
+const STEP_RECORDED_MS = 15_000;
 
 export const processFaults = {
   'memory-pressure': (target) => {
@@ -127,23 +127,42 @@ export const processFaults = {
     };
   },
 
-  /** All clocks are corrected. The power fails once the leader has recorded that, before any disk has the commit index. */
+  /**
+   * All clocks are stepped, while the nodes run or at a restart. Once the leader has recorded that, the power fails, often
+   * before any disk has the commit index. Before one of the next starts, an operator may undo the step.
+   */
   'crash-after-step': ({ world, cluster }) => {
-    const { scheduler } = world;
-    const { leader } = cluster;
-    if (leader === undefined) return undefined;
-    const { replica } = leader.node;
-    const { wallOffsetMs } = replica.machine;
+    const { scheduler, random } = world;
+    const { nemesis } = random;
+    const offsetMs = () => cluster.leader?.node.replica.machine.wallOffsetMs;
+    const beforeMs = offsetMs();
+    if (beforeMs === undefined) return undefined;
+    const jump = (byMs: number): void => {
+      for (const { clock } of cluster.machines) clock.jump(byMs);
+    };
+    const restartAll = (byMs: number): void => {
+      const machines = cluster.machines.filter(({ life }) => life !== undefined);
+      for (const machine of machines) machine.crash();
+      jump(byMs);
+      for (const machine of machines) machine.start();
+      world.counts.crashes += machines.length;
+    };
+    const stepMs = nemesis.pick([2 * HOUR_MS, -2 * HOUR_MS, -48 * HOUR_MS]);
+    if (stepMs < 0 && nemesis.chance(0.5)) restartAll(stepMs);
+    else jump(stepMs);
+    // The share of the step that is undone during each of the stops.
+    const shares = nemesis.pick(stepMs < 0 ? [[1], [1], [0, 1], [0.5, 0.5], [0]] : [[0], [0], [1]]);
+    const stop = ([share, ...rest]: readonly number[]): void => {
+      if (world.hasHealed || share === undefined) return;
+      restartAll(-share * stepMs);
+      scheduler.after(nemesis.between(100, 3_000), () => stop(rest));
+    };
     const untilMs = scheduler.nowMs + STEP_RECORDED_MS;
-    for (const { clock } of cluster.machines) clock.jump(2 * HOUR_MS);
     const poll = (): void => {
       if (world.hasHealed || scheduler.nowMs > untilMs) return;
-      if (replica.machine.wallOffsetMs === wallOffsetMs) return void scheduler.after(5, poll);
-      for (const { machine } of cluster.running) {
-        machine.crash();
-        machine.start();
-        world.counts.crashes += 1;
-      }
+      if (Math.abs((offsetMs() ?? beforeMs) - beforeMs) < HOUR_MS) scheduler.after(5, poll);
+      else if (nemesis.chance(0.6)) stop(shares);
+      else scheduler.after(nemesis.between(0, 3_000), () => stop(shares));
     };
     poll();
     return undefined;

@@ -22,12 +22,25 @@ export const timeBugs: readonly PlantedBug[] = [
     breaks: 'after a restart of all nodes, the step counts as downtime, and sessions expire early',
     patches: [
       {
-        file: 'packages/replica/src/replica.ts',
-        find: 'logged !== undefined && machine().appliedIndex < logged.index',
-        replace: 'logged !== undefined && false',
+        file: 'packages/replica/src/time/recorded-steps.ts',
+        find: 'this.#read(log, appliedIndex + 1, log.lastIndex());',
+        replace: '',
       },
     ],
     options: { faults: ['crash-after-step'], nodes: 3, seconds: 8, workload: 'restores', faultEveryMs: 2_000 },
+    foundBy: ['sessions expire on time'],
+  },
+  {
+    name: 'a start counts the correction of a step back as downtime',
+    source: 'docs/operating/clocks.md',
+    breaks: 'an operator who corrects slow clocks while all nodes are stopped loses every session and token',
+    patches: [
+      {
+        file: 'packages/replica/src/time/cluster-clock.ts',
+        find: 'this.wallOffsetMs + members.steps.uncorrectedMs()',
+        replace: 'this.wallOffsetMs',
+      },
+    ],
     foundBy: ['sessions expire on time'],
   },
 ];
