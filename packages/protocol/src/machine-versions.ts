@@ -67,6 +67,8 @@ export const sinceVersion = {
   mergeRule: 6,
   /** Every member serves the operations of Redis proxies. */
   proxies: 6,
+  /** The state holds the last step back of the wall clocks, and its time. */
+  stepBack: 6,
 } as const;
 
 /** The newest state machine version that this code can run. */
