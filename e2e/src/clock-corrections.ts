@@ -1,9 +1,10 @@
 // npm run prove -- clock-corrections DIR [PATTERN]: real nodes whose clocks go two days back and are corrected.
 // DIR is a built clone of release 0.4.0. PATTERN selects cases by their names.
 import assert from 'node:assert/strict';
+import { join } from 'node:path';
 import { Client } from '@holdfast/client';
 import { temporaryDirectory } from '../../packages/base/test/temporary-directory.ts';
-import { ClusterProcess, command } from './cluster-process.ts';
+import { ClusterProcess, command, holdfast } from './cluster-process.ts';
 import { NodeClocks } from './node-clocks.ts';
 import { released } from './upgrade/release.ts';
 import { until } from './waiting.ts';
@@ -35,6 +36,10 @@ class Deployment {
     await using client = this.#client();
     this.#storedAtMs = Date.now();
     await Promise.all(ids.map((id) => client.store(id, { id }, { ttlMs: DAY_MS })));
+    await this.createToken();
+  }
+
+  async createToken(): Promise<void> {
     await this.cluster.run('token', 'create', 'web', '--role', 'app', '--expires', '1d');
   }
 
@@ -99,6 +104,30 @@ async function correctWhileStopped(deployment: Deployment, executables?: string[
   await deployment.followed();
 }
 
+/** @param isCorrected whether the operator corrects the clocks before the restore */
+async function restoreLostSessions(deployment: Deployment, isCorrected: boolean): Promise<void> {
+  const { cluster } = deployment;
+  const backup = join(cluster.directory, 'backup');
+  const restore = async (...flags: string[]): Promise<string> => {
+    const args = ['restore', backup, '--merge', ...flags, '--node', cluster.addresses.join(), '--timeout', '2m'];
+    const { code, stdout, stderr } = await holdfast(args);
+    assert.equal(code, 0, stderr);
+    return stderr + stdout;
+  };
+  await cluster.run('backup', 'create', backup);
+  await deployment.restart(2 * DAY_MS);
+  await deployment.expect(0, 'expired');
+  if (isCorrected) await deployment.step(0);
+  await restore();
+  await deployment.expect(0, 'expired');
+  assert.match(
+    await restore('--resume-ttls'),
+    /logouts may be undone.*tokens that have expired must be created again/s,
+  );
+  await deployment.createToken();
+  await deployment.expect(SESSIONS, 'active');
+}
+
 function casesOf(size: number): Case[] {
   const current = Array<string>(size).fill(command);
   const old = Array<string>(size).fill(released);
@@ -158,8 +187,15 @@ function casesOf(size: number): Case[] {
         // Stopped nodes cannot tell two days from clocks that are moved by two days.
         await deployment.restart(2 * DAY_MS);
         await deployment.expect(0, 'expired');
-        assert.match(deployment.log, /counts 2d as downtime, which ends 100 of 100 sessions/);
+        await until('the start is logged', async () =>
+          /counts 2d as downtime, which ends 100 of 100/.test(deployment.log),
+        );
       },
+    },
+    {
+      name: 'control: a start two days ahead, then a restore',
+      first: current,
+      run: (deployment) => restoreLostSessions(deployment, size === 1),
     },
   );
   if (size > 1) {

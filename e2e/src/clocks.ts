@@ -98,7 +98,7 @@ async function run(errorMs: number, executable: string): Promise<void> {
   else assert.match((await doctor()).stdout, /compared with this machine/);
   for (const node of executable === released ? cluster.nodes : []) await node.stop().then(() => node.start());
   const { expiresAt } = await client.store('old', 1, { ttlMs: HOUR_MS });
-  const endsAtMs = Date.now() + Number(expiresAt) - Number(client.clusterNowMs());
+  let endsAtMs = Date.now() + Number(expiresAt) - Number(client.clusterNowMs());
   await clocks.set(0);
   const correctedAtMs = Date.now();
   await until('the time is right', async () => Math.abs(await timeErrorOf(first)) < 1_000, 60_000, 500);
@@ -109,8 +109,17 @@ async function run(errorMs: number, executable: string): Promise<void> {
   const leader = await until('a leader', () => cluster.leader());
   await leader.kill();
   await check('after a failover', cluster, endsAtMs);
+  const stoppedAtMs = Date.now();
   await Promise.all(cluster.nodes.map((node) => node.kill()));
   await Promise.all(cluster.nodes.map((node) => node.start()));
+  if (errorMs > 0) {
+    // The clocks have recently gone back, so the downtime counts as the correction of that step.
+    await until('the time is right', async () => Math.abs(await timeErrorOf(first)) < 1_000, 60_000, 500);
+    const forgivenMs = Number(await redis(first, 'PEXPIRETIME', 'old')) - endsAtMs;
+    console.log(`  the start forgave ${forgivenMs} ms of downtime`);
+    assert.ok(forgivenMs > -1_000 && forgivenMs < Date.now() - stoppedAtMs + 10_000);
+    endsAtMs += forgivenMs;
+  }
   await addNode(cluster);
   await check('after a full restart and a join', cluster, endsAtMs);
   assert.doesNotMatch((await doctor()).stdout, /^WARNING +clocks/m);

@@ -37,6 +37,11 @@ export interface RestoreOptions extends PointOptions {
   readonly includeUncertain?: boolean | undefined;
   /** Restore what is intact of a damaged backup, and report the rest as `loss`. Default false. */
   readonly salvage?: boolean | undefined;
+  /**
+   * Give each session the TTL that it had left at the restore point, for sessions that a wrong clock has ended. Logouts
+   * after that point may be undone. Default false.
+   */
+  readonly resumeTtls?: boolean | undefined;
   /** Called once per phase. `total` is in bytes (verify), log entries (replay) or sessions (restore). */
   readonly progressOf?: (part: 'verify' | 'replay' | 'restore', total: number) => ProgressSink;
   /** Called when the cluster has registered the restore. No deletion that is sent from then on is undone. */
@@ -123,8 +128,10 @@ async function upload(run: Run, state: StateAtPoint): Promise<RestoredBackup> {
   const { mode, includeDeleted = false, progressOf = () => noProgress } = options;
   const target = await timeOf(client);
   // The log time of one cluster is continuous.
-  const shiftMs = isOtherCluster ? shiftBetween(state, target) : 0;
-  const backupTimeMs = state.logTimeMs + shiftMs + (target?.wallOffsetMs ?? 0);
+  const elapsedShiftMs = isOtherCluster ? shiftBetween(state, target) : 0;
+  const { resumeTtls = false } = options;
+  const shiftMs = resumeTtls ? (target?.logTimeMs ?? host.nowMs()) - state.logTimeMs : elapsedShiftMs;
+  const backupTimeMs = state.logTimeMs + (resumeTtls ? state.wallOffsetMs : shiftMs + (target?.wallOffsetMs ?? 0));
   const source = {
     backupRevision: state.revision,
     backupTimeMs,
@@ -141,7 +148,8 @@ async function upload(run: Run, state: StateAtPoint): Promise<RestoredBackup> {
       'a salvage has lost the record of changes after this backup: logouts may be undone, and old values may return',
     );
   }
-  if (!includeDeleted) warnOfUndoneLogouts(run, backupTimeMs);
+  if (resumeTtls) options.warn?.(resumedWarning(backupTimeMs));
+  else if (!includeDeleted) warnOfUndoneLogouts(run, backupTimeMs);
   const progress = progressOf('restore', state.sessions);
   await registration.settle(deletedAfterOf(state.revision, isOtherCluster, options), () => {
     signal?.throwIfAborted();
@@ -177,6 +185,13 @@ async function isInDoubt(client: BackupClient, { revision, index }: StateAtPoint
     if (isRequestError(error) && error.code === 'VALIDATION') return false;
     throw error;
   }
+}
+
+function resumedWarning(backupTimeMs: number): string {
+  return (
+    `TTLs resume from ${formatTime(backupTimeMs)}: sessions that have expired since then return, and later logouts may be undone. ` +
+    'Backups hold no tokens, so tokens that have expired must be created again'
+  );
 }
 
 function blockingWarning(seconds: number): string {

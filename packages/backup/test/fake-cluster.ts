@@ -128,7 +128,7 @@ export const leader: NodeStatus = {
   backup: null,
 };
 
-function storeOf(id: string, data: Uint8Array): RequestOf<'store'> {
+export function storeOf(id: string, data: Uint8Array): RequestOf<'store'> {
   const nothing = { ttlMs: null, lifetimeMs: null, user: null, tags: [], userLimit: null, ifRevision: null };
   return { type: 'store', id, data, ...nothing, ifAbsent: false, keepTtl: false };
 }

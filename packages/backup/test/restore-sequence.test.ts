@@ -14,7 +14,7 @@ import {
   takeLink,
 } from '../src/core.ts';
 import { localHost } from '../src/local-host.ts';
-import { FakeCluster } from './fake-cluster.ts';
+import { FakeCluster, storeOf } from './fake-cluster.ts';
 
 describe('the steps of a restore', () => {
   const directory = useTemporaryDirectory();
@@ -114,6 +114,23 @@ describe('the steps of a restore', () => {
       assert.equal(nowMs >= 70_000, version === 5, 'only version 5 waits for the first registration to give way');
     });
   }
+
+  it('brings back expired sessions only with resumeTtls, each with the TTL that it had left', async () => {
+    const source = await FakeCluster.start();
+    const expiring = (id: string, ttlMs: number) => ({ ...storeOf(id, new Uint8Array(1)), ttlMs });
+    source.apply(1_000, expiring('a', 9_000), expiring('b', 9_000), expiring('c', 1_000));
+    source.store(4_000, 'd');
+    backup = await openBackup(`${directory}/expiring`, {});
+    await takeLink(source.client, backup, () => noProgress);
+    await startAt(6);
+    nowMs = 100_000;
+    assert.deepEqual(await merge(() => {}), ['d', 'kept']);
+    const warnings: string[] = [];
+    const options = { resumeTtls: true, onRegistered: logOut, warn: (text: string) => void warnings.push(text) };
+    assert.deepEqual(await merge(() => {}, options), ['b', 'd', 'kept']);
+    assert.equal(target.machine.get('b')?.expiresAt, 106_000);
+    assert.match(warnings.join(), /logouts may be undone.*tokens that have expired must be created again/);
+  });
 
   it('keeps that logout if the cluster switches its version during the replay', async () => {
     await startAt(5);

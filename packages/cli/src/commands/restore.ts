@@ -26,6 +26,7 @@ interface RestoreOptions extends ClusterOptions, KeyOptions, PointOptions {
   readonly includeDeleted?: true;
   readonly includeUncertain?: true;
   readonly salvage?: true;
+  readonly resumeTtls?: true;
 }
 
 const registered = 'registered with the cluster: sessions that are deleted from now on stay deleted';
@@ -45,6 +46,7 @@ export function restoreCommand(io: Io): Command {
     .option('--include-deleted', 'also restore sessions that were deleted since the backup')
     .option('--include-uncertain', 'merge even if recover --salvage has lost the record of changes since the backup')
     .option('--salvage', 'restore what is intact of a damaged backup, and list what is left out')
+    .option('--resume-ttls', 'after a wrong clock: give sessions the TTL that they had left; may undo later logouts')
     .option('--yes', 'confirm that existing sessions may be removed')
     .option('--encryption-key-file <file>', 'key file for decrypting the backup', pathOption('--encryption-key-file'))
     .action((directory: string, options: RestoreOptions) => restore(io, directory, options));
