@@ -43,6 +43,30 @@ describe('data directory', () => {
     await directory.close();
   });
 
+  it("reads a key that belongs to another user, and warns only if the key is not just its group's", async function () {
+    if (process.geteuid?.() !== 0) return skip(this, 'only root can act as another user');
+    const directory = await DataDirectory.open(path);
+    await directory.privateKey(async () => Uint8Array.of(1, 2), false);
+    for (const parent of [root, dirname(path), path]) await chmod(parent, 0o770);
+    for (const [mode, warnings] of [
+      [0o660, 0],
+      [0o664, 1],
+    ] as const) {
+      await chmod(join(path, 'peer.key'), mode);
+      const logged: string[] = [];
+      process.seteuid?.(12_345);
+      const key = await directory
+        .privateKey(
+          async () => assert.fail('there is a key'),
+          true,
+          (level) => void logged.push(level),
+        )
+        .finally(() => process.seteuid?.(0));
+      assert.deepEqual([[...key], logged.length], [[1, 2], warnings]);
+    }
+    await directory.close();
+  });
+
   it('keeps its nonce from the first call on, and makes no second key for a node that had one', async () => {
     const directory = await DataDirectory.open(path);
     assert.equal(await directory.nonce(() => 'first'), 'first');

@@ -1,5 +1,6 @@
 import { chmod, stat } from 'node:fs/promises';
 import { join, posix } from 'node:path';
+import type { Logger } from '@holdfast/base';
 import { makeRoomToStart } from '../disk/ballast.ts';
 import type { Disk } from '../disk/disk.ts';
 import { makeDirectories } from '../disk/make-directories.ts';
@@ -140,12 +141,12 @@ export class DataDirectory {
    * must not be: its peers know it by its key.
    * @throws {StorageError} `DIRECTORY_UNUSABLE`, `NO_SPACE`, `IO`
    */
-  async privateKey(generate: () => Promise<Uint8Array>, mustExist: boolean): Promise<Uint8Array> {
+  async privateKey(generate: () => Promise<Uint8Array>, mustExist: boolean, log?: Logger): Promise<Uint8Array> {
     const file = this.keyFile;
     const kept = await readIfThere(this.#disk, file);
     if (kept !== undefined) {
       const hasModes = this.#lock !== undefined && process.platform !== 'win32';
-      if (hasModes && ((await stat(file)).mode & 0o077) !== 0) await chmod(file, 0o600);
+      if (hasModes) await restrictToOwner(file, log);
       return kept;
     }
     if (mustExist) {
@@ -193,4 +194,17 @@ async function readIfThere(disk: Disk, file: string): Promise<Buffer | undefined
   } catch (error) {
     throw unusable(file, `cannot read the file (${errnoOf(error)})`, 'check its owner and permissions', error);
   }
+}
+
+/**
+ * Only a file's owner may change its mode, and some file systems have no modes. A volume that is shared through its group,
+ * as with `fsGroup` in Kubernetes, therefore stays as it is.
+ */
+async function restrictToOwner(file: string, log: Logger | undefined): Promise<void> {
+  const stats = await stat(file);
+  if ((stats.mode & 0o077) === 0) return;
+  await chmod(file, 0o600).catch(() => {
+    if ((stats.mode & 0o006) === 0) return;
+    log?.('warn', "all users can access this node's private key; run chmod o-rw on the file as its owner", { file });
+  });
 }
