@@ -169,7 +169,7 @@ describe('a node whose data is lost', function () {
     await rm(join(directory, 'n2'), { recursive: true });
     await cp(join(directory, 'copy'), join(directory, 'n2'), { recursive: true });
     await restart('n2');
-    assert.match(log.join('\n'), /data directory was rolled back/);
+    assert.match(log.join('\n'), /data directory was rolled back: n[13] \(127\.0\.0\.1:\d+\) has newer data/);
     await assertReplaced('n2', before, ['log', 'engine', 'node.json']);
   });
 

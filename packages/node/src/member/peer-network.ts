@@ -114,6 +114,7 @@ export class PeerNetwork {
   #onRefused(by: NodeId, refusal: PeerRefusal): void {
     if (refusal === 'DUPLICATE') this.#onDuplicate(by);
     if (refusal !== 'ROLLED_BACK' && refusal !== 'STALE_BOOT' && refusal !== 'REMOVED') return;
-    this.#context.replica.trust.onRefused(by, refusal);
+    const peer = this.directory.get(by);
+    this.#context.replica.trust.onRefused(peer ? `${peer.name} (${peer.address})` : `node ${by}`, refusal);
   }
 }

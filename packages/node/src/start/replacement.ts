@@ -157,9 +157,13 @@ function alone({ problem }: DataLoss): RequestError {
   );
 }
 
-function notGranted({ problem }: DataLoss, addresses: readonly string[], failure: Failure): RequestError {
+function notGranted({ cause, problem }: DataLoss, addresses: readonly string[], failure: Failure): RequestError {
+  const withoutMajority =
+    cause === 'rolled-back'
+      ? 'If all nodes were restored from snapshots, do not recover this older copy: stop every node, compare them with holdfast recover --data DIR --dry-run, and recover the newest'
+      : 'If their data is lost, rescue this one with holdfast recover --data DIR --salvage';
   const hint = isRetryable(failure)
-    ? 'the data directory is unchanged. Start a majority of the voters first, then restart this node. If their data is lost, rescue this one with holdfast recover --data DIR --salvage'
+    ? `the data directory is unchanged. Start a majority of the voters first, then restart this node. ${withoutMajority}`
     : `the data directory is unchanged; ${hintFor(failure)}`;
   return corrupt(`${problem}; failed to rejoin through ${addresses.join(', ')}: ${describeFailure(failure)}`, hint);
 }

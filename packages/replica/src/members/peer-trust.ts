@@ -82,8 +82,11 @@ export class PeerTrust {
     this.#ports.file.memory.heard(nodeId, promised, this.#ports.own());
   }
 
-  /** A peer has not admitted this node. Unless that is for now, it must not go on: what it promised is no longer true. */
-  onRefused(by: NodeId, objection: PeerObjection): void {
+  /**
+   * A peer has not admitted this node. Unless that is for now, it must not go on: what it promised is no longer true.
+   * @param by the peer, as an operator knows it
+   */
+  onRefused(by: string, objection: PeerObjection): void {
     if (objection === 'LEAVING') return;
     if (objection === 'DUPLICATE') return;
     if (objection === 'REMOVED') {
@@ -106,9 +109,9 @@ export class PeerTrust {
   }
 }
 
-function rolledBack(by: NodeId, refusal: ClaimRefusal): RequestError {
+function rolledBack(by: string, refusal: ClaimRefusal): RequestError {
   return corrupt(
-    `this node's data directory was rolled back: node ${by} has seen a newer state of it (${refusal})`,
+    `this node's data directory was rolled back: ${by} has newer data, and has seen a later state of this node (${refusal})`,
     'restart the node: it will move its data aside and resynchronize under a new id',
   );
 }
