@@ -28,9 +28,10 @@ RUN ln -s /opt/holdfast/dist/command/holdfast.js /usr/local/bin/holdfast \
 
 # The first user on most hosts, so that mounted files are readable.
 USER 1000:1000
+# [::] accepts IPv4 and IPv6, also on a host that has only one of them.
 ENV HOLDFAST_DATA=/var/lib/holdfast \
-  HOLDFAST_LISTEN=0.0.0.0:7400 \
-  HOLDFAST_HTTP=0.0.0.0:8400
+  HOLDFAST_LISTEN=[::]:7400 \
+  HOLDFAST_HTTP=[::]:8400
 VOLUME /var/lib/holdfast
 # Restores and backup verification need scratch space, also with a read-only root file system.
 VOLUME /tmp

@@ -129,9 +129,9 @@ spec:
             - name: HOLDFAST_AUTH
               value: always
             - name: HOLDFAST_REDIS
-              value: 0.0.0.0:6379
+              value: "[::]:6379"
             - name: HOLDFAST_REDIS_SENTINEL
-              value: 0.0.0.0:26379
+              value: "[::]:26379"
           ports:
             - name: holdfast
               containerPort: 7400

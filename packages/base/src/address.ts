@@ -13,3 +13,24 @@ export function joinHostPort(host: string, port: number): string {
 export function isLoopback(host: string): boolean {
   return /^((::ffff:)?127(\.(25[0-5]|(2[0-4]|1\d|[1-9])?\d)){3}|::1|0:0:0:0:0:0:0:1|localhost)$/i.test(host);
 }
+
+/** A listener on `[::]` sees an IPv4 address as `::ffff:10.0.0.1`. This returns the address as people write it. */
+export function withoutIPv4Mapping(host = ''): string {
+  return host.replace(/^::ffff:(?=\d+\.)/i, '');
+}
+
+/**
+ * Socket options for every listener and every connection between nodes. A probe after 30 s of silence finds dead peers,
+ * and keeps firewalls from forgetting an idle connection.
+ */
+export const tcpKeepAlive = { keepAlive: true, keepAliveInitialDelay: 30_000 } as const;
+
+/** Listens on `host`. `::` stands for all addresses of both families, so a kernel without IPv6 gets `0.0.0.0` instead. */
+export async function listenOnHost<T>(host: string, listen: (host: string) => Promise<T>): Promise<T> {
+  try {
+    return await listen(host);
+  } catch (error) {
+    if (host !== '::' || !String(error).includes('EAFNOSUPPORT')) throw error;
+    return listen('0.0.0.0');
+  }
+}

@@ -29,6 +29,16 @@ async function until(condition: () => boolean): Promise<void> {
 }
 
 describe('start', () => {
+  it('logs the stack of an unexpected fatal error, but not of an expected one', async () => {
+    const expected = new RequestError({ code: 'NO_SPACE', problem: 'the disk is full' });
+    for (const error of [new TypeError('a bug'), expected]) {
+      const io = new FakeIo();
+      io.node = async () => runningNode(Promise.resolve(error));
+      assert.notEqual((await io.run('start --data d')).exitCode, 0);
+      assert.equal(/failed unexpectedly.*stack=TypeError: a bug.*nodes\.test/.test(io.errors), error !== expected);
+    }
+  });
+
   it('hands every flag to the node, prints ready, and stops it on a signal with exit code 0', async () => {
     const io = new FakeIo();
     const node = runningNode();

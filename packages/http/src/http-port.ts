@@ -3,7 +3,7 @@ import { createServer, type Server } from 'node:http';
 import { createServer as createTlsServer, type Server as TlsServer } from 'node:https';
 import type { Socket } from 'node:net';
 import { hostname } from 'node:os';
-import { splitHostPort } from '@holdfast/base';
+import { splitHostPort, tcpKeepAlive } from '@holdfast/base';
 import { type ListenerSlots, listenAt, OpenSockets, ServedCertificate } from '@holdfast/frontend';
 import { invalid, limits, problemOf } from '@holdfast/protocol';
 import type { HttpBackend } from './backend.ts';
@@ -113,6 +113,7 @@ function createServerFor(certificate: ServedCertificate | undefined, slots: List
     connectionsCheckingInterval: CHECK_EVERY_MS,
     maxHeaderSize: HEAD_BYTES_MAX,
     noDelay: true,
+    ...tcpKeepAlive,
   };
   const server =
     certificate === undefined

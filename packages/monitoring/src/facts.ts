@@ -30,6 +30,10 @@ const factTypes = {
   /** Advertised addresses of running members, this one included, by the result of a TCP connect from this node. */
   reachableAddresses: 'strings',
   unreachableAddresses: 'strings',
+  /** The names of the members with which this node can exchange small packets, but not large ones. */
+  largePacketsLostWith: 'strings',
+  /** The names of the members that have left service for that reason, as far as this node knows. */
+  outOfService: 'strings',
 
   /** The state machine version in use, and the newest that this node supports. */
   machineVersion: 'number',

@@ -63,6 +63,17 @@ describe('health checks', () => {
     assert.deepEqual(codesOf(fails, succeeds), []);
   });
 
+  it('name the node whose paths lose large packets, also when only its peers can report', () => {
+    const textOf = (...nodes: readonly Partial<JudgedNode>[]) => checkOf('network', ...nodes).findings[0]?.text ?? '';
+    const peer = { facts: { largePacketsLostWith: ['n3'], outOfService: ['n3'] } };
+    assert.match(
+      textOf(peer, peer, down(9_000)),
+      /between n3 and its peers n1 and n2,.*Out of service until this ends: n3\..*MTU/,
+    );
+    const any = { facts: { largePacketsLostWith: ['n1', 'n2', 'n3'] } };
+    assert.match(textOf(any, any, any), /among n1.*n2.*n3, .*time out\. The likely cause/);
+  });
+
   it('list risks as notices that leave the verdict healthy', () => {
     const cases: readonly (readonly [string, string, ...Partial<JudgedNode>[]])[] = [
       ['quorum', 'even-voters', {}, {}, {}, {}],

@@ -15,6 +15,7 @@ import type { DataLoss } from './start/replacement.ts';
 import { untilServing } from './start/serving.ts';
 import { isVoter } from './status/cluster-view.ts';
 import { Observation } from './status/observation.ts';
+import { PacketLoss } from './status/packet-loss.ts';
 
 const QUORUM_POLL_MS = 20;
 
@@ -25,6 +26,7 @@ export class Member {
   readonly #network: PeerNetwork;
   readonly #cluster: ClusterServices;
   readonly #clients: ClientServices;
+  readonly #packetLoss: PacketLoss;
   readonly observation: Observation;
   readonly redisPeers: RedisPeers;
   readonly sentinels: SentinelGroup;
@@ -66,6 +68,8 @@ export class Member {
     };
     const network = new PeerNetwork(context);
     this.#network = network;
+    const { directory, queries } = network;
+    this.#packetLoss = new PacketLoss({ ...environment, log, self: identity, directory, queries });
     this.#cluster = new ClusterServices(context, network, (forMs) => {
       this.sentinels.beforeDrain();
       this.observation.drain(forMs);
@@ -138,6 +142,7 @@ export class Member {
     await this.#replica.settleVersion();
     this.#isServing = true;
     this.#cluster.serve();
+    this.#packetLoss.start();
   }
 
   /** The cluster as this node sees it. */
@@ -167,6 +172,7 @@ export class Member {
   /** Hands over, then leaves in order. `abandon`: the replica has failed, and nothing more may be written. */
   async stop({ abandon }: { abandon: boolean }): Promise<void> {
     this.#stopping.abort();
+    this.#packetLoss.close();
     this.#cluster.joins.close();
     if (!abandon && this.#isServing) await this.#handOver();
     this.#clients.close();
@@ -229,6 +235,6 @@ export class Member {
     if (this.#stopping.signal.aborted) return { code: 'NOT_READY', problem: 'this node is stopping' };
     if (!this.#isServing) return { code: 'NOT_READY', problem: 'this node is starting' };
     if (this.#isLeaving) return { code: 'NOT_READY', problem: 'this node was removed from the cluster' };
-    return undefined;
+    return this.#packetLoss.failure;
   }
 }

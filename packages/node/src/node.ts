@@ -19,6 +19,7 @@ import { refuseOldMembers } from './membership/old-releases.ts';
 import type { Platform } from './platform.ts';
 import type { EmbeddedNode, NodeLife } from './running-node.ts';
 import { fetchLostState } from './snapshots/lost-state.ts';
+import { warnOfFamily } from './start/address-family.ts';
 import type { StartContext } from './start/context.ts';
 import { createMember } from './start/create-member.ts';
 import { isEngineDamage, startRepairing } from './start/engine-repair.ts';
@@ -140,7 +141,7 @@ async function start(
   const resumed = await replacement.resume();
   const known = resumed ?? (await directory.readNode());
   refuseChanges(config, known);
-  const privateKey = await directory.privateKey(platform.generatePrivateKey, known !== undefined);
+  const privateKey = await directory.privateKey(platform.generatePrivateKey, known !== undefined, config.log);
   const probe = new KeyProbe(platform, checkedPeerId(platform, privateKey, directory.keyFile));
   // Before this node listens or uses its key: the original's cluster sees nothing of a copy.
   await copyGuard.check(previousAddresses(known));
@@ -158,6 +159,7 @@ async function start(
   await gateways.open(listen, config.advertise ?? known?.advertise ?? undefined);
   const door = new ClientDoor(host);
   const address = addressOf(config, known, host);
+  warnOfFamily(config, listen, address, platform.routableFamilies?.() ?? []);
 
   // Opening the log or the engine rewrites files, so the members are asked first.
   if (known?.hasLog && known.checkedBoot !== known.bootCounter) await refuseOldMembers({ host, clock }, known);

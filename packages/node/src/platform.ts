@@ -30,6 +30,8 @@ export interface Platform extends Pick<Environment, 'clock' | 'random' | 'random
   readonly placesOf: PlacesOf;
   /** Whether a TCP connection to `host:port` succeeds. */
   readonly canConnect: (address: string) => Promise<boolean>;
+  /** The IP versions in which this machine has a routable address. Default: not known. */
+  readonly routableFamilies?: () => readonly number[];
   readonly openRedisPort: typeof RedisPort.open;
   /** Default: listens on TCP. */
   readonly openSentinelPort?: typeof SentinelPort.open;

@@ -4,7 +4,7 @@ import { afterAccepts, pathProblem } from '@holdfast/base';
 import { invalid } from '@holdfast/protocol';
 import { RedisPort } from '@holdfast/redis';
 import { DataDirectory, NodeDisk, setEngineAside } from '@holdfast/storage';
-import { atTurnEnd, createHost, generatePrivateKey, peerIdOf } from '@holdfast/transport';
+import { atTurnEnd, createHost, generatePrivateKey, peerIdOf, routableFamilies } from '@holdfast/transport';
 import { promptPlacesOf } from './clients/places.ts';
 import { copyDescriptor } from './libc.ts';
 import type { Platform } from './platform.ts';
@@ -36,6 +36,7 @@ export const systemPlatform: Platform = {
   createHost: (options) => createHost({ ...options, copyDescriptor }),
   placesOf: promptPlacesOf,
   canConnect,
+  routableFamilies,
   openRedisPort: (settings, backend, statistics) => RedisPort.open(settings, backend, statistics),
   process: {
     gauges: processGauges,

@@ -1,7 +1,9 @@
 /** The Redis port of a node: unchanged clients of Redis keep their keys in the cluster. */
+
 import { randomInt } from 'node:crypto';
 import { type AddressInfo, createServer, type Server, type Socket } from 'node:net';
 import { createServer as createTlsServer, type Server as TlsServer } from 'node:tls';
+import { tcpKeepAlive } from '@holdfast/base';
 import { listenAt, OpenSockets, ServedCertificate } from '@holdfast/frontend';
 import { problemOf, RequestError } from '@holdfast/protocol';
 import type { RedisBackend } from './backend.ts';
@@ -23,7 +25,6 @@ import type { Statistics } from './statistics.ts';
 const connectionsMax = 10_000;
 /** The memory of an idle connection, without and with TLS. */
 const connectionBytes = { plain: 8_192, tls: 49_152 };
-const keepAliveMs = 300_000;
 const handshakeTimeoutMs = 10_000;
 /** How long replies that are on their way may take when the node stops. */
 const closeWithinMs = 1_000;
@@ -82,7 +83,7 @@ export class RedisPort {
   static async open(settings: RedisSettings, backend: RedisBackend, statistics: Statistics): Promise<RedisPort> {
     const certificate = await ServedCertificate.read(settings, 'redis', backend.report);
     // Who sends its last request and closes its half still gets the replies.
-    const options = { allowHalfOpen: true, noDelay: true, keepAlive: true, keepAliveInitialDelay: keepAliveMs };
+    const options = { allowHalfOpen: true, noDelay: true, ...tcpKeepAlive };
     const server =
       certificate === undefined
         ? createServer(options)

@@ -5,7 +5,7 @@
  */
 import cluster from 'node:cluster';
 import { createServer, type Server, type ServerOpts } from 'node:net';
-import { isAcceptFlood } from '@holdfast/base';
+import { isAcceptFlood, tcpKeepAlive } from '@holdfast/base';
 
 /** Linux's default maximum. Beyond it, the kernel drops connection attempts, and each is repeated only after seconds. */
 export const backlog = 4_096;
@@ -38,8 +38,10 @@ export class Acceptors {
       // Not in Node's types: the descriptor of a server.
       const fd = this.#copyDescriptor((server as unknown as { _handle: { fd: number } })._handle.fd);
       if (fd === undefined) return;
-      const { allowHalfOpen, keepAlive, noDelay } = server as ServerOpts;
-      const copy = createServer({ allowHalfOpen, keepAlive, noDelay }, (socket) => server.emit('connection', socket));
+      const { allowHalfOpen, noDelay } = server as ServerOpts;
+      const copy = createServer({ allowHalfOpen, noDelay, ...tcpKeepAlive }, (socket) =>
+        server.emit('connection', socket),
+      );
       this.#copies.push(copy.on('error', () => {}).listen({ fd }, backlog));
     }
   };

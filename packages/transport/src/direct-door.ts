@@ -1,5 +1,5 @@
 /** Accepts direct links on the port of libp2p: the first byte tells which of the two is meant. */
-import type { Server, Socket } from 'node:net';
+import type { AddressInfo, Server, Socket } from 'node:net';
 import { type SecureContext, TLSSocket } from 'node:tls';
 import { noteAccepted } from '@holdfast/base';
 import { Acceptors, type CopyDescriptor } from './acceptors.ts';
@@ -53,6 +53,8 @@ export class DirectDoor {
   #dueAtMs = 0;
   readonly #acceptors: Acceptors[] = [];
   #isClosed = false;
+  /** The port that the guarded server has taken. */
+  port: number | undefined;
 
   constructor(options: DirectDoorOptions) {
     this.#options = options;
@@ -68,6 +70,9 @@ export class DirectDoor {
   guard(server: Server): void {
     const others = server.listeners('connection') as ((socket: Socket) => void)[];
     server.removeAllListeners('connection');
+    server.on('listening', () => {
+      this.port = (server.address() as AddressInfo).port;
+    });
     server.on('connection', (socket) => {
       noteAccepted();
       this.#accept(socket, () => {

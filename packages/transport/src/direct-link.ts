@@ -5,7 +5,7 @@
 
 import type { Socket } from 'node:net';
 import type { TLSSocket } from 'node:tls';
-import { isLoopback } from '@holdfast/base';
+import { isLoopback, tcpKeepAlive, withoutIPv4Mapping } from '@holdfast/base';
 import { formatAddress } from './address.ts';
 import { StreamChannel } from './channel.ts';
 import { TransportError } from './errors.ts';
@@ -17,8 +17,6 @@ import { clearTimeout, setTimeout } from './timers.ts';
 export const tuning = { highWaterMark: 262_144 };
 /** By itself Node.js 20 takes P-384, with which a handshake costs both ends five times as much. */
 export const tlsSettings = { minVersion: 'TLSv1.3', maxVersion: 'TLSv1.3', ecdhCurve: 'X25519:P-256' } as const;
-/** After so much silence the system asks the far end for a sign of life, ten times in ten seconds. */
-const keepAliveMs = 30_000;
 
 /** How long `close` lets channels send what they have queued. */
 const closeTimeoutMs = 1_500;
@@ -26,7 +24,7 @@ const unsent = { code: 'CLOSED', problem: 'the transport closed before all data 
 
 export function tuneSocket(socket: Socket): void {
   socket.setNoDelay(true);
-  socket.setKeepAlive(true, keepAliveMs);
+  socket.setKeepAlive(true, tcpKeepAlive.keepAliveInitialDelay);
 }
 
 /** A value that only the two ends of this link have (RFC 9266): who stands between two links has two of them. */
@@ -52,9 +50,7 @@ export class DirectLinks {
 
   /** The channel on a link whose handshake is done. */
   adopt(secured: TLSSocket, ids: { readonly selfId: string; readonly remoteId: string }): Channel {
-    const { remoteAddress = '', remotePort: port = 0 } = secured;
-    // Who listens on IPv6 too sees IPv4 addresses in this form.
-    const host = remoteAddress.replace(/^::ffff:(?=\d+\.)/i, '');
+    const [host, port] = [withoutIPv4Mapping(secured.remoteAddress), secured.remotePort ?? 0];
     const remote = { peerId: ids.remoteId, address: formatAddress({ host, port }), loopback: isLoopback(host) };
     if (this.#unref) secured.unref();
     const stream = new SocketStream(secured);

@@ -69,6 +69,8 @@ const dialProblems = [
   ['disconnected before secure TLS', 'connection closed'],
   ['EHOSTUNREACH', 'no route to host'],
   ['ENETUNREACH', 'network is unreachable'],
+  ['EADDRNOTAVAIL', 'no local address is available'],
+  ['EAFNOSUPPORT', 'address family not supported'],
   ['ENOTFOUND', 'no such host'],
   ['EAI_AGAIN', 'DNS lookup failed'],
 ] as const;
@@ -76,7 +78,11 @@ const dialProblems = [
 /** Why a dial failed. libp2p tells the system's reason only inside the text of its error, between its own words. */
 export function dialProblemOf(error: unknown): string {
   const text = problemOf(error);
-  return dialProblems.find(([errno]) => text.includes(errno))?.[1] ?? text;
+  const [errno, problem = text] = dialProblems.find(([known]) => text.includes(known)) ?? [];
+  const host = /connect E[A-Z]+ (\S+):\d+/.exec(text)?.[1];
+  // A host name hides the family. A peer that listens only on IPv4 refuses IPv6, and a host may lack either family.
+  if (errno !== undefined && host?.includes(':')) return `${problem} (IPv6)`;
+  return host !== undefined && errno === 'ENETUNREACH' ? `${problem} (IPv4)` : problem;
 }
 
 /** Why a dial ended whose signal came. */

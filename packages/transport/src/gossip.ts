@@ -2,11 +2,10 @@ import type { GossipSub } from '@chainsafe/libp2p-gossipsub';
 import { gossipsub } from '@chainsafe/libp2p-gossipsub';
 import type { PeerId, Stream, Topology } from '@libp2p/interface';
 import { peerIdFromString } from '@libp2p/peer-id';
+import { checkGossipSize, gossipBytesMax } from './limits.ts';
 import type { Gossip } from './ports.ts';
 import { clearTimeout, monotonicMs, setTimeout } from './timers.ts';
 
-/** Longest message; nodes describe themselves in a few hundred bytes. */
-const messageBytesMax = 65_536;
 const repairEveryMs = 2_000;
 /** How long a refused stream may stay silent. */
 const refuseAfterMs = 10_000;
@@ -19,7 +18,7 @@ const createGossipsub = gossipsub({
   fallbackToFloodsub: false,
   // Soft state is small and rare: send it to everyone at once instead of along the mesh only.
   floodPublish: true,
-  maxInboundDataLength: messageBytesMax,
+  maxInboundDataLength: gossipBytesMax,
   maxOutboundBufferSize: 1_048_576,
   // Many nodes may share an address: on one machine, or behind one gateway. By default that alone silences them.
   scoreParams: { IPColocationFactorWeight: 0 },
@@ -72,8 +71,7 @@ export class GossipsubGossip implements Gossip {
   }
 
   publish(topic: string, message: Uint8Array): void {
-    if (message.length > messageBytesMax)
-      throw new RangeError(`a gossip message must not exceed ${messageBytesMax} bytes`);
+    checkGossipSize(message);
     if (monotonicMs() - this.#repairedAtMs >= repairEveryMs) this.#repair();
     this.service.publish(topic, message).catch(() => {
       // Nobody is there, or the same bytes went out a moment ago: gossip promises nothing.

@@ -1,6 +1,8 @@
 /** The libp2p node under a host, with the settings a cluster needs. */
+
 import { lookup } from 'node:dns/promises';
 import { isIP } from 'node:net';
+import { listenOnHost, tcpKeepAlive } from '@holdfast/base';
 import { generateKeyPair } from '@libp2p/crypto/keys';
 import type { Libp2p } from '@libp2p/interface';
 import { peerIdFromPrivateKey } from '@libp2p/peer-id';
@@ -16,7 +18,7 @@ import { guardedTcp } from './guarded-tcp.ts';
 import { decodePrivateKey } from './identity.ts';
 import { withLazyWindows } from './lazy-windows.ts';
 import type { HostLimits } from './limits.ts';
-import { hostAndPort, toMultiaddr } from './multiaddr.ts';
+import { toMultiaddr } from './multiaddr.ts';
 import { names } from './names.ts';
 import { nativeTls } from './native-tls.ts';
 import type { Gossip } from './ports.ts';
@@ -53,11 +55,9 @@ export async function startNode(settings: HostOptions, limits: HostLimits): Prom
   const { listen, privateKey, gossip: withGossip, copyDescriptor } = settings;
   const identity = privateKey === undefined ? await generateKeyPair('Ed25519') : decodePrivateKey(privateKey);
   const context = ownContext(identity);
-  const transport = tcp({
-    dialOpts: { noDelay: true, ...names.connectOptions },
-    listenOpts: { noDelay: true },
-    backlog,
-  });
+  // By itself libp2p would accept only IPv6 on `[::]`, unlike every other listener.
+  const listenOpts = { noDelay: true, ...tcpKeepAlive, ipv6Only: false };
+  const transport = tcp({ dialOpts: { noDelay: true, ...tcpKeepAlive, ...names.connectOptions }, listenOpts, backlog });
   const base: Libp2pOptions = {
     privateKey: identity,
     transports: [transport],
@@ -100,16 +100,15 @@ export async function startNode(settings: HostOptions, limits: HostLimits): Prom
   const options: Libp2pOptions = {
     ...base,
     transports: [guardedTcp(transport, door)],
-    addresses: { listen: [toMultiaddr(where).toString()] },
     // The first that both know is taken. TLS runs in native code; noise is for implementations without it.
     connectionEncrypters: [nativeTls(context), noise()],
   };
   try {
-    const { libp2p, gossip } = withGossip
-      ? await startWithGossip(options)
-      : { libp2p: await createLibp2p(options), gossip: undefined };
-    const [actual] = libp2p.getMultiaddrs();
-    const port = actual === undefined ? where.port : hostAndPort(actual).port;
+    const { libp2p, gossip } = await listenOnHost(where.host, async (host) => {
+      const listening = { ...options, addresses: { listen: [toMultiaddr({ ...where, host }).toString()] } };
+      return withGossip ? startWithGossip(listening) : { libp2p: await createLibp2p(listening), gossip: undefined };
+    });
+    const port = door.port ?? where.port;
     return { libp2p, address: formatAddress({ host: where.host, port }), gossip, door };
   } catch (error) {
     throw listenError(error, where);
@@ -129,7 +128,10 @@ async function startWithGossip(options: Libp2pOptions): Promise<Pick<RunningNode
   return { libp2p, gossip };
 }
 
-/** A name to listen on must stand for an address of this machine. */
+/**
+ * A name to listen on must stand for an address of this machine. As for the other listeners, the system chooses among
+ * several. `names.ts` is not needed here: a node has nothing else to resolve until it listens.
+ */
 async function resolveListen(listen: string): Promise<Pick<Address, 'host' | 'port'>> {
   const { host, port } = parseAddress(listen);
   if (isIP(host) !== 0) return { host, port };
@@ -146,7 +148,8 @@ function listenError(error: unknown, where: Pick<Address, 'host' | 'port'>): unk
   const text = problemOf(error);
   if (text.includes('EADDRINUSE')) return new TransportError({ code: 'ADDRESS_IN_USE', address }, { cause: error });
   const reason = [
-    ['EADDRNOTAVAIL', 'it is not an address of this machine'],
+    ['EADDRNOTAVAIL', `it is not an IPv${isIP(where.host)} address of this machine`],
+    ['EAFNOSUPPORT', `this machine does not support IPv${isIP(where.host)}`],
     ['EACCES', 'permission denied for this port'],
   ].find(([code]) => code !== undefined && text.includes(code))?.[1];
   if (reason === undefined) return error;

@@ -34,3 +34,11 @@ export const defaultHostLimits: HostLimits = {
   streamTimeoutMs: 3_000,
   streamsPerProtocolMax: 256,
 };
+
+/** Nodes describe themselves in a few hundred bytes. */
+export const gossipBytesMax = 65_536;
+
+/** @throws {RangeError} */
+export function checkGossipSize({ length }: Uint8Array): void {
+  if (length > gossipBytesMax) throw new RangeError(`a gossip message must not exceed ${gossipBytesMax} bytes`);
+}

@@ -1,5 +1,7 @@
 /** Addresses as libp2p wants them. */
-import { isIPv4, isIPv6 } from 'node:net';
+
+import { isIPv4, isIPv6, SocketAddress } from 'node:net';
+import { withoutIPv4Mapping } from '@holdfast/base';
 import { type Multiaddr, multiaddr } from '@multiformats/multiaddr';
 import type { Address } from './address.ts';
 
@@ -13,5 +15,10 @@ export function toMultiaddr({ host, port }: Pick<Address, 'host' | 'port'>): Mul
 export function hostAndPort(address: Multiaddr): Pick<Address, 'host' | 'port'> {
   const components = address.getComponents();
   const pick = (names: readonly string[]) => components.find(({ name }) => names.includes(name))?.value;
-  return { host: pick(['ip4', 'ip6', 'dns', 'dns4', 'dns6']) ?? '', port: Number(pick(['tcp']) ?? 0) };
+  const given = pick(['ip4', 'ip6', 'dns', 'dns4', 'dns6']) ?? '';
+  // A multiaddr writes a mapped IPv4 address in hexadecimal.
+  const host = isIPv6(given)
+    ? withoutIPv4Mapping(new SocketAddress({ address: given, family: 'ipv6' }).address)
+    : given;
+  return { host, port: Number(pick(['tcp']) ?? 0) };
 }

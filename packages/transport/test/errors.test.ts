@@ -5,8 +5,14 @@ import { dialProblemOf, givenUp } from '../src/errors.ts';
 describe('why a dial failed', () => {
   it('is told too where the errors of Node.js are of other classes, as in Jest', () => {
     const refused: unknown = runInNewContext(`new AggregateError([new Error('connect ECONNREFUSED ::1:1')])`);
-    assert.equal(dialProblemOf(refused), 'connection refused');
+    assert.equal(dialProblemOf(refused), 'connection refused (IPv6)');
     const reason: unknown = runInNewContext(`Object.assign(new Error('late'), { name: 'TimeoutError' })`);
     assert.equal(givenUp('a:1', AbortSignal.abort(reason), undefined).code, 'UNREACHABLE');
+  });
+
+  it('names the address family that the host has no route for', () => {
+    const problem = (address: string) => dialProblemOf(new Error(`connect ENETUNREACH ${address} - Local (:::0)`));
+    assert.equal(problem('10.0.0.1:7400'), 'network is unreachable (IPv4)');
+    assert.equal(problem('fd00::1:7400'), 'network is unreachable (IPv6)');
   });
 });

@@ -5,7 +5,7 @@ import { connect as connectSocket, createServer, type Socket } from 'node:net';
 import { createInterface } from 'node:readline';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
-import { createHost, generatePrivateKey, peerIdOf } from '../src/index.ts';
+import { type Channel, createHost, generatePrivateKey, peerIdOf } from '../src/index.ts';
 import {
   addressOf,
   closeHosts,
@@ -73,6 +73,15 @@ describe('a host', () => {
       const channel = await client.dial(address, protocol, {});
       assert.equal(channel.remote.peerId, named.peerId);
     }
+  });
+
+  it('accepts both families on [::], and sees an IPv4 peer under its own address', async () => {
+    const server = await listening({ listen: '[::]:0' });
+    const far = new Promise<Channel>((resolve) => server.handle(protocol, resolve));
+    await (await dialling()).dial(addressOf(server).replace('[::]', '127.0.0.1'), protocol, {});
+    assert.match((await far).remote.address, /^127\.0\.0\.1:\d+$/);
+    assert.equal((await far).remote.loopback, true);
+    await (await dialling()).dial(addressOf(server).replace('[::]', '[::1]'), protocol, {});
   });
 
   it('refuses a port in use, naming it', async () => {

@@ -1,7 +1,7 @@
 /** Who may ask what over HTTP. */
 import type { IncomingHttpHeaders, IncomingMessage } from 'node:http';
 import { isIP } from 'node:net';
-import { isLoopback, joinHostPort } from '@holdfast/base';
+import { isLoopback, joinHostPort, withoutIPv4Mapping } from '@holdfast/base';
 import { type Authenticator, type Grant, passwordCredential } from '@holdfast/frontend';
 import { type Failure, RequestError } from '@holdfast/protocol';
 import { Refusal } from './refusal.ts';
@@ -63,7 +63,7 @@ export async function admit(
   { headers, socket }: IncomingMessage,
   { authenticator, isEncrypted }: Door,
 ): Promise<Grant> {
-  const { remoteAddress = '', remotePort = 0 } = socket;
+  const [remoteAddress, remotePort] = [withoutIPv4Mapping(socket.remoteAddress), socket.remotePort ?? 0];
   const isOnLoopback = isLoopback(remoteAddress);
   if (!isEncrypted && !isOnLoopback) {
     throw forbidden('remote access requires TLS', 'start the node with --token-file, --http-cert and --http-key');

@@ -1,6 +1,6 @@
 import type { ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
-import { joinHostPort } from '@holdfast/base';
+import { joinHostPort, withoutIPv4Mapping } from '@holdfast/base';
 import type { BufferHolder, MemoryBudget } from '@holdfast/frontend';
 import { limits } from '@holdfast/protocol';
 import { whenEnded } from './ending.ts';
@@ -30,7 +30,7 @@ export class ClientBuffers implements BufferHolder {
   private constructor(socket: Socket, memory: MemoryBudget) {
     this.#socket = socket;
     this.#memory = memory;
-    this.address = joinHostPort(socket.remoteAddress ?? '', socket.remotePort ?? 0);
+    this.address = joinHostPort(withoutIPv4Mapping(socket.remoteAddress), socket.remotePort ?? 0);
   }
 
   static track(socket: Socket, memory: MemoryBudget): void {

@@ -1,4 +1,4 @@
-import { type Check, warning } from './check.ts';
+import { type Check, type Found, warning } from './check.ts';
 import { isUp, type JudgedCluster, type JudgedNode } from './cluster.ts';
 import { milliseconds, names } from './wording.ts';
 
@@ -10,14 +10,36 @@ export const network: Check = {
     if (roundTripsMs.length === 0) return 'no round trip to a peer measured';
     return `round trip up to ${milliseconds(Math.max(...roundTripsMs))}`;
   },
-  findings: ({ nodes }) =>
-    nodes.filter(isUp).flatMap((node) => {
-      const failed = failingToReach(node, nodes);
-      if (failed.length === 0) return [];
-      const text = `${node.name} advertises ${node.address}, which is unreachable from ${names(failed)}. Check --advertise, --listen (IPv4 or IPv6), DNS and firewalls.`;
-      return [warning('address-unreachable', 'an advertised address is unreachable', text)];
-    }),
+  findings: ({ nodes }) => [...packetLoss(nodes), ...unreachableAddresses(nodes)],
 };
+
+function packetLoss(nodes: readonly JudgedNode[]): Found[] {
+  const reports = (from: JudgedNode, to: JudgedNode) => from.facts?.largePacketsLostWith?.includes(to.name);
+  const paths = nodes
+    .map((node) => ({ node, peers: nodes.filter((peer) => reports(node, peer) || reports(peer, node)) }))
+    .filter(({ peers }) => peers.length > 0);
+  const [worst] = paths.sort((left, right) => right.peers.length - left.peers.length);
+  if (worst === undefined) return [];
+  const isOne = paths.every(({ node, peers }) => node === worst.node || peers.every((peer) => peer === worst.node));
+  const where = isOne
+    ? `between ${worst.node.name} and ${worst.peers.length > 1 ? 'its peers ' : ''}${names(worst.peers)}`
+    : `among ${names(paths.map(({ node }) => node))}`;
+  const out = nodes.filter(({ name }) => nodes.some(({ facts }) => facts?.outOfService?.includes(name)));
+  const text =
+    `Large packets are lost ${where}, while small ones arrive, so larger writes time out. ` +
+    (out.length === 0 ? '' : `Out of service until this ends: ${names(out)}. `) +
+    'The likely cause is an MTU mismatch, or a firewall that drops ICMP "packet too big" messages. Compare the MTU of the hosts with that of the network between them.';
+  return [warning('large-packets-lost', 'large packets are lost', text)];
+}
+
+function unreachableAddresses(nodes: readonly JudgedNode[]): Found[] {
+  return nodes.filter(isUp).flatMap((node) => {
+    const failed = failingToReach(node, nodes);
+    if (failed.length === 0) return [];
+    const text = `${node.name} advertises ${node.address}, which is unreachable from ${names(failed)}. Check --advertise, --listen (IPv4 or IPv6), DNS and firewalls.`;
+    return [warning('address-unreachable', 'an advertised address is unreachable', text)];
+  });
+}
 
 /** A node's probe of itself counts only if no peer has succeeded: behind NAT, it may be unable to reach its own address. */
 function failingToReach(node: JudgedNode, nodes: readonly JudgedNode[]): readonly JudgedNode[] {

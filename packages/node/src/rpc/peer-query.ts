@@ -116,6 +116,11 @@ export class PeerQueries {
     return (await this.#call(this.#member(nodeId), query)).response;
   }
 
+  /** As `ask`, but on a new connection, which closes afterwards. */
+  async askSeparately<K extends QueryKind>(nodeId: NodeId, query: Query<K>): Promise<ResponseOf<K>> {
+    return (await this.#call(this.#member(nodeId), query, true)).response;
+  }
+
   /** The latency of a trivial query, without the dial. @throws {RequestError} as `ask` */
   async roundTripMs(nodeId: NodeId): Promise<number> {
     const member = this.#member(nodeId);
@@ -133,13 +138,15 @@ export class PeerQueries {
     throw new RequestError({ code: 'UNREACHABLE', addresses: [], problem: `node ${nodeId} is not a member` });
   }
 
-  async #call<K extends QueryKind>(member: Member, query: Query<K>) {
+  async #call<K extends QueryKind>(member: Member, query: Query<K>, isSeparate = false) {
     const { clock, clusterId } = this.#options;
     const method: Method<QueryFrame, ResponseOf<K>> = queryMethods[query.kind];
     const { timeoutMs } = method;
     const untilMs = clock.monotonicMs() + timeoutMs;
     const endpoint = { ...peerQueryProtocol, dialTimeoutMs: timeoutMs };
-    const stream = await connect(this.#options, endpoint, member).catch((cause: unknown) => {
+    // A host shares a connection only among dials that name the peer.
+    const target = isSeparate ? { address: member.address } : member;
+    const stream = await connect(this.#options, endpoint, target).catch((cause: unknown) => {
       throw new RequestError(
         { code: 'UNREACHABLE', addresses: [member.address], problem: problemOf(cause) },
         { cause },
@@ -147,11 +154,16 @@ export class PeerQueries {
     });
     this.#outbound.add(stream);
     try {
+      if (stream.channel.remote.peerId !== member.peerId) {
+        throw new RequestError({ code: 'UNREACHABLE', addresses: [member.address], problem: 'another node answered' });
+      }
       const sentAtMs = clock.monotonicMs();
       const response = await stream.call(method, { clusterId, query }, Math.max(0, untilMs - sentAtMs));
       return { response, tookMs: clock.monotonicMs() - sentAtMs };
     } catch (cause) {
       if (cause instanceof RequestError) throw cause;
+      // An orderly close would wait for data that may never leave.
+      if (isSeparate) stream.abort(new PeerError('CLOSED', 'the query has failed'));
       if (cause instanceof PeerError) throw new RequestError({ code: 'TIMEOUT', timeoutMs }, { cause });
       throw new RequestError({ code: 'INTERNAL', problem: problemOf(cause) }, { cause });
     } finally {

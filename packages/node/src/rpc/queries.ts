@@ -82,6 +82,10 @@ export const queries = {
   ),
   /** Input for the health rules. */
   facts: query(2_000, empty, members({ json: text })),
+  /** Tests whether large packets pass in both directions. */
+  echo: query(2_000, members({ padding: bytes }), members({ padding: bytes })),
+  /** The sender's `echo` queries get no response. The peer tries its own with the other members. */
+  'packet-loss': query(4_000, members({ isOutOfService: boolean }), members({ hasWorkingPath: boolean })),
   /** The peer's own slow log. */
   slowlog: query(1_000, members({ limit: integer, token: parts.textOrNull, reset: boolean }), members({ json: text })),
   /** A join, forwarded to the leader. */

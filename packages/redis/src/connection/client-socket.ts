@@ -1,5 +1,5 @@
 import type { Socket } from 'node:net';
-import { joinHostPort } from '@holdfast/base';
+import { joinHostPort, withoutIPv4Mapping } from '@holdfast/base';
 import { readAheadBytes } from '../protocol/limits.ts';
 import { RequestReader } from '../protocol/request-reader.ts';
 import type { RedisSender } from './redis-sender.ts';
@@ -31,8 +31,8 @@ export class ClientSocket {
   constructor(socket: Socket, sender: RedisSender, onData: (sizeBytes: number) => void, onChange: () => void) {
     this.#socket = socket;
     this.#sender = sender;
-    this.address = joinHostPort(socket.remoteAddress ?? '', socket.remotePort ?? 0);
-    this.localAddress = joinHostPort(socket.localAddress ?? '', socket.localPort ?? 0);
+    this.address = joinHostPort(withoutIPv4Mapping(socket.remoteAddress), socket.remotePort ?? 0);
+    this.localAddress = joinHostPort(withoutIPv4Mapping(socket.localAddress), socket.localPort ?? 0);
     socket.on('data', (bytes: Buffer) => {
       this.reader.push(bytes);
       sender.onRead(bytes.length);

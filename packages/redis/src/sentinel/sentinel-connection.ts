@@ -1,5 +1,5 @@
 import type { Socket } from 'node:net';
-import { joinHostPort } from '@holdfast/base';
+import { joinHostPort, withoutIPv4Mapping } from '@holdfast/base';
 import type { Authenticator, BufferHolder } from '@holdfast/frontend';
 import { greetingIn, loginIn } from '../commands/connection.ts';
 import { matches } from '../commands/glob.ts';
@@ -47,7 +47,7 @@ export class SentinelConnection implements BufferHolder {
     this.#socket = socket;
     this.#facts = facts;
     this.#writer = writer;
-    const address = joinHostPort(socket.remoteAddress ?? '', socket.remotePort ?? 0);
+    const address = joinHostPort(withoutIPv4Mapping(socket.remoteAddress), socket.remotePort ?? 0);
     this.address = address;
     if (facts.authenticator.mode === 'always') {
       this.#login = new Login(facts.authenticator, { address, isLocal: false }, () => socket.destroy());
@@ -186,7 +186,7 @@ export class SentinelConnection implements BufferHolder {
   }
 
   get #localHost(): string {
-    return (this.#socket.localAddress ?? '').replace(/^::ffff:/, '');
+    return withoutIPv4Mapping(this.#socket.localAddress);
   }
 
   #subscribe(verb: string, given: readonly string[]): void {

@@ -1,6 +1,7 @@
 /** Answers as a Redis Sentinel, and announces changes of the master. The node decides which peer that is. */
 
 import { createServer, type Server, type Socket } from 'node:net';
+import { tcpKeepAlive } from '@holdfast/base';
 import type { Authenticator, Resources } from '@holdfast/frontend';
 import { listenAt, OpenSockets, type ServedCertificate } from '@holdfast/frontend';
 import { problemOf, RequestError } from '@holdfast/protocol';
@@ -12,7 +13,6 @@ import { runIdOf, type Topology } from './topology.ts';
 
 const connectionsMax = 10_000;
 const connectionBytes = 8_192;
-const keepAliveMs = 300_000;
 const closeWithinMs = 1_000;
 const defaultName = 'mymaster';
 
@@ -69,7 +69,7 @@ export class SentinelPort {
 
   /** @throws {RequestError} VALIDATION */
   static async open(listen: string, backend: SentinelBackend): Promise<SentinelPort> {
-    const server = createServer({ noDelay: true, keepAlive: true, keepAliveInitialDelay: keepAliveMs });
+    const server = createServer({ noDelay: true, ...tcpKeepAlive });
     const port = new SentinelPort(server, backend);
     try {
       port.address = await listenAt(server, listen);

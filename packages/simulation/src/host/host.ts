@@ -1,4 +1,12 @@
-import { type Channel, defaultHostLimits, type Gossip, type Host, TransportError } from '@holdfast/transport';
+import {
+  type Channel,
+  checkGossipSize,
+  defaultHostLimits,
+  type Gossip,
+  type Host,
+  parseAddress,
+  TransportError,
+} from '@holdfast/transport';
 import { type ChannelPorts, SimulatedChannel } from './channel.ts';
 import { Connection, type Endpoint, type Medium } from './connection.ts';
 
@@ -72,6 +80,8 @@ export class SimulatedHost implements Host {
   }
 
   async dial(address: string, protocol: string, { peerId, signal }: DialOptions): Promise<Channel> {
+    // As the real host does, this throws INVALID_ADDRESS even if a connection exists.
+    parseAddress(address);
     const existing = this.#sessionWith(peerId);
     if (existing !== undefined) {
       // A connection that does not answer is dead, and is replaced once.
@@ -236,6 +246,7 @@ export class SimulatedHost implements Host {
 
   /** To every connected peer, as flood publishing does. Peers do not relay. */
   #publish(topic: string, message: Uint8Array): void {
+    checkGossipSize(message);
     if (!this.endpoint.life.isAlive) return;
     for (const session of this.#sessions.values()) {
       const { connection, peer } = session;

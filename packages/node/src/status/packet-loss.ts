@@ -1,0 +1,153 @@
+/**
+ * Finds network paths that carry small packets but drop large ones, as after an MTU mismatch. Heartbeats and readiness
+ * probes still pass there, so the node looks healthy while its larger writes time out.
+ *
+ * After a write has timed out, the node exchanges a large message with each other member. It leaves service if that keeps
+ * failing with all of them, and one of them confirms that the same exchange works with a third member. Those two members
+ * stay in service, so neither overload nor a fault of the whole network can take every node out.
+ */
+import type { Clock, Logger, Timer } from '@holdfast/base';
+import type { Meters } from '@holdfast/monitoring';
+import type { Failure } from '@holdfast/protocol';
+import type { NodeId } from '@holdfast/raft';
+import type { Member, MemberDirectory } from '../membership/member-directory.ts';
+import type { PeerQueries } from '../rpc/peer-query.ts';
+
+/** Fills a packet of any common MTU, including that of jumbo frames. */
+const PADDING = new Uint8Array(16_384);
+const CHECK_EVERY_MS = 1_000;
+/** One failed exchange may be a pause of either process. */
+const FAILURES_MIN = 2;
+/** How long a peer's report is shown. A peer repeats its report every few seconds while the fault lasts. */
+const REPORT_LIFETIME_MS = 12_000;
+const TIMEOUTS = ['OUTCOME_UNKNOWN', 'TIMEOUT', 'NO_QUORUM'] as const;
+
+export interface PacketLossPorts {
+  readonly clock: Clock;
+  readonly log: Logger;
+  readonly meters: Pick<Meters, 'facts'> & { readonly requests: Pick<Meters['requests'], 'failedWrites'> };
+  readonly self: Pick<Member, 'nodeId' | 'name'>;
+  readonly directory: Pick<MemberDirectory, 'members'>;
+  readonly queries: Pick<PeerQueries, 'askSeparately' | 'handle'>;
+}
+
+type Outcome = 'passed' | 'dropped' | 'unreachable';
+
+export class PacketLoss {
+  readonly #ports: PacketLossPorts;
+  /** Consecutive dropped exchanges, for each member whose last exchange was dropped. */
+  #failures = new Map<NodeId, number>();
+  /** What peers have reported about their path to this node. Their own facts may be too large to arrive. */
+  readonly #reports = new Map<NodeId, { readonly isOutOfService: boolean; readonly untilMs: number }>();
+  #isOutOfService = false;
+  #timeouts: number;
+  #timer: Timer | undefined;
+  #isClosed = false;
+
+  constructor(ports: PacketLossPorts) {
+    this.#ports = ports;
+    const { clock, meters, queries, self } = ports;
+    this.#timeouts = this.#countTimeouts();
+    queries.handle('echo', (request) => request);
+    queries.handle('packet-loss', async ({ isOutOfService }, from) => {
+      this.#reports.set(from, { isOutOfService, untilMs: clock.monotonicMs() + REPORT_LIFETIME_MS });
+      return { hasWorkingPath: await this.#hasWorkingPath(from) };
+    });
+    meters.facts.provide('packet-loss', () => {
+      const reporting = this.#peers().filter(
+        ({ nodeId }) => clock.monotonicMs() < (this.#reports.get(nodeId)?.untilMs ?? 0),
+      );
+      const affected = new Set([...this.#lossy(), ...reporting].map(({ name }) => name));
+      if (affected.size === 0) return {};
+      const out = reporting.filter(({ nodeId }) => this.#reports.get(nodeId)?.isOutOfService);
+      return {
+        largePacketsLostWith: [...affected],
+        outOfService: [...out, ...(this.#isOutOfService ? [self] : [])].map(({ name }) => name),
+      };
+    });
+  }
+
+  /** Why this node refuses requests; undefined while it is in service. */
+  get failure(): Failure | undefined {
+    if (!this.#isOutOfService) return undefined;
+    return { code: 'NOT_READY', problem: 'large packets are lost between this node and its peers; check the MTU' };
+  }
+
+  start(): void {
+    if (this.#isClosed) return;
+    this.#timer = this.#ports.clock.after(CHECK_EVERY_MS, () => void this.#check().then(() => this.start()));
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    this.#timer?.cancel();
+  }
+
+  async #check(): Promise<void> {
+    const before = this.#timeouts;
+    this.#timeouts = this.#countTimeouts();
+    if (this.#timeouts === before && this.#failures.size === 0) return;
+    const failures = new Map<NodeId, number>();
+    let hasPassed = false;
+    const exchanges = this.#peers().map(async ({ nodeId }) => {
+      const outcome = await this.#exchange(nodeId);
+      if (outcome === 'dropped') failures.set(nodeId, (this.#failures.get(nodeId) ?? 0) + 1);
+      hasPassed ||= outcome === 'passed';
+    });
+    await Promise.all(exchanges);
+    this.#failures = failures;
+    if (hasPassed || failures.size === 0) this.#setOutOfService(false);
+    const answers = await Promise.all(this.#lossy().map(({ nodeId }) => this.#report(nodeId)));
+    if (hasPassed) return;
+    // Without any answer, the node stays as it is.
+    if (answers.includes(true)) this.#setOutOfService(true);
+    else if (answers.includes(false)) this.#setOutOfService(false);
+  }
+
+  /** A dropped packet blocks its TCP connection for good, so each exchange has a connection of its own. */
+  async #exchange(nodeId: NodeId): Promise<Outcome> {
+    try {
+      await this.#ports.queries.askSeparately(nodeId, { kind: 'echo', padding: PADDING });
+      return 'passed';
+    } catch (error) {
+      const { code } = Object(error);
+      // The handshake has passed before a timeout. A node of 0.4.0 refuses the query after it has received all of it.
+      return code === 'TIMEOUT' ? 'dropped' : code === 'VALIDATION' ? 'passed' : 'unreachable';
+    }
+  }
+
+  /** @returns whether that peer can exchange large messages with a third member, or undefined if it did not answer */
+  async #report(nodeId: NodeId): Promise<boolean | undefined> {
+    const query = { kind: 'packet-loss', isOutOfService: this.#isOutOfService } as const;
+    return (await this.#ports.queries.askSeparately(nodeId, query).catch(() => undefined))?.hasWorkingPath;
+  }
+
+  #hasWorkingPath(except: NodeId): Promise<boolean> {
+    const exchanges = this.#peers()
+      .filter(({ nodeId }) => nodeId !== except)
+      .map(async ({ nodeId }) => (await this.#exchange(nodeId)) === 'passed' || Promise.reject(new Error('failed')));
+    return Promise.any(exchanges).catch(() => false);
+  }
+
+  #setOutOfService(isOutOfService: boolean): void {
+    if (isOutOfService === this.#isOutOfService || this.#isClosed) return;
+    this.#isOutOfService = isOutOfService;
+    const { log } = this.#ports;
+    if (isOutOfService)
+      log('warn', 'leaving service: large packets are lost between this node and its peers; check the MTU');
+    else log('warn', 'returning to service: this node is no longer the only one that loses large packets');
+  }
+
+  #countTimeouts(): number {
+    return TIMEOUTS.reduce((sum, code) => sum + this.#ports.meters.requests.failedWrites(code), 0);
+  }
+
+  #lossy(): readonly Member[] {
+    return this.#peers().filter(({ nodeId }) => (this.#failures.get(nodeId) ?? 0) >= FAILURES_MIN);
+  }
+
+  #peers(): readonly Member[] {
+    const { directory, self } = this.#ports;
+    return directory.members().filter(({ nodeId }) => nodeId !== self.nodeId);
+  }
+}
