@@ -84,6 +84,25 @@ export const catalog: Readonly<Record<string, SizedProof | ProgramProof>> = {
     minutes: 7,
     program: 'e2e/src/applications/overload-main.ts',
   },
+  'slow-names': {
+    does: 'Leaves the name of a dead member unanswered, and cuts the link between the survivors. Needs root. Options: --seconds, --faults, --clone.',
+    passesIf: 'the survivors serve within 3 s after each fault; a new client connects, and a command exits, within 3 s',
+    minutes: 2,
+    program: 'e2e/src/networks/slow-names-main.ts',
+  },
+  partitions: {
+    does: 'Partitions all links of five loaded nodes that share one core, and resets their connections. Needs root. Options: --partitions, --clone.',
+    passesIf: 'no node exits, and no acknowledged write is lost',
+    minutes: 12,
+    program: 'e2e/src/networks/partitions-main.ts',
+  },
+  networks: {
+    does: 'Runs nodes on paths that drop large packets, behind a firewall that forgets idle connections, and on IPv4, IPv6 and both. Needs root. Options: --only, --clone.',
+    passesIf:
+      'only a node whose own paths drop packets leaves service, and it returns; idle connections survive; the deployment files work with each family',
+    minutes: 4,
+    program: 'e2e/src/networks/main.ts',
+  },
   kills: {
     does: 'Runs stores, increments and transfers while the leader is killed or frozen, or all nodes are killed. Options: --rounds, --workloads, --faults.',
     passesIf: 'no acknowledged write is lost or applied twice, and the history of the transfers is linearizable',
