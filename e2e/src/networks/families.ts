@@ -31,6 +31,16 @@ export async function proveFamilies(place: Isolated): Promise<void> {
       const { code, stderr } = await site.holdfast('status', '--node', joinHostPort(address, 7400), '--timeout', '1m');
       assert.equal(code, 0, stderr);
     }
+    // Scheduled backups and `--replace-lost` connect to the address that their node listens on.
+    const own = await site.holdfastOn(
+      site.host('n1'),
+      'status',
+      '--node',
+      listeners.HOLDFAST_LISTEN ?? '',
+      '--timeout',
+      '1m',
+    );
+    assert.equal(own.code, 0, own.stderr);
     print(`IPv${families.join(' and IPv')}: the cluster formed, and every listener answered`);
   }
 

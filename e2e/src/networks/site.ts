@@ -82,7 +82,11 @@ export class Site implements AsyncDisposable {
   }
 
   holdfast(...args: readonly string[]): Promise<CommandResult> {
-    return runProgram([process.execPath, this.#executable, ...args, '--token-file', this.#tokenFile]);
+    return this.holdfastOn({ inside: [] }, ...args);
+  }
+
+  holdfastOn({ inside }: Pick<SiteHost, 'inside'>, ...args: readonly string[]): Promise<CommandResult> {
+    return runProgram([...inside, process.execPath, this.#executable, ...args, '--token-file', this.#tokenFile]);
   }
 
   /** Replaces the nftables rules for the packets that `hosts` receive. Without rules, all packets pass. */

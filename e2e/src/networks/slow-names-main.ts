@@ -75,6 +75,8 @@ async function timeCommand(site: Site): Promise<number> {
     return performance.now() - startedAtMs;
   };
   const [plainMs, namedMs] = [await time(`${site.host('n1').ip[4]}:7400`), await time(silentFirst().join())];
-  print(`holdfast status: exited after ${seconds(namedMs)} with those names, and ${seconds(plainMs)} with an IP address`);
+  print(
+    `holdfast status: exited after ${seconds(namedMs)} with those names, and ${seconds(plainMs)} with an IP address`,
+  );
   return namedMs - plainMs;
 }

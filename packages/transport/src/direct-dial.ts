@@ -1,5 +1,5 @@
 /** Opens direct links. Needs nothing of libp2p. */
-import { connect as connectSocket, type Socket } from 'node:net';
+import { connect as connectSocket, isIP, type LookupFunction, type Socket } from 'node:net';
 import { connect as connectTls, createSecureContext, type SecureContext, type TLSSocket } from 'node:tls';
 import { type Address, formatAddress } from './address.ts';
 import { bindingOf, type DirectLinks, tlsSettings, tuneSocket, tuning } from './direct-link.ts';
@@ -22,7 +22,7 @@ export async function dialDirectly(
   signal: AbortSignal,
 ): Promise<Channel> {
   const address = formatAddress(target);
-  const socket = connectSocket({ host: target.host, port: target.port, ...names.connectOptions });
+  const socket = connectSocket({ port: target.port, ...names.connectOptions, ...hostOptions(target.host) });
   let secured: TLSSocket | undefined;
   const giveUp = (): void => void (secured ?? socket).destroy();
   signal.addEventListener('abort', giveUp);
@@ -56,6 +56,13 @@ export async function dialDirectly(
   } finally {
     signal.removeEventListener('abort', giveUp);
   }
+}
+
+/** A node that listens on `[::]` is dialled there by programs on its own host, which may have IPv6 disabled. */
+function hostOptions(host: string): { readonly host: string; readonly lookup?: LookupFunction } {
+  if (host !== '::') return { host };
+  const loopbacks = ['::1', '127.0.0.1'].map((address) => ({ address, family: isIP(address) }));
+  return { host: 'localhost', lookup: (_name, _options, callback) => process.nextTick(callback, null, loopbacks) };
 }
 
 function refusalOf(cause: unknown, address: string, protocol: string): Error {

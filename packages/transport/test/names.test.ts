@@ -93,7 +93,7 @@ describe('the name resolver', () => {
     assert.equal(last().signal.aborted, true);
   });
 
-  it('lets members and clients dial localhost', async () => {
+  it('lets members and clients dial localhost, and clients dial [::]', async () => {
     try {
       const server = await listening();
       server.handle(protocol, () => {}, { anyone: true });
@@ -101,6 +101,8 @@ describe('the name resolver', () => {
         const channel = await dialler.dial(addressOf(server).replace('127.0.0.1', 'localhost'), protocol, {});
         assert.equal(channel.remote.peerId, server.peerId);
       }
+      // As on a host without IPv6, nothing answers at ::1.
+      await directly().dial(addressOf(server).replace('127.0.0.1', '[::]'), protocol, {});
     } finally {
       await closeHosts();
     }
