@@ -21,26 +21,35 @@ export async function commitRestore(
   const commit = (timeoutMs: number) =>
     client.execute<'restore-commit'>({ type: 'restore-commit', restoreId, chunks }, { timeoutMs });
   await commit(60_000).catch((error: unknown) => {
-    if (failureOf(error).code !== 'OUTCOME_UNKNOWN') throw error;
+    if (!isPending(failureOf(error))) throw error;
   });
   const query = { type: 'restore-status', restoreId } as const;
+  /** Of a repeated commit. It is final if the restore is still staging afterwards. */
+  let refusal: Failure | undefined;
   for (let polls = 0, unanswered = 0; polls < pollsMax && unanswered < unansweredPollsMax; polls += 1) {
     unanswered += 1;
     try {
       const outcome = await client.execute<'restore-status'>(query, { timeoutMs: pollMs });
       if (outcome.state === 'done') return outcome;
       if (outcome.state === 'unknown') break;
+      if (refusal !== undefined) throw new RequestError(refusal);
       // The commit was lost or is still in flight. Only one of the two can take effect.
       await commit(pollMs);
     } catch (error) {
       const failure = failureOf(error);
-      // A repeated commit stays unanswered while the node checks the collections.
-      if (failure.code === 'NOT_READY' || failure.code === 'OUTCOME_UNKNOWN') unanswered = 0;
+      if (failure === refusal) throw error;
+      if (isPending(failure)) unanswered = 0;
+      if (failure.code === 'VALIDATION') refusal = failure;
       progress.waiting?.(failure.code === 'NOT_READY' ? failure.problem : describe(failure));
     }
     await sleep(pauseMs);
   }
   throw new RequestError({ code: 'OUTCOME_UNKNOWN', requestId: restoreId });
+}
+
+/** A commit is refused or stays unanswered while the node checks the uploaded sessions. */
+function isPending({ code }: Failure): boolean {
+  return code === 'NOT_READY' || code === 'OUTCOME_UNKNOWN';
 }
 
 function failureOf(error: unknown): Failure {

@@ -46,6 +46,7 @@ export type { AccessLevel } from './operations/definition.ts';
 export type * from './operations/internal/execute.ts';
 export { sessionEffect } from './operations/internal/execute.ts';
 export type * from './operations/internal/expire.ts';
+export type { FlushCommand } from './operations/internal/flush.ts';
 export type * from './operations/internal/members.ts';
 export type { RefreshAnswer, RefreshCommand } from './operations/internal/refresh.ts';
 export type { ListedUser, ScopedCommand } from './operations/internal/scoped.ts';

@@ -63,7 +63,10 @@ export const sinceVersion = {
   blockSnapshots: 5,
 
   // Version 6, release 0.5.0.
-  /** A restore registers before its backup is read, and may lower its restore point until the first chunk. */
+  /**
+   * Missed deletions, including flushes, have a bounded table of their own and keep their scope. A registered restore may
+   * lower its restore point until its first chunk.
+   */
   mergeRule: 6,
   /** The state holds the last step back of the wall clocks, and its time. */
   stepBack: 6,

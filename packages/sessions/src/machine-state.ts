@@ -6,6 +6,7 @@ import { MemberTable } from './member-table.ts';
 import { QuotaTable } from './quotas/quota-table.ts';
 import { ShardCounters } from './records/shard-counters.ts';
 import { type BackupHold, holdsPart } from './restore/backup-holds.ts';
+import { type MissState, missStatePart, newMissState } from './restore/miss-state.ts';
 import { decodeRestoreState, encodeRestoreState, type RestoreState } from './restore/restore-state.ts';
 import { TokenTable } from './token-table.ts';
 import type { Founding, MemberRecord } from './types.ts';
@@ -34,6 +35,8 @@ export interface MachineState extends WallOffset {
   counters: ShardCounters;
   /** Null until the first, and after one that was dropped. */
   restore: RestoreState | null;
+  /** Unchanged, and not encoded, before version 6. */
+  misses: MissState;
   /** Backups that the log is kept for; some may be over. */
   holds: readonly BackupHold[];
   /** Empty, and not encoded, before version 3. */
@@ -72,6 +75,7 @@ export function foundingState(shards: number, founding: Founding): MachineState 
     members: MemberTable.import({ nextNodeId, conf, removedIds: [], members }),
     counters: new ShardCounters(shards),
     restore: null,
+    misses: newMissState(),
     holds: [],
     tokens: new TokenTable(),
     collections: newCollectionCounters(),
@@ -122,6 +126,7 @@ export function encodeState(state: MachineState): Uint8Array {
     ...(state.version >= sinceVersion.tokens ? [state.tokens.export(), nextId, firstJob, nextJob] : []),
     ...(state.version >= sinceVersion.wallOffset ? [state.wallOffsetMs] : []),
     ...(state.version >= sinceVersion.stepBack ? [stepBack && [stepBack.fromOffsetMs, stepBack.atMs]] : []),
+    ...(state.version >= sinceVersion.mergeRule ? parts.valuesOf(missStatePart, state.misses) : []),
     ...(state.quotas.all.length > 0 || lastRound !== null ? [state.quotas.export()] : []),
     ...(lastRound === null ? [] : [lastRound.round, lastRound.applied]),
   ]);
@@ -152,6 +157,7 @@ export function decodeState(bytes: Uint8Array, versions: MachineVersions = built
     collections: version >= sinceVersion.collections ? readCollectionCounters(fields) : newCollectionCounters(),
     wallOffsetMs: version >= sinceVersion.wallOffset ? fields.integer('wallOffsetMs') : 0,
     stepBack: version >= sinceVersion.stepBack ? readStepBack(fields.listOrNull('stepBack')) : null,
+    misses: version >= sinceVersion.mergeRule ? missStatePart.read(fields, 'misses') : newMissState(),
     quotas: fields.left > 0 ? QuotaTable.import(fields.list('quotas')) : new QuotaTable(),
     lastRound: fields.left > 0 ? { round: fields.integer('round'), applied: fields.integer('applied') } : null,
   };

@@ -48,87 +48,90 @@ function present({ machine }: Driven): string[] {
   return ['a', 'b'].filter((id) => machine.get(id) !== undefined);
 }
 
-describe('writes to sessions that a salvage has dropped', () => {
-  for (const [name, command] of Object.entries(writesToA)) {
-    it(`a later merge does not undo ${name}`, async () => {
-      const { node, chunks } = await salvaged(5);
-      node.apply(2, command);
-      const { skippedDeleted } = await restore(node, 3, chunks, 'merge', backupPosition.revision);
-      assert.deepEqual([present(node), skippedDeleted], [['b'], 1]);
-    });
+for (const version of [5, 6])
+  describe(`writes to sessions that a salvage has dropped, at version ${version}`, () => {
+    for (const [name, command] of Object.entries(writesToA)) {
+      it(`a later merge does not undo ${name}`, async () => {
+        const { node, chunks } = await salvaged(version);
+        node.apply(2, command);
+        const { skippedDeleted } = await restore(node, 3, chunks, 'merge', backupPosition.revision);
+        assert.deepEqual([present(node), skippedDeleted], [['b'], 1]);
+      });
 
-    it(`a restore that has uploaded the session does not undo ${name}`, async () => {
-      const { node, chunks } = await salvaged(5, []);
-      node.done(2, { type: 'restore-begin', restoreId: 'r', mode: 'merge', deletedAfter: backupPosition.revision });
-      for (const [number, chunk] of chunks.entries())
-        node.done(2, { type: 'restore-chunk', restoreId: 'r', number, chunk });
-      node.apply(2, command);
-      node.done(3, { type: 'restore-commit', restoreId: 'r', chunks: chunks.length });
-      assert.deepEqual(present(node), ['b']);
-    });
-  }
+      it(`a restore that has uploaded the session does not undo ${name}`, async () => {
+        const { node, chunks } = await salvaged(version, []);
+        node.done(2, { type: 'restore-begin', restoreId: 'r', mode: 'merge', deletedAfter: backupPosition.revision });
+        for (const [number, chunk] of chunks.entries())
+          node.done(2, { type: 'restore-chunk', restoreId: 'r', number, chunk });
+        node.apply(2, command);
+        node.done(3, { type: 'restore-commit', restoreId: 'r', chunks: chunks.length });
+        assert.deepEqual(present(node), ['b']);
+      });
+    }
 
-  for (const [name, command] of Object.entries(otherWrites)) {
-    it(`a later merge restores them after ${name}`, async () => {
-      const { node, chunks } = await salvaged(5);
-      node.done(2, command);
-      await restore(node, 3, chunks, 'merge', backupPosition.revision);
+    for (const [name, command] of Object.entries(otherWrites)) {
+      it(`a later merge restores them after ${name}`, async () => {
+        const { node, chunks } = await salvaged(version);
+        node.done(2, command);
+        await restore(node, 3, chunks, 'merge', backupPosition.revision);
+        assert.deepEqual(present(node), ['a', 'b']);
+      });
+    }
+
+    for (const ending of [logout, { type: 'expire', ids: ['a'] } as const]) {
+      it(`a merge does not undo a short-lived write and its ${ending.type}`, async () => {
+        const { node, chunks } = await salvaged(version, []);
+        node.done(2, { type: 'restore-begin', restoreId: 'r', mode: 'merge', deletedAfter: backupPosition.revision });
+        node.done(2, store('a', { ttlMs: 300 }));
+        node.done(ending === logout ? 3 : 500, ending);
+        for (const [number, chunk] of chunks.entries())
+          node.done(5_000, { type: 'restore-chunk', restoreId: 'r', number, chunk });
+        node.done(5_000, { type: 'restore-commit', restoreId: 'r', chunks: chunks.length });
+        assert.deepEqual(present(node), ['b']);
+      });
+    }
+
+    it('a replacing restore keeps the only session of a user, if the user has only saved it since', async () => {
+      const { node, chunks } = await salvaged(version);
+      node.done(2, store('a', { user: 'ann' }));
+      node.done(2, store('a', { user: 'ann', userLimit: { sessions: 1, whenFull: 'drop-oldest' } }));
+      await restore(node, 3, chunks, 'replace', backupPosition.revision);
       assert.deepEqual(present(node), ['a', 'b']);
     });
-  }
 
-  for (const ending of [logout, { type: 'expire', ids: ['a'] } as const]) {
-    it(`a merge does not undo a short-lived write and its ${ending.type}`, async () => {
-      const { node, chunks } = await salvaged(5, []);
-      node.done(2, { type: 'restore-begin', restoreId: 'r', mode: 'merge', deletedAfter: backupPosition.revision });
-      node.done(2, store('a', { ttlMs: 300 }));
-      node.done(ending === logout ? 3 : 500, ending);
-      for (const [number, chunk] of chunks.entries())
-        node.done(5_000, { type: 'restore-chunk', restoreId: 'r', number, chunk });
-      node.done(5_000, { type: 'restore-commit', restoreId: 'r', chunks: chunks.length });
+    it('a replacing restore does not undo a deletion by user for an ID that was used again', async () => {
+      const { node, chunks } = await salvaged(version);
+      node.done(2, { type: 'delete-by-user', user: 'ann' });
+      node.done(2, store('a', { user: 'ann' }));
+      await restore(node, 3, chunks, 'replace', backupPosition.revision);
       assert.deepEqual(present(node), ['b']);
     });
-  }
 
-  it('a replacing restore keeps the only session of a user, if the user has only saved it since', async () => {
-    const { node, chunks } = await salvaged(5);
-    node.done(2, store('a', { user: 'ann' }));
-    node.done(2, store('a', { user: 'ann', userLimit: { sessions: 1, whenFull: 'drop-oldest' } }));
-    await restore(node, 3, chunks, 'replace', backupPosition.revision);
-    assert.deepEqual(present(node), ['a', 'b']);
+    it('are recorded for a week from the first write; then earlier backups are in doubt', async () => {
+      const { node } = await salvaged(version);
+      const { restores } = node.machine;
+      node.done(2 * tombstoneKeptMs, logout);
+      node.done(3 * tombstoneKeptMs - 1, logout);
+      assert.deepEqual([restores.recordsMisses, restores.isInDoubt(backupPosition)], [true, false]);
+      node.done(3 * tombstoneKeptMs, logout);
+      assert.deepEqual([restores.recordsMisses, restores.isInDoubt(backupPosition)], [false, true]);
+      assert.equal(restores.isInDoubt({ revision: node.machine.revision + recoveryRevisionGap, index: 1 }), false);
+    });
+
+    it('a client cannot forge the marks of a salvage', async () => {
+      const node = await openAtVersion(version);
+      for (const id of ['\0holdfast:salvage', '\0holdfast:doubt:index'])
+        node.applyAll(1, [store(id), { type: 'delete', ids: [id] }]);
+      const { restores } = node.machine;
+      assert.deepEqual([restores.recordsMisses, restores.isInDoubt(backupPosition)], [false, false]);
+    });
   });
 
-  it('a replacing restore does not undo a deletion by user for an ID that was used again', async () => {
-    const { node, chunks } = await salvaged(5);
-    node.done(2, { type: 'delete-by-user', user: 'ann' });
-    node.done(2, store('a', { user: 'ann' }));
-    await restore(node, 3, chunks, 'replace', backupPosition.revision);
-    assert.deepEqual(present(node), ['b']);
-  });
-
-  it('are not recorded at version 4, whose other nodes would differ', async () => {
+describe('writes to sessions that a salvage has dropped, at version 4', () => {
+  it('are not recorded, because other nodes would differ', async () => {
     const { node, chunks } = await salvaged(4);
     node.done(2, logout);
     await restore(node, 3, chunks, 'merge', backupPosition.revision);
     assert.deepEqual(present(node), ['a', 'b']);
-  });
-
-  it('are recorded for a week from the first write; then earlier backups are in doubt', async () => {
-    const { node } = await salvaged(5);
-    const { restores } = node.machine;
-    node.done(2 * tombstoneKeptMs, logout);
-    node.done(3 * tombstoneKeptMs - 1, logout);
-    assert.deepEqual([restores.recordsMisses, restores.isInDoubt(backupPosition)], [true, false]);
-    node.done(3 * tombstoneKeptMs, logout);
-    assert.deepEqual([restores.recordsMisses, restores.isInDoubt(backupPosition)], [false, true]);
-    assert.equal(restores.isInDoubt({ revision: node.machine.revision + recoveryRevisionGap, index: 1 }), false);
-  });
-
-  it('a client cannot forge the marks of a salvage', async () => {
-    const node = await openAtVersion(5);
-    for (const id of ['\0holdfast:salvage', '\0holdfast:doubt:index'])
-      node.applyAll(1, [store(id), { type: 'delete', ids: [id] }]);
-    const { restores } = node.machine;
-    assert.deepEqual([restores.recordsMisses, restores.isInDoubt(backupPosition)], [false, false]);
   });
 });

@@ -13,6 +13,7 @@ import {
   encodeCommandBody,
   type Failure,
   type FailureCode,
+  type FlushCommand,
   failureOf,
   invalid,
   type LocalState,
@@ -67,7 +68,7 @@ interface AttachedMember {
   birthTimeMs(): number;
 }
 
-export type ListenerWrite = ClientCommand | ExecuteCommand | EffectsCommand | RefreshCommand;
+export type ListenerWrite = ClientCommand | ExecuteCommand | EffectsCommand | RefreshCommand | FlushCommand;
 
 /** A native client numbers and retries its writes itself. */
 interface NativeClient extends Pick<RequestIdentity, 'clientId' | 'bornMs'> {
@@ -337,5 +338,5 @@ function isClientCommand(command: ListenerWrite): command is ClientCommand {
 function operationsOf(command: ListenerWrite): readonly ClientCommand[] {
   if (command.type === 'refresh') return [{ type: 'touch', id: command.id, ttlMs: command.ttlMs }];
   if (command.type === 'effects') return command.operations.map(sessionEffect);
-  return command.type === 'execute' ? [] : [command];
+  return command.type === 'execute' || command.type === 'flush' ? [] : [command];
 }

@@ -26,6 +26,7 @@ import type { AnswerOfDefinition, RequestOfDefinition } from './definition.ts';
 import { access } from './internal/access.ts';
 import { effects, execute } from './internal/execute.ts';
 import { expire } from './internal/expire.ts';
+import { flush } from './internal/flush.ts';
 import { mark } from './internal/mark.ts';
 import { allocateMember, updateMember } from './internal/members.ts';
 import { evict, quotaBaseline } from './internal/quotas.ts';
@@ -126,6 +127,7 @@ export const systemWrites = [
   evict,
   refresh,
   setWallOffset,
+  flush,
 ] as const;
 
 type WriteDefinition = (typeof writes)[number];

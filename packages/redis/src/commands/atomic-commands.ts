@@ -7,7 +7,7 @@ import type { Keyspace } from '../execution/keyspace.ts';
 import { ok, type Reply, ReplyError, Status, VerbatimText } from '../protocol/reply.ts';
 import { keyOf } from '../values/ids.ts';
 import type { Call, KeyCommand } from './call.ts';
-import { checkFlush } from './databases.ts';
+import { checkFlush, flushCommand } from './databases.ts';
 import { MatchBudget } from './glob.ts';
 import { everything, prefixesFor } from './key-search.ts';
 import { publicationIn } from './messages.ts';
@@ -86,6 +86,7 @@ function flush(keyspace: Keyspace, call: Call): Reply {
   const ids = isAll ? keyspace.list({ name: 'all', prefixes: [''], matches: () => true }) : idsMatching(keyspace, call);
   audit(requester, command.name, isAll ? undefined : `db=${database}`);
   for (const id of ids) keyspace.delete(id, 'flush');
+  keyspace.noteFlush(flushCommand(requester, isAll ? 'all' : database));
   return ok;
 }
 

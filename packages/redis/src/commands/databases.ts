@@ -1,7 +1,7 @@
 /** Commands on all keys of a database. */
 
 import type { Requester } from '@holdfast/frontend';
-import { type ListItem, limits } from '@holdfast/protocol';
+import { type FlushCommand, isRequestError, type ListItem, limits } from '@holdfast/protocol';
 import { isOwnFault } from '../execution/problems.ts';
 import { readView, writeEffects } from '../execution/requests.ts';
 import { ok, type Reply, ReplyError } from '../protocol/reply.ts';
@@ -10,7 +10,7 @@ import type { Database, DatabaseCommand } from './definition.ts';
 import { syntaxError } from './expiry-options.ts';
 import { allKeys, everything, keysIn, pagesOf, prefixesFor } from './key-search.ts';
 import { failAfter } from './many-keys.ts';
-import { audit } from './permissions.ts';
+import { audit, requireDatabase } from './permissions.ts';
 import { scan } from './scan.ts';
 
 /** Other requests wait while one batch of a flush is applied. */
@@ -54,7 +54,9 @@ export function checkFlush(args: readonly Buffer[]): void {
 async function flushdb(database: Database, args: readonly Buffer[]): Promise<Reply> {
   const { requester, number } = database;
   checkFlush(args);
+  requireDatabase(requester, 'flushdb', number);
   audit(requester, 'flushdb', `db=${number}`);
+  await announce(requester, number);
   return flush(database, ({ id }) => keyOf(number, id) !== undefined);
 }
 
@@ -63,8 +65,24 @@ async function flushall(database: Database, args: readonly Buffer[]): Promise<Re
   if (requester.principal.scope !== undefined) return flushdb(database, args);
   checkFlush(args);
   audit(requester, 'flushall');
+  await announce(requester, 'all');
   // The pages of database 0 include the ids of all others.
   return flush({ ...database, number: 0 }, () => true);
+}
+
+/** The caller must be allowed to use the database. */
+export function flushCommand({ principal }: Requester, database: number | 'all'): FlushCommand {
+  return { type: 'flush', scope: principal.scope ?? (database === 'all' ? null : { prefix: '', db: database }) };
+}
+
+/** Comes before the listing, so that a restore cannot bring keys back between the two. */
+async function announce(requester: Requester, database: number | 'all'): Promise<void> {
+  try {
+    await requester.request(flushCommand(requester, database));
+  } catch (error) {
+    // Before state machine version 6, the cluster records no flushes.
+    if (!isRequestError(error) || !['NOT_SUPPORTED', 'UPGRADE_REQUIRED'].includes(error.code)) throw error;
+  }
 }
 
 async function flush(database: Database, isFlushed: (item: ListItem) => boolean): Promise<Reply> {

@@ -1,5 +1,5 @@
 import type { Requester } from '@holdfast/frontend';
-import type { ChangeCause, MemberChange, SessionMetadata, StateView } from '@holdfast/protocol';
+import type { ChangeCause, FlushCommand, MemberChange, SessionMetadata, StateView } from '@holdfast/protocol';
 import { collectionPageBytes, IdMap, limits, memberChangeBytes } from '@holdfast/protocol';
 import type { Publication } from '../messages/channels.ts';
 import { changedMembers } from '../protocol/limits.ts';
@@ -64,6 +64,8 @@ export class Keyspace {
   readonly environment: ExecutionEnvironment;
   /** Collects the keys that read-only commands name, while a unit is tracked. */
   readIds: IdMap<true> | undefined;
+  /** See `noteFlush`. */
+  flushes: FlushCommand[] | undefined;
   readonly #memory: MemoryUse;
   readonly #listings: Listings | undefined;
   readonly #keys = new IdMap<Key>();
@@ -225,6 +227,15 @@ export class Keyspace {
   /** For a key that a write names: see `LeaderView.recordsMisses`. */
   noteIfMissing(id: string): void {
     if (this.view.leader?.recordsMisses && !this.has(id)) this.#key(id).isMissed = true;
+  }
+
+  /** A flush also means the keys that a restore is about to bring back. */
+  noteFlush(flush: FlushCommand): void {
+    if (!this.view.leader?.recordsMisses) return;
+    const others = this.flushes?.filter(
+      ({ scope }) => scope?.db !== flush.scope?.db || scope?.prefix !== flush.scope?.prefix,
+    );
+    this.flushes = [...(others ?? []), flush];
   }
 
   /** Of a key that is there. What lies in the past ends it. */

@@ -113,7 +113,7 @@ function effectsOf(units: readonly Unit[], context: RunContext): Effects | Listi
     if (sizeBytes > limits.commandBytesMax) throw pastByteLimit();
     const overQuota = context.view.leader?.refuseQuota?.(operations);
     if (overQuota !== undefined) throw new RequestError(overQuota);
-    return { operations, causes, output };
+    return { operations, causes, output, flushes: keyspace.flushes };
   });
 }
 

@@ -1,4 +1,5 @@
 import {
+  answerTo,
   decodeCommandBody,
   encodeCommandBody,
   type Failure,
@@ -50,7 +51,8 @@ export class RestoreRequests {
     const propose = (commit: RestoreCommitCommand): void => {
       const leftMs = deadlineMs - nowMs();
       if (leftMs >= 0) proposals.submit(identity, operationCode, encodeCommandBody(commit), leftMs, target, number);
-      else throw new RequestError({ code: 'NOT_READY', problem: 'the collections of a restore are being checked' });
+      else
+        throw new RequestError({ code: 'NOT_READY', problem: 'the uploaded sessions of a restore are being checked' });
     };
     const refuse = (error: unknown): void => {
       // This may be the retry of a command that was applied.
@@ -73,16 +75,26 @@ export class RestoreRequests {
     }
   }
 
+  /** The node runs these steps itself, so that the commit of any client can succeed. */
+  async #finishRecheck(restoreId: string, deadlineMs: number): Promise<void> {
+    const { proposals, machine, nowMs } = this.#ports;
+    const body = encodeCommandBody({ type: 'restore-copy', restoreId });
+    while (machine().restores.needsRecheck && nowMs() < deadlineMs) {
+      const leftMs = deadlineMs - nowMs();
+      await answerTo((target) => proposals.submit(undefined, operationCodes['restore-copy'], body, leftMs, target, 0));
+    }
+  }
+
   /** Another node may have acknowledged the last chunk, so a linearizable read comes first. */
   async #checkCommit(command: RestoreCommitCommand, deadlineMs: number): Promise<RestoreCommitCommand> {
     const { reads, machine } = this.#ports;
-    await new Promise<void>((resolve, reject) => {
-      const target: ReplyTarget = {
-        reply: () => resolve(),
-        fail: (_number, failure) => reject(new RequestError(failure.code === 'TIMEOUT' ? noQuorum : failure)),
-      };
-      reads.submit({ query: { type: 'restore-status', restoreId: command.restoreId }, deadlineMs, target, number: 0 });
+    const { restoreId } = command;
+    await answerTo((target) =>
+      reads.submit({ query: { type: 'restore-status', restoreId }, deadlineMs, target, number: 0 }),
+    ).catch((error: unknown) => {
+      throw failureOf(error).code === 'TIMEOUT' ? new RequestError(noQuorum) : error;
     });
+    await this.#finishRecheck(restoreId, deadlineMs);
     const checked = machine();
     try {
       return await checked.restores.proposalCheck.checkCommit(command);

@@ -142,6 +142,7 @@ export class ExecutionRound {
     const pipelined = this.#pipelined;
     const firstPosition = this.#position;
     const replaced: BatchCommand[] = [];
+    const flushes: BatchCommand[] = [];
     let freeBytes = limits.entryBytesMax - (commands.length + 1) * COMMAND_OVERHEAD_BYTES;
     for (const { identity, body: request } of commands) {
       let body = deferral;
@@ -164,10 +165,16 @@ export class ExecutionRound {
         this.#longestMs = Math.max(this.#longestMs, nowMs - this.#executedAtMs);
         this.#executedAtMs = nowMs;
         this.#sizeBytes += encoded.length;
-        if (encoded.length <= freeBytes) {
+        const announced = this.#flushesOf(effects);
+        const sizeBytes = announced.reduce(
+          (sum, { body }) => sum + COMMAND_OVERHEAD_BYTES + body.length,
+          encoded.length,
+        );
+        if (sizeBytes <= freeBytes) {
+          flushes.push(...announced);
           this.#lastEffects = effects.operations;
           this.#position += 1;
-          freeBytes -= encoded.length;
+          freeBytes -= sizeBytes;
           body = encoded;
         }
       }
@@ -175,7 +182,17 @@ export class ExecutionRound {
     }
     this.#batches += 1;
     for (const count of this.#counts) count();
-    return encodeBatch(header, [...replaced, ...this.#countFirstReads(freeBytes)], this.#machine.version);
+    return encodeBatch(header, [...replaced, ...flushes, ...this.#countFirstReads(freeBytes)], this.#machine.version);
+  }
+
+  /** These commands go to the end of the batch, because its proposer matches replies to requests by position. */
+  #flushesOf({ flushes = [] }: Effects): BatchCommand[] {
+    if (this.#machine.version < sinceVersion.mergeRule) return [];
+    return flushes.map((flush) => ({
+      identity: undefined,
+      operationCode: operationCodes.flush,
+      body: encodeCommandBody(flush),
+    }));
   }
 
   /** Returns a command for the end of the batch, so that no eviction can come between a first read and its count. */

@@ -12,7 +12,7 @@ import {
 import type { LogIndex } from '@holdfast/raft';
 import { runEvict, runQuotaBaseline, runSetQuota } from '../quotas/quota-commands.ts';
 import { runBackupHold, runBackupRelease } from '../restore/hold-commands.ts';
-import { recordMisses, recordsMisses } from '../restore/missed-writes.ts';
+import { recordMisses } from '../restore/missed-writes.ts';
 import {
   runRestoreBegin,
   runRestoreChunk,
@@ -79,6 +79,8 @@ const runs: { readonly [T in Exclude<CommandType, 'mark'>]: Run<T> } = {
   // The leader replaces it before it reaches the log.
   execute: retryExecution,
   expire: runExpire,
+  // Only the record of missed deletions needs it.
+  flush: () => done('flush', {}),
   reclaim: runReclaim,
   access: runAccess,
   'allocate-member': ({ state }, command) => done('allocate-member', state.members.allocate(command)),
@@ -142,9 +144,9 @@ export class CommandRunner {
    */
   run(command: Command | Failure, index: LogIndex): Reply {
     if ('code' in command) return refused(command);
-    const { state, tombstones } = this.#context;
+    const { state } = this.#context;
     const reply = this.#runOrRefuse(command, index);
-    if (recordsMisses(state, tombstones)) recordMisses(this.#context, command, reply);
+    recordMisses(this.#context, command, reply);
     // One revision for all that a command changed, however many sessions that is.
     if (this.#changes.endCommand()) state.revision += 1;
     return reply;
@@ -171,10 +173,11 @@ export class CommandRunner {
 }
 
 /** The members decide, as they are registered in the log: who cannot run the new version must not meet it. */
-function runSetVersion({ state, versions }: Context, { version }: RequestOf<'set-version'>): Reply {
+function runSetVersion({ state, versions, marks }: Context, { version }: RequestOf<'set-version'>): Reply {
   if (version > state.version && version <= state.members.commonVersion) {
     if (version > versions.max) throw upgradeRequired('the cluster', version, versions);
     state.stepBack = stepBackOf(state, state.logTimeMs);
+    if (state.version < sinceVersion.mergeRule && version >= sinceVersion.mergeRule) marks.handOver();
     state.version = version;
   }
   return done('set-version', { version: state.version });

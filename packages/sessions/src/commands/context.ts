@@ -8,8 +8,10 @@ import type { QuotaCharge } from '../quotas/quota-charge.ts';
 import type { Contents } from '../records/contents.ts';
 import type { RecordStore } from '../records/record-store.ts';
 import { isLive } from '../records/session-record.ts';
+import type { MissedDeletions } from '../restore/missed-deletions.ts';
 import type { RestoreStaging } from '../restore/restore-staging.ts';
 import type { Tombstones } from '../restore/tombstones.ts';
+import type { Version5Marks } from '../restore/version-5-marks.ts';
 import type { Reply, SessionRecord } from '../types.ts';
 import type { MachineVersions } from '../versions.ts';
 import type { EntryTimes } from './entry-times.ts';
@@ -32,6 +34,8 @@ export interface Context {
   /** Only for restores and salvages. */
   readonly staging: RestoreStaging;
   readonly tombstones: Tombstones;
+  readonly misses: MissedDeletions;
+  readonly marks: Version5Marks;
   readonly contents: Contents;
   readonly times: EntryTimes;
   readonly hashBytes: (bytes: Uint8Array, seed: number) => number;

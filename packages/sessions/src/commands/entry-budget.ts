@@ -45,6 +45,7 @@ const accounts: { readonly [T in CommandType]: 'writes' | 'deletions' | 'exempt'
   'revoke-token': 'exempt',
   'set-quota': 'exempt',
   'quota-baseline': 'exempt',
+  flush: 'exempt',
   evict: 'exempt',
   expire: 'exempt',
   reclaim: 'exempt',

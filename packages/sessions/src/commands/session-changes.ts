@@ -10,6 +10,7 @@ import { LazyRecords } from '../records/lazy-records.ts';
 import type { RecordStore } from '../records/record-store.ts';
 import { isLive, logicalBytes, metadataOf } from '../records/session-record.ts';
 import type { Roster, UserRosters } from '../records/user-rosters.ts';
+import type { MissedDeletions } from '../restore/missed-deletions.ts';
 import type { Tombstones } from '../restore/tombstones.ts';
 import type { SessionRecord } from '../types.ts';
 import type { EntryTimes } from './entry-times.ts';
@@ -64,6 +65,7 @@ export interface AppliedChangesPorts {
   readonly events: EventLog;
   readonly recent: RecentChanges;
   readonly tombstones: Tombstones;
+  readonly misses: MissedDeletions;
   readonly times: EntryTimes;
   readonly pages: PageStore;
   readonly reclaimer: Reclaimer;
@@ -165,6 +167,7 @@ export class AppliedChanges implements SessionChanges {
     this.#hasChanged = true;
     state.counters.remove(before);
     state.quotas.count(before, -1);
+    this.#ports.misses.noteEnded(before);
     this.#ports.recent.noteRemoval(before);
     this.#ports.recent.journal?.push({ id: before.id, revision: state.revision + 1 });
     this.#ports.reclaimer.replaced(before, undefined);

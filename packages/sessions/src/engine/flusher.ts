@@ -6,7 +6,6 @@ import type { EventLog } from '../events/event-log.ts';
 import type { MachineState } from '../machine-state.ts';
 import type { Rest } from '../pacer.ts';
 import type { RestoreStaging } from '../restore/restore-staging.ts';
-import type { RestoreState } from '../restore/restore-state.ts';
 import type { CheckpointView, TableStore } from '../tables/table-store.ts';
 
 export interface FlusherPorts {
@@ -36,7 +35,7 @@ export class Flusher {
   constructor(ports: FlusherPorts) {
     this.#ports = ports;
     this.#flushedIndex = ports.state.appliedIndex;
-    this.#flushedProgress = progressOf(ports.state.restore);
+    this.#flushedProgress = progressOf(ports.state);
   }
 
   /** The applied index of the last checkpoint. */
@@ -106,7 +105,7 @@ export class Flusher {
     const { store, state, events, staging, clients } = this.#ports;
     if (this.#ports.isApplying()) throw new Error('a flush in the middle of an entry');
     const { appliedIndex } = state;
-    const progress = progressOf(state.restore);
+    const progress = progressOf(state);
     if (appliedIndex === this.#flushedIndex && progress === this.#flushedProgress && !store.hasChanges) return;
     if (!this.hasRoom(0)) throw noRoom();
     // All parts are frozen in this turn, so they belong to one applied index.
@@ -134,9 +133,9 @@ export class Flusher {
   }
 }
 
-/** A restore makes progress without log entries. */
-function progressOf(restore: RestoreState | null): string {
-  return restore === null ? '' : `${restore.phase} ${restore.moved}`;
+/** A restore makes progress without log entries, and a salvage records its doubts without them. */
+function progressOf({ restore, misses }: MachineState): string {
+  return [restore?.phase, restore?.moved, misses.salvageRevision, misses.doubtedRevision, misses.doubtedIndex].join();
 }
 
 function noRoom(): RequestError {

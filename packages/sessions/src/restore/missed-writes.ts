@@ -1,42 +1,56 @@
 /**
- * After a salvage and during a restore, sessions are missing that a backup is about to bring back. A write that finds one of
- * them missing may be a logout, so it leaves a tombstone, and so does a deletion by user.
+ * Finds the deletions in a command that a missing session escapes. A write that finds a session missing counts as one,
+ * because it may be a logout, and its caller was told that the session is gone.
  */
-import { type Command, filtersOfScope, sinceVersion } from '@holdfast/protocol';
-import type { Context } from '../commands/context.ts';
+import type { Command, Scope, TxnAnswer } from '@holdfast/protocol';
+import { type Context, peekLive } from '../commands/context.ts';
+import { isRoutine, namedIds, unwrapped } from '../commands/named-ids.ts';
 import { hashId } from '../hash.ts';
-import type { MachineState } from '../machine-state.ts';
-import { isRoutine, namedIds, unwrapped } from '../salvage/logged-writes.ts';
 import type { Reply } from '../types.ts';
-import type { Revocation, Tombstones } from './tombstones.ts';
+import { StagedGeneration } from './staged-generation.ts';
+import { narrowedAtVersion5, type Revocation } from './version-5-marks.ts';
 
-export function recordsMisses({ version, restore, logTimeMs }: MachineState, tombstones: Tombstones): boolean {
-  // A commit takes effect only at the end of its entry.
-  const isRestoring = restore?.phase === 'staging' || restore?.phase === 'committed';
-  return version >= sinceVersion.missedWrites && (isRestoring || tombstones.isSalvageRecent(logTimeMs));
-}
-
-/** Call after the command has run. */
+/** Call after every command. */
 export function recordMisses(context: Context, logged: Command, reply: Reply): void {
+  const { misses, marks } = context;
+  if (!misses.isRecording && !marks.isRecording) return;
   if (!reply.ok && reply.failure.code !== 'NOT_FOUND' && reply.failure.code !== 'CONFLICT') return;
-  const { state, changes, tombstones, contents, times } = context;
   const isScoped = 'operationCode' in logged;
   const command = isScoped ? unwrapped(logged.operationCode, logged.body) : logged;
   if (command === undefined || isRoutine(command)) return;
-  const scopePrefixes = isScoped ? filtersOfScope(logged).map(({ prefix = '' }) => prefix) : [''];
-  const revocations = (reply.ok ? revocationsBy(command) : []).flatMap(({ user, prefix }) =>
-    scopePrefixes.flatMap((other) => {
-      if (other.startsWith(prefix)) return { user, prefix: other };
-      return prefix.startsWith(other) ? { user, prefix } : [];
-    }),
-  );
+  const scope = isScoped ? { prefix: logged.prefix, db: logged.db } : null;
+  (misses.isRecording ? record : recordAtVersion5)(context, command, scope, reply);
+}
+
+function record(context: Context, command: Command, scope: Scope | null, reply: Reply): void {
+  const { state, misses, tombstones, work } = context;
+  if (reply.ok && 'outcome' in reply.answer && reply.answer.outcome === 'retry') return;
+  const staged = StagedGeneration.of(context);
+  for (const id of namedIds(command)) {
+    const hasLeftTombstone =
+      tombstones.get({ id, idHash: hashId(id) }, state.logTimeMs)?.revision === state.revision + 1;
+    if (hasLeftTombstone || peekLive(context, id) !== undefined) continue;
+    misses.addId(id);
+    staged?.recheck(id);
+  }
+  if (!reply.ok) return;
+  if (command.type === 'flush' && misses.addMany(null, { scope: command.scope, prefix: '' })) staged?.recheckAll();
+  const branch = command.type === 'txn' && ((reply.answer as TxnAnswer).succeeded ? command.thenDo : command.elseDo);
+  for (const { user, prefix } of (branch || [command]).flatMap(revocationsBy)) {
+    if (misses.addMany(user, { scope, prefix })) staged?.recheckUser(user, work);
+  }
+}
+
+function recordAtVersion5(context: Context, command: Command, scope: Scope | null, reply: Reply): void {
+  const { state, changes, marks, contents } = context;
+  const revocations = (reply.ok ? revocationsBy(command) : []).flatMap((each) => narrowedAtVersion5(each, scope));
   // Set while a restore is being staged, which may hold these sessions already.
   const { changedIds } = state.counters;
   const staged = (changedIds === undefined ? [] : revocations).flatMap(({ user, prefix }) =>
     contents.staged.rosters.get(user).ids.filter((id) => id.startsWith(prefix)),
   );
   const ids = [...namedIds(command), ...staged].filter((id) => changes.peek(id, hashId(id)) === undefined);
-  tombstones.missed(ids, revocations, state.revision + 1, times.timeMs);
+  marks.add(ids, revocations);
   for (const id of ids) changedIds?.add(id);
 }
 

@@ -51,6 +51,7 @@ export function runRestoreBegin(context: Context, command: RestoreBeginCommand):
   const deletedAfter =
     isNonBlocking || version >= sinceVersion.missedWrites ? Math.min(givenAfter ?? revision, revision) : givenAfter;
   if (version >= sinceVersion.mergeRule && open(state, id)?.chunks === 0 && restore?.mode === mode) {
+    // The client has replayed its backup, and now knows the exact restore point.
     restore.deletedAfter = Math.min(restore.deletedAfter ?? revision, deletedAfter ?? revision);
     restore.timeMs = times.timeMs;
     return done('restore-begin', { nextChunk: 0 });
@@ -60,8 +61,10 @@ export function runRestoreBegin(context: Context, command: RestoreBeginCommand):
       const problem = 'another restore is under way; an interrupted one gives way after a minute';
       return refused({ code: 'OVERLOADED', problem });
     }
-    drop(context);
   }
+  // Before the drop, so that the recording of an interrupted restore goes on without a gap.
+  if (version >= sinceVersion.mergeRule) context.misses.beginRestore(command.deletedAfter === null);
+  if (restore?.phase === 'staging') drop(context);
   const collections = version < sinceVersion.stagedRestores ? null : { firstId: state.collections.nextId, checksum: 0 };
   if (collections !== null) state.collections.nextId += collectionIdsPerRestore;
   const counts = { chunks: 0, moved: 0, restored: 0, skipped: 0, skippedDeleted: 0, revision: 0 };
@@ -80,8 +83,7 @@ function beginGeneration({ counters, revision }: MachineState, restore: RestoreS
 
 export function runRestoreCopy(context: Context, command: RestoreCopyCommand): Reply {
   const { state, times } = context;
-  const restore = open(state, command.restoreId);
-  if (restore === undefined) return refused(gone);
+  const restore = usable(state, command.restoreId);
   if (restore.generation === null) {
     if (restore.chunks > 0 || restore.collections === null) return refused(lateCopy);
     beginGeneration(state, restore);
@@ -89,8 +91,9 @@ export function runRestoreCopy(context: Context, command: RestoreCopyCommand): R
   }
   if (restore.copy?.isDone === false)
     restore.copy = StagedGeneration.of(context)?.copyAfter(restore.copy.lastKey, context.work);
+  else StagedGeneration.of(context)?.recheckMore(context.work);
   restore.timeMs = times.timeMs;
-  return done('restore-copy', { isDone: restore.copy?.isDone ?? true });
+  return done('restore-copy', { isDone: restore.copy?.isDone !== false && state.misses.recheckFrom === null });
 }
 
 /** Each restore reserves collection IDs and revisions, which must stay safe integers. */
@@ -105,8 +108,7 @@ export function refuseIfExhausted({ collections, revision }: MachineState): Fail
 
 export function runRestoreChunk(context: Context, command: RestoreChunkCommand): Reply {
   const { state, staging, times, hashBytes } = context;
-  const restore = open(state, command.restoreId);
-  if (restore === undefined) return refused(gone);
+  const restore = usable(state, command.restoreId);
   if (command.number > restore.chunks) return refused(outOfOrder(command.number, restore.chunks));
   if (command.number === restore.chunks) {
     const { collections } = restore;
@@ -124,20 +126,22 @@ export function runRestoreChunk(context: Context, command: RestoreChunkCommand):
   return done('restore-chunk', { nextChunk: restore.chunks });
 }
 
-export function runRestoreCommit({ state, times }: Context, command: RestoreCommitCommand): Reply {
+export function runRestoreCommit(context: Context, command: RestoreCommitCommand): Reply {
+  const { state, times } = context;
   const restore = committable(state, command);
   const { firstCollectionId } = command;
   if (firstCollectionId !== undefined && firstCollectionId !== restore.collections?.firstId) return refused(gone);
   if (restore.collections?.checksum) throw invalidChunk('pages of collections are missing or unreferenced');
-  restore.phase = 'committed';
   restore.timeMs = times.timeMs;
+  StagedGeneration.of(context)?.recheckMore(context.work);
+  if (state.misses.recheckFrom !== null) return refused(rechecking);
+  restore.phase = 'committed';
   return done('restore-commit', { chunks: restore.chunks });
 }
 
 /** @throws {RequestError} VALIDATION unless this restore is open and has exactly these chunks */
 export function committable(state: MachineState, { restoreId, chunks }: RestoreCommitCommand): RestoreState {
-  const restore = open(state, restoreId);
-  if (restore === undefined) throw new RequestError(gone);
+  const restore = usable(state, restoreId);
   if (chunks !== restore.chunks) throw new RequestError(outOfOrder(chunks, restore.chunks));
   if (restore.copy?.isDone === false) throw new RequestError(unfinishedCopy);
   return restore;
@@ -152,6 +156,7 @@ export function runRestoreDrop(context: Context, command: RestoreDropCommand): R
 /** Drops a restore that is abandoned, or whose reserved revision the entry could reach, as after a quorum recovery. */
 export function beforeEntry(context: Context, commandCount: number): void {
   const { restore, revision, counters, logTimeMs } = context.state;
+  context.misses.discardIfIdle();
   if (restore?.phase !== 'staging') return;
   const isOvertaken = restore.generation !== null && revision + commandCount >= restore.revision;
   if (isOvertaken || abandonedMs.isReachedBy(logTimeMs - restore.timeMs)) drop(context);
@@ -170,6 +175,11 @@ export function afterEntry(context: Context, events: EventLog, revisionMax: numb
   generation?.follow(counters.changedIds ?? []);
   counters.changedIds = undefined;
   if (restore?.phase !== 'committed') return;
+  if (state.misses.hasOverflowed || state.misses.recheckFrom !== null) {
+    // A deletion has followed the commit in its entry. The client finds the restore staging, and commits again.
+    restore.phase = 'staging';
+    return;
+  }
   const revision = generation === undefined ? state.revision + 1 : restore.revision;
   if (revision <= state.revision) throw new Error('a restore must advance the revision');
   if (revision > revisionMax) {
@@ -184,18 +194,30 @@ export function afterEntry(context: Context, events: EventLog, revisionMax: numb
   state.quotas.recount(state.appliedIndex + 1);
   if (restore.mode === 'replace') recent.noteRemovalOfAll(revision);
   generation?.promote();
-  if (generation !== undefined) restore.phase = 'done';
-  else restore.phase = restore.mode === 'replace' ? 'clearing' : 'moving';
+  if (generation === undefined) restore.phase = restore.mode === 'replace' ? 'clearing' : 'moving';
+  else {
+    restore.phase = 'done';
+    context.misses.discard(restore.deletedAfter);
+  }
 }
 
 function open({ restore }: MachineState, id: string): RestoreState | undefined {
   return restore?.id === id && restore.phase === 'staging' ? restore : undefined;
 }
 
+/** @throws {RequestError} VALIDATION unless this restore is open and can still be committed */
+function usable(state: MachineState, id: string): RestoreState {
+  const restore = open(state, id);
+  if (restore === undefined) throw new RequestError(gone);
+  if (state.misses.hasOverflowed) throw new RequestError(overflowed);
+  return restore;
+}
+
 function drop({ state, staging, contents }: Context): void {
   if (state.restore?.generation) contents.clearStaged();
   else staging.clear(state.restore?.chunks ?? 0);
   state.restore = null;
+  state.misses.recheckFrom = null;
 }
 
 const gone = {
@@ -204,6 +226,12 @@ const gone = {
   hint: 'begin the restore again; nothing of it was applied',
 } as const;
 
+const overflowed: Failure = {
+  code: 'VALIDATION',
+  problem: 'so many sessions were deleted or found missing during this restore that the cluster cannot record them all',
+  hint: 'nothing was restored; reduce that traffic and restore with --include-uncertain, which may undo those deletions',
+};
+const rechecking: Failure = { code: 'NOT_READY', problem: 'deletions are being applied to the uploaded sessions' };
 const lateCopy: Failure = { ...gone, problem: 'the existing sessions must be copied before the first chunk' };
 const unfinishedCopy: Failure = { ...gone, problem: 'not all existing sessions have been copied' };
 

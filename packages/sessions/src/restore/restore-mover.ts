@@ -2,10 +2,11 @@ import { Threshold } from '@holdfast/base';
 import { isRequestError } from '@holdfast/protocol';
 import type { Engine } from '@holdfast/storage';
 import { ShardCounters } from '../records/shard-counters.ts';
+import type { RestorePorts } from './merge-rule.ts';
 import { decodeRestoreChunk } from './restore-chunk.ts';
 import type { RestoreStaging } from './restore-staging.ts';
 import { isMoving, type RestoreState } from './restore-state.ts';
-import { type RestorePorts, RestoreTarget } from './restore-target.ts';
+import { RestoreTarget } from './restore-target.ts';
 
 /** A restore may be larger than memory. */
 const flushBytes = new Threshold('sessions.restoreFlushBytes', 64 * 1_048_576, [256, 8_192]);
@@ -38,6 +39,7 @@ export async function finishRestore(ports: RestoreMoverPorts, isStopped: () => b
     if (restore.moved === restore.chunks) {
       staging.clear(restore.chunks);
       restore.phase = 'done';
+      ports.misses.discard(restore.deletedAfter);
       return;
     }
     moveChunk(ports, restore);
@@ -58,9 +60,9 @@ async function tryFlush(ports: RestoreMoverPorts): Promise<boolean> {
 }
 
 function moveChunk(ports: RestoreMoverPorts, restore: RestoreState): void {
-  const { engine, state, contents, staging, tombstones, hashBytes } = ports;
+  const { engine, state, contents, staging, tombstones, misses, hashBytes } = ports;
   const { records, rosters } = contents.live;
-  for (const part of [records, rosters, tombstones]) part.tidy();
+  for (const part of [records, rosters, tombstones, misses]) part.tidy();
   const chunk = staging.get(restore.moved);
   if (chunk === undefined) throw engine.reportDamage(`chunk ${restore.moved} of a restore is missing`);
   const target = new RestoreTarget(ports, restore, restore.timeMs);

@@ -49,6 +49,11 @@ export interface RestoreState {
   hasNoCollections?: boolean;
 }
 
+/** Whether a restore is registered and has not taken effect. A commit takes effect only at the end of its entry. */
+export function isOpen(restore: RestoreState | null): boolean {
+  return restore?.phase === 'staging' || restore?.phase === 'committed';
+}
+
 /** Whether `RestoreStaging` holds the restore's chunks. */
 export function isStaged(restore: RestoreState | null): restore is RestoreState {
   return restore !== null && restore.phase !== 'done' && restore.generation === null;

@@ -1,34 +1,20 @@
-import { sinceVersion } from '@holdfast/protocol';
 import { isHiddenId } from '../bytes.ts';
 import { HiddenRecords } from '../collections/hidden-records.ts';
 import { Reclaimer } from '../collections/reclaimer.ts';
 import { renumbered } from '../collections/record-ids.ts';
-import type { Context } from '../commands/context.ts';
 import { allChanged } from '../commands/field-revisions.ts';
 import { LazyRecords } from '../records/lazy-records.ts';
-import type { RecordStore } from '../records/record-store.ts';
-import { isLive, type WritableRecord } from '../records/session-record.ts';
+import type { WritableRecord } from '../records/session-record.ts';
 import type { UserRosters } from '../records/user-rosters.ts';
 import type { SessionRecord } from '../types.ts';
+import { MergeRule, type RestorePorts, type Verdict } from './merge-rule.ts';
 import type { GenerationCounters, RestoreState } from './restore-state.ts';
-import type { Tombstone } from './tombstones.ts';
 
-export type RestorePorts = Pick<Context, 'state' | 'contents' | 'tombstones' | 'hashBytes'>;
-
-interface RestoreTargetPorts extends Pick<RestorePorts, 'tombstones' | 'hashBytes'> {
+interface RestoreTargetPorts extends Pick<RestorePorts, 'hashBytes'> {
   readonly restore: RestoreState;
   readonly totals: GenerationCounters;
-  /** The records that clients use meanwhile. A blocking restore has no others. */
-  readonly live: RecordStore;
   readonly rosters: UserRosters;
-  readonly version: number;
-  readonly timeMs: number;
 }
-
-/** A session of the backup; without `createdAt`, the one that was already added. */
-type BackedUp = Pick<SessionRecord, 'id' | 'idHash'> & { readonly createdAt?: number };
-/** `skipped` means that the session has expired or already exists. */
-type Verdict = 'restored' | 'skipped' | 'deleted';
 
 /** The live or staged generation that receives a backup's records. Changes cause no events or tombstones. */
 export class RestoreTarget {
@@ -36,14 +22,15 @@ export class RestoreTarget {
   /** One chunk can name thousands of existing sessions, whose data must stay on disk. */
   readonly records: LazyRecords;
   readonly reclaimer: Reclaimer;
+  readonly rule: MergeRule;
 
   /** @param staged the counters of the staged generation, if that is the target */
   constructor(ports: RestorePorts, restore: RestoreState, timeMs: number, staged?: GenerationCounters) {
-    const { state, contents, tombstones, hashBytes } = ports;
+    const { state, contents, hashBytes } = ports;
     const { records, rosters } = staged === undefined ? contents.live : contents.staged;
     const totals = staged ?? state;
-    const live = contents.live.records;
-    this.#ports = { restore, totals, live, rosters, tombstones, hashBytes, version: state.version, timeMs };
+    this.#ports = { restore, totals, rosters, hashBytes };
+    this.rule = new MergeRule(ports, restore, timeMs);
     this.records = new LazyRecords(records);
     this.reclaimer = new Reclaimer(new HiddenRecords(totals, records, hashBytes));
   }
@@ -60,7 +47,7 @@ export class RestoreTarget {
       return;
     }
     const before = this.records.get(record.id, record.idHash);
-    const verdict = this.#judge(record, before);
+    const verdict = this.rule.judge(record, before);
     if (verdict !== 'restored') {
       this.skip(record, verdict);
       return;
@@ -96,48 +83,9 @@ export class RestoreTarget {
     this.records.write(before, after);
   }
 
-  staysDeleted(session: BackedUp): boolean {
-    const { restore, tombstones, timeMs } = this.#ports;
-    return restore.deletedAfter !== null && this.#applies(tombstones.get(session, timeMs), session);
-  }
-
-  #isRevoked(session: SessionRecord): boolean {
-    const { live, tombstones, timeMs, version } = this.#ports;
-    const { id, idHash, user } = session;
-    if (version < sinceVersion.missedWrites || user === null) return false;
-    return tombstones.revocationsOf(id, user, timeMs).some((tombstone) => {
-      // A session that was there at the time, and still is, was not among those that it deleted.
-      const current = new LazyRecords(live).get(id, idHash);
-      const hasSurvived = current?.user === user && current.createdRevision < tombstone.revision;
-      return !hasSurvived && this.#applies(tombstone, session);
-    });
-  }
-
-  #applies(tombstone: Tombstone | undefined, session: BackedUp): boolean {
-    const { deletedAfter } = this.#ports.restore;
-    if (tombstone === undefined || deletedAfter === null || tombstone.revision <= deletedAfter) return false;
-    if (!this.#comparesTimes()) return true;
-    return tombstone.deletedAt > (session.createdAt ?? this.records.get(session.id, session.idHash)?.createdAt ?? 0);
-  }
-
-  /** The backup has no revision of this cluster. An earlier deletion concerns another session with the same ID. */
-  #comparesTimes(): boolean {
-    return this.#ports.version >= sinceVersion.deletionTime && this.#ports.restore.deletedAfter === 0;
-  }
-
-  #judge(record: SessionRecord, before: SessionRecord | undefined): Verdict {
-    const { restore, tombstones, version, timeMs } = this.#ports;
-    if (!isLive(record, timeMs)) return 'skipped';
-    if (this.staysDeleted(record)) return 'deleted';
-    if ((before === undefined || !isLive(before, timeMs)) && this.#isRevoked(record)) return 'deleted';
-    if (before === undefined) return 'restored';
-    if (restore.mode === 'merge' && isLive(before, timeMs)) return 'skipped';
-    // It expired early and has not been swept yet.
-    const hasEnded = restore.deletedAfter !== null && before.revision > restore.deletedAfter;
-    const isKnown = !this.#comparesTimes() || tombstones.get(record, timeMs) !== undefined;
-    if (hasEnded && isKnown && version >= sinceVersion.latestExpiry) return 'deleted';
-    // A copy of a live session belongs to the live generation, which frees its pages.
-    return restore.generation === null ? 'restored' : 'skipped';
+  /** Whether the session with this ID, if it was added, has a tombstone that counts. */
+  staysDeleted(session: Pick<SessionRecord, 'id' | 'idHash'>): boolean {
+    return this.rule.hasTombstone(session, () => this.records.get(session.id, session.idHash)?.createdAt ?? 0);
   }
 
   /** Only queues a job. Jobs run after the restore, when all pages are present. */

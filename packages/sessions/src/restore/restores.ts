@@ -4,12 +4,27 @@ import {
   RequestError,
   type RestoreOutcome,
   recoveryRevisionGap,
+  sinceVersion,
 } from '@holdfast/protocol';
-import { recordsMisses } from './missed-writes.ts';
+import type { Context } from '../commands/context.ts';
+import { hashId } from '../hash.ts';
+import type { MachineState } from '../machine-state.ts';
+import type { TableStore } from '../tables/table-store.ts';
+import { MissedDeletions } from './missed-deletions.ts';
 import { ProposalCheck } from './proposal-check.ts';
 import { finishRestore, type RestoreMoverPorts } from './restore-mover.ts';
 import { isMoving } from './restore-state.ts';
-import { markIds } from './tombstones.ts';
+import { Tombstones } from './tombstones.ts';
+import { Version5Marks } from './version-5-marks.ts';
+
+/** Everything that tells a restore which sessions were deleted. */
+export function deletionRecords(
+  store: TableStore,
+  state: MachineState,
+): Pick<Context, 'tombstones' | 'misses' | 'marks'> {
+  const tombstones = new Tombstones(store.tables.tombstones);
+  return { tombstones, misses: new MissedDeletions(store, state), marks: new Version5Marks(tombstones, state) };
+}
 
 /** Restores as those around the machine see them. */
 export class Restores {
@@ -54,33 +69,35 @@ export class Restores {
    */
   withhold(ids: readonly string[], doubtful: 'all' | number): void {
     const { revision, logTimeMs, version } = this.#ports.state;
-    const keep = (id: string, at: number) => this.#ports.tombstones.keep(id, at, logTimeMs, version);
-    for (const id of ids) keep(id, revision + recoveryRevisionGap);
-    if (doubtful === 'all') keep(markIds.doubtedRevision, revision + recoveryRevisionGap);
-    else if (doubtful > this.#revisionOfMark(markIds.doubtedIndex)) keep(markIds.doubtedIndex, doubtful);
+    const { tombstones } = this.#ports;
+    const tombstone = tombstones.lasting(revision + recoveryRevisionGap, logTimeMs);
+    for (const id of ids) tombstones.set({ id, idHash: hashId(id) }, tombstone, version);
+    this.#record.doubt(doubtful);
   }
 
   /** For a salvage, before its recovery: starts the recording of writes that find no session. */
   noteDroppedSessions(): void {
-    this.withhold([markIds.salvage], 0);
+    this.#record.beginSalvage();
   }
 
   /** Whether a write that finds no session must reach the log all the same. */
   get recordsMisses(): boolean {
-    return recordsMisses(this.#ports.state, this.#ports.tombstones);
+    return this.#record.isRecording;
   }
 
-  /** Whether a salvage has lost the evidence of what was changed or deleted after a backup of this cluster. */
-  isInDoubt({ revision, index }: BackupPosition): boolean {
-    return (
-      revision < this.#ports.tombstones.unrecordedBelow(this.#ports.state.logTimeMs) ||
-      revision < this.#revisionOfMark(markIds.doubtedRevision) ||
-      index < this.#revisionOfMark(markIds.doubtedIndex)
-    );
+  /** Whether the open restore needs more steps of `restore-copy` before its commit. */
+  get needsRecheck(): boolean {
+    return this.#ports.state.misses.recheckFrom !== null;
   }
 
-  #revisionOfMark(id: string): number {
-    return this.#ports.tombstones.mark(id, this.#ports.state.logTimeMs)?.revision ?? 0;
+  /** Whether the cluster has lost the evidence of what was changed or deleted after a backup of its own. */
+  isInDoubt(backup: BackupPosition): boolean {
+    return this.#record.isInDoubt(backup);
+  }
+
+  get #record(): MissedDeletions | Version5Marks {
+    const { state, misses, marks } = this.#ports;
+    return state.version >= sinceVersion.mergeRule ? misses : marks;
   }
 
   /** What became of a restore, by the id its client gave it. */

@@ -1,18 +1,21 @@
 import { Threshold } from '@holdfast/base';
-import { sinceVersion } from '@holdfast/protocol';
+import { noKey } from '../blocks/row.ts';
 import { isHiddenId, textOf } from '../bytes.ts';
 import { collectionIdOf, isPageId, jobId } from '../collections/record-ids.ts';
 import { entryWorkBytes } from '../commands/entry-budget.ts';
 import { lookupBytes, type WorkMeter } from '../commands/work-meter.ts';
 import { hashId } from '../hash.ts';
-import { groupLength } from '../records/record-store.ts';
+import { groupLength, type RecordStore } from '../records/record-store.ts';
 import { plain } from '../records/session-record.ts';
 import type { SessionRecord } from '../types.ts';
+import type { RestorePorts } from './merge-rule.ts';
 import type { GenerationCounters, RestoreState } from './restore-state.ts';
-import { type RestorePorts, RestoreTarget } from './restore-target.ts';
+import { RestoreTarget } from './restore-target.ts';
+
+type ScanPosition = NonNullable<RestoreState['copy']>;
 
 const noData = new Uint8Array(0);
-/** The work of one step of a copy, which takes about as long as a chunk. */
+/** The work of one step of a scan, which takes about as long as a chunk. */
 const copyStepBytes = new Threshold('sessions.restoreCopyBytes', 1_048_576, [1, 4_096]);
 
 /**
@@ -56,7 +59,7 @@ export class StagedGeneration {
 
   /** Carries over the live changes that outlast the commit: all of them in a merge, and otherwise only deletions. */
   follow(changedIds: Iterable<string>): void {
-    const { state, tombstones } = this.#ports;
+    const { marks } = this.#ports;
     const { live } = this.#ports.contents;
     for (const id of changedIds) {
       const idHash = hashId(id);
@@ -65,31 +68,44 @@ export class StagedGeneration {
       } else if (!isHiddenId(id) || (isPageId(id) && this.#isKept({ id, data: noData }))) {
         const current = live.records.get(id, idHash);
         // Even if it has expired or was evicted, a later chunk must not bring back what it replaced.
-        if (current === undefined && state.version >= sinceVersion.missedWrites && !isHiddenId(id))
-          tombstones.missed([id], [], state.revision + 1, state.logTimeMs);
+        if (current === undefined && marks.isRecording && !isHiddenId(id)) marks.add([id], []);
         this.#supersede(id, idHash, current);
       }
     }
   }
 
   /** Copies the next live records. `follow` keeps them up to date, and adds those that are created behind this position. */
-  copyAfter(lastKey: Uint8Array, work: WorkMeter): RestoreState['copy'] {
-    const { records } = this.#ports.contents.live;
-    const view = records.table.openView();
-    const fromBytes = work.bytes;
-    try {
-      for (const key of view.keysAfter(lastKey)) {
-        const id = textOf(key);
-        this.follow([id]);
-        work.charge(lookupBytes + (records.get(id, hashId(id))?.sizeBytes ?? 0));
-        const spentBytes = work.bytes - fromBytes;
-        if (copyStepBytes.isReachedBy(spentBytes) || entryWorkBytes.isReachedBy(spentBytes))
-          return { lastKey: key, isDone: false };
-      }
-    } finally {
-      view.close();
-    }
-    return { lastKey, isDone: true };
+  copyAfter(lastKey: Uint8Array, work: WorkMeter): ScanPosition {
+    return scanStep(this.#ports.contents.live.records, lastKey, work, (id) => this.follow([id]));
+  }
+
+  /** Takes a session of the backup out again if it was deleted while it was missing. */
+  recheck(id: string): void {
+    const staged = this.#target.records.get(id, hashId(id));
+    if (staged?.revision !== this.#restore.revision || isHiddenId(id)) return;
+    if (this.#target.rule.entombIfMissed(staged)) this.#supersede(id, staged.idHash, undefined);
+  }
+
+  /** The index of a user lists only so many sessions. Finding the others takes a scan. */
+  recheckUser(user: string, work: WorkMeter): void {
+    const { ids, untracked } = this.#ports.contents.staged.rosters.get(user);
+    work.charge(lookupBytes * ids.length);
+    for (const id of ids) this.recheck(id);
+    if (untracked > 0) this.recheckAll();
+  }
+
+  /** Begins a scan of all staged sessions, which `recheckMore` must finish before the commit. */
+  recheckAll(): void {
+    if (this.#restore.restored > 0) this.#ports.state.misses.recheckFrom = noKey;
+  }
+
+  recheckMore(work: WorkMeter): void {
+    const { state, contents } = this.#ports;
+    if (state.misses.recheckFrom === null) return;
+    const ids: string[] = [];
+    const { lastKey, isDone } = scanStep(contents.staged.records, state.misses.recheckFrom, work, (id) => ids.push(id));
+    for (const id of ids) this.recheck(id);
+    state.misses.recheckFrom = isDone ? null : lastKey;
   }
 
   /** Makes this the live generation. */
@@ -126,4 +142,28 @@ export class StagedGeneration {
   #isKept(record: Pick<SessionRecord, 'id' | 'data'>): boolean {
     return this.#restore.copy !== undefined || collectionIdOf(record) >= (this.#restore.collections?.firstId ?? 0);
   }
+}
+
+/** Visits the IDs after `lastKey` until the work of one step is done. */
+function scanStep(
+  records: RecordStore,
+  lastKey: Uint8Array,
+  work: WorkMeter,
+  visit: (id: string) => void,
+): ScanPosition {
+  const view = records.table.openView();
+  const fromBytes = work.bytes;
+  try {
+    for (const key of view.keysAfter(lastKey)) {
+      const id = textOf(key);
+      visit(id);
+      work.charge(lookupBytes + (records.get(id, hashId(id))?.sizeBytes ?? 0));
+      const spentBytes = work.bytes - fromBytes;
+      if (copyStepBytes.isReachedBy(spentBytes) || entryWorkBytes.isReachedBy(spentBytes))
+        return { lastKey: key, isDone: false };
+    }
+  } finally {
+    view.close();
+  }
+  return { lastKey, isDone: true };
 }

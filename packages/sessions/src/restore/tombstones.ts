@@ -1,7 +1,6 @@
 import { Threshold } from '@holdfast/base';
 import { sinceVersion } from '@holdfast/protocol';
 import { utf8OfId, viewOf } from '../bytes.ts';
-import { hashId } from '../hash.ts';
 import { isLive } from '../records/session-record.ts';
 import type { Table } from '../tables/table.ts';
 import type { TableFormat } from '../tables/table-parts.ts';
@@ -17,12 +16,6 @@ export interface Tombstone {
   readonly deletedAt: number;
 }
 
-/** The deletion of a user's sessions whose IDs have a prefix. */
-export interface Revocation {
-  readonly user: string;
-  readonly prefix: string;
-}
-
 /** How long the deletion of a session that never expires, or may not in some backup, is remembered. */
 export const tombstoneRetention = new Threshold('sessions.tombstoneKeptMs', 7 * 86_400_000, [1_000, 8_000]);
 export const tombstoneKeptMs = tombstoneRetention.defaultValue;
@@ -32,21 +25,8 @@ const salvageRetentionMs = 3_650 * 86_400_000;
  * followed the creation of the session. Before version 4, this value has the effect of null.
  */
 export const revisionOfOtherCluster = Number.MAX_SAFE_INTEGER;
-/** Snapshots take no hidden IDs for tombstones. */
-const markPrefix = '\0holdfast:';
-/** Tombstones that are about a salvage, or a user, instead of a session. */
-export const markIds = {
-  /** A backup is in doubt if its revision or index is below the `revision` of these. */
-  doubtedRevision: `${markPrefix}doubt:revision`,
-  doubtedIndex: `${markPrefix}doubt:index`,
-  /** Backups below its `revision` may hold dropped sessions. Its `deletedAt` is infinite until the first write. */
-  salvage: `${markPrefix}salvage`,
-  /** Exists if any of the next does. */
-  ofUser: (user: string) => `${markPrefix}user:${user}`,
-  ofRevocation: (user: string, prefix: string) => `${markPrefix}revoked:${user.length}:${user}${prefix}`,
-};
-/** A longer prefix of a revocation is cut, which revokes more. */
-const prefixCharactersMax = 256;
+/** From version 5, IDs with this prefix belong to `Version5Marks`, and their sessions leave no tombstones. */
+export const reservedPrefix = '\0holdfast:';
 /** Expiries are rounded up to this, so that the jitter of a recomputed TTL rarely counts as shortening. */
 const resolutionMs = 1_000;
 /** f64 revision, f64 until. From version 4, an f64 deletion time follows. */
@@ -66,8 +46,6 @@ export const tombstoneFormat: TableFormat = {
 /** Remembers deleted sessions, so that a restore does not bring them back. */
 export class Tombstones {
   readonly #table: Table;
-  /** Every command asks for it. Null if there is none, and undefined if that is not known. */
-  #salvage: Tombstone | null | undefined;
 
   constructor(table: Table) {
     this.#table = table;
@@ -89,7 +67,7 @@ export class Tombstones {
     if (untilMs <= restorableUntil(after, timeMs) || isPartOfCreation(before, timeMs, version)) return;
     const earlier = this.get(before, timeMs);
     if (untilMs <= (earlier?.untilMs ?? 0)) return;
-    this.#set(before, { revision: earlier?.revision ?? 0, untilMs, deletedAt: earlier?.deletedAt ?? 0 }, version);
+    this.set(before, { revision: earlier?.revision ?? 0, untilMs, deletedAt: earlier?.deletedAt ?? 0 }, version);
   }
 
   /** Records a deletion, or an expiry that came earlier than a backup may say. */
@@ -98,7 +76,7 @@ export class Tombstones {
     const isDeleted = isLive(record, timeMs);
     if (version < sinceVersion.latestExpiry) {
       const untilMs = record.expiresAt ?? timeMs + tombstoneRetention.value;
-      if (isDeleted) this.#set(record, { revision, untilMs, deletedAt: timeMs }, version);
+      if (isDeleted) this.set(record, { revision, untilMs, deletedAt: timeMs }, version);
       return;
     }
     const earlier = this.get(record, timeMs);
@@ -110,67 +88,15 @@ export class Tombstones {
     const untilMs = Math.max(earlier?.untilMs ?? 0, restorableUntil(record, timeMs), minimumMs);
     // The clock of the cluster that created a restored session may have been ahead.
     const deletedAt = record.createdAt > timeMs ? record.createdAt + 1 : timeMs;
-    this.#set(record, { revision, untilMs, deletedAt }, version);
+    this.set(record, { revision, untilMs, deletedAt }, version);
   }
 
   /** For a salvage. The expiry of a lost session is unknown, so this tombstone outlasts any backup. */
-  keep(id: string, revision: number, timeMs: number, version: number): void {
-    const tombstone = { revision, untilMs: timeMs + salvageRetentionMs, deletedAt: timeMs + 1 };
-    // An infinite deletion time means that the period of `isSalvageRecent` has not begun.
-    if (id === markIds.salvage) tombstone.deletedAt = Number.POSITIVE_INFINITY;
-    this.#set(keyOf(id), tombstone, version);
+  lasting(revision: number, timeMs: number): Tombstone {
+    return { revision, untilMs: timeMs + salvageRetentionMs, deletedAt: timeMs + 1 };
   }
 
-  /** Whether writes that find no session are still recorded because of a salvage. */
-  isSalvageRecent(timeMs: number): boolean {
-    const salvage = this.#lastSalvage();
-    return salvage !== null && !tombstoneRetention.isReachedBy(Math.max(0, timeMs - salvage.deletedAt));
-  }
-
-  /** Backups below this revision may hold sessions whose logouts are no longer recorded. */
-  unrecordedBelow(timeMs: number): number {
-    return this.isSalvageRecent(timeMs) ? 0 : (this.#lastSalvage()?.revision ?? 0);
-  }
-
-  missed(ids: readonly string[], revocations: readonly Revocation[], revision: number, timeMs: number): void {
-    const salvage = this.#lastSalvage();
-    if (salvage?.deletedAt === Number.POSITIVE_INFINITY)
-      this.#set(keyOf(markIds.salvage), { ...salvage, deletedAt: timeMs }, sinceVersion.missedWrites);
-    const marks = revocations.flatMap(({ user, prefix }) => [
-      markIds.ofUser(user),
-      markIds.ofRevocation(user, charactersOf(prefix).join('')),
-    ]);
-    for (const key of [...ids.filter((id) => !isReserved(id, sinceVersion.missedWrites)), ...marks].map(keyOf)) {
-      const earlier = this.get(key, timeMs);
-      const untilMs = Math.max(earlier?.untilMs ?? 0, timeMs + tombstoneRetention.value);
-      this.#set(
-        key,
-        { revision, untilMs, deletedAt: Math.max(earlier?.deletedAt ?? 0, timeMs) },
-        sinceVersion.missedWrites,
-      );
-    }
-  }
-
-  /** The tombstones of the revocations that `missed` was given for such a session. */
-  revocationsOf(id: string, user: string, timeMs: number): Tombstone[] {
-    if (this.#table.isEmpty || this.mark(markIds.ofUser(user), timeMs) === undefined) return [];
-    const prefixes = [''];
-    for (const character of charactersOf(id)) prefixes.push(prefixes.at(-1) + character);
-    return prefixes.flatMap((prefix) => this.mark(markIds.ofRevocation(user, prefix), timeMs) ?? []);
-  }
-
-  /** The tombstone of one of `markIds`. */
-  mark(id: string, timeMs: number): Tombstone | undefined {
-    return this.get(keyOf(id), timeMs);
-  }
-
-  #lastSalvage(): Tombstone | null {
-    if (this.#salvage === undefined) this.#salvage = this.mark(markIds.salvage, 0) ?? null;
-    return this.#salvage;
-  }
-
-  #set({ id, idHash }: Pick<SessionRecord, 'id' | 'idHash'>, tombstone: Tombstone, version: number): void {
-    if (id === markIds.salvage) this.#salvage = undefined;
+  set({ id, idHash }: Pick<SessionRecord, 'id' | 'idHash'>, tombstone: Tombstone, version: number): void {
     encodedView.setFloat64(0, tombstone.revision);
     encodedView.setFloat64(untilAt, tombstone.untilMs);
     encodedView.setFloat64(tombstoneBytes, tombstone.deletedAt);
@@ -187,16 +113,8 @@ export class Tombstones {
   }
 }
 
-function keyOf(id: string): Pick<SessionRecord, 'id' | 'idHash'> {
-  return { id, idHash: hashId(id) };
-}
-
-function charactersOf(text: string): string[] {
-  return [...text.slice(0, 2 * prefixCharactersMax)].slice(0, prefixCharactersMax);
-}
-
 function isReserved(id: string, version: number): boolean {
-  return version >= sinceVersion.missedWrites && id.startsWith(markPrefix);
+  return version >= sinceVersion.missedWrites && id.startsWith(reservedPrefix);
 }
 
 /**

@@ -1,6 +1,7 @@
+export { namedIds } from '../commands/named-ids.ts';
 export { rootKey } from '../engine/keys.ts';
 export { type Checkpoint, readCheckpoint } from './checkpoint-reader.ts';
-export { commandsOf, type LoggedWrite, namedIds, writesOf } from './logged-writes.ts';
+export { commandsOf, type LoggedWrite, writesOf } from './logged-writes.ts';
 export { LossyReplay } from './lossy-replay.ts';
 export type { UnreadableRange } from './readable-segments.ts';
 export {

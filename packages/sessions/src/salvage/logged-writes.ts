@@ -1,13 +1,5 @@
-import {
-  type ClientCommand,
-  type Command,
-  changedIdsOf,
-  decodeBatch,
-  decodeCommandBody,
-  type Effect,
-  idsOf,
-  isRequestError,
-} from '@holdfast/protocol';
+import { type Command, decodeBatch, type Effect } from '@holdfast/protocol';
+import { isRedisWrite, isRoutine, namedIds, unwrapped } from '../commands/named-ids.ts';
 import type { LogEntry } from '../types.ts';
 import { unlessDamaged } from './unless-damaged.ts';
 
@@ -23,9 +15,6 @@ export interface LoggedWrite {
   readonly token?: string;
 }
 
-/** The cluster repeats these by itself, or can do without them. */
-const routineTypes: readonly string[] = ['access', 'expire', 'reclaim', 'mark', 'quota-baseline', 'evict'];
-
 /** The writes of an entry that matter to an operator. */
 export function writesOf(entry: LogEntry): LoggedWrite[] {
   const { index } = entry;
@@ -40,33 +29,11 @@ export function commandsOf({ payload }: LogEntry): Command[] | undefined {
   return commands?.flatMap(({ operationCode, body }) => unwrapped(operationCode, body) ?? []);
 }
 
-/** Effects without operations only carry a reply. */
-export function isRoutine(command: Command): boolean {
-  return command.type === 'effects' ? command.operations.length === 0 : routineTypes.includes(command.type);
-}
-
 export function loggedWrite(index: number, command: Command): LoggedWrite {
   const write = { index, operation: isRedisWrite(command) ? 'redis' : command.type, ids: namedIds(command) };
   if (command.type === 'delete-by-user' || command.type === 'revoke-sessions') return { ...write, user: command.user };
   if (command.type === 'create-token' || command.type === 'revoke-token') return { ...write, token: command.name };
   return write;
-}
-
-/** A scoped token's write is returned without its scope. Undefined for a command that every node refuses. */
-export function unwrapped(operationCode: number, body: Uint8Array): Command | undefined {
-  try {
-    const command = decodeCommandBody(operationCode, body);
-    return 'operationCode' in command ? unwrapped(command.operationCode, command.body) : command;
-  } catch (error) {
-    if (isRequestError(error)) return undefined;
-    throw error;
-  }
-}
-
-export function namedIds(command: Command): readonly string[] {
-  if (command.type === 'expire' || command.type === 'evict') return command.ids;
-  const ids = isRedisWrite(command) ? changedIdsOf(command) : idsOf(command as ClientCommand);
-  return [...new Set(ids)];
 }
 
 /** The users whose sessions a command deletes, or to whom it gives one. */
@@ -75,8 +42,4 @@ export function namedUsers(command: Command | Effect): string[] {
   if (command.type === 'effects') return command.operations.flatMap(namedUsers);
   const labels = command.type === 'save' ? command.labels : command.type === 'collection' ? command.store : command;
   return labels !== null && 'user' in labels && labels.user !== null ? [labels.user] : [];
-}
-
-function isRedisWrite({ type }: Command): boolean {
-  return type === 'effects' || type === 'refresh';
 }

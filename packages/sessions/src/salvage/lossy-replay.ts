@@ -17,13 +17,14 @@ import {
 } from '@holdfast/protocol';
 import type { Engine } from '@holdfast/storage';
 import { entryWorkBytes } from '../commands/entry-budget.ts';
+import { namedIds, unwrapped } from '../commands/named-ids.ts';
 import { lookupBytes } from '../commands/work-meter.ts';
 import type { CommandFilter } from '../entry-applier.ts';
 import type { LoaderOptions } from '../machine-loader.ts';
 import { UserRosters } from '../records/user-rosters.ts';
 import { SessionMachine } from '../session-machine.ts';
 import type { LogEntry, SessionMachineOptions, SessionRecord } from '../types.ts';
-import { type LoggedWrite, loggedWrite, namedIds, namedUsers, unwrapped } from './logged-writes.ts';
+import { type LoggedWrite, loggedWrite, namedUsers } from './logged-writes.ts';
 import { LostClients } from './lost-clients.ts';
 import { RevisionDrift } from './revision-drift.ts';
 import { hasLostSessions, mayBeLost, type Salvage } from './snapshot-salvage.ts';

@@ -108,7 +108,7 @@ export async function salvageCheckpoint(
     ranges,
     lostHashes: areHashesKnown ? new Set([...droppedHashes, ...hashes]) : undefined,
     areUsersKnown: salvaged.areUsersKnown && !checkpoint.damageOf('rosters').isFound,
-    tombstones: checkpoint.damageOf('tombstones').rows,
+    tombstones: checkpoint.damageOf('tombstones').rows + checkpoint.damageOf('misses').rows,
     systemRecords: systemTables.reduce((sum, table) => sum + checkpoint.damageOf(table).rows, 0),
     survivingClients: checkpoint.survivingClients(),
   };
@@ -178,7 +178,8 @@ async function salvage(
   for (const id of listedIds) if (!problems.has(id)) drop(id, unreadable);
 
   const restore = state.restore !== null && state.restore.phase !== 'done' ? state.restore : undefined;
-  const salvaged = { ...state, counters, restore: restore === undefined ? state.restore : null };
+  const misses = { ...state.misses, recheckFrom: null };
+  const salvaged = { ...state, counters, misses, restore: restore === undefined ? state.restore : null };
   async function* chunks(): AsyncGenerator<Uint8Array> {
     const writer = new ItemWriter(hashBytes);
     writer.add(itemKinds.preamble, encodePreamble(preambles.state, state.version));

@@ -22,6 +22,7 @@ const blockTables = [
   'tombstones',
   'spilledClients',
   'accesses',
+  'misses',
 ] as const;
 export type BlockTable = (typeof blockTables)[number];
 const countBytes = 4;

@@ -53,6 +53,12 @@ export function writeFixedItem(out: ByteBuffer, { bytes, keyAt, valueAt, end }: 
   out.append(bytes, keyAt, valueAt);
 }
 
+/** u16 key length, key and value. */
+export function writeRowItem(out: ByteBuffer, { bytes, keyAt, valueAt, end }: Row): void {
+  out.uint16(valueAt - keyAt);
+  out.append(bytes, keyAt, end);
+}
+
 function writeHeader(out: ByteBuffer, { short, shortMax, long }: Header, value: number): void {
   if (value <= shortMax) out.uint8(short + value);
   else if (value <= 0xff && long[0] !== undefined) out.uint16((long[0] << 8) | value);
@@ -149,6 +155,16 @@ export class ItemLoader {
     if (idBytes === 0 || idBytes > limits.idBytesMax) throw this.#damaged('is malformed');
     const row = this.#make(table, this.#text(idBytes), idBytes, valueBytes);
     copyBytes(this.#bytes, value, value + valueBytes, row.bytes, row.valueAt);
+    this.#insert(table, row);
+  }
+
+  /** See `writeRowItem`. */
+  row(table: Table, item: Uint8Array, what: string): void {
+    const keyBytes = this.#begin(item, what).getUint16(this.#take(2));
+    const key = this.#take(keyBytes);
+    if (keyBytes === 0 || this.#at === this.#end) throw this.#damaged('is malformed');
+    const row = this.#make(table, key, keyBytes, this.#end - this.#at);
+    copyBytes(this.#bytes, this.#at, this.#end, row.bytes, row.valueAt);
     this.#insert(table, row);
   }
 

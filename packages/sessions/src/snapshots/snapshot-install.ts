@@ -104,6 +104,7 @@ class Installation {
     else if (kind === itemKinds.segment) this.#blocks.segment(payload);
     else if (kind === itemKinds.run) this.#blocks.run(payload);
     else if (kind === itemKinds.access) this.#loader.fixed(tables.accesses, payload, accessValueBytes, 'a read count');
+    else if (kind === itemKinds.missedDeletions) this.#loader.row(tables.misses, payload, 'a missed deletion');
     else if (kind === itemKinds.tombstone || kind === itemKinds.timedTombstone) {
       const valueBytes = kind === itemKinds.tombstone ? tombstoneBytes : timedTombstoneBytes;
       this.#loader.fixed(tables.tombstones, payload, valueBytes, 'a tombstone');

@@ -29,6 +29,7 @@ export const itemKinds = {
   run: 15,
   block: 16,
   segment: 17,
+  missedDeletions: 18,
 } as const;
 export const chunkBytesMax = 262_144;
 export const itemHeadBytes = 5;

@@ -15,7 +15,7 @@ import { TokenTable } from '../token-table.ts';
 import type { MachineVersions } from '../versions.ts';
 import { type BlockTable, writeBlockItems } from './block-items.ts';
 import { ItemWriter } from './item-writer.ts';
-import { writeFixedItem, writeRosterItem, writeSessionItem } from './row-items.ts';
+import { writeFixedItem, writeRosterItem, writeRowItem, writeSessionItem } from './row-items.ts';
 import { itemKinds } from './snapshot-items.ts';
 import { encodePreamble, preambles } from './snapshot-preamble.ts';
 import { generationsOf } from './state-audit.ts';
@@ -112,6 +112,7 @@ async function* readRows(
     const isTimed = row.end - row.valueAt > tombstoneBytes;
     emit(isTimed ? itemKinds.timedTombstone : itemKinds.tombstone, writeFixedItem, row);
   });
+  yield* tables.misses.scan({}, pacer, (row) => emit(itemKinds.missedDeletions, writeRowItem, row));
   for (const { sessions, sessionKind, audit } of generations) {
     const view = tables[sessions];
     const join = sessions === 'sessions' ? tables.accesses : undefined;

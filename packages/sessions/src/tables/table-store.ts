@@ -29,12 +29,14 @@ const tableNames = [
   'system',
   'spilledClients',
   'accesses',
+  'misses',
 ] as const;
 type TableName = (typeof tableNames)[number];
 /** The state machine version from which the root has a table. */
 const tableSince: Partial<Record<TableName, number>> = {
   spilledClients: sinceVersion.spilledClients,
   accesses: sinceVersion.accessTable,
+  misses: sinceVersion.mergeRule,
 };
 type Tables = Record<TableName, Table>;
 type StoredTables = Record<TableName, StoredTable>;
@@ -83,6 +85,7 @@ export class TableStore {
       spilledClients: [spilledClientFormat, 0],
       // Taken from the share of the sessions. A miss costs every node a block, and a missing session only one node.
       accesses: [{ partitions: shards }, 1 / 2],
+      misses: [plain, 0],
     };
     const shares = byName((name) => this.#specs[name][1]);
     this.caches = new TableCaches(() => this.tables, shares, memoryBytes);

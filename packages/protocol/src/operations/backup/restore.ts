@@ -59,7 +59,8 @@ export const restoreBegin = write({
 
 /**
  * Copies some more of the existing sessions into the staging place of a merge, whose commit then blocks nothing. The first
- * must precede all chunks. Repeat it until it is done.
+ * must precede all chunks. Repeat it until it is done. It also keeps a restore from being idle, and from version 6 it
+ * applies flushes and deletions by user to the staged sessions, which a node does by itself before a commit.
  */
 export interface RestoreCopyCommand {
   readonly type: 'restore-copy';
@@ -106,7 +107,10 @@ export const restoreChunk = write({
   answer: answer<{ readonly nextChunk: number }>({ nextChunk: integer }),
 });
 
-/** Lets all staged sessions take effect, at the end of this command's log entry and before anything later. */
+/**
+ * Lets all staged sessions take effect, at the end of this command's log entry and before anything later. A deletion in
+ * the same entry can prevent that: repeat the commit if `restore-status` still says `staging`.
+ */
 export interface RestoreCommitCommand {
   readonly type: 'restore-commit';
   readonly restoreId: string;

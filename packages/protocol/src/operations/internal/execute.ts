@@ -21,6 +21,7 @@ import { systemWrite } from '../definition.ts';
 import { type TxnOperation, txnOperation } from '../sessions/txn.ts';
 import { type CollectionEffect, collectionEffect } from '../shared/member-changes.ts';
 import { decodeStoreBody, encodeStoreBody } from '../shared/store-body.ts';
+import type { FlushCommand } from './flush.ts';
 
 /** Proposed like any write, but never logged. Its reply is that of the `effects` that replace it. */
 export interface ExecuteCommand {
@@ -42,12 +43,14 @@ export type ChangeCause = 'rename_from' | 'rename_to' | 'flush';
 export interface Effects {
   readonly operations: readonly Effect[];
   readonly causes: readonly { readonly id: string; readonly cause: ChangeCause }[];
+  /** Not encoded: the leader logs these commands after the effects. */
+  readonly flushes?: readonly FlushCommand[] | undefined;
   /** Returned to the proposing node. */
   readonly output: Uint8Array;
 }
 
 /** Applied atomically, under one revision. */
-export interface EffectsCommand extends Effects {
+export interface EffectsCommand extends Omit<Effects, 'flushes'> {
   readonly type: 'effects';
   /**
    * The state's revision that they were computed from. Without `dependencies`, nothing is applied at any other.

@@ -1,0 +1,20 @@
+import { answer, integer, members, nestedOrNull, request, text } from '../../bytes/parts.ts';
+import { sinceVersion } from '../../machine-versions.ts';
+import { systemWrite } from '../definition.ts';
+import type { Scope } from '../shared/scope.ts';
+
+/** Announces a Redis flush, so that it also applies to sessions that a restore is about to bring back. It deletes nothing. */
+export interface FlushCommand {
+  readonly type: 'flush';
+  /** Null for all databases. */
+  readonly scope: Scope | null;
+}
+
+export const flush = systemWrite({
+  type: 'flush',
+  code: 149,
+  since: sinceVersion.mergeRule,
+  changedIdsOf: () => [],
+  request: request<FlushCommand>('flush', { scope: nestedOrNull(members<Scope>({ prefix: text, db: integer })) }),
+  answer: answer<Record<never, never>>({}),
+});

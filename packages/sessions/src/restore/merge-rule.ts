@@ -1,0 +1,107 @@
+/**
+ * What a restore may bring back. A session of the backup is restored unless
+ *
+ * 1. it has expired,
+ * 2. the cluster has recorded its deletion since the restore point: as a tombstone or, if the session was missing at the
+ *    time, as a missed deletion of its ID, of its user's sessions or of a whole database, within the caller's scope, or
+ * 3. the restore is a merge, and the cluster has a live session with that ID.
+ */
+import { isInScope, sinceVersion } from '@holdfast/protocol';
+import type { Context } from '../commands/context.ts';
+import { LazyRecords } from '../records/lazy-records.ts';
+import { isLive } from '../records/session-record.ts';
+import type { SessionRecord } from '../types.ts';
+import type { MissedDeletion } from './missed-deletions.ts';
+import type { RestoreState } from './restore-state.ts';
+import type { Tombstone } from './tombstones.ts';
+
+export type RestorePorts = Pick<Context, 'state' | 'contents' | 'tombstones' | 'misses' | 'marks' | 'hashBytes'>;
+/** `skipped` means that the session has expired or already exists. */
+export type Verdict = 'restored' | 'skipped' | 'deleted';
+type Deletion = Pick<Tombstone, 'revision' | 'deletedAt'>;
+
+/** Valid during one command. */
+export class MergeRule {
+  readonly #ports: RestorePorts;
+  readonly #restore: RestoreState;
+  readonly #timeMs: number;
+  #flushes: readonly MissedDeletion[] | undefined;
+
+  constructor(ports: RestorePorts, restore: RestoreState, timeMs: number) {
+    this.#ports = ports;
+    this.#restore = restore;
+    this.#timeMs = timeMs;
+  }
+
+  /** @param existing the session with the same ID in the contents that receive the backup */
+  judge(session: SessionRecord, existing: SessionRecord | undefined): Verdict {
+    const isTaken = existing !== undefined && isLive(existing, this.#timeMs);
+    if (!isLive(session, this.#timeMs)) return 'skipped';
+    if (this.hasTombstone(session, () => session.createdAt)) return 'deleted';
+    if (!isTaken && this.entombIfMissed(session)) return 'deleted';
+    if (existing === undefined) return 'restored';
+    if (isTaken && this.#restore.mode === 'merge') return 'skipped';
+    if (this.#hasEndedEarly(session, existing)) return 'deleted';
+    // A copy of a live session belongs to the live generation, which frees its pages.
+    return this.#restore.generation === null ? 'restored' : 'skipped';
+  }
+
+  hasTombstone(session: Pick<SessionRecord, 'id' | 'idHash'>, createdAt: () => number): boolean {
+    const tombstone = this.#ports.tombstones.get(session, this.#timeMs);
+    return tombstone !== undefined && this.#followsBackup(tombstone, createdAt);
+  }
+
+  /**
+   * Whether the session was deleted while it was missing. If so, it gets an ordinary tombstone, which keeps it from a
+   * later restore after the record of missed deletions is discarded.
+   */
+  entombIfMissed(session: SessionRecord): boolean {
+    const { state, misses, marks, tombstones } = this.#ports;
+    const { id, user, createdAt } = session;
+    const counts = (deletion: MissedDeletion): boolean => this.#counts(deletion, session);
+    const spares = (deletion: Deletion): boolean => this.#hasSurvived(session, deletion);
+    this.#flushes ??= misses.ofMany(null);
+    let found: Deletion | undefined = misses.ofId(id).find(counts) ?? this.#flushes.find(counts);
+    if (user !== null) {
+      found ??= misses.ofMany(user).find((deletion) => counts(deletion) && !spares(deletion));
+      const marked = marks.revocationsOf(id, user, this.#timeMs);
+      found ??= marked.find((deletion) => this.#followsBackup(deletion, () => createdAt) && !spares(deletion));
+    }
+    if (found !== undefined && state.version >= sinceVersion.mergeRule) {
+      tombstones.removed(session, found.revision, this.#timeMs, state.version);
+    }
+    return found !== undefined;
+  }
+
+  #counts(deletion: MissedDeletion, { id, createdAt }: SessionRecord): boolean {
+    const { registeredIndex, includesDeleted } = this.#ports.state.misses;
+    if (!id.startsWith(deletion.prefix) || (deletion.scope !== null && !isInScope(deletion.scope, id))) return false;
+    return deletion.index >= registeredIndex || (!includesDeleted && this.#followsBackup(deletion, () => createdAt));
+  }
+
+  /** A session that was there at the time of a deletion by user, and still is, was not among those that it deleted. */
+  #hasSurvived({ id, idHash, user }: SessionRecord, { revision }: Deletion): boolean {
+    const current = new LazyRecords(this.#ports.contents.live.records).get(id, idHash);
+    return current?.user === user && current.createdRevision < revision;
+  }
+
+  #followsBackup({ revision, deletedAt }: Deletion, createdAt: () => number): boolean {
+    const { deletedAfter } = this.#restore;
+    if (deletedAfter === null || revision <= deletedAfter) return false;
+    return !this.#isOfOtherCluster || deletedAt > createdAt();
+  }
+
+  /** The existing session has expired earlier than the backup says, and has not been swept yet. */
+  #hasEndedEarly(session: SessionRecord, existing: SessionRecord): boolean {
+    const { state, tombstones } = this.#ports;
+    const { deletedAfter } = this.#restore;
+    if (state.version < sinceVersion.latestExpiry || deletedAfter === null || existing.revision <= deletedAfter)
+      return false;
+    return !this.#isOfOtherCluster || tombstones.get(session, this.#timeMs) !== undefined;
+  }
+
+  /** The backup has no revision of this cluster. A deletion before a session's creation concerns another with its ID. */
+  get #isOfOtherCluster(): boolean {
+    return this.#ports.state.version >= sinceVersion.deletionTime && this.#restore.deletedAfter === 0;
+  }
+}

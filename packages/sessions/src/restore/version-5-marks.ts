@@ -1,0 +1,142 @@
+/**
+ * Before state machine version 6, missed deletions and the doubts of a salvage are tombstones under reserved IDs. Logs of
+ * that time must replay unchanged, so this record has no bound, and it widens the scope of database 0 to all databases.
+ * The switch to version 6 takes over its doubts, and the merge rule reads its deletions until they expire.
+ */
+import { type BackupPosition, filtersOfScope, recoveryRevisionGap, type Scope, sinceVersion } from '@holdfast/protocol';
+import { hashId } from '../hash.ts';
+import type { MachineState } from '../machine-state.ts';
+import { isOpen } from './restore-state.ts';
+import { reservedPrefix, type Tombstone, type Tombstones, tombstoneRetention } from './tombstones.ts';
+
+/** The deletion of a user's sessions whose IDs have a prefix. */
+export interface Revocation {
+  readonly user: string;
+  readonly prefix: string;
+}
+
+const markIds = {
+  /** A backup is in doubt if its revision or index is below the `revision` of these. */
+  doubtedRevision: `${reservedPrefix}doubt:revision`,
+  doubtedIndex: `${reservedPrefix}doubt:index`,
+  /** Backups below its `revision` may hold dropped sessions. Its `deletedAt` is infinite until the first write. */
+  salvage: `${reservedPrefix}salvage`,
+  /** Exists if any revocation of the user does. */
+  ofUser: (user: string) => `${reservedPrefix}user:${user}`,
+  ofRevocation: (user: string, prefix: string) => `${reservedPrefix}revoked:${user.length}:${user}${prefix}`,
+};
+/** A longer prefix of a revocation is cut, which revokes more. */
+const prefixCharactersMax = 256;
+
+export class Version5Marks {
+  readonly #tombstones: Tombstones;
+  readonly #state: MachineState;
+  /** Cached, because every command needs it. Null if there is no such mark. */
+  #cachedSalvage: Tombstone | null | undefined;
+
+  constructor(tombstones: Tombstones, state: MachineState) {
+    this.#tombstones = tombstones;
+    this.#state = state;
+  }
+
+  get isRecording(): boolean {
+    const { version, restore } = this.#state;
+    if (version < sinceVersion.missedWrites || version >= sinceVersion.mergeRule) return false;
+    return isOpen(restore) || this.#isSalvageRecent;
+  }
+
+  add(ids: readonly string[], revocations: readonly Revocation[]): void {
+    const { revision, logTimeMs, version } = this.#state;
+    const salvage = this.#salvage;
+    if (salvage?.deletedAt === Number.POSITIVE_INFINITY) this.#setSalvage({ ...salvage, deletedAt: logTimeMs });
+    const marks = revocations.flatMap(({ user, prefix }) => [
+      markIds.ofUser(user),
+      markIds.ofRevocation(user, charactersOf(prefix).join('')),
+    ]);
+    for (const id of [...ids.filter((id) => !id.startsWith(reservedPrefix)), ...marks]) {
+      const earlier = this.#get(id);
+      const untilMs = Math.max(earlier?.untilMs ?? 0, logTimeMs + tombstoneRetention.value);
+      const deletedAt = Math.max(earlier?.deletedAt ?? 0, logTimeMs);
+      this.#tombstones.set({ id, idHash: hashId(id) }, { revision: revision + 1, untilMs, deletedAt }, version);
+    }
+  }
+
+  /** The recorded revocations that mean such a session. */
+  revocationsOf(id: string, user: string, timeMs: number): Tombstone[] {
+    if (this.#state.version < sinceVersion.missedWrites || this.#get(markIds.ofUser(user), timeMs) === undefined)
+      return [];
+    const prefixes = [''];
+    for (const character of charactersOf(id)) prefixes.push(prefixes.at(-1) + character);
+    return prefixes.flatMap((prefix) => this.#get(markIds.ofRevocation(user, prefix), timeMs) ?? []);
+  }
+
+  beginSalvage(): void {
+    const { revision, logTimeMs } = this.#state;
+    const mark = this.#tombstones.lasting(revision + recoveryRevisionGap, logTimeMs);
+    this.#setSalvage({ ...mark, deletedAt: Number.POSITIVE_INFINITY });
+  }
+
+  doubt(doubtful: 'all' | number): void {
+    const { revision, logTimeMs, version } = this.#state;
+    const keep = (id: string, at: number) =>
+      this.#tombstones.set({ id, idHash: hashId(id) }, this.#tombstones.lasting(at, logTimeMs), version);
+    if (doubtful === 'all') keep(markIds.doubtedRevision, revision + recoveryRevisionGap);
+    else if (doubtful > this.#revisionOf(markIds.doubtedIndex)) keep(markIds.doubtedIndex, doubtful);
+  }
+
+  isInDoubt({ revision, index }: BackupPosition): boolean {
+    return (
+      (!this.#isSalvageRecent && revision < (this.#salvage?.revision ?? 0)) ||
+      revision < this.#revisionOf(markIds.doubtedRevision) ||
+      index < this.#revisionOf(markIds.doubtedIndex)
+    );
+  }
+
+  /** At the switch to version 6: a salvage that awaits its merge goes on recording, and doubts remain. */
+  handOver(): void {
+    const { misses, restore, appliedIndex } = this.#state;
+    const { revision = 0, deletedAt = Number.POSITIVE_INFINITY } = this.#salvage ?? {};
+    misses.doubtedRevision = this.#revisionOf(markIds.doubtedRevision);
+    misses.doubtedIndex = this.#revisionOf(markIds.doubtedIndex);
+    misses[this.#isSalvageRecent ? 'salvageRevision' : 'unrecordedRevision'] = revision;
+    misses.idleSinceMs = Number.isFinite(deletedAt) && !isOpen(restore) ? deletedAt : null;
+    misses.registeredIndex = appliedIndex + 1;
+    // A revocation at version 5 leaves the staged sessions that their user's index does not list.
+    if (restore?.generation && restore.chunks > 0) misses.recheckFrom = new Uint8Array(0);
+  }
+
+  get #isSalvageRecent(): boolean {
+    const salvage = this.#salvage;
+    return salvage !== null && !tombstoneRetention.isReachedBy(Math.max(0, this.#state.logTimeMs - salvage.deletedAt));
+  }
+
+  get #salvage(): Tombstone | null {
+    if (this.#cachedSalvage === undefined) this.#cachedSalvage = this.#get(markIds.salvage, 0) ?? null;
+    return this.#cachedSalvage;
+  }
+
+  #setSalvage(mark: Tombstone): void {
+    this.#cachedSalvage = undefined;
+    this.#tombstones.set({ id: markIds.salvage, idHash: hashId(markIds.salvage) }, mark, this.#state.version);
+  }
+
+  #revisionOf(id: string): number {
+    return this.#get(id)?.revision ?? 0;
+  }
+
+  #get(id: string, timeMs = this.#state.logTimeMs): Tombstone | undefined {
+    return this.#tombstones.get({ id, idHash: hashId(id) }, timeMs);
+  }
+}
+
+/** The part of a revocation that version 5 takes to be within the scope. */
+export function narrowedAtVersion5({ user, prefix }: Revocation, scope: Scope | null): Revocation[] {
+  return (scope === null ? [{ prefix: '' }] : filtersOfScope(scope)).flatMap(({ prefix: other = '' }) => {
+    if (other.startsWith(prefix)) return { user, prefix: other };
+    return prefix.startsWith(other) ? { user, prefix } : [];
+  });
+}
+
+function charactersOf(text: string): string[] {
+  return [...text.slice(0, 2 * prefixCharactersMax)].slice(0, prefixCharactersMax);
+}
