@@ -43,6 +43,7 @@ const RARE: Readonly<Record<string, ProfileOptions>> = {
   'replica.slowReadTurnMs': PACED_READS,
   'replica.listPagesMax': PACED_READS,
   'sessions.keptTouches': { workload: 'sessions', nodes: 1 },
+  'sessions.missedDeletionBytes': { workload: 'restores', nodes: 1, seconds: 10 },
   'sessions.restoreFlushBytes': { workload: 'restores', nodes: 1, seconds: 10 },
   'sessions.restoreCopyBytes': { workload: 'restores', nodes: 1, seconds: 10 },
   'replica.backupIdleMs': ABANDONED,

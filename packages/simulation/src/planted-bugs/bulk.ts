@@ -37,9 +37,9 @@ export const bulkBugs: readonly PlantedBug[] = [
     breaks: 'the merge brings the session back',
     patches: [
       {
-        file: 'packages/sessions/src/restore/missed-writes.ts',
-        find: '(isRestoring || ',
-        replace: '(',
+        file: 'packages/sessions/src/restore/missed-deletions.ts',
+        find: ' || (isOpen(restore) && !misses.hasOverflowed)',
+        replace: '',
       },
     ],
     options: merges,

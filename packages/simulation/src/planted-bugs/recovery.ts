@@ -100,7 +100,7 @@ export const recoveryBugs: readonly PlantedBug[] = [
     patches: [
       {
         file: 'packages/sessions/src/restore/restores.ts',
-        find: '    for (const id of ids) keep(id, revision + recoveryRevisionGap);\n',
+        find: 'for (const id of ids) tombstones.set({ id, idHash: hashId(id) }, tombstone, version);',
         replace: '',
       },
     ],
