@@ -52,20 +52,21 @@ describe('failover in virtual time', function () {
     assert.equal((await cluster.complete(cluster.requester(leader).get('k')))?.data, 2);
   });
 
-  it('shows a token for database 0 no other database while its node forwards requests', async () => {
+  it('serves a token for database 0, and shows it no other database, while its node forwards requests', async () => {
     const redis = connectRedis(leader);
-    await cluster.complete(Promise.all([redis.send('SELECT', '1'), redis.send('SET', 'foreign', 'v')]));
+    await cluster.complete(cluster.requester(leader).store('\u00101:foreign', 1, { user: 'ann' }));
     const principal = { name: 'app', role: 'app', scope: { prefix: '', db: 0 }, address: 'http' } as const;
-    const list = async (): Promise<string[]> => {
-      const page = withRequester(follower, ({ service }) => new Requester(service, principal, 1_000).list({}));
-      return (await cluster.complete(page)).items.map(({ id }) => id);
-    };
+    const scoped = <T>(use: (requester: Requester) => Promise<T>): Promise<T> =>
+      cluster.complete(withRequester(follower, ({ service }) => use(new Requester(service, principal, 1_000))));
     cluster.world.network.setLink(leader.name, follower.name, 'lossy');
-    await cluster.complete(cluster.requester(follower).store('own', 1));
-    await assert.rejects(list(), { code: /NO_QUORUM|NOT_READY|TIMEOUT/ });
-    cluster.world.network.heal();
-    await cluster.run(3_000);
-    assert.deepEqual(await list(), ['own']);
+    await cluster.complete(cluster.requester(follower).store('own', 1, { user: 'ann' }));
+    assert.deepEqual((await scoped((app) => app.list({}))).items.map(({ id }) => id), ['own']);
+    assert.equal(await scoped((app) => app.count()), 1);
+    const watch = { type: 'watch', from: { revision: 1, order: 0 }, filter: {}, waitMs: 0 } as const;
+    assert.deepEqual((await scoped((app) => app.execute<'watch'>(watch))).events.map(({ id }) => id), ['own']);
+    await scoped((app) => app.deleteByUser('ann'));
+    const replies = [redis.send('EXISTS', 'own'), redis.send('SELECT', '1'), redis.send('EXISTS', 'foreign')];
+    assert.deepEqual(await cluster.complete(Promise.all(replies)), [0, 'OK', 1]);
   });
 
   it('aborts a Redis transaction whose watched key was deleted through another node', async () => {

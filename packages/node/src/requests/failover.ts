@@ -16,6 +16,7 @@ import {
   type ViewQuery,
 } from '@holdfast/protocol';
 import { isUnavailable } from './forwarding-connection.ts';
+import { scopeIgnored } from './forwarding-protocol.ts';
 
 const localAttemptMs = new Threshold('node.localAttemptMs', failoverAfterMs, [5, 300]);
 const PROBE_TIMEOUT_MS = 1_000;
@@ -82,8 +83,8 @@ export class Failover implements FailoverSink {
   submitQuery(query: Query, timeoutMs: number, target: ReplyTarget, number: number): void {
     const { local } = this.#ports;
     const remote = this.#remote();
-    if (!isReplicated(query) || !canBeEncoded(query)) local.submitQuery(query, timeoutMs, target, number);
-    else if (remote !== undefined) remote.submitQuery(query, timeoutMs, target, number);
+    if (!isReplicated(query)) local.submitQuery(query, timeoutMs, target, number);
+    else if (remote !== undefined) remote.submitQuery(query, timeoutMs, this.#orLocal(query, timeoutMs, target), number);
     else
       local.submitQuery(query, isQuick(query.type) ? attemptMs(timeoutMs) : timeoutMs, this.#observe(target), number);
   }
@@ -118,8 +119,16 @@ export class Failover implements FailoverSink {
     else void this.failOver(failure.code).then(() => target.fail(number, failure));
   };
 
+  /** Only the local replica is left for a query whose scope the peer does not understand. */
+  #orLocal(query: Query, timeoutMs: number, target: ReplyTarget): ReplyTarget {
+    return new Attempt(target, (_target, number, failure) => {
+      if (failure === scopeIgnored) this.#ports.local.submitQuery(query, timeoutMs, target, number);
+      else target.fail(number, failure);
+    });
+  }
+
   #observe(target: ReplyTarget): ReplyTarget {
-    return new LocalAttempt(target, this.#onFailure);
+    return new Attempt(target, this.#onFailure);
   }
 
   async #probe(): Promise<void> {
@@ -138,7 +147,7 @@ export class Failover implements FailoverSink {
 
 type OnFailure = (target: ReplyTarget, number: number, failure: Failure) => void;
 
-class LocalAttempt implements ReplyTarget {
+class Attempt implements ReplyTarget {
   readonly #target: ReplyTarget;
   readonly #onFailure: OnFailure;
 
@@ -163,11 +172,6 @@ class LocalAttempt implements ReplyTarget {
 /** The timeout of a local attempt, which leaves time for a peer to answer. */
 function attemptMs(timeoutMs: number): number {
   return localAttemptMs.isExceededBy(timeoutMs) ? localAttemptMs.value : timeoutMs;
-}
-
-/** The encoding of a filter omits the condition that keeps a token for database 0 out of the other databases. */
-function canBeEncoded(query: Query): boolean {
-  return !('filter' in query && 'excludedPrefix' in query.filter);
 }
 
 /** Whether every member gives the same answer. Status, statistics and backups belong to one node. */

@@ -10,6 +10,7 @@ import {
   type ReplyTarget,
   type RequestIdentity,
   type RequestSink,
+  scopeOfQuery,
 } from '@holdfast/protocol';
 import type { Channel } from '@holdfast/transport';
 import {
@@ -32,6 +33,7 @@ interface Pending {
   readonly target: ReplyTarget;
   readonly number: number;
   readonly ifLost: Failure;
+  readonly isScoped: boolean;
   readonly timer: Timer;
 }
 
@@ -57,9 +59,10 @@ export class ForwardingConnection implements RequestSink, ReplyTarget {
     this.#clock = clock;
     this.#clusterId = clusterId;
     this.#logTimeMs = logTimeMs;
+    const isScoped = (id: number): boolean => this.#pending.get(id)?.isScoped === true;
     channel.onFrame = (frame) => {
       try {
-        deliverReply(frame, this);
+        deliverReply(frame, this, isScoped);
       } catch (error) {
         channel.abort(new Error(problemOf(error)));
       }
@@ -85,7 +88,7 @@ export class ForwardingConnection implements RequestSink, ReplyTarget {
   }
 
   submitQuery(query: Query, timeoutMs: number, target: ReplyTarget, number: number): void {
-    const request = { identity: null, operationCode: operationCodes[query.type], body: encodeQuery(query), timeoutMs };
+    const request = { identity: null, operationCode: operationCodes[query.type], body: encodeQuery(query), timeoutMs, scope: scopeOfQuery(query) };
     this.#send(request, isQuick(query.type) ? unanswered : { code: 'TIMEOUT', timeoutMs }, target, number);
   }
 
@@ -108,7 +111,7 @@ export class ForwardingConnection implements RequestSink, ReplyTarget {
     const id = this.#nextId++;
     this.#channel.send(encodeRequest(this.#clusterId, id, request));
     const timer = this.#clock.after(request.timeoutMs + GRACE_MS, () => this.fail(id, ifLost));
-    this.#pending.set(id, { target, number, ifLost, timer });
+    this.#pending.set(id, { target, number, ifLost, isScoped: request.scope !== undefined, timer });
   }
 
   #take(id: number): Pending | undefined {

@@ -10,13 +10,15 @@ import {
   limits,
   type Operation,
   parts,
+  type Query,
   type ReplyTarget,
   RequestError,
   type RequestIdentity,
   type RequestSink,
+  type Scope,
 } from '@holdfast/protocol';
 import type { Endpoint } from '../rpc/protocol.ts';
-import { bytes, bytesOrNull, integer, members, message, nested, orNull, text, textOrNull } from '../rpc/schema.ts';
+import { added, boolean, bytes, bytesOrNull, integer, members, message, nested, orNull, text, textOrNull } from '../rpc/schema.ts';
 
 export const forwardingProtocol: Endpoint = {
   id: '/holdfast/forward/1',
@@ -27,6 +29,8 @@ export const forwardingProtocol: Endpoint = {
 export const forwardedBytesMax = 64 * 1_048_576;
 export const congested: Failure = { code: 'OVERLOADED', problem: 'too many requests are being forwarded to a peer' };
 
+export const scopeIgnored: Failure = { code: 'NOT_SUPPORTED', problem: 'the peer cannot confine a query to this scope' };
+
 export interface ForwardedRequest {
   /** Null for a query. */
   readonly identity: RequestIdentity | null;
@@ -35,6 +39,8 @@ export interface ForwardedRequest {
   readonly timeoutMs: number;
   /** The log time at which the timeout of a write began. 0.3.0 does not send it. */
   readonly sinceLogTimeMs?: number | null | undefined;
+  /** Of a query's filter. Nodes before 0.5.0 ignore it, which their replies show. */
+  readonly scope?: Scope | undefined;
 }
 
 const identity = members<RequestIdentity>({
@@ -54,18 +60,19 @@ const requestFrame = message(
     timeoutMs: integer,
     identity: orNull(nested(identity)),
     sinceLogTimeMs: parts.trailing(orNull(integer)),
+    scope: added(nested(members<Scope>({ prefix: text, db: integer }))),
   }),
 );
 /** Without an operation, the body is a failure. */
 const replyFrame = message(
   'the reply to a forwarded request',
   limits.frameBytesMax,
-  members({ number: integer, operation: textOrNull, body: bytes, output: parts.trailing(bytesOrNull) }),
+  members({ number: integer, operation: textOrNull, body: bytes, output: parts.trailing(bytesOrNull), heedsScopes: added(boolean) }),
 );
 
 export function encodeRequest(clusterId: string, number: number, request: ForwardedRequest): Uint8Array {
-  const { timeoutMs, sinceLogTimeMs } = request;
-  return requestFrame.encode({ ...request, clusterId, number, timeoutMs: Math.ceil(timeoutMs), sinceLogTimeMs });
+  const { timeoutMs, sinceLogTimeMs = null, scope } = request;
+  return requestFrame.encode({ ...request, clusterId, number, timeoutMs: Math.ceil(timeoutMs), sinceLogTimeMs, scope });
 }
 
 /**
@@ -83,7 +90,7 @@ export function submitRequest(
   const request = requestFrame.decode(frame);
   const { clusterId: expected, number, operationCode, body, timeoutMs, identity } = request;
   if (expected !== clusterId) throw new RequestError({ code: 'WRONG_CLUSTER', expected, actual: clusterId });
-  if (identity === null) sink.submitQuery(decodeQuery(operationCode, body), timeoutMs, target, number);
+  if (identity === null) sink.submitQuery(withScope(decodeQuery(operationCode, body), request.scope), timeoutMs, target, number);
   else {
     const sinceMs = sinceMsOf(request.sinceLogTimeMs ?? undefined);
     if (sinceMs === undefined) target.fail(number, { code: 'NOT_READY', problem: 'this node was paused' });
@@ -91,19 +98,30 @@ export function submitRequest(
   }
 }
 
+function withScope(query: Query, scope: Scope | undefined): Query {
+  return scope !== undefined && 'filter' in query ? Object.assign(query, { filter: { ...query.filter, scope } }) : query;
+}
+
 export function encodeReply(number: number, operation: Operation, answer: object): Uint8Array {
   // The encoded answer of an execution omits a long output.
   const output = 'output' in answer && answer.output instanceof Uint8Array ? answer.output : null;
-  return replyFrame.encode({ number, operation, body: encodeAnswer(operation, answer as Answers[Operation]), output });
+  return replyFrame.encode({ number, operation, body: encodeAnswer(operation, answer as Answers[Operation]), output, heedsScopes: true });
 }
 
 export function encodeRefusal(number: number, failure: Failure): Uint8Array {
-  return replyFrame.encode({ number, operation: null, body: encodeFailure(failure), output: undefined });
+  return replyFrame.encode({ number, operation: null, body: encodeFailure(failure), output: null, heedsScopes: true });
 }
 
-/** @throws for a malformed frame */
-export function deliverReply(frame: Uint8Array, target: ReplyTarget): void {
-  const { number, operation, body, output } = replyFrame.decode(frame);
+/**
+ * @param isScoped whether a request was sent with a scope
+ * @throws for a malformed frame
+ */
+export function deliverReply(frame: Uint8Array, target: ReplyTarget, isScoped: (number: number) => boolean): void {
+  const { number, operation, body, output, heedsScopes } = replyFrame.decode(frame);
+  if (heedsScopes !== true && isScoped(number)) {
+    target.fail(number, scopeIgnored);
+    return;
+  }
   if (operation === null) {
     target.fail(number, decodeFailure(body));
     return;

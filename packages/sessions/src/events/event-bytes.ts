@@ -1,5 +1,5 @@
 /** One event as bytes: `[revision, order, type, id, timeMs, [metadata…], last data or null]`. */
-import type { Narrowed } from '@holdfast/protocol';
+import { isInScope, type Narrowed } from '@holdfast/protocol';
 import {
   type EventFilter,
   type EventPlace,
@@ -117,16 +117,17 @@ export function readPlace(from: PackReader): EventPlace {
 
 /** Whether an event passes a filter, by its bytes: most watchers want few, so most are never decoded. */
 export function matcherOf(filter: Narrowed<EventFilter>): (from: PackReader) => boolean {
-  const { id, prefix = '', user, excludedPrefix } = filter;
-  const isExclusion = id === undefined && excludedPrefix !== undefined;
-  if (id === undefined && prefix === '' && user === undefined && !isExclusion) return () => true;
+  const { id, prefix = '', user, scope } = filter;
+  if (id === undefined && prefix === '' && user === undefined && scope === undefined) return () => true;
   if (id !== undefined && !id.startsWith(prefix)) return () => false;
-  const idBytes = utf8Copy(id ?? excludedPrefix ?? prefix);
+  const idBytes = utf8Copy(id ?? prefix);
+  const isWanted = (found: string): boolean =>
+    (id === undefined ? found.startsWith(prefix) : found === id) && scope !== undefined && isInScope(scope, found);
   const userBytes = user === undefined ? undefined : utf8Copy(user);
   return (from) => {
     from.array();
     for (let i = 0; i < 3; i++) from.skip();
-    if (from.hasText(idBytes, id === undefined) === isExclusion) return false;
+    if (!(scope === undefined ? from.hasText(idBytes, id === undefined) : isWanted(from.text()))) return false;
     if (userBytes === undefined) return true;
     from.skip();
     from.array();

@@ -1,4 +1,4 @@
-import type { ListFilter, Narrowed } from '@holdfast/protocol';
+import { isInScope, type ListFilter, type Narrowed } from '@holdfast/protocol';
 import type { SessionHead } from '../records/record-codec.ts';
 import { logicalBytes } from '../records/session-record.ts';
 
@@ -7,7 +7,7 @@ export function matches(head: SessionHead, filter: Narrowed<ListFilter>, nowMs: 
   if (head.expiresAt !== null && head.expiresAt <= nowMs) return false;
   return (
     (filter.prefix === undefined || head.id.startsWith(filter.prefix)) &&
-    (filter.excludedPrefix === undefined || !head.id.startsWith(filter.excludedPrefix)) &&
+    (filter.scope === undefined || isInScope(filter.scope, head.id)) &&
     (filter.user === undefined || head.user === filter.user) &&
     (filter.tag === undefined || head.tags.includes(filter.tag)) &&
     (filter.shard === undefined || head.shard === filter.shard) &&

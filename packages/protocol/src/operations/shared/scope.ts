@@ -11,10 +11,13 @@ const DATABASE_MARK = '\u0010';
 /** Precedes a Redis key that is not text, which has one character for each byte. */
 const BINARY_MARK = '\u0011';
 
-/** A filter that the request service has narrowed to a scope. The extra condition is never encoded. */
+/**
+ * A filter that the request service has narrowed to a scope. No client can send a scope: between members, it travels
+ * beside the encoded query.
+ */
 export type Narrowed<Filter> = Filter & {
-  /** Ids that start with this do not match. Set only together with an empty prefix. */
-  readonly excludedPrefix?: string;
+  /** Set if no prefix can express the scope, as for the whole of database 0. Only ids in it match. */
+  readonly scope?: Scope;
 };
 
 /** Whether an id is outside database 0, which native clients use. */
@@ -30,7 +33,7 @@ export function isInScope({ prefix, db }: Scope, id: string): boolean {
 
 /** Filters without common matches that together match the whole scope, including its binary Redis keys. */
 export function filtersOfScope({ prefix, db }: Scope): Narrowed<{ readonly prefix?: string }>[] {
-  if (prefix === '') return [db === 0 ? { excludedPrefix: DATABASE_MARK } : { prefix: databasePrefix(db) }];
+  if (prefix === '') return [db === 0 ? { scope: { prefix, db } } : { prefix: databasePrefix(db) }];
   return [{ prefix: databasePrefix(db) + prefix }, { prefix: binaryPrefix(prefix, db) }];
 }
 
@@ -52,9 +55,14 @@ export function narrowToScope<Filter extends { readonly prefix?: string }>(
 ): Narrowed<Filter> | undefined {
   const { prefix = '' } = filter;
   const own = databasePrefix(scope.db) + scope.prefix;
-  if (own === '' && prefix === '') return { ...filter, excludedPrefix: DATABASE_MARK };
+  if (own === '' && prefix === '') return { ...filter, scope: { prefix: scope.prefix, db: scope.db } };
   if (isInScope(scope, prefix)) return filter;
   return own.startsWith(prefix) ? { ...filter, prefix: own } : undefined;
+}
+
+/** The scope of a query's narrowed filter, if it has one. */
+export function scopeOfQuery(query: object): Scope | undefined {
+  return 'filter' in query ? (query.filter as Narrowed<object>).scope : undefined;
 }
 
 function binaryPrefix(prefix: string, db: number): string {
