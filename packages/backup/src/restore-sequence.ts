@@ -1,7 +1,7 @@
 /** The steps of a restore, in order: register, verify, replay, upload and commit. */
 import { formatTime, Threshold } from '@holdfast/base';
 import { invalid, isRequestError, type RestoreOutcome } from '@holdfast/protocol';
-import { revisionOfOtherCluster, tombstoneKeptMs } from '@holdfast/sessions';
+import { latestExpiryIn, type RestoreChunk, revisionOfOtherCluster, tombstoneKeptMs } from '@holdfast/sessions';
 import type { BackupDirectory, BackupLink } from '@holdfast/storage';
 import { type BackupLinks, bytesOf } from './backup-files.ts';
 import { type BackupClient, noProgress, type ProgressSink, type RestoreHost } from './ports.ts';
@@ -33,7 +33,7 @@ export interface RestoreOptions extends PointOptions {
   readonly mode?: 'replace' | 'merge' | undefined;
   /** Also restore sessions that this cluster deleted after the backup. Default false. */
   readonly includeDeleted?: boolean | undefined;
-  /** Merge even if a salvage of this cluster has lost the evidence of later changes. Default false. */
+  /** Merge even if this cluster has lost the evidence of later changes. Default false. */
   readonly includeUncertain?: boolean | undefined;
   /** Restore what is intact of a damaged backup, and report the rest as `loss`. Default false. */
   readonly salvage?: boolean | undefined;
@@ -57,6 +57,8 @@ export interface RestoredBackup extends RestoreOutcome {
   readonly backupTimeMs: number;
   /** The backup is of another cluster, whose running clients refuse this one until they are restarted. */
   readonly isOtherCluster: boolean;
+  /** Set if every session in the backup had expired. */
+  readonly hasExpired?: boolean;
   /** Set with `salvage`. */
   readonly loss?: BackupLoss;
 }
@@ -145,7 +147,7 @@ async function upload(run: Run, state: StateAtPoint): Promise<RestoredBackup> {
       return { state: 'done', ...counts, isInDoubt: true, ...source };
     }
     options.warn?.(
-      'a salvage has lost the record of changes after this backup: logouts may be undone, and old values may return',
+      'the cluster has lost the record of changes after this backup: logouts may be undone, and old values may return',
     );
   }
   if (resumeTtls) options.warn?.(resumedWarning(backupTimeMs));
@@ -163,10 +165,19 @@ async function upload(run: Run, state: StateAtPoint): Promise<RestoredBackup> {
   };
   // A cluster that tells its time also checks every session before it stages it. Only valid chunks can be shifted.
   const chunks = shifted(state.chunks(target !== undefined && shiftMs === 0), shiftMs);
-  const outcome = await restoreSessions({ client, host, registration }, chunks, plan, progress).catch(
+  const nowMs = target?.logTimeMs ?? host.nowMs();
+  let hasExpired = state.sessions > 0;
+  async function* watched(): AsyncGenerator<RestoreChunk> {
+    for await (const next of chunks) {
+      hasExpired &&= latestExpiryIn(next.chunk) <= nowMs;
+      yield next;
+    }
+  }
+  const outcome = await restoreSessions({ client, host, registration }, watched(), plan, progress).catch(
     (error: unknown) => explainRefusal(error, state),
   );
-  return { ...outcome, ...source };
+  if (hasExpired) options.warn?.(expiredWarning(backupTimeMs, nowMs + (target?.wallOffsetMs ?? 0)));
+  return { ...outcome, ...source, ...(hasExpired && { hasExpired }) };
 }
 
 /** If the backup is the cause, our own check names the session and the next step. */
@@ -191,6 +202,13 @@ function resumedWarning(backupTimeMs: number): string {
   return (
     `TTLs resume from ${formatTime(backupTimeMs)}: sessions that have expired since then return, and later logouts may be undone. ` +
     'Backups hold no tokens, so tokens that have expired must be created again'
+  );
+}
+
+function expiredWarning(backupTimeMs: number, nowMs: number): string {
+  return (
+    `nothing was restored, because every session in the backup has expired: the backup is from ${formatTime(backupTimeMs)}, ` +
+    `and the cluster's time is ${formatTime(nowMs)}. If a wrong clock is the cause, see --resume-ttls`
   );
 }
 

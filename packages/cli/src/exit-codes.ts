@@ -23,7 +23,7 @@ export const exitCodes = {
 export const exitCodesText = `Exit codes:
   0 ok   1 unexpected   2 usage or validation   3 not found   4 conflict   5 no node answered
   6 no quorum, not ready or no space   7 not authorised   8 timeout, outcome unknown   9 corrupt
-  10 warnings (doctor, --strict)   129 terminal closed   130 interrupted   143 terminated`;
+  10 warnings (doctor, --strict), merge declined   129 terminal closed   130 interrupted   143 terminated`;
 
 /** A record, so that a new failure code does not compile until it has an exit code. */
 export const exitCodeByFailure: Record<FailureCode, number> = {

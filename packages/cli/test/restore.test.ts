@@ -2,6 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { rm } from 'node:fs/promises';
+import { storeCommand } from '@holdfast/protocol';
 import { openBackup } from '../../backup/src/backup-files.ts';
 import { takeLink } from '../../backup/src/take-link.ts';
 import { FakeCluster } from '../../backup/test/fake-cluster.ts';
@@ -80,15 +81,31 @@ describe('restoring a backup', () => {
   it('merges a backup that a salvage has put in doubt only on request', async () => {
     const run = async (...flags: string[]) => {
       const io = new FakeIo();
-      const outcome = { state: 'done', restored: 2, skipped: 0, skippedDeleted: 0, revision: 9, isInDoubt: true };
-      io.answer = ({ type }) => (type === 'restore-status' ? outcome : { clusterId: 'c', nodes: [] });
-      const { stderr } = await io.run(['restore', directory, '--merge', ...flags]);
-      return { stderr, isBegun: io.requests.some(({ request }) => request.type === 'restore-chunk') };
+      const outcome = { state: 'done', restored: 2, skipped: 0, skippedDeleted: 0, revision: 9 };
+      const status = (request: object) => ({ ...outcome, isInDoubt: 'backup' in request });
+      io.answer = (request) => (request.type === 'restore-status' ? status(request) : { clusterId: 'c', nodes: [] });
+      const result = await io.run(['restore', directory, '--merge', ...flags]);
+      return { ...result, last: io.requests.at(-1)?.request.type };
     };
-    const [skipped, overridden] = [await run(), await run('--include-uncertain')];
-    assert.deepEqual([skipped.isBegun, overridden.isBegun], [false, true]);
-    assert.match(skipped.stderr, /nothing was restored: .*--include-uncertain/);
-    assert.match(overridden.stderr, /^warning: a salvage has lost .*logouts may be undone/m);
+    const [declined, overridden, json] = [await run(), await run('--include-uncertain'), await run('--json')];
+    assert.deepEqual([declined.exitCode, declined.last, overridden.exitCode], [10, 'restore-drop', 0]);
+    assert.match(declined.stderr, /nothing was restored: .*--include-uncertain/);
+    assert.match(overridden.stderr, /^warning: the cluster has lost .*logouts may be undone/m);
+    assert.deepEqual([json.exitCode, JSON.parse(json.stdout).skippedUncertain], [10, 2]);
+  });
+
+  it('says when the cluster has registered it', async () => {
+    assert.match(await restored(0, 0, '--merge'), /^registered with the cluster: /);
+  });
+
+  it('warns if every session in the backup has expired, and only then', async () => {
+    const warning = /^warning: nothing was restored, because every session in the backup has expired/m;
+    assert.doesNotMatch(await restored(2, 0, '--merge'), warning);
+    const cluster = await FakeCluster.start();
+    cluster.apply(1_000, storeCommand('a', Uint8Array.of(1), { ttlMs: 60_000 }));
+    await rm(directory, { recursive: true });
+    await takeLink(cluster.client, await openBackup(directory, {}), () => new Progress(new FakeIo(), 'test', 1, false));
+    assert.match(await restored(1, 0, '--merge'), warning);
   });
 
   it('does not suggest --include-deleted for deletions that it cannot undo', async () => {

@@ -35,8 +35,8 @@ const exitCodeBySignal = { SIGINT: exitCodes.interrupted, SIGTERM: exitCodes.ter
 export function restoreCommand(io: Io): Command {
   return clusterCommand(io, 'restore')
     .description(
-      'Verifies a backup, then restores its sessions atomically. Expired sessions are skipped, and so are ' +
-        'those that this cluster has deleted since the backup.',
+      'Registers with the cluster, verifies a backup, then restores its sessions atomically. Expired sessions are ' +
+        'skipped, and so are those that this cluster has deleted since the backup.',
     )
     .argument('<dir>', 'a backup', pathOption('the directory'))
     .option('--at <time>', 'restore to this point in time', timeOption('--at'))
@@ -44,7 +44,7 @@ export function restoreCommand(io: Io): Command {
     .option('--replace', 'replace all sessions of the cluster')
     .option('--merge', 'keep existing sessions and add only the missing ones')
     .option('--include-deleted', 'also restore sessions that were deleted since the backup')
-    .option('--include-uncertain', 'merge even if recover --salvage has lost the record of changes since the backup')
+    .option('--include-uncertain', 'merge even if the cluster has lost the record of changes since the backup')
     .option('--salvage', 'restore what is intact of a damaged backup, and list what is left out')
     .option('--resume-ttls', 'after a wrong clock: give sessions the TTL that they had left; may undo later logouts')
     .option('--yes', 'confirm that existing sessions may be removed')
@@ -72,6 +72,8 @@ async function restore(io: Io, directory: string, options: RestoreOptions): Prom
       cancellation: () => abortOnStop(io, isShown),
     });
     printOutcome(output, restored, options);
+    // The next step of a script may delete the backup.
+    if (restored.isInDoubt) throw new ExitWith(exitCodes.needsAttention);
   });
 }
 
@@ -98,6 +100,7 @@ function printOutcome(
     backupTimeMs,
     isOtherCluster,
     isInDoubt = false,
+    hasExpired = false,
     loss,
   }: Awaited<ReturnType<typeof restoreBackup>>,
   { replace, includeDeleted }: RestoreOptions,
@@ -113,6 +116,7 @@ function printOutcome(
       revision,
       backupRevision,
       backupTime,
+      allExpired: hasExpired,
       ...loss,
     });
     return;
@@ -131,7 +135,7 @@ function printOutcome(
     );
   if (isInDoubt) {
     output.hint(
-      'nothing was restored: a salvage has lost the record of changes after this backup, so any missing session may be ' +
+      'nothing was restored: the cluster has lost the record of changes after this backup, so any missing session may be ' +
         'logged out or outdated. Merge a newer backup, or accept that with --include-uncertain',
     );
     return;

@@ -1,4 +1,4 @@
 export { checkedRestoreChunks, checkRestorable } from './restore-check.ts';
 export { restoreIdleMs } from './restore-commands.ts';
-export { type RestoreChunk, restoreChunks, shiftTimes } from './restore-source.ts';
+export { latestExpiryIn, type RestoreChunk, restoreChunks, shiftTimes } from './restore-source.ts';
 export { revisionOfOtherCluster, tombstoneKeptMs, tombstoneRetention } from './tombstones.ts';

@@ -85,6 +85,21 @@ export function shiftTimes(chunk: Uint8Array, shiftMs: number): void {
   }
 }
 
+/** The latest expiry of a session in a chunk. It is infinite if a session has none, or is malformed. */
+export function latestExpiryIn(chunk: Uint8Array): number {
+  const view = viewOf(chunk);
+  let latestMs = 0;
+  for (let at = 0; at < chunk.length; at += lengthBytes + view.getUint32(at)) {
+    const item = at + lengthBytes;
+    if (chunk[item + itemIdAt] === hiddenIdByte) continue;
+    const head = item + itemIdAt + (((chunk[item] ?? 0) << 8) | (chunk[item + 1] ?? 0));
+    const expires = head + labelsAt <= chunk.length && (view.getUint8(head + headAt.flags) & headFlags.expires) !== 0;
+    if (!expires) return Number.POSITIVE_INFINITY;
+    latestMs = Math.max(latestMs, view.getFloat64(head + headAt.expiresAt));
+  }
+  return latestMs;
+}
+
 function isOfCollection(item: Uint8Array): boolean {
   const idBytes = ((item[0] ?? 0) << 8) | (item[1] ?? 0);
   const flags = item[itemIdAt + idBytes + headAt.flags] ?? 0;
