@@ -216,6 +216,14 @@ export const catalog: Readonly<Record<string, SizedProof | ProgramProof>> = {
     size: 5_000,
     load: async () => (await import('./backup.ts')).proveBackup,
   },
+  merge: {
+    does: 'Merges an incremental chain of SIZE sessions while scoped tokens log users out and in, and kills the leader.',
+    passesIf: 'no logout is undone, nothing outside a scope changes, and every request succeeds',
+    minutes: 2,
+    smoke: '2000',
+    size: 100_000,
+    load: async () => (await import('./merge.ts')).proveMerge,
+  },
   secrecy: {
     does: 'Searches the files of encrypted nodes for SIZE sessions, and rotates the key under load.',
     passesIf: 'no id, user, tag or value is readable, and the files do not open without the key',
