@@ -124,6 +124,7 @@ describe('the Redis executor', () => {
     const requester = stub;
     const view = {
       nowMs: 0,
+      wallOffsetMs: 0,
       read,
       newCollection: (kind: CollectionKind) => newCollection(kind, 4_096),
       leader: { requestStall: () => true, ...leader },

@@ -10,7 +10,6 @@ import {
   limits,
   type Operation,
   parts,
-  type Query,
   type ReplyTarget,
   RequestError,
   type RequestIdentity,
@@ -18,7 +17,7 @@ import {
   type Scope,
 } from '@holdfast/protocol';
 import type { Endpoint } from '../rpc/protocol.ts';
-import { added, boolean, bytes, bytesOrNull, integer, members, message, nested, orNull, text, textOrNull } from '../rpc/schema.ts';
+import { boolean, bytes, bytesOrNull, integer, members, message, nested, orNull, text, textOrNull } from '../rpc/schema.ts';
 
 export const forwardingProtocol: Endpoint = {
   id: '/holdfast/forward/1',
@@ -40,7 +39,7 @@ export interface ForwardedRequest {
   /** The log time at which the timeout of a write began. 0.3.0 does not send it. */
   readonly sinceLogTimeMs?: number | null | undefined;
   /** Of a query's filter. Nodes before 0.5.0 ignore it, which their replies show. */
-  readonly scope?: Scope | undefined;
+  readonly scope?: Scope | null | undefined;
 }
 
 const identity = members<RequestIdentity>({
@@ -60,24 +59,26 @@ const requestFrame = message(
     timeoutMs: integer,
     identity: orNull(nested(identity)),
     sinceLogTimeMs: parts.trailing(orNull(integer)),
-    scope: added(nested(members<Scope>({ prefix: text, db: integer }))),
+    scope: parts.trailing(orNull(nested(members<Scope>({ prefix: text, db: integer })))),
   }),
 );
 /** Without an operation, the body is a failure. */
 const replyFrame = message(
   'the reply to a forwarded request',
   limits.frameBytesMax,
-  members({ number: integer, operation: textOrNull, body: bytes, output: parts.trailing(bytesOrNull), heedsScopes: added(boolean) }),
+  members({ number: integer, operation: textOrNull, body: bytes, output: parts.trailing(bytesOrNull), isScoped: parts.trailing(orNull(boolean)) }),
 );
 
 export function encodeRequest(clusterId: string, number: number, request: ForwardedRequest): Uint8Array {
-  const { timeoutMs, sinceLogTimeMs = null, scope } = request;
+  // An appended field needs the ones before it.
+  const { timeoutMs, scope, sinceLogTimeMs = scope && null } = request;
   return requestFrame.encode({ ...request, clusterId, number, timeoutMs: Math.ceil(timeoutMs), sinceLogTimeMs, scope });
 }
 
 /**
  * @param sinceMsOf when a write's timeout began by this node's clock. Undefined after a pause: only the sender knows
  *   whether the client still waits, so it must send the write again.
+ * @param scopedTarget gets the answer to a query with a scope
  * @throws for a malformed frame, or one from another cluster or recovery epoch
  */
 export function submitRequest(
@@ -86,44 +87,42 @@ export function submitRequest(
   sink: RequestSink,
   target: ReplyTarget,
   sinceMsOf: (sinceLogTimeMs: number | undefined) => number | undefined,
+  scopedTarget = target,
 ): void {
   const request = requestFrame.decode(frame);
   const { clusterId: expected, number, operationCode, body, timeoutMs, identity } = request;
   if (expected !== clusterId) throw new RequestError({ code: 'WRONG_CLUSTER', expected, actual: clusterId });
-  if (identity === null) sink.submitQuery(withScope(decodeQuery(operationCode, body), request.scope), timeoutMs, target, number);
-  else {
+  if (identity === null) {
+    const query = decodeQuery(operationCode, body);
+    const { scope } = request;
+    if (scope && 'filter' in query) Object.assign(query.filter, { scope });
+    sink.submitQuery(query, timeoutMs, scope ? scopedTarget : target, number);
+  } else {
     const sinceMs = sinceMsOf(request.sinceLogTimeMs ?? undefined);
     if (sinceMs === undefined) target.fail(number, { code: 'NOT_READY', problem: 'this node was paused' });
     else sink.submitWrite(identity, operationCode, body, timeoutMs, { ...target, sinceMs }, number);
   }
 }
 
-function withScope(query: Query, scope: Scope | undefined): Query {
-  return scope !== undefined && 'filter' in query ? Object.assign(query, { filter: { ...query.filter, scope } }) : query;
-}
-
-export function encodeReply(number: number, operation: Operation, answer: object): Uint8Array {
+/** @param isScoped confirms that the request's scope was applied */
+export function encodeReply(number: number, operation: Operation, answer: object, isScoped?: true): Uint8Array {
   // The encoded answer of an execution omits a long output.
   const output = 'output' in answer && answer.output instanceof Uint8Array ? answer.output : null;
-  return replyFrame.encode({ number, operation, body: encodeAnswer(operation, answer as Answers[Operation]), output, heedsScopes: true });
+  return replyFrame.encode({ number, operation, body: encodeAnswer(operation, answer as Answers[Operation]), output, isScoped });
 }
 
 export function encodeRefusal(number: number, failure: Failure): Uint8Array {
-  return replyFrame.encode({ number, operation: null, body: encodeFailure(failure), output: null, heedsScopes: true });
+  return replyFrame.encode({ number, operation: null, body: encodeFailure(failure), output: undefined, isScoped: undefined });
 }
 
 /**
- * @param isScoped whether a request was sent with a scope
+ * @param hasScope whether a request was sent with a scope
  * @throws for a malformed frame
  */
-export function deliverReply(frame: Uint8Array, target: ReplyTarget, isScoped: (number: number) => boolean): void {
-  const { number, operation, body, output, heedsScopes } = replyFrame.decode(frame);
-  if (heedsScopes !== true && isScoped(number)) {
-    target.fail(number, scopeIgnored);
-    return;
-  }
-  if (operation === null) {
-    target.fail(number, decodeFailure(body));
+export function deliverReply(frame: Uint8Array, target: ReplyTarget, hasScope?: (number: number) => boolean): void {
+  const { number, operation, body, output, isScoped } = replyFrame.decode(frame);
+  if (operation === null || (isScoped !== true && hasScope?.(number))) {
+    target.fail(number, operation === null ? decodeFailure(body) : scopeIgnored);
     return;
   }
   const answer = decodeAnswer(operation as Operation, body);

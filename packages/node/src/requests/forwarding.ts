@@ -89,25 +89,26 @@ export class Forwarding {
     const { clusterId, local } = this.#ports;
     if (!this.#admit(channel)) return;
     const queuedBytesMax = this.#queuedBytesMax;
-    const target: ReplyTarget = {
-      reply(number, operation, answer) {
+    const targetOf = (isScoped?: true): ReplyTarget => ({
+      reply: (number, operation, answer) => {
         try {
           // The sender treats OVERLOADED for a submitted write as an unknown outcome, and retries.
           const share = operation === 'get' && (answer as Session).data.length >= LARGE_BYTES ? LARGE_SHARE : 1;
-          if (channel.queuedBytes > share * queuedBytesMax) target.fail(number, congested);
-          else channel.send(encodeReply(number, operation, answer));
+          if (channel.queuedBytes > share * queuedBytesMax) channel.send(encodeRefusal(number, congested));
+          else channel.send(encodeReply(number, operation, answer, isScoped));
         } catch (error) {
-          target.fail(number, { code: 'INTERNAL', problem: problemOf(error) });
+          channel.send(encodeRefusal(number, { code: 'INTERNAL', problem: problemOf(error) }));
         }
       },
       fail: (number, failure) => channel.send(encodeRefusal(number, failure)),
-    };
+    });
+    const [target, scopedTarget] = [targetOf(), targetOf(true)];
     this.#channels.add(channel);
     channel.frameBytesMax = limits.frameBytesMax;
     channel.onClose = () => this.#channels.delete(channel);
     channel.onFrame = (frame) => {
       try {
-        if (this.#admit(channel)) submitRequest(frame, clusterId, local, target, this.#sinceMsOf);
+        if (this.#admit(channel)) submitRequest(frame, clusterId, local, target, this.#sinceMsOf, scopedTarget);
       } catch (error) {
         channel.abort(new Error(problemOf(error)));
       }
