@@ -115,9 +115,11 @@ async function askForConfirmation(io: Io, { json }: RecoverOptions): Promise<voi
   throw usageError('the recovery was not confirmed; nothing was changed', `add --yes to confirm that ${statement}`);
 }
 
-function printNextSteps(output: Output, { survivor }: Report): void {
+function printNextSteps(output: Output, { survivor, dropped, dropSessions }: Report): void {
+  const hasLosses = !dropSessions && dropped.sessions.length + dropped.unidentifiedSessions > 0;
+  const merge = hasLosses ? '\n     Then bring back the dropped sessions: holdfast restore NEWEST_BACKUP --merge' : '';
   output.hint(`Recovered. Next:
-  1. Start this node as before. Running clients reconnect.
+  1. Start this node as before. Running clients reconnect.${merge}
   2. Start new nodes with empty data directories and --join ${printable(survivor.address)}
   3. Take a full backup, then delete the old files.`);
 }

@@ -85,15 +85,17 @@ export class Restores implements Scenario {
     const restoreId = `restore-${this.#count++}`;
     const { counts, profile, scheduler } = this.#world;
     const isAbandonedSoon = 'sessions.restoreAbandonedMs' in profile.thresholds;
+    const mayOverflow = 'sessions.missedDeletionBytes' in profile.thresholds;
     const recoveries = (): number => counts.losslessRecoveries + counts.lossyRecoveries;
     const wasEmpty = population.sessions.size === 0;
     const recoveriesBefore = recoveries();
     // A client that ended with a lossy recovery may have left a restore open, which blocks others for a minute.
     const isBlocked = (failure: Failure) =>
-      (counts.lossyRecoveries > 0 || this.#hasAbandoned) && says(failure, 'another restore is under way');
+      (counts.lossyRecoveries > 0 || this.#hasAbandoned || mayOverflow) && says(failure, 'another restore is under way');
     // A quorum recovery skips past the revision that an unfinished restore has reserved, which drops the restore.
     const isDropped = (failure: Failure) =>
-      (recoveries() > recoveriesBefore || isAbandonedSoon) && says(failure, 'this restore is not open');
+      ((recoveries() > recoveriesBefore || isAbandonedSoon) && says(failure, 'this restore is not open')) ||
+      (mayOverflow && says(failure, 'so many sessions were deleted'));
     if (!(await population.write({ type: 'restore-begin', restoreId, mode, deletedAfter }, isBlocked))) return;
     this.#hasAbandoned =
       (isAbandonedSoon || 'sessions.restoreIdleMs' in profile.thresholds) && this.#random.chance(0.3);
