@@ -13,7 +13,10 @@ describe('the scope of database 0 beside a node of 0.4.0', () => {
     const clock = new ManualClock();
     let number = 0;
     const reply = () => encodeArray([number++, 'count', encodeAnswer('count', { count: 9 }), null]);
-    const channel = { queuedBytes: 0, send: () => queueMicrotask(() => channel.onFrame?.(reply())) } as unknown as Channel;
+    const channel = {
+      queuedBytes: 0,
+      send: () => queueMicrotask(() => channel.onFrame?.(reply())),
+    } as unknown as Channel;
     const local: RequestSink = {
       submitWrite: () => assert.fail(),
       submitQuery: (_query, _timeoutMs, target, number) => target.reply(number, 'count', { count: 1 }),

@@ -28,7 +28,10 @@ describe('a flush of database 1 during a restore', () => {
       await flush(redis);
       await client.execute({ type: 'restore-commit', restoreId, chunks: 1 });
       const { items } = await client.list({});
-      assert.deepEqual(items.map(({ id }) => ids.indexOf(id)), left);
+      assert.deepEqual(
+        items.map(({ id }) => ids.indexOf(id)),
+        left,
+      );
     });
   }
 });

@@ -12,8 +12,15 @@ describe("a salvage that has lost one of a user's sessions", function () {
     it(`keeps no session that a limit with ${whenFull} has kept out, and reports the login`, async () => {
       // The value fills a block, so that one session can be lost without the other.
       const login = (id: string, user = 'ann') =>
-        store(id, { data: encodeValue(`value of ${id}`.padEnd(9_000, '.')), user, userLimit: { sessions: 2, whenFull } });
-      const { ports } = await directoryWith([[login('first')], [login('second')]], [login('third'), login('other', 'bob')]);
+        store(id, {
+          data: encodeValue(`value of ${id}`.padEnd(9_000, '.')),
+          user,
+          userLimit: { sessions: 2, whenFull },
+        });
+      const { ports } = await directoryWith(
+        [[login('first')], [login('second')]],
+        [login('third'), login('other', 'bob')],
+      );
       await overwriteText(ports, 'value of second');
       const { machine, losses, close } = await salvageSurvivor(ports, record);
       const present = ['first', 'second', 'third', 'other'].filter((id) => machine.get(id) !== undefined);

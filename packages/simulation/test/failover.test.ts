@@ -60,10 +60,16 @@ describe('failover in virtual time', function () {
       cluster.complete(withRequester(follower, ({ service }) => use(new Requester(service, principal, 1_000))));
     cluster.world.network.setLink(leader.name, follower.name, 'lossy');
     await cluster.complete(cluster.requester(follower).store('own', 1, { user: 'ann' }));
-    assert.deepEqual((await scoped((app) => app.list({}))).items.map(({ id }) => id), ['own']);
+    assert.deepEqual(
+      (await scoped((app) => app.list({}))).items.map(({ id }) => id),
+      ['own'],
+    );
     assert.equal(await scoped((app) => app.count()), 1);
     const watch = { type: 'watch', from: { revision: 1, order: 0 }, filter: {}, waitMs: 0 } as const;
-    assert.deepEqual((await scoped((app) => app.execute<'watch'>(watch))).events.map(({ id }) => id), ['own']);
+    assert.deepEqual(
+      (await scoped((app) => app.execute<'watch'>(watch))).events.map(({ id }) => id),
+      ['own'],
+    );
     await scoped((app) => app.deleteByUser('ann'));
     const replies = [redis.send('EXISTS', 'own'), redis.send('SELECT', '1'), redis.send('EXISTS', 'foreign')];
     assert.deepEqual(await cluster.complete(Promise.all(replies)), [0, 'OK', 1]);

@@ -84,7 +84,8 @@ export class Failover implements FailoverSink {
     const { local } = this.#ports;
     const remote = this.#remote();
     if (!isReplicated(query)) local.submitQuery(query, timeoutMs, target, number);
-    else if (remote !== undefined) remote.submitQuery(query, timeoutMs, this.#orLocal(query, timeoutMs, target), number);
+    else if (remote !== undefined)
+      remote.submitQuery(query, timeoutMs, this.#orLocal(query, timeoutMs, target), number);
     else
       local.submitQuery(query, isQuick(query.type) ? attemptMs(timeoutMs) : timeoutMs, this.#observe(target), number);
   }

@@ -88,7 +88,13 @@ export class ForwardingConnection implements RequestSink, ReplyTarget {
   }
 
   submitQuery(query: Query, timeoutMs: number, target: ReplyTarget, number: number): void {
-    const request = { identity: null, operationCode: operationCodes[query.type], body: encodeQuery(query), timeoutMs, scope: scopeOfQuery(query) };
+    const request = {
+      identity: null,
+      operationCode: operationCodes[query.type],
+      body: encodeQuery(query),
+      timeoutMs,
+      scope: scopeOfQuery(query),
+    };
     this.#send(request, isQuick(query.type) ? unanswered : { code: 'TIMEOUT', timeoutMs }, target, number);
   }
 

@@ -17,7 +17,18 @@ import {
   type Scope,
 } from '@holdfast/protocol';
 import type { Endpoint } from '../rpc/protocol.ts';
-import { boolean, bytes, bytesOrNull, integer, members, message, nested, orNull, text, textOrNull } from '../rpc/schema.ts';
+import {
+  boolean,
+  bytes,
+  bytesOrNull,
+  integer,
+  members,
+  message,
+  nested,
+  orNull,
+  text,
+  textOrNull,
+} from '../rpc/schema.ts';
 
 export const forwardingProtocol: Endpoint = {
   id: '/holdfast/forward/1',
@@ -28,7 +39,10 @@ export const forwardingProtocol: Endpoint = {
 export const forwardedBytesMax = 64 * 1_048_576;
 export const congested: Failure = { code: 'OVERLOADED', problem: 'too many requests are being forwarded to a peer' };
 
-export const scopeIgnored: Failure = { code: 'NOT_SUPPORTED', problem: 'the peer cannot confine a query to this scope' };
+export const scopeIgnored: Failure = {
+  code: 'NOT_SUPPORTED',
+  problem: 'the peer cannot confine a query to this scope',
+};
 
 export interface ForwardedRequest {
   /** Null for a query. */
@@ -66,7 +80,13 @@ const requestFrame = message(
 const replyFrame = message(
   'the reply to a forwarded request',
   limits.frameBytesMax,
-  members({ number: integer, operation: textOrNull, body: bytes, output: parts.trailing(bytesOrNull), isScoped: parts.trailing(orNull(boolean)) }),
+  members({
+    number: integer,
+    operation: textOrNull,
+    body: bytes,
+    output: parts.trailing(bytesOrNull),
+    isScoped: parts.trailing(orNull(boolean)),
+  }),
 );
 
 export function encodeRequest(clusterId: string, number: number, request: ForwardedRequest): Uint8Array {
@@ -108,11 +128,23 @@ export function submitRequest(
 export function encodeReply(number: number, operation: Operation, answer: object, isScoped?: true): Uint8Array {
   // The encoded answer of an execution omits a long output.
   const output = 'output' in answer && answer.output instanceof Uint8Array ? answer.output : null;
-  return replyFrame.encode({ number, operation, body: encodeAnswer(operation, answer as Answers[Operation]), output, isScoped });
+  return replyFrame.encode({
+    number,
+    operation,
+    body: encodeAnswer(operation, answer as Answers[Operation]),
+    output,
+    isScoped,
+  });
 }
 
 export function encodeRefusal(number: number, failure: Failure): Uint8Array {
-  return replyFrame.encode({ number, operation: null, body: encodeFailure(failure), output: undefined, isScoped: undefined });
+  return replyFrame.encode({
+    number,
+    operation: null,
+    body: encodeFailure(failure),
+    output: undefined,
+    isScoped: undefined,
+  });
 }
 
 /**

@@ -1,10 +1,11 @@
 /** One event as bytes: `[revision, order, type, id, timeMs, [metadata…], last data or null]`. */
-import { isInScope, type Narrowed } from '@holdfast/protocol';
 import {
   type EventFilter,
   type EventPlace,
   eventTypes,
+  isInScope,
   legacyLimits,
+  type Narrowed,
   RequestError,
   type SessionEvent,
   type SessionMetadata,

@@ -91,7 +91,8 @@ export class Restores implements Scenario {
     const recoveriesBefore = recoveries();
     // A client that ended with a lossy recovery may have left a restore open, which blocks others for a minute.
     const isBlocked = (failure: Failure) =>
-      (counts.lossyRecoveries > 0 || this.#hasAbandoned || mayOverflow) && says(failure, 'another restore is under way');
+      (counts.lossyRecoveries > 0 || this.#hasAbandoned || mayOverflow) &&
+      says(failure, 'another restore is under way');
     // A quorum recovery skips past the revision that an unfinished restore has reserved, which drops the restore.
     const isDropped = (failure: Failure) =>
       ((recoveries() > recoveriesBefore || isAbandonedSoon) && says(failure, 'this restore is not open')) ||
