@@ -14,9 +14,21 @@ import {
   RequestError,
   type RequestIdentity,
   type RequestSink,
+  type Scope,
 } from '@holdfast/protocol';
 import type { Endpoint } from '../rpc/protocol.ts';
-import { bytes, bytesOrNull, integer, members, message, nested, orNull, text, textOrNull } from '../rpc/schema.ts';
+import {
+  boolean,
+  bytes,
+  bytesOrNull,
+  integer,
+  members,
+  message,
+  nested,
+  orNull,
+  text,
+  textOrNull,
+} from '../rpc/schema.ts';
 
 export const forwardingProtocol: Endpoint = {
   id: '/holdfast/forward/1',
@@ -27,6 +39,11 @@ export const forwardingProtocol: Endpoint = {
 export const forwardedBytesMax = 64 * 1_048_576;
 export const congested: Failure = { code: 'OVERLOADED', problem: 'too many requests are being forwarded to a peer' };
 
+export const scopeIgnored: Failure = {
+  code: 'NOT_SUPPORTED',
+  problem: 'the peer cannot confine a query to this scope',
+};
+
 export interface ForwardedRequest {
   /** Null for a query. */
   readonly identity: RequestIdentity | null;
@@ -35,6 +52,8 @@ export interface ForwardedRequest {
   readonly timeoutMs: number;
   /** The log time at which the timeout of a write began. 0.3.0 does not send it. */
   readonly sinceLogTimeMs?: number | null | undefined;
+  /** Of a query's filter. Nodes before 0.5.0 ignore it, which their replies show. */
+  readonly scope?: Scope | null | undefined;
 }
 
 const identity = members<RequestIdentity>({
@@ -54,23 +73,32 @@ const requestFrame = message(
     timeoutMs: integer,
     identity: orNull(nested(identity)),
     sinceLogTimeMs: parts.trailing(orNull(integer)),
+    scope: parts.trailing(orNull(nested(members<Scope>({ prefix: text, db: integer })))),
   }),
 );
 /** Without an operation, the body is a failure. */
 const replyFrame = message(
   'the reply to a forwarded request',
   limits.frameBytesMax,
-  members({ number: integer, operation: textOrNull, body: bytes, output: parts.trailing(bytesOrNull) }),
+  members({
+    number: integer,
+    operation: textOrNull,
+    body: bytes,
+    output: parts.trailing(bytesOrNull),
+    isScoped: parts.trailing(orNull(boolean)),
+  }),
 );
 
 export function encodeRequest(clusterId: string, number: number, request: ForwardedRequest): Uint8Array {
-  const { timeoutMs, sinceLogTimeMs } = request;
-  return requestFrame.encode({ ...request, clusterId, number, timeoutMs: Math.ceil(timeoutMs), sinceLogTimeMs });
+  // An appended field needs the ones before it.
+  const { timeoutMs, scope, sinceLogTimeMs = scope && null } = request;
+  return requestFrame.encode({ ...request, clusterId, number, timeoutMs: Math.ceil(timeoutMs), sinceLogTimeMs, scope });
 }
 
 /**
  * @param sinceMsOf when a write's timeout began by this node's clock. Undefined after a pause: only the sender knows
  *   whether the client still waits, so it must send the write again.
+ * @param scopedTarget gets the answer to a query with a scope
  * @throws for a malformed frame, or one from another cluster or recovery epoch
  */
 export function submitRequest(
@@ -79,33 +107,54 @@ export function submitRequest(
   sink: RequestSink,
   target: ReplyTarget,
   sinceMsOf: (sinceLogTimeMs: number | undefined) => number | undefined,
+  scopedTarget = target,
 ): void {
   const request = requestFrame.decode(frame);
   const { clusterId: expected, number, operationCode, body, timeoutMs, identity } = request;
   if (expected !== clusterId) throw new RequestError({ code: 'WRONG_CLUSTER', expected, actual: clusterId });
-  if (identity === null) sink.submitQuery(decodeQuery(operationCode, body), timeoutMs, target, number);
-  else {
+  if (identity === null) {
+    const query = decodeQuery(operationCode, body);
+    const { scope } = request;
+    if (scope && 'filter' in query) Object.assign(query.filter, { scope });
+    sink.submitQuery(query, timeoutMs, scope ? scopedTarget : target, number);
+  } else {
     const sinceMs = sinceMsOf(request.sinceLogTimeMs ?? undefined);
     if (sinceMs === undefined) target.fail(number, { code: 'NOT_READY', problem: 'this node was paused' });
     else sink.submitWrite(identity, operationCode, body, timeoutMs, { ...target, sinceMs }, number);
   }
 }
 
-export function encodeReply(number: number, operation: Operation, answer: object): Uint8Array {
+/** @param isScoped confirms that the request's scope was applied */
+export function encodeReply(number: number, operation: Operation, answer: object, isScoped?: true): Uint8Array {
   // The encoded answer of an execution omits a long output.
   const output = 'output' in answer && answer.output instanceof Uint8Array ? answer.output : null;
-  return replyFrame.encode({ number, operation, body: encodeAnswer(operation, answer as Answers[Operation]), output });
+  return replyFrame.encode({
+    number,
+    operation,
+    body: encodeAnswer(operation, answer as Answers[Operation]),
+    output,
+    isScoped,
+  });
 }
 
 export function encodeRefusal(number: number, failure: Failure): Uint8Array {
-  return replyFrame.encode({ number, operation: null, body: encodeFailure(failure), output: undefined });
+  return replyFrame.encode({
+    number,
+    operation: null,
+    body: encodeFailure(failure),
+    output: undefined,
+    isScoped: undefined,
+  });
 }
 
-/** @throws for a malformed frame */
-export function deliverReply(frame: Uint8Array, target: ReplyTarget): void {
-  const { number, operation, body, output } = replyFrame.decode(frame);
-  if (operation === null) {
-    target.fail(number, decodeFailure(body));
+/**
+ * @param hasScope whether a request was sent with a scope
+ * @throws for a malformed frame
+ */
+export function deliverReply(frame: Uint8Array, target: ReplyTarget, hasScope?: (number: number) => boolean): void {
+  const { number, operation, body, output, isScoped } = replyFrame.decode(frame);
+  if (operation === null || (isScoped !== true && hasScope?.(number))) {
+    target.fail(number, operation === null ? decodeFailure(body) : scopeIgnored);
     return;
   }
   const answer = decodeAnswer(operation as Operation, body);
