@@ -543,6 +543,10 @@ importers:
       '@holdfast/transport':
         specifier: workspace:*
         version: link:../transport
+    devDependencies:
+      ioredis:
+        specifier: 5.11.1
+        version: 5.11.1(supports-color@10.2.2)
 
   packages/raft:
     devDependencies:

@@ -1,6 +1,7 @@
 /** Tables of the manual hold exactly what the program has: no option, code or limit is missing there, and none is left over. */
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
+import { proxyCommand } from '../../packages/cli/src/commands/proxy.ts';
 import { startCommand } from '../../packages/cli/src/commands/start.ts';
 import { exitCodeByFailure, exitCodes } from '../../packages/cli/src/exit-codes.ts';
 import { FakeIo } from '../../packages/cli/test/fake-io.ts';
@@ -45,6 +46,13 @@ describe('the tables of the manual', () => {
     const { options } = startCommand(new FakeIo());
     const flags = options.filter(({ hidden }) => !hidden).map((option) => option.flags);
     const told = tableBehind('operating/start-options.md', '| option ').map(([flag]) => flag);
+    assert.deepEqual(told.sort(), flags.sort());
+  });
+
+  it('have every option of proxy, and no other', () => {
+    const { options } = proxyCommand(new FakeIo());
+    const flags = options.filter(({ hidden }) => !hidden).map((option) => option.flags);
+    const told = tableBehind('operating/proxy.md', '## Options').map(([flag]) => flag);
     assert.deepEqual(told.sort(), flags.sort());
   });
 

@@ -22,6 +22,9 @@ const factTypes = {
   /** Where Redis clients reach the node. */
   redisAddress: 'string',
 
+  /** The connected proxies, each as `VERSION HOST ID`. A proxy reports its version and ID itself. */
+  proxies: 'strings',
+
   httpCertificateNotBeforeMs: 'number',
   httpCertificateNotAfterMs: 'number',
   redisCertificateNotBeforeMs: 'number',

@@ -3,8 +3,8 @@ import type { AuditLog, Authentication, Caller, Credential, Grant } from '@holdf
 import { describe, type Failure, failureOf, RequestError, type Verifier } from '@holdfast/protocol';
 import { ReplyError } from '@holdfast/redis/proxy';
 import type { ProxyContext, ProxySettings } from './context.ts';
-import type { Upstream } from './upstream.ts';
-import { needsNoPassword, type Upstreams } from './upstreams.ts';
+import { needsNoPassword, type Upstream } from './upstream.ts';
+import type { Upstreams } from './upstreams.ts';
 
 const wrongPassword: Failure = { code: 'NOT_AUTHORISED', problem: 'the user or the password is wrong', hint: '' };
 /** Marks a grant for a password. Only the nodes verify passwords, so it matches none. */

@@ -50,7 +50,7 @@ export class Relay implements RequestRelay {
   async #write(upstream: Upstream, request: Request, timeoutMs: number, origins: RequestOrigin[]): Promise<object> {
     const { clock } = this.#context;
     const deadlineMs = clock.monotonicMs() + timeoutMs;
-    const earlier = this.#fence.orphans();
+    const earlier = this.#fence.orphans(timeoutMs);
     const write = this.#fence.open(upstream, origins);
     let failure: Failure | undefined;
     try {

@@ -106,7 +106,10 @@ class MessageFeed {
   #stream: { readonly id: number; nextNumber: number } | undefined;
   #lastUpdate = Promise.resolve();
   #isUpdateQueued = false;
+  #openUpdates = 0;
   #isReceiving = false;
+  /** A gap has been reported, and no stream has begun since. */
+  #isInGap = false;
 
   constructor(upstream: Upstream, ports: FeedPorts) {
     this.#upstream = upstream;
@@ -114,7 +117,8 @@ class MessageFeed {
   }
 
   note(kind: SubscriptionKind, name: string): void {
-    if (!this.#isReceiving) return;
+    // An idle feed reads all subscriptions when it starts again.
+    if (!this.#isReceiving && this.#openUpdates === 0) return;
     this.#changed[kind].add(name);
     void this.send();
   }
@@ -123,9 +127,11 @@ class MessageFeed {
   send(): Promise<void> {
     if (this.#isUpdateQueued) return this.#lastUpdate;
     this.#isUpdateQueued = true;
+    this.#openUpdates += 1;
     this.#lastUpdate = this.#lastUpdate.then(async () => {
       this.#isUpdateQueued = false;
       await this.#update().catch(() => this.#restart('no node has taken the subscriptions'));
+      this.#openUpdates -= 1;
       if (!this.#isReceiving) void this.#receive();
     });
     return this.#lastUpdate;
@@ -140,7 +146,10 @@ class MessageFeed {
       const answer = await this.#upstream.request({ type: 'redis-subscribe', stream: stream?.id ?? null, changes });
       if (stream !== this.#stream) continue;
       if (answer.stream === null) this.#restart('their node has failed or was left');
-      else this.#stream ??= { id: answer.stream, nextNumber: 0 };
+      else {
+        this.#stream ??= { id: answer.stream, nextNumber: 0 };
+        this.#isInGap = false;
+      }
     }
   }
 
@@ -167,14 +176,15 @@ class MessageFeed {
   }
 
   #restart(problem: string): void {
-    if (this.#stream !== undefined && !this.#upstream.ended.aborted) this.#ports.onGap(problem);
+    if (!this.#isInGap && !this.#upstream.ended.aborted) this.#ports.onGap(problem);
+    this.#isInGap = true;
     this.#stream = undefined;
   }
 
   async #receive(): Promise<void> {
     const { ended } = this.#upstream;
     this.#isReceiving = true;
-    while (!ended.aborted && (this.#subscribed.size > 0 || this.#isUpdateQueued)) {
+    while (!ended.aborted && (this.#subscribed.size > 0 || this.#openUpdates > 0)) {
       if (this.#stream === undefined || this.#subscribed.size === 0) await this.send();
       if (!(await this.#receivePage())) await pause(this.#ports.clock, RETRY_MS, ended);
     }

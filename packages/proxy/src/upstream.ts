@@ -30,6 +30,9 @@ const tooOld: Failure = {
 };
 const changedRights: Failure = { code: 'NOT_AUTHORISED', problem: 'the rights of the token have changed', hint: '' };
 
+/** A node without a root secret accepts any password from its own host, and so from a proxy there. */
+export const needsNoPassword: Failure = { code: 'NOT_AUTHORISED', problem: 'the node has no root secret', hint: '' };
+
 export interface UpstreamOptions {
   /** Undefined: the nodes are asked to trust the proxy as a program on their own host. */
   readonly secret: Uint8Array | undefined;
@@ -151,6 +154,7 @@ export class Upstream {
     try {
       const status = await this.request({ type: 'redis-status' });
       if (this.status !== undefined && rightsOf(status) !== rightsOf(this.status)) void this.end(changedRights);
+      if (this.hasSecret && status.name === 'local') void this.end(needsNoPassword);
       if (this.ended.aborted) return;
       this.status = status;
       this.timeOffsetMs = status.wallTimeMs - clock.monotonicMs();

@@ -22,8 +22,6 @@ const busy: Failure = { code: 'OVERLOADED', problem: 'too many passwords are wai
 const stopping: Failure = { code: 'NOT_READY', problem: 'the proxy is stopping' };
 const unused: Failure = { code: 'NOT_READY', problem: 'the token is no longer in use' };
 const replaced: Failure = { code: 'NOT_AUTHORISED', problem: 'a new token has taken its name', hint: '' };
-/** A node without a root secret accepts any password from its own host, and so from a proxy there. */
-export const needsNoPassword: Failure = { code: 'NOT_AUTHORISED', problem: 'the node has no root secret', hint: '' };
 
 /** Undefined stands for no credential. */
 type Secret = Uint8Array | undefined;
@@ -132,9 +130,9 @@ export class Upstreams {
     this.#unchecked.add(upstream);
     await upstream.confirm();
     this.#unchecked.delete(upstream);
-    const isTrustedAsLocal = secret !== undefined && upstream.status?.name === 'local';
-    // An upstream to a cluster that is too old stays, and notices the upgrade.
-    const failure = isTrustedAsLocal ? needsNoPassword : upstream.isClusterTooOld ? undefined : upstream.problem;
+    // One upstream to a cluster that is too old stays, and notices the upgrade. Its password may be wrong.
+    const isKept = upstream.isClusterTooOld && (upstream.status !== undefined || this.accepted.size === 0);
+    const failure = isKept ? undefined : upstream.problem;
     if (failure === undefined) {
       this.#passTurn();
       this.#accept(key, upstream);

@@ -3,7 +3,7 @@
  * connection or another proxy. The write that it left behind, an orphan, must not take effect after that. Three rules see
  * to it, and none needs to know the keys of a write:
  *
- * 1. The proxy stops retrying an orphan.
+ * 1. The proxy stops retrying an orphan once it is late, by the same rule as a node.
  * 2. A frozen node may still hold a copy. So after every unknown outcome the proxy sends an empty write, which declares
  *    all earlier request IDs as finished. Once that is applied, the cluster refuses the copy.
  * 3. Later writes through this proxy wait until the orphan has ended, and until that empty write has.
@@ -16,8 +16,6 @@ import type { Upstream } from './upstream.ts';
 
 /** No application gives up on a write sooner. Younger writes are not examined, so a healthy cluster pays nothing. */
 const orphanAfterMs = new Threshold('proxy.orphanAfterMs', 50, [1, 10]);
-/** The write of a client that has only closed its connection early, as `nc` does, gets this long. */
-const ABANDON_AFTER_MS = 250;
 const CHECK_MS = 50;
 
 export interface OpenWrite {
@@ -49,10 +47,11 @@ export class WriteFence {
     this.#context = context;
   }
 
-  /** What a new write must wait for, if anything. It never rejects. */
-  orphans(): Promise<unknown> | undefined {
+  /** What a new write must wait for, if anything. It resolves after `timeoutMs` at the latest. */
+  orphans(timeoutMs: number): Promise<void> | undefined {
+    const { clock } = this.#context;
     const waits = [...this.#fences];
-    const nowMs = this.#context.clock.monotonicMs();
+    const nowMs = clock.monotonicMs();
     for (const [{ origins }, progress] of this.#open) {
       if (!orphanAfterMs.isReachedBy(nowMs - progress.sinceMs)) break;
       if (!origins.some(hasClosed)) continue;
@@ -61,7 +60,14 @@ export class WriteFence {
       });
       waits.push(progress.ended);
     }
-    return waits.length === 0 ? undefined : Promise.all(waits);
+    if (waits.length === 0) return undefined;
+    return new Promise((resolve) => {
+      const timer = clock.after(timeoutMs, resolve);
+      void Promise.all(waits).then(() => {
+        timer.cancel();
+        resolve();
+      });
+    });
   }
 
   open(upstream: Upstream, origins: readonly RequestOrigin[]): OpenWrite {
@@ -104,10 +110,9 @@ export class WriteFence {
     const { clock, counters } = this.#context;
     const nowMs = clock.monotonicMs();
     this.#timer = this.#open.size > 0 ? clock.after(CHECK_MS, this.#check) : undefined;
-    for (const [{ origins, signal }, { sinceMs, controller }] of this.#open) {
-      if (nowMs - sinceMs < ABANDON_AFTER_MS) break;
+    for (const [{ origins, signal }, { controller }] of this.#open) {
       // A write that carries the commands of several connections goes on while one of them waits for it.
-      if (signal.aborted || !origins.every((origin) => hasGivenUp(origin) || origin.isLate(nowMs))) continue;
+      if (signal.aborted || !origins.every((origin) => origin.isLate(nowMs))) continue;
       counters.abandonedWrites += 1;
       controller.abort(new RequestError(lateWrite));
     }
@@ -116,8 +121,4 @@ export class WriteFence {
 
 function hasClosed({ sender }: RequestOrigin): boolean {
   return sender !== undefined && sender.waitedUntilMs !== Number.POSITIVE_INFINITY;
-}
-
-function hasGivenUp({ sender }: RequestOrigin): boolean {
-  return sender?.waitedUntilMs === Number.NEGATIVE_INFINITY;
 }

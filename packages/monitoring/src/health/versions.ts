@@ -4,16 +4,32 @@ import { listed, names } from './wording.ts';
 
 /** Below this state machine version, which is that of 0.2.0, most Redis writes are refused. */
 const fullServiceVersion = 3;
+const shownHostsMax = 5;
 
 export const versions: Check = {
   name: 'versions',
   covers: ({ version }) => version !== null,
-  summary: (cluster) => listed(runningVersions(cluster)),
+  summary: (cluster) => [listed(runningVersions(cluster)), ...proxyVersions(cluster)].join('; '),
   findings: (cluster) => [...mixedVersions(cluster), ...heldUpgrade(cluster), ...waitingUpgrade(cluster)],
 };
 
 function runningVersions({ nodes }: JudgedCluster): readonly string[] {
   return [...new Set(nodes.filter(isUp).flatMap(({ version }) => version ?? []))];
+}
+
+/** Such as `2 proxies of 0.5.0 on 10.0.0.7 and 10.0.0.8`. A proxy may be connected to several nodes. */
+function proxyVersions({ nodes }: JudgedCluster): string[] {
+  const hostsByVersion = new Map<string, Map<string, string>>();
+  for (const proxy of nodes.filter(isUp).flatMap(({ facts }) => facts?.proxies ?? [])) {
+    const [version = '', host = '', id = ''] = proxy.split(' ');
+    hostsByVersion.set(version, (hostsByVersion.get(version) ?? new Map()).set(id, host));
+  }
+  return Array.from(hostsByVersion, ([version, hostById]) => {
+    const hosts = [...new Set(hostById.values())].sort();
+    const others = hosts.length > shownHostsMax ? [`${hosts.length - shownHostsMax} more`] : [];
+    const proxies = hostById.size === 1 ? '1 proxy' : `${hostById.size} proxies`;
+    return `${proxies} of ${version} on ${listed([...hosts.slice(0, shownHostsMax), ...others])}`;
+  }).sort();
 }
 
 function mixedVersions(cluster: JudgedCluster): Found[] {

@@ -123,6 +123,14 @@ export class ClientConnection implements ReplyTarget, BufferHolder {
     return this.#channel.remote.address;
   }
 
+  /** `VERSION HOST ID` if the client says that it is a proxy. */
+  get proxy(): string | undefined {
+    const { proxy: version, proxyId } = this.#client?.extensions ?? {};
+    if (version === undefined) return undefined;
+    const [shownVersion, shownId] = [version, proxyId].map((part) => /^[\w.+-]{1,32}$/.exec(String(part))?.[0] ?? '?');
+    return `${shownVersion} ${this.address.replace(/:\d+$/, '')} ${shownId}`;
+  }
+
   get bufferBytes(): number {
     return this.#partialBytes + this.#openBytes + this.#open.size * requestOverheadBytes + this.waitingReplyBytes;
   }

@@ -51,6 +51,11 @@ export class ClientHandler {
     return this.#connections.size;
   }
 
+  /** See `NodeFacts.proxies`. */
+  get proxies(): string[] {
+    return [...new Set([...this.#connections].flatMap(({ proxy }) => proxy ?? []))];
+  }
+
   /** Requests taken in and not yet answered. */
   get openRequests(): number {
     let open = 0;

@@ -18,7 +18,7 @@ export interface MemberMeterPorts {
   readonly view: ClusterView;
   readonly queries: PeerQueries;
   readonly isLinkUp: (nodeId: NodeId) => boolean;
-  readonly clients: Pick<ClientHandler, 'connections' | 'openRequests' | 'waitingReplyBytes'>;
+  readonly clients: Pick<ClientHandler, 'connections' | 'proxies' | 'openRequests' | 'waitingReplyBytes'>;
   readonly backupStatus: () => BackupStatus | null;
   readonly backupEveryMs: number | undefined;
   readonly isServing: () => boolean;
@@ -35,6 +35,7 @@ export class MemberMeter {
     this.#ports = ports;
     const { clock, meters, queries, isLinkUp } = ports;
     meters.facts.provide('clock', () => ({ clockErrorMs: this.#clockErrorMs() }));
+    meters.facts.provide('proxies', () => ({ proxies: ports.clients.proxies }));
     this.#roundTrips = new RoundTrips({
       clock,
       queries,

@@ -135,7 +135,9 @@ function authenticate(session: ClientSession, user: string, password: Uint8Array
   return session.login.authenticate(user, password).finally(() => {
     session.port.channels.principalChanged(session);
     if (readableKeys(session.principal) !== before) session.tracker?.invalidateAll();
-    return session.principal === undefined || session.principal.name === nameBefore ? undefined : followAnew(session);
+    // During a rotation, two secrets have the name root.
+    const name = session.principal?.name;
+    return name !== undefined && (name !== nameBefore || name === 'root') ? followAnew(session) : undefined;
   });
 }
 

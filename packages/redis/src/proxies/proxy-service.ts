@@ -106,7 +106,7 @@ export class ProxyService implements ProxyHandler {
         return { receivers: publishOnNode(this.#port, publication) };
       }
       case 'redis-call':
-        return this.#call(requester, query);
+        return this.#call(requester, query, timeoutMs);
       case 'redis-script': {
         const { scripts } = this.#port.shared;
         return { source: scripts.get(query.sha) ?? (await scripts.fetch(query.sha)) ?? null };
@@ -190,11 +190,13 @@ export class ProxyService implements ProxyHandler {
     return stream;
   }
 
-  async #call(requester: Requester, query: RequestOf<'redis-call'>): Promise<Answers['redis-call']> {
+  async #call(requester: Requester, query: RequestOf<'redis-call'>, timeoutMs: number): Promise<Answers['redis-call']> {
     const args = query.args.map((arg) => Buffer.from(arg));
     const command = args[0] && commandOf(args[0]);
     if (command?.kind !== 'connection' || !callable.has(command.name))
       throw invalid('this command cannot be called', `send one of ${[...callable].join(', ')}`);
+    // The proxy may have sent its writes to another node, and the key counts must include them.
+    if (command.name === 'info') await this.#view(requester.principal, timeoutMs, 0, () => ({}));
     const version = query.version === 3 ? 3 : 2;
     const session = { port: this.#port, requester, version } as ClientSession;
     let reply: Reply;

@@ -1,0 +1,85 @@
+import assert from 'node:assert/strict';
+import { createHash } from 'node:crypto';
+import type { Redis } from 'ioredis';
+import { RespClient } from '../../redis/test/resp-client.ts';
+import { type TestProxy, until, useCluster } from './test-cluster.ts';
+
+describe('commands through a proxy', () => {
+  const cluster = useCluster(2);
+  let proxy: TestProxy;
+  let redis: Redis;
+  let direct: Redis;
+  before(async () => {
+    proxy = await cluster.addProxy();
+    redis = proxy.connect();
+    direct = cluster.direct();
+  });
+  beforeEach(() => direct.flushall());
+
+  for (const version of ['2', '3']) {
+    it(`get the same replies as on a node in RESP${version}, one by one and in a pipeline`, async () => {
+      const lines = [
+        ...['set a 1', 'set b 2 ex 100', 'get a', 'get b', 'get none', 'expire a 100', 'expire none 1', 'incr a'],
+        ...['rpush l x y', 'get l', 'hset h f v', 'get h', 'hgetall h', 'zadd z 1.5 m', 'get z', 'zscore z m'],
+        ...['mget a l none', 'incr l', 'set a', 'set a 1 ex 0', 'nonsense', 'dbsize', 'keys [ab]x', 'randomkey x'],
+        ...['scan 0 type zset count 100', 'multi', 'incr a', 'keys z', 'ping', 'exec', 'multi', 'exec', 'wait 1 0'],
+        ...['select 3', 'set a 3', 'dbsize', 'flushdb', 'get a', 'select 0', 'get a', 'eval return(1) 0', 'eval ( 0'],
+        ...['evalsha 00 0', 'script load (', 'script exists 00', 'script x', 'pubsub numsub c', 'publish c m'],
+        ...['blpop l 0', 'blpop a 0', 'watch a', 'incr a', 'multi', 'incr a', 'exec', 'flushall', 'dbsize'],
+      ].map((line) => line.split(' '));
+      const run = async (port: number, isPipelined: boolean): Promise<unknown[]> => {
+        using client = new RespClient(port);
+        await client.send([['hello', version]]);
+        if (isPipelined) return await client.send(lines);
+        const replies = [];
+        for (const line of lines) replies.push(...(await client.send([line])));
+        return replies;
+      };
+      for (const isPipelined of [false, true])
+        assert.deepEqual(await run(proxy.port, isPipelined), await run(cluster.servers[1]?.port ?? 0, isPipelined));
+    });
+  }
+
+  it('read and write the largest value', async () => {
+    const value = Buffer.alloc(8 * 1_048_576, 'v');
+    await redis.set('large', value);
+    assert.ok((await redis.getBuffer('large'))?.equals(value));
+    assert.ok((await redis.getexBuffer('large', 'EX', 100))?.equals(value));
+  });
+
+  it('share scripts with the nodes', async () => {
+    const ofNode = String(await direct.script('LOAD', 'return "node"'));
+    assert.equal(await redis.evalsha(ofNode, 0), 'node');
+    assert.equal(await direct.evalsha(String(await redis.script('LOAD', 'return "proxy"')), 0), 'proxy');
+    await redis.eval('return "own"', 0);
+    const own = createHash('sha1').update('return "own"').digest('hex');
+    assert.deepEqual(await redis.script('EXISTS', own, ofNode, '0'.repeat(40)), [1, 1, 0]);
+    await redis.script('FLUSH');
+    await assert.rejects(redis.evalsha(ofNode, 0), /NOSCRIPT/);
+  });
+
+  it('send the text of a script once for a whole transaction', async () => {
+    const sha = String(await redis.script('LOAD', `return 1 --${'x'.repeat(200_000)}`));
+    const replies = await redis.multi(Array.from({ length: 200 }, () => ['evalsha', sha, '-1'])).exec();
+    assert.equal(replies?.length, 200);
+    // The number of keys is wrong, so that the leader gets the scripts but spends no time on them.
+    for (const [error] of replies ?? []) assert.match(String(error), /Number of keys/);
+  });
+
+  it('describe the proxy in INFO, with the keys of the cluster', async () => {
+    await direct.set('a', 1);
+    const info = await redis.info();
+    assert.match(info, new RegExp(`tcp_port:${proxy.port}\r\n`));
+    assert.match(info, /# Keyspace\r\ndb0:keys=1,expires=0/);
+    assert.equal(info.split('# Memory').length, 2);
+  });
+
+  it('make the proxy known to the health checks, with its version', async () => {
+    await redis.ping();
+    const summary = async (): Promise<string | undefined> => {
+      const { overview } = await cluster.root.execute<'overview'>({ type: 'overview' });
+      return overview.checks?.find(({ name }) => name === 'versions')?.summary;
+    };
+    await until('the proxy is listed', async () => /; 1 proxy of [\d.]+ on 127\.0\.0\.1$/.test(String(await summary())));
+  });
+});
