@@ -14,25 +14,27 @@ const deploy = fileURLToPath(new URL('../../deploy/', import.meta.url));
 const EXPOSURE_MAX = 15;
 
 describe('the files in deploy', () => {
-  it('hold a unit that systemd takes, and that opens little to the node', async function () {
+  it('hold units that systemd takes, and that open little to their processes', async function () {
     if (spawnSync('systemd-analyze', ['--version']).status !== 0) skip(this, 'requires systemd-analyze');
     await using scratch = await temporaryDirectory();
-    const unit = join(scratch.path, 'holdfast.service');
-    const text = await readFile(join(deploy, 'holdfast.service'), 'utf8');
+    for (const name of ['holdfast.service', 'holdfast-proxy.service']) {
+    const unit = join(scratch.path, name);
+    const text = await readFile(join(deploy, name), 'utf8');
     // It must be there, and nothing is installed here.
     await writeFile(unit, text.replace(/^ExecStart=\S+/m, `ExecStart=${process.execPath}`));
     const { stderr } = await promisify(execFile)('systemd-analyze', ['verify', unit]);
     assert.equal(stderr, '');
     const words = ['security', '--offline=true', `--threshold=${EXPOSURE_MAX}`, unit];
     await promisify(execFile)('systemd-analyze', words).catch(({ stdout }) => assert.fail(stdout));
+}
   });
 
-  it('set variables that are options of start', async () => {
-    const { stdout: help } = await new FakeIo().run('start --help');
+  it('set variables that are options of their command', async () => {
     const files = (await readdir(deploy, { recursive: true })).filter((name) =>
       /Dockerfile$|\.(yaml|env|service)$/.test(name),
     );
     for (const file of files) {
+      const { stdout: help } = await new FakeIo().run(`${file.includes('proxy') ? 'proxy' : 'start'} --help`);
       const text = await readFile(join(deploy, file), 'utf8');
       for (const [variable, name = ''] of text.matchAll(/HOLDFAST_([A-Z_]+)/g)) {
         assert.ok(help.includes(` --${name.toLowerCase().replaceAll('_', '-')} `), `${file}: ${variable}`);
