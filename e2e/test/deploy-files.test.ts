@@ -18,15 +18,15 @@ describe('the files in deploy', () => {
     if (spawnSync('systemd-analyze', ['--version']).status !== 0) skip(this, 'requires systemd-analyze');
     await using scratch = await temporaryDirectory();
     for (const name of ['holdfast.service', 'holdfast-proxy.service']) {
-    const unit = join(scratch.path, name);
-    const text = await readFile(join(deploy, name), 'utf8');
-    // It must be there, and nothing is installed here.
-    await writeFile(unit, text.replace(/^ExecStart=\S+/m, `ExecStart=${process.execPath}`));
-    const { stderr } = await promisify(execFile)('systemd-analyze', ['verify', unit]);
-    assert.equal(stderr, '');
-    const words = ['security', '--offline=true', `--threshold=${EXPOSURE_MAX}`, unit];
-    await promisify(execFile)('systemd-analyze', words).catch(({ stdout }) => assert.fail(stdout));
-}
+      const unit = join(scratch.path, name);
+      const text = await readFile(join(deploy, name), 'utf8');
+      // It must be there, and nothing is installed here.
+      await writeFile(unit, text.replace(/^ExecStart=\S+/m, `ExecStart=${process.execPath}`));
+      const { stderr } = await promisify(execFile)('systemd-analyze', ['verify', unit]);
+      assert.equal(stderr, '');
+      const words = ['security', '--offline=true', `--threshold=${EXPOSURE_MAX}`, unit];
+      await promisify(execFile)('systemd-analyze', words).catch(({ stdout }) => assert.fail(stdout));
+    }
   });
 
   it('set variables that are options of their command', async () => {

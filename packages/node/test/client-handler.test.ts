@@ -1,7 +1,17 @@
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { withThresholds } from '@holdfast/base';
 import { Meters } from '@holdfast/monitoring';
-import { decodeAnswer, encodeProof, handshakeProof, limits, operationCodes } from '@holdfast/protocol';
+import {
+  decodeAnswer,
+  type Extensions,
+  encodeAuthenticate,
+  encodeProof,
+  handshakeProof,
+  limits,
+  offerExtended,
+  operationCodes,
+} from '@holdfast/protocol';
 import { createHost } from '@holdfast/transport';
 import { createDialler } from '@holdfast/transport/dialler';
 import { authenticatorOf } from '../../frontend/test/authenticators.ts';
@@ -92,6 +102,23 @@ describe('client handler', () => {
         [3, operationCodes.store, 1_000],
       ],
     );
+  });
+
+  it('gives each write of a proxy a share of the window, and any other client one share', async () => {
+    serve();
+    const startedOf = async (extensions: Extensions): Promise<number> => {
+      const client = await dial();
+      await client.hello({ nonce: offerExtended(bytes(32)) });
+      client.channel.send(encodeAuthenticate({ proofs: [], extensions }));
+      const before = sink.submitted.length;
+      await client.send(store(1), store(2), store(3), store(4));
+      return sink.submitted.length - before;
+    };
+    await withThresholds({ 'frontend.admissionWindow': 1 }, async () => {
+      assert.equal(await startedOf({}), 1);
+      assert.equal(await startedOf({ proxy: '0.5.0', proxyId: 'not a name' }), 4);
+    });
+    assert.match(handler.proxies.join(), /^0\.5\.0 \S+ \?$/);
   });
 
   it('gives a new client the log time of its welcome as birth, and an older one its own', async () => {

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import type { Client } from '@holdfast/client';
 import { encodeArray, formatToken, type Packed, type Request } from '@holdfast/protocol';
+import { freePort } from '../../../e2e/src/free-port.ts';
 import { Wire } from '../../redis/test/wire.ts';
 import { TestCluster, type TestProxy, until, useCluster } from './test-cluster.ts';
 
@@ -23,7 +24,9 @@ describe('the rights of a caller at a proxy', () => {
     await assert.rejects(shop.eval('return redis.call("get", "other")', 0), /NOPERM/);
     await shop.set('shop:1', 1);
     assert.deepEqual(await shop.keys('*'), ['shop:1']);
-    await until('the quota applies', () => shop.set('shop:2', 1).then(() => shop.del('shop:2').then(() => false), String));
+    await until('the quota applies', () =>
+      shop.set('shop:2', 1).then(() => shop.del('shop:2').then(() => false), String),
+    );
     await assert.rejects(shop.set('shop:2', 1), /OOM/);
   });
 
@@ -63,6 +66,25 @@ describe('the rights of a caller at a proxy', () => {
     await assert.rejects(proxy.connect().auth(password), /WRONGPASS/);
   });
 
+  it('do not end those of another caller that waits for the same list', async () => {
+    const [gone, kept] = [await cluster.createToken('gone'), await cluster.createToken('kept')];
+    const direct = cluster.direct();
+    const pops: Promise<unknown>[] = [];
+    for (const password of [gone, kept]) {
+      pops.push(
+        proxy
+          .connect({ password })
+          .blpop('shared', 0)
+          .catch(() => null),
+      );
+      const blocked = `blocked_clients:${pops.length}`;
+      await until('it waits', async () => (await proxy.connect().info('clients')).includes(blocked));
+    }
+    await cluster.root.execute({ type: 'revoke-token', name: 'gone' });
+    await direct.rpush('shared', 'first', 'second');
+    assert.notEqual(await pops[1], null);
+  });
+
   it('are those of loopback only if it is on loopback itself', async () => {
     assert.equal(await proxy.connect().set('near', 1), 'OK');
     const far = proxy.connectFromAfar();
@@ -93,7 +115,7 @@ describe('the rights of a caller at a proxy', () => {
   });
 
   it('are refused at once for a wrong password while a node is down', async () => {
-    const { connect } = await cluster.addProxy({ nodes: ['127.0.0.1:1', ...cluster.addresses] });
+    const { connect } = await cluster.addProxy({ nodes: [`127.0.0.1:${await freePort()}`, ...cluster.addresses] });
     await assert.rejects(connect().auth('wrong'), /WRONGPASS/);
   });
 
@@ -102,7 +124,12 @@ describe('the rights of a caller at a proxy', () => {
     const password = await cluster.createToken('steady');
     await own.connect().auth(password);
     const before = own.network.dials;
-    const attempts = Array.from({ length: 40 }, (_, at) => own.connect().auth(`wrong${at % 20}`).catch(String));
+    const attempts = Array.from({ length: 40 }, (_, at) =>
+      own
+        .connect()
+        .auth(`wrong${at % 20}`)
+        .catch(String),
+    );
     await Promise.race(attempts);
     assert.ok(own.network.dials - before <= 8, `${own.network.dials - before} connections`);
     assert.equal(await own.connect().auth(password), 'OK');

@@ -80,6 +80,8 @@ describe('commands through a proxy', () => {
       const { overview } = await cluster.root.execute<'overview'>({ type: 'overview' });
       return overview.checks?.find(({ name }) => name === 'versions')?.summary;
     };
-    await until('the proxy is listed', async () => /; 1 proxy of [\d.]+ on 127\.0\.0\.1$/.test(String(await summary())));
+    await until('the proxy is listed', async () =>
+      /; 1 proxy of [\d.]+ on 127\.0\.0\.1$/.test(String(await summary())),
+    );
   });
 });

@@ -41,7 +41,9 @@ describe('a proxy whose connections to the nodes fail', () => {
   }
 
   it('has discovered the other members', async () => {
-    await until('it knows all', () => cluster.addresses.every((address) => proxy.proxy.upstreams.nodes.includes(address)));
+    await until('it knows all', () =>
+      cluster.addresses.every((address) => proxy.proxy.upstreams.nodes.includes(address)),
+    );
   });
 
   it('applies a write once, and returns its long reply, if the first reply is lost', async () => {
@@ -156,7 +158,7 @@ describe('a proxy whose connections to the nodes fail', () => {
       const held: (() => void)[] = [];
       proxy.network.intercept = (frame, deliver) => (frame.includes('stale-data') ? held.push(deliver) : deliver());
       const socket = proxy.socket();
-      socket.write('eval "redis.call(\'set\', \'session\', \'stale-data\')" 0\r\n');
+      socket.write("eval \"redis.call('set', 'session', 'stale-data')\" 0\r\n");
       await until('the write was sent', () => held.length > 0);
       await sleep(700);
       socket.destroy();

@@ -121,14 +121,23 @@ export class TestCluster implements AsyncDisposable {
     const network = new Network();
     const warnings: string[] = [];
     const proxy = await RedisProxy.start(
-      { clock: systemClock, random: Math.random, randomBytes, soon: atTurnEnd, dialler: network, gauges: processGauges },
+      {
+        clock: systemClock,
+        random: Math.random,
+        randomBytes,
+        soon: atTurnEnd,
+        dialler: network,
+        gauges: processGauges,
+      },
       { nodes: this.addresses.slice(-1), log: (_, message) => warnings.push(message), ...settings },
       (backend, statistics) => RedisPort.open({ listen: '127.0.0.1:0' }, backend, statistics),
     );
     const accept = proxy.port.accept.bind(proxy.port);
     proxy.port.accept = (socket) =>
       accept(
-        socket.remoteAddress === farHost ? Object.defineProperty(socket, 'remoteAddress', { value: '192.0.2.7' }) : socket,
+        socket.remoteAddress === farHost
+          ? Object.defineProperty(socket, 'remoteAddress', { value: '192.0.2.7' })
+          : socket,
       );
     this.#closers.push(() => proxy.stop().then(() => network.close()));
     const port = Number(proxy.port.address.split(':')[1]);

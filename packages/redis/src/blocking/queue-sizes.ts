@@ -1,6 +1,6 @@
 /** Reads how many elements the keys of waiters have. It writes nothing to the log, unless the node is forwarding. */
 import type { Requester } from '@holdfast/frontend';
-import type { StateView } from '@holdfast/protocol';
+import { isRequestError, type StateView } from '@holdfast/protocol';
 import { Call } from '../commands/call.ts';
 import { executableOf } from '../commands/table.ts';
 import { executeOnLeader, readRemotely } from '../execution/dispatcher.ts';
@@ -28,7 +28,15 @@ export async function readSizes(requester: Requester, queues: readonly WaitQueue
 }
 
 /** A proxy has no rights of its own, so it reads each key with the token of its first waiter. */
-export async function readSizesRemotely(queues: readonly WaitQueue[]): Promise<Map<WaitQueue, number>> {
+export function readSizesRemotely(queues: readonly WaitQueue[]): Promise<Map<WaitQueue, number>> {
+  return readByToken(queues).catch((error) => {
+    // The waiters of a revoked token have been disconnected by now, and the others must not fail with them.
+    if (isRequestError(error) && error.code === 'NOT_AUTHORISED') return readByToken(queues);
+    throw error;
+  });
+}
+
+async function readByToken(queues: readonly WaitQueue[]): Promise<Map<WaitQueue, number>> {
   const groups = new Map<string, { readonly requester: Requester; readonly queues: WaitQueue[] }>();
   for (const queue of queues) {
     const [waiter] = queue.waiters;

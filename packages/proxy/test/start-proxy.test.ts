@@ -1,0 +1,64 @@
+import assert from 'node:assert/strict';
+import { readFile, stat, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { Redis, type RedisOptions } from 'ioredis';
+import { freePort } from '../../../e2e/src/free-port.ts';
+import { useTemporaryDirectory } from '../../base/test/temporary-directory.ts';
+import { type ProxyConfig, startProxy } from '../src/index.ts';
+import { TestCluster, until } from './test-cluster.ts';
+
+async function start(config: Pick<ProxyConfig, 'nodes'> & Partial<ProxyConfig>) {
+  const proxy = await startProxy({ redis: { listen: '127.0.0.1:0' }, log: () => {}, memoryBytesMax: 0, ...config });
+  return { ...proxy, [Symbol.asyncDispose]: proxy.stop };
+}
+
+function connect(options: RedisOptions): Redis & Disposable {
+  const redis = new Redis({ ...options, retryStrategy: null, enableReadyCheck: false, disableClientInfo: true });
+  return Object.assign(redis, { [Symbol.dispose]: () => redis.disconnect() });
+}
+
+describe('a proxy in this process', () => {
+  const directory = useTemporaryDirectory('test');
+
+  it('starts before the cluster, is live meanwhile, and becomes ready by itself', async () => {
+    const listen = `127.0.0.1:${await freePort()}`;
+    await using cluster = new TestCluster();
+    await using proxy = await start({ nodes: [listen], http: '127.0.0.1:0' });
+    const get = async (path: string): Promise<string> => {
+      const response = await fetch(`http://${proxy.http}${path}`);
+      return `${response.status} ${await response.text()}`;
+    };
+    assert.equal(await get('/livez'), '200 ok\n');
+    assert.match(await get('/readyz'), /^503 no node answered/);
+    await cluster.addNode({ listen });
+    await until('it serves', async () => /^holdfast_proxy_serving 1$/m.test(await get('/metrics')));
+    assert.equal(await get('/readyz'), '200 ok\n');
+    using redis = connect({ port: Number(proxy.redis.split(':')[1]), host: '127.0.0.1' });
+    assert.equal(await redis.incr('key'), 1);
+  });
+
+  it('listens on a Unix socket, whose callers get no rights of loopback', async () => {
+    await using cluster = new TestCluster();
+    await cluster.addNode();
+    const path = join(directory, 'redis.sock');
+    const config = { nodes: cluster.addresses, redis: { listen: path } };
+    {
+      await using _ = await start(config);
+      assert.equal((await stat(path)).mode & 0o777, 0o660);
+      await assert.rejects(start(config), /cannot listen/);
+      using redis = connect({ path });
+      await assert.rejects(redis.get('key'), /NOAUTH/);
+    }
+    const token = Buffer.from(await cluster.createToken('web'));
+    await using _ = await start({ ...config, localToken: () => token });
+    using redis = connect({ path });
+    assert.equal(await redis.incr('key'), 1);
+  });
+
+  it('does not replace a file with its socket', async () => {
+    const path = join(directory, 'notes');
+    await writeFile(path, 'kept');
+    await assert.rejects(start({ nodes: [`127.0.0.1:${await freePort()}`], redis: { listen: path } }), /cannot listen/);
+    assert.equal(await readFile(path, 'utf8'), 'kept');
+  });
+});
