@@ -22,7 +22,7 @@ const operationRights: Partial<Record<AccessLevel, string>> = {
   monitor: 'status members overview stats check keys slowlog list-quotas time redis-status redis-read redis-call',
   read: 'get meta read-members list count watch redis-write redis-watch redis-changes redis-subscribe redis-receive redis-script',
   write:
-    'store touch touch-due persist patch save increment regenerate take delete delete-by-user delete-unchanged revoke-sessions txn load-members cleanup redis-set redis-expire redis-flush redis-publish',
+    'store touch touch-due persist patch save increment regenerate take delete delete-by-user delete-unchanged revoke-sessions txn load-members cleanup redis-set redis-expire redis-flush redis-begin-flush redis-publish',
 };
 const monitorRoutes = ['/v1/cluster', '/v1/cluster/stream', '/v1/stats', '/v1/slowlog', '/v1/openapi.json'];
 const adminCommands = [
@@ -79,6 +79,7 @@ function sampleRequests(): readonly Request[] {
     { type: 'redis-set', items: [{ id: 'elsewhere', data: Uint8Array.of(1), ttlMs: null }] },
     { type: 'redis-expire', id: 'elsewhere', ttlMs: 1 },
     { type: 'redis-flush', ids: ['elsewhere'] },
+    { type: 'redis-begin-flush', database: 5 },
     { type: 'redis-watch', ids: ['elsewhere'] },
     { type: 'redis-changes', from: null, waitMs: 0, removesExpired: false },
     { type: 'redis-subscribe', stream: 1, changes: [] },

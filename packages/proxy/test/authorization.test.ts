@@ -193,6 +193,8 @@ describe('a node that gets the requests of a proxy', () => {
   it('checks database numbers', async () => {
     assert.equal(await run(scoped, unit(0, 'get own:1')), 'FORBIDDEN');
     assert.equal(await run(cluster.root, unit(16, 'set key 1')), 'VALIDATION');
+    assert.equal(await codeOf(scoped, { type: 'redis-begin-flush', database: 0 }), 'FORBIDDEN');
+    assert.equal(await codeOf(cluster.root, { type: 'redis-begin-flush', database: 16 }), 'VALIDATION');
     const message = { type: 'redis-publish', isSharded: false, channel: bytes('c'), message: bytes('m') } as const;
     assert.equal(await codeOf(cluster.root, { ...message, database: 16 }), 'VALIDATION');
     assert.equal(await codeOf(scoped, { ...message, database: 1 }), 'FORBIDDEN');

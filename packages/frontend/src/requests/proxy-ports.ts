@@ -3,6 +3,7 @@ import type {
   ClientCommand,
   EffectsCommand,
   ExecuteCommand,
+  FlushCommand,
   ProxyQuery,
   ProxyWrite,
   Query,
@@ -21,7 +22,7 @@ export interface RequestOrigin {
 }
 
 /** The internal commands of the Redis front end. */
-export type RedisCommand = ExecuteCommand | EffectsCommand | RefreshCommand;
+export type RedisCommand = ExecuteCommand | EffectsCommand | RefreshCommand | FlushCommand;
 
 /** Takes every request of a proxy, and is the only layer that retries it. */
 export interface RequestRelay {

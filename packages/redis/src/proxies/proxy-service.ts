@@ -22,7 +22,9 @@ import {
   type ViewQuery,
 } from '@holdfast/protocol';
 import { fitsArity, wrongArity } from '../commands/call.ts';
+import { flushCommand } from '../commands/databases.ts';
 import { publicationIn, publishOnNode } from '../commands/messages.ts';
+import { audit, requireDatabase } from '../commands/permissions.ts';
 import { commandOf } from '../commands/table.ts';
 import { watchedIn } from '../commands/transactions.ts';
 import type { ClientSession, PortFacts } from '../connection/client-session.ts';
@@ -61,8 +63,10 @@ export class ProxyService implements ProxyHandler {
       const { ids } = write;
       return { ...effects, operations: [{ type: 'delete', ids }], causes: ids.map((id) => ({ id, cause: 'flush' })) };
     }
+    const requester = new Requester(this.#requests, principal);
     try {
-      const units = checkedUnits(write.units, new Requester(this.#requests, principal));
+      if (write.type === 'redis-begin-flush') return beginFlush(requester, write.database);
+      const units = checkedUnits(write.units, requester);
       const input = encodeInput(principal, units);
       return { type: 'execute', commands: units.length, reads: units.filter(isRead).length, input };
     } catch (error) {
@@ -212,6 +216,16 @@ export class ProxyService implements ProxyHandler {
     writer.write(reply, version);
     return { reply: writer.take() };
   }
+}
+
+function beginFlush(requester: Requester, database: number | null): RedisCommand {
+  if (database === null) audit(requester, 'flushall');
+  else {
+    checkDatabase(database);
+    requireDatabase(requester, 'flushdb', database);
+    audit(requester, 'flushdb', `db=${database}`);
+  }
+  return flushCommand(requester, database ?? 'all');
 }
 
 /** A proxy makes the same checks first, so it meets these refusals only if its release differs from that of the node. */

@@ -83,6 +83,7 @@ const runs: { readonly [T in Exclude<CommandType, 'mark'>]: Run<T> } = {
   'redis-set': retryExecution,
   'redis-expire': retryExecution,
   'redis-flush': retryExecution,
+  'redis-begin-flush': retryExecution,
   expire: runExpire,
   // Only the record of missed deletions needs it.
   flush: () => done('flush', {}),

@@ -33,6 +33,7 @@ const accounts: { readonly [T in CommandType]: 'writes' | 'deletions' | 'exempt'
   'redis-set': 'writes',
   'redis-expire': 'writes',
   'redis-flush': 'writes',
+  'redis-begin-flush': 'writes',
   'restore-copy': 'writes',
   delete: 'deletions',
   'delete-by-user': 'deletions',

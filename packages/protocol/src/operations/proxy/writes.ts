@@ -49,7 +49,19 @@ export interface RedisFlushCommand {
   readonly ids: readonly string[];
 }
 
-export type ProxyWrite = RedisWriteCommand | RedisSetCommand | RedisExpireCommand | RedisFlushCommand;
+/** Precedes the steps of `FLUSHDB`, so that a restore in progress does not bring the keys back. It deletes nothing. */
+export interface RedisBeginFlushCommand {
+  readonly type: 'redis-begin-flush';
+  /** Null for all databases. The node narrows it to the caller's scope. */
+  readonly database: number | null;
+}
+
+export type ProxyWrite =
+  | RedisBeginFlushCommand
+  | RedisWriteCommand
+  | RedisSetCommand
+  | RedisExpireCommand
+  | RedisFlushCommand;
 
 const effectsAnswer = answer<EffectsAnswer>({ outcome: choice('applied', 'retry'), output: bytesOrNull });
 const since = sinceVersion.proxies;
@@ -111,5 +123,15 @@ export const proxyWrites = [
     request: request<RedisFlushCommand>('redis-flush', { ids: each(text, 'id') }),
     check: ({ ids }) => deleteSessions.check?.({ type: 'delete', ids }),
     answer: effectsAnswer,
+  }),
+  write({
+    type: 'redis-begin-flush',
+    code: 44,
+    since,
+    grows: false,
+    access: 'write',
+    keys: 'none',
+    request: request<RedisBeginFlushCommand>('redis-begin-flush', { database: integerOrNull }),
+    answer: answer<Record<never, never>>({}),
   }),
 ] as const;
