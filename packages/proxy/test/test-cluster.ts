@@ -22,7 +22,7 @@ export async function until(what: string, holds: () => unknown, timeoutMs = 30_0
 }
 
 /** The network between one proxy and the nodes. */
-export class Network implements Dialler {
+class Network implements Dialler {
   isDown = false;
   dials = 0;
   readonly channels = new Set<Channel>();

@@ -18,7 +18,7 @@ export interface OtherPort {
 export type Health = 'ready' | 'draining' | 'no_quorum' | 'not_ready';
 
 /** What a proxy gets from the nodes, where a node uses its own replica and its peers. */
-export interface RemoteCluster {
+interface RemoteCluster {
   readonly changes: ChangeSource;
   /** Resolves when a node has the current subscriptions of the caller's token, or none could be reached. */
   announceSubscriptions(requester: Requester): Promise<void>;
