@@ -3,13 +3,15 @@ import {
   decodeErrorFrame,
   decodeLeader,
   decodeReplyFrame,
+  decodeStall,
   type Extensions,
+  encodeQuery,
   encodeRequestFrame,
   type Failure,
   frameKind,
-  isQuick,
   legacyLimits,
   limits,
+  operationCodes,
   problemOf,
   requestHeadBytes,
   type Welcome,
@@ -20,6 +22,7 @@ import type { Channel, Dialler } from '@holdfast/transport';
 import type { ClientClock, Environment } from './environment.ts';
 import { handshake } from './handshake.ts';
 import type { Identity } from './identity.ts';
+import { Liveness } from './liveness.ts';
 import type { OpenRequest } from './open-request.ts';
 
 const clientProtocol = '/holdfast/client/1';
@@ -52,6 +55,23 @@ export interface ConnectionOptions {
 }
 
 const answerSpareMs = 300;
+/** No request has this number. */
+const probeNumber = 0;
+/** The cheapest linearizable read. Every role may send it. */
+const probeRequest: WireRequest = {
+  number: probeNumber,
+  operationCode: operationCodes.time,
+  timeoutMs: 1_000,
+  sequence: 0,
+  lowestUnanswered: 0,
+  body: encodeQuery({ type: 'time' }),
+};
+
+interface Probe {
+  readonly sentAtMs: number;
+  readonly result: Promise<boolean>;
+  readonly resolve: (isServed: boolean) => void;
+}
 
 /** One channel to one node, from its welcome on. */
 export class Connection {
@@ -64,11 +84,8 @@ export class Connection {
   leader: string | null;
   /** As the node last reported them. */
   memberAddresses: readonly string[];
-  /** When the node last sent something, on the monotonic clock. */
-  heardAtMs: number;
-  /** Since when the node has said nothing although it was asked for something quick; Infinity when it has. */
-  silentSinceMs = Number.POSITIVE_INFINITY;
-  /** When it was asked for its welcome, on the same clock. */
+  readonly liveness: Liveness;
+  /** When it was asked for its welcome, on the monotonic clock. */
   readonly openedAtMs: number;
   /** No new requests are sent here; it closes when the last one under way has its answer. */
   draining = false;
@@ -81,6 +98,7 @@ export class Connection {
   readonly #underWay = new PassingMap<number, OpenRequest>();
   #underWayBytes = 0;
   #lastNumber = 0;
+  #probe: Probe | undefined;
   #lost = false;
 
   /**
@@ -100,7 +118,7 @@ export class Connection {
         clusterId,
         clientPeerId: channel.selfId ?? dialler.peerId ?? '',
         credentials: options.token(),
-        extensions: { ...options.extensions, memberUpdates: true, largeFrames: true, wallMs: environment.wallMs() },
+        extensions: { ...options.extensions, memberUpdates: true, largeFrames: true, stallNotices: true, wallMs: environment.wallMs() },
         signal,
       });
       return new Connection(channel, address, welcome, sentAtMs, options);
@@ -119,7 +137,8 @@ export class Connection {
   ) {
     this.#channel = channel;
     this.#clock = options.environment.clock;
-    this.heardAtMs = this.#clock.monotonicMs();
+    const nowMs = this.#clock.monotonicMs();
+    this.liveness = new Liveness(nowMs, nowMs - openedAtMs);
     this.address = address;
     this.welcome = welcome;
     this.openedAtMs = openedAtMs;
@@ -133,13 +152,23 @@ export class Connection {
     channel.onClose = () => this.#lose(undefined);
     channel.onDrain = () => this.#events.onDrain();
     channel.onFrame = (frame) => this.#receive(frame);
+    channel.onPartialFrame = () => this.liveness.onPartialFrame(this.#clock.monotonicMs());
+  }
+
+  /** The address under which the cluster knows this node. */
+  get ownAddress(): string {
+    const { members, name } = this.welcome;
+    return members.find((member) => member.name === name)?.address ?? this.address;
   }
 
   /** The node said that it leads itself. */
   get isLeader(): boolean {
-    const { members, name } = this.welcome;
-    const own = members.find((member) => member.name === name);
-    return this.leader !== null && this.leader === (own?.address ?? this.address);
+    return this.leader === this.ownAddress;
+  }
+
+  /** When the node last sent something, on the monotonic clock. */
+  get heardAtMs(): number {
+    return this.liveness.heardAtMs;
   }
 
   get underWay(): number {
@@ -176,7 +205,7 @@ export class Connection {
         wire = [];
         bytes = 0;
       }
-      if (this.silentSinceMs > nowMs && isQuick(request.operation)) this.silentSinceMs = nowMs;
+      this.liveness.onSend(request, nowMs);
       request.connection = this;
       request.sentAtMs = nowMs;
       request.number = this.#nextNumber();
@@ -198,6 +227,23 @@ export class Connection {
       });
     }
     if (wire.length > 0) this.#channel.send(...encodeRequestFrame(wire));
+  }
+
+  get isProbing(): boolean {
+    return this.#probe !== undefined;
+  }
+
+  /** Resolves to whether the node can serve a linearizable read. Callers share a probe that is in flight. */
+  probe(): Promise<boolean> {
+    if (this.#lost || (this.draining && this.#underWay.size === 0)) return Promise.resolve(false);
+    if (this.#probe !== undefined) return this.#probe.result;
+    let resolve: Probe['resolve'] = () => {};
+    const result = new Promise<boolean>((given) => {
+      resolve = given;
+    });
+    this.#probe = { sentAtMs: this.#clock.monotonicMs(), result, resolve };
+    this.#channel.send(...encodeRequestFrame([probeRequest]));
+    return result;
   }
 
   /** The caller no longer waits for this request; its reply, if any, is dropped. */
@@ -229,13 +275,13 @@ export class Connection {
   #nextNumber(): number {
     do {
       this.#lastNumber = (this.#lastNumber + 1) >>> 0;
-    } while (this.#underWay.has(this.#lastNumber));
+    } while (this.#lastNumber === probeNumber || this.#underWay.has(this.#lastNumber));
     return this.#lastNumber;
   }
 
   #receive(frame: Uint8Array): void {
-    this.heardAtMs = this.#clock.monotonicMs();
-    this.silentSinceMs = Number.POSITIVE_INFINITY;
+    const { liveness } = this;
+    liveness.heardAtMs = this.#clock.monotonicMs();
     try {
       const kind = frameKind(frame);
       if (kind === 'leader') {
@@ -245,13 +291,24 @@ export class Connection {
         this.#events.onLeader(this);
         return;
       }
+      if (kind === 'stall') {
+        liveness.stalledUntilMs = liveness.heardAtMs + decodeStall(frame);
+        return;
+      }
       if (kind === 'error') {
         this.#lose(decodeErrorFrame(frame));
         void this.#channel.close();
         return;
       }
       for (const reply of decodeReplyFrame(frame)) {
+        const failure = reply.ok ? undefined : reply.failure;
+        if (reply.number === probeNumber) {
+          this.#probe?.resolve(liveness.onProbeReply(this.#probe.sentAtMs, failure));
+          this.#probe = undefined;
+          continue;
+        }
         const request = this.#underWay.get(reply.number);
+        liveness.onReply(request, failure);
         if (request === undefined) continue;
         this.#land(request);
         this.#events.onReply(this, request, reply);
@@ -278,6 +335,7 @@ export class Connection {
     if (this.#lost) return;
     this.#lost = true;
     this.draining = true;
+    this.#probe?.resolve(false);
     const requests = [...this.#underWay.values()];
     for (const request of requests) this.#land(request);
     this.#events.onLost(this, requests, failure);

@@ -13,12 +13,8 @@ export interface DeadlinesPorts {
   readonly clock: ClientClock;
   readonly open: { readonly size: number; values(): Iterable<OpenRequest> };
   readonly onOverdue: (request: OpenRequest) => void;
-  /**
-   * Called now and then while requests are open, and once after the last has ended.
-   * @param readUntilMs replies that arrived before this time have been read
-   * @returns whether to keep calling it although no request is open
-   */
-  readonly onCheck: (readUntilMs: number) => boolean;
+  /** Called now and then while requests are open, and once after the last has ended. */
+  readonly onCheck: () => void;
 }
 
 /** Ends requests in time: one timer serves them all. */
@@ -26,7 +22,6 @@ export class Deadlines {
   readonly #ports: DeadlinesPorts;
   #timer: Timer | undefined;
   #nextCheckMs = Number.POSITIVE_INFINITY;
-  #lastCheckMs = Number.NEGATIVE_INFINITY;
 
   constructor(ports: DeadlinesPorts) {
     this.#ports = ports;
@@ -66,9 +61,7 @@ export class Deadlines {
       else nextMs = Math.min(nextMs, request.deadlineMs);
     }
     this.#nextCheckMs = Number.POSITIVE_INFINITY;
-    // The event loop polls its sockets between any two checks.
-    const isWanted = onCheck(stoodStill ? this.#lastCheckMs : nowMs);
-    this.#lastCheckMs = nowMs;
-    if (isWanted || open.size > 0) this.#checkAt(nextMs);
+    onCheck();
+    if (open.size > 0) this.#checkAt(nextMs);
   };
 }

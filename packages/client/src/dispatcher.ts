@@ -15,6 +15,7 @@ import { AbandonedWrites } from './abandoned-writes.ts';
 import { ClusterTime } from './cluster-time.ts';
 import type { Connection } from './connection.ts';
 import { Deadlines } from './deadlines.ts';
+import { FailureDetector } from './failure-detector.ts';
 import { ClientIdentity, type Identity } from './identity.ts';
 import { LeaderRoute } from './leader-route.ts';
 import { isFinal, Link, type LinkEvents } from './link.ts';
@@ -33,7 +34,6 @@ import { ReadyQueue } from './ready-queue.ts';
 import { Retries } from './retries.ts';
 import { SessionOrder } from './session-order.ts';
 import { SignalWatch } from './signal-watch.ts';
-import { leaveSilentNodes } from './silence.ts';
 
 /** A node that is starting reports an old time, and the cluster refuses client IDs that were created with it. */
 const clockBehind: Failure = { code: 'NOT_READY', problem: "the node has not caught up with the cluster's time" };
@@ -46,6 +46,7 @@ export class Dispatcher implements LinkEvents {
   readonly #settings: Settings;
   readonly #link: Link;
   readonly #leader: LeaderRoute;
+  readonly #detector: FailureDetector;
   readonly #order = new SessionOrder();
   readonly #abandoned: AbandonedWrites;
   readonly #signals = new SignalWatch((request) => this.#giveUp(request));
@@ -76,7 +77,7 @@ export class Dispatcher implements LinkEvents {
       clock,
       open: this.#open,
       onOverdue: (request) => this.#fail(request, outcomeAtDeadline(request, this.#way)),
-      onCheck: (nowMs) => this.#check(nowMs),
+      onCheck: () => this.#dropSettled(),
     });
     this.#link = new Link({
       ...settings,
@@ -86,6 +87,7 @@ export class Dispatcher implements LinkEvents {
       time: this.time,
       events: this,
     });
+    this.#detector = new FailureDetector(clock, this.#link);
     this.#leader = new LeaderRoute({
       clock,
       dial: (address, signal) => this.#link.dial(address, signal),
@@ -176,6 +178,8 @@ export class Dispatcher implements LinkEvents {
     const { inFlightMax, leaderWrites } = this.#settings;
     const main = this.#link.connection;
     const forWrites = this.#leader.connection ?? main;
+    if (main !== undefined) this.#detector.watch(main);
+    if (forWrites !== undefined) this.#detector.watch(forWrites);
     if (main === undefined) {
       if (this.#open.size > 0) this.#link.want();
     } else this.#readyReads.sendTo(main, inFlightMax, () => true);
@@ -367,10 +371,8 @@ export class Dispatcher implements LinkEvents {
     if (this.#open.size === 0) this.#link.rest();
   }
 
-  /** Frees ended requests and leaves silent nodes. Returns whether a node still owes an answer. */
-  #check(nowMs: number): boolean {
+  #dropSettled(): void {
     for (const queue of [this.#readyWrites, this.#readyReads, this.#readyLeaderReads]) queue.dropSettled();
-    return leaveSilentNodes(this.#link, this.#leader.connection, nowMs);
   }
 
   get #way(): Way {
@@ -383,6 +385,7 @@ export class Dispatcher implements LinkEvents {
     this.#retries.stop();
     this.onRefused(unreachable(this.#way, 'the client was closed'), true);
     this.#deadlines.stop();
+    this.#detector.stop();
     await Promise.all([this.#link.close(), this.#leader.close()]);
   }
 }

@@ -139,6 +139,38 @@ export class Link {
     this.want();
   }
 
+  /**
+   * Dials the other nodes in turn, and moves to the first that proves better than the current one. The current node comes
+   * last, because only the connection to it may be dead. Meanwhile, requests still go to `current`.
+   */
+  async replace(
+    current: Connection,
+    isBetter: (other: Connection, stopped: AbortSignal) => Promise<boolean>,
+    signal: AbortSignal,
+  ): Promise<void> {
+    const { clock } = this.#options.environment;
+    const discard = (other: Connection): void => other.abandon('the connection is not needed');
+    const attempt = async (address: string, stopped: AbortSignal): Promise<Connection> => {
+      const other = await this.dial(address, stopped);
+      const onStop = (): void => discard(other);
+      stopped.addEventListener('abort', onStop);
+      const hasWon = await isBetter(other, stopped);
+      stopped.removeEventListener('abort', onStop);
+      if (hasWon) return other;
+      discard(other);
+      throw new Error(`${address} is no better`);
+    };
+    const others = this.#addresses.filter((address) => address !== current.address && address !== current.ownAddress);
+    const result = await race([...others, current.address], attempt, discard, { clock, staggerMs, signal });
+    if (!('winner' in result)) return;
+    const { winner } = result;
+    const isUsable = !winner.draining && winner.identity === current.identity && epochOf(winner) >= this.#epoch;
+    if (this.#connection !== current || !isUsable) return discard(winner);
+    this.#putLast(current.address);
+    this.#adopt(winner);
+    current.abandon(`${winner.address} responds sooner`);
+  }
+
   async close(): Promise<void> {
     this.#closed = true;
     this.rest();

@@ -112,27 +112,30 @@ describe('fail-over', () => {
     const [one, two] = [await startNode(), await startNode()];
     const client = clientOf([one, two]);
     await client.get('a');
-    one.decide = () => 'silence';
+    one.isDead = () => true;
     await client.store('b', 1);
     assert.deepEqual(two.sequences, one.sequences);
   });
 
+  it('leaves a node that has no quorum for one that has, without waiting for its write to fail', async () => {
+    const [one, two] = [await startNode(), await startNode()];
+    const client = clientOf([one, two]);
+    await client.get('a');
+    one.decide = () => 'silence';
+    one.probeFailure = { code: 'NO_QUORUM', problem: 'no leader confirmed the read' };
+    await client.store('b', 1);
+    assert.deepEqual([one.sequences, two.sequences], [[1], [1]]);
+  });
+
   it('dials the only node anew when its connection is dead, however short the deadlines', async () => {
     const node = await startNode();
-    using time = new ManualTime();
     const client = clientOf([node]);
     await client.get('a');
     const [dead] = node.channels;
-    node.decide = ({ channel }) => (channel === dead ? 'silence' : { answer: metadata });
-    for (let attempt = 0; attempt < 9; attempt++) {
-      const timedOut = assert.rejects(client.get('a', { timeoutMs: 500 }), withCode('TIMEOUT'));
-      await until(() => node.got.length === attempt + 2);
-      await time.advance(500);
-      await timedOut;
-    }
-    const touch = client.touch('a', { timeoutMs: 1_000 });
-    await time.advance(999);
-    assert.deepEqual(await touch, metadata);
+    node.isDead = (channel) => channel === dead;
+    await assert.rejects(client.get('a', { timeoutMs: 20 }), withCode('TIMEOUT'));
+    await until(() => dead !== undefined && !node.channels.has(dead));
+    assert.deepEqual(await client.touch('a'), metadata);
     assert.equal(node.hellos.length, 2);
   });
 

@@ -60,6 +60,11 @@ export class FakeNode {
   /** Instead of a welcome. */
   refusal: Failure | undefined;
   silentHandshake = false;
+  /** The number of probes that it got. They are not in `got`. */
+  probes = 0;
+  /** The channels on which it answers neither requests nor probes. */
+  isDead: (channel: Channel) => boolean = () => false;
+  probeFailure: Failure | undefined;
   /** How each request ends; default: with `answerFor`. */
   decide: (got: Got) => Outcome = ({ request }) => ({ answer: answerFor(request) });
 
@@ -139,8 +144,11 @@ export class FakeNode {
         ? (decodeCommandBody(operationCode, body) as ClientCommand)
         : decodeQuery(operationCode, body);
       const got = { request, wire, hello, frame, channel };
-      this.got.push(got);
-      const outcome = this.decide(got);
+      const isProbe = wire.number === 0;
+      if (isProbe) this.probes += 1;
+      else this.got.push(got);
+      if (this.isDead(channel)) continue;
+      const outcome = isProbe ? (this.probeFailure ?? { answer: { logTimeMs: 0, wallOffsetMs: 0 } }) : this.decide(got);
       if (outcome !== 'silence') replies.push(replyTo(got, outcome));
     }
     // In no particular order: replies are told apart by their numbers.

@@ -3,6 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import { createDialler } from '@holdfast/transport/dialler';
+import { monotonicMs } from '../../transport/src/timers.ts';
 import { until } from '../../transport/test/hosts.ts';
 import { ManualTime } from '../../transport/test/manual-time.ts';
 import { Dispatcher } from '../src/dispatcher.ts';
@@ -17,40 +18,47 @@ describe('a client whose node is frozen', () => {
     const [frozen, healthy] = [await startNode(), await startNode()];
     const client = clientOf([frozen, healthy]);
     await client.get('a');
-    frozen.decide = () => 'silence';
+    frozen.isDead = () => true;
     return { client, frozen, healthy };
   }
 
-  for (const timeoutMs of [100, 700, 2_000]) {
-    it(`leaves it after two seconds, although its calls end after ${timeoutMs} ms`, async () => {
-      using time = new ManualTime();
-      const { client, frozen, healthy } = await connectAndFreeze();
-      const timedOut = assert.rejects(client.get('a', { timeoutMs }), { code: 'TIMEOUT' });
-      await frozen.received(2);
-      await time.advance(2_250);
-      await timedOut;
-      const next = client.get('b', { timeoutMs });
-      next.catch(() => {});
-      await new Promise(setImmediate);
-      await time.advance(1);
-      await until(() => frozen.got.length + healthy.got.length === 3);
-      assert.equal(healthy.got.length, 1);
-      assert.equal((await next)?.data, 'b');
-    });
+  /** Lets time pass in steps, and waits for the real network after each. */
+  async function advanceUntil(time: ManualTime, isSo: () => boolean, blockMs = 0): Promise<void> {
+    while (!isSo()) {
+      time.block(blockMs);
+      await time.advance(blockMs === 0 ? 10 : 1);
+      await sleep(5);
+    }
   }
 
-  it('stays with a node that answers after the call has ended', async () => {
+  it('leaves it although its calls end before it is probed', async () => {
+    const { client, frozen, healthy } = await connectAndFreeze();
+    await assert.rejects(client.get('a', { timeoutMs: 20 }), { code: 'TIMEOUT' });
+    await until(() => frozen.channels.size === 0);
+    assert.equal((await client.get('b'))?.data, 'b');
+    assert.equal(healthy.got.length, 1);
+  });
+
+  it('stays with a node that is slow to answer a request, but answers probes', async () => {
     using time = new ManualTime();
-    const { client, frozen } = await connectAndFreeze();
-    const timedOut = assert.rejects(client.get('a', { timeoutMs: 100 }), { code: 'TIMEOUT' });
-    await frozen.received(2);
-    await time.advance(1_000);
-    await timedOut;
-    frozen.decide = () => ({ answer: { count: 1 } });
-    await client.count();
-    await time.advance(3_000);
-    await client.count();
-    assert.equal(frozen.got.length, 4);
+    const { client, frozen: slow, healthy } = await connectAndFreeze();
+    slow.isDead = () => false;
+    slow.decide = () => 'silence';
+    const answer = client.get('b', { timeoutMs: 60_000 });
+    await advanceUntil(time, () => slow.probes >= 5);
+    slow.answer(slow.got[1] ?? assert.fail());
+    assert.deepEqual([(await answer)?.data, healthy.got.length], ['b', 0]);
+  });
+
+  it('gives the node up after 2.5 s of silence, even if no other has a quorum', async () => {
+    using time = new ManualTime();
+    const { client, healthy } = await connectAndFreeze();
+    healthy.probeFailure = { code: 'NO_QUORUM', problem: 'no leader confirmed the read' };
+    const startMs = monotonicMs();
+    const answer = client.get('b', { stale: true, timeoutMs: 60_000 });
+    await advanceUntil(time, () => healthy.got.length === 1);
+    assert.ok(monotonicMs() - startMs >= 2_500);
+    assert.equal((await answer)?.data, 'b');
   });
 
   it('gives each call one grace period while the event loop is slow', async () => {
@@ -89,11 +97,7 @@ describe('a client whose node is frozen', () => {
     const answer = client.get('b', { timeoutMs: 60_000 });
     answer.catch(() => {});
     await frozen.received(2);
-    for (let turn = 0; turn < 5; turn++) {
-      time.block(600);
-      await time.advance(1);
-    }
-    await until(() => healthy.got.length === 1);
+    await advanceUntil(time, () => healthy.got.length === 1, 600);
     assert.equal((await answer)?.data, 'b');
   });
 

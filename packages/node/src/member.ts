@@ -56,6 +56,7 @@ export class Member {
         fetchState: (wanted) => this.#network.fetchState(wanted),
         fetchEntries: (after, indexMax) => this.#network.fetchEntries(after, indexMax),
         onLeader: () => this.#leaderChanged(),
+        onStall: (durationMs) => this.#clients.native.announceStall(durationMs),
         onMembers: () => this.#membersChanged(),
       },
     });

@@ -33,6 +33,19 @@ export interface StateView {
   wasWrittenAfter(id: string, revision: number): boolean;
   /** Present on the leader while it executes a request. Only then does the view outlast a turn of the event loop. */
   readonly leader?: LeaderView;
+  /** False: a local read that is about to block the node for long must throw `StallNoticeNeeded` first. */
+  readonly isStallAnnounced?: boolean;
+}
+
+/** The node warns its clients, and its followers if it leads, and then runs the query again. */
+export class StallNoticeNeeded extends Error {
+  /** The longest that the query may block the node. */
+  readonly durationMs: number;
+
+  constructor(durationMs: number) {
+    super('clients and followers must be warned first');
+    this.durationMs = durationMs;
+  }
 }
 
 /** What a `ViewQuery` reads. */
@@ -92,7 +105,7 @@ export interface ViewQuery {
   readonly hasFallback?: boolean;
   /** The failure as which the metrics count an answer, if any. */
   readonly failureIn?: (answer: object) => Failure | undefined;
-  /** May be called twice. Its last result is the answer. */
+  /** May be called several times. Its last result is the answer. */
   readonly read: (view: QueryView) => object;
 }
 

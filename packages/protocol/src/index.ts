@@ -15,7 +15,7 @@ export * from './client-birth.ts';
 export * from './collection.ts';
 export * from './deadline.ts';
 export * from './errors.ts';
-export type * from './execution.ts';
+export * from './execution.ts';
 export * from './frames/batch.ts';
 export * from './frames/failure-codec.ts';
 export * from './frames/frames.ts';

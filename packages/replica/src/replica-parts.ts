@@ -29,6 +29,8 @@ interface ReplicaPeers {
   /** Applied entries of another member, from its `backups.appliedLog`. @throws {RequestError} BACKUP_GAP when nobody has them */
   readonly fetchEntries: AppliedLogPorts['fetchEntries'];
   readonly onLeader: (lead: NodeId) => void;
+  /** A read is about to block this node for up to this long. */
+  readonly onStall: (durationMs: number) => void;
   /** The configuration or the member table changed. */
   readonly onMembers: () => void;
 }

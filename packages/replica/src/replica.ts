@@ -296,6 +296,7 @@ export class Replica {
       onApplied: () => this.#reads.rounds.onApplied(),
       onReadState: (context, index) => this.#reads.rounds.onReadState(context, index, this.clusterClock.nowMs()),
       onLeader: (lead) => this.#onLeader(lead),
+      onLeaderSilent: () => this.#members.election.start(),
       onStateNeeded: (by) => this.#state.snapshots.announcedTo(by),
       onStateAnnounced: (message) => this.#state.snapshots.onAnnounced(message),
       installSnapshot: (snapshot) => this.#state.install(snapshot),

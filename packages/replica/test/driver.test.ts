@@ -84,6 +84,7 @@ async function startDriver(nodeId: NodeId, voters: NodeId[]) {
       apply: (entries, done) => applier.enqueue(entries, done),
       onApplied: () => events.push('reads: applied'),
       onReadState: (context, index) => events.push(`read ${context} at ${index}`),
+      onLeaderSilent: () => events.push('leader silent'),
       onLeader: (lead, isSelf) => events.push(`lead ${lead}${isSelf ? ' (self)' : ''}`),
       onStateNeeded: (by) => events.push(`state needed by ${by}`),
       onStateAnnounced: ({ snapshot: announced }) => events.push(`state ${announced?.index} announced`),

@@ -78,7 +78,11 @@ describe('views of single values', () => {
     const accesses = { isFirstRead: () => false, count: ({ id }: SessionRecord) => counted.push(id) };
     const notReady = () => undefined;
     const ports = { clock, notReady, machine: () => node.machine, pacer: new ReadPacer(clock, notReady) };
-    const views = new ViewReads({ ...ports, accesses: accesses as unknown as ReadCounter });
+    const views = new ViewReads({
+      ...ports,
+      accesses: accesses as unknown as ReadCounter,
+      announceStall: async () => {},
+    });
     const history = { readBytes: undefined };
     for (const id of [...Array(10).fill('large'), 'small']) {
       const read = (view: QueryView) => ({ sizeBytes: view.readValue(id)?.length });

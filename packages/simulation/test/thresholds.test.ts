@@ -32,6 +32,8 @@ const RARE: Readonly<Record<string, ProfileOptions>> = {
   'sessions.recentStepMs': STEPPED_BACK,
   'replica.readRetryMs': { workload: 'reads', faults: ['delay'] },
   'redis.scriptMs': { workload: 'strings', nodes: 1 },
+  'redis.localNoticeMs': { workload: 'strings', nodes: 1 },
+  'sessions.longOutputBytes': { workload: 'boundaries', nodes: 1 },
   'redis.slowRunMs': { workload: 'strings' },
   'redis.slowRunBudgetMs': { workload: 'strings', thresholds: ['redis.slowRunMs', 'redis.slowRunBudgetMs'] },
   'frontend.defaultTimeoutMs': { workload: 'overload' },

@@ -8,6 +8,7 @@ import {
   encodeErrorFrame,
   encodeLeader,
   encodeReplyFrame,
+  encodeStall,
   type Failure,
   failureOf,
   frameKinds,
@@ -169,6 +170,11 @@ export class ClientConnection implements ReplyTarget, BufferHolder {
   sendMembers(leader: string | null, addresses: readonly string[]): void {
     if (this.#state !== 'open' || this.#client?.extensions.memberUpdates !== true) return;
     this.#channel.send(encodeLeader(leader, addresses));
+  }
+
+  announceStall(durationMs: number): void {
+    if (this.#state === 'open' && this.#client?.extensions.stallNotices === true)
+      this.#channel.send(encodeStall(durationMs));
   }
 
   /** Says why and closes. Replies that are ready still leave; open requests get none. */

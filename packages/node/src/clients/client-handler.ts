@@ -76,6 +76,11 @@ export class ClientHandler {
     for (const connection of this.#connections) connection.tellLeader(leader);
   }
 
+  /** Keeps clients from taking this node for frozen, and from sending the read that blocks it to the next one. */
+  announceStall(durationMs: number): void {
+    for (const connection of this.#connections) connection.announceStall(durationMs);
+  }
+
   /** Lets clients fail over to members that joined after they connected. */
   membersChanged(): void {
     const { leader, members } = this.#options.welcome();

@@ -1,4 +1,5 @@
 import type { Overview } from '@holdfast/protocol';
+import { electionTimeoutMs } from '@holdfast/replica';
 import { ClientHandler } from '../clients/client-handler.ts';
 import { qualifiedClusterId } from '../recovery/epoch.ts';
 import { Failover } from '../requests/failover.ts';
@@ -78,6 +79,7 @@ export class ClientServices {
         members: directory.members(),
         extensions: {
           epoch: identity.epoch,
+          electionTimeoutMs: electionTimeoutMs(parts.settings.tickMs),
           wallOffsetMs: replica.clusterClock.wallOffsetMs,
           ...(parts.settings.leaseReads === true && { leaseReads: true }),
         },

@@ -21,6 +21,7 @@ export const frameKinds = {
   leader: 7,
   challenge: 8,
   authenticate: 9,
+  stall: 10,
 } as const;
 export type FrameKind = keyof typeof frameKinds;
 const kindsByCode = new Map<number | undefined, string>(Object.entries(frameKinds).map(([name, code]) => [code, name]));

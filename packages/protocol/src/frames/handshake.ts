@@ -152,6 +152,19 @@ export function decodeLeader(bytes: Uint8Array): {
   return { leader, members };
 }
 
+/** The node is about to block for up to this long. Only for a client that sent the extension `stallNotices`. */
+export function encodeStall(durationMs: number): Uint8Array {
+  return frame('stall', encodeArray([durationMs]));
+}
+
+/** @throws {RequestError} UPGRADE_REQUIRED, VALIDATION */
+export function decodeStall(bytes: Uint8Array): number {
+  const fields = open(bytes, 'stall');
+  const durationMs = fields.integer('durationMs');
+  fields.end();
+  return durationMs;
+}
+
 /** Why this end closes the channel: the last frame on it. */
 export function encodeErrorFrame(failure: Failure): Uint8Array {
   return frame('error', encodeFailure(failure));

@@ -33,6 +33,11 @@ export function paced<T>(clock: Clock, run: () => T, earnsPause = (): boolean =>
   }
 }
 
+/** For work that starts again after a pause of its own. It would never get its turn if its first attempt had earned another. */
+export function waivePause(clock: Clock): void {
+  resumeAtMs.delete(clock);
+}
+
 export function mustPause(clock: Clock, units: readonly Unit[]): boolean {
   if (units.some(({ calls }) => calls.some(({ command }) => command.name.startsWith('eval')))) {
     // Loading the VM earns its own pause, so that it does not add to the first script's turn.

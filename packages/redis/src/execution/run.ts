@@ -1,6 +1,6 @@
 /** Executes consecutive units on one view of the state. Both local reads and the leader use it. */
 import { type Clock, Threshold } from '@holdfast/base';
-import { IdMap, limits, type StateView } from '@holdfast/protocol';
+import { IdMap, limits, StallNoticeNeeded, type StateView } from '@holdfast/protocol';
 import type { Call } from '../commands/call.ts';
 import { workOf } from '../commands/collections/work-limit.ts';
 import { replyBytesMax } from '../protocol/limits.ts';
@@ -8,7 +8,7 @@ import { nullList, type Reply, ReplyError } from '../protocol/reply.ts';
 import { replyBytes } from '../protocol/reply-size.ts';
 import { Abort, ListingNeeded } from './interruptions.ts';
 import { type ExecutionEnvironment, Keyspace, type Listings } from './keyspace.ts';
-import { paced } from './pacing.ts';
+import { paced, waivePause } from './pacing.ts';
 import { pastByteLimit, pastKeyLimit, replyErrorOf } from './problems.ts';
 import { recordExecution } from './slow-units.ts';
 import { requestStall, StallNoticePending, stallTicksMax } from './stalls.ts';
@@ -24,6 +24,10 @@ const tickMsMin = 50;
 /** A command or transaction with this many arguments is a bulk write. */
 const bulkArguments = new Threshold('redis.bulkArguments', 4_000, [4, 12]);
 const localMsMax = 2_000;
+/** A local transaction that has run for this long starts again after a stall notice, so that nobody takes the node for frozen. */
+const localNoticeMs = new Threshold('redis.localNoticeMs', 100, [0, 5]);
+/** Covers `localMsMax`, the command that exceeds it, and the reply. */
+const localStallMs = 3_000;
 
 export interface RunContext {
   readonly view: StateView;
@@ -37,6 +41,7 @@ export interface RunContext {
  * units are executed on a fresh keyspace. A unit that fails alone gets the error as its reply, and writes nothing.
  * @param finish builds the result, and throws if that is past a limit
  * @throws {StallNoticePending} on the leader only
+ * @throws {StallNoticeNeeded} in a local read only
  */
 export function executeRun<Result>(
   units: readonly Unit[],
@@ -60,7 +65,7 @@ export function executeRun<Result>(
       count = isExecuted ? completed >> 1 : completed;
       if (error instanceof ListingNeeded) {
         if (outcomes.length === 0) return error;
-      } else if (error instanceof StallNoticePending) {
+      } else if (error instanceof StallNoticePending || error instanceof StallNoticeNeeded) {
         if (outcomes.length === 0) throw error;
       } else if (count === 0) {
         const unit = units[aborted.length];
@@ -113,7 +118,12 @@ function executeUnit({ calls, watched }: Unit, keyspace: Keyspace, clock: Clock)
   let sizeBytes = 0;
   return calls.map((call) => {
     // The slowest command does not count: one pause of the process must not fail a short transaction.
-    const elapsedMs = watch.lap() - watch.longestLapMs;
+    const totalMs = watch.lap();
+    const elapsedMs = totalMs - watch.longestLapMs;
+    if (view.isStallAnnounced === false && localNoticeMs.isExceededBy(totalMs)) {
+      waivePause(clock);
+      throw new StallNoticeNeeded(localStallMs);
+    }
     if (elapsedMs > limitMs) {
       // On a busy host only CPU time counts, for as long as warned followers wait.
       const capMs = watch.cpuMs() <= limitMs && requestStall(view) ? tickMs * stallTicksMax : limitMs;

@@ -15,6 +15,7 @@ import {
 } from '@holdfast/raft';
 import type { Log } from '@holdfast/storage';
 import type { Environment } from '../environment.ts';
+import { LeaderSilence } from '../members/leader-silence.ts';
 import { OwnPromise, type Promised } from '../members/peer-memory.ts';
 import type { ReplicaSettings } from '../replica-parts.ts';
 import type { Timer } from '../time/clock.ts';
@@ -46,6 +47,8 @@ export interface DriverWork {
   /** A read may be answered once `index` is applied. */
   onReadState(context: number, index: LogIndex): void;
   onLeader(lead: NodeId, isSelf: boolean): void;
+  /** This follower has not heard from its leader for an election timeout. */
+  onLeaderSilent(): void;
   /** A peer is told that it needs a whole state. Should it not take one over, `reportSnapshot` must be called. */
   onStateNeeded(by: NodeId): void;
   /** A leader tells this node that it needs one: it comes on a way of its own, then `onSnapshot` is called. */
@@ -88,6 +91,7 @@ export class Driver {
   readonly #notes: CommitNotes;
   readonly #watchdog: DiskWatchdog;
   readonly #tickMs: number;
+  readonly #silence = new LeaderSilence();
   readonly #promise = new OwnPromise();
   /** While a state is being installed: what was written to the log behind it is told only after it. */
   #installing: Promise<void> | undefined;
@@ -140,6 +144,8 @@ export class Driver {
         }
         raft.step(message);
         this.stalls.receive(message);
+        const isFromLeader = message.type === 'MsgApp' || message.type === 'MsgHeartbeat';
+        if (isFromLeader && from === raft.lead) this.#silence.onHeard(raft.term);
       }
       if (from === raft.lead) clusterClock.observeLeader(times.logTimeMs);
     });
@@ -238,7 +244,10 @@ export class Driver {
       this.#watchdog.onTick();
       const isLeaderBusy = this.stalls.tick();
       // Without ticks no election timeout runs out; what this node would say to candidates waits for the disk anyway.
-      if (raft.isLeader || !(this.#watchdog.isHung || isLeaderBusy)) raft.tick();
+      if (raft.isLeader || !(this.#watchdog.isHung || isLeaderBusy)) {
+        raft.tick();
+        if (this.#silence.tick(raft.term)) work.onLeaderSilent();
+      }
       work.onTick();
     });
   }

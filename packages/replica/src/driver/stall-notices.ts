@@ -7,8 +7,8 @@ const GRACE_TICKS = 40;
 const NOTICE_TICKS = 10;
 
 /**
- * Lets a leader warn its followers before it blocks its event loop for a bulk write. The notice travels in the otherwise
- * unused `rejectHint` of heartbeats, and followers skip that many ticks. Raft is safe under any delay of ticks. A crash
+ * Lets a leader warn its followers before it blocks its event loop for a bulk write or a long read. The notice
+ * travels in the otherwise unused `rejectHint` of heartbeats, and followers skip that many ticks. Raft is safe under any delay of ticks. A crash
  * still starts an election at once, because the broken connection makes followers forget the leader.
  */
 export class StallNotices {
@@ -34,6 +34,15 @@ export class StallNotices {
     this.#term = this.#raft.term;
     this.#ticksLeft = NOTICE_TICKS;
     return wasActive || this.#heartbeats.pause();
+  }
+
+  /** For a long read on any node. Resolves after the turn in which a leader's notice has been sent. */
+  announce(): Promise<void> {
+    if (this.#raft.isLeader) {
+      this.#term = this.#raft.term;
+      this.#ticksLeft = NOTICE_TICKS;
+    }
+    return this.#heartbeats.pause();
   }
 
   attachTo(message: Message): Message {

@@ -24,9 +24,9 @@ export interface FastElectionPorts {
 }
 
 /**
- * Starts an election as soon as the link to the leader breaks: a killed process is noticed within milliseconds, long
- * before the election timer. The follower forgets the leader and asks for pre-votes. A peer that still hears the leader
- * refuses (check-quorum), so one broken link cannot depose a living leader.
+ * Starts an election as soon as the link to the leader breaks, or the leader has been silent for an election timeout. A
+ * killed process is noticed within milliseconds. The follower forgets the leader and asks for pre-votes. A peer that still
+ * hears the leader refuses (check-quorum), so one broken link cannot depose a living leader.
  */
 export class FastElection {
   readonly #ports: FastElectionPorts;
@@ -39,8 +39,12 @@ export class FastElection {
   }
 
   onLinkDown(nodeId: NodeId): void {
+    const { raft } = this.#ports;
+    if (nodeId === raft.lead && raft.state === 'StateFollower') this.start();
+  }
+
+  start(): void {
     const { raft, clock, random, forgetLeader } = this.#ports;
-    if (nodeId !== raft.lead || raft.state !== 'StateFollower') return;
     forgetLeader();
     // The leader may be alive and hold a lease.
     const { promiseRemainingMs } = raft;

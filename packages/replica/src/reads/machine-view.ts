@@ -36,6 +36,7 @@ export class ValueTooLargeNow {
 export class MachineView implements QueryView {
   readonly nowMs: number;
   leader?: LeaderView;
+  isStallAnnounced?: boolean;
   /** A session was reported absent that has expired by `nowMs`, but not yet by log time. */
   isAheadOfLog = false;
   /** Of the values and pages that were read. */

@@ -18,7 +18,7 @@ export class Reads {
 
   /** @param firstContext of the rounds of this start, unlike those of earlier ones */
   constructor(
-    { environment, stored }: ReplicaParts,
+    { environment, stored, peers }: ReplicaParts,
     { driver, clusterClock, machine }: Core,
     state: ReplicatedState,
     { commands }: Writes,
@@ -41,12 +41,16 @@ export class Reads {
     this.watches = new Watches({ ...environment, machine });
     const notReady = () => state.notReady;
     const pacer = new ReadPacer(clock, notReady);
+    const announceStall = (durationMs: number): Promise<void> => {
+      peers.onStall(durationMs);
+      return driver.stalls.announce();
+    };
     this.queries = new Queries({
       machine,
       sweeper,
       commands,
       accesses,
-      views: new ViewReads({ clock, machine, accesses, pacer, notReady }),
+      views: new ViewReads({ clock, machine, accesses, pacer, notReady, announceStall }),
       pacer,
       pages: { scans: new PageQueue(clock, notReady), users: new PageQueue(clock, notReady) },
       notReady,

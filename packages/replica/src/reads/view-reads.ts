@@ -1,4 +1,4 @@
-import type { Failure, ViewQuery } from '@holdfast/protocol';
+import { type Failure, StallNoticeNeeded, type ViewQuery } from '@holdfast/protocol';
 import type { SessionMachine } from '@holdfast/sessions';
 import type { Clock } from '../time/clock.ts';
 import type { ReadCounter } from '../upkeep/read-counter.ts';
@@ -18,6 +18,8 @@ interface ViewReadsPorts {
   readonly accesses: ReadCounter;
   readonly pacer: ReadPacer;
   readonly notReady: () => Failure | undefined;
+  /** Resolves after the notices have been sent. */
+  readonly announceStall: (durationMs: number) => Promise<void>;
 }
 
 /** Called instead of answering. */
@@ -34,6 +36,7 @@ export class ViewReads {
   #postponed: (() => void)[] = [];
   /** Since the last yield. */
   #spentMs = 0;
+  #longReads = Promise.resolve();
 
   constructor(ports: ViewReadsPorts) {
     this.#ports = ports;
@@ -69,11 +72,12 @@ export class ViewReads {
     if (this.#spentMs >= SLICE_MS) clock.after(0, this.#resume);
   }
 
-  #run(read: WaitingRead, query: ViewQuery, nowMs: number, waits: ViewWaits): void {
+  #run(read: WaitingRead, query: ViewQuery, nowMs: number, waits: ViewWaits, isStallAnnounced = false): void {
     const { machine, accesses, pacer, notReady } = this.#ports;
     const view = new MachineView(machine(), accesses, Math.max(nowMs, machine().logTimeMs));
     view.isCounted = read.isCounted === true;
     view.pacer = pacer;
+    view.isStallAnnounced = isStallAnnounced;
     let failure = notReady();
     let answer = {};
     try {
@@ -81,6 +85,10 @@ export class ViewReads {
     } catch (error) {
       if (error instanceof ValueTooLargeNow) {
         pacer.postpone(read, error.sizeBytes, () => this.serve(read, query, nowMs, waits), query.ids?.[0]);
+        return;
+      }
+      if (error instanceof StallNoticeNeeded) {
+        this.#afterNotice(error.durationMs, () => this.#run(read, query, nowMs, waits, true));
         return;
       }
       failure = asFailure(error);
@@ -91,6 +99,11 @@ export class ViewReads {
     else if (view.hasFirstRead && !view.isCounted && waits.forCounts !== undefined) waits.forCounts(read, nowMs);
     else if (view.isAheadOfLog && waits.forTime !== undefined) waits.forTime(read);
     else read.target.reply(read.number, 'get', answer);
+  }
+
+  /** Long reads take turns, because one notice covers only one of them. */
+  #afterNotice(durationMs: number, run: () => void): void {
+    this.#longReads = this.#longReads.then(() => this.#ports.announceStall(durationMs)).then(run);
   }
 
   readonly #resume = (): void => {

@@ -1,0 +1,178 @@
+import { Threshold, type Timer } from '@holdfast/base';
+import { isQuick, transferMs } from '@holdfast/protocol';
+import type { Connection } from './connection.ts';
+import type { ClientClock } from './environment.ts';
+import type { Link } from './link.ts';
+import { isMovable } from './liveness.ts';
+import { pause } from './waits.ts';
+
+/** A node is probed when a quick request has waited this long, and nothing else was served meanwhile. */
+const probeAfterMs = new Threshold('client.probeAfterMs', 100, [1, 50]);
+/** A watch or a scan may take any time, so its node is probed at this interval. */
+const STREAM_PROBE_MS = 300;
+/** The search for a better node starts when a probe has had no success for this long. */
+const patienceMs = new Threshold('client.patienceMs', 150, [1, 100]);
+/** Each time that a request is sent again, the next node gets this much longer, because the request may be the cause. */
+const PATIENCE_FACTOR = 4;
+const PATIENCE_MS_MAX = 2_000;
+/** A node that says nothing at all for this long after a probe is given up, although no better one was found. */
+const SILENCE_MS = 2_500;
+/** Replaces `SILENCE_MS` for the only known node, which gains nothing from being dialled again if it is only slow. */
+const SOLE_SILENCE_MS = 5_000;
+const CHECK_MS = 50;
+/** All these times are meant for the default election timeout, and grow with a longer one. */
+const ELECTION_TIMEOUT_MS = 500;
+
+/** Exists from the first probe of a node until that node serves again. */
+interface Suspicion {
+  readonly probedAtMs: number;
+  /** For the requests that are ahead of the probe on the connection. */
+  readonly transferMs: number;
+  search: AbortController | undefined;
+}
+
+/**
+ * Moves requests away from a node that is frozen, cut off or far behind. The probe is a linearizable read, so only a node
+ * that reaches a quorum can answer it. A slow node is left only for one that answers its own probes sooner. During an
+ * election, a bulk write on the leader or a general overload, no node does, and the client stays where it is.
+ */
+export class FailureDetector {
+  readonly #clock: ClientClock;
+  readonly #link: Link;
+  readonly #watched = new Map<Connection, Suspicion | undefined>();
+  #timer: Timer | undefined;
+  #checkedAtMs = 0;
+
+  constructor(clock: ClientClock, link: Link) {
+    this.#clock = clock;
+    this.#link = link;
+  }
+
+  /** Called whenever requests may be sent on this connection. It is watched until its node owes nothing. */
+  watch(connection: Connection): void {
+    if (this.#watched.has(connection)) return;
+    this.#watched.set(connection, undefined);
+    if (this.#timer !== undefined) return;
+    this.#checkedAtMs = this.#clock.monotonicMs();
+    this.#timer = this.#clock.after(CHECK_MS, this.#checkAll);
+  }
+
+  stop(): void {
+    this.#timer?.cancel();
+    for (const connection of this.#watched.keys()) this.#forget(connection);
+  }
+
+  readonly #checkAll = (): void => {
+    const nowMs = this.#clock.monotonicMs();
+    // After a pause of this process, replies may be waiting in its sockets. The event loop reads them between two checks.
+    const readUntilMs = nowMs - this.#checkedAtMs > 2 * CHECK_MS ? this.#checkedAtMs : nowMs;
+    this.#checkedAtMs = nowMs;
+    for (const connection of this.#watched.keys()) this.#check(connection, readUntilMs);
+    this.#timer = this.#watched.size > 0 ? this.#clock.after(CHECK_MS, this.#checkAll) : undefined;
+  };
+
+  #check(connection: Connection, nowMs: number): void {
+    const { liveness } = connection;
+    const suspicion = this.#watched.get(connection);
+    const dueAtMs = probeDueAtMs(connection);
+    if (dueAtMs === Number.POSITIVE_INFINITY || (connection.draining && connection.underWay === 0)) {
+      this.#forget(connection);
+    } else if (suspicion === undefined) {
+      if (nowMs < dueAtMs) return;
+      probeAfterMs.hits += 1;
+      const probedAtMs = this.#clock.monotonicMs();
+      this.#watched.set(connection, {
+        probedAtMs,
+        transferMs: transferMs(connection.underWayBytes),
+        search: undefined,
+      });
+      void connection.probe();
+    } else if (liveness.servedAtMs >= suspicion.probedAtMs || nowMs < liveness.stalledUntilMs) {
+      suspicion.search?.abort();
+      this.#watched.set(connection, undefined);
+    } else this.#pursue(connection, suspicion, nowMs - suspicion.transferMs);
+  }
+
+  #pursue(connection: Connection, suspicion: Suspicion, nowMs: number): void {
+    const { liveness } = connection;
+    const isSole = connection === this.#link.connection && !this.#link.hasAlternatives;
+    const silenceMs = Math.max(scaleOf(connection) * SILENCE_MS, isSole ? SOLE_SILENCE_MS : 0);
+    const waitedMs = nowMs - suspicion.probedAtMs;
+    if (waitedMs >= silenceMs) {
+      if (nowMs - liveness.heardAtMs >= silenceMs) connection.abandon(`${connection.address} stopped responding`);
+      // An idle client does not search for ever while the cluster has no quorum.
+      else liveness.owedSinceMs = Number.POSITIVE_INFINITY;
+    }
+    if (!connection.isProbing) void connection.probe();
+    if (suspicion.search !== undefined || waitedMs < patienceMsOf(connection)) return;
+    patienceMs.hits += 1;
+    const search = new AbortController();
+    suspicion.search = search;
+    void this.#search(connection, suspicion.probedAtMs, search.signal).then(async () => {
+      // Nodes that refuse connections are not dialled at every check.
+      await pause(this.#clock, patienceMs.defaultValue, search.signal);
+      suspicion.search = undefined;
+    });
+  }
+
+  /** The main connection is replaced by a new one. The requests of any other move to the main connection. */
+  async #search(suspect: Connection, sinceMs: number, signal: AbortSignal): Promise<void> {
+    const isBetter = (other: Connection, stopped: AbortSignal): Promise<boolean> =>
+      this.#isBetter(other, suspect, sinceMs, stopped);
+    const main = this.#link.connection;
+    if (suspect === main) await this.#link.replace(suspect, isBetter, signal);
+    else if (main !== undefined && (await isBetter(main, signal))) suspect.abandon(`${main.address} responds sooner`);
+  }
+
+  /** Resolves when `other` has outrun `suspect`, or can no longer do so. */
+  async #isBetter(other: Connection, suspect: Connection, sinceMs: number, signal: AbortSignal): Promise<boolean> {
+    const { liveness } = suspect;
+    for (let successes = 0; !signal.aborted && !other.draining; ) {
+      successes = (await other.probe()) ? successes + 1 : 0;
+      const isExcused = liveness.servedAtMs >= sinceMs || this.#clock.monotonicMs() < liveness.stalledUntilMs;
+      if (isExcused || signal.aborted) break;
+      // When the whole cluster resumes, all nodes answer at about the same time, so one success is not enough.
+      const isDeposed = suspect.isLeader && other.leader !== null && other.leader !== suspect.leader;
+      if (successes >= (isDeposed ? 1 : 2)) return true;
+      await pause(this.#clock, scaleOf(suspect) * CHECK_MS, signal);
+    }
+    return false;
+  }
+
+  #forget(connection: Connection): void {
+    this.#watched.get(connection)?.search?.abort();
+    this.#watched.delete(connection);
+  }
+}
+
+/** Infinity if the node owes nothing that another could serve. */
+function probeDueAtMs(connection: Connection): number {
+  const { owedSinceMs, servedAtMs, stalledUntilMs, roundTripMs } = connection.liveness;
+  const scale = scaleOf(connection);
+  const after = (sinceMs: number, waitMs: number): number =>
+    Math.max(sinceMs, servedAtMs, stalledUntilMs) + scale * waitMs + roundTripMs;
+  let dueAtMs = after(owedSinceMs, probeAfterMs.value);
+  for (const { operation, sentAtMs } of connection.requests) {
+    // Requests are in the order of their sending.
+    if (isQuick(operation)) return Math.min(dueAtMs, after(sentAtMs, probeAfterMs.value));
+    if (isMovable(operation)) dueAtMs = Math.min(dueAtMs, after(sentAtMs, STREAM_PROBE_MS));
+  }
+  return dueAtMs;
+}
+
+function patienceMsOf(connection: Connection): number {
+  let attempts = 1;
+  for (const request of connection.requests) {
+    if (!isQuick(request.operation)) continue;
+    attempts = request.attempts;
+    break;
+  }
+  const waitMs = Math.min(PATIENCE_MS_MAX, patienceMs.value * PATIENCE_FACTOR ** (attempts - 1));
+  return scaleOf(connection) * waitMs + connection.liveness.roundTripMs;
+}
+
+/** Nodes of earlier releases do not report their election timeout. */
+function scaleOf({ welcome }: Connection): number {
+  const timeoutMs = welcome.extensions?.electionTimeoutMs;
+  return typeof timeoutMs === 'number' && timeoutMs > ELECTION_TIMEOUT_MS ? timeoutMs / ELECTION_TIMEOUT_MS : 1;
+}

@@ -1,0 +1,71 @@
+import { definitionOf, type Failure, type FailureCode, isQuick, type Operation } from '@holdfast/protocol';
+import type { OpenRequest } from './open-request.ts';
+
+/** The failures of a node that has no working leader or quorum. */
+const unavailable: ReadonlySet<FailureCode> = new Set(['TIMEOUT', 'OUTCOME_UNKNOWN', 'NO_QUORUM', 'NOT_READY']);
+/** Requests that name no sessions, but pass a quorum all the same. */
+const confirmedReads: ReadonlySet<string> = new Set(['redis-read', 'redis-watch']);
+/** The weight of a new sample, as in TCP's smoothed round-trip time. */
+const SAMPLE_WEIGHT = 1 / 8;
+/** A slow script or an election says little about the next request. */
+const SAMPLE_MS_MAX = 500;
+
+/** What the replies on one connection show about its node. Times are on the monotonic clock. */
+export class Liveness {
+  /** When the node last sent anything. */
+  heardAtMs: number;
+  /** When the node last showed that it reaches a quorum, or was sending a large reply. */
+  servedAtMs = Number.NEGATIVE_INFINITY;
+  /** When the node got the first quick request since its last useful reply, even if the caller has stopped waiting. */
+  owedSinceMs = Number.POSITIVE_INFINITY;
+  /** The node has announced that it is blocked until then. */
+  stalledUntilMs = Number.NEGATIVE_INFINITY;
+  /** The smoothed duration of quick requests. */
+  roundTripMs: number;
+
+  /** @param handshakeMs the duration of the handshake's last exchange */
+  constructor(nowMs: number, handshakeMs: number) {
+    this.heardAtMs = nowMs;
+    this.roundTripMs = Math.min(handshakeMs, SAMPLE_MS_MAX);
+  }
+
+  onSend({ operation }: OpenRequest, nowMs: number): void {
+    if (this.owedSinceMs > nowMs && isQuick(operation)) this.owedSinceMs = nowMs;
+  }
+
+  /** @param request undefined if its caller has stopped waiting */
+  onReply(request: OpenRequest | undefined, failure: Failure | undefined): void {
+    if (failure !== undefined && unavailable.has(failure.code)) return;
+    this.owedSinceMs = Number.POSITIVE_INFINITY;
+    if (request === undefined || (failure !== undefined && failure.code !== 'NOT_FOUND')) return;
+    if (request.isWrite || request.ids.length > 0 || confirmedReads.has(request.operation)) {
+      this.#served(request.sentAtMs);
+    }
+  }
+
+  /** A node that is overloaded, or too old to know the probe, has shown as much as it can. */
+  onProbeReply(sentAtMs: number, failure: Failure | undefined): boolean {
+    if (failure !== undefined && unavailable.has(failure.code)) return false;
+    this.owedSinceMs = Number.POSITIVE_INFINITY;
+    this.#served(sentAtMs);
+    return failure?.code !== 'OVERLOADED';
+  }
+
+  /** Nothing can overtake a reply that is still arriving. */
+  onPartialFrame(nowMs: number): void {
+    this.heardAtMs = nowMs;
+    this.servedAtMs = nowMs;
+  }
+
+  #served(sentAtMs: number): void {
+    this.servedAtMs = this.heardAtMs;
+    this.roundTripMs += SAMPLE_WEIGHT * (Math.min(this.heardAtMs - sentAtMs, SAMPLE_MS_MAX) - this.roundTripMs);
+  }
+}
+
+/** Whether any node could serve the request instead. A status, a backup or an administrative step belongs to its node. */
+export function isMovable(operation: Operation): boolean {
+  const definition = definitionOf(operation);
+  if (definition.kind !== 'query' || definition.isQuick === true) return true;
+  return definition.access === 'read' || (operation as string) === 'redis-call';
+}

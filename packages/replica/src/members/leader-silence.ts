@@ -1,0 +1,38 @@
+import type { Term } from '@holdfast/raft';
+
+/** The first tick at which a whole election timeout of 10 ticks has certainly passed. */
+const SILENT_TICKS = 11;
+/** After a false alarm. By then, Raft's randomized timer has usually expired on some follower. */
+const SILENT_TICKS_MAX = 15;
+/** A leader that returns after a silence in this range is short of CPU time. A longer silence was an outage. */
+const NEAR_MISS_TICKS = [8, 20] as const;
+/** A near miss is remembered for half a minute, at the default tick. */
+const MEMORY_TICKS = 600;
+
+/**
+ * Tells a follower when its leader has been silent for an election timeout. Raft's own timer is randomized, and may take
+ * twice as long. A leader that has recently been almost too slow gets longer, so that a starved cluster keeps its leader.
+ */
+export class LeaderSilence {
+  /** The term whose leader was last heard. */
+  #term: Term | undefined;
+  #silentTicks = 0;
+  #memoryTicks = 0;
+
+  onHeard(term: Term): void {
+    const [min, max] = NEAR_MISS_TICKS;
+    if (term === this.#term && this.#silentTicks >= min && this.#silentTicks <= max) this.#memoryTicks = MEMORY_TICKS;
+    this.#term = term;
+    this.#silentTicks = 0;
+  }
+
+  /** Returns true once for each silence. Ticks that a stall notice covers must be left out. */
+  tick(term: Term): boolean {
+    // In a later term, an election has already begun.
+    if (term !== this.#term) return false;
+    // The limit stays the same during one silence.
+    if (this.#silentTicks < 2 && this.#memoryTicks > 0) this.#memoryTicks -= 1;
+    this.#silentTicks += 1;
+    return this.#silentTicks === (this.#memoryTicks > 0 ? SILENT_TICKS_MAX : SILENT_TICKS);
+  }
+}
