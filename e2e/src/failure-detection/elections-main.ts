@@ -61,7 +61,12 @@ async function run(build: Build, { roundTripMs, inFlight }: Scenario) {
       while (performance.now() < untilMs) {
         const id = `s${Math.floor(SESSIONS * Math.random())}`;
         const request = Math.random() < 0.5 ? client.store(id, data) : client.get(id);
-        counts[await request.then(() => 'served' as const, () => 'failed' as const)] += 1;
+        counts[
+          await request.then(
+            () => 'served' as const,
+            () => 'failed' as const,
+          )
+        ] += 1;
       }
     };
     await Promise.all(clients.flatMap((client) => Array.from({ length: inFlight }, () => work(client))));

@@ -13,7 +13,9 @@ const installed = join(process.env.XDG_CACHE_HOME ?? join(homedir(), '.cache'), 
 
 /** The one from `.ci/install-programs`, or else one on the path. */
 export function findEtcd(): string | undefined {
-  return [installed, ...(process.env.PATH ?? '').split(delimiter)].map((folder) => join(folder, 'etcd')).find(existsSync);
+  return [installed, ...(process.env.PATH ?? '').split(delimiter)]
+    .map((folder) => join(folder, 'etcd'))
+    .find(existsSync);
 }
 
 /**

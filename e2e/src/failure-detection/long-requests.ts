@@ -52,7 +52,10 @@ export async function runLongRequests(
   await using admin = new Client({ nodes: cluster.addresses, token: secret, timeoutMs: 30_000 });
   using redis = await connect();
   using neighbor = await connect();
-  const added = await redis.send([['DEL', 'set'], ['SADD', 'set', ...Array.from({ length: 40 }, (_, at) => String(at).padEnd(1_000))]]);
+  const added = await redis.send([
+    ['DEL', 'set'],
+    ['SADD', 'set', ...Array.from({ length: 40 }, (_, at) => String(at).padEnd(1_000))],
+  ]);
   assert.equal(added[1], ':40');
   for (const [name, { operation, commands, isExpected }] of Object.entries(requests)) {
     const { term } = await settled(cluster, secret);

@@ -29,7 +29,10 @@ async function expect(redis: RespClient, commands: readonly string[][], expected
 
 /** Adds 1 with optimistic locking. @returns whether the transaction was applied */
 async function addWatched(redis: RespClient, key: string): Promise<boolean> {
-  const [watched, value] = await redis.send([['WATCH', key], ['GET', key]]);
+  const [watched, value] = await redis.send([
+    ['WATCH', key],
+    ['GET', key],
+  ]);
   assert.match(`${watched} ${value}`, /^\+OK (\$\d+|null \$)$/);
   const next = value === 'null $' ? 1 : Number(value?.slice(1)) + 1;
   const replies = JSON.stringify(await redis.send([['MULTI'], ['SET', key, String(next)], ['EXEC']]));
@@ -40,7 +43,8 @@ async function addWatched(redis: RespClient, key: string): Promise<boolean> {
 const requests: Readonly<Record<string, Request>> = {
   incr: (redis, key, count) => expect(redis, [['INCR', key]], [`:${count}`]),
   getex: (redis, _key, count) => expect(redis, [['GETEX', 'large', 'EX', String(3_600 + (count % 60))]], [`$${large}`]),
-  script: (redis, key, count) => expect(redis, [['EVAL', script, '2', key, 'large']], [['*', `:${count}`, `$${large}`]]),
+  script: (redis, key, count) =>
+    expect(redis, [['EVAL', script, '2', key, 'large']], [['*', `:${count}`, `$${large}`]]),
   watch: async (redis, key) => assert.ok(await addWatched(redis, key), 'a key that nobody else writes has changed'),
   'shared watch': async (redis) => {
     while (!(await addWatched(redis, 'shared'))) await sleep(PAUSE_MS * Math.random());
@@ -65,7 +69,10 @@ export async function proveProxyFailover(rounds: number): Promise<void> {
   await settled(cluster, secret);
   {
     await using proxy = await ProxyProcess.start(cluster.addresses);
-    await survive(() => connectTo(proxy), (signal) => injectFaults(cluster, secret, rounds, signal));
+    await survive(
+      () => connectTo(proxy),
+      (signal) => injectFaults(cluster, secret, rounds, signal),
+    );
   }
   for (const role of ['leader', 'follower']) {
     const { leader, followers } = await settled(cluster, secret);
@@ -75,7 +82,12 @@ export async function proveProxyFailover(rounds: number): Promise<void> {
 }
 
 /** Every other fault hits the leader, and the rest hit the followers in turn. */
-async function injectFaults(cluster: ClusterProcess, secret: string, rounds: number, signal: AbortSignal): Promise<void> {
+async function injectFaults(
+  cluster: ClusterProcess,
+  secret: string,
+  rounds: number,
+  signal: AbortSignal,
+): Promise<void> {
   for (let round = 0; round < rounds && !signal.aborted; round += 1) {
     for (const fault of ['killed', 'frozen']) {
       const { leader, followers } = await settled(cluster, secret);
@@ -102,7 +114,8 @@ async function survive(connect: Connect, faults: (signal: AbortSignal) => Promis
       using redis = await connect();
       const key = `${kind}:${index}`;
       let count = 0;
-      for (; !end.signal.aborted; await sleep(PAUSE_MS)) await timed(waitsMs, () => request(redis, key, ++count, connect));
+      for (; !end.signal.aborted; await sleep(PAUSE_MS))
+        await timed(waitsMs, () => request(redis, key, ++count, connect));
       if (kind !== 'getex' && kind !== 'shared watch') await expect(redis, [['GET', key]], [`$${count}`]);
     };
     await Promise.all(Array.from({ length: CONNECTIONS_PER_KIND }, repeat));

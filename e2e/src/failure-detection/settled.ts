@@ -22,7 +22,11 @@ export function settled({ nodes }: ClusterProcess, token?: string): Promise<Sett
     const leader = nodes.find(({ name }) => statuses.every((status) => status?.leader === name));
     const status = leader && statuses[nodes.indexOf(leader)];
     const voters = status?.nodes.filter(({ role }) => role === 'leader' || role === 'follower') ?? [];
-    const isCurrent = voters.length === nodes.length && voters.every(({ state, lag }) => state === 'up' && lag !== null && lag <= LAG_MAX);
-    return leader && status && isCurrent && { leader, followers: nodes.filter((node) => node !== leader), term: status.term };
+    const isCurrent =
+      voters.length === nodes.length &&
+      voters.every(({ state, lag }) => state === 'up' && lag !== null && lag <= LAG_MAX);
+    return (
+      leader && status && isCurrent && { leader, followers: nodes.filter((node) => node !== leader), term: status.term }
+    );
   });
 }

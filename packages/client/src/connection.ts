@@ -118,7 +118,13 @@ export class Connection {
         clusterId,
         clientPeerId: channel.selfId ?? dialler.peerId ?? '',
         credentials: options.token(),
-        extensions: { ...options.extensions, memberUpdates: true, largeFrames: true, stallNotices: true, wallMs: environment.wallMs() },
+        extensions: {
+          ...options.extensions,
+          memberUpdates: true,
+          largeFrames: true,
+          stallNotices: true,
+          wallMs: environment.wallMs(),
+        },
         signal,
       });
       return new Connection(channel, address, welcome, sentAtMs, options);
