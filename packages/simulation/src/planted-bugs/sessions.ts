@@ -59,8 +59,8 @@ export const sessionBugs: readonly PlantedBug[] = [
     patches: [
       {
         file: 'packages/sessions/src/clients/client-table.ts',
-        find: 'if (kept !== undefined) return kept;',
-        replace: 'if (kept !== undefined) return execute();',
+        find: 'return this.#longOutputs.complete(name, sequence, kept);',
+        replace: 'return execute();',
       },
     ],
     foundBy: wrongReplies,
