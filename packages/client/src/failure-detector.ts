@@ -99,9 +99,12 @@ export class FailureDetector {
     const silenceMs = Math.max(scaleOf(connection) * SILENCE_MS, isSole ? SOLE_SILENCE_MS : 0);
     const waitedMs = nowMs - suspicion.probedAtMs;
     if (waitedMs >= silenceMs) {
-      if (nowMs - liveness.heardAtMs >= silenceMs) connection.abandon(`${connection.address} stopped responding`);
+      if (nowMs - liveness.heardAtMs >= silenceMs) {
+        connection.abandon(`${connection.address} stopped responding`);
+        return;
+      }
       // An idle client does not search for ever while the cluster has no quorum.
-      else liveness.owedSinceMs = Number.POSITIVE_INFINITY;
+      liveness.owedSinceMs = Number.POSITIVE_INFINITY;
     }
     if (!connection.isProbing) void connection.probe();
     if (suspicion.search !== undefined || waitedMs < patienceMsOf(connection)) return;

@@ -3,7 +3,7 @@ import { execFile, spawnSync } from 'node:child_process';
 import { promisify } from 'node:util';
 import { withThresholds } from '@holdfast/base';
 import { localPrincipal, type Requester } from '@holdfast/frontend';
-import { limits, type QueryView, type StateView } from '@holdfast/protocol';
+import { limits, type QueryView, StallNoticeNeeded, type StateView } from '@holdfast/protocol';
 import { skip } from '../../base/test/skip.ts';
 import { testService } from '../../frontend/test/test-service.ts';
 import { ManualClock } from '../../replica/test/manual-clock.ts';
@@ -107,6 +107,17 @@ describe('a run of Redis commands on the leader', () => {
       executeRun([unit(1, new Array(count).fill(10))], { ...context, clock }, ([outcome]) => outcome?.reply);
     assert.deepEqual(run(100), new Array(100).fill(1));
     assert.match(String(run(200)), /ran longer than 1500 ms/);
+  });
+
+  it('lets a local transaction run for 2 s only after a stall notice', () => {
+    const run = (isStallAnnounced: boolean, count: number) => {
+      const view = { nowMs: 0, isStallAnnounced } as StateView;
+      return executeRun([unit(1, new Array(count).fill(10))], { ...context, view }, ([outcome]) => outcome?.reply);
+    };
+    assert.deepEqual(run(false, 9), new Array(9).fill(1));
+    assert.throws(() => run(false, 20), StallNoticeNeeded);
+    assert.deepEqual(run(true, 190), new Array(190).fill(1));
+    assert.match(String(run(true, 210)), /ran longer than 2000 ms/);
   });
 });
 
