@@ -646,6 +646,9 @@ importers:
 
   packages/simulation:
     dependencies:
+      '@holdfast/backup':
+        specifier: workspace:*
+        version: link:../backup
       '@holdfast/base':
         specifier: workspace:*
         version: link:../base

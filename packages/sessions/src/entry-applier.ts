@@ -70,7 +70,7 @@ export class EntryApplier {
     this.#isApplying = true;
     const replies: Reply[] = [];
     const budget = new EntryBudget(work);
-    const observe = observer?.(index, state, (id) => context.records.look(id, hashId(id)) !== undefined);
+    const observe = observer?.(index, state, (id) => context.records.look(id, hashId(id))?.revision);
     let tidiedAtBytes = 0;
     for (const logged of commands) {
       if (state.revision >= revisionMax) break;

@@ -68,8 +68,10 @@ export interface Applied {
 /** For the simulator's model. Called when an entry begins; the function that it returns is called after each command. */
 export type ApplyObserver = (
   index: LogIndex,
-  state: Readonly<Record<'revision' | 'logTimeMs' | 'wallOffsetMs' | 'version', number>>,
-  isStored: (id: string) => boolean,
+  state: Readonly<Record<'revision' | 'logTimeMs' | 'wallOffsetMs' | 'version', number>> & {
+    readonly restore: { readonly phase: string } | null;
+  },
+  revisionOf: (id: string) => number | undefined,
 ) => ((command: Command | Failure, identity: RequestIdentity | undefined, reply: Reply) => void) | undefined;
 
 /** A node that was given a Raft id. */

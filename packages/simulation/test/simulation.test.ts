@@ -93,9 +93,14 @@ describe('a simulated cluster under all faults', function () {
   });
 
   it('restores backups while sessions change', async () => {
+    const ofRestores = { replacingRestores: 2, mergingRestores: 1, emptyRestores: 1, chainRestores: 1 };
     await checkUntil(
       { workload: 'restores', nodes: 1, seconds: 10, faults: ['kill'] },
-      { replacingRestores: 2, mergingRestores: 1, emptyRestores: 1 },
+      { ...ofRestores, incrementalBackups: 1, restoredSessions: 20, logoutsOfMissingSessions: 1 },
     );
+  });
+
+  it('withholds responses for longer than blocked clients and their pops wait', async () => {
+    await checkUntil({ workload: 'queues', nodes: 1, seconds: 30, faults: ['timeout'] }, { outages: 3, unknown: 1 });
   });
 });

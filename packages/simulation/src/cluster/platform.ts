@@ -44,7 +44,8 @@ export function configOf({ profile }: World, hardware: Hardware): Omit<NodeConfi
     shards: SHARDS,
     // The simulated engine, if any, takes its place.
     backend: 'memory',
-    backupLogBytesMax: 0,
+    // An incremental backup needs the log since the previous backup.
+    backupLogBytesMax: profile.workload === 'restores' ? 32 * profile.logSegmentBytes : 0,
     cleanupIntervalMs: profile.cleanupIntervalMs,
     snapshotBytesPerSecond: profile.snapshotBytesPerSecond,
     tickMs: profile.tickMs,

@@ -64,7 +64,7 @@ const focuses: readonly Focus[] = [
     faults: ['kill'],
     faultEveryMs: 1_500,
     thresholds: steps,
-    fixed: small(1),
+    fixed: small(80),
   },
   { ...raft, faults: ['early-election', 'late-transfer'], fixed: { ...quick(40), leaseReads: true } },
   {
@@ -95,6 +95,7 @@ const focuses: readonly Focus[] = [
   },
   { ...raft, faults: ['lag'], faultEveryMs: 1_200, thresholds: ['replica.readRetryMs'], fixed: quick(80) },
   { ...timeouts, workload: 'queues' },
+  { ...alone, workload: 'restores', seconds: 10 },
   { ...alone, workload: 'quotas', faults: ['slow-disk'], fixed: { entries: 1 } },
   { workload: 'late-writes', nodes: 3, seconds: 50, faults: [], fixed: { entries: 1, tickMs: 200 } },
   {
@@ -129,6 +130,7 @@ const focuses: readonly Focus[] = [
   { workload: 'restores' },
   { ...busy, workload: 'mix' },
   { workload: 'crowd' },
+  { ...three, workload: 'restores', seconds: 6, faults: ['kill', 'transfer', 'stream-reset'], faultEveryMs: 3_000 },
   { ...busy, workload: 'population' },
   { ...three, workload: 'mix', faults: ['upgrade', 'restart', 'move', 'crash-in-start', 'loss'] },
   { ...three, workload: 'strings', faults: ['memory-pressure', 'disk-full', 'engine-damage', 'unnoticed'] },

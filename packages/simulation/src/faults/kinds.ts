@@ -66,7 +66,7 @@ const presets = [
   'callers',
 ] as const;
 type Preset = (typeof presets)[number];
-/** What the clients do. The others check what the model does not, and all but `restores` run beside a small mix. */
+/** What the clients do. The others check what the model does not, and run beside a mix. */
 export const workloadKinds = [
   ...presets,
   'restores',

@@ -28,11 +28,10 @@ export interface Caller {
 
 /** Call it when a request is sent, and the function that it returns when the reply arrives. */
 export function beginWindow(world: World): () => Window {
-  const { leader } = world;
-  const { history } = world.model;
-  const from = history.position;
+  const { leader, model } = world;
+  const from = model.history.position;
   const isLeading = leader?.life.isAlive && !leader.life.isPaused && leader.replica.raft.isLeader;
   const clusterTimeMs = isLeading ? leader.replica.clusterClock.nowMs() : 0;
   // The clock of a later leader may be behind.
-  return () => ({ from, to: history.position, earliestMs: world.leader === leader ? clusterTimeMs : 0 });
+  return () => ({ from, to: model.history.position, earliestMs: world.leader === leader ? clusterTimeMs : 0 });
 }

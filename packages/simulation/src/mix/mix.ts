@@ -9,6 +9,7 @@ import type { Scenario } from '../workload/scenario.ts';
 import type { Random } from '../world/random.ts';
 import type { TriggerKind } from '../world/triggers.ts';
 import type { World } from '../world/world.ts';
+import { flush, population } from './bulk-requests.ts';
 import type { Caller, CallerPorts } from './caller.ts';
 import { Inputs } from './inputs.ts';
 import { drawShape, type Shape } from './presets.ts';
@@ -26,6 +27,7 @@ const rights: readonly { readonly role: 'app' | 'read'; readonly scope: Scope | 
   { role: 'app', scope: { prefix: '', db: 0 } },
   { role: 'read', scope: undefined },
 ];
+const listOfAll = { type: 'list', filter: {}, limit: limits.listLimitMax, cursor: null, withData: true } as const;
 /** How many waves a caller waits for a burst, before it goes on beside it. */
 const PATIENCE_WAVES = 6;
 const OPEN_BURSTS_MAX = 3;
@@ -52,6 +54,7 @@ export class Mix implements Scenario {
   readonly #startMs: number;
   readonly #firstEntry: number;
   #wave: Promise<void> | undefined;
+  #endRest = (): void => {};
   readonly #readBacks: Promise<unknown>[] = [];
   #readBackRevision = 0;
   #requests = 0;
@@ -70,8 +73,10 @@ export class Mix implements Scenario {
 
   async run(): Promise<void> {
     const { hasQuota, commands } = this.#shape;
-    // A history cannot express a flush.
-    const recorded = commands.some(({ name }) => name.startsWith('flush')) ? [] : (['recorded', 'recorded'] as const);
+    // A history cannot express a flush or a restore.
+    const changesAll =
+      this.#world.profile.workload === 'restores' || commands.some(({ name }) => name.startsWith('flush'));
+    const recorded = changesAll ? [] : (['recorded', 'recorded'] as const);
     const callers = [...this.#shape.callers, ...recorded];
     await Promise.all([...callers.map((kind, i) => this.#live(kind, i)), hasQuota && this.#setQuota()]);
     await Promise.all(this.#readBacks);
@@ -81,14 +86,38 @@ export class Mix implements Scenario {
     this.#isOver = true;
   }
 
+  /** Begins the next wave now. */
+  wake(): void {
+    this.#endRest();
+  }
+
+  /** Stores sessions under most keys, in two databases. */
+  async populate(): Promise<void> {
+    await this.#auditor().run(population(this.#inputs));
+  }
+
+  /** Lists all sessions through some node. */
+  async list(): Promise<void> {
+    await this.#auditor().run([listOfAll]);
+  }
+
+  /** Sends FLUSHALL or FLUSHDB, often with a scoped token. */
+  flush(): Promise<void> {
+    const identity = this.#random.chance(0.6) ? root : this.#random.pick([root, ...this.#tokens]);
+    return flush(this.#portsOf(this.#machines, identity, 'flusher'));
+  }
+
+  #auditor(machines = this.#machines): SessionCaller {
+    return new SessionCaller(this.#portsOf(machines, root, 'auditor'), [], 'http');
+  }
+
   /** Uses the recovered cluster, and lists all sessions through every node. */
   async readAll(): Promise<void> {
     this.#isCalm = true;
     await this.#useCalmly();
-    const list = { type: 'list', filter: {}, limit: limits.listLimitMax, cursor: null, withData: true } as const;
     for (const machine of this.#machines.filter(({ node }) => node !== undefined)) {
-      const caller = new SessionCaller(this.#portsOf([machine], root, 'auditor'), [], 'http');
-      while (!(await caller.run([list]))) await this.#world.scheduler.sleep(100);
+      const caller = this.#auditor([machine]);
+      while (!(await caller.run([listOfAll]))) await this.#world.scheduler.sleep(100);
     }
     if (this.#world.profile.workload === 'callers') await this.#keepReplies();
   }
@@ -203,10 +232,11 @@ export class Mix implements Scenario {
     do {
       const restMs = this.#random.between(0, (2 * profile.faultMs) / WAVES_MAX);
       const steps: TriggerKind[] = ['election', this.#random.pick(['start', 'forward'] as const)];
-      const step = await new Promise<TriggerKind | false>((resolve) => {
+      const step = await new Promise<TriggerKind | 'wake' | false>((resolve) => {
+        this.#endRest = () => resolve('wake');
         for (const kind of steps) triggers.wait(kind, restMs, (name) => resolve(name !== undefined && kind));
       });
-      if (step === 'election' || (step !== false && !isAhead(1))) return;
+      if (step === 'election' || step === 'wake' || (step !== false && !isAhead(1))) return;
     } while (isAhead() && !this.#isOver);
   }
 

@@ -78,13 +78,25 @@ const presets: Partial<Record<WorkloadKind, Partial<Shape>>> = {
     burstMax: 2,
     rounds: 3,
   },
+  restores: {
+    callers: ['native', 'http', 'redis', 'redis', 'native', 'http'],
+    operations: [
+      ...(Object.keys(sessionRequests) as SessionOperation[]),
+      ...times(4, ['store', 'delete', 'delete'] as const).flat(),
+      ...times(2, 'delete-by-user' as const),
+    ],
+    keys: 36,
+    scopedShare: 0.8,
+    rounds: 1,
+    burstMax: 3,
+  },
   tokens: { scopedShare: 0.7 },
 };
 
 export function drawShape(random: Random, { workload, thresholds }: Profile): Shape {
   const subset = <T>(all: readonly T[], share = random.pick([0.2, 0.5, 1])): T[] =>
     all.filter(() => random.chance(share));
-  const isAlone = isPreset(workload);
+  const isAlone = isPreset(workload) || workload === 'restores';
   const groups = ['Keys', 'Expiry', ...subset(['Strings', 'Hashes', 'Lists', 'Sets', 'Sorted sets', 'Databases'], 0.4)];
   // The keys of another workload must stay.
   const usable = redisCommands.filter(
@@ -101,6 +113,7 @@ export function drawShape(random: Random, { workload, thresholds }: Profile): Sh
       ...times(6, [...creators, ...named(/^set /)]).flat(),
       ...times(3, named(/^(get|del) /)).flat(),
       ...subset(usable),
+      ...(workload === 'restores' ? times(8, named(/^(del|unlink|getdel) /)).flat() : []),
     ],
     forms: [
       ...times(4, [

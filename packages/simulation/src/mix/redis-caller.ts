@@ -4,6 +4,7 @@ import { commandGroups } from '@holdfast/redis/simulated';
 import { idOf } from '@holdfast/redis/values';
 import { Violation } from '../invariants/violation.ts';
 import { show } from '../model/compare.ts';
+import { acknowledgedByReply, flushesIn } from '../model/deletions.ts';
 import type { Position } from '../model/history.ts';
 import { nameOfUnit } from '../model/ledger.ts';
 import { script, type Unit, type Words } from '../model/redis-units.ts';
@@ -146,6 +147,7 @@ export class RedisCaller implements Caller {
     world.counts.operations += 1;
     world.trace.line(name, () => `sends ${form} ${show(commands)} in database ${database}`);
     const endWindow = beginWindow(world);
+    const endFlushes = world.model.oracle.beginFlushes(flushesIn(unit));
     // Only the last promise, so that the replies of a connection are checked in their order.
     const reply = await this.#linesOf(form, commands)
       .map((words) => client.send(...words))
@@ -155,6 +157,7 @@ export class RedisCaller implements Caller {
     if (isCalm && form === 'transaction' && reply === null)
       throw new Violation('valid writes succeed', `${show(commands)} is aborted, but has watched no key`);
     const status = form === 'abandoned' ? 'refusedWrites' : this.#statusOf(unit, reply, client);
+    if (status !== 'unknown') endFlushes();
     if (status === 'answered') {
       session.position = checkReply(
         world.model,
@@ -164,6 +167,7 @@ export class RedisCaller implements Caller {
         account,
         watched,
       );
+      world.model.oracle.acknowledged(acknowledgedByReply(unit, reply), window);
       const isWrite = !(reply instanceof Error) && commands.some(([command = '']) => writeNames.has(command));
       world.counts[isWrite ? 'acknowledged' : 'reads'] += 1;
       world.counts.redisAcknowledged += 1;

@@ -19,6 +19,7 @@ import {
 } from '@holdfast/protocol';
 import { Violation } from '../invariants/violation.ts';
 import { matches, show } from '../model/compare.ts';
+import { acknowledgedBy } from '../model/deletions.ts';
 import { isWithin, type Position } from '../model/history.ts';
 import { type Account, nameOfCommand } from '../model/ledger.ts';
 import { checkAnswer, checkEvents, checkListing, type Window } from '../model/replies.ts';
@@ -214,7 +215,12 @@ export class SessionCaller implements Caller {
       checkListing(model, {}, (answer as Answers['stats']).totalSessions, window, scope);
     else if ('stale' in request && request.stale) {
       if (outcome.ok) checkAnswer(model, request, outcome, { ...window, from: 0, earliestMs: 0 });
-    } else if (request.type !== 'cleanup') return checkAnswer(model, request, outcome, window, scope, account);
+    } else if (request.type !== 'cleanup') {
+      const position = checkAnswer(model, request, outcome, window, scope, account);
+      if (outcome.ok || outcome.failure.code === 'NOT_FOUND')
+        model.oracle.acknowledged(acknowledgedBy(request, answer, scope), window);
+      return position;
+    }
     return undefined;
   }
 

@@ -24,6 +24,8 @@ interface Time {
   readonly timeMs: number;
   /** Wall clock time minus log time. */
   readonly wallOffsetMs: number;
+  /** Of the state machine. */
+  readonly version: number;
 }
 
 /** The live sessions at one moment. */
@@ -38,15 +40,15 @@ export type Position = number;
 
 /** Every state that the cluster has had. */
 export class History {
-  readonly #times: Time[] = [{ timeMs: 0, wallOffsetMs: 0 }];
+  readonly #times: Time[] = [{ timeMs: 0, wallOffsetMs: 0, version: 0 }];
   readonly #versions = new Map<string, { readonly position: Position; readonly session: Session | undefined }[]>();
 
   get position(): Position {
     return this.#times.length - 1;
   }
 
-  add({ timeMs, wallOffsetMs }: Time, changes: Iterable<readonly [string, Session | undefined]> = []): void {
-    this.#times.push({ timeMs, wallOffsetMs });
+  add({ timeMs, wallOffsetMs, version }: Time, changes: Iterable<readonly [string, Session | undefined]> = []): void {
+    this.#times.push({ timeMs, wallOffsetMs, version });
     for (const [id, session] of changes) {
       const versions = this.#versions.get(id) ?? [];
       versions.push({ position: this.position, session });
@@ -61,6 +63,7 @@ export class History {
     return {
       timeMs,
       wallOffsetMs: time.wallOffsetMs,
+      version: time.version,
       get: (id) => {
         const session = this.#versions.get(id)?.findLast((version) => version.position <= position)?.session;
         return isLive(session, timeMs) ? session : undefined;
@@ -73,6 +76,15 @@ export class History {
   hasChanged(id: string, after: Position, upTo: Position): boolean {
     const last = this.#versions.get(id)?.findLast(({ position }) => position <= upTo);
     return after < upTo && ((last?.position ?? 0) > after || this.at(after).get(id) !== this.at(upTo).get(id));
+  }
+
+  /** Whether a session with this ID has expired, and was still the latest one after that position. */
+  hasExpired(id: string, after: Position): boolean {
+    const versions = this.#versions.get(id) ?? [];
+    return versions.some(({ session }, at) => {
+      const end = versions[at + 1]?.position ?? this.position;
+      return session !== undefined && end >= after && !isLive(session, (this.#times[end] as Time).timeMs);
+    });
   }
 }
 

@@ -10,18 +10,28 @@ import {
   type Scope,
 } from '@holdfast/protocol';
 import { decodeInput, decodeOutput, executableOf } from '@holdfast/redis/simulated';
-import type { ApplyObserver, Reply } from '@holdfast/sessions';
+import type { ApplyObserver, Reply, SessionMachine } from '@holdfast/sessions';
 import { Violation } from '../invariants/violation.ts';
 import { isRefusal, type Resp } from '../redis/resp-client.ts';
 import { matches, show } from './compare.ts';
+import { type Deletion, idsNamedBy, possiblyByUser } from './deletions.ts';
 import { History, isWithin, type Position } from './history.ts';
 import { Account, nameOfCommand, nameOfUnit } from './ledger.ts';
 import { describeKey, keyOfSession, PlainKeyspace } from './plain-keyspace.ts';
 import { isSameReply, respOf, script, service, type Unit, UnitRun } from './redis-units.ts';
+import { type Restore, RestoreOracle, type RevisionOf } from './restore-oracle.ts';
 import { type Expected, Write } from './session-writes.ts';
 
 /** The state machine's own limits, which the model does not know. A command that meets one must change nothing. */
 const limitCodes = ['OVERLOADED', 'TOO_LARGE', 'QUOTA_EXCEEDED', 'CLIENT_EXPIRED', 'NOT_SUPPORTED', 'RESULT_DROPPED'];
+
+/** The start of a log entry, or the end of a command or restore. */
+interface Point {
+  readonly position: Position;
+  readonly index: number;
+  readonly revision: number;
+  readonly timeMs: number;
+}
 
 /** A command that the state machine has just applied. */
 interface Step {
@@ -38,7 +48,12 @@ interface Step {
  * change itself, and keeps all states, so that each reply to a client can be checked against those during its call.
  */
 export class Model {
-  readonly history = new History();
+  readonly #history = new History();
+  readonly oracle = new RestoreOracle(this.#history);
+  /** The moments that a backup can hold, in order. */
+  readonly points: Point[] = [];
+  /** The state machines that run now. They show what a restore has decided where it had a choice. */
+  machines = (): readonly SessionMachine[] => [];
   /** As a watch reports them, without touches and expiries. */
   readonly events: { readonly type: string; readonly id: string; readonly revision: number }[] = [];
   /** The revision at which watches have reported the expiry of a session, by its ID and own revision. */
@@ -50,13 +65,31 @@ export class Model {
   readonly #hasExactConflicts: boolean;
   readonly #fail: (error: unknown) => void;
   #index = 0;
-  /** The model does not read backups. */
-  #isRestored = false;
+  /** A restore takes effect after the entry that commits it, and a blocking one takes a while. */
+  #committed: Restore | undefined;
+  /** A test has restored a backup that the model does not know. */
+  #isLost = false;
 
   /** @param hasExactConflicts false if the state machine forgets the revisions of fields, and so finds more conflicts */
   constructor(hasExactConflicts: boolean, fail: (error: unknown) => void) {
     this.#hasExactConflicts = hasExactConflicts;
     this.#fail = fail;
+  }
+
+  /** Includes a restore from the moment when some node can serve its sessions. Read it anew after every wait. */
+  get history(): History {
+    if (this.#committed === undefined) return this.#history;
+    const machine = this.machines().find(
+      ({ appliedIndex, restores }) => appliedIndex >= this.#index && !restores.isMoving,
+    );
+    const isDone = machine?.restores.outcome(this.#committed.id).state === 'done';
+    if (machine !== undefined) this.#completeRestore(isDone, (id) => machine.get(id)?.revision);
+    return this.#history;
+  }
+
+  /** Of the last point that fits. */
+  positionAt(fits: (point: Point) => boolean): Position {
+    return (this.history && this.points.findLast(fits)?.position) ?? 0;
   }
 
   /** Begins a call. Undefined while an equal one is pending. */
@@ -77,25 +110,29 @@ export class Model {
     this.#inputs.set(idOf(identity), input);
   }
 
-  readonly observer: ApplyObserver = (index, state, isStored) => {
-    if (index <= this.#index || this.#isRestored) return undefined;
+  readonly observer: ApplyObserver = (index, state, revisionOf) => {
+    if (index <= this.#index || this.#isLost) return undefined;
+    this.#completeRestore(state.restore?.phase === 'done', revisionOf);
     this.#index = index;
-    this.history.add({ timeMs: state.logTimeMs, wallOffsetMs: state.wallOffsetMs });
+    this.#history.add({ timeMs: state.logTimeMs, wallOffsetMs: state.wallOffsetMs, version: state.version });
     let { revision } = state;
+    const isStored = (id: string): boolean => revisionOf(id) !== undefined;
+    this.#addPoint(revision);
     return (command, identity, reply) => {
       try {
         const step = { identity, reply, revision: revision + 1, isStored, version: state.version };
-        if ('type' in command && !this.#isRestored) this.#follow(command, step, state.revision > revision);
+        if ('type' in command && !this.#isLost) this.#follow(command, step, state.revision > revision);
       } catch (error) {
         this.#fail(error);
       }
       ({ revision } = state);
+      this.#addPoint(revision);
     };
   };
 
   /** The keys that Redis commands have written must be as they are at that position, and no other may have changed. */
   checkKeys(keyspace: PlainKeyspace, position: Position, changed: Iterable<string>, describe: () => string): void {
-    const [before, after] = [this.history.at(position - 1), this.history.at(position)];
+    const [before, after] = [this.#history.at(position - 1), this.#history.at(position)];
     for (const id of new Set([...keyspace.written, ...changed])) {
       keyspace.has(id);
       const session = after.get(id);
@@ -110,6 +147,33 @@ export class Model {
     }
   }
 
+  #addPoint(revision: number): void {
+    const { position } = this.#history;
+    this.points.push({ position, index: this.#index, revision, timeMs: this.#history.at().timeMs });
+  }
+
+  /** @param isDone false if a deletion in the same entry has postponed the restore until another commit */
+  #completeRestore(isDone: boolean, revisionOf: RevisionOf): void {
+    const restore = this.#committed;
+    this.#committed = undefined;
+    if (restore === undefined || !isDone) return;
+    const { revision } = this.points.at(-1) as Point;
+    try {
+      this.oracle.complete(restore, revision, revisionOf);
+      // The restore has advanced the revision by an unknown amount, so this point is not a whole number.
+      this.#addPoint(revision + 0.5);
+    } catch (error) {
+      this.#fail(error);
+    }
+  }
+
+  #followCommit(restoreId: string, { reply }: Step): void {
+    const restore = this.oracle.restores.get(restoreId);
+    if (!reply.ok) return;
+    if (restore === undefined) this.#isLost = true;
+    else if (restore.outcome === undefined) this.#committed = restore;
+  }
+
   #follow(command: Command, step: Step, hasChanged: boolean): void {
     const { identity, reply } = step;
     const id = identity && idOf(identity);
@@ -119,9 +183,10 @@ export class Model {
     }
     if (isRepeat || (!reply.ok && limitCodes.includes(reply.failure.code))) return;
     if (id !== undefined && (reply.ok || !isRetryable(reply.failure))) this.#applied.add(id);
-    if (command.type === 'restore-commit') this.#isRestored = true;
+    if (command.type === 'restore-commit') this.#followCommit(command.restoreId, step);
+    else if (command.type === 'flush') this.oracle.flushed();
     else if (command.type === 'set-wall-offset')
-      this.history.add({ ...this.history.at(), wallOffsetMs: command.wallOffsetMs });
+      this.#history.add({ ...this.#history.at(), wallOffsetMs: command.wallOffsetMs });
     else if (command.type === 'effects') this.#followEffects(command, step);
     else if (command.type === 'evict') this.#followRemovals(command.ids, step);
     else if (command.type === 'scoped-write' || command.type === 'scoped-delete')
@@ -132,13 +197,13 @@ export class Model {
   #followWrite(command: ClientCommand | RefreshCommand, step: Step, scope?: Scope): void {
     const { reply } = step;
     const { left = 0 } = reply.ok ? (reply.answer as { left?: number }) : {};
-    let write = new Write(this.history.at(), step.revision, scope);
+    let write = new Write(this.#history.at(), step.revision, scope);
     let expected = write.run(left === 0 ? command : this.#withoutLast(command, left));
     if (expected === undefined) return;
     if (left > 0 && command.type === 'delete-by-user' && step.version < 4) {
       // It then stops at a number of bytes.
       const removed = [...write.changes.keys()].filter((id) => !step.isStored(id));
-      write = new Write(this.history.at(), step.revision);
+      write = new Write(this.#history.at(), step.revision);
       expected = { ok: true, answer: { deleted: write.remove(removed) } };
     }
     if (command.type === 'save' && !this.#hasExactConflicts && hasMoreConflicts(expected, reply)) {
@@ -151,7 +216,7 @@ export class Model {
             },
           }
         : reply;
-      if (!reply.ok) write = new Write(this.history.at(), step.revision);
+      if (!reply.ok) write = new Write(this.#history.at(), step.revision);
     }
     if (!matches(expected, reply)) {
       // A refusal before the command runs, such as that of a client ID from the future.
@@ -161,7 +226,7 @@ export class Model {
         `${show(command)} returns ${show(reply)}; expected ${show(expected)}`,
       );
     }
-    const order = this.#commit(write, step);
+    const order = this.#commit(write, step, idsNamedBy(command), possiblyByUser(command, scope));
     this.#accounts
       .get(nameOfCommand(command, scope))
       ?.apply({ order, hasWritten: write.changes.size > 0, expected, isPartial: left > 0 });
@@ -177,7 +242,7 @@ export class Model {
 
   /** The `quotas` workload checks which sessions are evicted. */
   #followRemovals(ids: readonly string[], step: Step): void {
-    const write = new Write(this.history.at(), step.revision);
+    const write = new Write(this.#history.at(), step.revision);
     write.remove(ids.filter((id) => !step.isStored(id)));
     this.#commit(write, step);
   }
@@ -188,17 +253,18 @@ export class Model {
     if (revision === null && operations.every(({ type }) => type === 'store')) {
       const reply = { ok: true, operation: 'store', answer: {} } as const;
       for (const store of operations as ClientCommand[]) {
-        const write = new Write(this.history.at(), step.revision);
+        const write = new Write(this.#history.at(), step.revision);
         write.run(store);
         const order = this.#commit(write, step);
         this.#accounts.get(nameOfCommand(store))?.apply({ order, hasWritten: true, expected: reply });
       }
       return;
     }
-    const keyspace = new PlainKeyspace(this.history.at());
-    const write = new Write(this.history.at(), step.revision);
+    const keyspace = new PlainKeyspace(this.#history.at());
+    const write = new Write(this.#history.at(), step.revision);
     write.applyEffects(operations);
-    const position = this.#commit(write, step);
+    const named = operations.flatMap((effect) => idsNamedBy(effect.type === 'collection' ? effect.store : effect));
+    const position = this.#commit(write, step, named);
     const units = this.#unitsOf(step.identity);
     if (units === undefined) return;
     const replies = decodeOutput(output).map(({ reply }) => respOf(reply));
@@ -245,10 +311,16 @@ export class Model {
     return units;
   }
 
-  #commit({ changes, events }: Write, { revision }: Step): Position {
-    this.history.add(this.history.at(), changes);
+  #commit(
+    { changes, events }: Write,
+    { revision }: Step,
+    named: readonly string[] = [],
+    byUser: readonly Deletion[] = [],
+  ): Position {
+    this.#history.add(this.#history.at(), changes);
+    this.oracle.written([...named, ...changes.keys()], byUser);
     for (const { type, id } of events) this.events.push({ type, id, revision });
-    return this.history.position;
+    return this.#history.position;
   }
 }
 

@@ -63,6 +63,9 @@ export class PlainKeyspace {
     return 0;
   }
 
+  /** The oracle of restores takes flushes from what clients send. */
+  noteFlush(): void {}
+
   expiresAt(id: string): number | null {
     return this.#get(id)?.expiresAt ?? null;
   }

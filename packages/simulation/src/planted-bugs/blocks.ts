@@ -4,7 +4,10 @@ import { wrongReplies } from './settings.ts';
 /** Which check first notices a lost, stale or misplaced record depends on the seed. */
 export const signsOfLoss = [
   ...wrongReplies,
-  'sessions match the model',
+  'a restore undoes no deletion',
+  'a restore brings back the rest',
+  'a merge changes no existing session',
+  'backups and restores succeed',
   'checkpoints are intact',
   'equal states',
   'equal replies',

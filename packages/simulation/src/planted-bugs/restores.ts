@@ -1,6 +1,7 @@
 import { signsOfLoss } from './blocks.ts';
 import type { PlantedBug } from './planted-bug.ts';
 
+const sequence = 'packages/backup/src/restore-sequence.ts';
 const options = { workload: 'restores', nodes: 1, seconds: 20, faults: [] } as const;
 
 /** Bugs in staging a restore and switching to it. */
@@ -46,6 +47,35 @@ export const restoreBugs: readonly PlantedBug[] = [
     ],
     options,
     foundBy: signsOfLoss,
+  },
+  {
+    name: 'deletion by user leaves its scope during a restore',
+    source: 'release 0.4.0: the scope of database 0 was recorded as an empty prefix',
+    breaks: "a token for database 0 keeps the user's sessions in other databases from being restored",
+    patches: [
+      {
+        file: 'packages/sessions/src/restore/missed-writes.ts',
+        find: 'misses.addMany(user, { scope, prefix })',
+        replace: "misses.addMany(user, { scope: scope?.db === 0 && scope.prefix === '' ? null : scope, prefix })",
+      },
+    ],
+    foundBy: ['a restore brings back the rest'],
+  },
+  {
+    name: 'restore registers after replaying its chain',
+    source: 'release 0.4.0: restore-begin followed the replay',
+    breaks: 'a logout during the replay is undone if only the backup holds its session',
+    patches: [
+      { file: sequence, find: '  await registration.begin();\n', replace: '' },
+      {
+        file: sequence,
+        find: 'await registration.renewDuring(() => verifyAndReplay(run, links, point));',
+        replace:
+          'await (links.length > 1 ? verifyAndReplay(run, links, point).finally(() => registration.begin()) : registration.begin().then(() => verifyAndReplay(run, links, point)));',
+      },
+      { file: sequence, find: 'options.onRegistered?.();', replace: '' },
+    ],
+    foundBy: ['a restore undoes no deletion'],
   },
   {
     name: 'staged sessions missing from a checkpoint',

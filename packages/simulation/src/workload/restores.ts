@@ -1,196 +1,214 @@
-import { type Answers, type BackupPlace, type Failure, machineVersionMax } from '@holdfast/protocol';
-import { readLogRange, restoreChunks, tombstoneRetention } from '@holdfast/sessions';
-import { checksum } from '@holdfast/storage';
+/** An operator who takes backups and restores them with the product's own sequences, while the mix goes on. */
+import { linksOf, noProgress, type RestoreOptions, runRestore, takeLink } from '@holdfast/backup/core';
+import { isRequestError, isRetryable, problemOf, type RequestError } from '@holdfast/protocol';
+import { BackupDirectory, type BackupLink, MemoryDisk, noCompression } from '@holdfast/storage';
 import type { Machine } from '../cluster/machine.ts';
 import { Violation } from '../invariants/violation.ts';
+import type { Mix } from '../mix/mix.ts';
+import type { Position } from '../model/history.ts';
+import type { Restore } from '../model/restore-oracle.ts';
 import type { Random } from '../world/random.ts';
 import type { World } from '../world/world.ts';
-import { Client } from './client.ts';
-import { Population, type Sessions } from './population.ts';
+import { BackupCommand } from './backup-command.ts';
+import { chooseMachine } from './native-client.ts';
 import type { Scenario } from './scenario.ts';
 
-const CHUNK_BYTES = 1_024;
-const PAUSE_MS_MAX = 100;
-const CHUNK_PAUSE_MS_MAX = 30;
-const BACKUP_CHAINS = 3;
-/** Log time runs at most this much faster than virtual time, on a leader whose clock drifts. */
-const LOG_TIME_RATE_MAX = 2.5;
+const DIRECTORY = '/backup';
+/** At each step of a command. */
+const FLUSH_CHANCE = 0.015;
+const CHAINS_KEPT = 3;
+const PAUSE_MS_MAX = 150;
+/** A command that is still running this long after the faults have ended is killed. It may wait for an abandoned restore. */
+const FINISH_MS = 10_000;
+/** Below their defaults, the cluster gives up a backup or restore whose command is only slow. */
+const IMPATIENT = ['sessions.restoreIdleMs', 'sessions.restoreAbandonedMs', 'replica.backupIdleMs'];
+const RECORD_BOUND = 'sessions.missedDeletionBytes';
 
-interface Link {
-  readonly begun: Answers['backup-begin'];
-  readonly chunks: readonly Uint8Array[];
-}
-
-interface Backup {
-  readonly takenAtMs: number;
-  readonly revision: number;
-  readonly chunks: readonly Uint8Array[];
-  readonly sessions: Sessions;
-}
-
-/** Backs up the population, and restores it while it keeps changing. */
 export class Restores implements Scenario {
   readonly #world: World;
   readonly #machines: readonly Machine[];
-  readonly #population: Population;
+  readonly #mix: Mix;
   readonly #random: Random;
-  #count = 0;
-  #hasAbandoned = false;
+  readonly #chains: BackupDirectory[] = [];
+  readonly #flushes: Promise<void>[] = [];
+  #command: BackupCommand | undefined;
+  #isOver = false;
 
-  constructor(world: World, machines: readonly Machine[]) {
+  constructor(world: World, machines: readonly Machine[], mix: Mix) {
     this.#world = world;
     this.#machines = machines;
-    this.#population = new Population(world, new Client(world, machines, 3_000));
+    this.#mix = mix;
     this.#random = world.random.clients.stream('restores');
+    world.model.machines = () => machines.flatMap(({ node }) => node?.replica.machine ?? []);
   }
 
-  run(): Promise<void> {
-    return this.#population.run(() => this.#step());
+  async run(): Promise<void> {
+    const random = this.#random;
+    const steps = [
+      () => this.#mix.populate(),
+      () => (this.#chains.length === 0 || random.chance(0.6) ? this.#backUp(undefined) : undefined),
+      () => (random.chance(0.6) ? this.#backUp(this.#chains.at(-1)) : undefined),
+      () => (random.chance(0.2) ? this.#backUp(this.#chains.at(-1)) : undefined),
+      () => (random.chance(0.6) ? this.#mix.flush() : undefined),
+      () => this.#restore(),
+      () => this.#mix.list(),
+    ];
+    for (let at = 0; !this.#isOver; at = (at + 1) % steps.length) {
+      await steps[at]?.();
+      await this.#world.scheduler.sleep(random.between(0, PAUSE_MS_MAX));
+    }
+    await Promise.all(this.#flushes);
   }
 
   stop(): void {
-    this.#population.stop();
+    this.#isOver = true;
+    // Clients stop before healing only if the cluster has lost data with its quorum.
+    this.#world.scheduler.after(this.#world.hasHealed ? FINISH_MS : 0, () => this.#command?.kill());
   }
 
-  readAll(): Promise<void> {
-    return this.#population.audit();
+  /** The mix lists all sessions. */
+  async readAll(): Promise<void> {
+    for (const [name, count] of Object.entries(this.#world.model.oracle.counts))
+      this.#world.counts[name as 'restoredSessions'] += count;
   }
 
-  async #step(): Promise<void> {
-    const population = this.#population;
-    await population.step(PAUSE_MS_MAX);
-    const running = this.#machines.filter(({ node }) => node !== undefined);
-    if (running.length === 0) return;
-    const client = new Client(this.#world, [this.#random.pick(running)], 3_001);
-    const backup = await this.#backUp(client);
-    client.close();
-    if (backup === undefined) return;
-    await population.step(PAUSE_MS_MAX);
-    const mayEmpty = this.#world.profile.firstVersion === machineVersionMax && population.sessions.size > 0;
-    if (mayEmpty && this.#random.chance(0.4)) {
-      // A merge into a store that is not quite empty blocks, unless it copies that.
-      await population.remove([...population.sessions.keys()].slice(this.#random.below(2)));
-      population.deleted.clear();
-      await this.#restore(backup, 'merge', null);
-    } else await this.#restore(backup, this.#random.pick(['replace', 'replace', 'merge'] as const), backup.revision);
-    await population.audit();
+  /** @param chain undefined: takes a full backup into a new directory */
+  async #backUp(chain: BackupDirectory | undefined): Promise<void> {
+    const { model, counts } = this.#world;
+    const random = this.#random;
+    const ports = { directory: DIRECTORY, keyring: undefined, randomBytes: random.bytes, compression: noCompression };
+    const backup = chain ?? (await BackupDirectory.open({ ...ports, disk: new MemoryDisk().mount() }));
+    const start = model.history.position;
+    const command = this.#start([chooseMachine(this.#machines, random)], random.chance(0.15));
+    const taken = await this.#finish(
+      command,
+      takeLink(command.client, backup, () => noProgress),
+    );
+    if (taken === 'killed' || isRequestError(taken)) return;
+    const { index, sessions } = taken.link;
+    if (model.positionAt((point) => point.index <= index) < start)
+      throw new Violation(
+        'backups are complete',
+        `a backup of ${sessions} sessions ends at entry ${index}, before its start`,
+      );
+    counts[chain === undefined ? 'fullBackups' : 'incrementalBackups'] += 1;
+    if (chain === undefined && this.#chains.push(backup) > CHAINS_KEPT) this.#chains.shift();
   }
 
-  async #restore(
-    { chunks, sessions, takenAtMs }: Backup,
-    mode: 'replace' | 'merge',
-    deletedAfter: number | null,
-  ): Promise<void> {
-    const population = this.#population;
-    const restoreId = `restore-${this.#count++}`;
-    const { counts, profile, scheduler } = this.#world;
-    const isAbandonedSoon = 'sessions.restoreAbandonedMs' in profile.thresholds;
-    const mayOverflow = 'sessions.missedDeletionBytes' in profile.thresholds;
-    const recoveries = (): number => counts.losslessRecoveries + counts.lossyRecoveries;
-    const wasEmpty = population.sessions.size === 0;
-    const recoveriesBefore = recoveries();
-    // A client that ended with a lossy recovery may have left a restore open, which blocks others for a minute.
-    const isBlocked = (failure: Failure) =>
-      (counts.lossyRecoveries > 0 || this.#hasAbandoned || mayOverflow) &&
-      says(failure, 'another restore is under way');
-    // A quorum recovery skips past the revision that an unfinished restore has reserved, which drops the restore.
-    const isDropped = (failure: Failure) =>
-      ((recoveries() > recoveriesBefore || isAbandonedSoon) && says(failure, 'this restore is not open')) ||
-      (mayOverflow && says(failure, 'so many sessions were deleted'));
-    if (!(await population.write({ type: 'restore-begin', restoreId, mode, deletedAfter }, isBlocked))) return;
-    this.#hasAbandoned =
-      (isAbandonedSoon || 'sessions.restoreIdleMs' in profile.thresholds) && this.#random.chance(0.3);
-    if (this.#hasAbandoned) return;
-    const copies = mode === 'merge' && profile.firstVersion === machineVersionMax && this.#random.chance(0.7);
-    for (let isDone = !copies; !isDone; await population.step(CHUNK_PAUSE_MS_MAX)) {
-      const answer = await population.answer({ type: 'restore-copy', restoreId }, isDropped);
-      if (answer === undefined) return;
-      isDone = 'isDone' in answer && answer.isDone === true;
+  async #restore(): Promise<void> {
+    const { model, counts, profile, trace } = this.#world;
+    const random = this.#random;
+    const chain = random.chance(0.6) ? this.#chains.at(-1) : this.#chains[random.below(this.#chains.length)];
+    if (chain === undefined) return;
+    const links = linksOf(chain, DIRECTORY);
+    const { position, point } = this.#choosePoint(links[0], links.at(-1) as BackupLink);
+    const mode = random.pick(['merge', 'merge', 'replace'] as const);
+    const includesDeleted = random.chance(0.5);
+    const restoreId = `restore-${model.oracle.restores.size}-${Math.round(this.#world.scheduler.nowMs)}`;
+    const restore: Restore = { id: restoreId, mode, backup: position, includesDeleted, start: model.history.position };
+    model.oracle.restores.set(restoreId, restore);
+    trace.line('operator', () => `restores ${links.length} links: ${JSON.stringify({ ...restore, ...point })}`);
+
+    // Otherwise an abandoned restore would block all others until the run ends.
+    const mayDie = IMPATIENT.slice(0, 2).some((name) => name in profile.thresholds);
+    const command = this.#start(this.#machines, mayDie && random.chance(0.3));
+    const onRegistered = (): void => {
+      restore.registration ??= model.history.position;
+    };
+    async function* read(link: BackupLink): AsyncGenerator<Uint8Array> {
+      onRegistered();
+      await command.step();
+      yield* (chain as BackupDirectory).read(link);
     }
-    for (const [number, chunk] of chunks.entries()) {
-      if (!(await population.write({ type: 'restore-chunk', restoreId, number, chunk }, isDropped))) return;
-      await population.step(PAUSE_MS_MAX);
+    const interrupt = new AbortController();
+    if (random.chance(0.1))
+      this.#world.scheduler.after(random.between(0, 300), () => interrupt.abort(new Interrupted()));
+    const backup = { read, checkSizes: () => chain.checkSizes() };
+    const options = {
+      mode,
+      includeDeleted: includesDeleted,
+      onRegistered,
+      cancellation: () => interrupt.signal,
+      ...point,
+    };
+    const wasEmpty = ![...model.history.at().ids()].some((id) => model.history.at().get(id) !== undefined);
+    const ended = await this.#finish(
+      command,
+      runRestore({ client: command.client, backup, host: command.hostOf(restoreId) }, links, options).catch((error) => {
+        if (error instanceof Interrupted) return error;
+        throw error;
+      }),
+    );
+    if (ended === 'killed' || (isRequestError(ended) && ended.code === 'OUTCOME_UNKNOWN')) return;
+    // Reading the history completes a restore that some node has applied.
+    const isCommitted = model.history.position > 0 && restore.outcome !== undefined;
+    if (ended instanceof Error) restore.failure = problemOf(ended);
+    else if (ended.isInDoubt && RECORD_BOUND in profile.thresholds) restore.failure = 'a merge in doubt';
+    if (isCommitted === (restore.failure !== undefined)) {
+      const problem = `a restore has ${isCommitted ? '' : 'not '}committed, but ends with ${restore.failure ?? JSON.stringify(ended)}`;
+      throw new Violation('errors are true', problem);
     }
-    if (this.#random.chance(0.1)) {
-      await population.write({ type: 'restore-drop', restoreId });
-      return;
-    }
-    const before = population.sessions;
-    const restored = [...sessions].filter(([id]) => !population.deleted.has(id));
-    population.sessions = new Map(mode === 'replace' ? restored : [...restored, ...before]);
-    // Deletions are remembered only for a while. Sessions that were deleted before that may be restored.
-    const mayForget = tombstoneRetention.name in profile.thresholds;
-    const [isCommitted] = await Promise.all([
-      population.write({ type: 'restore-commit', restoreId, chunks: chunks.length }, isDropped),
-      this.#world.scheduler
-        .sleep(this.#random.between(0, 6))
-        .then(() => (mayForget ? undefined : population.verify(undefined, [before, population.sessions]))),
-    ]);
-    const mayHaveForgotten =
-      mayForget &&
-      (this.#world.isTimeInDoubt || (scheduler.nowMs - takenAtMs) * LOG_TIME_RATE_MAX >= tombstoneRetention.value);
-    if (isCommitted && mayHaveForgotten) await population.remove([...population.deleted]);
-    if (!isCommitted) population.sessions = before;
-    else if (deletedAfter === null && wasEmpty) counts.emptyRestores += 1;
-    else counts[mode === 'merge' ? 'mergingRestores' : 'replacingRestores'] += 1;
+    if (!isCommitted) return;
+    counts[mode === 'replace' ? 'replacingRestores' : wasEmpty ? 'emptyRestores' : 'mergingRestores'] += 1;
+    if (links.length > 1) counts.chainRestores += 1;
   }
 
-  /** Undefined if a fault interrupts it. */
-  async #backUp(client: Client): Promise<Backup | undefined> {
-    const takenAtMs = this.#world.scheduler.nowMs;
-    const population = this.#population;
-    const sessions = new Map(population.sessions);
-    population.deleted.clear();
-    // Checkpoints and compactions then replace the blocks that a backup of many chunks has yet to read.
-    const isSlow = 'sessions.snapshotChunkBytes' in this.#world.profile.thresholds;
-    const link = await this.#readLink(client, null, isSlow ? () => population.step(CHUNK_PAUSE_MS_MAX) : undefined);
-    if (link === undefined) return undefined;
-    const { revision, index, term, machineVersion } = link.begun;
-    for (let chain = this.#random.below(BACKUP_CHAINS + 1); chain > 0; chain -= 1)
-      await this.#population.write({ type: 'backup-hold', chainId: `chain-${chain}`, index });
-    await this.#checkIncrement(client, { index, term, machineVersion });
-    const chunks: Uint8Array[] = [];
-    for await (const { chunk } of restoreChunks(streamOf(link.chunks), checksum, CHUNK_BYTES)) chunks.push(chunk);
-    return { takenAtMs, revision, chunks, sessions };
-  }
-
-  /** An incremental backup holds every entry since the previous backup. */
-  async #checkIncrement(client: Client, since: BackupPlace): Promise<void> {
-    const link = await this.#readLink(client, since);
-    if (link === undefined) return;
-    let { index } = since;
-    for await (const entry of readLogRange(streamOf(link.chunks), since.index, checksum)) index = entry.index;
-    if (index !== link.begun.index)
-      throw new Violation('backups are complete', `an increment up to entry ${link.begun.index} ends at ${index}`);
-  }
-
-  /** Sometimes leaves the backup open, like a client that dies. */
-  async #readLink(
-    client: Client,
-    since: BackupPlace | null,
-    betweenChunks?: () => Promise<void>,
-  ): Promise<Link | undefined> {
-    const begun = await client.ask({ type: 'backup-begin', since });
-    if (begun === undefined) return undefined;
-    const { backupId } = begun;
-    const chunks: Uint8Array[] = [];
-    for (;;) {
-      const read = await client.ask({ type: 'backup-read', backupId, number: chunks.length });
-      if (read === undefined) return undefined;
-      const { chunk } = read;
-      if (chunk === null) break;
-      chunks.push(Uint8Array.from(chunk));
-      await betweenChunks?.();
+  /** The end of a chain, or a revision or time within it. */
+  #choosePoint(full: BackupLink, last: BackupLink): { position: Position; point: RestoreOptions } {
+    const { model } = this.#world;
+    const within = model.points.filter(
+      ({ index, revision }) => index > full.index && index <= last.index && Number.isInteger(revision),
+    );
+    const kind = within.length === 0 ? 'end' : this.#random.pick(['end', 'end', 'revision', 'time']);
+    if (kind === 'end') return { position: model.positionAt(({ index }) => index <= last.index), point: {} };
+    const { revision, timeMs } = this.#random.pick(within);
+    if (kind === 'time') {
+      const position = model.positionAt((point) => point.index <= last.index && point.timeMs <= timeMs);
+      return { position, point: { at: timeMs + (last.wallOffsetMs ?? 0) } };
     }
-    if (this.#random.chance(0.8)) await client.ask({ type: 'backup-end', backupId });
-    return { begun, chunks };
+    const position = model.positionAt((point) => point.index <= last.index && point.revision <= revision);
+    return { position, point: { toRevision: revision } };
+  }
+
+  /** Clients send requests at some of the command's steps. */
+  #start(machines: readonly Machine[], isDoomed: boolean): BackupCommand {
+    const random = this.#random;
+    const wakeChance = random.pick([0.1, 0.3]);
+    const command = new BackupCommand(this.#world, machines, random, () => {
+      if (random.chance(wakeChance)) this.#mix.wake();
+      if (random.chance(FLUSH_CHANCE)) this.#flushes.push(this.#mix.flush());
+      if (isDoomed && random.chance(0.2)) command.kill();
+    });
+    this.#command = command;
+    return command;
+  }
+
+  /** @throws {Violation} if the command fails without a reason */
+  async #finish<T>(command: BackupCommand, run: Promise<T>): Promise<T | RequestError | 'killed'> {
+    try {
+      return await Promise.race([run, command.killed]);
+    } catch (error) {
+      this.#world.trace.line('operator', () => `the command fails: ${problemOf(error)}`);
+      if (isRequestError(error) && this.#mayFailWith(error)) return error;
+      throw error instanceof Violation ? error : new Violation('backups and restores succeed', problemOf(error));
+    } finally {
+      command.kill();
+    }
+  }
+
+  #mayFailWith({ failure, message }: RequestError): boolean {
+    const { profile, counts, isTimeInDoubt } = this.#world;
+    // The nodes keep only as much of the log as fits their limit.
+    if (isRetryable(failure) || ['OUTCOME_UNKNOWN', 'BACKUP_GAP'].includes(failure.code)) return true;
+    if (failure.code === 'CORRUPT' || failure.code === 'INTERNAL') return false;
+    if (message.includes('cannot record them all')) return RECORD_BOUND in profile.thresholds;
+    const isImpatient = IMPATIENT.some((name) => name in profile.thresholds) || isTimeInDoubt;
+    // A recovery skips past the revision that an unfinished restore has reserved.
+    if (/restore is not open|has dropped this restore/.test(message))
+      return isImpatient || counts.losslessRecoveries > 0;
+    return isImpatient || profile.faults.size > 0;
   }
 }
 
-function says(failure: Failure, problem: string): boolean {
-  return 'problem' in failure && failure.problem.startsWith(problem);
-}
-
-async function* streamOf(chunks: readonly Uint8Array[]): AsyncGenerator<Uint8Array> {
-  yield* chunks;
-}
+/** The operator has pressed Ctrl-C. */
+class Interrupted extends Error {}

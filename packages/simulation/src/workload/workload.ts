@@ -30,11 +30,10 @@ export class Workload {
 
   constructor(world: World, machines: readonly Machine[]) {
     this.#world = world;
-    const scenario = scenarioOf(world, machines);
-    // A restore would replace the sessions of the mix.
-    const mix = scenario instanceof Restores ? [] : [new Mix(world, machines)];
-    this.operations = mix[0]?.history ?? [];
-    this.#scenarios = scenario === undefined ? mix : [scenario, ...mix];
+    const mix = new Mix(world, machines);
+    const scenario = scenarioOf(world, machines, mix);
+    this.operations = mix.history;
+    this.#scenarios = scenario === undefined ? [mix] : [scenario, mix];
   }
 
   start(): void {
@@ -86,7 +85,7 @@ export class Workload {
 }
 
 /** The workloads that check more than the model does. */
-function scenarioOf(world: World, machines: readonly Machine[]): Scenario | undefined {
+function scenarioOf(world: World, machines: readonly Machine[], mix: Mix): Scenario | undefined {
   const random = world.random.clients.stream('redis');
   switch (world.profile.workload) {
     case 'queues':
@@ -102,7 +101,7 @@ function scenarioOf(world: World, machines: readonly Machine[]): Scenario | unde
     case 'late-writes':
       return new LateWrites(world, machines, random);
     case 'restores':
-      return new Restores(world, machines);
+      return new Restores(world, machines, mix);
     default:
       return undefined;
   }

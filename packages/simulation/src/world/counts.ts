@@ -87,6 +87,12 @@ export function newCounts() {
     blocksRead: 0,
     blocksDeleted: 0,
     swept: 0,
+    fullBackups: 0,
+    incrementalBackups: 0,
+    chainRestores: 0,
+    restoredSessions: 0,
+    /** Sessions that only a backup held, and that an acknowledged deletion kept a restore from bringing back. */
+    logoutsOfMissingSessions: 0,
     replacingRestores: 0,
     mergingRestores: 0,
     emptyRestores: 0,

@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import { readWholeFile, replaceWholeFile } from '../directory/whole-file.ts';
 import type { Disk, DiskFile } from '../disk/disk.ts';
-import { defaultCompression } from '../envelope/compression.ts';
+import { type Compression, defaultCompression } from '../envelope/compression.ts';
 import { type Keyring, SALT_BYTES } from '../envelope/keyring.ts';
 import { errnoOf, StorageError } from '../errors.ts';
 import { readSnapshot, SnapshotWriter } from '../snapshots/snapshot-file.ts';
@@ -18,6 +18,8 @@ export interface BackupPorts {
   /** Seals what is written; opens what is sealed. */
   readonly keyring: Keyring | undefined;
   readonly randomBytes: (count: number) => Uint8Array;
+  /** The default uses other threads, which the simulator cannot schedule. */
+  readonly compression?: Compression;
 }
 
 /** What a link is, without what its files make of it. */
@@ -172,7 +174,7 @@ export class BackupDirectory {
   }
 
   #envelope(keyring: Keyring | undefined): SnapshotEnvelope {
-    const compression = { ...defaultCompression, offThread: true };
+    const { compression = { ...defaultCompression, offThread: true } } = this.#ports;
     return { compression, keyring, randomBytes: this.#ports.randomBytes };
   }
 

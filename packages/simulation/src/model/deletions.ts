@@ -1,0 +1,68 @@
+/** Which sessions a request is meant to delete, whether or not the cluster holds them. */
+import { type ClientCommand, idsOf, type RefreshCommand, type Request, type Scope } from '@holdfast/protocol';
+import { idOf } from '@holdfast/redis/values';
+import type { Resp } from '../redis/resp-client.ts';
+import { isWithin, type Session } from './history.ts';
+import type { Unit } from './redis-units.ts';
+
+export type Deletion =
+  | { readonly id: string }
+  /** Without a user, it is a flush. */
+  | { readonly user?: string; readonly prefix: string; readonly scope: Scope | undefined };
+
+export function covers(deletion: Deletion, id: string, session: Session): boolean {
+  if ('id' in deletion) return deletion.id === id;
+  const { user = session.user, prefix, scope } = deletion;
+  return user === session.user && id.startsWith(prefix) && isWithin(scope, id);
+}
+
+/** What a client may rely on after this answer. @param answer undefined for NOT_FOUND */
+export function acknowledgedBy(request: Request, answer: object | undefined, scope: Scope | undefined): Deletion[] {
+  if (request.type === 'take') return [{ id: request.id }];
+  if (answer === undefined || ('left' in answer && answer.left !== 0)) return [];
+  if (request.type === 'delete') return request.ids.map((id) => ({ id }));
+  if (request.type !== 'txn') return byUser(request, scope);
+  const branch = 'succeeded' in answer && answer.succeeded ? request.thenDo : request.elseDo;
+  return branch.flatMap((part) => acknowledgedBy(part, {}, scope));
+}
+
+/** What a Redis client may rely on after this reply. */
+export function acknowledgedByReply(unit: Unit, reply: Resp): Deletion[] {
+  const replies = unit.isTransaction ? reply : [reply];
+  if (!Array.isArray(replies)) return [];
+  return unit.commands.flatMap(([name = '', ...keys], at) => {
+    if (replies[at] instanceof Error) return [];
+    if (!/^(del|unlink|getdel)$/.test(name)) return flushBy(unit, name);
+    return keys.map((key) => ({ id: idOf(unit.database, Buffer.from(key, 'latin1')) }));
+  });
+}
+
+/** Including those among the arguments of a script. */
+export function flushesIn(unit: Unit): Deletion[] {
+  return unit.commands.flat().flatMap((word) => flushBy(unit, word));
+}
+
+function flushBy({ principal, database }: Unit, name: string): Deletion[] {
+  if (name !== 'flushall' && name !== 'flushdb') return [];
+  return [{ prefix: '', scope: principal.scope ?? (name === 'flushdb' ? { db: database, prefix: '' } : undefined) }];
+}
+
+/** The deletions by user that a command may stand for. A login with a limit of one session ends the user's others. */
+export function possiblyByUser(command: ClientCommand | RefreshCommand, scope: Scope | undefined): Deletion[] {
+  if (command.type === 'txn')
+    return [...command.thenDo, ...command.elseDo].flatMap((part) => possiblyByUser(part, scope));
+  const labels = command.type === 'save' ? command.labels : command.type === 'store' ? command : null;
+  if (labels === null) return byUser(command, scope);
+  const { user, userLimit } = labels;
+  const endsOthers = userLimit?.sessions === 1 && userLimit.whenFull === 'drop-oldest';
+  return user !== null && endsOthers ? [{ user, prefix: '', scope }] : [];
+}
+
+export function idsNamedBy(command: ClientCommand | RefreshCommand): readonly string[] {
+  return command.type === 'refresh' ? [command.id] : idsOf(command);
+}
+
+function byUser(request: Request | RefreshCommand, scope: Scope | undefined): Deletion[] {
+  if (request.type === 'delete-by-user') return [{ user: request.user, prefix: '', scope }];
+  return request.type === 'revoke-sessions' ? [{ user: request.user, prefix: request.prefix, scope }] : [];
+}

@@ -1,0 +1,185 @@
+/**
+ * What the manual promises of a restore, in terms of the model's history and of what clients were told:
+ *
+ * - A session that was deleted after the backup stays deleted, unless the operator includes deleted sessions.
+ * - Once the command has registered, every acknowledged deletion wins, even if only the backup holds the session. That
+ *   holds for deletions by ID and by user, and for flushes, each within its scope.
+ * - Every other session of the backup comes back. A merge leaves existing sessions alone, and a replacement drops them.
+ *
+ * The cluster decides the cases between, such as a write that finds its session missing, or whose outcome is unknown.
+ */
+import { sinceVersion } from '@holdfast/protocol';
+import { tombstoneRetention } from '@holdfast/sessions';
+import { Violation } from '../invariants/violation.ts';
+import { show } from './compare.ts';
+import { covers, type Deletion } from './deletions.ts';
+import { type History, isLive, type Position, type Session } from './history.ts';
+
+/** One run of the restore command. */
+export interface Restore {
+  readonly id: string;
+  readonly mode: 'merge' | 'replace';
+  /** The state that the backup holds. */
+  readonly backup: Position;
+  readonly includesDeleted: boolean;
+  /** When the operator started the command. */
+  readonly start: Position;
+  /** When the command said that it had registered, or began to read the backup if that was earlier. */
+  registration?: Position;
+  /** The command has reported that nothing was changed. */
+  failure?: string;
+  outcome?: { readonly position: Position; readonly restored: ReadonlyMap<string, Session> };
+}
+
+/** The revision of the session that a node stores under an ID, even if that has expired. */
+export type RevisionOf = (id: string) => number | undefined;
+
+/** The states when a request was sent, and when its reply arrived. */
+type Window = Readonly<Record<'from' | 'to', Position>>;
+
+interface Logged {
+  readonly position: Position;
+  readonly deletion: Deletion;
+  /** The session that it removed. */
+  readonly removed?: Session | undefined;
+}
+
+export class RestoreOracle {
+  /** By restore ID. */
+  readonly restores = new Map<string, Restore>();
+  /** Sessions of backups that came back, and those that had to stay deleted although only the backup held them. */
+  readonly counts = { restoredSessions: 0, logoutsOfMissingSessions: 0 };
+  readonly #history: History;
+  /** Every write in the log that has or may have deleted something. */
+  readonly #logged: Logged[] = [];
+  readonly #acknowledged: { readonly window: Window; readonly deletion: Deletion }[] = [];
+  /** Those of clients that are in progress, or whose outcome is unknown. */
+  readonly #flushes = new Set<Deletion>();
+
+  constructor(history: History) {
+    this.#history = history;
+  }
+
+  /** After a write in the log, which has named or changed these IDs. */
+  written(ids: Iterable<string>, byUser: readonly Deletion[]): void {
+    const { position } = this.#history;
+    const [before, after] = [this.#history.at(position - 1), this.#history.at(position)];
+    // Earlier versions may take a deletion by user for more than its scope.
+    const isExact = after.version >= sinceVersion.mergeRule;
+    for (const deletion of byUser)
+      this.#logged.push({ position, deletion: isExact ? deletion : { ...deletion, scope: undefined } });
+    for (const id of new Set(ids)) {
+      const [old, now] = [before.get(id), after.get(id)];
+      if (now === undefined) this.#logged.push({ position, deletion: { id }, removed: old });
+      // It may have been deleted and created again.
+      else if (now.createdRevision !== old?.createdRevision) this.#logged.push({ position, deletion: { id } });
+    }
+  }
+
+  /** Call it when a client sends flushes, and the function that it returns once their outcome is known. */
+  beginFlushes(flushes: readonly Deletion[]): () => void {
+    for (const flush of flushes) this.#flushes.add(flush);
+    return () => {
+      for (const flush of flushes) this.#flushes.delete(flush);
+    };
+  }
+
+  /** The log has a flush. It may reach as far as some client has asked, whatever the log says about its scope. */
+  flushed(): void {
+    for (const deletion of this.#flushes) this.#logged.push({ position: this.#history.position, deletion });
+  }
+
+  /** A client has got its reply. The deletion may have preceded a restore that is complete by now. @throws {Violation} */
+  acknowledged(deletions: readonly Deletion[], window: Window): void {
+    if (this.restores.size === 0) return;
+    for (const deletion of deletions) {
+      this.#acknowledged.push({ window, deletion });
+      for (const restore of this.restores.values()) {
+        const { position = -1, restored = [] } = restore.outcome ?? {};
+        if (window.from >= position || !this.#isPromised(restore, deletion, window.from, position)) continue;
+        for (const [id, session] of restored) {
+          if (covers(deletion, id, session) && this.#history.at(window.to).get(id) === session)
+            throw undone(restore, id, `${show(deletion)} was acknowledged`);
+        }
+      }
+    }
+  }
+
+  /**
+   * Adds the state after a restore to the history.
+   * @param revisionBefore sessions with a later revision are from the backup
+   * @throws {Violation}
+   */
+  complete(restore: Restore, revisionBefore: number, revisionOf: RevisionOf): void {
+    if (restore.failure !== undefined)
+      throw new Violation('errors are true', `a restore commits after ${restore.failure}`);
+    const history = this.#history;
+    const [backup, live] = [history.at(restore.backup), history.at()];
+    const changes = new Map<string, Session | undefined>();
+    const restored = new Map<string, Session>();
+    for (const id of live.ids()) {
+      const [session, revision = 0] = [backup.get(id), revisionOf(id)];
+      const isBack = revision > revisionBefore;
+      const isKept = restore.mode === 'merge' && live.get(id) !== undefined;
+      if (isKept && isBack) throw new Violation('a merge changes no existing session', `it replaces ${show(id)}`);
+      if (isKept) continue;
+      if (restore.mode === 'replace') changes.set(id, undefined);
+      if (!isLive(session, live.timeMs)) continue;
+      this.#judge(restore, id, session, isBack);
+      const revisions = { revision, createdRevision: revision, storedRevision: revision, fieldRevisions: new Map() };
+      if (isBack) restored.set(id, { ...session, ...revisions });
+    }
+    history.add(live, new Map([...changes, ...restored]));
+    restore.outcome = { position: history.position, restored };
+    this.counts.restoredSessions += restored.size;
+  }
+
+  #judge(restore: Restore, id: string, session: Session, isBack: boolean): void {
+    const history = this.#history;
+    const { position } = history;
+    const since = restore.includesDeleted ? restore.start : restore.backup;
+    const logged = this.#logged.filter((write) => write.position > since && covers(write.deletion, id, session));
+    const removal = logged.find((write) => this.#isRemembered(restore, write));
+    const logout = this.#acknowledged.find(
+      ({ window, deletion }) =>
+        covers(deletion, id, session) && this.#isPromised(restore, deletion, window.from, position),
+    );
+    if (isBack && removal !== undefined) throw undone(restore, id, `it was deleted at ${removal.position}`);
+    if (isBack && logout !== undefined) throw undone(restore, id, `${show(logout.deletion)} was acknowledged`);
+    if (removal === undefined && logout !== undefined) this.counts.logoutsOfMissingSessions += 1;
+    // A session that has expired earlier than its backup says may count as deleted.
+    if (isBack || logged.length > 0 || logout !== undefined || history.hasExpired(id, since)) return;
+    const problem = `${describe(restore)} omits ${show(id)} of user ${session.user}, which nobody has deleted`;
+    throw new Violation('a restore brings back the rest', problem);
+  }
+
+  #isRemembered({ includesDeleted, registration = 1 / 0 }: Restore, { position, removed }: Logged): boolean {
+    if (removed === undefined || this.#mayBeForgotten(position, this.#history.position)) return false;
+    const { version } = this.#history.at(position);
+    if (position > registration && version >= sinceVersion.missedWrites) return true;
+    // The deletion of such a key is remembered only until its expiry.
+    const isLikeLock =
+      removed.user === null && removed.expiresAt !== null && removed.revision === removed.createdRevision;
+    return !includesDeleted && !isLikeLock;
+  }
+
+  /** Whether a deletion that was sent at one position must win against a restore that completes at another. */
+  #isPromised({ registration }: Restore, deletion: Deletion, sent: Position, completion: Position): boolean {
+    if (registration === undefined || sent < registration || this.#mayBeForgotten(sent, completion)) return false;
+    return (
+      this.#history.at(registration).version >= ('id' in deletion ? sinceVersion.missedWrites : sinceVersion.mergeRule)
+    );
+  }
+
+  #mayBeForgotten(from: Position, to: Position): boolean {
+    return this.#history.at(to).timeMs - this.#history.at(from).timeMs >= tombstoneRetention.value;
+  }
+}
+
+function describe({ mode, backup, includesDeleted, registration }: Restore): string {
+  return `a ${mode}${includesDeleted ? ' with deleted sessions' : ''} of state ${backup}, registered at ${registration},`;
+}
+
+function undone(restore: Restore, id: string, reason: string): Violation {
+  return new Violation('a restore undoes no deletion', `${describe(restore)} brings back ${show(id)}, but ${reason}`);
+}
