@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import type { Clock } from '@holdfast/base';
 import { failureOf, type ReplyTarget } from '@holdfast/protocol';
 import { ManualClock } from '../../replica/test/manual-clock.ts';
-import { localPrincipal, Requester, type RequestService } from '../src/index.ts';
+import { localPrincipal, Requester, type RequestService, Sender } from '../src/index.ts';
 import { testService } from './test-service.ts';
 
 describe('a write with a sender', () => {
@@ -27,25 +27,103 @@ describe('a write with a sender', () => {
     service.pauses.start();
   });
 
-  function write(ageMs: number, isClosed: boolean) {
-    const close = (): void => void Object.assign(sender, { waitedUntilMs: Number.NEGATIVE_INFINITY });
-    const sender = { receivedAtMs: service.clock.monotonicMs() - ageMs, waitedUntilMs: Number.POSITIVE_INFINITY };
-    if (isClosed) close();
+  const now = (): number => service.clock.monotonicMs();
+  const validity = () => attempts.at(-1)?.target.sender?.validity(now());
+
+  function write(sender = new Sender(service.pauses, now())) {
     const deleted = new Requester(service, localPrincipal('test'), 8_000, sender).delete('k');
-    return { close, code: deleted.catch((error) => failureOf(error).code) };
+    const close = (): void => sender.onClose(now(), false);
+    return { sender, close, code: deleted.catch((error) => failureOf(error).code) };
   }
 
-  it('is dropped from a backlog only if it is old and its connection has closed', async () => {
-    write(3_000, true);
-    write(50_000, false);
-    assert.deepEqual([await write(3_001, true).code, attempts.length], ['UNREACHABLE', 2]);
+  it('is valid until just before a timeout of a second, and again if its client outlasts that', async () => {
+    const startMs = now();
+    write();
+    const validities = [validity()];
+    for (const waitMs of [900, 200, 50]) validities.push(await timers.pass(waitMs).then(validity));
+    assert.deepEqual(validities, [startMs + 950, 'later', 'later', Number.POSITIVE_INFINITY]);
+  });
+
+  it('is never retried once its client has given up', async () => {
+    const { close, code } = write();
+    await timers.pass(1_000);
+    close();
+    assert.equal(validity(), 'never');
+    attempts[0]?.target.fail(0, { code: 'OUTCOME_UNKNOWN', requestId: '' });
+    await timers.pass(100);
+    assert.deepEqual([await code, attempts.length], ['OUTCOME_UNKNOWN', 1]);
+  });
+
+  it('of a client that sent and closed is not made late by the time that its earlier requests take', async () => {
+    const { close, sender } = write();
+    close();
+    for (let step = 0; step < 5; step += 1) {
+      await timers.pass(2_000);
+      attempts[step]?.target.reply(0, 'delete', { deleted: 1 });
+      write(sender);
+    }
+    assert.equal(attempts.length, 6);
+    await timers.pass(3_001);
+    assert.equal(await write(sender).code, 'UNREACHABLE');
+  });
+
+  it('is late if the reply to an earlier write and the close both waited through a pause', async () => {
+    const { close, sender } = write();
+    blocked.elapsedMs = 1_600;
+    attempts[0]?.target.reply(0, 'delete', { deleted: 1 });
+    const next = write(sender);
+    close();
+    await timers.pass(200);
+    assert.deepEqual([await next.code, attempts.length], ['UNREACHABLE', 1]);
+  });
+
+  it('is not proposed again by a node that was paused just after it read the write', () => {
+    write();
+    blocked.elapsedMs = 1_600;
+    assert.equal(validity(), 'later');
+  });
+
+  it('is held only briefly after a short pause, and not at all if its client cannot have given up', async () => {
+    blocked.elapsedMs = 500;
+    write();
+    assert.equal(attempts.length, 1);
+    await timers.pass(200);
+    blocked.elapsedMs += 1_600;
+    write();
+    assert.equal(attempts.length, 1);
+    await timers.pass(100 + 5 * 17);
+    assert.equal(attempts.length, 2);
+  });
+
+  it('is refused only if other clients have failed over, and the node says so meanwhile', async () => {
+    service.pauses.hasPeers = () => true;
+    blocked.elapsedMs = 1_600;
+    const [abandoned, waiting] = [write(), write()];
+    assert.equal(service.pauses.isRefusing, false);
+    abandoned.close();
+    assert.equal(service.pauses.isRefusing, true);
+    await timers.pass(200);
+    assert.deepEqual([await waiting.code, service.pauses.isRefusing], ['NOT_READY', false]);
+    write();
+    assert.equal(attempts.length, 1);
+  });
+
+  it('is served by a starved node that pauses in every turn', async () => {
+    blocked.elapsedMs = 700;
+    write();
+    await timers.pass(100);
+    for (let turn = 0; turn < 5; turn += 1) {
+      blocked.elapsedMs += 700;
+      await timers.pass(9);
+    }
+    assert.equal(attempts.length, 1);
   });
 
   it('waits after a pause until the listeners have read their backlog, and with it any close', async () => {
     let hasBacklog = true;
     service.pauses.waitFor(() => hasBacklog);
     blocked.elapsedMs = 2_000;
-    const [abandoned] = [write(0, false), write(0, false)];
+    const [abandoned] = [write(), write()];
     await timers.pass(10_000);
     assert.equal(attempts.length, 0);
     abandoned.close();
@@ -57,23 +135,15 @@ describe('a write with a sender', () => {
   it('is not held for good by a flood of connections', async () => {
     service.pauses.waitFor(() => true);
     blocked.elapsedMs = 2_000;
-    write(0, false);
-    await timers.pass(15_000);
+    write();
+    await timers.pass(15_100);
     assert.equal(attempts.length, 1);
   });
 
-  it('is proposed at once after a long computation', () => {
-    blocked = { elapsedMs: 5_000, cpuMs: 4_000 };
-    write(0, true);
-    assert.equal(attempts.length, 1);
-  });
-
-  it('is not retried for long after the close, whatever its timeout', async () => {
-    const { close, code } = write(0, false);
+  it('is served if a long computation delays the news of a prompt close', () => {
+    const { close } = write();
+    blocked = { elapsedMs: 2_000, cpuMs: 1_800 };
     close();
-    await timers.pass(attempts[0]?.timeoutMs ?? 0);
-    attempts[0]?.target.fail(0, { code: 'OUTCOME_UNKNOWN', requestId: '' });
-    await timers.pass(100);
-    assert.deepEqual([await code, attempts.map(({ timeoutMs }) => timeoutMs)], ['OUTCOME_UNKNOWN', [3_000]]);
+    assert.equal(validity(), Number.POSITIVE_INFINITY);
   });
 });

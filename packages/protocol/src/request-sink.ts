@@ -3,10 +3,22 @@ import { type Failure, isRequestError, problemOf, RequestError } from './errors.
 import type { RequestIdentity } from './frames/wire.ts';
 import type { Operation, Query } from './operations/table.ts';
 
+/**
+ * Whether a write may be proposed or forwarded now. A number is the monotonic time until which that copy may enter the log.
+ * `later`: whether the client still waits is not known yet. `never`: no further copy may be sent.
+ */
+export type WriteValidity = number | 'later' | 'never';
+
+/** The client of a write, if that client may abandon the write and go on through another node. */
+export interface WriteSender {
+  validity(nowMs: number): WriteValidity;
+}
+
 /** Where the answer to a request goes. One per connection; the number tells its requests apart. */
 export interface ReplyTarget {
   /** When the request's timeout began, so that a pause on its way counts. Default: when it is submitted. */
   readonly sinceMs?: number | undefined;
+  readonly sender?: WriteSender | undefined;
   /** Answers request `number`. `answer` is the object of `Answers[operation]`; it is encoded before the turn ends. */
   reply(number: number, operation: Operation, answer: object): void;
   /** Tells that request `number` failed. */

@@ -242,7 +242,7 @@ describe('the messages that a script publishes', () => {
 });
 
 describe('large writes of many connections', () => {
-  /** Twenty large writes and a small one, each of which the cluster fails. Counts those that it gets at once, and in all. */
+  /** Twenty large writes and one of 5 kB, each of which the cluster fails. Counts those that it gets at once, and in all. */
   async function refuse(failure: Failure, done: (at: number, reply: string) => void): Promise<number[]> {
     const sent: ReplyTarget[] = [];
     const replica = testService({
@@ -251,7 +251,7 @@ describe('large writes of many connections', () => {
     });
     const requester = new Requester(replica, localPrincipal('test'), 0);
     const dispatcher = new Dispatcher(queueMicrotask, environment);
-    for (const [i, sizeBytes] of [...Array(20).fill(1_048_576), 100].entries()) {
+    for (const [i, sizeBytes] of [...Array(20).fill(1_048_576), 5_000].entries()) {
       const units = unitsOf(requester, [`SET k${i} v`]);
       dispatcher.submit({ requester, units, sizeBytes, done: ([outcome]) => done(i, String(outcome?.reply)) });
     }

@@ -28,7 +28,6 @@ describe('the pipeline of a client that has gone', () => {
         version: 2,
         sizeBytes: 1,
         cost: calls[0]?.isRead ? 0 : 1,
-        receivedAtMs: 0,
         settle: () => settled.push(line),
       });
     }

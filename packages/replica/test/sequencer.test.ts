@@ -143,14 +143,25 @@ describe('the sequencer', () => {
     assert.deepEqual([flush(), controls.executions], [[], 0]);
   });
 
-  it('passes proposals through while no request waits, and on a follower', async () => {
+  it('keeps a held batch whose proposer has sent it again with a later expiry', async () => {
+    const { propose, controls, flush } = await newLeader();
+    const renewed = increment(1);
+    stampTime(renewed, nowMs + 3_000);
+    propose(increment(1), renewed);
+    controls.elapsedMs = 1_001;
+    assert.deepEqual(flush(), [1]);
+  });
+
+  it('passes proposals through while no request waits, and relays none as a follower', async () => {
     const { sequencer, raft, flush } = await newLeader();
     assert.equal(sequencer.propose(set(1, 5)), 'appended');
     sequencer.holdsForwarded(forwarded(set(2, 5)));
     assert.equal(raft.lastIndex, 6);
     assert.deepEqual(flush(), [1, 2]);
     raft.isLeader = false;
-    assert.equal(sequencer.holdsForwarded(forwarded(increment(3))), false);
+    assert.equal(sequencer.holdsForwarded(forwarded(increment(3))), true);
+    raft.isLeader = true;
+    assert.deepEqual(flush(), [1, 2]);
   });
 
   it('executes requests on top of each other, once the log is applied and the state is ready', async () => {

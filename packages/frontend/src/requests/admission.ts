@@ -10,6 +10,19 @@ const COST_BYTES = 1_024;
 const LATENCY_MAX = 2.5;
 const SAMPLE_LENGTH_MAX = 5;
 
+/** The bytes of Redis writes that a node has in progress, beyond which only those within an equal part of it start. */
+const bytesMax = new Threshold('frontend.admissionBytes', 8 * 1_048_576, [64, 4_096]);
+/** A write below this share of `bytesMax`, which is 4 KiB, always starts. */
+const SMALL_SHARE = 1 / 2_048;
+
+/** A write that cannot be split to fit a share of the window. */
+export interface SizedWrite {
+  readonly sizeBytes: number;
+  /** Must lead to one call of `Admission.leave`. */
+  start(): void;
+  refuse(error: unknown): void;
+}
+
 export function writeCost(sizeBytes: number): number {
   return 1 + Math.floor(sizeBytes / COST_BYTES);
 }
@@ -35,6 +48,12 @@ export class Admission {
   /** 0 unless it was measured under load. */
   readonly #servedPerMs = new MovingAverage();
   readonly #forwardedPerMs = new MovingAverage();
+  /** Ordered by finish tag, as in self-clocked fair queueing: smaller writes pass larger ones, but not forever. */
+  readonly #queue: { readonly tag: number; readonly write: SizedWrite }[] = [];
+  #virtualBytes = 0;
+  #sizedWrites = 0;
+  #sizedBytes = 0;
+  #isStarting = false;
   #served = 0;
   #inFlight = 0;
   #activeShares = 0;
@@ -85,6 +104,56 @@ export class Admission {
     if (share.inFlight < 0) throw new Error('a connection has finished more writes than it started');
     if (share.inFlight === 0) this.#activeShares -= 1;
     this.#served += servedCost;
+  }
+
+  /**
+   * A connection may start one write of any size, so many connections together could start more than completes in time. A
+   * write that exceeds an equal part of the limit therefore waits here, where no timeout runs. In flight it would time out
+   * with an unknown outcome, and libraries repeat such writes.
+   */
+  enter(write: SizedWrite): void {
+    const { sizeBytes } = write;
+    const part = bytesMax.value * Math.max(SMALL_SHARE, 1 / (this.#sizedWrites + this.#queue.length + 1));
+    if (sizeBytes <= part) this.#startSized(write);
+    else {
+      const tag = this.#virtualBytes + sizeBytes;
+      this.#queue.splice(this.#queue.findLastIndex((other) => other.tag <= tag) + 1, 0, { tag, write });
+      this.#startQueued();
+    }
+  }
+
+  /** @param outage the error of a write that found no quorum. The queued writes share it, or each would time out in turn. */
+  leave({ sizeBytes }: SizedWrite, outage?: unknown): void {
+    this.#countSized(sizeBytes, -1);
+    if (outage !== undefined) for (const { write } of this.#queue.splice(0)) write.refuse(outage);
+    this.#startQueued();
+  }
+
+  #startQueued(): void {
+    // A write that fails at once calls `leave` before `start` returns.
+    if (this.#isStarting) return;
+    this.#isStarting = true;
+    try {
+      for (let next = this.#queue[0]; next && !bytesMax.isReachedBy(this.#sizedBytes); next = this.#queue[0]) {
+        this.#queue.shift();
+        this.#virtualBytes = next.tag;
+        this.#startSized(next.write);
+      }
+    } finally {
+      this.#isStarting = false;
+    }
+  }
+
+  #startSized(write: SizedWrite): void {
+    this.#countSized(write.sizeBytes, 1);
+    write.start();
+  }
+
+  /** Small writes do not count, so that no number of them keeps a large one out. */
+  #countSized(sizeBytes: number, sign: 1 | -1): void {
+    if (sizeBytes <= SMALL_SHARE * bytesMax.value) return;
+    this.#sizedWrites += sign;
+    this.#sizedBytes += sign * sizeBytes;
   }
 
   #sampleIfDue(): void {

@@ -1,21 +1,18 @@
 /**
  * A client that gives up on a node closes its connection and goes on through another: it saves again, and logs the user out.
  * The write that it left behind must not take effect after that. Yet a client may also close because it has nothing more to
- * send. So the write of a closed connection is proposed, but only if it is recent.
+ * send. The difference is how long the client had been waiting when it closed.
  */
 import { Threshold } from '@holdfast/base';
-import { type Failure, isRequestError } from '@holdfast/protocol';
-import type { PauseWatch } from './pause-watch.ts';
+import { type Failure, isRequestError, type WriteSender, type WriteValidity } from '@holdfast/protocol';
+import { isNearTimeout, type PauseWatch, shortTimeoutMs } from './pause-watch.ts';
 
+/** A client that closes its connection after waiting longer than this has given up. */
+const gaveUpMs = new Threshold('frontend.gaveUpMs', 600, [100, 500]);
+/** A client that closed sooner is served until it has waited this long. */
 const lateMs = new Threshold('frontend.lateWriteMs', 3_000, [100, 1_000]);
-
-/** A Redis or HTTP client. It cannot fence off a write that it has abandoned, as a native client does. */
-export interface Sender {
-  /** When the node read the request in progress. A request with several steps counts from its last completed write. */
-  receivedAtMs: number;
-  /** Until when it is known to have waited for replies. Infinity while its connection is open. */
-  readonly waitedUntilMs: number;
-}
+/** A proposal expires this long before a short timeout, because the client's timer started before the node read the write. */
+const EXPIRY_MARGIN_MS = 50;
 
 export const lateWrite: Failure = {
   code: 'UNREACHABLE',
@@ -23,10 +20,61 @@ export const lateWrite: Failure = {
   problem: 'the client has closed its connection, and the write has waited too long',
 };
 
-export function isLate(sender: Sender | undefined, pauses: PauseWatch, nowMs: number): boolean {
-  if (sender === undefined) return false;
-  const wantedAtMs = Math.max(sender.receivedAtMs, sender.waitedUntilMs);
-  return lateMs.isExceededBy(nowMs - wantedAtMs) || wantedAtMs <= pauses.caughtUpAtMs;
+/**
+ * A Redis or HTTP client. It cannot fence off a write that it has abandoned, as a native client does. So the sender travels
+ * with each request, and is consulted whenever a write is proposed or forwarded.
+ *
+ * The client's wait begins when its request arrives, and begins again whenever the node completes a step for the client.
+ */
+export class Sender implements WriteSender {
+  readonly #pauses: PauseWatch;
+  /** When the node saw the wait begin. */
+  #seenAtMs = 0;
+  /** When the wait may have begun. This is earlier than `#seenAtMs` after a pause. */
+  #sinceMs = Number.NEGATIVE_INFINITY;
+  /** The value of `PauseWatch.computedMs` at `#seenAtMs`. */
+  #computedMs = 0;
+  #state: 'open' | 'closed' | 'reset' | 'gave up' = 'open';
+
+  constructor(pauses: PauseWatch, nowMs: number) {
+    this.#pauses = pauses;
+    this.beginWait(nowMs);
+  }
+
+  /** A request has arrived with none pending before it, or the node has completed a step for this client. */
+  beginWait(nowMs: number): void {
+    if (this.#state === 'reset') return;
+    this.#seenAtMs = nowMs;
+    this.#sinceMs = Math.max(this.#sinceMs, nowMs - this.#pauses.delayMs(nowMs));
+    this.#computedMs = this.#pauses.computedMs;
+  }
+
+  /** @param isReset the client cannot read replies, so completed steps no longer prolong its wait */
+  onClose(nowMs: number, isReset: boolean): void {
+    if (this.#state === 'gave up') return;
+    this.#pauses.delayMs(nowMs);
+    // A node that computes notices a close later than it arrived.
+    const waitedMs = nowMs - this.#sinceMs - (this.#pauses.computedMs - this.#computedMs);
+    if (this.#state === 'open' && gaveUpMs.isExceededBy(waitedMs)) this.#state = 'gave up';
+    else if (this.#state === 'open' || isReset) this.#state = isReset ? 'reset' : 'closed';
+  }
+
+  isLate(nowMs: number): boolean {
+    return this.#state === 'gave up' || (this.#state !== 'open' && lateMs.isExceededBy(nowMs - this.#sinceMs));
+  }
+
+  /** The client may have given up during a pause, and the node may not have read the close yet. */
+  awaitsCatchUp(nowMs: number): boolean {
+    return this.#pauses.delayMs(nowMs) > 0 && nowMs - this.#sinceMs > gaveUpMs.value;
+  }
+
+  /** No proposal is valid when a short timeout ends. A client that is still connected afterward has a longer timeout. */
+  validity(nowMs: number): WriteValidity {
+    if (this.isLate(nowMs)) return 'never';
+    const waitedMs = nowMs - this.#seenAtMs;
+    if (this.awaitsCatchUp(nowMs) || isNearTimeout(waitedMs)) return 'later';
+    return waitedMs < shortTimeoutMs ? this.#seenAtMs + shortTimeoutMs - EXPIRY_MARGIN_MS : Number.POSITIVE_INFINITY;
+  }
 }
 
 /** Nothing was written. */

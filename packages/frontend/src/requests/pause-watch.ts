@@ -1,16 +1,25 @@
 import { type Clock, Threshold, type Timer } from '@holdfast/base';
-import { failoverAfterMs } from '@holdfast/protocol';
 
-/** Long enough for clients to give up on a node, and to write through another. */
-const pauseMs = new Threshold('frontend.pauseMs', failoverAfterMs, [500, 1_500]);
+/** Clients whose timeout is at least this long are protected from late writes. */
+export const shortTimeoutMs = 1_000;
+/** The time between two ticks, without the time spent computing, from which the process counts as paused. */
+const pauseMs = new Threshold('frontend.pauseMs', 350, [150, 300]);
 const TICK_MS = 100;
+/** While the node catches up, a tick takes this share of the pause, because a longer pause leaves more data in transit. */
+const CATCH_UP_TICK_SHARE = 0.01;
 /**
- * Ticks without a backlog. The first precedes all input. On a busy host, each of the others is one turn of the event loop,
- * and a connection needs a turn each to be resumed, to be read, and to be found closed.
+ * Ticks without a backlog. The first precedes all input. Each of the others is at least one turn of the event loop, and a
+ * connection needs a turn each to be resumed, to be read, and to be found closed.
  */
 const CATCH_UP_TICKS = 5;
 /** A steady flood of connections must not hold writes back for good. A busy host needs seconds for a full listen queue. */
-const CATCH_UP_TICKS_MAX = 150;
+const CATCH_UP_MS_MAX = 15_000;
+const NEAR_TIMEOUT_MS = 150;
+
+/** Whether a client with a short timeout is about to close its connection after this wait, or has only just closed it. */
+export function isNearTimeout(waitedMs: number): boolean {
+  return Math.abs(waitedMs - shortTimeoutMs) < NEAR_TIMEOUT_MS;
+}
 
 interface HeldWrite {
   isLate(nowMs: number): boolean;
@@ -18,28 +27,33 @@ interface HeldWrite {
   resume(mustRefuse: boolean): void;
 }
 
+interface CatchUp {
+  /** When the pause began, at the earliest. */
+  readonly sinceMs: number;
+  readonly untilMs: number;
+  readonly tickMs: number;
+  quietTicks: number;
+}
+
 /**
  * Detects that the process was paused, as by SIGSTOP, swapping or a suspended machine. Time spent computing is no pause.
  *
  * What clients sent meanwhile waits in the sockets, ahead of the news that they have gone. So the node then catches up: it
- * reads all of that before it proposes a write for any of them. It also finds the leader first. Otherwise a write would wait
- * for that after its connection was last checked, just when its client is about to give up.
+ * reads all of that before it proposes a write whose client may have given up.
  *
  * If some clients did give up, others may be a moment from it, and could log out through a peer before their write has reached
- * the log. All waiting writes are refused then.
+ * the log. All held writes are refused then.
  */
 export class PauseWatch {
+  /** The total time for which long computations have kept the node from reading its sockets. */
+  computedMs = 0;
+  hasPeers = (): boolean => false;
   readonly #clock: Clock;
   readonly #backlogs: (() => boolean)[] = [];
-  /** Counts the ticks. A busy or paused node has at most one in each turn of its event loop. */
-  ticks = 0;
-  /** `findLeader` settles once the node has reached the current leader, or has failed to. */
-  cluster = { hasPeers: (): boolean => false, findLeader: (): Promise<void> => Promise.resolve() };
   #timer: Timer | undefined;
   #tickAtMs = 0;
   #tickCpuMs = 0;
-  #catchUp: { readonly sinceMs: number; ticks: number; quietTicks: number; isProbed: boolean } | undefined;
-  #caughtUpAtMs = Number.NEGATIVE_INFINITY;
+  #catchUp: CatchUp | undefined;
   #held: HeldWrite[] = [];
 
   constructor(clock: Clock) {
@@ -50,15 +64,15 @@ export class PauseWatch {
     return this.#catchUp !== undefined;
   }
 
-  /** Input that was read until then may have waited through a pause. */
-  get caughtUpAtMs(): number {
-    return this.#caughtUpAtMs;
+  /** The writes that arrive now will be refused once the node has caught up. */
+  get isRefusing(): boolean {
+    const nowMs = this.#clock.monotonicMs();
+    return this.#held.some((write) => write.isLate(nowMs)) && this.hasPeers();
   }
 
-  start(nowMs = this.#clock.monotonicMs()): void {
-    this.#tickAtMs = nowMs;
-    this.#tickCpuMs = this.#clock.cpuMs?.() ?? 0;
-    this.#timer = this.#clock.after(TICK_MS, () => this.#tick());
+  start(): void {
+    this.#mark(this.#clock.monotonicMs());
+    this.#timer = this.#clock.after(this.#catchUp?.tickMs ?? TICK_MS, () => this.#tick());
   }
 
   stop(): void {
@@ -74,13 +88,8 @@ export class PauseWatch {
 
   /** How long the input that is read now may have waited because of a pause; 0 once the node has caught up. */
   delayMs(nowMs: number): number {
-    if (this.#timer === undefined) return 0;
     // The code that the pause interrupted runs before the next tick.
-    if (nowMs - this.#tickAtMs >= pauseMs.value) {
-      const computedMs = (this.#clock.cpuMs?.() ?? 0) - this.#tickCpuMs;
-      if (pauseMs.isReachedBy(nowMs - this.#tickAtMs - computedMs))
-        this.#catchUp = { sinceMs: this.#catchUp?.sinceMs ?? this.#tickAtMs, ticks: 0, quietTicks: 0, isProbed: false };
-    }
+    if (this.#timer !== undefined && nowMs - this.#tickAtMs >= pauseMs.value) this.#onGap(nowMs);
     return this.#catchUp === undefined ? 0 : nowMs - this.#catchUp.sinceMs;
   }
 
@@ -89,27 +98,46 @@ export class PauseWatch {
     this.#held.push(write);
   }
 
+  #mark(nowMs: number): void {
+    this.#tickAtMs = nowMs;
+    this.#tickCpuMs = this.#clock.cpuMs?.() ?? 0;
+  }
+
+  #onGap(nowMs: number): void {
+    const gapMs = nowMs - this.#tickAtMs;
+    const computedMs = Math.min(gapMs, (this.#clock.cpuMs?.() ?? 0) - this.#tickCpuMs);
+    const pausedMs = gapMs - computedMs;
+    this.computedMs += computedMs;
+    // A starved node pauses briefly in every turn. If each of those pauses began a new catch-up, none would end.
+    if (
+      pauseMs.isReachedBy(pausedMs) &&
+      (this.#catchUp === undefined || pausedMs >= shortTimeoutMs - NEAR_TIMEOUT_MS)
+    ) {
+      this.#catchUp = {
+        sinceMs: this.#catchUp?.sinceMs ?? this.#tickAtMs,
+        untilMs: this.#catchUp?.untilMs ?? nowMs + CATCH_UP_MS_MAX,
+        tickMs: Math.min(TICK_MS, pausedMs * CATCH_UP_TICK_SHARE),
+        quietTicks: 0,
+      };
+    }
+    this.#mark(nowMs);
+  }
+
   #tick(): void {
     const nowMs = this.#clock.monotonicMs();
-    this.ticks += 1;
-    this.delayMs(nowMs);
-    this.start(nowMs);
+    const delayMs = this.delayMs(nowMs);
+    this.start();
     const catchUp = this.#catchUp;
     if (catchUp === undefined) return;
-    const onProbed = (): void => {
-      catchUp.isProbed = true;
-    };
-    if (catchUp.ticks === 0) this.cluster.findLeader().then(onProbed, onProbed);
-    catchUp.ticks += 1;
     if (this.#backlogs.filter((hasBacklog) => hasBacklog()).length === 0) catchUp.quietTicks += 1;
-    if ((catchUp.isProbed && catchUp.quietTicks >= CATCH_UP_TICKS) || catchUp.ticks === CATCH_UP_TICKS_MAX)
-      this.#release();
+    // Whether the first clients that waited give up decides whether the held writes are refused.
+    const isUndecided = isNearTimeout(delayMs) && this.#held.length > 0 && this.hasPeers();
+    if ((catchUp.quietTicks >= CATCH_UP_TICKS && !isUndecided) || nowMs >= catchUp.untilMs) this.#release();
   }
 
   #release(): void {
+    const mustRefuse = this.isRefusing;
     this.#catchUp = undefined;
-    this.#caughtUpAtMs = this.#clock.monotonicMs();
-    const mustRefuse = this.cluster.hasPeers() && this.#held.some((write) => write.isLate(this.#caughtUpAtMs));
     for (const write of this.#held.splice(0)) write.resume(mustRefuse);
   }
 }

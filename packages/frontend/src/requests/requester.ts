@@ -16,7 +16,7 @@ import {
 } from '@holdfast/protocol';
 import { hasAccess, missingAccess, outsideScope } from '../authorization/rights.ts';
 import type { Principal } from '../principal.ts';
-import { isLate, type Sender } from './late-writes.ts';
+import type { Sender } from './late-writes.ts';
 import type { RequestService } from './request-service.ts';
 import { type ListenerRequest, payloadBytes, RetriedRequest } from './retried-request.ts';
 
@@ -45,9 +45,9 @@ export class Requester extends Operations {
     this.#timeoutMs = timeoutMs;
   }
 
-  /** Its sender has gone, and its request is too old to be proposed. */
+  /** Its sender has gone, and no more of its writes may be proposed. */
   isLate(nowMs = this.service.clock.monotonicMs()): boolean {
-    return isLate(this.sender, this.service.pauses, nowMs);
+    return this.sender?.isLate(nowMs) === true;
   }
 
   /**

@@ -20,6 +20,8 @@ import {
   sessionEffect,
   transferMs,
   type ViewQuery,
+  type WriteSender,
+  type WriteValidity,
 } from '@holdfast/protocol';
 import type { Principal } from '../principal.ts';
 import type { Ticket } from './identity-pool.ts';
@@ -38,8 +40,9 @@ interface Origin {
 }
 
 const hedgeAfterMs = new Threshold('frontend.hedgeAfterMs', failoverAfterMs, [1, 500]);
-/** However long the timeout, a caller's write is checked for lateness again after this time. */
+/** However long the timeout, an attempt of a client's write ends after this time, and so do its proposals. */
 const ATTEMPT_MS_MAX = 3_000;
+const noOthers: readonly Origin[] = [];
 const noEffects: Partial<EffectsAnswer> = {};
 /** How long a write that the leader defers is submitted anew. Redis clients wait no longer. */
 const DEFERRALS_MS = 5_000;
@@ -57,15 +60,15 @@ const clockUnsettled: Failure = { code: 'NOT_READY', problem: "this node does no
  * Attempts follow each other, except that a slow `execute` request is hedged: it is sent to a peer as well. Only the attempt
  * that is applied first receives a long output, so neither may be abandoned for the other.
  *
- * Every attempt of a write first checks that it is not late. The replica proposes nothing after the attempt's timeout.
+ * Every attempt of a write first checks that it is not late. The replica asks `validity` again before each proposal.
  */
-export class RetriedRequest implements ReplyTarget {
+export class RetriedRequest implements ReplyTarget, WriteSender {
   inDoubt = false;
   isRepeat = false;
   /** When the last attempt began. */
   sinceMs = 0;
   readonly #origin: Origin;
-  readonly #others: readonly Origin[] | undefined;
+  readonly #others: readonly Origin[];
   readonly #service: RequestService;
   readonly #request: ListenerRequest;
   readonly #target: ReplyTarget;
@@ -78,19 +81,28 @@ export class RetriedRequest implements ReplyTarget {
   #isSubmitting = false;
   #retries = 0;
 
-  constructor(
-    origin: Origin,
-    request: ListenerRequest,
-    timeoutMs: number,
-    target: ReplyTarget,
-    others?: readonly Origin[],
-  ) {
+  constructor(origin: Origin, request: ListenerRequest, timeoutMs: number, target: ReplyTarget, others = noOthers) {
     this.#origin = origin;
     this.#others = others;
     this.#service = origin.service;
     this.#request = request;
     this.#timeoutMs = timeoutMs;
     this.#target = target;
+  }
+
+  get sender(): WriteSender | undefined {
+    return this.#origin.sender && this;
+  }
+
+  /** The strictest validity among the clients whose commands the request carries. */
+  validity(nowMs: number): WriteValidity {
+    let validity = this.#origin.sender?.validity(nowMs) ?? Number.POSITIVE_INFINITY;
+    for (const { sender } of this.#others) {
+      const other = sender?.validity(nowMs) ?? validity;
+      if (typeof validity === 'number' && typeof other === 'number') validity = Math.min(validity, other);
+      else if (validity !== 'never' && typeof other !== 'number') validity = other;
+    }
+    return validity;
   }
 
   /**
@@ -113,10 +125,14 @@ export class RetriedRequest implements ReplyTarget {
     this.inDoubt ||= lacksOutput;
     if (!this.#endAttempt(!lacksOutput)) return;
     this.#ticket?.identity.answered(this.#ticket.sequence, keptBytesOf(operation as ClientCommand['type'], answer));
-    const { sender } = this.#origin;
-    if (sender !== undefined && this.#ticket !== undefined && outcome !== 'retry') sender.receivedAtMs = this.sinceMs;
-    if (outcome === 'retry') this.#submitAnew();
-    else this.#target.reply(number, operation, answer);
+    if (outcome === 'retry') {
+      this.#submitAnew();
+      return;
+    }
+    const nowMs = this.#service.clock.monotonicMs();
+    this.#origin.sender?.beginWait(nowMs);
+    for (const { sender } of this.#others) sender?.beginWait(nowMs);
+    this.#target.reply(number, operation, answer);
   }
 
   fail(_number: number, failure: Failure): void {
@@ -142,7 +158,7 @@ export class RetriedRequest implements ReplyTarget {
     if (request.type === 'view' || !isWrite(request)) {
       this.sinceMs = nowMs;
       service.submitQuery(this.#origin.principal, request, Math.max(1, this.#deadlineMs - nowMs), this);
-    } else if (service.pauses.delayMs(nowMs) > 0)
+    } else if (this.#origin.sender?.awaitsCatchUp(nowMs) === true)
       service.pauses.afterCatchUp({
         isLate: (atMs) => this.#isLate(atMs),
         resume: (mustRefuse) => this.#resume(nowMs, mustRefuse),
@@ -154,8 +170,9 @@ export class RetriedRequest implements ReplyTarget {
     // A hedged request may have got its reply meanwhile.
     if (this.#openAttempts === 0) return;
     const nowMs = this.#service.clock.monotonicMs();
-    if (mustRefuse && this.#origin.sender !== undefined && !this.#isLate(nowMs)) {
-      if (this.#endAttempt(false)) this.#finish(resumed, this.inDoubt || this.isRepeat);
+    // A write that has started may have been applied, so a refusal would leave its outcome unknown.
+    if (mustRefuse && this.#ticket === undefined && !this.#isLate(nowMs)) {
+      if (this.#endAttempt(false)) this.#finish(resumed, false);
       return;
     }
     this.#openAttempts -= 1;
@@ -165,7 +182,7 @@ export class RetriedRequest implements ReplyTarget {
   }
 
   #isLate(nowMs: number): boolean {
-    return this.#origin.isLate(nowMs) || this.#others?.some((other) => other.isLate(nowMs)) === true;
+    return this.#origin.isLate(nowMs) || this.#others.some((other) => other.isLate(nowMs));
   }
 
   #write(request: ListenerWrite, nowMs: number): void {

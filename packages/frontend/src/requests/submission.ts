@@ -11,6 +11,7 @@ import {
   type ReplyTarget,
   type Request,
   type ViewQuery,
+  type WriteSender,
 } from '@holdfast/protocol';
 import { redact } from '../authorization/authorize.ts';
 import type { Principal } from '../principal.ts';
@@ -55,6 +56,10 @@ export class Submission implements ReplyTarget, MeteredRequest {
 
   get sinceMs(): number {
     return this.startedAtMs;
+  }
+
+  get sender(): WriteSender | undefined {
+    return this.#target.sender;
   }
 
   get receivedBytes(): number {

@@ -4,7 +4,7 @@ import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
 import { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
-import type { RequestService, Sender } from '@holdfast/frontend';
+import { type RequestService, Sender } from '@holdfast/frontend';
 import { failureOf, invalid } from '@holdfast/protocol';
 import { admit, type Door, refuseForeignPages } from './admission.ts';
 import { type Answer, failed, json } from './answer.ts';
@@ -26,17 +26,18 @@ export interface Ports {
 }
 
 /** The server sends no response after a client has closed its sending half, so that client has gone too. */
-class HttpSender implements Sender {
-  receivedAtMs: number;
+class HttpSender extends Sender {
   readonly #socket: Socket;
 
-  constructor(socket: Socket, receivedAtMs: number) {
+  constructor(socket: Socket, { pauses, clock }: RequestService) {
+    super(pauses, clock.monotonicMs());
     this.#socket = socket;
-    this.receivedAtMs = receivedAtMs;
   }
 
-  get waitedUntilMs(): number {
-    return this.#socket.readable ? Number.POSITIVE_INFINITY : Number.NEGATIVE_INFINITY;
+  override isLate(nowMs: number): boolean {
+    // A request of several steps, such as a bulk deletion, continues while its steps complete.
+    if (!this.#socket.readable) this.onClose(nowMs, false);
+    return super.isLate(nowMs);
   }
 }
 
@@ -60,7 +61,7 @@ async function answerOf(
   response: ServerResponse,
   { router, door, requests, bodies }: Ports,
 ): Promise<Answer> {
-  const sender = new HttpSender(request.socket, requests.clock.monotonicMs());
+  const sender = new HttpSender(request.socket, requests);
   refuseForeignPages(request, door);
   const method = (request.method === 'HEAD' ? 'GET' : request.method) as Method;
   const url = request.url ?? '';
@@ -93,7 +94,7 @@ async function answerOf(
       async body(sizeBytesMax) {
         const wasComplete = request.complete;
         const body = await bodies.read(request, sizeBytesMax);
-        if (!wasComplete) sender.receivedAtMs = requests.clock.monotonicMs();
+        if (!wasComplete) sender.beginWait(requests.clock.monotonicMs());
         receivedBytes = body.length;
         return body;
       },

@@ -11,9 +11,6 @@ import type { ClusterServices } from './cluster-services.ts';
 import type { MemberContext } from './context.ts';
 import type { PeerNetwork } from './peer-network.ts';
 
-/** After a pause, writes wait this long at most for the node to reconnect to its peers and find the leader. */
-const LEADER_PROBE_MS = 10_000;
-
 /** Serves clients: the request path, and the native listener in front of it. */
 export class ClientServices {
   readonly native: ClientHandler;
@@ -53,10 +50,7 @@ export class ClientServices {
       probe: (timeoutMs) => readThrough(replica, timeoutMs),
     });
     this.#failover = failover;
-    parts.requests.pauses.cluster = {
-      hasPeers: () => directory.members().length > 1,
-      findLeader: () => readThrough(replica, LEADER_PROBE_MS),
-    };
+    parts.requests.pauses.hasPeers = () => directory.members().length > 1;
     parts.requests.admission.takeForwardedCount = () => replica.takeForwardedCount();
     const birthTimeMs = (): number => replica.clusterClock.nowMs();
     parts.requests.attach({ local: reception, failover, state: replica.requests, birthTimeMs });

@@ -14,6 +14,7 @@ import {
   type RequestIdentity,
   type RequestSink,
   type ViewQuery,
+  type WriteSender,
 } from '@holdfast/protocol';
 import { isUnavailable } from './forwarding-connection.ts';
 import { scopeIgnored } from './forwarding-protocol.ts';
@@ -72,6 +73,7 @@ export class Failover implements FailoverSink {
     let isSent = false;
     const forwarded: ReplyTarget = {
       sinceMs: target.sinceMs,
+      sender: target.sender,
       reply: (_number, operation, answer) => target.reply(number, operation, answer),
       // A peer also answers OVERLOADED when it has no room for the reply to a write that it has applied.
       fail: (_number, failure) => target.fail(number, isSent && failure.code === 'OVERLOADED' ? unknown : failure),
@@ -159,6 +161,10 @@ class Attempt implements ReplyTarget {
 
   get sinceMs(): number | undefined {
     return this.#target.sinceMs;
+  }
+
+  get sender(): WriteSender | undefined {
+    return this.#target.sender;
   }
 
   reply(number: number, operation: Operation, answer: object): void {

@@ -24,6 +24,7 @@ import {
 /** Lets the peer's own failure, which names the cause, arrive before a timeout. */
 const GRACE_MS = 300;
 const unknown: Failure = { code: 'OUTCOME_UNKNOWN', requestId: '' };
+const unconfirmed: Failure = { code: 'NOT_READY', problem: 'the write waited too long; nothing was written' };
 const unanswered: Failure = {
   code: 'NOT_READY',
   problem: 'this node cannot serve requests, and its peer did not answer',
@@ -83,8 +84,15 @@ export class ForwardingConnection implements RequestSink, ReplyTarget {
     number: number,
   ): void {
     const [logTimeMs, nowMs] = [this.#logTimeMs(), this.#clock.monotonicMs()];
-    const sinceLogTimeMs = logTimeMs - Math.ceil(nowMs - (target.sinceMs ?? nowMs));
-    this.#send({ identity, operationCode, body, timeoutMs, sinceLogTimeMs }, unknown, target, number);
+    const sinceMs = target.sinceMs ?? nowMs;
+    const validity = target.sender?.validity(nowMs) ?? Number.POSITIVE_INFINITY;
+    if (typeof validity !== 'number') {
+      target.fail(number, unconfirmed);
+      return;
+    }
+    const sinceLogTimeMs = logTimeMs - Math.ceil(nowMs - sinceMs);
+    const validMs = Math.floor(Math.min(validity - sinceMs, timeoutMs));
+    this.#send({ identity, operationCode, body, timeoutMs, sinceLogTimeMs, validMs }, unknown, target, number);
   }
 
   submitQuery(query: Query, timeoutMs: number, target: ReplyTarget, number: number): void {

@@ -15,6 +15,7 @@ import {
   type RequestIdentity,
   type RequestSink,
   type Scope,
+  type WriteSender,
 } from '@holdfast/protocol';
 import type { Endpoint } from '../rpc/protocol.ts';
 import {
@@ -54,6 +55,8 @@ export interface ForwardedRequest {
   readonly sinceLogTimeMs?: number | null | undefined;
   /** Of a query's filter. Nodes before 0.5.0 ignore it, which their replies show. */
   readonly scope?: Scope | null | undefined;
+  /** For how long from then the write may enter the log. Nodes before 0.5.0 neither send nor heed it. */
+  readonly validMs?: number | null | undefined;
 }
 
 const identity = members<RequestIdentity>({
@@ -74,6 +77,7 @@ const requestFrame = message(
     identity: orNull(nested(identity)),
     sinceLogTimeMs: parts.trailing(orNull(integer)),
     scope: parts.trailing(orNull(nested(members<Scope>({ prefix: text, db: integer })))),
+    validMs: parts.trailing(orNull(integer)),
   }),
 );
 /** Without an operation, the body is a failure. */
@@ -91,8 +95,9 @@ const replyFrame = message(
 
 export function encodeRequest(clusterId: string, number: number, request: ForwardedRequest): Uint8Array {
   // An appended field needs the ones before it.
-  const { timeoutMs, scope, sinceLogTimeMs = scope && null } = request;
-  return requestFrame.encode({ ...request, clusterId, number, timeoutMs: Math.ceil(timeoutMs), sinceLogTimeMs, scope });
+  const { validMs, scope = validMs === undefined ? undefined : null, sinceLogTimeMs = scope && null } = request;
+  const timeoutMs = Math.ceil(request.timeoutMs);
+  return requestFrame.encode({ ...request, clusterId, number, timeoutMs, sinceLogTimeMs, scope, validMs });
 }
 
 /**
@@ -120,8 +125,17 @@ export function submitRequest(
   } else {
     const sinceMs = sinceMsOf(request.sinceLogTimeMs ?? undefined);
     if (sinceMs === undefined) target.fail(number, { code: 'NOT_READY', problem: 'this node was paused' });
-    else sink.submitWrite(identity, operationCode, body, timeoutMs, { ...target, sinceMs }, number);
+    else {
+      const { validMs } = request;
+      const validity = typeof validMs === 'number' && { sender: validUntil(sinceMs + validMs) };
+      sink.submitWrite(identity, operationCode, body, timeoutMs, { ...target, sinceMs, ...validity }, number);
+    }
   }
+}
+
+/** Afterward, only the node that forwarded the write knows whether its client still waits. */
+function validUntil(untilMs: number): WriteSender {
+  return { validity: (nowMs) => (nowMs < untilMs ? untilMs : 'never') };
 }
 
 /** @param isScoped confirms that the request's scope was applied */

@@ -1,5 +1,5 @@
 import type { MemberGauges } from '@holdfast/monitoring';
-import type { Overview } from '@holdfast/protocol';
+import type { Failure, Overview } from '@holdfast/protocol';
 import type { NodeId } from '@holdfast/raft';
 import type { Replica } from '@holdfast/replica';
 import type { ClientHandler } from '../clients/client-handler.ts';
@@ -21,6 +21,8 @@ export interface ObservationPorts extends MemberContext {
   readonly isLinkUp: (nodeId: NodeId) => boolean;
   readonly hasQuorum: () => boolean;
 }
+
+const catchingUp: Failure = { code: 'NOT_READY', problem: 'this node is catching up after a pause' };
 
 /** All that operators, load balancers and monitoring are told of this node and its cluster. */
 export class Observation {
@@ -45,7 +47,7 @@ export class Observation {
     });
     this.readiness = new Readiness({
       clock: environment.clock,
-      notReady: () => notReady() ?? replica.notReady,
+      notReady: () => notReady() ?? replica.notReady ?? (parts.requests.pauses.isRefusing ? catchingUp : undefined),
       storeRefusal: () => replica.storeRefusal,
       commit: (timeoutMs) => commands.passTime(timeoutMs),
       read: (timeoutMs) => readThrough(replica, timeoutMs),

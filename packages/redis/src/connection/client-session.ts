@@ -1,4 +1,4 @@
-import type { Principal, Requester } from '@holdfast/frontend';
+import type { Principal, Requester, Sender } from '@holdfast/frontend';
 import type { RedisBackend } from '../backend.ts';
 import type { Waiter } from '../blocking/waiter.ts';
 import type { WatchedKey } from '../execution/keyspace.ts';
@@ -10,7 +10,6 @@ import type { Statistics } from '../statistics.ts';
 import type { TrackedClient } from '../tracking/tracker.ts';
 import type { Tracking } from '../tracking/tracking.ts';
 import type { Login } from './login.ts';
-import type { RedisSender } from './redis-sender.ts';
 import type { Transaction } from './transaction.ts';
 
 /** What one connection has told of itself, and where it stands. */
@@ -37,7 +36,9 @@ export interface ClientSession extends TrackedClient {
   /** Submits requests as that principal. @throws {ReplyError} NOAUTH */
   readonly requester: Requester;
   readonly login: Login;
-  readonly sender: RedisSender;
+  readonly sender: Sender;
+  /** When its last bytes were read. */
+  readonly lastReadAtMs: number;
   version: ProtocolVersion;
   database: number;
   name: string;

@@ -1,8 +1,8 @@
 import type { Socket } from 'node:net';
-import { joinHostPort, withoutIPv4Mapping } from '@holdfast/base';
+import { type Clock, joinHostPort, withoutIPv4Mapping } from '@holdfast/base';
+import type { Sender } from '@holdfast/frontend';
 import { readAheadBytes } from '../protocol/limits.ts';
 import { RequestReader } from '../protocol/request-reader.ts';
-import type { RedisSender } from './redis-sender.ts';
 
 /** With this many bytes of unread replies, no further commands are executed. */
 export const unsentBytesMax = 1_048_576;
@@ -22,29 +22,28 @@ export class ClientSocket {
   hasEnded = false;
   isClosed = false;
   readonly #socket: Socket;
-  readonly #sender: RedisSender;
   #isStalled = false;
   #isReading = false;
   #mayBeCongested = false;
 
   /** @param onChange it has ended or closed, or can take more replies */
-  constructor(socket: Socket, sender: RedisSender, onData: (sizeBytes: number) => void, onChange: () => void) {
+  constructor(socket: Socket, sender: Sender, clock: Clock, onData: (sizeBytes: number) => void, onChange: () => void) {
     this.#socket = socket;
-    this.#sender = sender;
     this.address = joinHostPort(withoutIPv4Mapping(socket.remoteAddress), socket.remotePort ?? 0);
     this.localAddress = joinHostPort(withoutIPv4Mapping(socket.localAddress), socket.localPort ?? 0);
     socket.on('data', (bytes: Buffer) => {
       this.reader.push(bytes);
-      sender.onRead(bytes.length);
       onData(bytes.length);
     });
     socket.on('drain', () => {
-      sender.onDrain();
+      // The time that a client takes to read its replies is no wait for the node.
+      sender.beginWait(clock.monotonicMs());
       onChange();
     });
     socket.on('end', () => {
       this.hasEnded = true;
-      sender.onEnd();
+      if (this.isCongested) sender.beginWait(clock.monotonicMs());
+      sender.onClose(clock.monotonicMs(), false);
       onChange();
     });
     socket.on('error', () => socket.destroy());
@@ -52,7 +51,7 @@ export class ClientSocket {
     socket.once('close', () => {
       this.hasEnded = true;
       this.isClosed = true;
-      sender.onClose();
+      sender.onClose(clock.monotonicMs(), true);
       onChange();
     });
   }
@@ -70,7 +69,6 @@ export class ClientSocket {
   write(bytes: Uint8Array): void {
     if (!this.#socket.destroyed) this.#socket.write(bytes);
     this.#mayBeCongested = true;
-    this.#sender.onWrite();
   }
 
   /** @param isStarved the connection waits for the rest of a request */
@@ -78,7 +76,6 @@ export class ClientSocket {
     const { isCongested, reader } = this;
     const aheadBytesMax = isCongested ? pipelineBytesMax : isCatchingUp ? catchUpBytesMax : readAheadBytes;
     const hasRoom = isStarved || (reader.isTrusted && reader.waitingBytes < aheadBytesMax);
-    if (isStarved) this.#sender.onStarved();
     if (hasRoom && !this.#isReading) this.#socket.resume();
     else if (!hasRoom) this.#socket.pause();
     this.#isReading = hasRoom;

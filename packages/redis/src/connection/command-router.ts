@@ -15,11 +15,13 @@ import type { RequestReader } from '../protocol/request-reader.ts';
 import { TrackedUnit } from '../tracking/tracked-unit.ts';
 import type { ClientSession } from './client-session.ts';
 import { CommandMeter, type MeteredCommand } from './command-meter.ts';
-import { halfCloseMs } from './redis-sender.ts';
 import { authorize, needsQuorum, noQuorum, whyNot } from './refusal.ts';
 import { RepeatGuard } from './repeat-guard.ts';
 import type { ReplyQueue } from './reply-queue.ts';
 import { Transaction } from './transaction.ts';
+
+/** A blocked client that closes its sending half this soon after a command still expects the reply. */
+const halfCloseMs = 250;
 
 export interface CommandRouterPorts {
   readonly requests: RequestService;
@@ -68,7 +70,7 @@ export class CommandRouter {
 
   /** The commands that are taken next have just been read from the socket. */
   onRead(): void {
-    this.#meter.takenAtMs = this.#session.sender.lastReadAtMs;
+    this.#meter.takenAtMs = this.#session.lastReadAtMs;
   }
 
   /** Starts the pipeline's next run. */
@@ -92,7 +94,6 @@ export class CommandRouter {
     const next = this.#next;
     if (next !== undefined && this.#replies.length === 0) {
       this.#next = undefined;
-      this.#session.sender.receivedAtMs = this.#session.sender.commandAtMs;
       next();
     }
     if (this.isIdle && this.#reader.waitingBytes === 0) this.#repeats.endPipeline();
@@ -320,7 +321,6 @@ export class CommandRouter {
       tracking: tracked?.tracking,
       sizeBytes,
       cost: areReads(calls) ? 0 : writeCost(sizeBytes),
-      receivedAtMs: this.#session.sender.commandAtMs,
       settle,
     });
   }
@@ -346,6 +346,9 @@ export class CommandRouter {
     const writes = this.#repeats.opened();
     return (reply) => {
       this.#repeats.settled(writes, reply);
+      // A command that runs alone may take long without completing a request, as a search of all keys does.
+      if (isAlone && !(reply instanceof ReplyError))
+        this.#session.sender.beginWait(this.#ports.requests.clock.monotonicMs());
       // HELLO replies in the version that it selects.
       if (isAlone) slot.version = this.#session.version;
       this.#replies.settle(slot, reply, this.#meter.replied(reply, command));

@@ -2,7 +2,7 @@
 
 import type { Socket } from 'node:net';
 import { isLoopback, Threshold } from '@holdfast/base';
-import { type BufferHolder, type ConnectionSlot, type Principal, Requester } from '@holdfast/frontend';
+import { type BufferHolder, type ConnectionSlot, type Principal, Requester, Sender } from '@holdfast/frontend';
 import type { Waiter } from '../blocking/waiter.ts';
 import type { WatchedKey } from '../execution/keyspace.ts';
 import { timeoutMs } from '../execution/requests.ts';
@@ -15,7 +15,6 @@ import type { ClientSession, PortFacts } from './client-session.ts';
 import { ClientSocket, unsentBytesMax } from './client-socket.ts';
 import { CommandRouter, type CommandRouterPorts } from './command-router.ts';
 import { Login } from './login.ts';
-import { RedisSender } from './redis-sender.ts';
 import { noAuth } from './refusal.ts';
 import { ReplyQueue } from './reply-queue.ts';
 import { isForAdministrators, tooManyClients } from './reserved-commands.ts';
@@ -58,7 +57,8 @@ export class Connection implements ClientSession, BufferHolder {
   readonly isNear: boolean;
   readonly watched = new Map<string, WatchedKey>();
   readonly login: Login;
-  readonly sender: RedisSender;
+  readonly sender: Sender;
+  lastReadAtMs: number;
   subscriptions = 0;
   moving: ClientSession['moving'];
   tracker: ClientSession['tracker'];
@@ -89,8 +89,10 @@ export class Connection implements ClientSession, BufferHolder {
     this.id = id;
     this.port = ports.facts;
     const wake = (): void => ports.flushSoon(this);
-    this.sender = new RedisSender(ports.requests.clock, ports.requests.pauses);
-    this.#socket = new ClientSocket(socket, this.sender, (sizeBytes) => this.#received(sizeBytes), wake);
+    const { clock, pauses } = ports.requests;
+    this.lastReadAtMs = clock.monotonicMs();
+    this.sender = new Sender(pauses, this.lastReadAtMs);
+    this.#socket = new ClientSocket(socket, this.sender, clock, (sizeBytes) => this.#received(sizeBytes), wake);
     this.#ports = ports;
     this.#replies = new ReplyQueue(ports.requests.resources.memory, wake);
     this.#busyUnits = ports.requests.resources.memory.share(busyUnitsPerByte, 1_024, busyUnits);
@@ -121,7 +123,7 @@ export class Connection implements ClientSession, BufferHolder {
   }
 
   get idleMs(): number {
-    return this.#ports.requests.clock.monotonicMs() - this.sender.lastReadAtMs;
+    return this.#ports.requests.clock.monotonicMs() - this.lastReadAtMs;
   }
 
   get inputBytes(): number {
@@ -234,7 +236,9 @@ export class Connection implements ClientSession, BufferHolder {
   }
 
   #received(sizeBytes: number): void {
-    const { resources } = this.#ports.requests;
+    const { resources, clock } = this.#ports.requests;
+    this.lastReadAtMs = clock.monotonicMs();
+    if (this.#router.isIdle) this.sender.beginWait(this.lastReadAtMs);
     const overheadBefore = this.#commandOverheadBytes;
     this.#router.onRead();
     this.#readOn();
@@ -282,7 +286,6 @@ export class Connection implements ClientSession, BufferHolder {
       slot.keep();
     }
     this.#commandOverheadBytes += overheadBytes + args.length * argumentOverheadBytes;
-    this.sender.onParsed(this.#socket.reader.waitingBytes);
     this.#router.take(args);
   }
 

@@ -1,5 +1,5 @@
 import { PassingMap, Threshold } from '@holdfast/base';
-import type { Requester } from '@holdfast/frontend';
+import type { Requester, SizedWrite } from '@holdfast/frontend';
 import {
   describe,
   type EffectsAnswer,
@@ -13,12 +13,19 @@ import { ok, ReplyError } from '../protocol/reply.ts';
 import { decodeOutput, encodeInput } from './codec.ts';
 import { Abort, ListingNeeded, WorkTimeExceeded } from './interruptions.ts';
 import type { ExecutionEnvironment } from './keyspace.ts';
-import { LargeRuns } from './large-runs.ts';
 import { afterPause, mustPause } from './pacing.ts';
 import { plainRefresh } from './plain-expiry.ts';
 import { forwardGet, LocalGets, mayReadMuch, plainGets } from './plain-gets.ts';
 import { plainStores } from './plain-strings.ts';
-import { isOwnFault, isResultDropped, LateWrite, OutcomeUnknown, pastByteLimit, replyErrorOf } from './problems.ts';
+import {
+  isOwnFault,
+  isResultDropped,
+  LateWrite,
+  OutcomeUnknown,
+  pastByteLimit,
+  replyErrorOf,
+  Unavailable,
+} from './problems.ts';
 import { readView, writeEffects } from './requests.ts';
 import { executeRun } from './run.ts';
 import { hasScript, type RunHistory, SlowRuns, scriptOf } from './slow-runs.ts';
@@ -35,7 +42,7 @@ export interface Run {
   readonly sizeBytes: number;
   readonly done: OnOutcomes;
   /** Of its connection. */
-  readonly history?: RunHistory;
+  readonly history?: RunHistory | undefined;
 }
 
 const succeeded: Outcome = { reply: ok };
@@ -46,9 +53,6 @@ export class Dispatcher {
   /** Units that wait in the pipelines of all connections. */
   openUnits = 0;
   readonly #slowRuns = new SlowRuns();
-  readonly #largeRuns: LargeRuns<Run>;
-  /** Scripts have their own limit, because they hold their part of it while they wait for a turn in `#slowRuns`. */
-  readonly #largeScripts: LargeRuns<Run>;
   readonly #environment: ExecutionEnvironment;
   readonly #soon: (run: () => void) => void;
   /** The runs for the leader that have arrived in this turn. */
@@ -57,8 +61,6 @@ export class Dispatcher {
   constructor(soon: (run: () => void) => void, environment: ExecutionEnvironment) {
     this.#environment = environment;
     this.#soon = soon;
-    this.#largeRuns = new LargeRuns(soon, (run) => this.#write(run));
-    this.#largeScripts = new LargeRuns(soon, (run) => this.#write(run));
   }
 
   submit(run: Run): void {
@@ -68,11 +70,11 @@ export class Dispatcher {
       if (readsOnLeader(requester)) this.#forward(run, ids, ids && (() => this.#get(run, ids, false)));
       else if (ids !== undefined) this.#get(run, ids);
       else this.#read(run);
-    } else if (units.some(hasScript)) this.#largeScripts.add(run);
-    else this.#largeRuns.add(run);
+    } else if (units.some(hasScript)) this.#sendToLeader(run, admit);
+    else admit(run, this.#write);
   }
 
-  #write(run: Run): void {
+  readonly #write = (run: Run): void => {
     const { requester, units, done } = run;
     const stores = plainStores(units);
     const write = stores?.length === 1 ? stores[0] : plainRefresh(requester, units);
@@ -88,7 +90,7 @@ export class Dispatcher {
         (error) => this.#writeFailed(run, error, true),
       );
     }
-  }
+  };
 
   /** @param mayExecute if the commands themselves were refused, executing them gives the replies */
   #writeFailed(run: Run, error: unknown, mayExecute: boolean): void {
@@ -135,7 +137,8 @@ export class Dispatcher {
     );
   }
 
-  #sendToLeader(given: Run): void {
+  /** @param whenDue for scripts, which must not hold bytes in `Admission` while they wait for their turn */
+  #sendToLeader(given: Run, whenDue: typeof admit = (run, send) => send(run)): void {
     const { units, history = { lastRunMs: undefined } } = given;
     const script = scriptOf(units);
     const done: OnOutcomes = (outcomes) => {
@@ -151,7 +154,7 @@ export class Dispatcher {
     this.#slowRuns.add({
       costMs: () => this.#slowRuns.costMs(history, script),
       start: () => executeRuns([run]),
-      bypass: () => this.#join(run),
+      bypass: () => whenDue(run, (admitted) => this.#join(admitted)),
     });
   }
 
@@ -175,6 +178,23 @@ export class Dispatcher {
       void executeRuns(runs);
     });
   }
+}
+
+/** Sends the run once the node has room for its bytes. */
+function admit(run: Run, send: (run: Run) => void): void {
+  const { requester, units, sizeBytes, history } = run;
+  const { admission } = requester.service;
+  const done: OnOutcomes = (outcomes) => {
+    const reply = outcomes[0]?.reply;
+    admission.leave(write, reply instanceof Unavailable ? reply : undefined);
+    run.done(outcomes);
+  };
+  const write: SizedWrite = {
+    sizeBytes,
+    start: () => send({ requester, units, sizeBytes, history, done }),
+    refuse: (error) => run.done(failed(units, error)),
+  };
+  admission.enter(write);
 }
 
 /** A request may execute only its first units. The runs that it did not reach go into the next one. */

@@ -24,7 +24,6 @@ interface QueuedUnit extends Unit {
   readonly sizeBytes: number;
   /** See `writeCost`. 0 for a read, which needs no admission. */
   readonly cost: number;
-  readonly receivedAtMs: number;
   readonly settle: (outcome: Outcome) => void;
 }
 
@@ -94,7 +93,6 @@ export class Pipeline implements Share, RunHistory {
       sizeBytes += unit.sizeBytes;
       cost += unit.cost;
     }
-    if (requester.sender !== undefined) requester.sender.receivedAtMs = first.receivedAtMs;
     this.#running = units.length;
     this.#waitingBytes -= sizeBytes;
     this.#waitingCost -= cost;

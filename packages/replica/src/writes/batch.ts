@@ -1,5 +1,5 @@
 /** The commands that become one log entry, and who waits for them. */
-import type { BatchCommand, Failure, ReplyTarget } from '@holdfast/protocol';
+import { type BatchCommand, type Failure, type ReplyTarget, transferMs } from '@holdfast/protocol';
 
 /** Who waits for one command. */
 export interface Waiter {
@@ -21,14 +21,72 @@ export interface Batch {
   /** When its first command came. */
   readonly openedAtMs: number;
   earliestDeadlineMs: number;
-  /** The earliest of its commands, including those that were answered: every copy of a batch has the same commands. */
-  expiresAtMs: number;
+  /** The positions of the commands that later copies leave out, in the order in which they were first left out. */
+  readonly omitted: number[];
   /** When it was last handed to Raft; undefined: never, so nothing of it can be in any log. */
   proposedAtMs: number | undefined;
+  /** When it is proposed again, unless it has been applied by then. */
+  resendAtMs: number;
   /** It is in the log of this node as leader: it cannot get lost on the way, only with the leadership. */
   isAppended: boolean;
   /** How often it was handed to Raft. Each copy may be committed. */
   copies: number;
+}
+
+export interface Postponed {
+  readonly command: BatchCommand;
+  readonly waiter: Waiter;
+  readonly version: number;
+}
+
+/**
+ * Fails the commands that must never be proposed again, and returns the expiry of a copy with the others. A command that must
+ * wait moves to `postponed` if the batch is new. A batch that was proposed before waits as a whole.
+ */
+export function consultSenders(batch: Batch, nowMs: number, postponed: Postponed[]): number | 'later' {
+  const graceMs = transferMs(batch.sizeBytes);
+  let expiresAtMs = Number.POSITIVE_INFINITY;
+  let mustWait = false;
+  for (let position = 0; position < batch.waiters.length; position += 1) {
+    const command = batch.commands[position];
+    const waiter = batch.waiters[position];
+    if (command === undefined || waiter === undefined) continue;
+    const isExpired = waiter.expiresAtMs <= nowMs;
+    const validity = isExpired ? 'never' : (waiter.target.sender?.validity(nowMs) ?? waiter.expiresAtMs);
+    if (typeof validity === 'number') expiresAtMs = Math.min(expiresAtMs, waiter.expiresAtMs, validity + graceMs);
+    else if (validity === 'later' && batch.proposedAtMs !== undefined) mustWait = true;
+    else {
+      batch.waiters[position] = undefined;
+      if (validity === 'later') postponed.push({ command, waiter, version: batch.version });
+      else waiter.target.fail(waiter.number, isExpired ? lateFailure(batch, position) : withdrawnFailure(batch));
+    }
+  }
+  return mustWait ? 'later' : expiresAtMs;
+}
+
+/** Later copies of a batch have fewer commands, so the number of replies tells which copy was applied. */
+export function alignReplies<Reply>(batch: Batch, replies: readonly Reply[]): readonly (Reply | undefined)[] {
+  if (batch.omitted.length === 0) return replies;
+  const absent = new Set(batch.omitted.slice(0, batch.commands.length - replies.length));
+  let next = 0;
+  return batch.commands.map((_, position) => (absent.has(position) ? undefined : replies[next++]));
+}
+
+/** The commands of the next copy, which are those that somebody still waits for. */
+export function awaitedCommands(batch: Batch): readonly BatchCommand[] {
+  const { commands, waiters, omitted } = batch;
+  if (!waiters.includes(undefined)) return commands;
+  const known = new Set(omitted);
+  for (const [position, waiter] of waiters.entries())
+    if (waiter === undefined && !known.has(position)) omitted.push(position);
+  return commands.filter((_, position) => waiters[position] !== undefined);
+}
+
+/** For a write that its sender has withdrawn. Unlike `lateFailure`, it does not make the replica count as unavailable. */
+function withdrawnFailure(batch: Batch): Failure {
+  return batch.proposedAtMs === undefined
+    ? { code: 'UNREACHABLE', addresses: [], problem: 'the write waited too long for a leader; nothing was written' }
+    : { code: 'TIMEOUT', timeoutMs: 0 };
 }
 
 export function lateFailure(batch: Batch, position: number): Failure {

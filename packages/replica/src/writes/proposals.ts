@@ -2,6 +2,7 @@ import { Threshold } from '@holdfast/base';
 import type { WriteParts } from '@holdfast/monitoring';
 import type { ReplyTarget } from '@holdfast/protocol';
 import {
+  type BatchCommand,
   type BatchHeader,
   batchCommandBytes,
   encodeBatch,
@@ -14,7 +15,15 @@ import {
   transferMs,
 } from '@holdfast/protocol';
 import { deferral, firstVersion, type Reply, refuseAbove } from '@holdfast/sessions';
-import { type Batch, lateFailure, type Waiter } from './batch.ts';
+import {
+  alignReplies,
+  awaitedCommands,
+  type Batch,
+  consultSenders,
+  lateFailure,
+  type Postponed,
+  type Waiter,
+} from './batch.ts';
 import { isLarge, PendingLimits } from './pending-limits.ts';
 
 const batchBytesMax = new Threshold('replica.batchBytes', limits.batchBytesMax, [64, 4_096]);
@@ -62,7 +71,8 @@ export interface ProposalsPorts {
  * received them answers when it applies that entry. The same commands are proposed again, under the same request
  * identities, after a leader change or a silence; the state machine applies each once.
  *
- * No command is proposed after it has expired. Until the leader stamps an entry, its time is that expiry, in log time.
+ * No command is proposed after it has expired, or without its sender's consent. Until the leader stamps an entry, its time
+ * is the earliest expiry of its commands, in log time.
  */
 export class Proposals {
   /** The number of commands that were ever queued. */
@@ -71,6 +81,8 @@ export class Proposals {
   /** Batches not yet handed to Raft, oldest first; only the last of each kind is still open. */
   #queue: Batch[] = [];
   readonly #inFlight = new Map<number, Batch>();
+  /** Commands that were taken out of a queued batch because their senders said `later`. Each tick queues them again. */
+  readonly #postponed: Postponed[] = [];
   #nextNumber = 1;
   readonly #pending: PendingLimits;
   #isClosed = false;
@@ -108,19 +120,26 @@ export class Proposals {
       target.fail(number, refusal);
       return;
     }
-    const sizeBytes = batchCommandBytes(command);
-    const batch = this.#openBatch(sizeBytes, operationCode === operationCodes.execute);
     const sinceMs = target.sinceMs ?? this.#ports.nowMs();
     const [deadlineMs, expiresAtMs] = [sinceMs + timeoutMs, sinceMs + Math.max(timeoutMs, EXPIRY_MS_MIN)];
-    batch.commands.push(command);
-    batch.waiters.push({ target, number, deadlineMs, expiresAtMs });
-    batch.expiresAtMs = Math.min(batch.expiresAtMs, expiresAtMs);
-    batch.sizeBytes += sizeBytes;
-    batch.version = Math.max(batch.version, version);
-    if (deadlineMs < batch.earliestDeadlineMs) batch.earliestDeadlineMs = deadlineMs;
-    this.#pending.add(command);
+    this.#enqueue(command, { target, number, deadlineMs, expiresAtMs }, version);
     this.submitted += 1;
     this.#ports.wake();
+  }
+
+  #enqueue(command: BatchCommand, waiter: Waiter, version: number): void {
+    const sizeBytes = batchCommandBytes(command);
+    const batch = this.#openBatch(sizeBytes, command.operationCode === operationCodes.execute);
+    batch.commands.push(command);
+    batch.waiters.push(waiter);
+    batch.sizeBytes += sizeBytes;
+    batch.version = Math.max(batch.version, version);
+    if (waiter.deadlineMs < batch.earliestDeadlineMs) batch.earliestDeadlineMs = waiter.deadlineMs;
+    this.#pending.add(command);
+  }
+
+  #enqueuePostponed(): void {
+    for (const { command, waiter, version } of this.#postponed.splice(0)) this.#enqueue(command, waiter, version);
   }
 
   /** An entry without commands: once applied, log time has passed every earlier reading of it. */
@@ -133,7 +152,7 @@ export class Proposals {
     const deadlineMs = this.#ports.nowMs() + timeoutMs;
     batch.earliestDeadlineMs = deadlineMs;
     const target: ReplyTarget = { reply: applied, fail: (_number, failure) => failed(failure) };
-    batch.waiters.push({ target, number: 0, deadlineMs, expiresAtMs: batch.expiresAtMs });
+    batch.waiters.push({ target, number: 0, deadlineMs, expiresAtMs: Number.POSITIVE_INFINITY });
     // A full batch: nothing may be added to it.
     batch.sizeBytes = limits.batchBytesMax;
     this.#queue.push(batch);
@@ -153,20 +172,22 @@ export class Proposals {
       // Deferred commands were proposed before, so they cannot be refused. `onTick` proposes them again.
       if (outcome === 'overloaded' && batch.copies === 0) {
         this.#failAll(batch, { code: 'OVERLOADED', problem: 'the leader has too many uncommitted writes' });
-      } else {
+      } else if (outcome === 'expired') this.#drop(batch);
+      else {
         this.#inFlight.set(batch.number, batch);
       }
     }
   }
 
   /** An entry was applied here: if it is one of ours, its requests are answered. */
-  onApplied(header: BatchHeader, replies: readonly Reply[]): void {
+  onApplied(header: BatchHeader, applied: readonly Reply[]): void {
     const { self } = this.#ports;
     if (header.originNode !== self.nodeId || header.originIncarnation !== self.incarnation) return;
     const batch = this.#inFlight.get(header.batchNumber);
     if (batch === undefined) return;
     this.#inFlight.delete(batch.number);
     this.#release(batch);
+    const replies = alignReplies(batch, applied);
     this.#requeueDeferred(batch, replies);
     for (const [position, waiter] of batch.waiters.entries()) {
       if (waiter === undefined) continue;
@@ -193,7 +214,7 @@ export class Proposals {
    * Commands that exceeded the entry's work budget are proposed again, in their order and under their identities. They go to
    * the end of the queue, so that one client's large writes do not hold up everybody else's.
    */
-  #requeueDeferred(batch: Batch, replies: readonly Reply[]): void {
+  #requeueDeferred(batch: Batch, replies: readonly (Reply | undefined)[]): void {
     let rest: Batch | undefined;
     for (let position = 0; position < replies.length; position += 1) {
       const reply = replies[position];
@@ -202,10 +223,10 @@ export class Proposals {
       if (command === undefined || waiter === undefined) continue;
       // Another copy of the old batch may still be applied, so the new one counts as proposed.
       const { version, proposedAtMs, copies, earliestDeadlineMs, sizeBytes } = batch;
-      rest ??= { ...this.#newBatch(), version, proposedAtMs, copies, earliestDeadlineMs, sizeBytes };
+      const resendAtMs = (proposedAtMs ?? 0) + resendAfterMs(batch);
+      rest ??= { ...this.#newBatch(), version, proposedAtMs, resendAtMs, copies, earliestDeadlineMs, sizeBytes };
       rest.commands.push(command);
       rest.waiters.push(waiter);
-      rest.expiresAtMs = Math.min(rest.expiresAtMs, waiter.expiresAtMs);
       batch.waiters[position] = undefined;
       this.#pending.add(command);
     }
@@ -221,6 +242,7 @@ export class Proposals {
   /** Called several times a second: answers what is past its deadline, and proposes again what seems lost. */
   onTick(): void {
     const nowMs = this.#ports.nowMs();
+    this.#enqueuePostponed();
     for (const batch of [...this.#queue, ...this.#inFlight.values()]) {
       if (batch.earliestDeadlineMs <= nowMs) this.#answerLate(batch, nowMs);
     }
@@ -229,9 +251,7 @@ export class Proposals {
       if (!batch.waiters.some(isWaiting)) {
         this.#inFlight.delete(batch.number);
         this.#drop(batch);
-      } else if (!batch.isAppended && nowMs - (batch.proposedAtMs ?? nowMs) >= resendAfterMs(batch)) {
-        this.#propose(batch);
-      }
+      } else if (nowMs >= batch.resendAtMs) this.#propose(batch);
     }
     if (this.#queue.length > 0) this.#ports.wake();
   }
@@ -239,6 +259,7 @@ export class Proposals {
   /** The node stops: what was proposed may still happen, the rest will not. */
   close(): void {
     this.#isClosed = true;
+    this.#enqueuePostponed();
     for (const batch of [...this.#queue, ...this.#inFlight.values()]) this.#answerLate(batch, Number.POSITIVE_INFINITY);
     this.#queue = [];
     this.#inFlight.clear();
@@ -258,24 +279,29 @@ export class Proposals {
     return isSmall && this.#ports.nowMs() - batch.openedAtMs < GROW_MAX_MS;
   }
 
-  #propose(batch: Batch): ProposeOutcome | 'expired' {
+  #propose(batch: Batch): ProposeOutcome | 'expired' | 'postponed' {
     const { self } = this.#ports;
     // In this order, a pause between the two readings shortens the expiry.
     const [logTimeMs, nowMs] = [this.#ports.logTimeMs(), this.#ports.nowMs()];
-    // A batch that was proposed before cannot change, so the callers of its other commands must repeat them.
-    if (batch.expiresAtMs <= nowMs) this.#answerLate(batch, batch.copies === 0 ? nowMs : Number.POSITIVE_INFINITY);
+    const expiresAtMs = consultSenders(batch, nowMs, this.#postponed);
+    if (batch.proposedAtMs === undefined && batch.waiters.includes(undefined)) this.#removeAnswered(batch);
+    if (expiresAtMs === 'later') {
+      batch.resendAtMs = nowMs;
+      return 'postponed';
+    }
     if (!batch.waiters.some(isWaiting)) return 'expired';
-    const timeMs = logTimeMs + Math.ceil(Math.min(batch.expiresAtMs - nowMs, limits.timeoutMsMax));
+    const timeMs = logTimeMs + Math.ceil(Math.min(expiresAtMs - nowMs, limits.timeoutMsMax));
     // Encoded anew each time: the leader writes its time into these bytes, and an earlier copy may be in its log.
     const payload = encodeBatch(
       { originNode: self.nodeId, originIncarnation: self.incarnation, batchNumber: batch.number, timeMs },
-      batch.commands,
+      awaitedCommands(batch),
       batch.version,
     );
     const outcome = this.#ports.propose(payload);
     if (outcome === 'appended' || outcome === 'forwarded') {
       batch.proposedAtMs = this.#ports.nowMs();
       batch.isAppended = outcome === 'appended';
+      batch.resendAtMs = batch.isAppended ? Number.POSITIVE_INFINITY : batch.proposedAtMs + resendAfterMs(batch);
       batch.copies += 1;
     }
     return outcome;
@@ -304,8 +330,9 @@ export class Proposals {
       version: firstVersion,
       openedAtMs: this.#ports.nowMs(),
       earliestDeadlineMs: Number.POSITIVE_INFINITY,
-      expiresAtMs: Number.POSITIVE_INFINITY,
+      omitted: [],
       proposedAtMs: undefined,
+      resendAtMs: 0,
       isAppended: false,
       copies: 0,
     };
@@ -343,9 +370,7 @@ export class Proposals {
       this.#pending.remove(command);
       return false;
     });
-    const waiting = waiters.filter(isWaiting);
-    batch.waiters = waiting;
-    batch.expiresAtMs = waiting.reduce((min, { expiresAtMs }) => Math.min(min, expiresAtMs), Number.POSITIVE_INFINITY);
+    batch.waiters = waiters.filter(isWaiting);
   }
 
   #failAll(batch: Batch, failure: Failure): void {

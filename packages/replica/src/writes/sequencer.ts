@@ -20,7 +20,7 @@ const heldBytesMax = new Threshold('replica.heldBytesMax', 64 * 1_048_576, [256,
 interface HeldBatch {
   readonly payload: Uint8Array;
   /** In log time. From then on it is dropped: its callers have given up, and may have written since. */
-  readonly expiresAtMs: number;
+  expiresAtMs: number;
 }
 
 /** A batch of `execute` requests. */
@@ -73,7 +73,9 @@ export class Sequencer {
   holdsForwarded({ entries }: Message): boolean {
     const { raft, clusterClock } = this.#ports;
     const batches = entries.filter(({ type, data }) => type === 'EntryNormal' && data.length > 0);
-    if (!raft.isLeader || batches.length === 0) return false;
+    if (batches.length === 0) return false;
+    // A former leader passes nothing on. The proposer sends its batches to the new leader, if their clients still wait.
+    if (!raft.isLeader) return true;
     for (const { data } of batches) {
       this.forwardedCount += commandCountOf(data);
       if (this.#mustHold(data)) this.#hold(data);
@@ -135,7 +137,10 @@ export class Sequencer {
     const { originNode, originIncarnation, batchNumber, timeMs: expiresAtMs } = decodeBatchHeader(payload);
     const key = `${originNode}:${originIncarnation}:${batchNumber}`;
     const held = isRequest(payload) ? this.#requests : this.#others;
-    if (held.has(key) || heldBytesMax.isExceededBy(this.#heldBytes / (this.#ports.queueScale ?? 1))) return;
+    const earlier = held.get(key);
+    // A copy with the same commands renews the held one. A copy with fewer must not prolong the life of those it left out.
+    if (earlier?.payload.length === payload.length) earlier.expiresAtMs = Math.max(earlier.expiresAtMs, expiresAtMs);
+    if (earlier !== undefined || heldBytesMax.isExceededBy(this.#heldBytes / (this.#ports.queueScale ?? 1))) return;
     if (held === this.#requests) this.#requests.set(key, { payload, expiresAtMs, awaitedIndex: 0 });
     else this.#others.set(key, { payload, expiresAtMs });
     this.#heldBytes += payload.length;

@@ -7,11 +7,11 @@ export type ThresholdNumbers = Readonly<Record<string, number>>;
 
 /** Each of these throttles the whole load, and so hides what lies behind it. Seeds lower them less often. */
 const THROTTLES: readonly string[] = [
+  'frontend.admissionBytes',
   'frontend.admissionWindow',
   'frontend.waitingBytes',
   'node.openRequests',
   'node.openRequestBytes',
-  'redis.largeRunBytesInFlight',
   'redis.openCommands',
   'redis.runUnits',
   'redis.runBytes',

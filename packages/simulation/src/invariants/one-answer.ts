@@ -18,8 +18,13 @@ export function watchAnswers(
       fire('answer');
       return target;
     };
-    const { sinceMs } = target;
-    return { sinceMs, reply: (...reply) => count().reply(...reply), fail: (...failure) => count().fail(...failure) };
+    const { sinceMs, sender } = target;
+    return {
+      sinceMs,
+      sender,
+      reply: (...reply) => count().reply(...reply),
+      fail: (...failure) => count().fail(...failure),
+    };
   };
   requests.submitWrite = (identity, code, body, timeoutMs, target, number) =>
     submitWrite(identity, code, body, timeoutMs, once('write', target), number);

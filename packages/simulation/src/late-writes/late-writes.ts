@@ -1,33 +1,44 @@
-import { Requester, rootPrincipal } from '@holdfast/frontend';
+import { Requester, rootPrincipal, Sender } from '@holdfast/frontend';
 import { quickWriteBytesMax } from '@holdfast/protocol';
 import type { Machine } from '../cluster/machine.ts';
 import { WALL_START_MS } from '../cluster/machine-clock.ts';
 import { Violation } from '../invariants/violation.ts';
+import type { Resp } from '../redis/resp-client.ts';
 import { connectRedis } from '../redis/simulated-socket.ts';
 import { ClientProcess } from '../workload/native-client.ts';
 import type { Scenario } from '../workload/scenario.ts';
 import type { Random } from '../world/random.ts';
 import type { World } from '../world/world.ts';
 
-/** The guarantee of six seconds, a pause that is too short to be detected, and the error of log time. */
-const BOUND_MS = 6_000 + 2_000 + 1_000;
+/** The bound for any closed connection, a pause that is too short to be detected, and the error of log time. */
+const BOUND_MS = 6_000 + 400 + 1_000;
+/** The shortest client timeout for which the manual promises that no logout is undone. */
+const TIMEOUT_MS = 1_000;
 const LONG_TIMEOUT_MS = 30_000;
+/** The share of the rounds in which nodes freeze for longer than the bound. */
+const LONG_FREEZE_SHARE = 0.2;
 
 /** A write in progress. */
 interface Sent {
+  /** Resolves to true if the write is acknowledged. */
   readonly answered: Promise<unknown>;
   close(): void;
 }
 
 /**
- * Redis and HTTP clients create one session each, and close their connections if that takes too long. Meanwhile nodes freeze
- * for longer than the bound on late writes. A session's creation time shows when its write entered the log.
+ * Redis and HTTP clients save one session each while nodes pause, and close their connections if that takes too long.
+ *
+ * In most rounds, nodes pause for 0.5 to 5 s. The clients then fail over, save again and log out, and the session must not
+ * return. In the other rounds, nodes freeze for longer than the bound on late writes, and clients with any timeout go away.
+ * A session's creation time then shows when its write entered the log.
  */
 export class LateWrites implements Scenario {
   readonly #world: World;
   readonly #machines: readonly Machine[];
   readonly #random: Random;
   readonly #closedAtMs = new Map<string, number>();
+  /** What each client that has logged out did, for the report. */
+  readonly #loggedOut = new Map<string, string>();
   #isOver = false;
 
   constructor(world: World, machines: readonly Machine[], random: Random) {
@@ -49,18 +60,25 @@ export class LateWrites implements Scenario {
     const { profile, isTimeInDoubt, scheduler } = this.#world;
     if (isTimeInDoubt || profile.faults.has('clock-jump') || profile.faults.has('clock-drift')) return;
     const client = new ClientProcess(this.#world, this.#machines);
-    for (const [id, closedAtMs] of this.#closedAtMs) {
+    const createdAtMs = async (id: string): Promise<number | undefined> => {
       const read = () => client.call({ type: 'meta', id, stale: false }, 5_000);
       let outcome = await read();
       while (!outcome.ok && outcome.failure.code !== 'NOT_FOUND') outcome = await scheduler.sleep(100).then(read);
-      const lateMs = outcome.ok ? outcome.answer.createdAt - WALL_START_MS - closedAtMs : 0;
+      return outcome.ok ? Math.round(outcome.answer.createdAt - WALL_START_MS) : undefined;
+    };
+    for (const [id, history] of this.#loggedOut) {
+      const atMs = await createdAtMs(id);
+      if (atMs !== undefined) throw new Violation('no late write', `${id} returned at ${atMs} ms after: ${history}`);
+    }
+    for (const [id, closedAtMs] of this.#closedAtMs) {
+      const lateMs = ((await createdAtMs(id)) ?? 0) - closedAtMs;
       if (lateMs > BOUND_MS)
         throw new Violation('no late write', `${id} was proposed ${Math.round(lateMs)} ms after its connection closed`);
     }
     client.close();
   }
 
-  /** Writes go to one node just before and after some nodes freeze, so that they wait at every step of their way. */
+  /** Writes go to one node just before and after some nodes pause, so that they wait at every step of their way. */
   async #freeze(): Promise<void> {
     const { scheduler, network, triggers } = this.#world;
     const random = this.#random;
@@ -68,50 +86,91 @@ export class LateWrites implements Scenario {
     if (running.length === 0) return scheduler.sleep(1_000);
     const target = random.pick(running);
     const leader = running.find(({ node }) => node?.replica.raft.isLeader) ?? target;
+    const isLong = random.chance(LONG_FREEZE_SHARE);
     const writes: Promise<void>[] = [];
     const write = async (count: number, pauseMsMax: number): Promise<void> => {
       for (let left = count; left > 0; left -= 1) {
-        writes.push(this.#write(target));
+        writes.push(isLong ? this.#saveAndLeave(target) : this.#saveAndLogOut(target));
         await scheduler.sleep(random.between(0, pauseMsMax));
       }
     };
     // A node that does not hear the leader forwards its requests to a peer.
-    const isCutOff = leader !== target && random.chance(0.4);
+    const isCutOff = leader !== target && random.chance(isLong ? 0.5 : 0.2);
     if (isCutOff) network.setLink(leader.name, target.name, 'lossy');
     await write(isCutOff ? 12 : 1, 500);
     // A peer that resumes soon drops its connections, so only the first frame that has waited is sure to be read.
     const isForwarded = isCutOff && new Promise((resolve) => triggers.wait('forward', 50, resolve));
     await Promise.all([isCutOff ? write(1, 0) : write(4, 1), isForwarded]);
-    const frozen = running
-      .filter((other) => random.chance(isCutOff && other !== target ? 0.8 : 0.5))
-      .map(({ life }) => life);
+    const some = running.filter((other) => random.chance(isCutOff && other !== target ? 0.8 : 0.5));
+    // A logout can overtake a write only while a quorum runs.
+    const frozen = (isLong || random.chance(0.2) ? some : [random.pick([target, target, leader])]).map(
+      ({ life }) => life,
+    );
+    const pauseMs = isLong ? BOUND_MS + random.between(3_000, 5_000) : 500 + 4_500 * random.next() ** 2;
     for (const life of frozen) life?.pause();
-    await write(6, 200);
+    const resumed = scheduler.sleep(pauseMs).then(() => {
+      for (const life of frozen) life?.resume();
+    });
+    await write(6, isLong ? 200 : pauseMs / 3);
     if (isCutOff) network.setLink(leader.name, target.name, 'open');
-    await scheduler.sleep(BOUND_MS + random.between(2_000, 4_000));
-    for (const life of frozen) life?.resume();
-    await Promise.all([...writes, scheduler.sleep(2_000)]);
+    await resumed;
+    await Promise.all([...writes, scheduler.sleep(isLong ? 2_000 : 500)]);
   }
 
-  async #write(machine: Machine): Promise<void> {
+  async #saveAndLeave(machine: Machine): Promise<void> {
+    const id = this.#newId();
+    const isDone = await this.#attempt(machine, id, 'save', this.#random.between(300, 1_500));
+    if (!isDone) this.#closedAtMs.set(id, this.#world.scheduler.nowMs);
+  }
+
+  async #saveAndLogOut(first: Machine): Promise<void> {
     const { scheduler } = this.#world;
-    const id = `late:${scheduler.nowMs}:${this.#random.below(1_000_000)}`;
-    const sent = this.#random.chance(0.6) ? this.#sendRedis(machine, id) : this.#sendHttp(machine, id);
-    const isAnswered = await Promise.race([sent.answered, scheduler.sleep(this.#random.between(300, 1_500))]);
+    const id = this.#newId();
+    const steps: string[] = [];
+    let machine = first;
+    for (const action of ['save', 'logout'] as const) {
+      for (let isDone = false; !isDone; ) {
+        if (this.#isOver) return;
+        const sentAtMs = Math.round(scheduler.nowMs);
+        isDone = await this.#attempt(machine, id, action, TIMEOUT_MS);
+        steps.push(
+          `${action} at ${machine.name} ${sentAtMs}-${Math.round(scheduler.nowMs)} ms${isDone ? '' : ' failed'}`,
+        );
+        if (isDone) break;
+        machine = this.#machines[(this.#machines.indexOf(machine) + 1) % this.#machines.length] ?? first;
+        // A node that is down refuses at once.
+        await scheduler.sleep(scheduler.nowMs - sentAtMs < TIMEOUT_MS / 2 ? 50 : 0);
+      }
+    }
+    this.#loggedOut.set(id, steps.join(', '));
+  }
+
+  #newId(): string {
+    return `late:${this.#world.scheduler.nowMs}:${this.#random.below(1_000_000)}`;
+  }
+
+  /** Resolves to whether the write was acknowledged in time. */
+  async #attempt(machine: Machine, id: string, action: 'save' | 'logout', timeoutMs: number): Promise<boolean> {
+    const sent = this.#random.chance(0.6) ? this.#sendRedis(machine, id, action) : this.#sendHttp(machine, id, action);
+    const isAnswered = await Promise.race([sent.answered, this.#world.scheduler.sleep(timeoutMs)]);
     sent.close();
-    if (isAnswered !== true) this.#closedAtMs.set(id, scheduler.nowMs);
+    return isAnswered === true;
   }
 
   /** SET is proposed by the node, and HSET is executed by the leader. */
-  #sendRedis(machine: Machine, id: string): Sent {
+  #sendRedis(machine: Machine, id: string, action: 'save' | 'logout'): Sent {
     const redis = connectRedis(machine);
-    const reply = this.#random.chance(0.5) ? redis.send('SET', id, 'ann') : redis.send('HSET', id, 'user', 'ann');
-    return { answered: reply.then((value) => value === 'OK' || value === 1), close: redis.end };
+    const save = this.#random.chance(0.5) ? ['SET', id, 'ann'] : ['HSET', id, 'user', 'ann'];
+    const reply = redis.send(...(action === 'save' ? save : ['DEL', id]));
+    // An earlier save of the other type proves as well that the session exists.
+    const isDone = (value: Resp): boolean =>
+      value instanceof Error ? value.message.startsWith('WRONGTYPE') : value !== undefined;
+    return { answered: reply.then(isDone), close: redis.end };
   }
 
   /** As the HTTP listener submits it. A patient client's write may share its log entry. */
-  #sendHttp({ life, node }: Machine, id: string): Sent {
-    const sender = { receivedAtMs: 0, waitedUntilMs: Number.POSITIVE_INFINITY };
+  #sendHttp({ life, node }: Machine, id: string, action: 'save' | 'logout'): Sent {
+    let onClose = (): void => {};
     const isLarge = this.#random.chance(0.3);
     const data = 'x'.repeat(isLarge ? quickWriteBytesMax + 1 : 1);
     const answered = new Promise((resolve) => {
@@ -119,15 +178,15 @@ export class LateWrites implements Scenario {
         if (node === undefined) return;
         const { requests } = node;
         const principal = rootPrincipal('http');
-        sender.receivedAtMs = requests.clock.monotonicMs();
-        const stored = new Requester(requests, principal, LONG_TIMEOUT_MS, sender).store(id, data);
-        stored.then(() => resolve(true), resolve);
+        const { clock, pauses } = requests;
+        const sender = new Sender(pauses, clock.monotonicMs());
+        onClose = () => sender.onClose(clock.monotonicMs(), false);
+        const requester = new Requester(requests, principal, LONG_TIMEOUT_MS, sender);
+        const written: Promise<unknown> = action === 'save' ? requester.store(id, data) : requester.delete(id);
+        written.then(() => resolve(true), resolve);
         if (isLarge) new Requester(requests, principal, LONG_TIMEOUT_MS).store('late:patient', data).catch(() => {});
       });
     });
-    const onClose = (): void => {
-      sender.waitedUntilMs = Number.NEGATIVE_INFINITY;
-    };
-    return { answered, close: () => void life?.after(0.1, onClose) };
+    return { answered, close: () => void life?.after(0.1, () => onClose()) };
   }
 }

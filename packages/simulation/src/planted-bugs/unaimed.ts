@@ -50,8 +50,8 @@ export const unaimedBugs: readonly PlantedBug[] = [
     patches: [
       {
         file: 'packages/node/src/requests/forwarding-connection.ts',
-        find: 'sinceLogTimeMs }, unknown, target',
-        replace: 'sinceLogTimeMs }, unanswered, target',
+        find: 'validMs }, unknown, target',
+        replace: 'validMs }, unanswered, target',
       },
     ],
     foundBy: wrongReplies,
