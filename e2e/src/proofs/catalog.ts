@@ -56,12 +56,20 @@ export const catalog: Readonly<Record<string, SizedProof | ProgramProof>> = {
     program: 'e2e/src/overload/main.ts',
   },
   'late-writes': {
-    does: 'Freezes each node in turn for 3 to 30 s, SIZE times, while Redis, HTTP and native clients fail over, save and log out.',
+    does: 'Freezes followers and the leader for 3 to 30 s, SIZE times, while Redis, HTTP and native clients fail over, save and log out.',
     passesIf: 'no session returns after its logout',
     minutes: 9,
     smoke: '1',
     size: 30,
     load: async () => (await import('./late-writes.ts')).proveLateWrites,
+  },
+  'short-pauses': {
+    does: 'Pauses followers and the leader for 0.5 to 5 s, SIZE times, while Redis and HTTP clients with a timeout of 1 s fail over, save and log out.',
+    passesIf: 'no session returns after its logout',
+    minutes: 3,
+    smoke: '1',
+    size: 40,
+    load: async () => (await import('./late-writes.ts')).proveShortPauses,
   },
   'short-lived-clients': {
     does: 'Sends SIZE simulated callers with request IDs through a restart and a snapshot, then thousands through real followers.',

@@ -12,26 +12,48 @@ import { print } from './telling.ts';
 
 const NODES = 3;
 const USERS_PER_PROTOCOL = 6;
-/** Longer than the pauses that a node does not detect, and short enough that a user logs out within the shortest freeze. */
-const TIMEOUT_MS = 2_500;
 /** A native save is aborted before its client would send it to another node. Its user then waits out the timeout. */
 const ABORT_MS = 300;
-/** After a thaw, for late writes to land. */
-const SETTLE_MS = 4_000;
+
+interface Plan {
+  readonly protocols: readonly ('redis' | 'http' | 'native')[];
+  /** After this time a client closes its connection and goes to the next node. */
+  readonly timeoutMs: number;
+  readonly pauseMsMin: number;
+  readonly pauseMsMax: number;
+  /** After a pause, for late writes to land. */
+  readonly settleMs: number;
+}
 
 /** Sends one write to a node, and resolves to true if that acknowledges it in time. */
 type Write = (node: number, id: string, isSave: boolean) => Promise<boolean>;
 
+export function proveShortPauses(pauses: number): Promise<void> {
+  const protocols = ['redis', 'http'] as const;
+  return prove(pauses, { protocols, timeoutMs: 1_000, pauseMsMin: 500, pauseMsMax: 5_000, settleMs: 1_500 });
+}
+
+export function proveLateWrites(freezes: number): Promise<void> {
+  const protocols = ['redis', 'http', 'native'] as const;
+  return prove(freezes, { protocols, timeoutMs: 2_500, pauseMsMin: 3_000, pauseMsMax: 30_000, settleMs: 4_000 });
+}
+
 /** `HOLDFAST_CLONE` names another built clone whose nodes to test. */
-export async function proveLateWrites(freezes: number): Promise<void> {
+async function prove(pauses: number, plan: Plan): Promise<void> {
+  const { timeoutMs, pauseMsMin, pauseMsMax } = plan;
   const { HOLDFAST_CLONE: clone } = process.env;
   await using cluster = await ClusterProcess.start(0);
   const nodes = await addThreeNodes(cluster, [], [], clone === undefined ? command : commandIn(clone));
   const clients: Client[] = [];
-  const native = (): Write => nativeUser(cluster.addresses, clients);
-  const protocols = { redis: () => redisUser(nodes), http: () => httpUser(nodes), native };
+  const protocols = {
+    redis: () => redisUser(nodes, timeoutMs),
+    http: () => httpUser(nodes, timeoutMs),
+    native: () => nativeUser(cluster.addresses, timeoutMs, clients),
+  };
   const loggedOut = new Set<string>();
-  const failovers: Record<string, number> = {};
+  /** The saves that got no answer in time, by protocol. */
+  const abandoned: Record<string, number> = {};
+  let refused = 0;
   const random = new Random(1).next;
   let isOver = false;
 
@@ -43,7 +65,11 @@ export async function proveLateWrites(freezes: number): Promise<void> {
   async function attempt(write: Write, node: number, id: string, isSave: boolean): Promise<boolean> {
     const sentAtMs = now();
     const isDone = await write(node, id, isSave).catch(() => false);
-    const step = `${isSave ? 'save' : 'logout'} at n${node + 1} ${sentAtMs}-${now()} ms${isDone ? '' : ' abandoned'}`;
+    const outcome = isDone ? '' : now() - sentAtMs < 0.9 * timeoutMs ? ' refused' : ' abandoned';
+    const [protocol = ''] = id.split(':');
+    if (outcome === ' refused') refused += 1;
+    else if (!isDone && isSave) abandoned[protocol] = (abandoned[protocol] ?? 0) + 1;
+    const step = `${isSave ? 'save' : 'logout'} at n${node + 1} ${sentAtMs}-${now()} ms${outcome}`;
     histories.set(id, `${histories.get(id) ?? ''}${step}; `);
     return isDone;
   }
@@ -55,7 +81,6 @@ export async function proveLateWrites(freezes: number): Promise<void> {
       for (const isSave of [true, false]) {
         while (!(await attempt(write, node, id, isSave))) {
           node = (node + 1) % NODES;
-          if (isSave) failovers[protocol] = (failovers[protocol] ?? 0) + 1;
           await sleep(20);
         }
       }
@@ -64,42 +89,51 @@ export async function proveLateWrites(freezes: number): Promise<void> {
     }
   }
 
-  const users = Object.entries(protocols).flatMap(([protocol, create]) =>
-    Array.from({ length: USERS_PER_PROTOCOL }, (_, user) => live(protocol, create(), user)),
+  const users = plan.protocols.flatMap((protocol) =>
+    Array.from({ length: USERS_PER_PROTOCOL }, (_, user) => live(protocol, protocols[protocol](), user)),
   );
   await using reader = new Client({ nodes: cluster.addresses, timeoutMs: 60_000 });
   const returned = new Set<string>();
-  for (let round = 0; round < freezes; round += 1) {
-    const node = cluster.nodes[round % NODES];
-    const role = node === (await cluster.leader()) ? 'leader' : 'follower';
-    const seconds = round < NODES ? 3 : 3 + Math.round(27 * random() ** 2);
+  // The pauses have their own generator, so that every build gets the same ones.
+  const pauseRandom = new Random(2).next;
+  for (let round = 0; round < pauses; round += 1) {
+    const leader = await cluster.leader();
+    const followers = cluster.nodes.filter((other) => other !== leader);
+    const node = round % NODES === 1 ? leader : followers[round % followers.length];
+    // The first pause outlasts the timeout, so that even the shortest run abandons writes.
+    const pauseMs = Math.round(
+      round === 0 ? 1.6 * timeoutMs : pauseMsMin + (pauseMsMax - pauseMsMin) * pauseRandom() ** 2,
+    );
     node?.freeze();
-    await sleep(seconds * 1_000);
+    await sleep(pauseMs);
     node?.thaw();
     const thawedAtMs = now();
-    await sleep(SETTLE_MS);
+    await sleep(plan.settleMs);
     const before = new Set(loggedOut);
     for await (const { id, metadata } of reader.listAll()) {
       if (!before.has(id) || returned.has(id)) continue;
       returned.add(id);
       print(`  ${id}: ${histories.get(id)}thaw at ${thawedAtMs} ms; back at ${metadata.createdAt - startMs} ms`);
     }
-    print(`${round + 1}: froze ${node?.name} (${role}) for ${seconds} s; ${returned.size} sessions have returned`);
+    const role = node === leader ? 'leader' : 'follower';
+    print(`${round + 1}: paused ${node?.name} (${role}) for ${pauseMs} ms; ${returned.size} sessions have returned`);
   }
   isOver = true;
   await Promise.all(users);
   await Promise.all(clients.map((client) => client.close()));
-  print(`${loggedOut.size} logouts; saves that failed over: ${JSON.stringify(failovers)}`);
+  print(
+    `${loggedOut.size} logouts, ${returned.size} undone; abandoned saves: ${JSON.stringify(abandoned)}; refused writes: ${refused}`,
+  );
   assert.ok(loggedOut.size > 0);
   for (const id of returned)
-    assert.match(histories.get(id) ?? '', /abandoned/, `${id} has returned without a late write`);
-  // A node that is slow, but not paused, may execute a write for some seconds after its client has given up.
+    assert.match(histories.get(id) ?? '', /abandoned|refused/, `${id} has returned without a late write`);
+  // On an overloaded machine, a node may compute for so long that it takes a late close for a prompt one.
   assertSpeed(returned.size === 0, 'sessions have returned after their logout');
-  assertSpeed(Object.keys(failovers).length === Object.keys(protocols).length, 'a protocol never failed over');
+  assertSpeed(Object.keys(abandoned).length === plan.protocols.length, 'a protocol abandoned no write');
 }
 
 /** Keeps its connections, so that writes wait both on accepted ones and in the listen queue. */
-function redisUser(nodes: readonly RedisNode[]): Write {
+function redisUser(nodes: readonly RedisNode[], timeoutMs: number): Write {
   const sockets = new Map<number, ReturnType<typeof connect>>();
   return async (node, id, isSave) => {
     const socket = sockets.get(node) ?? connect(nodes[node]?.redisPort ?? 0, '127.0.0.1').on('error', () => {});
@@ -107,16 +141,16 @@ function redisUser(nodes: readonly RedisNode[]): Write {
     // SET is proposed by the node, and HSET is executed by the leader.
     const save = /[02468]$/.test(id) ? `SET ${id} ann` : `HSET ${id} user ann`;
     socket.write(`${isSave ? save : `DEL ${id}`}\r\n`);
-    const [reply = '-'] = await once(socket, 'data', { signal: AbortSignal.timeout(TIMEOUT_MS) }).catch(() => []);
+    const [reply = '-'] = await once(socket, 'data', { signal: AbortSignal.timeout(timeoutMs) }).catch(() => []);
     if (String(reply).startsWith('-')) socket.destroy();
     else sockets.set(node, socket);
     return !socket.destroyed;
   };
 }
 
-function httpUser(nodes: readonly RedisNode[]): Write {
+function httpUser(nodes: readonly RedisNode[], timeoutMs: number): Write {
   return async (node, id, isSave) => {
-    const options = { method: isSave ? 'PUT' : 'DELETE', signal: AbortSignal.timeout(TIMEOUT_MS) };
+    const options = { method: isSave ? 'PUT' : 'DELETE', signal: AbortSignal.timeout(timeoutMs) };
     const sent = request(new URL(`/v1/sessions/${id}`, nodes[node]?.dashboard), options).on('error', () => {});
     const [response] = await once(sent.end(isSave ? '"ann"' : undefined), 'response');
     return response.resume().statusCode < 300;
@@ -124,12 +158,12 @@ function httpUser(nodes: readonly RedisNode[]): Write {
 }
 
 /** One client for each node, so that the logout comes from another client than the abandoned save, without its fence. */
-function nativeUser(addresses: readonly string[], opened: Client[]): Write {
-  const clients = addresses.map((address) => new Client({ nodes: [address], timeoutMs: TIMEOUT_MS }));
+function nativeUser(addresses: readonly string[], timeoutMs: number, opened: Client[]): Write {
+  const clients = addresses.map((address) => new Client({ nodes: [address], timeoutMs }));
   opened.push(...clients);
   return async (node, id, isSave) => {
     const client = clients[node] ?? assert.fail();
     const write = isSave ? client.store(id, 'ann', { signal: AbortSignal.timeout(ABORT_MS) }) : client.delete(id);
-    return write.then(() => true).catch(() => sleep(TIMEOUT_MS - ABORT_MS, false));
+    return write.then(() => true).catch(() => sleep(timeoutMs - ABORT_MS, false));
   };
 }
