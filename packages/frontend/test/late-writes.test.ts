@@ -77,6 +77,13 @@ describe('a write with a sender', () => {
     assert.deepEqual([await next.code, attempts.length], ['UNREACHABLE', 1]);
   });
 
+  it('of a client that sent and closed during a pause too short for a timeout is served', async () => {
+    blocked.elapsedMs = 800;
+    write().close();
+    await timers.pass(200);
+    assert.equal(attempts.length, 1);
+  });
+
   it('is not proposed again by a node that was paused just after it read the write', () => {
     write();
     blocked.elapsedMs = 1_600;

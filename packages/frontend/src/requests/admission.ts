@@ -27,6 +27,10 @@ export function writeCost(sizeBytes: number): number {
   return 1 + Math.floor(sizeBytes / COST_BYTES);
 }
 
+function isSmall(sizeBytes: number): boolean {
+  return sizeBytes <= SMALL_SHARE * bytesMax.value;
+}
+
 /** One connection's part of the window. */
 export interface Share {
   /** The cost of its writes in progress. */
@@ -125,7 +129,7 @@ export class Admission {
   /** @param outage the error of a write that found no quorum. The queued writes share it, or each would time out in turn. */
   leave({ sizeBytes }: SizedWrite, outage?: unknown): void {
     this.#countSized(sizeBytes, -1);
-    if (outage !== undefined) for (const { write } of this.#queue.splice(0)) write.refuse(outage);
+    if (outage !== undefined && !isSmall(sizeBytes)) for (const { write } of this.#queue.splice(0)) write.refuse(outage);
     this.#startQueued();
   }
 
@@ -151,7 +155,7 @@ export class Admission {
 
   /** Small writes do not count, so that no number of them keeps a large one out. */
   #countSized(sizeBytes: number, sign: 1 | -1): void {
-    if (sizeBytes <= SMALL_SHARE * bytesMax.value) return;
+    if (isSmall(sizeBytes)) return;
     this.#sizedWrites += sign;
     this.#sizedBytes += sign * sizeBytes;
   }

@@ -7,10 +7,11 @@ import { Threshold } from '@holdfast/base';
 import { type Failure, isRequestError, type WriteSender, type WriteValidity } from '@holdfast/protocol';
 import { isNearTimeout, type PauseWatch, shortTimeoutMs } from './pause-watch.ts';
 
-/** A client that closes its connection after waiting longer than this has given up. */
+/** A client that closes after a longer wait has given up. The rest of a short timeout allows for an undetected pause. */
 const gaveUpMs = new Threshold('frontend.gaveUpMs', 600, [100, 500]);
 /** A client that closed sooner is served until it has waited this long. */
 const lateMs = new Threshold('frontend.lateWriteMs', 3_000, [100, 1_000]);
+const PAUSE_ALLOWANCE_MS = 300;
 /** A proposal expires this long before a short timeout, because the client's timer started before the node read the write. */
 const EXPIRY_MARGIN_MS = 50;
 
@@ -54,7 +55,9 @@ export class Sender implements WriteSender {
     if (this.#state === 'gave up') return;
     this.#pauses.delayMs(nowMs);
     // A node that computes notices a close later than it arrived.
-    const waitedMs = nowMs - this.#sinceMs - (this.#pauses.computedMs - this.#computedMs);
+    const computedMs = this.#pauses.computedMs - this.#computedMs;
+    // A wait that is counted from the start of a detected pause needs no allowance for an undetected one.
+    const waitedMs = nowMs - Math.min(this.#seenAtMs, this.#sinceMs + PAUSE_ALLOWANCE_MS) - computedMs;
     if (this.#state === 'open' && gaveUpMs.isExceededBy(waitedMs)) this.#state = 'gave up';
     else if (this.#state === 'open' || isReset) this.#state = isReset ? 'reset' : 'closed';
   }

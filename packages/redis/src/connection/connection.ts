@@ -31,6 +31,8 @@ const busyUnitsPerByte = 1 / 32_768;
 const openBytesMax = 8 * 1_048_576;
 /** Taken in one turn from a client that has gone. No reply paces them, and hundreds of such clients may go at once. */
 const abandonedPerTurn = 64;
+/** A read of this size shows a bulk load that is still being sent, whose client is not waiting for replies yet. */
+const bulkReadBytes = 16_384;
 /** Who needs a password and has not given it by then loses its place. */
 const strangerMs = 10_000;
 /** Messages cannot wait until there is room: a subscriber that is so far behind loses its connection. */
@@ -238,7 +240,7 @@ export class Connection implements ClientSession, BufferHolder {
   #received(sizeBytes: number): void {
     const { resources, clock } = this.#ports.requests;
     this.lastReadAtMs = clock.monotonicMs();
-    if (this.#router.isIdle) this.sender.beginWait(this.lastReadAtMs);
+    if (this.#router.isIdle || sizeBytes >= bulkReadBytes) this.sender.beginWait(this.lastReadAtMs);
     const overheadBefore = this.#commandOverheadBytes;
     this.#router.onRead();
     this.#readOn();
