@@ -30,7 +30,7 @@ export interface NameSources {
   readonly system: (name: string) => Promise<readonly string[]>;
 }
 
-export const systemSources: NameSources = {
+const systemSources: NameSources = {
   read(path) {
     try {
       // On other systems, these files do not describe how names are resolved. An asynchronous read would queue behind the disk.

@@ -24,6 +24,8 @@ describe('a connection that breaks', () => {
 
   it('only fails a stream that was opened in the same tick', () =>
     withConnection(async (connection) => {
+      // After a long round trip, as on a starved host, yamux widens the window even of a stream that has closed.
+      Reflect.get(connection, 'muxer').rtt = 1_000;
       const opening = connection.newStream(protocol);
       connection.abort(new Error('reset'));
       await assert.rejects(opening);
