@@ -140,6 +140,25 @@ describe('the merge rule', () => {
     });
   }
 
+  it('applies a deletion by user to a session whose ID had another user then, and has that user again', async () => {
+    const target = await Target.lacking(['a']);
+    target.run(store('a', { user: 'bob' }));
+    target.begin('replace');
+    target.run(byUser);
+    target.run(store('a', { user: 'ann' }));
+    target.upload();
+    assert.deepEqual(await target.commit(), []);
+  });
+
+  it('spares the session that a user with a limit of one stores again', async () => {
+    const target = await Target.lacking(['a', 'b']);
+    target.run(store('a', { user: 'ann' }));
+    target.begin('replace');
+    target.run(store('a', onlySession));
+    target.upload();
+    assert.deepEqual(await target.commit(), ['a']);
+  });
+
   it('does not widen a long prefix', async () => {
     const [mine, other] = ['x'.repeat(300) + 1, 'x'.repeat(300) + 2];
     const target = await Target.lacking([mine, other]);

@@ -63,7 +63,7 @@ export class MergeRule {
     this.#flushes ??= misses.ofMany(null);
     let found: Deletion | undefined = misses.ofId(id).find(counts) ?? this.#flushes.find(counts);
     if (user !== null) {
-      found ??= misses.ofMany(user).find((deletion) => counts(deletion) && !spares(deletion));
+      found ??= misses.ofMany(user).find((deletion) => counts(deletion) && !(deletion.isLogin && spares(deletion)));
       const marked = marks.revocationsOf(id, user, this.#timeMs);
       found ??= marked.find((deletion) => this.#followsBackup(deletion, () => createdAt) && !spares(deletion));
     }

@@ -37,6 +37,8 @@ export interface Reach {
   /** Null for a caller without a scope. */
   readonly scope: Scope | null;
   readonly prefix: string;
+  /** A login with a limit of one session spares the session that its user already has. */
+  readonly isLogin: boolean;
 }
 
 export interface MissedDeletion extends Reach {
@@ -46,7 +48,7 @@ export interface MissedDeletion extends Reach {
   readonly deletedAt: number;
 }
 
-const everywhere: Reach = { scope: null, prefix: '' };
+const everywhere: Reach = { scope: null, prefix: '', isLogin: false };
 const rowPart = parts.each(
   parts.members<MissedDeletion>({
     revision: parts.integer,
@@ -54,6 +56,7 @@ const rowPart = parts.each(
     deletedAt: parts.integer,
     prefix: parts.text,
     scope: parts.nestedOrNull(parts.members<Scope>({ prefix: parts.text, db: parts.integer })),
+    isLogin: parts.boolean,
   }),
 );
 
@@ -162,16 +165,20 @@ export class MissedDeletions {
     misses.idleSinceMs = null;
   }
 
-  #add(key: Key, { scope, prefix }: Reach): boolean {
+  #add(key: Key, { scope, prefix, isLogin }: Reach): boolean {
     // An earlier deletion of the same command may have reached the bound.
     if (!this.isRecording) return false;
     const { misses, revision, appliedIndex, logTimeMs } = this.#state;
     const before = this.#row(key);
     const deletions = decodeRow(before);
     const same = deletions.find(
-      (other) => other.prefix === prefix && other.scope?.db === scope?.db && other.scope?.prefix === scope?.prefix,
+      (other) =>
+        other.prefix === prefix &&
+        other.isLogin === isLogin &&
+        other.scope?.db === scope?.db &&
+        other.scope?.prefix === scope?.prefix,
     );
-    const added = { scope, prefix, revision: revision + 1, index: appliedIndex + 1, deletedAt: logTimeMs };
+    const added = { scope, prefix, isLogin, revision: revision + 1, index: appliedIndex + 1, deletedAt: logTimeMs };
     const after = encodeArray(parts.valuesOf(rowPart, [...deletions.filter((other) => other !== same), added]));
     const addedBytes = after.length + (before === undefined ? key.length + rowOverheadBytes : -before.length);
     const isRowFull = same === undefined && (before?.length ?? 0) > rowBytesMax;

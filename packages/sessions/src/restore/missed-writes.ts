@@ -34,10 +34,11 @@ function record(context: Context, command: Command, scope: Scope | null, reply: 
     staged?.recheck(id);
   }
   if (!reply.ok) return;
-  if (command.type === 'flush' && misses.addMany(null, { scope: command.scope, prefix: '' })) staged?.recheckAll();
+  if (command.type === 'flush' && misses.addMany(null, { scope: command.scope, prefix: '', isLogin: false }))
+    staged?.recheckAll();
   const branch = command.type === 'txn' && ((reply.answer as TxnAnswer).succeeded ? command.thenDo : command.elseDo);
-  for (const { user, prefix } of (branch || [command]).flatMap(revocationsBy)) {
-    if (misses.addMany(user, { scope, prefix })) staged?.recheckUser(user, work);
+  for (const { user, prefix, isLogin = false } of (branch || [command]).flatMap(revocationsBy)) {
+    if (misses.addMany(user, { scope, prefix, isLogin })) staged?.recheckUser(user, work);
   }
 }
 
@@ -55,12 +56,12 @@ function recordAtVersion5(context: Context, command: Command, scope: Scope | nul
 }
 
 /** Which of a user's sessions a higher limit than one would drop depends on those that are missing, so it does not count. */
-function revocationsBy(command: Command): Revocation[] {
+function revocationsBy(command: Command): (Revocation & { readonly isLogin?: true })[] {
   if (command.type === 'txn') return [...command.thenDo, ...command.elseDo].flatMap(revocationsBy);
   if (command.type === 'revoke-sessions') return [command];
   if (command.type === 'delete-by-user') return [{ user: command.user, prefix: '' }];
   const labels = 'labels' in command ? command.labels : command;
   if (labels === null || !('userLimit' in labels) || labels.user === null) return [];
   const { user, userLimit } = labels;
-  return userLimit?.sessions === 1 && userLimit.whenFull === 'drop-oldest' ? [{ user, prefix: '' }] : [];
+  return userLimit?.sessions === 1 && userLimit.whenFull === 'drop-oldest' ? [{ user, prefix: '', isLogin: true }] : [];
 }

@@ -55,8 +55,9 @@ export const restoreBugs: readonly PlantedBug[] = [
     patches: [
       {
         file: 'packages/sessions/src/restore/missed-writes.ts',
-        find: 'misses.addMany(user, { scope, prefix })',
-        replace: "misses.addMany(user, { scope: scope?.db === 0 && scope.prefix === '' ? null : scope, prefix })",
+        find: 'misses.addMany(user, { scope, prefix, isLogin })',
+        replace:
+          "misses.addMany(user, { scope: scope?.db === 0 && scope.prefix === '' ? null : scope, prefix, isLogin })",
       },
     ],
     foundBy: ['a restore brings back the rest'],
