@@ -72,9 +72,7 @@ export class Relay implements RequestRelay {
       const answer = await upstream.request(request, { timeoutMs: deadlineMs - nowMs, signal });
       // A deferral is the recorded result of that request ID and has written nothing, so the write needs a new ID.
       if ((answer as Partial<EffectsAnswer>).outcome === 'retry') continue;
-      // A command with several steps counts from its last completed write.
-      const sender = origins[0]?.sender;
-      if (sender !== undefined) sender.receivedAtMs = nowMs;
+      for (const { sender } of origins) sender?.beginWait(clock.monotonicMs());
       return answer;
     }
     throw new RequestError(deferred);

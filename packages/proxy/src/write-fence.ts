@@ -120,5 +120,5 @@ export class WriteFence {
 }
 
 function hasClosed({ sender }: RequestOrigin): boolean {
-  return sender !== undefined && sender.waitedUntilMs !== Number.POSITIVE_INFINITY;
+  return sender?.hasClosed === true;
 }
