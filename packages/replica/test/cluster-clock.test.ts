@@ -281,6 +281,13 @@ describe('the cluster clock', () => {
       assert.deepEqual([clock.nowMs(), clock.takeStart()], [9_005_000, undefined]);
     });
 
+    it('reports no start whose time a later leader has replaced', () => {
+      clocks.wall += year;
+      clock.lead();
+      clock.observeLeader(9_005_000);
+      assert.equal(clock.takeStart(), undefined);
+    });
+
     it('does not prefer a fast clock to one that has not been corrected', () => {
       clocks.wall -= hourMs;
       clock.observePeerWall(2, clocks.wall + year);

@@ -164,6 +164,7 @@ export class ClusterClock {
     if (this.#offsetMs - heardMs > FRAME_LATE_MAX_MS + sinceHeardMs && logTimeMs >= this.#entryMs) {
       this.#isAnchored = false;
       this.#lastMs = this.#entryMs;
+      this.#unreportedStart = undefined;
     }
     const leastMs = this.#offsetMs - sinceHeardMs * SLEW_MAX;
     this.#anchor(this.#isAnchored ? Math.max(heardMs, leastMs) : heardMs, monotonicMs);
