@@ -66,6 +66,7 @@ const focuses: readonly Focus[] = [
     thresholds: steps,
     fixed: small(80),
   },
+  { ...alone, workload: 'reads', seconds: 25, faults: ['crash-after-step'], faultEveryMs: 6_000, fixed: quick(5) },
   { ...raft, faults: ['early-election', 'late-transfer'], fixed: { ...quick(40), leaseReads: true } },
   {
     ...three,
@@ -106,14 +107,7 @@ const focuses: readonly Focus[] = [
   },
   { ...alone, ...caching, fixed: { ...quick(1), cleanupIntervalMs: 0 } },
   { ...raft, faults: ['crash', 'crash-many', 'bit-flip', 'copy'], faultEveryMs: 2_000, fixed: small(20) },
-  {
-    ...alone,
-    workload: 'reads',
-    seconds: 15,
-    faults: ['sleep', 'clock-jump', 'crash-after-step'],
-    faultEveryMs: 3_000,
-    fixed: quick(25),
-  },
+  { ...alone, workload: 'reads', seconds: 15, faults: ['sleep', 'clock-jump'], faultEveryMs: 3_000, fixed: quick(25) },
   { ...alone, workload: 'population', faults: ['lost-quorum'], fixed: small(50) },
   { ...three, workload: 'overload', seconds: 1, faults: ['stream-reset'], faultEveryMs: 300, fixed: quick(1) },
   { ...raft, seconds: 8, faults: ['membership', 'stalled-change', 'clock-jump'], fixed: quick(1) },
