@@ -6,10 +6,13 @@ import { MemoryStore } from 'express-session';
 import { createClient } from 'redis';
 import { startRedisNode } from '../../packages/redis/test/redis-node.ts';
 import { useServers } from '../../packages/session-store/test/servers.ts';
+import { Counter } from '../src/applications/counter.ts';
+import { type EventName, events } from '../src/applications/events.ts';
 import { serveExpress } from '../src/applications/express.ts';
-import { recipe } from '../src/applications/recipes.ts';
+import { type Route, recipe } from '../src/applications/recipes.ts';
 import { plainSite } from '../src/applications/site.ts';
-import { type Stack, stacks } from '../src/applications/stacks.ts';
+import { routesOf, type Stack, stacks } from '../src/applications/stacks.ts';
+import { isDocumented, mayFailRequests } from '../src/applications/verdict.ts';
 import { Findings, Visitor } from '../src/applications/visitor.ts';
 import { Balancer } from '../src/balancer.ts';
 import { sleep, until } from '../src/waiting.ts';
@@ -67,9 +70,53 @@ describe('Express with connect-redis', function () {
 
 describe('the recipes', () => {
   it('configure every application of the stress test, on each of its routes', () => {
-    for (const { blocks, route } of Object.values<Stack>(stacks)) {
-      assert.match(recipe(blocks, route ?? 'haproxy'), /TOKEN/);
-      if (route !== 'haproxy') assert.match(recipe(blocks, 'sentinel'), /26379/);
+    for (const stack of Object.values<Stack>(stacks)) {
+      for (const route of routesOf(stack)) {
+        const code = recipe(stack.blocks, route);
+        assert.match(code, /TOKEN/);
+        assert.equal(code.includes('26379'), route === 'sentinel', code);
+      }
     }
+  });
+
+  it('have no wrapper, retry or timeout for the proxy', () => {
+    for (const { blocks } of Object.values<Stack>(stacks)) {
+      assert.doesNotMatch(recipe(blocks, 'proxy'), /^class |catch|error_handler|retry|max_retries|timeout|max-idle/im);
+    }
+  });
+});
+
+describe('the verdict of the stress test', () => {
+  it('lets a request through the proxy fail only in an outage', () => {
+    for (const stack of Object.values<Stack>(stacks)) {
+      const names = Object.keys(events) as EventName[];
+      const lenient = names.filter((event) => mayFailRequests({ stack, route: 'proxy' }, event));
+      assert.deepEqual(lenient, ['quorum', 'proxy-restart']);
+    }
+  });
+
+  it('excuses a logout only in an outage, and only without the workaround', () => {
+    const excuses = (route: Route, step: string) =>
+      isDocumented({ stack: stacks.Django, route }, { step, fault: 'logged out' });
+    assert.ok(excuses('proxy', 'quorum'));
+    assert.ok(!excuses('proxy', 'freeze'));
+    assert.ok(!excuses('wrapped', 'quorum'));
+  });
+
+  it('tells a lost or doubled increment from one whose outcome is unknown', async () => {
+    const faultsOf = async (...replies: (number | Error)[]): Promise<string[]> => {
+      const findings = new Findings();
+      const counter = new Counter(async () => {
+        const reply = replies.shift() ?? assert.fail();
+        if (reply instanceof Error) throw reply;
+        return reply;
+      }, findings);
+      while (replies.length > 0) await counter.count();
+      return findings.faults;
+    };
+    assert.deepEqual(await faultsOf(1, new Error('timeout'), 2, 3), []);
+    assert.deepEqual(await faultsOf(1, new Error('timeout'), 3, 4), []);
+    assert.deepEqual(await faultsOf(1, 3, 4), ['increment doubled']);
+    assert.deepEqual(await faultsOf(1, 2, 2, 3), ['increment lost']);
   });
 });

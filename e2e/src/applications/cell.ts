@@ -3,8 +3,10 @@ import { createServer } from 'node:http';
 import { freePort } from '../free-port.ts';
 import { sleep, until } from '../waiting.ts';
 import { Application } from './application.ts';
+import { Counter } from './counter.ts';
 import type { Deployment } from './deployment.ts';
 import type { Route } from './recipes.ts';
+import { SessionEvents } from './session-events.ts';
 import { CookieJar } from './site.ts';
 import { lifetimeS, type Stack } from './stacks.ts';
 import { Findings, Visitor } from './visitor.ts';
@@ -36,9 +38,19 @@ export class Cell {
     this.route = route;
   }
 
+  /** On the other routes, libraries resend a command after a reconnect, and so can increment twice. */
+  get hasCounter(): boolean {
+    return this.route === 'proxy' && this.stack.hasCounter === true;
+  }
+
+  /** On the other routes, Spring misses the events that occur while it reconnects. */
+  get hasEvents(): boolean {
+    return this.route === 'proxy' && this.stack.hasEvents === true;
+  }
+
   /** The most requests that its users have in progress. */
   get concurrency(): number {
-    return visitorsEach + (this.stack.hasLock ? contendersEach : 0);
+    return visitorsEach + (this.stack.hasLock ? contendersEach : 0) + Number(this.hasCounter) + Number(this.hasEvents);
   }
 
   /** Starts the application, or replaces one that has stopped serving. */
@@ -63,19 +75,30 @@ export class Cell {
     return visitor;
   }
 
+  newCounter(): Counter {
+    const url = `${this.application.origin}/count/${crypto.randomUUID()}`;
+    return new Counter(async () => Number.parseInt((await new CookieJar().fetch(url)).body, 10), this.findings);
+  }
+
   /** Logs users in. The function that it returns has them browse until the signal. */
   async prepare(): Promise<(signal: AbortSignal, pauseMs: number) => Promise<void>> {
     this.findings = new Findings();
     const visitors = await Promise.all(Array.from({ length: visitorsEach }, () => this.logIn()));
     const request = await this.#lockRequest();
     const lock = () => this.findings.attempt(request);
+    const [counter, events] = [this.newCounter(), new SessionEvents(this.application, this.findings)];
     return async (signal, pauseMs) => {
+      const repeat = async (action: () => Promise<unknown>): Promise<void> => {
+        for (; !signal.aborted; await sleep(pauseMs * Math.random())) await action();
+      };
       const contenders = Array.from({ length: this.stack.hasLock ? contendersEach : 0 }, async () => {
-        for (; !signal.aborted; await sleep(pauseMs * Math.random())) await lock();
+        await repeat(lock);
         // A holder that lost its connection keeps the lock until it expires.
         if (!(await lock()) && !(await lock())) throw new Error('lock stays taken');
       });
       const work = [...contenders, ...visitors.map((visitor) => visitor.visit(signal, pauseMs))];
+      if (this.hasCounter) work.push(repeat(() => counter.count()));
+      if (this.hasEvents) work.push(repeat(() => events.cause()).then(() => events.check()));
       await Promise.all(work.map((one) => one.catch((error: Error) => this.findings.faults.push(error.message))));
     };
   }

@@ -9,7 +9,7 @@ import type { Host, Hosts } from './hosts.ts';
 import { PATH } from './install.ts';
 import { type Replacements, readFromClone, replaced } from './recipes.ts';
 
-/** A store that requires a password, on three hosts with Sentinel ports, behind the shipped HAProxy file. */
+/** A store that requires a password, on three hosts with Sentinel ports, behind one address on loopback. */
 export abstract class Deployment implements AsyncDisposable {
   readonly hosts: readonly Host[];
   readonly directory: string;
@@ -17,7 +17,8 @@ export abstract class Deployment implements AsyncDisposable {
   readonly replacements: Record<string, string> = {};
   protected readonly password = randomBytes(32).toString('hex');
   readonly #servers = new Map<Host, Program[]>();
-  #haproxy: Program | undefined;
+  /** HAProxy or the proxy. */
+  protected front: Program | undefined;
 
   constructor({ all, directory }: Hosts) {
     this.hosts = all;
@@ -28,7 +29,7 @@ export abstract class Deployment implements AsyncDisposable {
     this.replacements['n1 n2 n3'] = all.map(({ address }) => address).join(' ');
   }
 
-  /** Starts the store for the first time, and HAProxy. */
+  /** Starts the store for the first time, and the program in front of it. */
   abstract open(): Promise<void>;
   /** Moves clients away from a host, as an operator does before stopping it. */
   abstract drain(host: Host): Promise<void>;
@@ -64,9 +65,14 @@ export abstract class Deployment implements AsyncDisposable {
     });
   }
 
+  /** The host that applications depend on. */
+  hostInUse(): Promise<Host> {
+    return this.master();
+  }
+
   /** How often HAProxy has marked a server down. */
   get markedDown(): number {
-    return this.#haproxy?.stdout.match(/ is DOWN/g)?.length ?? 0;
+    return this.front?.stdout.match(/ is DOWN/g)?.length ?? 0;
   }
 
   /** Sends one command on a new connection. Returns the reply or the error, as text. */
@@ -79,14 +85,14 @@ export abstract class Deployment implements AsyncDisposable {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    await Promise.all([this.#haproxy?.kill(), ...this.hosts.map((host) => this.stop(host, 'SIGKILL'))]);
+    await Promise.all([this.front?.kill(), ...this.hosts.map((host) => this.stop(host, 'SIGKILL'))]);
   }
 
   protected async startHaproxy(token: string, changes: Replacements = {}): Promise<void> {
     const file = join(this.directory, 'haproxy.cfg');
     const { TOKEN: _, ...addresses } = this.replacements;
     await writeFile(file, replaced(readFromClone('deploy/haproxy.cfg'), { ...addresses, ...changes }));
-    this.#haproxy = new Program(['haproxy', '-f', file], { env: { PATH, HOLDFAST_MONITOR_TOKEN: token } });
-    await this.#haproxy.until(async () => (await this.call('127.0.0.1:6379', 'PING')) === 'PONG', 60_000, 100);
+    this.front = new Program(['haproxy', '-f', file], { env: { PATH, HOLDFAST_MONITOR_TOKEN: token } });
+    await this.front.until(async () => (await this.call('127.0.0.1:6379', 'PING')) === 'PONG', 60_000, 100);
   }
 }

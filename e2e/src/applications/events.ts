@@ -5,26 +5,47 @@ import { sleep } from '../waiting.ts';
 import type { Deployment } from './deployment.ts';
 import { HoldfastDeployment, hourMs } from './holdfast-deployment.ts';
 import type { Host } from './hosts.ts';
+import { ProxyDeployment } from './proxy-deployment.ts';
 
-export type EventName = 'kill' | 'freeze' | 'partition' | 'drain' | 'clocks' | 'quorum';
+export type EventName =
+  | 'calm'
+  | 'kill'
+  | 'freeze'
+  | 'partition'
+  | 'drain'
+  | 'restart'
+  | 'clocks'
+  | 'quorum'
+  | 'proxy-restart';
+
+/** The events that no route can hide from an application. */
+export const outages: readonly string[] = ['quorum', 'proxy-restart'] satisfies EventName[];
+
+export interface Size {
+  /** How many of the four victims are hit. */
+  readonly rounds: number;
+  /** How long a freeze, a partition or a lost quorum lasts. */
+  readonly silentMs: number;
+}
+
+/** The full silence is longer than most libraries retry by default, and the short one longer than most wait for a reply. */
+export const sizes = { full: { rounds: 4, silentMs: 15_000 }, short: { rounds: 2, silentMs: 6_000 } };
 
 /** @param served resolves once every application has served more requests, and reports those that do not */
-type Event = (deployment: Deployment, served: () => Promise<void>) => Promise<void>;
+type Event = (deployment: Deployment, served: () => Promise<void>, size: Size) => Promise<void>;
 
-/** Longer than most libraries retry by default, so that they cannot wait for the node's return. */
-const silentMs = 15_000;
 const calmMs = 3_000;
 
-/** In Holdfast, the victims are the master as a follower, and then each node as the leader. In Valkey, the primary. */
-function inTurn(fault: (victim: Host, deployment: Deployment, served: () => Promise<void>) => Promise<void>): Event {
-  return async (deployment, served) => {
-    for (const host of [undefined, ...deployment.hosts]) {
-      let victim = await deployment.master();
+/** In Holdfast, the victims are the host in use as a follower, and then each node as the leader. In Valkey, the primary. */
+function inTurn(fault: (victim: Host, ...context: Parameters<Event>) => Promise<void>): Event {
+  return async (deployment, served, size) => {
+    for (const host of [undefined, ...deployment.hosts].slice(0, size.rounds)) {
+      let victim = await deployment.hostInUse();
       if (deployment instanceof HoldfastDeployment) {
         await deployment.makeLeader(host ?? deployment.hosts.find((other) => other !== victim) ?? victim);
         victim = host ?? victim;
       }
-      await fault(victim, deployment, served);
+      await fault(victim, deployment, served, size);
       await deployment.settle();
       await sleep(calmMs);
     }
@@ -32,6 +53,15 @@ function inTurn(fault: (victim: Host, deployment: Deployment, served: () => Prom
 }
 
 export const events: Readonly<Record<EventName, Event>> = {
+  // The control: what a library does without any fault.
+  calm: (_deployment, _served, { silentMs }) => sleep(silentMs),
+  async restart(deployment) {
+    for (const host of deployment.hosts) {
+      await deployment.stop(host, 'SIGTERM');
+      deployment.start(host);
+      await deployment.settle();
+    }
+  },
   async drain(deployment) {
     for (const [at, host] of deployment.hosts.entries()) {
       await deployment.drain(host);
@@ -52,7 +82,7 @@ export const events: Readonly<Record<EventName, Event>> = {
     await served();
     deployment.start(victim);
   }),
-  async quorum(deployment) {
+  async quorum(deployment, _served, { silentMs }) {
     const master = await deployment.master();
     const survivor = deployment.hosts.find((host) => host !== master);
     const victims = deployment.hosts.filter((host) => host !== survivor);
@@ -61,13 +91,17 @@ export const events: Readonly<Record<EventName, Event>> = {
     for (const host of victims) deployment.start(host);
     await deployment.settle();
   },
-  freeze: inTurn(async (victim, deployment, served) => {
+  async 'proxy-restart'(deployment, served) {
+    assert.ok(deployment instanceof ProxyDeployment, 'this route has no proxy: choose other --events');
+    for (const signal of ['SIGTERM', 'SIGKILL'] as const) await deployment.restartProxy(signal).then(served);
+  },
+  freeze: inTurn(async (victim, deployment, served, { silentMs }) => {
     for (const { child } of deployment.serversOn(victim)) child.kill('SIGSTOP');
     await Promise.all([sleep(silentMs), served()]);
     for (const { child } of deployment.serversOn(victim)) child.kill('SIGCONT');
   }),
   // Clients still reach the victim.
-  partition: inTurn(async (victim, { hosts }, served) => {
+  partition: inTurn(async (victim, { hosts }, served, { silentMs }) => {
     const others = hosts.filter((host) => host !== victim);
     await using _ = await cut(others.flatMap((other) => [[victim, other] as const, [other, victim] as const]));
     await Promise.all([sleep(silentMs), served()]);

@@ -15,7 +15,7 @@ export const nodeMemoryMiB = 512;
 /** Nodes with the shipped environment file. They boot with their clocks two hours ahead, which are then corrected. */
 export class HoldfastDeployment extends Deployment {
   readonly #tokenFile = join(this.directory, 'token');
-  readonly #nodes = this.hosts.map(({ address }) => `${address}:7400`);
+  protected readonly nodes = this.hosts.map(({ address }) => `${address}:7400`);
   #clocks: NodeClocks | undefined;
 
   async open(): Promise<void> {
@@ -26,7 +26,7 @@ export class HoldfastDeployment extends Deployment {
     await this.settle();
     await this.setClocks(0);
     this.replacements.TOKEN = await this.run('token', 'create', 'web', '--role', 'app');
-    await this.startHaproxy(await this.run('token', 'create', 'haproxy', '--role', 'monitor'));
+    await this.startFront();
   }
 
   /** The command refuses until the other nodes can keep the quorum. */
@@ -43,8 +43,13 @@ export class HoldfastDeployment extends Deployment {
     }
   }
 
+  async leader(): Promise<string | null> {
+    await using admin = this.#newAdmin();
+    return (await admin.status()).leader;
+  }
+
   async makeLeader({ name }: Host): Promise<void> {
-    await using admin = new Client({ nodes: this.#nodes, token: this.password, timeoutMs: 30_000 });
+    await using admin = this.#newAdmin();
     const to = (await admin.members()).find((member) => member.name === name)?.nodeId ?? assert.fail();
     await until(`${name} leads`, async () => {
       if ((await admin.status()).leader === name) return true;
@@ -55,10 +60,14 @@ export class HoldfastDeployment extends Deployment {
 
   /** Runs the `holdfast` command, and returns its output. */
   async run(...args: string[]): Promise<string> {
-    const target = ['--node', this.#nodes.join(','), '--token-file', this.#tokenFile];
+    const target = ['--node', this.nodes.join(','), '--token-file', this.#tokenFile];
     const { code, stdout, stderr } = await holdfast([...args, ...target]);
     assert.equal(code, 0, stderr);
     return stdout.trim();
+  }
+
+  protected async startFront(): Promise<void> {
+    await this.startHaproxy(await this.run('token', 'create', 'haproxy', '--role', 'monitor'));
   }
 
   protected commandsOf({ name, address }: Host): string[][] {
@@ -72,5 +81,9 @@ export class HoldfastDeployment extends Deployment {
 
   protected async isReady({ address }: Host): Promise<boolean> {
     return (await this.call(`${address}:6379`, 'INFO', 'health')).includes(':ready');
+  }
+
+  #newAdmin(): Client {
+    return new Client({ nodes: this.nodes, token: this.password, timeoutMs: 30_000 });
   }
 }

@@ -16,8 +16,9 @@ export const java = ['java', '-XX:TieredStopAtLevel=1', '-XX:+UseSerialGC', '-Xm
   `${cache}/java/target/classes:${cache}/java/target/dependency/*`,
 );
 
-const debian = `haproxy iproute2 nftables default-jdk-headless maven mediawiki php-cgi php-cli php-predis php-redis
-  php-sqlite3 ruby-rack-attack ruby-redis-rack ruby-webrick`.split(/\s+/);
+const debian = `haproxy iproute2 nftables default-jdk-headless maven mediawiki php-cgi php-cli
+  php-laravel-framework php-predis php-redis php-sqlite3 php-symfony-framework-bundle php-symfony-yaml ruby-rack-attack
+  ruby-railties ruby-redis-actionpack ruby-redis-rack ruby-webrick`.split(/\s+/);
 const conda = ['python=3.13', 'pip', 'oauth2-proxy=7.15', 'valkey-server=9'];
 const pypi = 'Django==6.1.4 django-redis==7.0.0 Flask-Session==0.8.0 python-redis-lock==4.0.1 redis==8.2.1'.split(' ');
 const scs = 'github.com/alexedwards/scs';

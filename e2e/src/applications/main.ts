@@ -1,4 +1,4 @@
-// npm run prove -- applications [--only Django,Spring] [--routes sentinel] [--events kill,freeze] [--store valkey]
+// npm run prove -- applications [--only Django,Spring] [--routes proxy] [--events kill,freeze] [--store valkey] [--size short]
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
@@ -6,14 +6,17 @@ import { print, seconds } from '../proofs/telling.ts';
 import { sleep, until } from '../waiting.ts';
 import { Cell, heldMs } from './cell.ts';
 import type { Deployment } from './deployment.ts';
-import { type EventName, events } from './events.ts';
+import { type EventName, events, sizes } from './events.ts';
 import { HoldfastDeployment } from './holdfast-deployment.ts';
 import { type Hosts, onHosts } from './hosts.ts';
 import { startIdentityProvider } from './identity-provider.ts';
 import { lockOutlastsLeader, springGetsEvents } from './on-follower.ts';
-import { recipe, routes } from './recipes.ts';
-import { lifetimeS, type Stack, stacks } from './stacks.ts';
+import { ProxyDeployment } from './proxy-deployment.ts';
+import { type Route, routes } from './recipes.ts';
+import { SessionEvents } from './session-events.ts';
+import { lifetimeS, routesOf, type Stack, stacks } from './stacks.ts';
 import { ValkeyDeployment } from './valkey-deployment.ts';
+import { type Fault, isDocumented, isLimitation, mayFailRequests } from './verdict.ts';
 import { Findings } from './visitor.ts';
 
 /** All cells share one rate of requests, so that they fit on two cores. */
@@ -23,31 +26,43 @@ const failoverMsMax = 40_000;
 /** A lock that is lost in a failover shows only if its holder outlasts that. */
 const longHoldMs = 2_000;
 
-/** The members of `all` that begin with one of an option's comma-separated words. */
+/** For each of an option's comma-separated words, the member of `all` that equals it, or those that begin with it. */
 function chosen<T extends string>(option: string | undefined, all: readonly T[]): readonly T[] {
-  const find = (word: string): T[] => all.filter((one) => one.startsWith(word));
+  const find = (word: string): T[] =>
+    all.filter((one) => (all.includes(word as T) ? one === word : one.startsWith(word)));
   for (const word of option?.split(',') ?? []) assert.ok(find(word).length > 0, `"${word}" is not one of ${all}`);
   return option?.split(',').flatMap(find) ?? all;
 }
 
 const text = { type: 'string' } as const;
-const { values } = parseArgs({ options: { only: text, routes: text, events: text, store: text } });
+const { values } = parseArgs({ options: { only: text, routes: text, events: text, store: text, size: text } });
 const isValkey = chosen(values.store, ['holdfast', 'valkey'])[0] === 'valkey';
-// A partition is part of the comparison with Valkey.
-const standard = 'expiry,drain,clocks,kill,quorum,freeze,planted,spring,lock';
-const steps = chosen(values.events ?? standard, [...Object.keys(events), 'expiry', 'planted', 'spring', 'lock']);
-const chosenRoutes = chosen(values.routes, routes);
-const isTuned = ({ route, blocks }: Stack): boolean =>
-  route !== 'sentinel' && recipe(blocks, 'defaults') !== recipe(blocks, 'haproxy');
+const size = sizes[chosen(values.size, ['full', 'short'] as const)[0] ?? 'full'];
+/** The proxy and HAProxy both listen on the recipes' address, so each gets a cluster of its own, in turn. */
+const fronts = {
+  proxy: {
+    Store: ProxyDeployment,
+    standard: 'expiry,calm,drain,restart,clocks,kill,freeze,partition,quorum,proxy-restart,planted',
+  },
+  // A partition is part of the comparison with Valkey.
+  haproxy: {
+    Store: isValkey ? ValkeyDeployment : HoldfastDeployment,
+    standard: 'expiry,drain,clocks,kill,quorum,freeze,planted,spring,lock',
+  },
+};
+const allSteps = [...Object.keys(events), 'expiry', 'planted', 'spring', 'lock'];
+const chosenSteps = values.events === undefined ? undefined : chosen(values.events, allSteps);
+const chosenRoutes = chosen(values.routes, Object.keys(routes) as Route[]).filter(
+  (route) => !isValkey || routes[route].front === 'haproxy',
+);
 const matrix = chosen(values.only, Object.keys(stacks) as (keyof typeof stacks)[]).flatMap((name) => {
   const stack: Stack = stacks[name];
-  return chosenRoutes
-    .filter((route) => (route === 'defaults' ? isTuned(stack) : (stack.route ?? route) === route))
-    .map((route) => new Cell(name, stack, route));
+  return chosenRoutes.filter((route) => routesOf(stack).includes(route)).map((route) => new Cell(name, stack, route));
 });
-/** The cells that run now, with what each has failed, as `EVENT: FAULT`. */
+assert.ok(matrix.length > 0, 'none of these applications has one of these routes: choose other --only or --routes');
+/** The cells that run now, with what each has failed. */
 let cells: readonly Cell[] = [];
-let failed = new Map<Cell, string[]>();
+let failed = new Map<Cell, Fault[]>();
 
 async function open(deployment: Deployment, some: readonly Cell[]): Promise<void> {
   [cells, failed] = [some, new Map(some.map((cell) => [cell, []]))];
@@ -73,17 +88,18 @@ async function undergo(name: EventName, deployment: Deployment): Promise<void> {
   const visits = await Promise.all(cells.map((cell) => cell.prepare()));
   const browsing = Promise.all(visits.map((visit) => visit(end.signal, pauseMsPerCell * cells.length)));
   await served();
-  await events[name](deployment, served);
+  const waits = deployment instanceof ProxyDeployment ? deployment.measureWaits(end.signal) : undefined;
+  await events[name](deployment, served, size);
   await served();
   end.abort();
   await browsing;
-  for (const { findings, stack, route } of cells) {
-    const mayFail =
-      name === 'quorum' || (!(stack.isSeamless && route !== 'defaults') && name !== 'drain' && name !== 'clocks');
-    if (!mayFail && findings.failures.length > 0) findings.faults.push('requests fail');
+  for (const cell of cells) {
+    const { findings } = cell;
+    if (!mayFailRequests(cell, name) && findings.failures.length > 0) findings.faults.push('requests fail');
     if (findings.logouts === 0) findings.faults.push('no logout');
   }
   report(name);
+  if (waits !== undefined) print(`  ${await waits}`);
   for (const cell of cells.filter(({ findings }) => findings.faults.includes('never recovers')))
     await cell.start(deployment);
 }
@@ -93,11 +109,11 @@ function report(title: string): void {
   for (const cell of cells) {
     const { faults, failures, served, logouts, slowestMs } = cell.findings;
     const counted = [...new Set(faults)].map((fault) => `${fault} ×${faults.filter((one) => one === fault).length}`);
-    const requests = `${served} served, ${logouts} logouts, ${failures.length} failed, slowest ${seconds(slowestMs)}`;
+    const requests = `${served} served, ${logouts} logouts, ${cell.hasEvents ? `${cell.findings.events} events, ` : ''}${failures.length} failed, slowest ${seconds(slowestMs)}`;
     print(
       `  ${cell.name}, ${cell.route}: ${counted.join(', ').toUpperCase() || 'ok'}; ${requests} ${failures[0]?.split('\n')[0] ?? ''}`,
     );
-    for (const fault of new Set(faults)) failed.get(cell)?.push(`${title}: ${fault}`);
+    for (const fault of new Set(faults)) failed.get(cell)?.push({ step: title, fault });
     if (cell.application.hasEnded || faults.includes('never recovers')) print(cell.application.output.slice(-2_000));
   }
 }
@@ -117,7 +133,10 @@ async function idleUsers(): Promise<() => Promise<void>> {
   };
 }
 
-/** A restore loses a login, a change and a lock, and undoes a logout in every cell, which its users must notice. */
+/**
+ * A restore loses a login, a change, an increment and a lock, and undoes a logout. An increment is repeated, and keyspace
+ * events are turned off. The users of every cell must notice each of these faults.
+ */
 async function detectsPlantedFaults(deployment: HoldfastDeployment): Promise<boolean> {
   for (const cell of cells) cell.findings = new Findings();
   const logIn = () => Promise.all(cells.map((cell) => cell.logIn()));
@@ -125,17 +144,26 @@ async function detectsPlantedFaults(deployment: HoldfastDeployment): Promise<boo
   await deployment.run('backup', 'create', backup);
   const arriving = await logIn();
   await Promise.all([...changing.map((one) => one.change('repeat')), ...leaving.map((one) => one.logOut())]);
+  const counters = cells.filter((cell) => cell.hasCounter).map((cell) => cell.newCounter());
+  await Promise.all(counters.map((counter) => counter.double().then(() => counter.count('repeat'))));
   const contenders = await Promise.all(cells.filter(({ stack }) => stack.hasLock).map((cell) => cell.holdLock()));
   await deployment.run('restore', backup, '--replace', '--yes', '--include-deleted');
   await Promise.all([
     ...[...changing, ...arriving].map((one) => one.look()),
     ...leaving.map((one) => one.checkLogouts()),
+    ...counters.map((counter) => counter.count('repeat')),
     ...contenders.map((contend) => contend()),
   ]);
-  const blind = cells.filter(({ application, stack, findings }) =>
-    ['logged out', 'logout undone', application.site.change && 'change lost', stack.hasLock && 'lock held twice'].some(
-      (fault) => fault && !findings.faults.includes(fault),
-    ),
+  for (const { application, findings } of cells.filter((cell) => cell.hasEvents)) {
+    await deployment.call('127.0.0.1:6379', 'CONFIG', 'SET', 'notify-keyspace-events', '');
+    const sessionEvents = new SessionEvents(application, findings);
+    await sessionEvents.cause().then(() => sessionEvents.check());
+  }
+  const blind = cells.filter(({ application, stack, findings, hasCounter, hasEvents }) =>
+    [
+      ...['logged out', 'logout undone', application.site.change && 'change lost', stack.hasLock && 'lock held twice'],
+      ...[hasCounter && 'increment lost', hasCounter && 'increment doubled', hasEvents && 'event missed'],
+    ].some((fault) => fault && !findings.faults.includes(fault)),
   );
   print(`planted faults are detected in ${cells.length - blind.length} of ${cells.length} cells`);
   for (const { name, route, findings } of blind) print(`  ${name}, ${route}: only ${findings.faults}`);
@@ -143,9 +171,8 @@ async function detectsPlantedFaults(deployment: HoldfastDeployment): Promise<boo
 }
 
 /** Resolves to whether the steps hold that are not cells of the matrix. */
-async function runMatrix(hosts: Hosts): Promise<boolean> {
-  await using deployment = isValkey ? new ValkeyDeployment(hosts) : new HoldfastDeployment(hosts);
-  await open(deployment, matrix);
+async function runMatrix(deployment: Deployment, some: readonly Cell[], steps: readonly string[]): Promise<boolean> {
+  await open(deployment, some);
   const checkExpiry = steps.includes('expiry') ? await idleUsers() : undefined;
   for (const name of steps) if (name in events) await undergo(name as EventName, deployment);
   await checkExpiry?.();
@@ -155,44 +182,48 @@ async function runMatrix(hosts: Hosts): Promise<boolean> {
     if (steps.includes('spring')) holds = (await springGetsEvents(deployment)) && holds;
     if (steps.includes('lock')) holds = (await lockOutlastsLeader(deployment)) && holds;
   }
-  await Promise.all(matrix.map(({ application }) => application.kill()));
+  await Promise.all(some.map(({ application }) => application.kill()));
   return holds;
-}
-
-function limitationOf({ route, stack: { limitation } }: Cell): string {
-  return limitation?.route === route ? `${limitation.event}: ${limitation.fault}` : '';
 }
 
 /** Runs the cells that have met their limitation on Valkey, and returns those that meet it there too. */
 async function confirmLimitations(hosts: Hosts): Promise<Cell[]> {
-  const isLimited = (cell: Cell) => failed.get(cell)?.includes(limitationOf(cell));
-  const limited = matrix.filter(isLimited);
+  const isLimited = (cell: Cell) => failed.get(cell)?.some((fault) => isLimitation(cell, fault));
+  const limited = cells.filter(isLimited);
   if (isValkey || limited.length === 0) return limited;
   print('the same on Valkey');
   await using deployment = new ValkeyDeployment(hosts);
-  await open(deployment, limited);
-  for (const name of new Set(limited.flatMap(({ stack }) => stack.limitation?.event ?? [])))
-    await undergo(name, deployment);
+  await runMatrix(deployment, limited, [...new Set(limited.flatMap(({ stack }) => stack.limitation?.event ?? []))]);
   return limited.filter(isLimited);
+}
+
+/** Prints a line for each cell that has just run, and resolves to whether all of their faults are excused. */
+async function judge(hosts: Hosts): Promise<boolean> {
+  const results = failed;
+  const confirmed = await confirmLimitations(hosts);
+  let holds = true;
+  for (const [cell, faults] of results) {
+    const isExcused = (fault: Fault) =>
+      isDocumented(cell, fault) || (confirmed.includes(cell) && isLimitation(cell, fault));
+    const listed = faults.map(({ step, fault }) => `${step}: ${fault}`).join(', ');
+    const isFailure = !faults.every(isExcused);
+    print(`${cell.name}, ${cell.route}: ${listed === '' ? 'passes' : `${isFailure ? 'FAILS' : 'fails'} ${listed}`}`);
+    holds &&= !isFailure;
+  }
+  return holds;
 }
 
 await onHosts(async (hosts) => {
   using _ = await startIdentityProvider();
-  let holds = await runMatrix(hosts);
-  const results = failed;
-  const excused = await confirmLimitations(hosts);
-  for (const [cell, faults] of results) {
-    const { name, route } = cell;
-    const isExcused = (fault: string) =>
-      route === 'defaults' || (excused.includes(cell) && fault === limitationOf(cell));
-    const isFailure = !faults.every(isExcused);
-    print(
-      `${name}, ${route}: ${faults.length === 0 ? 'passes' : `${isFailure ? 'FAILS' : 'fails'} ${faults.join(', ')}`}`,
-    );
-    holds &&= !isFailure;
+  const results: boolean[] = [];
+  for (const [front, { Store, standard }] of Object.entries(fronts)) {
+    const some = matrix.filter(({ route }) => routes[route].front === front);
+    if (some.length === 0) continue;
+    {
+      await using deployment = new Store(hosts);
+      results.push(await runMatrix(deployment, some, chosenSteps ?? chosen(standard, allSteps)));
+    }
+    results.push(await judge(hosts));
   }
-  const byDefault = matrix.filter(({ route, stack }) => route === (isTuned(stack) ? 'defaults' : 'haproxy'));
-  const passing = byDefault.filter((cell) => results.get(cell)?.length === 0);
-  print(`pass through HAProxy with their default settings: ${passing.map(({ name }) => name).join(', ')}`);
-  return holds;
+  return results.every(Boolean);
 });

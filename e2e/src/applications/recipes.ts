@@ -2,12 +2,27 @@
 import assert from 'node:assert/strict';
 import { readdirSync, readFileSync } from 'node:fs';
 
-/** `defaults` is HAProxy without the recipe's settings. */
-export const routes = ['haproxy', 'sentinel', 'defaults'] as const;
-export type Route = (typeof routes)[number];
+/** For each route, what listens on 127.0.0.1:6379, and the label of the workarounds that the application uses. */
+export const routes = {
+  proxy: { front: 'proxy' },
+  /** The proxy, with the workarounds that keep a login through an outage. */
+  wrapped: { front: 'proxy', label: 'HAProxy' },
+  haproxy: { front: 'haproxy', label: 'HAProxy' },
+  sentinel: { front: 'haproxy', label: 'Sentinel' },
+  /** HAProxy without workarounds. The runner reports this route for comparison, and does not judge it. */
+  defaults: { front: 'haproxy' },
+} as const;
+export type Route = keyof typeof routes;
 
 /** Placeholders such as `n1` and `TOKEN`, with their values. */
 export type Replacements = Readonly<Record<string, string>>;
+
+interface Block {
+  readonly name: string;
+  readonly code: string;
+  /** The last bold text before the block that begins a line, such as `HAProxy and Sentinel.` */
+  readonly label: string;
+}
 
 export const readFromClone = (path: string): string =>
   readFileSync(new URL(`../../../${path}`, import.meta.url), 'utf8');
@@ -16,24 +31,27 @@ export function replaced(text: string, replacements: Replacements): string {
   return Object.entries(replacements).reduce((result, [from, to]) => result.replaceAll(from, to), text);
 }
 
-/** A block's opening line has its language, its name and, unless it serves both, its route. */
-function blocksOf(path: string) {
-  const blocks = readFromClone(path).matchAll(/^```\w+ (\S+)(?: (\w+))?\n(.*?)^```/gms);
-  return [...blocks].map(([, name, route, code]) => ({ name, route, code }));
+/** A tested block has its name after the language in its opening line. */
+function blocksOf(path: string): Block[] {
+  const page = readFromClone(path);
+  return [...page.matchAll(/^```\w+ (\S+)\n(.*?)^```/gms)].map(({ 1: name = '', 2: code = '', index }) => {
+    const labels = page.slice(0, index).match(/^\*\*.*?\*\*/gm);
+    return { name, code, label: labels?.at(-1) ?? '' };
+  });
 }
 
 const pages = readdirSync(new URL('../../../docs/recipes', import.meta.url));
-const documented = pages.flatMap((page) => blocksOf(`docs/recipes/${page}`));
-const defaults = blocksOf('e2e/src/applications/defaults.md');
+const plain = pages.flatMap((page) => blocksOf(`docs/recipes/${page}`));
+const workarounds = blocksOf('docs/using/redis-other-routes.md');
 
-/** The code blocks with these names, joined. */
+/** The code blocks with these names, joined. The route's workarounds replace the plain blocks of the same name. */
 export function recipe(names: readonly string[], route: Route): string {
+  const { label }: { readonly front: string; readonly label?: string } = routes[route];
   const blocks = names.flatMap((name) => {
-    const overrides = route === 'defaults' ? defaults.filter((block) => block.name === name) : [];
-    const wanted: unknown[] = [undefined, route === 'defaults' ? 'haproxy' : route];
-    const found = documented.filter((block) => block.name === name && wanted.includes(block.route));
-    assert.ok(found.length > 0, `no recipe has a block named ${name} for ${route}`);
-    return overrides.length > 0 ? overrides : found;
+    const isNamed = (block: Block): boolean => block.name === name;
+    assert.ok([...plain, ...workarounds].some(isNamed), `no page has a block named ${name}`);
+    const replacing = workarounds.filter((block) => isNamed(block) && label && block.label.includes(label));
+    return replacing.length > 0 ? replacing : plain.filter(isNamed);
   });
   return blocks.map(({ code }) => code).join('\n');
 }

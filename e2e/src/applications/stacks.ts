@@ -1,5 +1,5 @@
 /** Applications that know nothing of Holdfast, and how each is started from its recipe. */
-import { appendFile, copyFile, readFile } from 'node:fs/promises';
+import { appendFile, copyFile, cp, mkdir, readFile } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { Program } from '../program.ts';
@@ -7,16 +7,17 @@ import type { EventName } from './events.ts';
 import { cache, java, PATH, programs } from './install.ts';
 import { installMediaWiki, mediaWikiRoot, mediaWikiSite } from './mediawiki.ts';
 import { oauth2ProxyCommand, oauth2ProxySite } from './oauth2-proxy.ts';
-import type { Replacements, Route } from './recipes.ts';
+import { type Replacements, type Route, recipe } from './recipes.ts';
 import type { Site } from './site.ts';
 
 export const lifetimeS = 120;
 
-/** The runner excuses it only if it also occurs on Valkey. No limitation excuses a loss. */
+/** A fault of the library, which the runner excuses only if it also occurs on Valkey. */
 interface Limitation {
   readonly route: Route;
+  /** With `calm`, the library needs no event to fail, so the fault is excused in every event. */
   readonly event: EventName;
-  readonly fault: 'requests fail' | 'does not fail over';
+  readonly fault: 'requests fail' | 'does not fail over' | 'lock held twice';
 }
 
 export interface Stack {
@@ -24,17 +25,29 @@ export interface Stack {
   readonly blocks: readonly string[];
   readonly file: string;
   readonly replacements?: Replacements;
-  /** The only route that it has. */
-  readonly route?: Route;
+  /** Its routes beside `proxy`, unless they are `haproxy`, `sentinel` and `defaults`. */
+  readonly routes?: readonly Route[];
   readonly prepare?: (directory: string) => Promise<void>;
   /** Runs beside `file`, with `PORT`, `LIFETIME_S` and `HELD_URL` in its environment. */
   readonly command: (port: number) => readonly string[];
   readonly site?: (origin: string) => Site;
   /** It serves `/lock`, which requests `HELD_URL` while it holds a lock. */
   readonly hasLock?: boolean;
-  /** Its recipe also hides the loss of a node from users. */
+  /** It serves `/count/NAME`, which increments a counter and returns the new value. */
+  readonly hasCounter?: boolean;
+  /** It serves `/events`, which lists the sessions that it knows to be deleted or expired. */
+  readonly hasEvents?: boolean;
+  /** What the manual says that its plain configuration suffers without a quorum, or while the proxy restarts. */
+  readonly inOutage?: readonly string[];
+  /** Its workarounds for HAProxy also hide the loss of a node from users. */
   readonly isSeamless?: boolean;
   readonly limitation?: Limitation;
+}
+
+/** `defaults` is left out if it would repeat `haproxy`. */
+export function routesOf({ blocks, routes = ['haproxy', 'sentinel', 'defaults'] }: Stack): Route[] {
+  const isPlain = routes.includes('haproxy') && recipe(blocks, 'haproxy') === recipe(blocks, 'defaults');
+  return ['proxy', ...routes.filter((route) => route !== 'defaults' || !isPlain)];
 }
 
 const spring = (...blocks: string[]): Stack => ({
@@ -47,25 +60,37 @@ const spring = (...blocks: string[]): Stack => ({
     '--spring.data.redis.repositories.enabled=false',
     `--spring.session.timeout=${lifetimeS}s`,
   ],
+  hasCounter: true,
 });
 
 const python = (name: string, ...blocks: string[]): Stack => ({
-  blocks: ['redis-py', name, ...blocks],
+  blocks: ['redis-py', ...blocks, name],
   file: 'recipe.py',
   command: () => ['env', 'PYTHONPATH=.', 'python', join(programs, `${name}_application.py`)],
+  hasCounter: true,
 });
 
-const php = (name: string): Stack => ({
-  blocks: [name, 'php'],
+const phpServer = (program: string) => (port: number) => [
+  ...['env', 'PHP_CLI_SERVER_WORKERS=6'],
+  ...['php', '-S', `127.0.0.1:${port}`, join(programs, program)],
+];
+
+const php = (...blocks: string[]): Stack => ({
+  blocks: [...blocks, 'php'],
   file: 'recipe.php',
-  command: (port) => [
-    'env',
-    'PHP_CLI_SERVER_WORKERS=6',
-    'php',
-    '-S',
-    `127.0.0.1:${port}`,
-    join(programs, 'sessions.php'),
-  ],
+  command: phpServer('sessions.php'),
+});
+
+const rackup = (program: string) => (port: number) => [
+  ...['rackup', '--env', 'production', '--host', '127.0.0.1', '--port', `${port}`],
+  join(programs, program),
+];
+
+const rails = (block: string): Stack => ({
+  blocks: [block],
+  file: 'recipe.rb',
+  routes: ['defaults'],
+  command: rackup('rails.ru'),
 });
 
 const loader = process.execArgv.map((word) => (word.startsWith('./') ? resolve(word) : word));
@@ -80,25 +105,28 @@ const express = (release: number, client: string, ...blocks: string[]): Stack =>
     [`'${client.slice(0, -1)}'`]: `'${client}'`,
   },
   command: () => [process.execPath, ...loader, fileURLToPath(new URL('express-main.ts', import.meta.url))],
+  hasCounter: true,
 });
 
 const lettuce: Limitation = { route: 'sentinel', event: 'freeze', fault: 'does not fail over' };
 
 export const stacks = {
   'Spring Session': { ...spring(), limitation: lettuce },
-  'Spring indexed': { ...spring('indexed'), limitation: lettuce },
+  'Spring indexed': { ...spring('indexed'), hasEvents: true, limitation: lettuce },
   'Spring on Jedis': spring('jedis'),
   Redisson: {
     blocks: ['redisson'],
     file: 'redisson.yaml',
     command: () => [...java, 'example.RedissonSessions'],
+    routes: ['haproxy', 'sentinel'],
     hasLock: true,
+    hasCounter: true,
     limitation: { route: 'haproxy', event: 'drain', fault: 'requests fail' },
   },
-  Django: python('django', 'django-engine'),
-  'Flask-Session': { ...python('flask'), hasLock: true },
+  Django: { ...python('django'), inOutage: ['logged out'], routes: ['wrapped', 'haproxy', 'sentinel', 'defaults'] },
+  'Flask-Session': { ...python('flask', 'flask-client'), hasLock: true },
   SCS: {
-    blocks: ['scs'],
+    blocks: ['scs', 'go-redis'],
     file: 'recipe.go',
     async prepare(directory) {
       await copyFile(join(programs, 'go/sessions/main.go'), join(directory, 'main.go'));
@@ -112,23 +140,50 @@ export const stacks = {
       await new Program(build, { cwd: join(cache, 'go'), env: { ...process.env, PATH } }).succeeded();
     },
     command: () => ['./scs'],
+    hasCounter: true,
   },
   'oauth2-proxy': {
     blocks: ['oauth2-proxy'],
     file: 'recipe.toml',
-    route: 'haproxy',
+    routes: ['wrapped', 'haproxy', 'defaults'],
     command: (port) => oauth2ProxyCommand(`127.0.0.1:${port}`, lifetimeS),
     site: oauth2ProxySite,
+    inOutage: ['logged out'],
     isSeamless: true,
   },
-  // With this expiry, a lock that a drain left behind would outlast the wait for it.
-  phpredis: { ...php('phpredis'), replacements: { "expire', 10": "expire', 30" }, hasLock: true },
-  Predis: { ...php('predis'), route: 'sentinel' },
+  phpredis: php('phpredis'),
+  'phpredis with locks': {
+    ...php('phpredis', 'phpredis-locks'),
+    // With this expiry, a lock that a drain left behind would outlast the wait for it.
+    replacements: { "expire', 10": "expire', 30" },
+    hasLock: true,
+  },
+  'phpredis with the default lock wait': {
+    ...php('phpredis', 'phpredis-locks'),
+    replacements: { "ini_set('redis.session.lock_": '// ' },
+    routes: [],
+    hasLock: true,
+    limitation: { route: 'proxy', event: 'calm', fault: 'lock held twice' },
+  },
+  Predis: { ...php('predis'), routes: ['sentinel'] },
+  Symfony: { blocks: ['symfony'], file: 'framework.yaml', routes: ['defaults'], command: phpServer('symfony.php'), inOutage: ['logged out'] },
+  Laravel: {
+    blocks: ['laravel'],
+    file: '.env',
+    routes: ['defaults'],
+    async prepare(directory) {
+      await cp(join(programs, 'laravel/config'), join(directory, 'config'), { recursive: true });
+      await mkdir(join(directory, 'bootstrap/cache'), { recursive: true });
+    },
+    command: phpServer('laravel/index.php'),
+    hasLock: true,
+    hasCounter: true,
+  },
   MediaWiki: {
     blocks: ['mediawiki'],
     file: 'recipe.php',
     replacements: { $wgSessionCacheType: `$wgObjectCacheSessionExpiry = ${lifetimeS};\n$wgSessionCacheType` },
-    route: 'haproxy',
+    routes: ['wrapped', 'haproxy', 'defaults'],
     prepare: installMediaWiki,
     command: (port) => [
       'sh',
@@ -136,17 +191,16 @@ export const stacks = {
       `MW_CONFIG_FILE=$PWD/LocalSettings.php exec php -S 127.0.0.1:${port} -t ${mediaWikiRoot}`,
     ],
     site: mediaWikiSite,
+    inOutage: ['logged out', 'logout undone'],
     isSeamless: true,
   },
-  Rack: {
-    blocks: ['rack'],
-    file: 'recipe.ru',
-    command: (port) => ['rackup', '--host', '127.0.0.1', '--port', `${port}`, join(programs, 'config.ru')],
-  },
+  Rack: { blocks: ['rack-options', 'rack'], file: 'recipe.ru', command: rackup('config.ru'), hasCounter: true },
+  Rails: rails('rails'),
+  'Rails on its cache store': { ...rails('rails-cache'), inOutage: ['logged out', 'change lost', 'logout undone'] },
   'Express on node-redis 6': express(11, 'redis6'),
   'Express on node-redis 5': express(9, 'redis5'),
-  'Express on node-redis 4': { ...express(7, 'redis4'), route: 'haproxy' },
-  'Express on connect-redis 10': { ...express(10, 'redis6'), route: 'haproxy' },
+  'Express on node-redis 4': { ...express(7, 'redis4'), routes: ['haproxy', 'defaults'] },
+  'Express on connect-redis 10': { ...express(10, 'redis6'), routes: ['haproxy', 'defaults'] },
   'Express on ioredis 6': express(8, 'ioredis6'),
   'Socket.IO': {
     ...express(8, 'ioredis5', 'socket.io'),

@@ -12,6 +12,8 @@ export class Findings {
   readonly failures: string[] = [];
   served = 0;
   logouts = 0;
+  /** Deletions and expiries that the application has reported once. */
+  events = 0;
   slowestMs = 0;
 
   /** Resolves to undefined if the request fails. */

@@ -103,10 +103,10 @@ export const catalog: Readonly<Record<string, SizedProof | ProgramProof>> = {
     load: async () => (await import('./short-lived-clients.ts')).proveShortLivedClients,
   },
   applications: {
-    does: 'Runs the recipes of six languages through HAProxy and Sentinel, under every event. Needs root, and installs its programs. Options: --only, --routes, --events, --store.',
+    does: 'Runs the recipes of six languages through the proxy, HAProxy and Sentinel, under every event. Needs root, and installs its programs. Options: --only, --routes, --events, --store, --size.',
     passesIf:
-      'no user is logged out, no change lost, no logout undone and no lock held twice; a drain fails no request',
-    minutes: 12,
+      'no user is logged out, no change lost, no logout undone and no lock held twice; a drain fails no request, nor does any single failure behind the proxy',
+    minutes: 22,
     program: 'e2e/src/applications/main.ts',
   },
   'library-overload': {

@@ -4,6 +4,7 @@ import sys
 
 import recipe
 from django.conf import settings
+from django.core.cache import cache
 from django.core.management import execute_from_command_line
 from django.http import JsonResponse
 from django.urls import path
@@ -34,9 +35,20 @@ def log_out(request):
     return JsonResponse({})
 
 
+def count(request, name):
+    cache.add(name, 0, timeout=None)
+    return JsonResponse(cache.incr(name), safe=False)
+
+
 def page(request):
     return JsonResponse({"user": request.session.get("user"), "values": [request.session.get("value")]})
 
 
-urlpatterns = [path("login/<user>", log_in), path("keep/<value>", keep), path("logout", log_out), path("", page)]
+urlpatterns = [
+    path("login/<user>", log_in),
+    path("keep/<value>", keep),
+    path("logout", log_out),
+    path("count/<name>", count),
+    path("", page),
+]
 execute_from_command_line([sys.argv[0], "runserver", "--noreload", "127.0.0.1:" + os.environ["PORT"]])

@@ -27,6 +27,11 @@ def log_out():
     return jsonify({})
 
 
+@app.get("/count/<name>")
+def count(name):
+    return jsonify(app.config["SESSION_REDIS"].incr(name))
+
+
 @app.get("/lock")
 def lock():
     shared = Lock(app.config["SESSION_REDIS"], os.environ["PORT"], expire=10)

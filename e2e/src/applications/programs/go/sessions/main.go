@@ -1,4 +1,4 @@
-// SCS on go-redis. The recipe supplies newSessions.
+// SCS on go-redis. The recipe supplies newSessions and client.
 package main
 
 import (
@@ -22,6 +22,14 @@ func main() {
 		if err := sessions.Destroy(r.Context()); err != nil {
 			http.Error(w, err.Error(), http.StatusServiceUnavailable)
 		}
+	})
+	http.HandleFunc("/count/{name}", func(w http.ResponseWriter, r *http.Request) {
+		value, err := client.Incr(r.Context(), r.PathValue("name")).Result()
+		if err != nil {
+			http.Error(w, err.Error(), http.StatusServiceUnavailable)
+			return
+		}
+		json.NewEncoder(w).Encode(value)
 	})
 	http.HandleFunc("/", func(w http.ResponseWriter, r *http.Request) {
 		user, value := sessions.Get(r.Context(), "user"), sessions.Get(r.Context(), "value")

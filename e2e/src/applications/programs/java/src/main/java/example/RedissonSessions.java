@@ -56,6 +56,9 @@ public class RedissonSessions {
       }
       case "keep" -> session.set(session.get().replaceAll("\\[.*]", "[\"" + path[2] + "\"]"), LIFETIME);
       case "logout" -> session.delete();
+      case "count" -> {
+        return Long.toString(redisson.getAtomicLong(path[2]).incrementAndGet());
+      }
       case "lock" -> {
         var lock = redisson.getLock("redisson:lock:" + System.getenv("PORT"));
         lock.lock();

@@ -8,6 +8,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import org.springframework.boot.SpringApplication;
 import org.springframework.boot.autoconfigure.SpringBootApplication;
 import org.springframework.context.event.EventListener;
+import org.springframework.data.redis.core.StringRedisTemplate;
 import org.springframework.session.FindByIndexNameSessionRepository;
 import org.springframework.session.SessionRepository;
 import org.springframework.session.events.SessionDestroyedEvent;
@@ -24,10 +25,12 @@ public class SpringSessions {
   record Page(Object user, List<Object> values) {}
 
   private final SessionRepository<?> repository;
+  private final StringRedisTemplate redis;
   private final List<String> events = new CopyOnWriteArrayList<>();
 
-  SpringSessions(SessionRepository<?> repository) {
+  SpringSessions(SessionRepository<?> repository, StringRedisTemplate redis) {
     this.repository = repository;
+    this.redis = redis;
   }
 
   public static void main(String[] args) {
@@ -48,6 +51,11 @@ public class SpringSessions {
   @GetMapping("/logout")
   void logOut(HttpSession session) {
     session.invalidate();
+  }
+
+  @GetMapping("/count/{name}")
+  Long count(@PathVariable String name) {
+    return redis.opsForValue().increment(name);
   }
 
   /** The indexed repository must also find the session by its user. */

@@ -1,0 +1,35 @@
+/** Which findings fail a cell of the matrix. */
+import { type EventName, outages } from './events.ts';
+import { type Route, routes } from './recipes.ts';
+import type { Stack } from './stacks.ts';
+
+interface Subject {
+  readonly stack: Stack;
+  readonly route: Route;
+}
+
+export interface Fault {
+  readonly step: string;
+  readonly fault: string;
+}
+
+/** A library that gives up on a connection may send its command again, and misses events until it has reconnected. */
+const inAnyOutage = ['increment doubled', 'event missed'];
+
+/** Through the proxy, only an outage may fail a request. Through the other routes, an unplanned fault may too. */
+export function mayFailRequests({ stack, route }: Subject, event: EventName): boolean {
+  if (outages.includes(event)) return true;
+  if (routes[route].front === 'proxy' || (stack.isSeamless && route !== 'defaults')) return false;
+  return !['calm', 'drain', 'clocks'].includes(event);
+}
+
+/** Whether the fault is the library's limitation, which the same library must then show on Valkey. */
+export function isLimitation({ stack: { limitation }, route }: Subject, { step, fault }: Fault): boolean {
+  return limitation?.route === route && limitation.fault === fault && [step, 'calm'].includes(limitation.event);
+}
+
+/** Whether the manual says that the fault occurs. */
+export function isDocumented({ stack, route }: Subject, { step, fault }: Fault): boolean {
+  if (route === 'defaults') return true;
+  return route === 'proxy' && outages.includes(step) && [...inAnyOutage, ...(stack.inOutage ?? [])].includes(fault);
+}
