@@ -60,6 +60,14 @@ export class ProxyProcess implements AsyncDisposable {
     return Number(new RegExp(`^${name} (\\S+)$`, 'm').exec(text)?.[1]);
   }
 
+  freeze(): void {
+    this.#program?.child.kill('SIGSTOP');
+  }
+
+  thaw(): void {
+    this.#program?.child.kill('SIGCONT');
+  }
+
   async kill(): Promise<void> {
     await this.#program?.stop('SIGKILL');
   }

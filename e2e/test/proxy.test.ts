@@ -1,8 +1,11 @@
 import assert from 'node:assert/strict';
+import { once } from 'node:events';
+import { connect as connectTcp } from 'node:net';
 import { Redis } from 'ioredis';
 import { SecuredCluster } from '../src/access/secured-cluster.ts';
-import type { NodeProcess } from '../src/cluster-process.ts';
+import { ClusterProcess, type NodeProcess } from '../src/cluster-process.ts';
 import { ProxyProcess } from '../src/proxy-process.ts';
+import { addNode, redisOf } from '../src/redis-node.ts';
 import { sleep, until } from '../src/waiting.ts';
 
 describe('holdfast proxy', function () {
@@ -82,5 +85,24 @@ describe('holdfast proxy', function () {
     assert.deepEqual(deleted, [...Array.from({ length: sessions }, (_, at) => `session:${at + 1}`), 'jobs']);
     assert.equal(await proxy.metric('holdfast_proxy_unknown_outcomes_total'), 0);
     assert.ok(!proxy.stderr.includes(password.slice(-64)));
+  });
+
+  it('does not undo a logout with a write whose client gave up while the proxy was frozen', async () => {
+    await using cluster = await ClusterProcess.start(0);
+    using direct = redisOf(await addNode(cluster));
+    await using proxy = await ProxyProcess.start(cluster.addresses);
+    const socket = connectTcp(proxy.port, '127.0.0.1');
+    socket.write('set session old\r\n');
+    assert.equal(String(await once(socket, 'data')), '+OK\r\n');
+    proxy.freeze();
+    socket.write('set session stale\r\n');
+    await sleep(2_500);
+    socket.destroy();
+    assert.equal(await direct.del('session'), 1);
+    proxy.thaw();
+    const later = connectTcp(proxy.port, '127.0.0.1').end('incr later\r\n');
+    await once(later.resume(), 'close');
+    await sleep(1_000);
+    assert.equal(await direct.get('session'), null);
   });
 });

@@ -4,7 +4,6 @@ import {
   type Failure,
   failureOf,
   isWrite,
-  type ReplyTarget,
   type Request,
   RequestError,
   transferMs,
@@ -20,6 +19,7 @@ const deferred: Failure = { code: 'OVERLOADED', problem: 'the write was deferred
 const stuck: Failure = { code: 'NO_QUORUM', problem: 'the cluster has not completed an earlier write' };
 /** With less time than this left, a write would only end with an unknown outcome. */
 const ATTEMPT_MS_MIN = 500;
+const CATCH_UP_POLL_MS = 50;
 
 /** Sends the requests of the Redis front end to the cluster, each with the credential of its caller. */
 export class Relay implements RequestRelay {
@@ -41,10 +41,18 @@ export class Relay implements RequestRelay {
     }
     const request = publicFormOf(given);
     const waitMs = Math.max(timeoutMs, requestTimeoutMs + ('units' in request ? transferMs(request.units.length) : 0));
-    const answer = isWrite(request)
-      ? this.#write(upstream, request, waitMs, [origin, ...others])
+    const origins = [origin, ...others];
+    const answer: Promise<object | undefined> = isWrite(request)
+      ? this.#write(upstream, request, waitMs, origins)
       : upstream.request(request, { timeoutMs: waitMs });
-    pass(answer, request, target);
+    answer.then(
+      (value) => {
+        for (const { sender } of origins) sender?.beginWait(this.#context.clock.monotonicMs());
+        if (value === undefined) target.fail(0, notFound);
+        else target.reply(0, request.type, value);
+      },
+      (error) => target.fail(0, failureOf(error)),
+    );
   };
 
   async #write(upstream: Upstream, request: Request, timeoutMs: number, origins: RequestOrigin[]): Promise<object> {
@@ -55,6 +63,9 @@ export class Relay implements RequestRelay {
     let failure: Failure | undefined;
     try {
       if (earlier !== undefined) await earlier;
+      // After a pause of the proxy, the close of a client that has given up may wait behind its write.
+      while (origins.some(({ sender }) => sender?.awaitsCatchUp(clock.monotonicMs())))
+        await new Promise<void>((resolve) => clock.after(CATCH_UP_POLL_MS, resolve));
       if (deadlineMs - clock.monotonicMs() < ATTEMPT_MS_MIN) throw new RequestError(stuck);
       return await this.#apply(write, request, deadlineMs);
     } catch (error) {
@@ -71,9 +82,7 @@ export class Relay implements RequestRelay {
       if (origins.some((origin) => origin.isLate(nowMs))) throw new RequestError(lateWrite);
       const answer = await upstream.request(request, { timeoutMs: deadlineMs - nowMs, signal });
       // A deferral is the recorded result of that request ID and has written nothing, so the write needs a new ID.
-      if ((answer as Partial<EffectsAnswer>).outcome === 'retry') continue;
-      for (const { sender } of origins) sender?.beginWait(clock.monotonicMs());
-      return answer;
+      if ((answer as Partial<EffectsAnswer>).outcome !== 'retry') return answer;
     }
     throw new RequestError(deferred);
   }
@@ -91,11 +100,4 @@ function publicFormOf(request: Request | RedisCommand): Request {
     return { id: operation.id, data: operation.data, ttlMs: operation.ttlMs };
   });
   return { type: 'redis-set', items };
-}
-
-function pass(answer: Promise<object | undefined>, { type }: Request, target: ReplyTarget): void {
-  answer.then(
-    (value) => (value === undefined ? target.fail(0, notFound) : target.reply(0, type, value)),
-    (error) => target.fail(0, failureOf(error)),
-  );
 }

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { readFile, stat, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { Redis, type RedisOptions } from 'ioredis';
 import { freePort } from '../../../e2e/src/free-port.ts';
 import { useTemporaryDirectory } from '../../base/test/temporary-directory.ts';
@@ -34,6 +35,16 @@ describe('a proxy in this process', () => {
     await until('it serves', async () => /^holdfast_proxy_serving 1$/m.test(await get('/metrics')));
     assert.equal(await get('/readyz'), '200 ok\n');
     using redis = connect({ port: Number(proxy.redis.split(':')[1]), host: '127.0.0.1' });
+    assert.equal(await redis.incr('key'), 1);
+  });
+
+  it('keeps an idle local connection that was opened before the cluster started', async () => {
+    const listen = `127.0.0.1:${await freePort()}`;
+    await using cluster = new TestCluster();
+    await using proxy = await start({ nodes: [listen] });
+    using redis = connect({ port: Number(proxy.redis.split(':')[1]), host: '127.0.0.1' });
+    // Longer than a client may take to authenticate.
+    await Promise.all([sleep(10_500), cluster.addNode({ listen })]);
     assert.equal(await redis.incr('key'), 1);
   });
 

@@ -110,8 +110,13 @@ export class Connection implements ClientSession, BufferHolder {
     this.login = new Login(this.port.backend.authenticator, caller, () => this.destroy(), failIfCutOff);
     ports.requests.resources.memory.addClient(this);
     if (this.principal !== undefined) return;
-    const timer = ports.requests.clock.after(strangerMs, () => {
+    const closeIfStranger = (): void => {
       if (this.principal === undefined) this.close();
+    };
+    const timer = ports.requests.clock.after(strangerMs, () => {
+      // A local client of a proxy may need no password. It stays while the cluster cannot say.
+      if (this.login.isUndecided) this.login.decide().then(closeIfStranger, () => {});
+      else closeIfStranger();
     });
     socket.once('close', () => timer.cancel());
   }
