@@ -14,7 +14,7 @@ const options = integerOptions({ partitions: 100 }, ['clone']);
 
 await isolated(options.clone, async (place) => {
   const core = /Cpus_allowed_list:\s*(\d+)/.exec(readFileSync('/proc/self/status', 'utf8'))?.[1] ?? '0';
-  await using site = await Site.create(place, { size: 5, through: ['taskset', '-c', core, 'nice', '-n', '5'] });
+  await using site = await Site.create(place, { size: 5, through: ['taskset', '-c', core] });
   await site.start();
   const { hosts } = site;
   const peers = `${from(hosts)} iifname eth0`;
@@ -44,6 +44,7 @@ await isolated(options.clone, async (place) => {
   };
 
   await untilServing();
+  print(`five nodes serve on core ${core}`);
   const startedAtMs = performance.now();
   for (let round = 1; round <= options.partitions; round++) {
     await site.filter(hosts, `${peers} drop`);
@@ -57,7 +58,7 @@ await isolated(options.clone, async (place) => {
     await site.filter(hosts);
     await sleep(500);
     assertRunning();
-    if (round % 10 === 0) print(`${round} partitions in ${seconds(performance.now() - startedAtMs)}`);
+    if (round % 5 === 0) print(`${round} partitions in ${seconds(performance.now() - startedAtMs)}`);
   }
   await untilServing();
   isLoading = false;
