@@ -129,7 +129,8 @@ export class Admission {
   /** @param outage the error of a write that found no quorum. The queued writes share it, or each would time out in turn. */
   leave({ sizeBytes }: SizedWrite, outage?: unknown): void {
     this.#countSized(sizeBytes, -1);
-    if (outage !== undefined && !isSmall(sizeBytes)) for (const { write } of this.#queue.splice(0)) write.refuse(outage);
+    if (outage !== undefined && !isSmall(sizeBytes))
+      for (const { write } of this.#queue.splice(0)) write.refuse(outage);
     this.#startQueued();
   }
 

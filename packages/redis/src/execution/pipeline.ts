@@ -7,7 +7,9 @@ import type { RunHistory } from './slow-runs.ts';
 import type { Outcome, Unit } from './unit.ts';
 
 const discarded: Outcome = {
-  reply: new ReplyError('ERR not executed: the outcome of an earlier command is unknown, and nothing was written'),
+  reply: new ReplyError(
+    'ERR not executed: an earlier command was late or has an unknown outcome, and nothing was written',
+  ),
 };
 
 const retryAfterMs = 50;
