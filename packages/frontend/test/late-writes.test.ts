@@ -84,6 +84,17 @@ describe('a write with a sender', () => {
     assert.equal(attempts.length, 1);
   });
 
+  it('of a bulk load is served by a starved node, whose short pauses add up to seconds', () => {
+    const { sender, close } = write();
+    for (let turn = 0; turn < 4; turn += 1) {
+      blocked.elapsedMs += 700;
+      sender.onProgress(now());
+    }
+    blocked.elapsedMs += 700;
+    close();
+    assert.equal(sender.isLate(now()), false);
+  });
+
   it('is not proposed again by a node that was paused just after it read the write', () => {
     write();
     blocked.elapsedMs = 1_600;
@@ -116,8 +127,9 @@ describe('a write with a sender', () => {
   });
 
   it('is served by a starved node that pauses in every turn', async () => {
-    blocked.elapsedMs = 700;
+    blocked.elapsedMs = 900;
     write();
+    assert.equal(attempts.length, 0);
     await timers.pass(100);
     for (let turn = 0; turn < 5; turn += 1) {
       blocked.elapsedMs += 700;

@@ -7,11 +7,12 @@ import { Threshold } from '@holdfast/base';
 import { type Failure, isRequestError, type WriteSender, type WriteValidity } from '@holdfast/protocol';
 import { isNearTimeout, type PauseWatch, shortTimeoutMs } from './pause-watch.ts';
 
-/** A client that closes after a longer wait has given up. The rest of a short timeout allows for an undetected pause. */
-const gaveUpMs = new Threshold('frontend.gaveUpMs', 600, [100, 500]);
+/** A client that closes its connection after a longer wait has given up. */
+const gaveUpMs = new Threshold('frontend.gaveUpMs', 850, [300, 800]);
 /** A client that closed sooner is served until it has waited this long. */
 const lateMs = new Threshold('frontend.lateWriteMs', 3_000, [100, 1_000]);
-const PAUSE_ALLOWANCE_MS = 300;
+/** A request may have waited this long in its socket, during a pause that was too short to be detected. */
+const UNDETECTED_MS = 250;
 /** A proposal expires this long before a short timeout, because the client's timer started before the node read the write. */
 const EXPIRY_MARGIN_MS = 50;
 
@@ -31,7 +32,7 @@ export class Sender implements WriteSender {
   readonly #pauses: PauseWatch;
   /** When the node saw the wait begin. */
   #seenAtMs = 0;
-  /** When the wait may have begun. This is earlier than `#seenAtMs` after a pause. */
+  /** When the wait may have begun. A pause makes this earlier than `#seenAtMs`. */
   #sinceMs = Number.NEGATIVE_INFINITY;
   /** The value of `PauseWatch.computedMs` at `#seenAtMs`. */
   #computedMs = 0;
@@ -39,14 +40,27 @@ export class Sender implements WriteSender {
 
   constructor(pauses: PauseWatch, nowMs: number) {
     this.#pauses = pauses;
-    this.beginWait(nowMs);
+    this.onRequest(nowMs);
   }
 
-  /** A request has arrived with none pending before it, or the node has completed a step for this client. */
-  beginWait(nowMs: number): void {
+  /** A request has arrived with none pending before it. */
+  onRequest(nowMs: number): void {
+    this.#beginWait(nowMs, Math.max(this.#pauses.delayMs(nowMs), UNDETECTED_MS));
+  }
+
+  /**
+   * The node has completed a step for this client, or has exchanged more of a bulk load with it. The short pauses of a starved
+   * node do not add up while it makes such progress.
+   */
+  onProgress(nowMs: number): void {
+    const delayMs = this.#pauses.delayMs(nowMs);
+    this.#beginWait(nowMs, this.#pauses.wasLong ? delayMs : 0);
+  }
+
+  #beginWait(nowMs: number, delayMs: number): void {
     if (this.#state === 'reset') return;
     this.#seenAtMs = nowMs;
-    this.#sinceMs = Math.max(this.#sinceMs, nowMs - this.#pauses.delayMs(nowMs));
+    this.#sinceMs = Math.max(this.#sinceMs, nowMs - delayMs);
     this.#computedMs = this.#pauses.computedMs;
   }
 
@@ -55,15 +69,13 @@ export class Sender implements WriteSender {
     if (this.#state === 'gave up') return;
     this.#pauses.delayMs(nowMs);
     // A node that computes notices a close later than it arrived.
-    const computedMs = this.#pauses.computedMs - this.#computedMs;
-    // A wait that is counted from the start of a detected pause needs no allowance for an undetected one.
-    const waitedMs = nowMs - Math.min(this.#seenAtMs, this.#sinceMs + PAUSE_ALLOWANCE_MS) - computedMs;
+    const waitedMs = nowMs - this.#sinceMs - (this.#pauses.computedMs - this.#computedMs);
     if (this.#state === 'open' && gaveUpMs.isExceededBy(waitedMs)) this.#state = 'gave up';
     else if (this.#state === 'open' || isReset) this.#state = isReset ? 'reset' : 'closed';
   }
 
   isLate(nowMs: number): boolean {
-    return this.#state === 'gave up' || (this.#state !== 'open' && lateMs.isExceededBy(nowMs - this.#sinceMs));
+    return this.#state === 'gave up' || (this.#state !== 'open' && lateMs.isExceededBy(nowMs - this.#seenAtMs));
   }
 
   /** The client may have given up during a pause, and the node may not have read the close yet. */

@@ -32,6 +32,7 @@ interface CatchUp {
   readonly sinceMs: number;
   readonly untilMs: number;
   readonly tickMs: number;
+  readonly isLong: boolean;
   quietTicks: number;
 }
 
@@ -62,6 +63,11 @@ export class PauseWatch {
 
   get isCatchingUp(): boolean {
     return this.#catchUp !== undefined;
+  }
+
+  /** The node is catching up after a pause that was, by itself, long enough for clients to time out. */
+  get wasLong(): boolean {
+    return this.#catchUp?.isLong === true;
   }
 
   /** The writes that arrive now will be refused once the node has caught up. */
@@ -108,15 +114,14 @@ export class PauseWatch {
     const computedMs = Math.min(gapMs, (this.#clock.cpuMs?.() ?? 0) - this.#tickCpuMs);
     const pausedMs = gapMs - computedMs;
     this.computedMs += computedMs;
+    const isLong = pausedMs >= shortTimeoutMs - NEAR_TIMEOUT_MS;
     // A starved node pauses briefly in every turn. If each of those pauses began a new catch-up, none would end.
-    if (
-      pauseMs.isReachedBy(pausedMs) &&
-      (this.#catchUp === undefined || pausedMs >= shortTimeoutMs - NEAR_TIMEOUT_MS)
-    ) {
+    if (pauseMs.isReachedBy(pausedMs) && (this.#catchUp === undefined || isLong)) {
       this.#catchUp = {
         sinceMs: this.#catchUp?.sinceMs ?? this.#tickAtMs,
         untilMs: this.#catchUp?.untilMs ?? nowMs + CATCH_UP_MS_MAX,
         tickMs: Math.min(TICK_MS, pausedMs * CATCH_UP_TICK_SHARE),
+        isLong,
         quietTicks: 0,
       };
     }

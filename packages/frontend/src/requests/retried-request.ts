@@ -130,8 +130,8 @@ export class RetriedRequest implements ReplyTarget, WriteSender {
       return;
     }
     const nowMs = this.#service.clock.monotonicMs();
-    this.#origin.sender?.beginWait(nowMs);
-    for (const { sender } of this.#others) sender?.beginWait(nowMs);
+    this.#origin.sender?.onProgress(nowMs);
+    for (const { sender } of this.#others) sender?.onProgress(nowMs);
     this.#target.reply(number, operation, answer);
   }
 

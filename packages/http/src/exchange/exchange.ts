@@ -94,7 +94,7 @@ async function answerOf(
       async body(sizeBytesMax) {
         const wasComplete = request.complete;
         const body = await bodies.read(request, sizeBytesMax);
-        if (!wasComplete) sender.beginWait(requests.clock.monotonicMs());
+        if (!wasComplete) sender.onRequest(requests.clock.monotonicMs());
         receivedBytes = body.length;
         return body;
       },

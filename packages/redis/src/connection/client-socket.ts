@@ -37,12 +37,12 @@ export class ClientSocket {
     });
     socket.on('drain', () => {
       // The time that a client takes to read its replies is no wait for the node.
-      sender.beginWait(clock.monotonicMs());
+      sender.onProgress(clock.monotonicMs());
       onChange();
     });
     socket.on('end', () => {
       this.hasEnded = true;
-      if (this.isCongested) sender.beginWait(clock.monotonicMs());
+      if (this.isCongested) sender.onProgress(clock.monotonicMs());
       sender.onClose(clock.monotonicMs(), false);
       onChange();
     });

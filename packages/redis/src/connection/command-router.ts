@@ -348,7 +348,7 @@ export class CommandRouter {
       this.#repeats.settled(writes, reply);
       // A command that runs alone may take long without completing a request, as a search of all keys does.
       if (isAlone && !(reply instanceof ReplyError))
-        this.#session.sender.beginWait(this.#ports.requests.clock.monotonicMs());
+        this.#session.sender.onProgress(this.#ports.requests.clock.monotonicMs());
       // HELLO replies in the version that it selects.
       if (isAlone) slot.version = this.#session.version;
       this.#replies.settle(slot, reply, this.#meter.replied(reply, command));

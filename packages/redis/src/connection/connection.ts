@@ -240,7 +240,8 @@ export class Connection implements ClientSession, BufferHolder {
   #received(sizeBytes: number): void {
     const { resources, clock } = this.#ports.requests;
     this.lastReadAtMs = clock.monotonicMs();
-    if (this.#router.isIdle || sizeBytes >= bulkReadBytes) this.sender.beginWait(this.lastReadAtMs);
+    if (this.#router.isIdle) this.sender.onRequest(this.lastReadAtMs);
+    else if (sizeBytes >= bulkReadBytes) this.sender.onProgress(this.lastReadAtMs);
     const overheadBefore = this.#commandOverheadBytes;
     this.#router.onRead();
     this.#readOn();
