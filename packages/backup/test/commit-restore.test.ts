@@ -33,6 +33,13 @@ describe('committing a restore', () => {
     assert.equal((await commit(lost, 'staging', 'ok', 'done')).commits, 2);
   });
 
+  it('repeats a commit that must wait for a scan, and reports the refusal of one that is put off', async () => {
+    assert.equal((await commit(busy, 'staging', 'ok', 'done')).commits, 2);
+    const refused: Failure = { code: 'VALIDATION', problem: 'refused', hint: '' };
+    await assert.rejects(commit('ok', 'staging', refused, 'staging'), { code: 'VALIDATION' });
+    assert.equal((await commit(lost, 'staging', refused, 'done')).state, 'done');
+  });
+
   it('reports an unknown outcome, never a failure, once the commit may have been applied', async () => {
     await assert.rejects(commit('ok', down), { code: 'OUTCOME_UNKNOWN' });
     await assert.rejects(commit('ok', 'unknown'), { code: 'OUTCOME_UNKNOWN' });

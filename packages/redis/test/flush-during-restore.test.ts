@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { withThresholds } from '@holdfast/base';
 import type { Redis } from 'ioredis';
 import { openAtVersion, store } from '../../sessions/test/harness.ts';
 import { backUp } from '../../sessions/test/restore-harness.ts';
@@ -34,4 +35,20 @@ describe('a flush of database 1 during a restore', () => {
       );
     });
   }
+
+  it('is applied to many uploaded keys by the node that receives the commit', async () => {
+    const source = await openAtVersion(6);
+    source.applyAll(1, [store('kept'), ...Array.from({ length: 200 }, (_, i) => store(`\u00101:${i}`))]);
+    const [chunk = assert.fail()] = await backUp(source, 100_000);
+    const client = server.node.client();
+    const restoreId = 'many';
+    await client.execute({ type: 'restore-begin', restoreId, mode: 'replace', deletedAfter: null });
+    await client.execute({ type: 'restore-chunk', restoreId, number: 0, chunk });
+    await redis.flushdb();
+    // Retries alone, each of which takes one step, would not finish within the timeout.
+    await withThresholds({ 'sessions.restoreCopyBytes': 1 }, () =>
+      client.execute({ type: 'restore-commit', restoreId, chunks: 1 }, { timeoutMs: 20_000 }),
+    );
+    assert.equal(await client.count(), 1);
+  });
 });

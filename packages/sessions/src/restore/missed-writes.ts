@@ -27,9 +27,9 @@ function record(context: Context, command: Command, scope: Scope | null, reply: 
   if (reply.ok && 'outcome' in reply.answer && reply.answer.outcome === 'retry') return;
   const staged = StagedGeneration.of(context);
   for (const id of namedIds(command)) {
-    const hasLeftTombstone =
-      tombstones.get({ id, idHash: hashId(id) }, state.logTimeMs)?.revision === state.revision + 1;
-    if (hasLeftTombstone || peekLive(context, id) !== undefined) continue;
+    if (peekLive(context, id) !== undefined) continue;
+    // The command has found this session, and has left a tombstone.
+    if (tombstones.get({ id, idHash: hashId(id) }, state.logTimeMs)?.revision === state.revision + 1) continue;
     misses.addId(id);
     staged?.recheck(id);
   }
