@@ -17,7 +17,9 @@ function callFailingAfter(steps: number): Call {
   const items = keys.map((id) => ({ id, metadata: { sizeBytes: 1 } }));
   const list = async () => ({ items, cursor: null });
   const service = { audit: { action() {} } };
-  const requester = { delete: write, request: write, list, service, principal: rootPrincipal('test') };
+  // The announcement of a flush deletes nothing.
+  const request = async ({ type }: { readonly type: string }) => (type === 'flush' ? {} : write());
+  const requester = { delete: write, request, list, service, principal: rootPrincipal('test') };
   return { keys, args: { length: 1 + 2 * keys.length }, bytes: () => Buffer.from('v'), requester } as unknown as Call;
 }
 
