@@ -7,6 +7,7 @@ import {
   isLinearizable,
   type LocalState,
   type Operation,
+  operationCodes,
   type ReplyTarget,
   type RequestIdentity,
   type RequestSink,
@@ -57,15 +58,17 @@ export class Requests implements RequestSink<StateQuery>, LocalState {
   ): void {
     const { proposals, machine, notReady, refusalOf } = this.#ports;
     const failure = notReady() ?? refusalOf(operationCode);
-    if (failure === undefined) {
+    // A client gives up on an attempt after two seconds. If every attempt took longer, it would never get its reply, so
+    // a retry of an applied write does not go through the log. Refusing one for lack of space would be untrue.
+    const mayRepeat = failure === undefined ? operationCode !== operationCodes.execute : failure.code === 'NO_SPACE';
+    const applied = mayRepeat ? machine().replyTo(identity) : undefined;
+    if (applied?.ok === true) reply.reply(replyNumber, applied.operation as Operation, applied.answer);
+    else if (applied !== undefined) reply.fail(replyNumber, applied.failure);
+    else if (failure !== undefined) reply.fail(replyNumber, failure);
+    else {
       const proposer = this.#restores.handles(operationCode) ? this.#restores : proposals;
       proposer.submit(identity, operationCode, body, timeoutMs, reply, replyNumber);
-      return;
     }
-    // A refusal says that nothing was written: that would not be true of a write that was applied before.
-    const applied = failure.code === 'NO_SPACE' ? machine().replyTo(identity) : undefined;
-    if (applied?.ok === true) reply.reply(replyNumber, applied.operation as Operation, applied.answer);
-    else reply.fail(replyNumber, applied?.failure ?? failure);
   }
 
   submitQuery(query: StateQuery, timeoutMs: number, reply: ReplyTarget, replyNumber: number): void {
