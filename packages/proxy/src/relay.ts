@@ -47,7 +47,7 @@ export class Relay implements RequestRelay {
       : upstream.request(request, { timeoutMs: waitMs });
     answer.then(
       (value) => {
-        for (const { sender } of origins) sender?.beginWait(this.#context.clock.monotonicMs());
+        for (const { sender } of origins) sender?.onProgress(this.#context.clock.monotonicMs());
         if (value === undefined) target.fail(0, notFound);
         else target.reply(0, request.type, value);
       },
