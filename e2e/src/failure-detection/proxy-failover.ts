@@ -98,10 +98,10 @@ async function injectFaults(
       await sleep(DOWN_MS * (1 + Math.random()));
       if (fault === 'killed') await node.start();
       else node.thaw();
+      print(`${round + 1}: ${node.name}, ${node === leader ? 'the leader' : 'a follower'}, was ${fault}`);
     }
   }
   await settled(cluster, secret);
-  if (!signal.aborted) print(`${rounds} kills and ${rounds} freezes`);
 }
 
 async function survive(connect: Connect, faults: (signal: AbortSignal) => Promise<void>): Promise<void> {
