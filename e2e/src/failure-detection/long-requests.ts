@@ -77,7 +77,8 @@ export async function runLongRequests(
     const { page } = await admin.execute({ type: 'slowlog', limit: 100, token: null, reset: false });
     const runs = page.entries.filter((entry) => entry.reason === 'execution' && entry.operation === operation).length;
     print(`${name} through a ${role}: ${seconds(tookMs)}, executions: ${runs}, elections: ${elections}`);
-    assertSpeed(isExpected(reply), `the ${name} got ${String(reply).slice(0, 300)}`);
+    if (!isExpected(reply)) print(`  unexpected reply: ${String(reply).slice(0, 300)}`);
+    assertSpeed(isExpected(reply), `the ${name} has failed`);
     assertSpeed(runs === 1 && elections === 0, `the ${name} did not run exactly once, or caused an election`);
   }
 }

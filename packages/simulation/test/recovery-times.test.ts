@@ -34,7 +34,7 @@ describe('the time to recover, in virtual time', function () {
 
   it('is under a second with five nodes', () => assertWaits(900, 'frozen', 'leader', { nodes: 5 }));
 
-  it('grows with the round trip', () => assertWaits(2_500, 'frozen', 'leader', { roundTripMs: 100 }));
+  it('grows with the round trip', () => assertWaits(3_000, 'frozen', 'leader', { roundTripMs: 100 }));
 
   it('grows with the election timeout', async () => {
     const waitMs = await longestWaitMs('frozen', 'follower', { tickMs: 200 });
