@@ -12,11 +12,10 @@ const PACED_READS: ProfileOptions = {
   seconds: 1,
   thresholds: ['replica.readSliceBytes', 'replica.loadSliceMs', 'replica.slowReadTurnMs', 'replica.listPagesMax'],
 };
+const RESTORES: ProfileOptions = { workload: 'restores', nodes: 1, seconds: 10 };
 /** Backups and restores that their clients abandon. */
 const ABANDONED: ProfileOptions = {
-  workload: 'restores',
-  nodes: 1,
-  seconds: 10,
+  ...RESTORES,
   thresholds: ['replica.backupIdleMs', 'replica.openBackupsMax', 'sessions.backupHoldMs', 'sessions.restoreIdleMs'],
 };
 const STEPPED_BACK: ProfileOptions = {
@@ -43,9 +42,14 @@ const RARE: Readonly<Record<string, ProfileOptions>> = {
   'replica.slowReadTurnMs': PACED_READS,
   'replica.listPagesMax': PACED_READS,
   'sessions.keptTouches': { workload: 'sessions', nodes: 1 },
-  'sessions.missedDeletionBytes': { workload: 'restores', nodes: 1, seconds: 10 },
-  'sessions.restoreFlushBytes': { workload: 'restores', nodes: 1, seconds: 10 },
-  'sessions.restoreCopyBytes': { workload: 'restores', nodes: 1, seconds: 10 },
+  'sessions.missedDeletionBytes': RESTORES,
+  'sessions.restoreFlushBytes': RESTORES,
+  'sessions.restoreCopyBytes': RESTORES,
+  'sessions.restoreAbandonedMs': RESTORES,
+  'sessions.checkedPagesPerPass': RESTORES,
+  'sessions.backupHoldsMax': RESTORES,
+  'replica.backupSliceEntries': RESTORES,
+  'backup.blockingMergeMs': RESTORES,
   'replica.backupIdleMs': ABANDONED,
   'replica.openBackupsMax': ABANDONED,
   'sessions.backupHoldMs': ABANDONED,
