@@ -110,8 +110,13 @@ export class Connection implements ClientSession, BufferHolder {
     this.login = new Login(this.port.backend.authenticator, caller, () => this.destroy(), failIfCutOff);
     ports.requests.resources.memory.addClient(this);
     if (this.principal !== undefined) return;
-    const timer = ports.requests.clock.after(strangerMs, () => {
+    const closeIfStranger = (): void => {
       if (this.principal === undefined) this.close();
+    };
+    const timer = ports.requests.clock.after(strangerMs, () => {
+      // A local client of a proxy may need no password. It stays while the cluster cannot say.
+      if (this.login.isUndecided) this.login.decide().then(closeIfStranger, () => {});
+      else closeIfStranger();
     });
     socket.once('close', () => timer.cancel());
   }
@@ -240,7 +245,8 @@ export class Connection implements ClientSession, BufferHolder {
   #received(sizeBytes: number): void {
     const { resources, clock } = this.#ports.requests;
     this.lastReadAtMs = clock.monotonicMs();
-    if (this.#router.isIdle || sizeBytes >= bulkReadBytes) this.sender.beginWait(this.lastReadAtMs);
+    if (this.#router.isIdle) this.sender.onRequest(this.lastReadAtMs);
+    else if (sizeBytes >= bulkReadBytes) this.sender.onProgress(this.lastReadAtMs);
     const overheadBefore = this.#commandOverheadBytes;
     this.#router.onRead();
     this.#readOn();
