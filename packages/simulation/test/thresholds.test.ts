@@ -29,6 +29,7 @@ const STEPPED_BACK: ProfileOptions = {
 const RARE: Readonly<Record<string, ProfileOptions>> = {
   'replica.clockIdleMs': STEPPED_BACK,
   'sessions.recentStepMs': STEPPED_BACK,
+  'replica.clockStepPolls': STEPPED_BACK,
   'replica.readRetryMs': { workload: 'reads', faults: ['delay'] },
   'redis.scriptMs': { workload: 'strings', nodes: 1 },
   'redis.slowRunMs': { workload: 'strings' },
