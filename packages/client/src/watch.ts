@@ -19,7 +19,7 @@ import { checkSignal, type RequestOptions } from './options.ts';
 import { pause } from './waits.ts';
 
 /** How long a node waits for the next event before it answers that there was none. */
-export const watchWaitMs = 2_000;
+const watchWaitMs = 2_000;
 /** For an answer, beyond the wait. */
 const answerMs = 3_000;
 const retryMsMin = 50;
