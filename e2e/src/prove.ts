@@ -1,7 +1,8 @@
 // npm run prove -- NAME [ARGUMENTS | --smoke] | --list | --all
 import { spawnSync } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
-import { catalog, type SizedProof } from './proofs/catalog.ts';
+import { catalog } from './proofs/catalog.ts';
+import type { SizedProof } from './proofs/proof.ts';
 
 function usage(): number {
   console.error(`usage: npm run prove -- NAME [SIZE | --smoke] | --list | --all

@@ -21,7 +21,7 @@ export type EventName =
 /** The events that no route can hide from an application. */
 export const outages: readonly string[] = ['quorum', 'proxy-restart'] satisfies EventName[];
 
-export interface Size {
+interface Size {
   /** How many of the four victims are hit. */
   readonly rounds: number;
   /** How long a freeze, a partition or a lost quorum lasts. */

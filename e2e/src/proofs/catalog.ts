@@ -1,28 +1,6 @@
 /** The stress tests that `npm run prove` runs: scenarios too long for `npm test`. */
-
-interface Description {
-  readonly does: string;
-  readonly passesIf: string;
-  /** A rough estimate for two cores. */
-  readonly minutes: number;
-  /** The arguments of a short run, which the long tier makes with `--smoke`. Each that needs only Node.js has one. */
-  readonly smoke?: string;
-}
-
-/** Takes one number: kills, rounds, sessions, seconds or requests. */
-export interface SizedProof extends Description {
-  readonly size: number;
-  /** The function throws if the test fails. */
-  readonly load: () => Promise<(size: number) => Promise<void>>;
-}
-
-/** Parses its own arguments, and exits with 0 if it passes. */
-interface ProgramProof extends Description {
-  /** Relative to the repository. */
-  readonly program: string;
-  /** Arguments without a default. `--all` skips such a program. */
-  readonly requires?: string;
-}
+import type { ProgramProof, SizedProof } from './proof.ts';
+import { releaseProofs } from './release-proofs.ts';
 
 export const catalog: Readonly<Record<string, SizedProof | ProgramProof>> = {
   failover: {
@@ -157,42 +135,7 @@ export const catalog: Readonly<Record<string, SizedProof | ProgramProof>> = {
     size: 1,
     load: async () => (await import('./copies.ts')).proveCopies,
   },
-  'old-directories': {
-    does: 'Opens single directories of the release built in DIR on every backend, and restores its backups.',
-    passesIf: 'every session survives, although nodes are killed during a flush and during the conversion',
-    minutes: 2,
-    program: 'e2e/src/upgrade/directories.ts',
-    requires: 'DIR',
-  },
-  'full-stop': {
-    does: 'Upgrades three nodes of the release built in DIR with a full stop, then uses its backups and clients.',
-    passesIf: 'every session survives, the missing member is named, and nodes that cannot run together are refused',
-    minutes: 2,
-    program: 'e2e/src/upgrade/full-stop.ts',
-    requires: 'DIR',
-  },
-  clocks: {
-    does: 'Corrects clocks that were hours or a year off, also under the release in DIR; then fails over, restarts, joins and restores.',
-    passesIf: 'absolute times and earlier TTLs are right to a second, and clients of that release keep working',
-    minutes: 5,
-    program: 'e2e/src/clocks.ts',
-    requires: 'DIR',
-  },
-  'clock-corrections': {
-    does: 'Sets the clocks of one node and of three back by two days, also under release 0.4.0 in DIR, and corrects them in every way.',
-    passesIf:
-      'no session or token is lost, real downtime still ends them, and a restore undoes a start with clocks that were ahead',
-    minutes: 8,
-    program: 'e2e/src/clock-corrections.ts',
-    requires: 'DIR',
-  },
-  upgrade: {
-    does: 'Upgrades from 0.4.0, built in DIR, at versions 5, 4 and 3: holds, catches up, rolls back and switches, under load.',
-    passesIf: 'no acknowledged native or Redis write is lost, and the replicas agree after every restart',
-    minutes: 4,
-    program: 'e2e/src/upgrade/main.ts',
-    requires: 'DIR',
-  },
+  ...releaseProofs,
   snapshot: {
     does: 'Adds a node from a snapshot of SIZE sessions, under load.',
     passesIf: 'all nodes have equal hashes, the leader does not change and no request takes 500 ms',

@@ -1,0 +1,25 @@
+/** How a stress test is described and started. */
+
+interface Description {
+  readonly does: string;
+  readonly passesIf: string;
+  /** A rough estimate for two cores. */
+  readonly minutes: number;
+  /** The arguments of a short run, which the long tier makes with `--smoke`. Each that needs only Node.js has one. */
+  readonly smoke?: string;
+}
+
+/** Takes one number: kills, rounds, sessions, seconds or requests. */
+export interface SizedProof extends Description {
+  readonly size: number;
+  /** The function throws if the test fails. */
+  readonly load: () => Promise<(size: number) => Promise<void>>;
+}
+
+/** Parses its own arguments, and exits with 0 if it passes. */
+export interface ProgramProof extends Description {
+  /** Relative to the repository. */
+  readonly program: string;
+  /** Arguments without a default. `--all` skips such a program. */
+  readonly requires?: string;
+}

@@ -1,0 +1,41 @@
+/** The stress tests that need a built clone of an earlier release. */
+import type { ProgramProof } from './proof.ts';
+
+export const releaseProofs: Readonly<Record<string, ProgramProof>> = {
+  'old-directories': {
+    does: 'Opens single directories of the release built in DIR on every backend, and restores its backups.',
+    passesIf: 'every session survives, although nodes are killed during a flush and during the conversion',
+    minutes: 2,
+    program: 'e2e/src/upgrade/directories.ts',
+    requires: 'DIR',
+  },
+  'full-stop': {
+    does: 'Upgrades three nodes of the release built in DIR with a full stop, then uses its backups and clients.',
+    passesIf: 'every session survives, the missing member is named, and nodes that cannot run together are refused',
+    minutes: 2,
+    program: 'e2e/src/upgrade/full-stop.ts',
+    requires: 'DIR',
+  },
+  clocks: {
+    does: 'Corrects clocks that were hours or a year off, also under the release in DIR; then fails over, restarts, joins and restores.',
+    passesIf: 'absolute times and earlier TTLs are right to a second, and clients of that release keep working',
+    minutes: 5,
+    program: 'e2e/src/clocks.ts',
+    requires: 'DIR',
+  },
+  'clock-corrections': {
+    does: 'Sets the clocks of one node and of three back by two days, also under release 0.4.0 in DIR, and corrects them in every way.',
+    passesIf:
+      'no session or token is lost, real downtime still ends them, and a restore undoes a start with clocks that were ahead',
+    minutes: 8,
+    program: 'e2e/src/clock-corrections.ts',
+    requires: 'DIR',
+  },
+  upgrade: {
+    does: 'Upgrades from 0.4.0, built in DIR, at versions 5, 4 and 3: holds, catches up, rolls back and switches, under load.',
+    passesIf: 'no acknowledged native or Redis write is lost, and the replicas agree after every restart',
+    minutes: 4,
+    program: 'e2e/src/upgrade/main.ts',
+    requires: 'DIR',
+  },
+};
