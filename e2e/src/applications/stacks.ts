@@ -166,7 +166,13 @@ export const stacks = {
     limitation: { route: 'proxy', event: 'calm', fault: 'lock held twice' },
   },
   Predis: { ...php('predis'), routes: ['sentinel'] },
-  Symfony: { blocks: ['symfony'], file: 'framework.yaml', routes: ['defaults'], command: phpServer('symfony.php'), inOutage: ['logged out'] },
+  Symfony: {
+    blocks: ['symfony'],
+    file: 'framework.yaml',
+    routes: ['defaults'],
+    command: phpServer('symfony.php'),
+    inOutage: ['logged out'],
+  },
   Laravel: {
     blocks: ['laravel'],
     file: '.env',
