@@ -81,6 +81,12 @@ const php = (...blocks: string[]): Stack => ({
   command: phpServer('sessions.php'),
 });
 
+/** If its handler fails, PHP only warns, and continues without the session. */
+const phpredis = (...blocks: string[]): Stack => ({
+  ...php('phpredis', ...blocks),
+  inOutage: ['logged out', 'change lost', 'logout undone', 'lock held twice'],
+});
+
 const rackup = (program: string) => (port: number) => [
   ...['rackup', '--env', 'production', '--host', '127.0.0.1', '--port', `${port}`],
   join(programs, program),
@@ -151,15 +157,15 @@ export const stacks = {
     inOutage: ['logged out'],
     isSeamless: true,
   },
-  phpredis: php('phpredis'),
+  phpredis: phpredis(),
   'phpredis with locks': {
-    ...php('phpredis', 'phpredis-locks'),
+    ...phpredis('phpredis-locks'),
     // With this expiry, a lock that a drain left behind would outlast the wait for it.
     replacements: { "expire', 10": "expire', 30" },
     hasLock: true,
   },
   'phpredis with the default lock wait': {
-    ...php('phpredis', 'phpredis-locks'),
+    ...phpredis('phpredis-locks'),
     replacements: { "ini_set('redis.session.lock_": '// ' },
     routes: [],
     hasLock: true,
