@@ -35,11 +35,6 @@ export function serveExpress(store: Store, lifetimeMs: number, onChange = async 
   app.get('/logout', (req, res, next) => {
     req.session.destroy((error) => (error ? next(error) : res.json({})));
   });
-  app.get('/count/:name', (req, res, next) => {
-    // The stores of connect-redis expose their Redis client.
-    const { client } = store as Store & { client: { incr(key: string): Promise<number> } };
-    client.incr(req.params.name).then((value) => res.json(value), next);
-  });
   app.get('/', (req, res) => {
     res.json({ user: req.session.user, values: [req.session.value] });
   });

@@ -107,6 +107,7 @@ const express = (release: number, client: string, ...blocks: string[]): Stack =>
   file: 'recipe.mjs',
   replacements: {
     ...(release === 7 && { '{ RedisStore }': 'RedisStore' }),
+    'const client': 'export const client',
     "'connect-redis'": `'connect-redis${release}'`,
     [`'${client.slice(0, -1)}'`]: `'${client}'`,
   },
