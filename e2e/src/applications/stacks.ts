@@ -158,7 +158,7 @@ export const stacks = {
     inOutage: ['logged out'],
     isSeamless: true,
   },
-  phpredis: phpredis(),
+  phpredis: { ...phpredis(), routes: ['wrapped', 'haproxy', 'sentinel', 'defaults'] },
   'phpredis with locks': {
     ...phpredis('phpredis-locks'),
     // With this expiry, a lock that a drain left behind would outlast the wait for it.
