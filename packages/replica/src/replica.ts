@@ -314,11 +314,11 @@ export class Replica {
     this.#parts.peers.onLeader(lead);
   }
 
-  #onApplied({ header, replies }: Applied): void {
+  #onApplied({ header, commands, replies }: Applied): void {
     this.clusterClock.observeEntry(this.#machine.logTimeMs);
     if (this.#machine.appliedTerm === this.raft.term) this.#upkeep.clockSteps.reportStart();
     this.#changes.onApplied();
-    if (header !== undefined) this.#writes.proposals.onApplied(header, replies);
+    if (header !== undefined) this.#writes.proposals.onApplied(header, replies, commands);
     this.#reads.watches.onApplied();
     if (replies.some(changesMembers)) this.#membersChanged();
   }

@@ -68,7 +68,7 @@ describe('proposals', () => {
   /** Entry `n` of those proposed was committed, and is applied here. */
   function apply(n: number, replies?: Reply[]): void {
     const { header, commands } = proposed[n] ?? assert.fail(`only ${proposed.length} were proposed`);
-    proposals.onApplied(header, replies ?? commands.map(() => ok()));
+    proposals.onApplied(header, replies ?? commands.map(() => ok()), commands);
   }
 
   it('carry their earliest expiry, and are not proposed again after it', () => {
@@ -80,6 +80,23 @@ describe('proposals', () => {
     const copies = proposed.map(({ header, commands }) => [header.timeMs, commands.length]);
     assert.deepEqual([copies.flat(), target.outcome(1)], [[72_000, 2, 130_000, 1], 'OUTCOME_UNKNOWN']);
   });
+
+  for (const copy of [0, 1]) {
+    it(`get their own replies from copy ${copy} if the leader has appended a command to their executions`, () => {
+      const answered: Record<number, object> = {};
+      const reply = (number: number, _operation: string, answer: object) => void (answered[number] = answer);
+      for (const [number, timeoutMs] of [1_000, 1_000, 3_000, 3_000].entries())
+        proposals.submit(identity(number), operationCodes.execute, bytes(10), timeoutMs, { reply, fail() {} }, number);
+      proposals.flush();
+      nowMs = 1_000;
+      proposals.onLeader();
+      const { header, commands } = proposed[copy] ?? assert.fail();
+      const logged = [...commands, { identity: undefined, operationCode: operationCodes.access, body: bytes(1) }];
+      const replies = logged.map((command) => ok({ sequence: command.identity?.sequence }));
+      proposals.onApplied(header, replies, logged);
+      assert.deepEqual(answered, { 2: { sequence: 2 }, 3: { sequence: 3 } });
+    });
+  }
 
   describe('with a sender', () => {
     let validity: WriteValidity;
@@ -266,8 +283,8 @@ describe('proposals', () => {
     submit(1);
     proposals.flush();
     const { header } = proposed[0] ?? assert.fail();
-    proposals.onApplied({ ...header, originNode: 4 }, [ok()]);
-    proposals.onApplied({ ...header, originIncarnation: 76 }, [ok()]);
+    proposals.onApplied({ ...header, originNode: 4 }, [ok()], []);
+    proposals.onApplied({ ...header, originIncarnation: 76 }, [ok()], []);
     assert.equal(target.outcome(1), 'open');
   });
 

@@ -28,7 +28,8 @@ function outcomeOf(failure: Failure, copies: number): string {
   proposals.submit(identity, 1, bytes(10), 1_000, target, 1);
   proposals.flush();
   while (payloads.length < copies) proposals.onLeader();
-  proposals.onApplied(decodeBatch(payloads[0] ?? assert.fail()).header, [{ ok: false, failure }]);
+  const { header, commands } = decodeBatch(payloads[0] ?? assert.fail());
+  proposals.onApplied(header, [{ ok: false, failure }], commands);
   return target.outcome(1);
 }
 

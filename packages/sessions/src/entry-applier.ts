@@ -55,7 +55,7 @@ export class EntryApplier {
     this.#checkNext(index);
     if (payload.length === 0) {
       this.#advance(index, term);
-      return { index, header: undefined, replies: [], workBytes: 0 };
+      return { index, header: undefined, commands: [], replies: [], workBytes: 0 };
     }
     const { context, clients, events, memory, observer } = this.#parts;
     const { state, times, versions, work } = context;
@@ -93,7 +93,7 @@ export class EntryApplier {
     memory.tidy();
     this.#isApplying = false;
     this.#advance(index, term);
-    return { index, header, replies, workBytes: work.bytes };
+    return { index, header, commands, replies, workBytes: work.bytes };
   }
 
   applyConfChange(index: LogIndex, term: Term, conf: ConfState): void {

@@ -1,6 +1,6 @@
 /** The words of the state machine. */
 
-import type { BatchHeader, Command, CommandType, Failure, RequestIdentity } from '@holdfast/protocol';
+import type { BatchCommand, BatchHeader, Command, CommandType, Failure, RequestIdentity } from '@holdfast/protocol';
 import type { ConfState, LogIndex, NodeId, Term } from '@holdfast/raft';
 import type { BlockOptions } from './blocks/block-io.ts';
 import type { MachineVersions } from './versions.ts';
@@ -59,6 +59,7 @@ export interface Applied {
   readonly index: LogIndex;
   /** Undefined for the empty entry of a new leader. */
   readonly header: BatchHeader | undefined;
+  readonly commands: readonly BatchCommand[];
   /** One per command of the batch, in its order. */
   readonly replies: readonly Reply[];
   /** Logical bytes that the commands read and wrote. The same on every node. */

@@ -197,7 +197,7 @@ describe('entries', () => {
   it('an empty one only moves the index', async () => {
     const node = await Driven.open();
     const applied = node.machine.apply({ index: 2, term: 3, payload: new Uint8Array(0) });
-    assert.deepEqual(applied, { index: 2, header: undefined, replies: [], workBytes: 0 });
+    assert.deepEqual(applied, { index: 2, header: undefined, commands: [], replies: [], workBytes: 0 });
     assert.deepEqual([node.machine.appliedIndex, node.machine.appliedTerm], [2, 3]);
   });
 

@@ -1,5 +1,5 @@
 /** The commands that become one log entry, and who waits for them. */
-import { type BatchCommand, type Failure, type ReplyTarget, transferMs } from '@holdfast/protocol';
+import { type BatchCommand, type Failure, operationCodes, type ReplyTarget, transferMs } from '@holdfast/protocol';
 
 /** Who waits for one command. */
 export interface Waiter {
@@ -64,10 +64,20 @@ export function consultSenders(batch: Batch, nowMs: number, postponed: Postponed
   return mustWait ? 'later' : expiresAtMs;
 }
 
-/** Later copies of a batch have fewer commands, so the number of replies tells which copy was applied. */
-export function alignReplies<Reply>(batch: Batch, replies: readonly Reply[]): readonly (Reply | undefined)[] {
+/**
+ * Later copies of a batch have fewer commands, so their number tells which copy was applied.
+ * @param logged the commands of the applied entry
+ */
+export function alignReplies<Reply>(
+  batch: Batch,
+  replies: readonly Reply[],
+  logged: readonly BatchCommand[],
+): readonly (Reply | undefined)[] {
   if (batch.omitted.length === 0) return replies;
-  const absent = new Set(batch.omitted.slice(0, batch.commands.length - replies.length));
+  // The leader may append commands of its own to the effects of `execute` requests. Only those lack an identity.
+  const isExecution = batch.commands[0]?.operationCode === operationCodes.execute;
+  const proposed = isExecution ? logged.filter(({ identity }) => identity !== undefined) : logged;
+  const absent = new Set(batch.omitted.slice(0, batch.commands.length - proposed.length));
   let next = 0;
   return batch.commands.map((_, position) => (absent.has(position) ? undefined : replies[next++]));
 }

@@ -180,14 +180,14 @@ export class Proposals {
   }
 
   /** An entry was applied here: if it is one of ours, its requests are answered. */
-  onApplied(header: BatchHeader, applied: readonly Reply[]): void {
+  onApplied(header: BatchHeader, applied: readonly Reply[], logged: readonly BatchCommand[]): void {
     const { self } = this.#ports;
     if (header.originNode !== self.nodeId || header.originIncarnation !== self.incarnation) return;
     const batch = this.#inFlight.get(header.batchNumber);
     if (batch === undefined) return;
     this.#inFlight.delete(batch.number);
     this.#release(batch);
-    const replies = alignReplies(batch, applied);
+    const replies = alignReplies(batch, applied, logged);
     this.#requeueDeferred(batch, replies);
     for (const [position, waiter] of batch.waiters.entries()) {
       if (waiter === undefined) continue;
