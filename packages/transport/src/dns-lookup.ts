@@ -129,14 +129,16 @@ async function queryBoth(
   let timer: NodeJS.Timeout | undefined;
   signal.addEventListener('abort', stop);
   const queries = ([4, 6] as const).map(async (family) => {
+    let found: readonly string[] = [];
     try {
-      const found = await query(name, family, enough.signal);
-      answers.addresses.push(...found);
-      const isUsable = found.length > 0 && (usable.length === 0 || usable.includes(family));
-      if (isUsable) timer ??= setTimeout(stop, otherFamilyMs);
+      found = await query(name, family, enough.signal);
     } catch (error) {
-      answers.errors.push(Object(error).code);
+      if (!enough.signal.aborted) answers.errors.push(Object(error).code);
     }
+    answers.addresses.push(...found);
+    // On a machine with one family, any answer for that family decides, even that the name does not exist.
+    const isEnough = usable.length === 1 ? usable.includes(family) : found.length > 0;
+    if (isEnough) timer ??= setTimeout(stop, otherFamilyMs);
   });
   await Promise.all(queries);
   clearTimeout(timer);

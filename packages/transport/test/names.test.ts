@@ -180,6 +180,13 @@ describe('a lookup', () => {
     assert.deepEqual((await on({ zone: { n: ['10.0.0.1'], 'n/6': 'silent' } }, 'n')).result, ['10.0.0.1']);
   });
 
+  it('goes on to the next search domain if only a family that the machine lacks gets no answer', async () => {
+    const zone = { 'n.a/6': 'silent', 'n.b/6': 'silent', 'n.b': ['10.0.0.1'], 'gone.a/6': 'silent' };
+    const machine: Machine = { config: 'search a b', families: [4], zone };
+    assert.deepEqual((await on(machine, 'n')).result, ['10.0.0.1']);
+    assert.equal((await on(machine, 'gone')).result, 'ENOTFOUND');
+  });
+
   it('returns the addresses that the machine can reach, or else all', async () => {
     const zone = { both: ['fd00::1', '10.0.0.1'], old: ['10.0.0.1'] };
     assert.deepEqual((await on({ zone, families: [6] }, 'both')).result, ['fd00::1']);
