@@ -66,6 +66,17 @@ describe('peer query', () => {
     await asked;
   });
 
+  it('does not take the time to connect from the timeout of a separate query', async () => {
+    const one = node(1, [1, 2]);
+    node(2, [1, 2]).queries.handle(
+      'echo',
+      (request) => new Promise((resolve) => clock.after(1_000, () => resolve(request))),
+    );
+    network.latencyMs = () => 300;
+    const asked = one.queries.askSeparately(2, { kind: 'echo', padding: new Uint8Array(1) });
+    await Promise.all([asked, clock.pass(4_000)]);
+  });
+
   it('fails at once when nobody is there, and in time when nothing answers', async () => {
     const one = node(1, [1, 2]);
     await assert.rejects(one.queries.ask(2, { kind: 'hashes-at', index: 1 }), { code: 'UNREACHABLE' });

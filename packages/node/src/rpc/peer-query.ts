@@ -116,7 +116,10 @@ export class PeerQueries {
     return (await this.#call(this.#member(nodeId), query)).response;
   }
 
-  /** As `ask`, but on a new connection, which closes afterwards. */
+  /**
+   * As `ask`, but on a new connection, which closes afterwards. The timeout begins again after the handshake, because a
+   * distant peer needs most of it for those round trips.
+   */
   async askSeparately<K extends QueryKind>(nodeId: NodeId, query: Query<K>): Promise<ResponseOf<K>> {
     return (await this.#call(this.#member(nodeId), query, true)).response;
   }
@@ -158,7 +161,8 @@ export class PeerQueries {
         throw new RequestError({ code: 'UNREACHABLE', addresses: [member.address], problem: 'another node answered' });
       }
       const sentAtMs = clock.monotonicMs();
-      const response = await stream.call(method, { clusterId, query }, Math.max(0, untilMs - sentAtMs));
+      const leftMs = isSeparate ? timeoutMs : Math.max(0, untilMs - sentAtMs);
+      const response = await stream.call(method, { clusterId, query }, leftMs);
       return { response, tookMs: clock.monotonicMs() - sentAtMs };
     } catch (cause) {
       if (cause instanceof RequestError) throw cause;
