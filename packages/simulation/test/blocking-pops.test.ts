@@ -46,6 +46,14 @@ describe('blocking pops in virtual time', function () {
     return client;
   }
 
+  it('delivers an element at once after a wait of about a second, when a write would be held back', async () => {
+    const { reply } = await block(connectRedis(follower), 'BLPOP', 'q', '5');
+    await cluster.run(830);
+    await ask(leader, 'RPUSH', 'q', 'job');
+    await cluster.run(100);
+    assert.deepEqual(await Promise.race([reply, 'still blocked']), ['q', 'job']);
+  });
+
   it('serve a thousand waiters in order, with no log entry while idle and few for each push', async () => {
     const before = lastIndex();
     const served: string[] = [];

@@ -225,6 +225,8 @@ export class CommandRouter {
     const { requestBytes: sizeBytes } = this.#reader;
     let command = this.#meter.start([call]);
     const onWake = (): void => {
+      // The time spent blocked is no wait for the node.
+      this.#session.sender.onProgress(this.#ports.requests.clock.monotonicMs());
       this.#meter.takenAtMs = Number.NaN;
       command = this.#meter.start([call]);
     };
