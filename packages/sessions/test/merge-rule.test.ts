@@ -227,6 +227,21 @@ describe('the merge rule', () => {
     assert.deepEqual(await target.commit(), ['a']);
   });
 
+  for (const deletion of [logout('a'), byUser]) {
+    it(`remembers a missed ${deletion.type} beyond a merge that finds the ID in use again`, async () => {
+      const target = await Target.lacking(['a']);
+      target.begin();
+      target.run(deletion);
+      target.run(store('a', { ttlMs: 1_000 }));
+      target.upload();
+      target.run(target.commitCommand);
+      await target.node.machine.restores.finish(() => false);
+      target.timeMs += 5_000;
+      target.run({ type: 'expire', ids: ['a'] });
+      assert.deepEqual(await target.merge(), []);
+    });
+  }
+
   it('does not bring back an old value if the new one has expired since the salvage', async () => {
     const target = await Target.lacking(['a', 'b']);
     target.node.machine.restores.noteDroppedSessions();

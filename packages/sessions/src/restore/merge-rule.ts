@@ -38,7 +38,9 @@ export class MergeRule {
     const isTaken = existing !== undefined && isLive(existing, this.#timeMs);
     if (!isLive(session, this.#timeMs)) return 'skipped';
     if (this.hasTombstone(session, () => session.createdAt)) return 'deleted';
-    if (!isTaken && this.entombIfMissed(session)) return 'deleted';
+    // The ID may have been used again after a missed deletion, which must outlast the new session.
+    const mayBeMissed = !isTaken || existing.createdRevision > this.#ports.state.misses.sinceRevision;
+    if (mayBeMissed && this.entombIfMissed(session) && !isTaken) return 'deleted';
     if (existing === undefined) return 'restored';
     if (isTaken && this.#restore.mode === 'merge') return 'skipped';
     if (this.#hasEndedEarly(session, existing)) return 'deleted';
