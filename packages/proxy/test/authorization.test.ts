@@ -215,6 +215,21 @@ describe('a node that gets the requests of a proxy', () => {
     assert.equal(await run(root, [2, null, [repeated]]), 'VALIDATION');
   });
 
+  it('refuses a short request that would take much memory, before it decodes the keys', async () => {
+    const monitor = cluster.client(await cluster.createToken('monitor', { role: 'monitor' }));
+    const read = (...args: Packed[]): Promise<string> =>
+      codeOf(monitor, { type: 'redis-read', units: encodeArray([[[2, null, [[0, ...args]]]]]) });
+    // FORBIDDEN would show that the keys were decoded.
+    assert.equal(await read(bytes('mget'), Buffer.alloc(32_000, 'k'), ...new Array(2_000).fill(0)), 'VALIDATION');
+    const many = encodeArray([[[2, [], new Array(2_000).fill([0, bytes('ping'), ...new Array(800).fill(bytes(''))])]]]);
+    await assert.rejects(monitor.execute({ type: 'redis-read', units: many }), /more than \d+ values/);
+  });
+
+  it('refuses a watched key that cannot be an ID', async () => {
+    assert.equal(await run(cluster.root, [2, [['', 1, 0]], [call(0, 'get a')]]), 'VALIDATION');
+    assert.equal(await run(cluster.root, [2, [['k'.repeat(70_000), 1, 0]], [call(0, 'get a')]]), 'TOO_LARGE');
+  });
+
   it('calls only a few commands, each with its own rights', async () => {
     const callOf = (line: string) => ({ type: 'redis-call', version: 2, args: line.split(' ').map(bytes) }) as const;
     assert.equal(await codeOf(cluster.root, callOf('client list')), 'VALIDATION');

@@ -4,6 +4,7 @@ import { decodeArray, encodeArray, Fields, type Packed } from '@holdfast/protoco
 import { Call, type KeyCommand } from '../commands/call.ts';
 import { idsOfKeys } from '../commands/key-places.ts';
 import type { Publication } from '../messages/channels.ts';
+import { argumentsMax } from '../protocol/limits.ts';
 import { EncodedReply, nullList, type Reply } from '../protocol/reply.ts';
 import { type ProtocolVersion, ReplyWriter } from '../protocol/reply-writer.ts';
 import { Abort } from './interruptions.ts';
@@ -11,9 +12,14 @@ import { pastByteLimit } from './problems.ts';
 import type { Outcome, ReadSet, Unit } from './unit.ts';
 
 const packLimits = { depthMax: 5, itemsMax: Number.MAX_SAFE_INTEGER };
+/** Room for the longest command, or for many watched keys. Each value takes far more memory than its encoding. */
+const clientPackLimits = { ...packLimits, itemsMax: 1.5 * argumentsMax };
 /** Arguments of this size are numbered, and sent as their number when they recur, as the text of a script does. */
 const numberedBytesMin = 256;
 const writer = new ReplyWriter();
+
+/** Finds the command of these arguments. It is called before their keys are decoded, and may refuse them. */
+type CommandOf = (name: Buffer, args: readonly Buffer[]) => KeyCommand;
 
 export function encodeInput({ name, role, address, scope }: Principal, units: readonly Unit[]): Uint8Array {
   return encodeArray([[name, role, address, scope === undefined ? null : [scope.prefix, scope.db]], packUnits(units)]);
@@ -41,21 +47,17 @@ function packUnits(units: readonly Unit[]): Packed[] {
 }
 
 /** @throws {ReplyError} for a command that the principal may not use */
-export function decodeInput(
-  input: Uint8Array,
-  service: RequestService,
-  commandOf: (name: Buffer) => KeyCommand,
-): Unit[] {
+export function decodeInput(input: Uint8Array, service: RequestService, commandOf: CommandOf): Unit[] {
   const fields = open(input, 'a run of Redis commands');
   return readUnits(fields, new Requester(service, readPrincipal(fields.list('principal'))), commandOf);
 }
 
 /** @throws {ReplyError} for a command that the requester may not use */
-export function decodeUnits(units: Uint8Array, requester: Requester, commandOf: (name: Buffer) => KeyCommand): Unit[] {
-  return readUnits(open(units, 'a run of Redis commands'), requester, commandOf);
+export function decodeUnits(units: Uint8Array, requester: Requester, commandOf: CommandOf): Unit[] {
+  return readUnits(open(units, 'a run of Redis commands', clientPackLimits), requester, commandOf);
 }
 
-function readUnits(fields: Fields, requester: Requester, commandOf: (name: Buffer) => KeyCommand): Unit[] {
+function readUnits(fields: Fields, requester: Requester, commandOf: CommandOf): Unit[] {
   const numbered: Buffer[] = [];
   const readArgument = (from: Fields): Buffer => {
     const packed = from.any();
@@ -68,7 +70,7 @@ function readUnits(fields: Fields, requester: Requester, commandOf: (name: Buffe
     const database = from.integer('database');
     const name = readArgument(from);
     const args = [name, ...repeat(from, readArgument)];
-    const command = commandOf(name);
+    const command = commandOf(name, args);
     return new Call(requester, command, args, idsOfKeys(command, args, database), database);
   };
   return rows(fields, (unit) => ({
@@ -189,8 +191,8 @@ function readPrincipal(from: Fields): Principal {
   };
 }
 
-function open(bytes: Uint8Array, what: string): Fields {
-  return new Fields(decodeArray(bytes, what, packLimits), what);
+function open(bytes: Uint8Array, what: string, limits = packLimits): Fields {
+  return new Fields(decodeArray(bytes, what, limits), what);
 }
 
 function bufferOf({ buffer, byteOffset, length }: Uint8Array): Buffer {

@@ -1,7 +1,7 @@
 /** Decodes the commands that a proxy sends. A node trusts a proxy no more than a Redis client, and repeats its checks. */
 import type { Requester } from '@holdfast/frontend';
-import { invalid } from '@holdfast/protocol';
-import { type Call, fitsArity, wrongArity } from '../commands/call.ts';
+import { checkQuery, invalid } from '@holdfast/protocol';
+import { fitsArity, type KeyCommand, wrongArity } from '../commands/call.ts';
 import { requireAccess, requireKeys } from '../commands/permissions.ts';
 import { scriptBytesMax } from '../commands/scripts.ts';
 import { executableOf } from '../commands/table.ts';
@@ -9,7 +9,6 @@ import { watchedKeysMax } from '../commands/transactions.ts';
 import { commandsMax } from '../connection/transaction.ts';
 import { decodeUnits } from '../execution/codec.ts';
 import { runUnits } from '../execution/dispatcher.ts';
-import { isScript } from '../execution/slow-units.ts';
 import type { Unit } from '../execution/unit.ts';
 import { argumentsMax, requestBytesMax } from '../protocol/limits.ts';
 import { databasesMax } from '../values/ids.ts';
@@ -22,22 +21,27 @@ const hint = 'send only what a Redis connection would accept';
  * @throws {RequestError} VALIDATION
  */
 export function checkedUnits(encoded: Uint8Array, requester: Requester): Unit[] {
-  const units = decodeUnits(encoded, requester, executableOf);
+  let sizeBytes = 0;
+  const units = decodeUnits(encoded, requester, (name, args) => {
+    const command = executableOf(name);
+    sizeBytes += checkedBytesOf(command, args);
+    // An argument that recurs is sent only once, so a short request could cause any amount of work.
+    if (sizeBytes > 2 * requestBytesMax) throw invalid(`the arguments exceed ${2 * requestBytesMax} bytes`, hint);
+    return command;
+  });
   if (units.length === 0 || units.length > runUnits.defaultValue)
     throw invalid(`the request has ${units.length} units`, `send 1 to ${runUnits.defaultValue}`);
-  let sizeBytes = 0;
   for (const { calls, watched } of units) {
     if (watched === undefined ? calls.length !== 1 : calls.length > commandsMax || watched.length > watchedKeysMax)
       throw invalid(`a unit has ${calls.length} commands and ${watched?.length ?? 0} watched keys`, hint);
     if (watched !== undefined && watched.length > 0) {
       const ids = watched.map(({ id }) => id);
+      checkQuery({ type: 'redis-watch', ids });
       requireAccess(requester, 'watch', 'read');
       requireKeys(requester, 'watch', ids);
     }
-    for (const call of calls) sizeBytes += checkedBytesOf(call);
+    for (const { database } of calls) checkDatabase(database);
   }
-  // An argument that recurs is sent only once, so a short request could cause any amount of work.
-  if (sizeBytes > 2 * requestBytesMax) throw invalid(`the arguments have ${sizeBytes} bytes`, hint);
   return units;
 }
 
@@ -48,10 +52,8 @@ export function checkDatabase(database: number): void {
 }
 
 /** The size of the arguments, without the text of a script that the client may have named by its SHA-1. */
-function checkedBytesOf(call: Call): number {
-  const { command, args, database } = call;
-  checkDatabase(database);
+function checkedBytesOf(command: KeyCommand, args: readonly Buffer[]): number {
   if (!fitsArity(command.arity, args) || args.length > argumentsMax) throw wrongArity(command.name);
-  const scriptBytes = isScript(call) ? Math.min(call.bytes(1).length, scriptBytesMax) : 0;
+  const scriptBytes = command.name.startsWith('eval') ? Math.min(args[1]?.length ?? 0, scriptBytesMax) : 0;
   return args.reduce((sum, { length }) => sum + length, -scriptBytes);
 }
