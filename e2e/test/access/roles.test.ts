@@ -20,7 +20,7 @@ const rightsOfRoles = {
 /** All others need admin access. */
 const operationRights: Partial<Record<AccessLevel, string>> = {
   monitor: 'status members overview stats check keys slowlog list-quotas time redis-status redis-read redis-call',
-  read: 'get meta read-members list count watch redis-write redis-watch redis-changes redis-subscribe redis-receive redis-script',
+  read: 'get meta read-members list count watch redis-write redis-watch redis-changes redis-subscribe redis-receive',
   write:
     'store touch touch-due persist patch save increment regenerate take delete delete-by-user delete-unchanged revoke-sessions txn load-members cleanup redis-set redis-expire redis-flush redis-begin-flush redis-publish',
 };
@@ -85,7 +85,6 @@ function sampleRequests(): readonly Request[] {
     { type: 'redis-subscribe', stream: 1, changes: [] },
     { type: 'redis-receive', stream: 1, waitMs: 0 },
     { type: 'redis-publish', database: 0, isSharded: false, channel: key, message: key },
-    { type: 'redis-script', sha: '' },
     { type: 'restore-begin', restoreId: 'r', mode: 'merge', deletedAfter: null },
     { type: 'restore-drop', restoreId: 'r' },
     ...(fc.sample(fc.oneof(command, query), { seed: 1, numRuns: 1_500 }) as Request[]),
@@ -198,7 +197,6 @@ describe('roles', function () {
       'redis-changes',
       'redis-read',
       'redis-receive',
-      'redis-script',
       'redis-status',
       'redis-subscribe',
       'redis-write',

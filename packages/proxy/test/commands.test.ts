@@ -58,6 +58,23 @@ describe('commands through a proxy', () => {
     await assert.rejects(redis.evalsha(ofNode, 0), /NOSCRIPT/);
   });
 
+  it('run a script of the nodes without receiving its text', async () => {
+    const sha = String(await direct.script('LOAD', 'return redis.call(ARGV[1], KEYS[1]) -- a secret'));
+    assert.equal(await redis.evalsha(sha, 1, 'n', 'incr'), 1);
+    assert.equal(await redis.call('evalsha_ro', sha.toUpperCase(), 1, 'n', 'get'), '1');
+    await assert.rejects(redis.call('evalsha_ro', sha, 1, 'n', 'incr'), /read-only scripts/);
+    assert.deepEqual(await redis.multi().evalsha(sha, 1, 'n', 'incr').exec(), [[null, 2]]);
+    assert.equal(proxy.proxy.port.facts.shared.scripts.get(sha), undefined);
+  });
+
+  it('find a script that only one of the nodes has', async () => {
+    for (const at of [0, 1]) {
+      const source = `return ${at} -- of one node`;
+      await cluster.direct({}, at).eval(source, 0);
+      assert.equal(await redis.evalsha(createHash('sha1').update(source).digest('hex'), 0), at);
+    }
+  });
+
   it('send the text of a script once for a whole transaction', async () => {
     const sha = String(await redis.script('LOAD', `return 1 --${'x'.repeat(200_000)}`));
     const replies = await redis.multi(Array.from({ length: 200 }, () => ['evalsha', sha, '-1'])).exec();

@@ -44,7 +44,7 @@ export interface ProxyConnection {
 /** Handles the requests of proxies after the request service has authorized them as a whole. */
 export interface ProxyHandler {
   /** The command to propose in place of a write. @throws {RequestError} VALIDATION, FORBIDDEN */
-  commandOf(principal: Principal, write: ProxyWrite): RedisCommand;
+  commandOf(principal: Principal, write: ProxyWrite): RedisCommand | Promise<RedisCommand>;
   answer(connection: ProxyConnection, query: ProxyQuery, timeoutMs: number): Promise<object>;
   onClose(connection: ProxyConnection): void;
 }

@@ -216,20 +216,24 @@ export class RequestService {
         }
         if (this.pauses.delayMs(submission.startedAtMs) >= timeoutMs) throw new RequestError(paused);
         const identity = { clientId: client.clientId, bornMs: client.bornMs, sequence, lowestUnanswered };
-        const replacement = isProxyRequest(command) ? this.#proxies.commandOf(client.principal, command) : undefined;
-        const proposed = replacement === undefined ? body : encodeCommandBody(replacement);
-        const write = prepare(client.principal, identity, replacement ?? command, proposed, number);
-        if (replacement !== undefined) countCommands(submission, replacement);
-        writes.add({
-          operation: command.type,
-          sizeBytes: body.length,
-          cost: writeCost(body.length),
-          timeoutMs,
-          deadlineMs: submission.startedAtMs + timeoutMs,
-          target: isProxyRequest(command) ? answeringAs(command, submission) : submission,
-          number,
-          start: (leftMs, started) => propose(this.#member.local, write, leftMs, started),
-        });
+        const enqueue = (replacement: ListenerWrite | undefined): void => {
+          const proposed = replacement === undefined ? body : encodeCommandBody(replacement);
+          const write = prepare(client.principal, identity, replacement ?? command, proposed, number);
+          if (replacement !== undefined) countCommands(submission, replacement);
+          writes.add({
+            operation: command.type,
+            sizeBytes: body.length,
+            cost: writeCost(body.length),
+            timeoutMs,
+            deadlineMs: submission.startedAtMs + timeoutMs,
+            target: isProxyRequest(command) ? answeringAs(command, submission) : submission,
+            number,
+            start: (leftMs, started) => propose(this.#member.local, write, leftMs, started),
+          });
+        };
+        const given = isProxyRequest(command) ? this.#proxies.commandOf(client.principal, command) : undefined;
+        if (given instanceof Promise) given.then(enqueue).catch((error) => submission.fail(number, failureOf(error)));
+        else enqueue(given);
       } else {
         submission.fail(number, {
           code: 'NOT_SUPPORTED',

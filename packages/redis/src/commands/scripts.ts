@@ -1,7 +1,6 @@
 /** Scripts in Lua: run here over the same functions as other commands, so they never become part of the replicated state. */
 
 import { hasAccess, mayUseKey } from '@holdfast/frontend';
-import type { Answers } from '@holdfast/protocol';
 import type { ClientSession } from '../connection/client-session.ts';
 import type { Keyspace } from '../execution/keyspace.ts';
 import { afterPause, paced } from '../execution/pacing.ts';
@@ -47,22 +46,17 @@ function bindText(args: readonly Buffer[], session: ClientSession): readonly Buf
     );
 }
 
-/** Turns EVALSHA into EVAL, if any node has the script. */
-function bindSha(args: readonly Buffer[], session: ClientSession): readonly Buffer[] | Promise<readonly Buffer[]> {
+/** Turns EVALSHA into EVAL, if any node has the script. A proxy that lacks the script leaves that to the node. */
+export function bindSha(
+  args: readonly Buffer[],
+  session: Pick<ClientSession, 'port'>,
+): readonly Buffer[] | Promise<readonly Buffer[]> {
   const { scripts } = session.port.shared;
   const sha = String(args[1]).toLowerCase();
   const withText = (source: Buffer | undefined): readonly Buffer[] =>
     source === undefined ? args : [Buffer.from(String(args[0]).replace(/sha/i, '')), source, ...args.slice(2)];
   const cached = scripts.get(sha);
-  return cached === undefined ? fetchScript(session, sha).then(withText) : withText(cached);
-}
-
-async function fetchScript({ port, requester }: ClientSession, sha: string): Promise<Buffer | undefined> {
-  const { scripts } = port.shared;
-  if (port.backend.remote === undefined) return scripts.fetch(sha);
-  const { source } = await requester.request<Answers['redis-script']>({ type: 'redis-script', sha: sha.slice(0, 41) });
-  if (source !== null) scripts.add(source);
-  return scripts.get(sha);
+  return cached === undefined ? scripts.fetch(sha).then(withText) : withText(cached);
 }
 
 /** SCRIPT in a proxy, whose own cache is only a part of that of the cluster. */

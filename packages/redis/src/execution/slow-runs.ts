@@ -1,8 +1,9 @@
 /** Keeps the connections whose commands are slow on the leader from delaying all others. */
 import { Threshold } from '@holdfast/base';
 import { BoundedCache } from '../bounded-cache.ts';
+import type { Call } from '../commands/call.ts';
 import { shaOf } from '../lua/engine.ts';
-import { isScript } from './slow-units.ts';
+import { isScript, isScriptBySha } from './slow-units.ts';
 import type { Unit } from './unit.ts';
 
 /** A run that takes this long on the leader is slow. */
@@ -94,10 +95,15 @@ export class SlowRuns {
 
 /** The SHA-1 of the first script in these units. */
 export function scriptOf(units: readonly Unit[]): string | undefined {
-  const call = units.find(hasScript)?.calls.find(isScript);
-  return call && shaOf(call.bytes(1));
+  const call = units.find(hasScript)?.calls.find(mayRunScript);
+  return call && (isScript(call) ? shaOf(call.bytes(1)) : call.bytes(1).toString('latin1', 0, 40).toLowerCase());
 }
 
 export function hasScript({ calls }: Unit): boolean {
-  return calls.some(isScript);
+  return calls.some(mayRunScript);
+}
+
+/** A node may have the script that a proxy lacks. */
+function mayRunScript(call: Call): boolean {
+  return isScript(call) || (isScriptBySha(call) && call.requester.service.relay !== undefined);
 }

@@ -21,18 +21,20 @@ import {
   storesOf,
   type ViewQuery,
 } from '@holdfast/protocol';
-import { fitsArity, wrongArity } from '../commands/call.ts';
+import { Call, fitsArity, wrongArity } from '../commands/call.ts';
 import { flushCommand } from '../commands/databases.ts';
 import { publicationIn, publishOnNode } from '../commands/messages.ts';
 import { audit, requireDatabase } from '../commands/permissions.ts';
-import { commandOf } from '../commands/table.ts';
+import { bindSha } from '../commands/scripts.ts';
+import { commandOf, executableOf } from '../commands/table.ts';
 import { watchedIn } from '../commands/transactions.ts';
 import type { ClientSession, PortFacts } from '../connection/client-session.ts';
 import { authorize } from '../connection/refusal.ts';
 import { encodeInput, encodeOutput } from '../execution/codec.ts';
 import type { ExecutionEnvironment } from '../execution/keyspace.ts';
 import { readLocally } from '../execution/local-reads.ts';
-import { isRead } from '../execution/unit.ts';
+import { isScriptBySha } from '../execution/slow-units.ts';
+import { isRead, type Unit } from '../execution/unit.ts';
 import { environmentOf } from '../port-facts.ts';
 import { type Reply, ReplyError } from '../protocol/reply.ts';
 import { ReplyWriter } from '../protocol/reply-writer.ts';
@@ -55,7 +57,7 @@ export class ProxyService implements ProxyHandler {
     this.#environment = environmentOf(port);
   }
 
-  commandOf(principal: Principal, write: ProxyWrite): RedisCommand {
+  commandOf(principal: Principal, write: ProxyWrite): RedisCommand | Promise<RedisCommand> {
     const effects = { type: 'effects', revision: null, causes: [], output: noOutput } as const;
     if (write.type === 'redis-expire') return { type: 'refresh', id: write.id, ttlMs: write.ttlMs };
     if (write.type === 'redis-set') return { ...effects, operations: storesOf(write) };
@@ -67,8 +69,8 @@ export class ProxyService implements ProxyHandler {
     try {
       if (write.type === 'redis-begin-flush') return beginFlush(requester, write.database);
       const units = checkedUnits(write.units, requester);
-      const input = encodeInput(principal, units);
-      return { type: 'execute', commands: units.length, reads: units.filter(isRead).length, input };
+      if (!units.some(({ calls }) => calls.some(isScriptBySha))) return executing(principal, units);
+      return this.#withScripts(units).then((bound) => executing(principal, bound));
     } catch (error) {
       return throwAsFailure(error);
     }
@@ -111,11 +113,23 @@ export class ProxyService implements ProxyHandler {
       }
       case 'redis-call':
         return this.#call(requester, query, timeoutMs);
-      case 'redis-script': {
-        const { scripts } = this.#port.shared;
-        return { source: scripts.get(query.sha) ?? (await scripts.fetch(query.sha)) ?? null };
-      }
     }
+  }
+
+  /** Turns EVALSHA into EVAL. The text of a script never leaves the cluster, because a Redis client cannot read it either. */
+  async #withScripts(units: readonly Unit[]): Promise<Unit[]> {
+    const bound: Unit[] = [];
+    for (const unit of units) {
+      const calls: Call[] = [];
+      for (const call of unit.calls) calls.push(isScriptBySha(call) ? await this.#withScript(call) : call);
+      bound.push({ ...unit, calls });
+    }
+    return bound;
+  }
+
+  async #withScript({ requester, args: given, keys, database }: Call): Promise<Call> {
+    const args = await bindSha(given, { port: this.#port });
+    return new Call(requester, executableOf(args[0] as Buffer), args, keys, database);
   }
 
   /** Makes one attempt, because the proxy retries, and would rather do so on another node. */
@@ -139,7 +153,7 @@ export class ProxyService implements ProxyHandler {
   }
 
   async #read(requester: Requester, query: RequestOf<'redis-read'>, timeoutMs: number): Promise<Answers['redis-read']> {
-    const units = checkedUnits(query.units, requester);
+    const units = await this.#withScripts(checkedUnits(query.units, requester));
     if (!units.every(isRead)) throw invalid('the request has a command that may write', 'send it with redis-write');
     const outcomes = await readLocally(units, {
       clock: this.#requests.clock,
@@ -216,6 +230,11 @@ export class ProxyService implements ProxyHandler {
     writer.write(reply, version);
     return { reply: writer.take() };
   }
+}
+
+function executing(principal: Principal, units: readonly Unit[]): RedisCommand {
+  const input = encodeInput(principal, units);
+  return { type: 'execute', commands: units.length, reads: units.filter(isRead).length, input };
 }
 
 function beginFlush(requester: Requester, database: number | null): RedisCommand {

@@ -206,13 +206,6 @@ export const proxyQueries = [
     ),
     answer: answer<{ readonly reply: Uint8Array }>({ reply: bytes }),
   }),
-  query({
-    ...common,
-    type: 'redis-script',
-    code: 118,
-    request: request<Asking<'redis-script', { sha: string }>>('redis-script', { sha: text }),
-    answer: answer<{ readonly source: Uint8Array | null }>({ source: bytesOrNull }),
-  }),
 ] as const;
 
 export type ProxyQuery = RequestOfDefinition<(typeof proxyQueries)[number]>;
