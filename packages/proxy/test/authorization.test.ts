@@ -1,7 +1,9 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import type { Client } from '@holdfast/client';
+import { localPrincipal } from '@holdfast/frontend';
 import { encodeArray, formatToken, type Packed, type Request } from '@holdfast/protocol';
+import { ProxyService } from '@holdfast/redis';
 import { freePort } from '../../../e2e/src/free-port.ts';
 import { Wire } from '../../redis/test/wire.ts';
 import { TestCluster, type TestProxy, until, useCluster } from './test-cluster.ts';
@@ -228,6 +230,17 @@ describe('a node that gets the requests of a proxy', () => {
   it('refuses a watched key that cannot be an ID', async () => {
     assert.equal(await run(cluster.root, [2, [['', 1, 0]], [call(0, 'get a')]]), 'VALIDATION');
     assert.equal(await run(cluster.root, [2, [['k'.repeat(70_000), 1, 0]], [call(0, 'get a')]]), 'TOO_LARGE');
+  });
+
+  it('takes no write until the cluster has finished its upgrade', async () => {
+    const { facts } = (await cluster.addProxy()).proxy.port;
+    const commandAt = (version: number): unknown => {
+      const requests = { resources: facts.backend.requests.resources, state: { committed: () => ({ version }) } };
+      const service = new ProxyService({ ...facts, backend: { ...facts.backend, requests: requests as never } });
+      return service.commandOf(localPrincipal(''), { type: 'redis-expire', id: 'a', ttlMs: 1 });
+    };
+    assert.throws(() => commandAt(5), { code: 'NOT_READY' });
+    assert.deepEqual(commandAt(6), { type: 'refresh', id: 'a', ttlMs: 1 });
   });
 
   it('calls only a few commands, each with its own rights', async () => {

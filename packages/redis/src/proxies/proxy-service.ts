@@ -12,12 +12,14 @@ import {
 import {
   type Answers,
   answerTo,
+  type Failure,
   invalid,
   type ProxyQuery,
   type ProxyWrite,
   RequestError,
   type RequestOf,
   type StateView,
+  sinceVersion,
   storesOf,
   type ViewQuery,
 } from '@holdfast/protocol';
@@ -44,6 +46,10 @@ import { MessageStream } from './message-stream.ts';
 /** The commands of `redis-call`. They use nothing of a connection but its port, its requester and its version. */
 const callable: ReadonlySet<string> = new Set(['info', 'pubsub', 'script']);
 const noOutput = new Uint8Array(0);
+const notUpgraded: Failure = {
+  code: 'NOT_READY',
+  problem: `this write needs state machine version ${sinceVersion.proxies}: upgrade every node, and remove --hold-upgrade`,
+};
 
 export class ProxyService implements ProxyHandler {
   readonly #port: PortFacts;
@@ -58,6 +64,8 @@ export class ProxyService implements ProxyHandler {
   }
 
   commandOf(principal: Principal, write: ProxyWrite): RedisCommand | Promise<RedisCommand> {
+    // The refusal is retryable, because this node may only be behind the others.
+    if (this.#requests.state.committed().version < sinceVersion.proxies) throw new RequestError(notUpgraded);
     const effects = { type: 'effects', revision: null, causes: [], output: noOutput } as const;
     if (write.type === 'redis-expire') return { type: 'refresh', id: write.id, ttlMs: write.ttlMs };
     if (write.type === 'redis-set') return { ...effects, operations: storesOf(write) };
