@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
+import { inspect } from 'node:util';
 import type { Redis } from 'ioredis';
 import { RespClient } from '../../redis/test/resp-client.ts';
 import { type TestProxy, until, useCluster } from './test-cluster.ts';
@@ -45,6 +46,16 @@ describe('commands through a proxy', () => {
     await redis.set('large', value);
     assert.ok((await redis.getBuffer('large'))?.equals(value));
     assert.ok((await redis.getexBuffer('large', 'EX', 100))?.equals(value));
+  });
+
+  it('fail only the read of a pipeline whose reply is too large', async () => {
+    await direct.mset('small', 'v', 'large', Buffer.alloc(1_048_576, 'v'));
+    using client = new RespClient(proxy.port);
+    const small = ['strlen', 'small'];
+    const [before, large, after] = await client.send([small, ['mget', ...new Array(25).fill('large')], small]);
+    const [expected] = await client.send([small]);
+    assert.deepEqual([before, after], [expected, expected]);
+    assert.match(inspect(large), /the reply exceeds the limit/);
   });
 
   it('share scripts with the nodes', async () => {

@@ -270,8 +270,18 @@ export async function readRemotely(requester: Requester, units: readonly Unit[])
 
 /** Undefined: only the leader can execute the first unit. */
 async function readOnNode(requester: Requester, units: readonly Unit[]): Promise<readonly Outcome[] | undefined> {
-  const { output } = await requester.request<Answers['redis-read']>({ type: 'redis-read', units: encodeUnits(units) });
-  return output === null ? undefined : decodeOutput(output);
+  try {
+    const { output } = await requester.request<Answers['redis-read']>({
+      type: 'redis-read',
+      units: encodeUnits(units),
+    });
+    return output === null ? undefined : decodeOutput(output);
+  } catch (error) {
+    // One reply that is too large must not fail the other commands of its pipeline.
+    if (!isRequestError(error) || error.code !== 'TOO_LARGE') throw error;
+    if (units.length > 1) return readOnNode(requester, units.slice(0, 1));
+    return [{ reply: new Abort(`ERR the reply exceeds the limit of a proxy: ${describe(error.failure)}`) }];
+  }
 }
 
 /** While the local replica is unavailable, reads are executed like writes. */
