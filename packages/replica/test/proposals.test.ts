@@ -83,8 +83,8 @@ describe('proposals', () => {
 
   for (const copy of [0, 1]) {
     it(`get their own replies from copy ${copy} if the leader has appended a command to their executions`, () => {
-      const answered: Record<number, object> = {};
-      const reply = (number: number, _operation: string, answer: object) => void (answered[number] = answer);
+      const answered = new Map<number, object>();
+      const reply = (number: number, _operation: string, answer: object) => void answered.set(number, answer);
       for (const [number, timeoutMs] of [1_000, 1_000, 3_000, 3_000].entries())
         proposals.submit(identity(number), operationCodes.execute, bytes(10), timeoutMs, { reply, fail() {} }, number);
       proposals.flush();
@@ -94,7 +94,7 @@ describe('proposals', () => {
       const logged = [...commands, { identity: undefined, operationCode: operationCodes.access, body: bytes(1) }];
       const replies = logged.map((command) => ok({ sequence: command.identity?.sequence }));
       proposals.onApplied(header, replies, logged);
-      assert.deepEqual(answered, { 2: { sequence: 2 }, 3: { sequence: 3 } });
+      assert.deepEqual(Object.fromEntries(answered), { 2: { sequence: 2 }, 3: { sequence: 3 } });
     });
   }
 
