@@ -96,7 +96,13 @@ async function run(errorMs: number, executable: string): Promise<void> {
   await using client = new Client({ nodes: cluster.addresses });
   if (executable === released) await clocks.set(0);
   else assert.match((await doctor()).stdout, /compared with this machine/);
-  for (const node of executable === released ? cluster.nodes : []) await node.stop().then(() => node.start());
+  // A node may record the step before its upgrade, and a restart discards its output.
+  const earlierLogs: string[] = [];
+  for (const node of executable === released ? cluster.nodes : []) {
+    await node.stop();
+    earlierLogs.push(node.stderr);
+    await node.start();
+  }
   const { expiresAt } = await client.store('old', 1, { ttlMs: HOUR_MS });
   let endsAtMs = Date.now() + Number(expiresAt) - Number(client.clusterNowMs());
   await clocks.set(0);
@@ -104,7 +110,7 @@ async function run(errorMs: number, executable: string): Promise<void> {
   await until('the time is right', async () => Math.abs(await timeErrorOf(first)) < 1_000, 60_000, 500);
   console.log(`  the cluster followed after ${Date.now() - correctedAtMs} ms`);
   await check('after the correction', cluster, endsAtMs);
-  assert.match(cluster.nodes.map(({ stderr }) => stderr).join(), /the members' clocks were set/);
+  assert.match([...earlierLogs, ...cluster.nodes.map(({ stderr }) => stderr)].join(), /the members' clocks were set/);
 
   const leader = await until('a leader', () => cluster.leader());
   await leader.kill();
