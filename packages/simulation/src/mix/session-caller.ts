@@ -126,7 +126,12 @@ export class SessionCaller implements Caller {
 
   #newRequestId(): string {
     const { random, state } = this.#ports.inputs;
-    this.#idPrefix ??= `${Buffer.from(random.bytes(16)).toString('hex')}:${state.timeMs}`;
+    if (this.#idPrefix === undefined) {
+      // The mix that follows a recovery draws the same bytes again, so the time keeps the client ID unique.
+      const clientId = Buffer.from(random.bytes(16));
+      clientId.writeDoubleBE(this.#ports.world.scheduler.nowMs, 8);
+      this.#idPrefix = `${clientId.toString('hex')}:${state.timeMs}`;
+    }
     return `${this.#idPrefix}:${++this.#sequence}`;
   }
 
