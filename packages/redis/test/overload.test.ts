@@ -21,7 +21,8 @@ function connect(ports: Pick<CommandRouterPorts, 'requests' | 'dispatcher'>) {
   const requester = new Requester(ports.requests, principal);
   const port = { meter: new Meters(() => 0).redis, backend: { isCutOff: () => false } };
   const session = {
-    sender: {},
+    sender: { onProgress() {} },
+    login: { isUndecided: false },
     principal,
     requester,
     port,

@@ -20,6 +20,8 @@ describe('the requests that the mix draws', () => {
     const sources = readdirSync(new URL('../../protocol/src/operations/sessions/', import.meta.url));
     const onKeys = Object.keys(operationCodes).filter((type) => {
       const definition = definitionOf(type);
+      // Only proxies send these, and the mix has none. The tests of `packages/proxy` cover them.
+      if (type.startsWith('redis-')) return false;
       return definition.kind !== 'system write' && ['named', 'user'].includes(definition.keys);
     });
     for (const type of [...onKeys, ...sources.map((file) => file.replace('.ts', ''))])
