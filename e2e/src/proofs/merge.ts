@@ -31,6 +31,8 @@ const actions: readonly Action[] = [
   ({ app }, user) => app.store(`app:login${user}`, 1, { user: `u${user}` }).then(() => []),
   async ({ database0 }, user) => {
     const userLimit = { sessions: 1, whenFull: 'drop-oldest' } as const;
+    // A user may have a second turn. Saving an existing session again is no login, and drops nothing.
+    await database0.delete(`app:login${user}`);
     await database0.store(`app:login${user}`, 1, { user: `u${user}`, userLimit });
     return sessionsOf(user).slice(0, 3);
   },
