@@ -28,7 +28,7 @@ describe('probes of advertised addresses', () => {
       probes.poll([{ member, role: 'leader', descriptor: undefined, isFresh: true, isUp: true }]);
       await connecting;
       await clock.pass(5_000);
-      return (await page.text()).match(/(?<=^holdfast_advertised_address_reachable).+/gm);
+      return page.text().match(/(?<=^holdfast_advertised_address_reachable).+/gm);
     };
     assert.equal(await probe(advertised), null);
     assert.deepEqual(await probe(advertised), [`{address="${advertised}"} 0`]);

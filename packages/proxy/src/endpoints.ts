@@ -29,7 +29,7 @@ export async function openEndpoints(
   let check: Promise<string | undefined> | undefined;
   const answer = async (path: string | undefined): Promise<[status: number, text: string]> => {
     if (path === '/livez') return [200, 'ok\n'];
-    if (path === '/metrics') return [200, await page.text()];
+    if (path === '/metrics') return [200, page.text()];
     if (path !== '/readyz') return [404, 'a proxy serves /livez, /readyz and /metrics\n'];
     check ??= proxy.problem().finally(() => {
       check = undefined;

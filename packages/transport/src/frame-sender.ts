@@ -27,8 +27,7 @@ export class FrameSender {
     this.#stream = stream;
     this.#onError = onError;
     stream.addEventListener('drain', () => {
-      // The stream first sends what it holds itself, in a microtask that was queued before this one. (Its own
-      // `onDrain()` promise must not be used instead: it works only the first time.)
+      // The stream first sends what it holds itself, in a microtask that was queued before this one.
       queueMicrotask(this.#flush);
     });
   }

@@ -1,6 +1,6 @@
 import type { Gauges, Meters } from '@holdfast/monitoring';
-import { type Metric as ClientMetric, prometheusContentType, Registry } from 'prom-client';
 import type { Route } from '../exchange/route.ts';
+import { contentType, formatMetric } from './exposition.ts';
 import { nodeMetrics } from './node-metrics.ts';
 
 export interface MetricsBackend {
@@ -15,7 +15,7 @@ export function metrics(backend: MetricsBackend): Route {
     method: 'GET',
     path: '/metrics',
     access: 'anyone',
-    answer: async () => ({ status: 200, headers: { 'content-type': prometheusContentType }, body: await page.text() }),
+    answer: async () => ({ status: 200, headers: { 'content-type': contentType }, body: page.text() }),
   };
 }
 
@@ -29,15 +29,9 @@ export class MetricsPage {
     this.#metrics = metrics;
   }
 
-  text(): Promise<string> {
+  text(): string {
     // Once for all metrics: they are of one moment.
     const look = { meters: this.#backend.meters, gauges: this.#backend.gauges() };
-    const registry = new Registry();
-    for (const { name, help, type, read } of this.#metrics) {
-      // All that is asked of a metric to print it. Those of the library keep values of their own, and ours are in the meters.
-      const printed = { name, get: async () => ({ name, help, type, values: read(look) }) };
-      registry.registerMetric(printed as unknown as ClientMetric);
-    }
-    return registry.metrics();
+    return this.#metrics.map((metric) => formatMetric(metric, metric.read(look))).join('\n');
   }
 }

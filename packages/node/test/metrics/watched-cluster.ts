@@ -29,8 +29,7 @@ export class WatchedCluster extends ScriptedCluster {
       await this.#client.send(store(this.#stored));
       await this.run(EVERY_S * 1_000);
       const targets = this.nodes.filter(({ latest }) => latest !== undefined);
-      const pages = targets.map(async (node) => [node.machine.name, await this.#scrape(node)]);
-      this.#scrapes.add(Object.fromEntries(await Promise.all(pages)));
+      this.#scrapes.add(Object.fromEntries(targets.map((node) => [node.machine.name, this.#scrape(node)])));
     }
   }
 
@@ -39,7 +38,7 @@ export class WatchedCluster extends ScriptedCluster {
     assert.equal(this.#scrapes.difference(firing), undefined);
   }
 
-  #scrape(node: ScriptedNode): Promise<string> | undefined {
+  #scrape(node: ScriptedNode): string | undefined {
     if (node.machine.node === undefined) return undefined;
     const { environment, observation } = node.internals;
     const process = { ...processGauges(), wallMs: this.nowMs };
