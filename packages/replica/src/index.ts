@@ -27,7 +27,8 @@ export type { FrameFacts, ReplicaParts, ReplicaSettings } from './replica-parts.
 export { gap, type LogPlace } from './state/applied-log.ts';
 export { AppliedWaiters } from './state/applied-waiters.ts';
 export type { DiskSpaceOptions } from './state/disk-space.ts';
-export type { IncomingState, ServedState, WantedState } from './state/state-snapshots.ts';
+export type { IncomingState, WantedState } from './state/snapshot-receiver.ts';
+export type { ServedState } from './state/snapshot-sender.ts';
 export { createLog, openStorage, type Stored } from './state/storage-boot.ts';
 export type { StorageBootPorts } from './state/storage-boot-ports.ts';
 export type { Clock, Timer } from './time/clock.ts';

@@ -5,7 +5,7 @@ import type { Environment } from './environment.ts';
 import type { PeerFrameHeader } from './peer-codec.ts';
 import type { AppliedLogPorts } from './state/applied-log.ts';
 import type { DiskSpaceOptions } from './state/disk-space.ts';
-import type { IncomingState, WantedState } from './state/state-snapshots.ts';
+import type { IncomingState, WantedState } from './state/snapshot-receiver.ts';
 import type { Stored } from './state/storage-boot.ts';
 
 /** What every frame says besides its messages. */

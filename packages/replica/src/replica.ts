@@ -23,7 +23,7 @@ import { Requests } from './requests.ts';
 import type { AppliedWaiters } from './state/applied-waiters.ts';
 import type { Backups } from './state/backups.ts';
 import { ReplicatedState } from './state/replicated-state.ts';
-import type { ServedState } from './state/state-snapshots.ts';
+import type { ServedState } from './state/snapshot-sender.ts';
 import { ClusterClock } from './time/cluster-clock.ts';
 import { RecordedSteps } from './time/recorded-steps.ts';
 import { Upkeep } from './upkeep/upkeep.ts';
@@ -226,7 +226,7 @@ export class Replica {
 
   /** The state, with every entry up to `indexMin`. @throws {PeerError} BUSY @throws {RequestError} TIMEOUT: not that far */
   serveState(indexMin: LogIndex): Promise<ServedState> {
-    return this.#state.snapshots.serve(indexMin);
+    return this.#state.snapshotSender.serve(indexMin);
   }
 
   onUnreachable(nodeId: NodeId): void {
@@ -297,8 +297,8 @@ export class Replica {
       onReadState: (context, index) => this.#reads.rounds.onReadState(context, index, this.clusterClock.nowMs()),
       onLeader: (lead) => this.#onLeader(lead),
       onLeaderSilent: () => this.#members.election.start(),
-      onStateNeeded: (by) => this.#state.snapshots.announcedTo(by),
-      onStateAnnounced: (message) => this.#state.snapshots.onAnnounced(message),
+      onStateNeeded: (by) => this.#state.snapshotSender.announcedTo(by),
+      onStateAnnounced: (message) => this.#state.snapshotReceiver.onAnnounced(message),
       installSnapshot: (snapshot) => this.#state.install(snapshot),
       activeVersion: () => this.#machine.version,
       onFatal: (error) => this.#onFatal(error),

@@ -31,7 +31,7 @@ export class Reads {
         nowMs: () => clock.monotonicMs(),
         readIndex: (context) => driver.readIndex(context),
         // While the state is being replaced nothing may be read from it.
-        appliedIndex: () => (state.snapshots.replacing === undefined ? machine().appliedIndex : -1),
+        appliedIndex: () => (state.snapshotReceiver.replacing === undefined ? machine().appliedIndex : -1),
         serve: (read, timeMs) => this.queries.serve(read, timeMs),
         prepare: (reads) => this.queries.prepare(reads),
         wake: () => driver.wake(),

@@ -11,8 +11,9 @@ import { KeyRotation } from './key-rotation.ts';
 import { ReplayPosition } from './replay-position.ts';
 import { Scrubber } from './scrubber.ts';
 import { SessionCache } from './session-cache.ts';
+import { SnapshotReceiver } from './snapshot-receiver.ts';
+import { SnapshotSender } from './snapshot-sender.ts';
 import { StateKeeper } from './state-keeper.ts';
-import { StateSnapshots } from './state-snapshots.ts';
 
 /** Told what happens to the state. */
 export interface StateListener {
@@ -31,7 +32,8 @@ export class ReplicatedState {
   readonly waiters: AppliedWaiters;
   readonly backups: Backups;
   readonly keys: KeyRotation;
-  readonly snapshots: StateSnapshots;
+  readonly snapshotSender: SnapshotSender;
+  readonly snapshotReceiver: SnapshotReceiver;
   readonly #applier: Applier;
   readonly #keeper: StateKeeper;
   readonly #scrubber: Scrubber;
@@ -82,7 +84,7 @@ export class ReplicatedState {
       onLow: () => this.#keeper.makeRoom(),
       onLook: () => listener.onRoom(),
     });
-    const isSendingState = () => this.backups.isActive || this.snapshots.isServing;
+    const isSendingState = () => this.backups.isActive || this.snapshotSender.isServing;
     this.#scrubber = new Scrubber({ machine, engine, isSendingState, clock, report, onFatal });
     void engine.failed.then(onFatal);
     this.#keeper = new StateKeeper({
@@ -112,8 +114,14 @@ export class ReplicatedState {
       readKeys: settings.readKeys,
       keeper: this.#keeper,
     });
-    this.snapshots = new StateSnapshots({
+    this.snapshotSender = new SnapshotSender({
       clock,
+      machine,
+      waiters: this.waiters,
+      isReplacing: () => this.snapshotReceiver.replacing !== undefined,
+      reportSnapshot: (to, delivered) => driver.reportSnapshot(to, delivered),
+    });
+    this.snapshotReceiver = new SnapshotReceiver({
       machine,
       replaceMachine: (replaced) => {
         listener.onReplaced(replaced);
@@ -125,11 +133,9 @@ export class ReplicatedState {
       engine,
       files: snapshotFiles,
       keeper: this.#keeper,
-      waiters: this.waiters,
       raft,
       fetchState: peers.fetchState,
       step: (message) => driver.onSnapshot(message),
-      reportSnapshot: (to, delivered) => driver.reportSnapshot(to, delivered),
       report,
       onFatal,
     });
@@ -161,7 +167,7 @@ export class ReplicatedState {
 
   /** Why nothing can be read or written now; undefined when it can. */
   get notReady(): Failure | undefined {
-    return this.snapshots.replacing;
+    return this.snapshotReceiver.replacing;
   }
 
   start(): void {
@@ -185,7 +191,7 @@ export class ReplicatedState {
   async install(snapshot: SnapshotMeta): Promise<void> {
     // What was handed out before belongs to the state before.
     await this.#applier.settled();
-    await this.snapshots.install(snapshot);
+    await this.snapshotReceiver.install(snapshot);
   }
 
   /** Takes nothing more in; what is applied stays to be kept. */
@@ -195,7 +201,8 @@ export class ReplicatedState {
     this.#cache.stop();
     this.#scrubber.stop();
     this.#applier.stop();
-    this.snapshots.stop();
+    this.snapshotReceiver.stop();
+    this.snapshotSender.stop();
     void this.backups.stop().catch(() => {});
   }
 

@@ -2,7 +2,7 @@ import type { Logger } from '@holdfast/base';
 import type { LogIndex } from '@holdfast/raft';
 import type { MachineVersions, SessionMachineOptions } from '@holdfast/sessions';
 import type { Compression, DataDirectory, Disk, Engine, EngineOptions, Keyring, LogOptions } from '@holdfast/storage';
-import type { IncomingState } from './state-snapshots.ts';
+import type { IncomingState } from './snapshot-receiver.ts';
 
 /** With what a node opens, or makes, all that it keeps on disk. */
 export interface StorageBootPorts {

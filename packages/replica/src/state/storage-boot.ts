@@ -22,7 +22,7 @@ import {
 import { PeerMemoryFile } from '../members/peer-memory-file.ts';
 import { convertEngine, settleConversion } from './conversion.ts';
 import { keepFoundingState } from './founding-state.ts';
-import type { IncomingState } from './state-snapshots.ts';
+import type { IncomingState } from './snapshot-receiver.ts';
 import type { StorageBootPorts } from './storage-boot-ports.ts';
 
 /** The state every cluster begins with: node 1 alone, as if by a snapshot at index 1. */

@@ -3,9 +3,6 @@ import { type Failure, isRequestError, problemOf } from '@holdfast/protocol';
 import type { LogIndex, Message, NodeId, SnapshotMeta, Term } from '@holdfast/raft';
 import { SessionMachine, type SessionMachineOptions } from '@holdfast/sessions';
 import { type Engine, noCompression, type SnapshotFiles } from '@holdfast/storage';
-import { PeerError } from '../peer-codec.ts';
-import type { Clock, Timer } from '../time/clock.ts';
-import type { AppliedWaiters } from './applied-waiters.ts';
 import type { StateKeeper } from './state-keeper.ts';
 
 /** What a member that lacks a state looks for. */
@@ -24,45 +21,31 @@ export interface IncomingState {
   readonly chunks: AsyncIterable<Uint8Array>;
 }
 
-/** A whole state on its way out, read from a frozen view. */
-export interface ServedState extends IncomingState {
-  readonly release: () => Promise<void>;
-}
-
 const installing: Failure = { code: 'NOT_READY', problem: 'this node is installing a snapshot' };
-/** The leader tells a peer again that it needs a state: it may not have heard, or found nobody to fetch it from. */
-const ANNOUNCE_AGAIN_MS = 3_000;
-/** A member that is asked for a state newer than its own waits this long to get there. */
-const SERVE_WAIT_MS = 2_000;
 
-export interface StateSnapshotsPorts {
-  readonly clock: Clock;
+export interface SnapshotReceiverPorts {
   readonly machine: () => SessionMachine;
   readonly replaceMachine: (machine: SessionMachine) => void;
   readonly machineOptions: SessionMachineOptions;
   readonly engine: Engine;
   readonly files: SnapshotFiles;
   readonly keeper: StateKeeper;
-  readonly waiters: AppliedWaiters;
   readonly raft: { readonly term: Term; readonly commitIndex: LogIndex };
   /** Finds a member that has the state, which need not be the leader. */
   readonly fetchState: (wanted: WantedState) => Promise<IncomingState>;
   /** Gives the core a snapshot that is durable here. */
   readonly step: (message: Message) => void;
-  readonly reportSnapshot: (to: NodeId, delivered: boolean) => void;
   readonly report: Logger;
   readonly onFatal: (error: unknown) => void;
 }
 
 /**
- * Whole states for members that lag too far for the log. The leader only announces that one is needed; whoever needs
- * it fetches it from any member that is far enough, and keeps it when the leader changes meanwhile.
+ * Fetches and installs a snapshot when this member lags too far for the log. The leader only announces that one is
+ * needed. It may come from any member that is far enough, and is kept if the leader changes meanwhile.
  */
-export class StateSnapshots {
-  readonly #ports: StateSnapshotsPorts;
+export class SnapshotReceiver {
+  readonly #ports: SnapshotReceiverPorts;
   readonly #abort = new AbortController();
-  readonly #announcements = new Map<NodeId, Timer>();
-  readonly #served = new Set<ServedState>();
   /** The newest announcement to this node. */
   #announced: Message | undefined;
   /** Durable in a file, and not yet taken over by the core. */
@@ -74,7 +57,7 @@ export class StateSnapshots {
   #isFetching = false;
   #isInstalling = false;
 
-  constructor(ports: StateSnapshotsPorts) {
+  constructor(ports: SnapshotReceiverPorts) {
     this.#ports = ports;
   }
 
@@ -82,21 +65,6 @@ export class StateSnapshots {
   get replacing(): Failure | undefined {
     if (this.#isInstalling) return installing;
     return this.#ports.machine().restores.refusal;
-  }
-
-  get isServing(): boolean {
-    return this.#served.size > 0;
-  }
-
-  /** The core, as leader, has announced to a peer that it needs a state. */
-  announcedTo(to: NodeId): void {
-    const { clock, reportSnapshot } = this.#ports;
-    this.#announcements.get(to)?.cancel();
-    const again = clock.after(ANNOUNCE_AGAIN_MS, () => {
-      this.#announcements.delete(to);
-      reportSnapshot(to, false);
-    });
-    this.#announcements.set(to, again);
   }
 
   /** A leader says that this node needs a state. */
@@ -109,20 +77,6 @@ export class StateSnapshots {
     else if (raft.commitIndex >= this.#stepped && machine().appliedIndex < this.#stepped) return;
     else if (this.#held !== undefined && this.#held.index > raft.commitIndex) this.#step(this.#held);
     else if (!this.#isFetching) void this.#fetch(snapshot.index, from);
-  }
-
-  /**
-   * The state as of now, for another member. Release it.
-   * @throws {PeerError} BUSY when the state here is being replaced
-   * @throws {RequestError} TIMEOUT when it does not reach `indexMin`
-   */
-  async serve(indexMin: LogIndex): Promise<ServedState> {
-    const { machine, waiters } = this.#ports;
-    await waiters.wait(indexMin, SERVE_WAIT_MS);
-    if (this.replacing !== undefined) throw new PeerError('BUSY', 'this node is installing a snapshot');
-    const state = await machine().snapshotChunks({ prefersBlocks: true });
-    this.#served.add(state);
-    return { ...state, release: () => state.release().finally(() => this.#served.delete(state)) };
   }
 
   /** The log begins anew after this snapshot: the state machine becomes what its file holds. */
@@ -142,8 +96,6 @@ export class StateSnapshots {
 
   stop(): void {
     this.#abort.abort();
-    for (const timer of this.#announcements.values()) timer.cancel();
-    this.#announcements.clear();
   }
 
   async #fetch(indexMin: LogIndex, lead: NodeId): Promise<void> {

@@ -1,0 +1,70 @@
+import type { LogIndex, NodeId } from '@holdfast/raft';
+import type { SessionMachine } from '@holdfast/sessions';
+import { PeerError } from '../peer-codec.ts';
+import type { Clock, Timer } from '../time/clock.ts';
+import type { AppliedWaiters } from './applied-waiters.ts';
+import type { IncomingState } from './snapshot-receiver.ts';
+
+/** A whole state on its way out, read from a frozen view. */
+export interface ServedState extends IncomingState {
+  readonly release: () => Promise<void>;
+}
+
+/** The leader tells a peer again that it needs a state: it may not have heard, or found nobody to fetch it from. */
+const ANNOUNCE_AGAIN_MS = 3_000;
+/** A member that is asked for a state newer than its own waits this long to get there. */
+const SERVE_WAIT_MS = 2_000;
+
+export interface SnapshotSenderPorts {
+  readonly clock: Clock;
+  readonly machine: () => SessionMachine;
+  readonly waiters: AppliedWaiters;
+  /** Whether a snapshot or a restore is replacing the state here. */
+  readonly isReplacing: () => boolean;
+  readonly reportSnapshot: (to: NodeId, delivered: boolean) => void;
+}
+
+/** Serves snapshots to members that lag too far for the log. As the leader, it also repeats the announcements to them. */
+export class SnapshotSender {
+  readonly #ports: SnapshotSenderPorts;
+  readonly #announcements = new Map<NodeId, Timer>();
+  readonly #served = new Set<ServedState>();
+
+  constructor(ports: SnapshotSenderPorts) {
+    this.#ports = ports;
+  }
+
+  get isServing(): boolean {
+    return this.#served.size > 0;
+  }
+
+  /** The core, as leader, has announced to a peer that it needs a state. */
+  announcedTo(to: NodeId): void {
+    const { clock, reportSnapshot } = this.#ports;
+    this.#announcements.get(to)?.cancel();
+    const again = clock.after(ANNOUNCE_AGAIN_MS, () => {
+      this.#announcements.delete(to);
+      reportSnapshot(to, false);
+    });
+    this.#announcements.set(to, again);
+  }
+
+  /**
+   * The state as of now, for another member. Release it.
+   * @throws {PeerError} BUSY when the state here is being replaced
+   * @throws {RequestError} TIMEOUT when it does not reach `indexMin`
+   */
+  async serve(indexMin: LogIndex): Promise<ServedState> {
+    const { machine, waiters, isReplacing } = this.#ports;
+    await waiters.wait(indexMin, SERVE_WAIT_MS);
+    if (isReplacing()) throw new PeerError('BUSY', 'this node is installing a snapshot');
+    const state = await machine().snapshotChunks({ prefersBlocks: true });
+    this.#served.add(state);
+    return { ...state, release: () => state.release().finally(() => this.#served.delete(state)) };
+  }
+
+  stop(): void {
+    for (const timer of this.#announcements.values()) timer.cancel();
+    this.#announcements.clear();
+  }
+}
