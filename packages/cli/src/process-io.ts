@@ -101,7 +101,8 @@ function spawnNode(args: readonly string[]): NodeProcess {
       child.once('close', (code, signal) => resolve({ code, signal }));
     }),
     stop: () => {
-      child.kill('SIGTERM');
+      // As a message, because on Windows every signal kills. A child that has ended takes none.
+      child.send('SIGTERM', () => {});
       const timer = setTimeout(() => child.kill('SIGKILL'), stopGraceMs);
       child.once('exit', () => clearTimeout(timer));
     },

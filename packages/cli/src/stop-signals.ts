@@ -43,8 +43,12 @@ export class StopSignals {
   listen(listener: (reason: StopReason) => void): void {
     this.#listener = listener;
     // Started by `dev`: do not outlive it, however it died.
-    if (process.channel) process.once('disconnect', () => this.#ask('parent gone', exitCodes.ok));
-    else {
+    if (process.channel) {
+      process.once('disconnect', () => this.#ask('parent gone', exitCodes.ok));
+      process.on('message', (message) => {
+        if (message === 'SIGTERM') this.#ask('SIGTERM', exitCodes.terminated);
+      });
+    } else {
       onRunnerEnd(() => {
         // The terminal that closed has ended it too.
         if (!this.#isHungUp) this.#ask('parent gone', exitCodes.ok);

@@ -57,6 +57,24 @@ describe('the command as a process', function () {
     );
   });
 
+  it('holdfast dev: its nodes shut down in order on Windows, where every signal kills', async () => {
+    const preload = join(directory, 'windows.cjs');
+    writeFileSync(
+      preload,
+      `const { prototype } = require('node:child_process').ChildProcess;
+      const { kill } = prototype;
+      prototype.kill = function () { return kill.call(this, 'SIGKILL'); };
+      if (process.argv[2] === 'start') process.on('exit', () => require('node:fs').writeSync(2, 'not killed\\n'));`,
+    );
+    const ports = ['--port', `${await freePort()}`, '--redis-port', `${await freePort()}`];
+    const args = [program, 'dev', '--nodes', '1', ...ports, '--data', join(directory, 'kept')];
+    await using dev = new Program([process.execPath, '--require', preload, ...args]);
+    await dev.printed(/cluster ready/);
+    await dev.stop('SIGINT');
+    assert.equal(await dev.ended(), 'exit 130');
+    assert.match(dev.stderr, /^n1: not killed$/m);
+  });
+
   it('a slow reader of little that is left: waited for, then the process ends', async () => {
     const read: string[] = [];
     const slow = new Writable({
