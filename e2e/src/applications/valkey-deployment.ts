@@ -25,6 +25,7 @@ export class ValkeyDeployment extends Deployment {
     await this.startHaproxy(password, {
       'INFO health': 'INFO replication',
       'holdfast_health:(ready|draining)': 'role:master',
+      'holdfast_health:ready': 'role:master',
     });
   }
 
