@@ -76,6 +76,35 @@ describe('the package of a clone', function () {
     );
   });
 
+  it('gives the terms of every bundled package, and credits the code inside the binaries', async () => {
+    const notices = await readFile(join(root, 'dist', 'THIRD-PARTY-LICENSES.txt'), 'utf8');
+    const sections = notices.split(/^-{80}$/m).map((section) => section.trim().replaceAll(/\s+/g, ' '));
+    const terms = /Permission is hereby granted, free of charge|Redistribution and use in|END OF TERMS AND CONDITIONS/;
+    const hasTerms = (section: string): boolean => {
+      const [, license] = /The terms are in the section "([^"]+)"/.exec(section) ?? [];
+      return terms.test(license === undefined ? section : (sections.find((one) => one.startsWith(license)) ?? ''));
+    };
+    assert.deepEqual(
+      sections.filter((section) => !hasTerms(section)).map((section) => section.slice(0, 60)),
+      [],
+    );
+    for (const name of [
+      'libp2p',
+      'commander',
+      'napi-macros',
+      '@koromix/koffi-linux-x64',
+      'Lua',
+      'Emscripten',
+      'musl',
+    ]) {
+      assert.ok(
+        sections.some((section) => section.startsWith(`${name} `)),
+        name,
+      );
+    }
+    assert.match(notices, /The LevelDB Authors/);
+  });
+
   it('holds every file that its pages link to', async () => {
     const pages = packed.filter((path) => path.endsWith('.md'));
     assert.ok(pages.includes('./docs/start.md'));

@@ -50,9 +50,11 @@ export const levelBuilds = {
   },
 };
 
+/** @returns a file of each other package that is compiled into the builds */
 export function copyBuilds(directory) {
-  const classicLevel = dirname(createRequire(storage).resolve('classic-level/package.json'));
-  cpSync(join(classicLevel, 'prebuilds'), join(directory, 'prebuilds'), { recursive: true });
+  const classicLevel = createRequire(storage).resolve('classic-level/package.json');
+  cpSync(join(dirname(classicLevel), 'prebuilds'), join(directory, 'prebuilds'), { recursive: true });
+  return [createRequire(classicLevel).resolve('napi-macros')];
 }
 
 /** @returns the files that were copied */

@@ -35,7 +35,7 @@ export async function buildPackage(folder, directory) {
     await buildDeclarations(root, entries, directory);
     inputs.push(...library.inputs);
   }
-  if (inputs.some((input) => input.includes('classic-level'))) copyBuilds(directory);
+  if (inputs.some((input) => input.includes('classic-level'))) inputs.push(...copyBuilds(directory));
   if (inputs.some((input) => input.endsWith('src/koffi.ts'))) inputs.push(...copyKoffi(directory));
   write([[join(directory, 'THIRD-PARTY-LICENSES.txt'), licensesOf(inputs)]]);
 }
