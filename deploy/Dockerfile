@@ -10,7 +10,14 @@ RUN npm pack --pack-destination /tmp \
   && tar -xzf /tmp/holdfast-*.tgz -C /package --strip-components=1
 
 # The runtime image omits npm: it is smaller and needs fewer patches.
-FROM debian:bookworm-slim
+FROM debian:bookworm-slim AS base
+# Newer releases of Node.js link to libatomic.
+RUN apt-get update \
+  && apt-get install --yes --no-install-recommends libatomic1 \
+  && rm -rf /var/lib/apt/lists/*
+COPY --from=build /usr/local/LICENSE /usr/share/doc/node/LICENSE
+
+FROM base
 LABEL org.opencontainers.image.title="Holdfast" \
   org.opencontainers.image.description="Keeps the sessions of web applications on a small cluster" \
   org.opencontainers.image.version="0.5.0" \

@@ -29,6 +29,19 @@ describe('the files in deploy', () => {
     }
   });
 
+  it('start a node after the clock is set', async () => {
+    const unit = await readFile(join(deploy, 'holdfast.service'), 'utf8');
+    assert.match(unit, /^After=.*\btime-sync\.target\b/m);
+  });
+
+  it('give the image the licenses of all that it holds, and the library that Node.js needs', async () => {
+    const dockerfile = await readFile(join(deploy, 'Dockerfile'), 'utf8');
+    for (const file of ['/usr/local/LICENSE', '/package/LICENSE', '/package/dist/THIRD-PARTY-LICENSES.txt']) {
+      assert.match(dockerfile, new RegExp(`^COPY --from=build (.* )?${file} `, 'm'));
+    }
+    assert.match(dockerfile, /apt-get install .*\blibatomic1\b/);
+  });
+
   it('set variables that are options of their command', async () => {
     const files = (await readdir(deploy, { recursive: true })).filter((name) =>
       /Dockerfile$|\.(yaml|env|service)$/.test(name),
