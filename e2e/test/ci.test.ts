@@ -1,0 +1,40 @@
+/** The scripts in `.ci`. */
+import assert from 'node:assert/strict';
+import { mkdir, symlink, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { temporaryDirectory } from '../../packages/base/test/temporary-directory.ts';
+import { type CommandResult, runProgram } from '../src/program.ts';
+
+const withNode = fileURLToPath(new URL('../../.ci/with-node', import.meta.url));
+
+describe('.ci/with-node', () => {
+  /** Asks for the version of Node.js 99. @param micromamba the script that stands in for it, if it is installed */
+  async function versionWith(micromamba: string | undefined): Promise<CommandResult> {
+    await using scratch = await temporaryDirectory();
+    const bin = join(scratch.path, 'bin');
+    await mkdir(bin);
+    await symlink(process.execPath, join(bin, 'node'));
+    for (const name of ['rm', 'mkdir', 'chmod', 'timeout']) await symlink(`/bin/${name}`, join(bin, name));
+    if (micromamba !== undefined) await writeFile(join(bin, 'micromamba'), `#!/bin/sh\n${micromamba}`, { mode: 0o755 });
+    const env = { PATH: bin, XDG_CACHE_HOME: scratch.path };
+    return await runProgram(['/bin/bash', withNode, '99', 'node', '--version'], { env });
+  }
+
+  it('runs the command on the release that it has installed', async () => {
+    const install = 'mkdir -p "$5/bin" && cd "$5/bin" && echo "echo v99.0.0" > node && chmod +x node';
+    assert.equal((await versionWith(install)).stdout, 'v99.0.0\n');
+  });
+
+  it('fails, and runs nothing, if the installation fails', async () => {
+    const { code, stdout, stderr } = await versionWith('echo no such package; exit 1');
+    assert.deepEqual({ code, stdout }, { code: 1, stdout: '' });
+    assert.match(stderr, /could not install Node.js 99: no such package/);
+  });
+
+  it('says that it uses the usual release if there is no micromamba', async () => {
+    const { stdout, stderr } = await versionWith(undefined);
+    assert.equal(stdout, `${process.version}\n`);
+    assert.match(stderr, /Node.js 99 is not tested/);
+  });
+});
