@@ -3,9 +3,9 @@ import type { Measurement, RunReport } from './model.ts';
 
 export const loadInFlight = 256;
 
-type Frame = Pick<Measurement, 'system' | 'mode' | 'workload' | 'inFlight' | 'seconds' | 'serverCpuUs'>;
+type Frame = Pick<Measurement, 'system' | 'mode' | 'workload' | 'inFlight' | 'seconds' | 'serverCpuUs' | 'proxyCpuUs' | 'proxyBytes'>;
 
-/** Adds up what the client processes report. `frame.serverCpuUs` is the sum over the window here. */
+/** Adds up what the client processes report. The CPU times in `frame` are sums over the window. */
 export function summarise(reports: readonly RunReport[], frame: Frame): Measurement {
   const histogram = new Histogram();
   for (const { buckets } of reports) histogram.add(buckets);
@@ -21,6 +21,7 @@ export function summarise(reports: readonly RunReport[], frame: Frame): Measurem
     errors: reports.reduce((sum, report) => sum + report.errors, 0),
     firstError: reports.find(({ firstError }) => firstError !== undefined)?.firstError,
     serverCpuUs: operations === 0 ? 0 : frame.serverCpuUs / operations,
+    ...(frame.proxyCpuUs !== undefined && { proxyCpuUs: frame.proxyCpuUs / operations }),
     clientCpuUs: operations === 0 ? 0 : clientCpuUs / operations,
   };
 }

@@ -1,7 +1,7 @@
 /** Words the parent, its client processes and the report share. */
 
-/** `other` is the Holdfast of another clone, and `floor` a bare Node.js cluster. */
-export type SystemName = 'holdfast' | 'other' | 'redis' | 'etcd' | 'floor';
+/** `proxy` is Holdfast behind `holdfast proxy`, `other` the Holdfast of another clone, and `floor` a bare Node.js cluster. */
+export type SystemName = 'holdfast' | 'proxy' | 'other' | 'redis' | 'etcd' | 'floor';
 
 /** The client side of one system, through its own library. */
 export interface Driver {
@@ -34,6 +34,10 @@ export interface Traffic {
   readonly pipeline: number;
   readonly keys: number;
   readonly valueBytes: number;
+  /** Sent with `AUTH` on each Redis connection. */
+  readonly password?: string | undefined;
+  /** Each Redis request opens a connection of its own. */
+  readonly reconnects?: boolean | undefined;
 }
 
 export interface Arrivals {
@@ -78,6 +82,10 @@ export interface Measurement {
   readonly firstError: string | undefined;
   /** CPU of all server processes, per operation. */
   readonly serverCpuUs: number;
+  /** CPU of the proxy, per operation. It is not a part of `serverCpuUs`. */
+  readonly proxyCpuUs?: number;
+  /** Resident memory of the proxy at the end. */
+  readonly proxyBytes?: number;
   /** CPU of the client process or processes, per operation. */
   readonly clientCpuUs: number;
 }

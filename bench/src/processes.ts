@@ -35,6 +35,8 @@ export class Scene {
   static readonly open = new Set<Scene>();
   readonly directory: string;
   readonly servers: (Program | NodeProcess)[] = [];
+  /** Its costs are reported apart from those of the servers. */
+  proxy: Program | undefined;
   readonly #delays: Delays;
   readonly #relays: Relay[] = [];
 
@@ -90,6 +92,7 @@ export class Scene {
 
   async [Symbol.asyncDispose](): Promise<void> {
     for (const { hasEnded, stderr } of this.servers) if (hasEnded) console.error(`a server exited early:\n${stderr}`);
+    await this.proxy?.kill();
     await Promise.all(this.servers.splice(0).map((server) => server.kill()));
     for (const relay of this.#relays.splice(0)) relay[Symbol.dispose]();
     await rm(this.directory, { recursive: true, force: true, maxRetries: 3 });

@@ -11,6 +11,7 @@ export async function connect(system: SystemName, addresses: readonly string[]):
     case 'redis':
       return (await import('./redis.ts')).connect(addresses);
     case 'floor':
-      throw new Error('the floor speaks only the Redis protocol');
+    case 'proxy':
+      throw new Error(`the ${system} speaks only the Redis protocol`);
   }
 }

@@ -1,4 +1,6 @@
+import { execFile } from 'node:child_process';
 import { join } from 'node:path';
+import { promisify } from 'node:util';
 import { Client } from '@holdfast/client';
 import { command, NodeProcess } from '../../../e2e/src/cluster-process.ts';
 import { freePorts } from '../../../e2e/src/free-port.ts';
@@ -46,11 +48,13 @@ async function start(
   }
   const client = new Client({ nodes: addresses });
   const status = () => client.execute({ type: 'status' }, { timeoutMs: 5_000 });
+  let password: string | undefined;
   try {
     await waitFor('three voters', 30_000, async () => {
       const voters = (await status()).nodes.filter(({ role }) => role === 'leader' || role === 'follower');
       return voters.length === 3 ? true : undefined;
     });
+    if (flags.includes('--token-file')) password = await createToken(program, addresses);
   } catch (error) {
     await client.close();
     throw error;
@@ -66,6 +70,7 @@ async function start(
     name,
     addresses,
     redisAddresses,
+    password,
     leader,
     async kill(index) {
       const member = members[index];
@@ -75,4 +80,9 @@ async function start(
     },
     close: () => client.close(),
   };
+}
+
+async function createToken(program: string, addresses: readonly string[]): Promise<string> {
+  const words = [program, 'token', 'create', 'bench', '--role', 'app', '--node', addresses.join()];
+  return (await promisify(execFile)(process.execPath, words)).stdout.trim();
 }

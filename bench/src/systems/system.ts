@@ -8,6 +8,8 @@ export interface RunningSystem {
   readonly addresses: readonly string[];
   /** Their listeners for the Redis protocol, if they have any. */
   readonly redisAddresses?: readonly string[];
+  /** A token for Redis clients, if the nodes have a root secret. */
+  readonly password?: string | undefined;
   /** Index of the node that leads now: the pipelined client of every system talks to that one. */
   leader(): Promise<number>;
   /** Kills a node, and resolves to a function that starts it again. */

@@ -20,22 +20,23 @@ const SESSION_OVERHEAD_BYTES = 192;
 type ClientFiles = Partial<Record<SystemName, string>> & { readonly holdfast: string };
 
 async function flagsOf(row: Row, name: SystemName, { valueBytes }: Options, directory: string): Promise<string[]> {
-  const { cachedShare, keys, hasLease, storage } = row;
+  const { cachedShare, keys, hasLease, storage, group } = row;
   const keyFile = join(directory, 'keys');
-  if (storage === 'encrypted') await writeFile(keyFile, `${randomBytes(32).toString('hex')}\n`, { mode: 0o600 });
+  if (storage === 'encrypted' || group === 'proxy') await writeFile(keyFile, `${randomBytes(32).toString('hex')}\n`, { mode: 0o600 });
   const cacheBytes = Math.round((cachedShare ?? 0) * keys * (valueBytes + SESSION_OVERHEAD_BYTES));
   return [
     ...(cachedShare === undefined ? [] : ['--session-memory', `${cacheBytes}`]),
     ...(hasLease === true && name === 'holdfast' ? ['--lease-reads'] : []),
     ...(storage === 'encrypted' ? ['--encryption-key-file', keyFile] : []),
+    ...(group === 'proxy' ? ['--token-file', keyFile] : []),
     ...(storage === 'compressed' ? ['--compression-threshold', '1'] : []),
   ];
 }
 
 /** Groups consecutive rows that can share their servers. A row that limits memory needs its own. */
 function stagesOf(rows: readonly Row[]): [Row, ...Row[]][] {
-  const needsOf = ({ roundTripMs = 0, hasLease, cachedShare, storage, name }: Row): string =>
-    cachedShare === undefined ? `${roundTripMs} ${hasLease} ${storage}` : name;
+  const needsOf = ({ roundTripMs = 0, hasLease, cachedShare, storage, name, group }: Row): string =>
+    cachedShare === undefined ? `${roundTripMs} ${hasLease} ${storage} ${group === 'proxy'}` : name;
   const stages: [Row, ...Row[]][] = [];
   for (const row of rows) {
     const last = stages.at(-1);

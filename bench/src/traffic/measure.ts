@@ -1,6 +1,7 @@
 /** Measures one row on systems that are running. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { cpuUsOf } from '../../../e2e/src/cpu.ts';
+import { memoryOf } from '../../../e2e/src/memory-of.ts';
 import type { ClientProcess } from '../client-process.ts';
 import { loadInFlight, summarise } from '../measure.ts';
 import type { Measurement, RunReport } from '../model.ts';
@@ -52,7 +53,7 @@ export async function* measureRow(row: Row, sides: readonly Side[], options: Opt
 }
 
 async function prepare(
-  { connections, keys, pipeline = 1 }: Row,
+  { connections, keys, pipeline = 1, reconnects }: Row,
   request: Exclude<Row['request'], 'failover'>,
   { system, client }: Side,
   { through, valueBytes }: Options,
@@ -66,7 +67,7 @@ async function prepare(
       ? { type: 'load-visitors', address: addresses[0] ?? '', keys, inFlight: loadInFlight }
       : {
           type: 'prepare-traffic',
-          traffic: { system: system.name, request, addresses, connections, pipeline, keys, valueBytes },
+          traffic: { system: system.name, request, addresses, connections, pipeline, keys, valueBytes, password: system.password, reconnects },
         },
   );
 }
@@ -83,6 +84,7 @@ async function measureInTurns(
   const { perSecond, connections, inFlight = connections, pipeline = 1 } = row;
   const type = row.request === 'realistic' ? 'run-visitors' : 'run-traffic';
   const cpuUs = ({ processIds }: Scene): number => cpuUsOf(processIds) ?? Number.NaN;
+  const proxyCpuUs = ({ proxy }: Scene): number => cpuUsOf(proxy?.pid === undefined ? [] : [proxy.pid]) ?? Number.NaN;
   const isSlow = perSecond !== undefined && perSecond < SLOW_PER_SECOND;
   // A closed loop without network delay, because it gets the code compiled sooner.
   const warmUp = {
@@ -93,7 +95,7 @@ async function measureInTurns(
   } as const;
   for (const { client, scene } of sides) await scene.undelayed(() => client.order(warmUp));
   await sleep(settleMs);
-  const sums = sides.map((side) => ({ ...side, beforeUs: cpuUs(side.scene), seconds: 0, reports: [] as RunReport[] }));
+  const sums = sides.map((side) => ({ ...side, beforeUs: cpuUs(side.scene), proxyBeforeUs: proxyCpuUs(side.scene), seconds: 0, reports: [] as RunReport[] }));
   const turn = { type, perSecond, seconds: isSlow ? SLOW_TURN_SECONDS : TURN_SECONDS, inFlightMax: inFlight } as const;
   for (let seed = 1; seed <= seconds / turn.seconds; seed += 1) {
     // A B, B A: neither side is always first, and a steady drift cancels out.
@@ -104,7 +106,7 @@ async function measureInTurns(
     }
   }
   await sleep(settleMs);
-  return sums.map(({ system, scene, beforeUs, seconds, reports }) =>
+  return sums.map(({ system, scene, beforeUs, proxyBeforeUs, seconds, reports }) =>
     summarise(
       reports.map((report) => ({ ...report, operations: report.operations * pipeline })),
       {
@@ -114,6 +116,7 @@ async function measureInTurns(
         inFlight: inFlight * pipeline,
         seconds,
         serverCpuUs: cpuUs(scene) - beforeUs,
+        ...(scene.proxy?.pid !== undefined && { proxyCpuUs: proxyCpuUs(scene) - proxyBeforeUs, proxyBytes: memoryOf(scene.proxy.pid) }),
       },
     ),
   );

@@ -10,6 +10,7 @@ export function encodeCommand(...words: readonly string[]): string {
   return text;
 }
 
+const OK = Buffer.from('+OK\r\n');
 const WAIT = encodeCommand('WAIT', '1', '0');
 const WAIT_REPLY_BYTES = ':1\r\n'.length;
 
@@ -36,11 +37,13 @@ export class RedisConnection {
     });
   }
 
-  static async open(address: string): Promise<RedisConnection> {
+  static async open(address: string, password?: string): Promise<RedisConnection> {
     const [host = '', port = ''] = address.split(':');
     const socket = connect({ host, port: Number(port), noDelay: true });
     await once(socket, 'connect');
-    return new RedisConnection(socket);
+    const connection = new RedisConnection(socket);
+    if (password !== undefined) await connection.exchange(encodeCommand('AUTH', password), OK, false);
+    return connection;
   }
 
   /**

@@ -1,9 +1,9 @@
 /** The workloads of the traffic benchmark. */
 import type { SystemName, Traffic } from '../model.ts';
 
-export const trafficSystems = ['holdfast', 'other', 'redis', 'etcd', 'floor'] as const satisfies readonly SystemName[];
+export const trafficSystems = ['holdfast', 'proxy', 'other', 'redis', 'etcd', 'floor'] as const satisfies readonly SystemName[];
 
-export type Figure = 'round trips' | 'median' | 'p99' | 'CPU' | 'throughput';
+export type Figure = 'round trips' | 'median' | 'p99' | 'CPU' | 'throughput' | 'proxy CPU' | 'proxy memory';
 
 export interface Row {
   readonly name: string;
@@ -15,6 +15,8 @@ export interface Row {
   /** Requests in flight at most. Default: one per connection. */
   readonly inFlight?: number;
   readonly pipeline?: number;
+  /** Each request opens and authenticates a connection of its own. */
+  readonly reconnects?: boolean;
   /** Default: a closed loop. */
   readonly perSecond?: number;
   readonly keys: number;
@@ -52,6 +54,7 @@ const lone = {
   figures: ['median'],
 } as const;
 const failover = { group: 'lease', request: 'failover', connections: 1, keys: 1, figures: ['median'] } as const;
+const proxied = { ...saturated, group: 'proxy', request: 'GET', figures: ['CPU', 'proxy CPU', 'throughput'] } as const;
 
 /** Consecutive rows that need the same servers share them. */
 export const rows: readonly Row[] = [
@@ -87,14 +90,20 @@ export const rows: readonly Row[] = [
   { ...cold, ...multiplexed, name: 'get-256-cold', title: 'native `get`, 40% in memory', request: 'get' },
   { ...stored, name: 'store-encrypted', title: 'native `store`, encrypted', storage: 'encrypted' },
   { ...stored, name: 'store-compressed', title: 'native `store`, always compressed', storage: 'compressed' },
+  { ...proxied, name: 'proxy-set', title: '`SET`, 64 connections', request: 'SET' },
+  { ...proxied, name: 'proxy-get', title: '`GET`, 64 connections' },
+  { ...lone, name: 'proxy-get-1', group: 'proxy', title: 'lone `GET`' },
+  { ...proxied, name: 'proxy-1000', title: '`GET`, 1,000 connections', connections: 1_000, figures: ['proxy memory'] },
+  { ...proxied, name: 'proxy-connect', title: 'connect, `AUTH`, `GET`', connections: 16, reconnects: true, figures: ['throughput'] },
 ];
 
 export function isHoldfast(system: SystemName): boolean {
-  return system === 'holdfast' || system === 'other';
+  return system === 'holdfast' || system === 'proxy' || system === 'other';
 }
 
 /** Whether the system has an equivalent of the row's workload. */
-export function appliesTo({ request, pipeline, cachedShare, hasLease, storage }: Row, system: SystemName): boolean {
+export function appliesTo({ request, pipeline, cachedShare, hasLease, storage, group }: Row, system: SystemName): boolean {
+  if (group === 'proxy' || system === 'proxy') return group === 'proxy' && isHoldfast(system);
   if (isHoldfast(system)) return true;
   if (request === 'realistic' || request === 'failover' || request === 'save' || storage) return false;
   if (system === 'redis') return true;

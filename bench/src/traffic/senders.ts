@@ -65,12 +65,12 @@ function nextChange(): string {
 }
 
 async function openRedisSender(
-  { system, pipeline, valueBytes }: Traffic,
+  { system, pipeline, valueBytes, password, reconnects }: Traffic,
   command: RedisCommand,
   address: string,
   idOf: (key: number) => string,
 ): Promise<Sender> {
-  const connection = await RedisConnection.open(address);
+  const connection = await RedisConnection.open(address, password);
   const value = textOf(valueBytes);
   const bulk = `$${valueBytes}\r\n${value}\r\n`;
   const set = (id: string) => encodeCommand('SET', id, value, 'EX', TTL_SECONDS);
@@ -96,7 +96,9 @@ async function openRedisSender(
     send(nextKey) {
       let commands = '';
       for (let count = 0; count < pipeline; count += 1) commands += encode(idOf(nextKey()));
-      return connection.exchange(commands, replies, waits && command !== 'GET');
+      const exchange = (through: RedisConnection) => through.exchange(commands, replies, waits && command !== 'GET');
+      if (reconnects !== true) return exchange(connection);
+      return RedisConnection.open(address, password).then((own) => exchange(own).finally(() => own.close()));
     },
     close: () => connection.close(),
   };

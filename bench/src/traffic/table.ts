@@ -5,13 +5,15 @@ import type { Measurement, SystemName } from '../model.ts';
 import { rounded } from '../report.ts';
 import { type Figure, type Row, trafficSystems } from './rows.ts';
 
-const titles: Partial<Record<SystemName, string>> = { holdfast: 'Holdfast', redis: 'Redis' };
+const titles: Partial<Record<SystemName, string>> = { holdfast: 'Holdfast', proxy: 'through a proxy', redis: 'Redis' };
 const units: Record<Figure, string> = {
   'round trips': 'median, round trips',
   median: 'median, ms',
   p99: 'p99, ms',
   CPU: 'CPU, µs',
   throughput: 'per second',
+  'proxy CPU': 'CPU of the proxy, µs',
+  'proxy memory': 'memory of the proxy, MB',
 };
 
 function figureOf(figure: Figure, measurement: Measurement, row: Row): number {
@@ -26,6 +28,10 @@ function figureOf(figure: Figure, measurement: Measurement, row: Row): number {
       return measurement.serverCpuUs;
     case 'throughput':
       return measurement.operationsPerSecond;
+    case 'proxy CPU':
+      return measurement.proxyCpuUs ?? Number.NaN;
+    case 'proxy memory':
+      return (measurement.proxyBytes ?? Number.NaN) / 1e6;
   }
 }
 
