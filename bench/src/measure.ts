@@ -3,7 +3,10 @@ import type { Measurement, RunReport } from './model.ts';
 
 export const loadInFlight = 256;
 
-type Frame = Pick<Measurement, 'system' | 'mode' | 'workload' | 'inFlight' | 'seconds' | 'serverCpuUs' | 'proxyCpuUs' | 'proxyBytes'>;
+type Frame = Pick<
+  Measurement,
+  'system' | 'mode' | 'workload' | 'inFlight' | 'seconds' | 'serverCpuUs' | 'proxyCpuUs' | 'proxyBytes'
+>;
 
 /** Adds up what the client processes report. The CPU times in `frame` are sums over the window. */
 export function summarise(reports: readonly RunReport[], frame: Frame): Measurement {

@@ -22,7 +22,8 @@ type ClientFiles = Partial<Record<SystemName, string>> & { readonly holdfast: st
 async function flagsOf(row: Row, name: SystemName, { valueBytes }: Options, directory: string): Promise<string[]> {
   const { cachedShare, keys, hasLease, storage, group } = row;
   const keyFile = join(directory, 'keys');
-  if (storage === 'encrypted' || group === 'proxy') await writeFile(keyFile, `${randomBytes(32).toString('hex')}\n`, { mode: 0o600 });
+  if (storage === 'encrypted' || group === 'proxy')
+    await writeFile(keyFile, `${randomBytes(32).toString('hex')}\n`, { mode: 0o600 });
   const cacheBytes = Math.round((cachedShare ?? 0) * keys * (valueBytes + SESSION_OVERHEAD_BYTES));
   return [
     ...(cachedShare === undefined ? [] : ['--session-memory', `${cacheBytes}`]),

@@ -67,7 +67,17 @@ async function prepare(
       ? { type: 'load-visitors', address: addresses[0] ?? '', keys, inFlight: loadInFlight }
       : {
           type: 'prepare-traffic',
-          traffic: { system: system.name, request, addresses, connections, pipeline, keys, valueBytes, password: system.password, reconnects },
+          traffic: {
+            system: system.name,
+            request,
+            addresses,
+            connections,
+            pipeline,
+            keys,
+            valueBytes,
+            password: system.password,
+            reconnects,
+          },
         },
   );
 }
@@ -95,7 +105,13 @@ async function measureInTurns(
   } as const;
   for (const { client, scene } of sides) await scene.undelayed(() => client.order(warmUp));
   await sleep(settleMs);
-  const sums = sides.map((side) => ({ ...side, beforeUs: cpuUs(side.scene), proxyBeforeUs: proxyCpuUs(side.scene), seconds: 0, reports: [] as RunReport[] }));
+  const sums = sides.map((side) => ({
+    ...side,
+    beforeUs: cpuUs(side.scene),
+    proxyBeforeUs: proxyCpuUs(side.scene),
+    seconds: 0,
+    reports: [] as RunReport[],
+  }));
   const turn = { type, perSecond, seconds: isSlow ? SLOW_TURN_SECONDS : TURN_SECONDS, inFlightMax: inFlight } as const;
   for (let seed = 1; seed <= seconds / turn.seconds; seed += 1) {
     // A B, B A: neither side is always first, and a steady drift cancels out.
@@ -116,7 +132,10 @@ async function measureInTurns(
         inFlight: inFlight * pipeline,
         seconds,
         serverCpuUs: cpuUs(scene) - beforeUs,
-        ...(scene.proxy?.pid !== undefined && { proxyCpuUs: proxyCpuUs(scene) - proxyBeforeUs, proxyBytes: memoryOf(scene.proxy.pid) }),
+        ...(scene.proxy?.pid !== undefined && {
+          proxyCpuUs: proxyCpuUs(scene) - proxyBeforeUs,
+          proxyBytes: memoryOf(scene.proxy.pid),
+        }),
       },
     ),
   );

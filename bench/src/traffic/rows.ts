@@ -1,7 +1,14 @@
 /** The workloads of the traffic benchmark. */
 import type { SystemName, Traffic } from '../model.ts';
 
-export const trafficSystems = ['holdfast', 'proxy', 'other', 'redis', 'etcd', 'floor'] as const satisfies readonly SystemName[];
+export const trafficSystems = [
+  'holdfast',
+  'proxy',
+  'other',
+  'redis',
+  'etcd',
+  'floor',
+] as const satisfies readonly SystemName[];
 
 export type Figure = 'round trips' | 'median' | 'p99' | 'CPU' | 'throughput' | 'proxy CPU' | 'proxy memory';
 
@@ -94,7 +101,14 @@ export const rows: readonly Row[] = [
   { ...proxied, name: 'proxy-get', title: '`GET`, 64 connections' },
   { ...lone, name: 'proxy-get-1', group: 'proxy', title: 'lone `GET`' },
   { ...proxied, name: 'proxy-1000', title: '`GET`, 1,000 connections', connections: 1_000, figures: ['proxy memory'] },
-  { ...proxied, name: 'proxy-connect', title: 'connect, `AUTH`, `GET`', connections: 16, reconnects: true, figures: ['throughput'] },
+  {
+    ...proxied,
+    name: 'proxy-connect',
+    title: 'connect, `AUTH`, `GET`',
+    connections: 16,
+    reconnects: true,
+    figures: ['throughput'],
+  },
 ];
 
 export function isHoldfast(system: SystemName): boolean {
@@ -102,7 +116,10 @@ export function isHoldfast(system: SystemName): boolean {
 }
 
 /** Whether the system has an equivalent of the row's workload. */
-export function appliesTo({ request, pipeline, cachedShare, hasLease, storage, group }: Row, system: SystemName): boolean {
+export function appliesTo(
+  { request, pipeline, cachedShare, hasLease, storage, group }: Row,
+  system: SystemName,
+): boolean {
   if (group === 'proxy' || system === 'proxy') return group === 'proxy' && isHoldfast(system);
   if (isHoldfast(system)) return true;
   if (request === 'realistic' || request === 'failover' || request === 'save' || storage) return false;
