@@ -17,6 +17,7 @@ import type { Upstream } from './upstream.ts';
 /** No application gives up on a write sooner. Younger writes are not examined, so a healthy cluster pays nothing. */
 const orphanAfterMs = new Threshold('proxy.orphanAfterMs', 50, [1, 10]);
 const CHECK_MS = 50;
+const SPARE_MAX = 1_024;
 
 export interface OpenWrite {
   readonly upstream: Upstream;
@@ -41,6 +42,8 @@ export class WriteFence {
   readonly #fences = new Set<Promise<unknown>>();
   /** Those that have not been sent yet, which further unknown outcomes can share. */
   readonly #unsent = new Map<Upstream, Promise<unknown>>();
+  /** Controllers that were not aborted. Creating one costs a fifth of all that the proxy does for a write. */
+  readonly #spare: AbortController[] = [];
   #timer: Timer | undefined;
 
   constructor(context: ProxyContext) {
@@ -72,7 +75,7 @@ export class WriteFence {
 
   open(upstream: Upstream, origins: readonly RequestOrigin[]): OpenWrite {
     const { clock } = this.#context;
-    const controller = new AbortController();
+    const controller = this.#spare.pop() ?? new AbortController();
     const write = { upstream, origins, signal: controller.signal };
     this.#open.set(write, { sinceMs: clock.monotonicMs(), controller });
     this.#timer ??= clock.after(CHECK_MS, this.#check);
@@ -80,7 +83,8 @@ export class WriteFence {
   }
 
   close(write: OpenWrite, failure: Failure | undefined): void {
-    const onEnded = this.#open.get(write)?.onEnded;
+    const { onEnded, controller } = this.#open.get(write) ?? {};
+    if (controller?.signal.aborted === false && this.#spare.length < SPARE_MAX) this.#spare.push(controller);
     this.#open.delete(write);
     if (failure?.code !== 'OUTCOME_UNKNOWN') {
       onEnded?.();
