@@ -155,4 +155,6 @@ export interface LocalState {
   committed(): { readonly index: number; readonly version: number; readonly replicas: number };
   /** Wall clock time minus log time, as far as this node knows. */
   wallOffsetMs(): number;
+  /** Warns clients, and followers if this node leads, that the node may block. Resolves when the notices have left. */
+  announceStall(durationMs: number): Promise<void>;
 }

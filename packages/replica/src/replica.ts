@@ -101,6 +101,7 @@ export class Replica {
       sweeper: this.#upkeep.sweeper,
       nowMs: () => clock.monotonicMs(),
       wallOffsetMs: () => clusterClock.wallOffsetMs,
+      announceStall: this.#reads.announceStall,
       refusalOf: (operationCode) => this.#writes.gate.refusal(operationCode),
       machine,
       notReady: () => this.notReady,

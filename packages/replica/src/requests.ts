@@ -31,6 +31,7 @@ export interface RequestsPorts {
   readonly sweeper: Sweeper;
   readonly nowMs: () => number;
   readonly wallOffsetMs: () => number;
+  readonly announceStall: LocalState['announceStall'];
   /** Why writes of that kind are refused now; undefined when they are not. */
   readonly refusalOf: (operationCode: number) => Failure | undefined;
   readonly machine: () => SessionMachine;
@@ -111,6 +112,10 @@ export class Requests implements RequestSink<StateQuery>, LocalState {
 
   wallOffsetMs(): number {
     return this.#ports.wallOffsetMs();
+  }
+
+  announceStall(durationMs: number): Promise<void> {
+    return this.#ports.announceStall(durationMs);
   }
 
   committed(): ReturnType<LocalState['committed']> {

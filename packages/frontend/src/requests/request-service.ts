@@ -107,6 +107,7 @@ const noState: AttachedMember['state'] = {
   causeOf: () => undefined,
   committed: () => ({ index: 0, version: 0, replicas: 0 }),
   wallOffsetMs: () => 0,
+  announceStall: () => Promise.resolve(),
 };
 const detached: AttachedMember = { local: refusing, failover: refusing, state: noState, birthTimeMs: () => 0 };
 

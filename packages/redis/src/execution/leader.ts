@@ -22,7 +22,7 @@ import { afterPause, mustPause } from './pacing.ts';
 import { pastByteLimit, pastKeyLimit, replyErrorOf } from './problems.ts';
 import { executeRun, type RunContext } from './run.ts';
 import { slowRunMs } from './slow-runs.ts';
-import { StallNoticePending } from './stalls.ts';
+import { afterNotice, isSlowToDecode, StallNoticePending } from './stalls.ts';
 import type { Unit } from './unit.ts';
 
 /** All writes of the cluster wait while a unit lists keys. */
@@ -36,15 +36,13 @@ const nil = Uint8Array.of(0xc0);
 export function redisExecutor(service: RequestService, given: ExecutionEnvironment): Executor {
   const environment = { ...given, valueBytesMax: valueBytesWithin(service.resources.memory) };
   const run: Executor = (input, view) => {
-    const units = decodeInput(input, service, executableOf);
+    const decode = (): Unit[] => decodeInput(input, service, executableOf);
     const context = { view, clock: service.clock, environment };
-    if (view.leader?.isPending !== undefined) return withoutWaiting(units, context, view.leader.isPending);
-    const execute = (): Effects | Promise<Effects> => {
-      const result = attempt(units, context);
-      if (result instanceof StallNoticePending) return result.sent.then(execute);
-      return result instanceof ListingNeeded ? withListings(units, context, result) : result;
-    };
-    return mustPause(service.clock, units) ? afterPause(service.clock, execute) : execute();
+    const isPending = view.leader?.isPending;
+    if (!isSlowToDecode(input))
+      return isPending === undefined ? withWaiting(decode(), context) : withoutWaiting(decode(), context, isPending);
+    if (isPending !== undefined) return undefined;
+    return afterNotice(service, decode).then((units) => afterNotice(service, () => withWaiting(units, context)));
   };
   return (input, view) => {
     try {
@@ -54,6 +52,15 @@ export function redisExecutor(service: RequestService, given: ExecutionEnvironme
       return failFirstUnit(error);
     }
   };
+}
+
+function withWaiting(units: readonly Unit[], context: RunContext): Effects | Promise<Effects> {
+  const execute = (): Effects | Promise<Effects> => {
+    const result = attempt(units, context);
+    if (result instanceof StallNoticePending) return result.sent.then(execute);
+    return result instanceof ListingNeeded ? withListings(units, context, result) : result;
+  };
+  return mustPause(context.clock, units) ? afterPause(context.clock, execute) : execute();
 }
 
 /** Undefined if the units must wait. Checking their declared keys first saves an execution that would be discarded. */

@@ -11,7 +11,7 @@ import { type ExecutionEnvironment, Keyspace, type Listings } from './keyspace.t
 import { paced, waivePause } from './pacing.ts';
 import { pastByteLimit, pastKeyLimit, replyErrorOf } from './problems.ts';
 import { recordExecution } from './slow-units.ts';
-import { requestStall, StallNoticePending, stallTicksMax } from './stalls.ts';
+import { bulkArguments, localStallMs, requestStall, StallNoticePending, stallTicksMax } from './stalls.ts';
 import { Stopwatch } from './stopwatch.ts';
 import { isRead, type Outcome, type Unit } from './unit.ts';
 
@@ -21,13 +21,9 @@ export const sliceBytes = new Threshold('redis.sliceBytes', 524_288, [1, 128]);
 /** A transaction that outlasted the election timeout of 10 ticks would be resent, and depose the next leader too. */
 const leaderTicksMax = 8;
 const tickMsMin = 50;
-/** A command or transaction with this many arguments is a bulk write. */
-const bulkArguments = new Threshold('redis.bulkArguments', 4_000, [4, 12]);
 const localMsMax = 2_000;
 /** A local transaction that has run for this long starts again after a stall notice, so that nobody takes the node for frozen. */
 const localNoticeMs = new Threshold('redis.localNoticeMs', 100, [0, 5]);
-/** Covers `localMsMax`, the command that exceeds it, and the reply. */
-const localStallMs = 3_000;
 
 export interface RunContext {
   readonly view: StateView;

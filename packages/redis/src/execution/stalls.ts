@@ -1,5 +1,14 @@
 /** Bulk writes may block the leader for longer than the election timeout, after it has warned its followers. */
-import type { StateView } from '@holdfast/protocol';
+import { Threshold } from '@holdfast/base';
+import type { RequestService } from '@holdfast/frontend';
+import { type StateView, scan, tooManyItems } from '@holdfast/protocol';
+
+/** A command or transaction with this many arguments is a bulk write. */
+export const bulkArguments = new Threshold('redis.bulkArguments', 4_000, [4, 12]);
+/** The longest ordinary run has fewer encoded values than this many times `bulkArguments`. */
+const BULK_VALUES_FACTOR = 8;
+/** Covers the time limit of a local read, the command that exceeds it, and the reply. */
+export const localStallMs = 3_000;
 
 /** The time limit of such a write, in Raft ticks. Warned followers wait for at least 50. */
 export const stallTicksMax = 30;
@@ -22,4 +31,15 @@ export function requestStall({ leader }: StateView): boolean {
   const result = leader?.requestStall() ?? false;
   if (result instanceof Promise) throw new StallNoticePending(result);
   return result;
+}
+
+/** Whether encoded units have so many values that decoding them alone could be taken for a freeze. */
+export function isSlowToDecode(encoded: Uint8Array): boolean {
+  const itemsMax = BULK_VALUES_FACTOR * bulkArguments.value;
+  return encoded.length > itemsMax && scan(encoded, { depthMax: 5, itemsMax }) === tooManyItems(itemsMax);
+}
+
+/** Runs a step that may block the node, after a notice of its own. */
+export function afterNotice<T>({ state }: RequestService, step: () => T | Promise<T>): Promise<T> {
+  return state.announceStall(localStallMs).then(step);
 }

@@ -36,6 +36,7 @@ import { encodeInput, encodeOutput } from '../execution/codec.ts';
 import type { ExecutionEnvironment } from '../execution/keyspace.ts';
 import { readLocally } from '../execution/local-reads.ts';
 import { isScriptBySha } from '../execution/slow-units.ts';
+import { afterNotice, isSlowToDecode } from '../execution/stalls.ts';
 import { isRead, type Unit } from '../execution/unit.ts';
 import { environmentOf } from '../port-facts.ts';
 import { type Reply, ReplyError } from '../protocol/reply.ts';
@@ -76,12 +77,17 @@ export class ProxyService implements ProxyHandler {
     const requester = new Requester(this.#requests, principal);
     try {
       if (write.type === 'redis-begin-flush') return beginFlush(requester, write.database);
-      const units = checkedUnits(write.units, requester);
-      if (!units.some(({ calls }) => calls.some(isScriptBySha))) return executing(principal, units);
-      return this.#withScripts(units).then((bound) => executing(principal, bound));
+      const execution = () => this.#execution(requester, write.units);
+      return isSlowToDecode(write.units) ? afterNotice(this.#requests, execution).catch(throwAsFailure) : execution();
     } catch (error) {
       return throwAsFailure(error);
     }
+  }
+
+  #execution(requester: Requester, encoded: Uint8Array): RedisCommand | Promise<RedisCommand> {
+    const units = checkedUnits(encoded, requester);
+    if (!units.some(({ calls }) => calls.some(isScriptBySha))) return executing(requester.principal, units);
+    return this.#withScripts(units).then((bound) => executing(requester.principal, bound));
   }
 
   answer(connection: ProxyConnection, query: ProxyQuery, timeoutMs: number): Promise<object> {
@@ -161,7 +167,8 @@ export class ProxyService implements ProxyHandler {
   }
 
   async #read(requester: Requester, query: RequestOf<'redis-read'>, timeoutMs: number): Promise<Answers['redis-read']> {
-    const units = await this.#withScripts(checkedUnits(query.units, requester));
+    const decode = () => this.#withScripts(checkedUnits(query.units, requester));
+    const units = await (isSlowToDecode(query.units) ? afterNotice(this.#requests, decode) : decode());
     if (!units.every(isRead)) throw invalid('the request has a command that may write', 'send it with redis-write');
     const outcomes = await readLocally(units, {
       clock: this.#requests.clock,

@@ -15,6 +15,7 @@ export class Reads {
   readonly rounds: ReadRounds;
   readonly queries: Queries;
   readonly watches: Watches;
+  readonly announceStall: (durationMs: number) => Promise<void>;
 
   /** @param firstContext of the rounds of this start, unlike those of earlier ones */
   constructor(
@@ -45,6 +46,7 @@ export class Reads {
       peers.onStall(durationMs);
       return driver.stalls.announce();
     };
+    this.announceStall = announceStall;
     this.queries = new Queries({
       machine,
       sweeper,
