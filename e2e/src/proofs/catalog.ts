@@ -56,6 +56,14 @@ export const catalog: Readonly<Record<string, SizedProof | ProgramProof>> = {
     smoke: '--seconds 1 --only native,redis,scripts',
     program: 'e2e/src/overload/main.ts',
   },
+  soak: {
+    does: 'Runs logins, logouts, expiry, short-lived connections and subscribers, natively and through a proxy, at half of the capacity, with scheduled backups and leader changes. Plots memory, disk, descriptors and latency in soak.svg. Options: --minutes or --seconds, --rate, --sessions, --out DIR.',
+    passesIf:
+      'no request fails; peak memory, descriptors and disk of the last ten minutes exceed those of minutes 20 to 30 by at most 10%; tombstones, log and backups, which count separately, take what the manual says',
+    minutes: 63,
+    smoke: '--seconds 5 --rate 200 --sessions 2000',
+    program: 'e2e/src/soak/main.ts',
+  },
   'late-writes': {
     does: 'Freezes followers and the leader for 3 to 30 s, SIZE times, while Redis, HTTP and native clients fail over, save and log out.',
     passesIf: 'no session returns after its logout',

@@ -1,0 +1,69 @@
+/** Compares the end of a soak test with its middle, and chooses what to plot. */
+import type { Chart } from './plot.ts';
+import type { Sample } from './samples.ts';
+
+const MEBIBYTE = 1_048_576;
+const GROWTH_MAX = 1.1;
+
+/** As fractions of the run. In an hour, these are the minutes 20 to 30, and the last ten. */
+export const periods = { middle: [1 / 3, 1 / 2], end: [5 / 6, 1] } as const;
+
+type Reading = (sample: Sample) => Readonly<Record<string, number>>;
+
+export interface Growth {
+  readonly figure: string;
+  readonly name: string;
+  /** The peak of each period. */
+  readonly middle: number;
+  readonly end: number;
+  readonly isSteady: boolean;
+}
+
+export function samplesIn(samples: readonly Sample[], [from, to]: readonly [number, number]): Sample[] {
+  return samples.slice(Math.floor(from * samples.length), Math.ceil(to * samples.length));
+}
+
+function inMebibytes(bytes: Readonly<Record<string, number>>, less = 0): Record<string, number> {
+  return Object.fromEntries(Object.entries(bytes).map(([name, value]) => [name, (value - less) / MEBIBYTE]));
+}
+
+/** The figures that must not grow. @param tombstoneBytes what each logout adds to a node's disk */
+function steadyFigures(tombstoneBytes: number): Record<string, Reading> {
+  return {
+    'memory, MiB': ({ memoryBytes }) => inMebibytes(memoryBytes),
+    descriptors: ({ descriptors }) => descriptors,
+    'disk without tombstones, log and backups, MiB': ({ stateBytes, counts }) =>
+      inMebibytes(stateBytes, counts.logouts * tombstoneBytes),
+  };
+}
+
+function linesOf<T>(
+  samples: readonly Sample[],
+  read: (sample: Sample) => Readonly<Record<string, T>>,
+): Record<string, T[]> {
+  const readings = samples.map(read);
+  const names = Object.keys(readings[0] ?? {});
+  return Object.fromEntries(names.map((name) => [name, readings.map((reading) => reading[name] as T)]));
+}
+
+export function growthOf(samples: readonly Sample[], tombstoneBytes: number): Growth[] {
+  return Object.entries(steadyFigures(tombstoneBytes)).flatMap(([figure, read]) => {
+    const atEnd = linesOf(samplesIn(samples, periods.end), read);
+    return Object.entries(linesOf(samplesIn(samples, periods.middle), read)).map(([name, values]) => {
+      const [middle, end] = [Math.max(...values), Math.max(...(atEnd[name] ?? [Number.NaN]))];
+      return { figure, name, middle, end, isSteady: end <= GROWTH_MAX * middle };
+    });
+  });
+}
+
+export function chartsOf(samples: readonly Sample[], tombstoneBytes: number): Chart[] {
+  const figures: Record<string, (sample: Sample) => Readonly<Record<string, number | null>>> = {
+    'p99 latency, ms': ({ p99Ms }) => p99Ms,
+    ...steadyFigures(tombstoneBytes),
+    'tombstones on disk, MiB': ({ counts }) => inMebibytes({ 'each node': counts.logouts * tombstoneBytes }),
+    'write-ahead log, MiB': ({ logBytes }) => inMebibytes(logBytes),
+    'backups, MiB': ({ backupBytes }) => inMebibytes({ 'all chains': backupBytes }),
+    'logouts, thousands': ({ counts }) => ({ total: counts.logouts / 1_000 }),
+  };
+  return Object.entries(figures).map(([title, read]) => ({ title, lines: linesOf(samples, read) }));
+}

@@ -1,0 +1,160 @@
+/** Watches a cluster and a proxy under steady traffic for a long time, to find whatever grows without bound. */
+import assert from 'node:assert/strict';
+import { mkdir, writeFile } from 'node:fs/promises';
+import { join, resolve } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { type ClusterProcess, succeed } from '../cluster-process.ts';
+import { settled } from '../failure-detection/settled.ts';
+import { markdownTable } from '../markdown-table.ts';
+import { isSmoke, requires } from '../proofs/criteria.ts';
+import { integerOptions } from '../proofs/options.ts';
+import { mebibytes, print } from '../proofs/telling.ts';
+import { sleep } from '../waiting.ts';
+import { chartsOf, growthOf, periods, samplesIn } from './growth.ts';
+import { plot } from './plot.ts';
+import { chainsBelow, manual, tombstonesOf } from './retained.ts';
+import { type Sample, takeSamples } from './samples.ts';
+import { BACKUPS_KEPT, type Site, type SiteOptions, withSite } from './site.ts';
+
+const HOUR_MS = 3_600_000;
+const UNSET = Number.MAX_SAFE_INTEGER;
+
+const options = integerOptions({ minutes: 60, seconds: UNSET, rate: UNSET, sessions: 100_000 }, ['out']);
+const durationMs = 1_000 * (options.seconds === UNSET ? 60 * options.minutes : options.seconds);
+const results = resolve(
+  process.env.INIT_CWD ?? '.',
+  options.out ?? fileURLToPath(new URL('../../../bench/results', import.meta.url)),
+);
+
+/** A shorter run has the events of an hour closer together. Retention is never shortened. */
+function scaled(inAnHourMs: number, leastMs: number): number {
+  return Math.max(leastMs, Math.round(inAnHourMs * Math.min(1, durationMs / HOUR_MS)));
+}
+
+/** Each node leads, and takes a backup, in both of the periods that are compared. */
+const leaderEveryMs = scaled(180_000, 3_000);
+const siteOptions: SiteOptions = {
+  sessions: options.sessions,
+  visitTtlMs: scaled(60_000, 500),
+  backupEveryMs: scaled(120_000, 2_000),
+  cleanupIntervalMs: scaled(10_000, 500),
+};
+
+/** On a cluster of its own, because a leak could hide below the memory that full load leaves allocated. */
+async function halfOfCapacity(): Promise<number> {
+  const capacity = await withSite({ ...siteOptions, backupEveryMs: 120_000 }, async ({ traffic }) => {
+    await traffic.saturate(scaled(10_000, 500));
+    return traffic.saturate(scaled(60_000, 1_000));
+  });
+  print(`capacity: ${Math.round(capacity)} requests per second`);
+  return Math.ceil(capacity / 2);
+}
+
+/** Transfers leadership in turn. A kill would reset the memory that is being watched. @returns the number of changes */
+async function changeLeaders(cluster: ClusterProcess): Promise<number> {
+  const startMs = performance.now();
+  let changes = 0;
+  for (let dueMs = leaderEveryMs / 2; dueMs < durationMs; dueMs += leaderEveryMs) {
+    await sleep(Math.max(0, startMs + dueMs - performance.now()));
+    if (changes > 0 && performance.now() > startMs + durationMs) break;
+    const { leader } = await settled(cluster);
+    const next = cluster.nodes[(cluster.nodes.indexOf(leader) + 1) % cluster.nodes.length];
+    await cluster.run('step-down', '--to', next?.name ?? '');
+    changes += 1;
+  }
+  return changes;
+}
+
+let reported = 0;
+
+/** Prints twelve lines in a run. */
+function reportProgress({ atMs, counts, memoryBytes }: Sample): void {
+  if (atMs < ((reported + 1) * durationMs) / 12) return;
+  reported += 1;
+  const memory = Object.entries(memoryBytes).map(([name, sizeBytes]) => `${name} ${mebibytes(sizeBytes)}`);
+  print(
+    `${(atMs / 60_000).toFixed(1)} min: ${counts.requests} requests, ${counts.failures} failed; ${memory.join(', ')}`,
+  );
+}
+
+/** @returns the criteria that were not met */
+async function soak(site: Site, rate: number): Promise<string[]> {
+  const { cluster, traffic, backupDirectory } = site;
+  const [samples, leaderChanges] = await Promise.all([
+    takeSamples(site, durationMs, reportProgress),
+    changeLeaders(cluster),
+    traffic.run(rate, durationMs),
+  ]);
+  // A smoke run must not overwrite the results of an hour.
+  const out = isSmoke ? cluster.directory : results;
+  // Saved first, so that an hour's samples outlast a failure of the checks below.
+  await mkdir(out, { recursive: true });
+  await writeFile(join(out, 'soak.json'), JSON.stringify({ rate, ...siteOptions, leaderChanges, samples }));
+  const logins = await traffic.countLogins();
+  await cluster.run('check');
+  await traffic[Symbol.asyncDispose]();
+  await Promise.all(cluster.nodes.map((node) => node.stop()));
+
+  const { requests, failures, logouts, connections } = traffic.counts;
+  const tombstones = await tombstonesOf(cluster.nodes[0]?.dataDirectory ?? '');
+  const tombstoneBytes = tombstones.sizeBytes / Math.max(1, tombstones.count);
+  const minutes = samples.map(({ atMs }) => atMs / 60_000);
+  await writeFile(join(out, 'soak.svg'), plot(chartsOf(samples, tombstoneBytes), minutes, Object.values(periods)));
+  print(
+    `${requests} requests, ${logouts} logouts, ${connections} short-lived connections, ${leaderChanges} leader changes`,
+  );
+  print(`wrote soak.svg and soak.json to ${out}\n`);
+
+  const growth = growthOf(samples, tombstoneBytes);
+  const rows = growth.map(({ figure, name, middle, end }) => [
+    ...[figure, name, middle.toFixed(0), end.toFixed(0)],
+    `${(100 * (end / middle - 1)).toFixed(1)}%`,
+  ]);
+  print(`${markdownTable([['peak of', 'process', 'middle', 'end', 'growth'], ...rows], 2)}\n`);
+
+  const logBytes = Math.max(...samples.flatMap((sample) => Object.values(sample.logBytes)));
+  const chains = await chainsBelow(backupDirectory);
+  const newest = chains.at(-1) ?? assert.fail('no scheduled backup was taken');
+  await succeed('backup', 'verify', newest.path);
+  const retained = [
+    ['retained', 'measured', 'the manual allows'],
+    ['tombstones', `${tombstones.count}`, `${logouts}`],
+    ['bytes per tombstone', tombstoneBytes.toFixed(0), `${manual.tombstoneBytes}`],
+    ['write-ahead log, peak', mebibytes(logBytes), mebibytes(manual.logBytes)],
+    ['backup chains', `${chains.length}`, `${BACKUPS_KEPT}`],
+  ];
+  print(`${markdownTable(retained, 1)}\n`);
+
+  // In a run of seconds, the last period is too short for every subscriber to receive something.
+  const before = isSmoke ? undefined : samplesIn(samples, periods.end)[0]?.received;
+  const criteria: [isMet: boolean, otherwise: string][] = [
+    [failures === 0, `${failures} requests failed:\n  ${traffic.problems.join('\n  ')}`],
+    [logins === options.sessions, `${logins} of ${options.sessions} users are logged in`],
+    [tombstones.count === logouts, `${logouts} logouts left ${tombstones.count} tombstones`],
+    // A few tombstones do not fill their blocks.
+    [tombstoneBytes <= manual.tombstoneBytes || logouts < 1_000, 'tombstones are larger than the manual says'],
+    [logBytes <= manual.logBytes, 'the log is larger than the manual says'],
+    // The nodes may have stopped between a new chain and the removal of the oldest.
+    [chains.length <= BACKUPS_KEPT + 1, `${chains.length} backup chains were kept`],
+    ...chains.map(({ path, fullBytes, earlierIncrementalBytes }): [boolean, string] => [
+      earlierIncrementalBytes < Math.max(fullBytes, manual.incrementalBytesMin),
+      `${path} was continued after it had outgrown its full backup`,
+    ]),
+    ...(['messages', 'notifications', 'events'] as const).map((kind): [boolean, string] => [
+      traffic.received[kind] > (before?.[kind] ?? 0),
+      `the subscriber received no ${kind} at the end`,
+    ]),
+    ...growth.map(({ figure, name, isSteady }): [boolean, string] => [
+      isSteady || isSmoke,
+      `${name} grew by more than 10% in ${figure}`,
+    ]),
+  ];
+  return criteria.filter(([isMet]) => !isMet).map(([, otherwise]) => otherwise);
+}
+
+requires(process.platform === 'linux', "Linux's /proc");
+const rate = options.rate === UNSET ? await halfOfCapacity() : options.rate;
+print(`${options.sessions} sessions, ${rate} requests per second`);
+const unmet = await withSite(siteOptions, (site) => soak(site, rate));
+print(unmet.length === 0 ? 'holds' : `DOES NOT HOLD\n${unmet.join('\n')}`);
+process.exitCode = unmet.length === 0 ? 0 : 1;

@@ -1,0 +1,99 @@
+/** What the processes of a soak test use, over time. */
+import { readdirSync } from 'node:fs';
+import { readdir, stat } from 'node:fs/promises';
+import { join } from 'node:path';
+import type { NodeProcess } from '../cluster-process.ts';
+import { memoryOf } from '../memory-of.ts';
+import { sleep } from '../waiting.ts';
+import type { Route, Traffic } from './traffic.ts';
+
+const SAMPLES_MAX = 360;
+const SAMPLE_MS_MIN = 250;
+const READ_EVERY_MS = 250;
+
+/** By the name of a node, or `proxy`. */
+type ByName = Record<string, number>;
+
+/** Memory and descriptors are the peaks of an interval. Sizes on disk are those at its end. */
+export interface Sample {
+  readonly atMs: number;
+  /** Resident memory without mapped files, as in the manual. */
+  readonly memoryBytes: ByName;
+  readonly descriptors: ByName;
+  /** The write-ahead log with its spare files. */
+  readonly logBytes: ByName;
+  /** The rest of the data directory. */
+  readonly stateBytes: ByName;
+  readonly backupBytes: number;
+  /** Null without a request in the interval. */
+  readonly p99Ms: Readonly<Record<Route, number | null>>;
+  /** Totals so far. */
+  readonly counts: Traffic['counts'];
+  readonly received: Traffic['received'];
+}
+
+export interface Watched {
+  readonly nodes: readonly NodeProcess[];
+  readonly proxyPid: number | undefined;
+  readonly backupDirectory: string;
+  readonly traffic: Traffic;
+}
+
+/** Files come and go while they are counted. */
+function ignoreGone(error: NodeJS.ErrnoException): undefined {
+  if (error.code !== 'ENOENT') throw error;
+}
+
+async function bytesBelow(directory: string, except?: string): Promise<number> {
+  let sum = 0;
+  for (const entry of (await readdir(directory, { withFileTypes: true }).catch(ignoreGone)) ?? []) {
+    if (entry.name === except) continue;
+    const path = join(directory, entry.name);
+    sum += entry.isDirectory() ? await bytesBelow(path) : ((await stat(path).catch(ignoreGone))?.size ?? 0);
+  }
+  return sum;
+}
+
+export async function takeSamples(
+  { nodes, proxyPid, backupDirectory, traffic }: Watched,
+  durationMs: number,
+  onSample: (sample: Sample) => void,
+): Promise<Sample[]> {
+  const processes = [...nodes, { name: 'proxy', pid: proxyPid }];
+  const count = Math.min(SAMPLES_MAX, Math.floor(durationMs / SAMPLE_MS_MIN));
+  const startMs = performance.now();
+  const samples: Sample[] = [];
+  traffic.takeLatencies();
+  for (let number = 1; number <= count; number += 1) {
+    const atMs = (number * durationMs) / count;
+    const [memoryBytes, descriptors, logBytes, stateBytes]: [ByName, ByName, ByName, ByName] = [{}, {}, {}, {}];
+    do {
+      await sleep(Math.max(0, Math.min(READ_EVERY_MS, startMs + atMs - performance.now())));
+      for (const { name, pid = 0 } of processes) {
+        memoryBytes[name] = Math.max(memoryBytes[name] ?? 0, memoryOf(pid, 'RssAnon'));
+        descriptors[name] = Math.max(descriptors[name] ?? 0, readdirSync(`/proc/${pid}/fd`).length);
+      }
+    } while (performance.now() < startMs + atMs);
+    for (const { name, dataDirectory } of nodes) {
+      logBytes[name] = await bytesBelow(join(dataDirectory, 'log'));
+      stateBytes[name] = await bytesBelow(dataDirectory, 'log');
+    }
+    const latencies = traffic.takeLatencies();
+    const p99Of = (route: Route): number | null =>
+      latencies[route].count === 0 ? null : latencies[route].percentileUs(0.99) / 1_000;
+    const sample: Sample = {
+      atMs,
+      memoryBytes,
+      descriptors,
+      logBytes,
+      stateBytes,
+      backupBytes: await bytesBelow(backupDirectory),
+      p99Ms: { native: p99Of('native'), proxy: p99Of('proxy') },
+      counts: { ...traffic.counts },
+      received: { ...traffic.received },
+    };
+    samples.push(sample);
+    onSample(sample);
+  }
+  return samples;
+}

@@ -1,0 +1,45 @@
+/** Three nodes with default retention and scheduled backups, a proxy, and an application's traffic on both. */
+import { randomBytes } from 'node:crypto';
+import { writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { ClusterProcess } from '../cluster-process.ts';
+import { settled } from '../failure-detection/settled.ts';
+import { ProxyProcess } from '../proxy-process.ts';
+import type { Watched } from './samples.ts';
+import { Traffic, type TrafficOptions } from './traffic.ts';
+
+export const BACKUPS_KEPT = 3;
+
+export interface SiteOptions extends Pick<TrafficOptions, 'sessions' | 'visitTtlMs'> {
+  readonly backupEveryMs: number;
+  readonly cleanupIntervalMs: number;
+}
+
+export interface Site extends Watched {
+  readonly cluster: ClusterProcess;
+}
+
+/** Runs `work` once every user is logged in, and then removes the site. */
+export async function withSite<T>(options: SiteOptions, work: (site: Site) => Promise<T>): Promise<T> {
+  await using cluster = await ClusterProcess.start(0);
+  const [secret, backupDirectory] = [join(cluster.directory, 'secret'), join(cluster.directory, 'backups')];
+  await writeFile(secret, randomBytes(32).toString('hex'), { mode: 0o600 });
+  const flags = [
+    ...['--token-file', secret, '--cleanup-interval', `${options.cleanupIntervalMs}ms`],
+    ...['--backup-dir', backupDirectory, '--backup-every', `${options.backupEveryMs}ms`],
+    ...['--backup-keep', `${BACKUPS_KEPT}`],
+  ];
+  while (cluster.nodes.length < 3) await cluster.add(flags);
+  await settled(cluster);
+  const token = (await cluster.run('token', 'create', 'web', '--role', 'app')).trim();
+  await using proxy = await ProxyProcess.start(cluster.addresses);
+  await using traffic = new Traffic({ ...options, nodes: cluster.addresses, proxyPort: proxy.port, token });
+  try {
+    await traffic.begin();
+    return await work({ cluster, nodes: cluster.nodes, proxyPid: proxy.pid, backupDirectory, traffic });
+  } catch (error) {
+    for (const { name, stderr } of [...cluster.nodes, { name: 'proxy', stderr: proxy.stderr }])
+      console.error(`log of ${name}:\n${stderr}`);
+    throw error;
+  }
+}

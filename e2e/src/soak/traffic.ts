@@ -1,0 +1,248 @@
+/** The requests of a web application whose number of logged-in users stays the same, natively and through a proxy. */
+import assert from 'node:assert/strict';
+import { randomBytes } from 'node:crypto';
+import { Client } from '@holdfast/client';
+import { Redis } from 'ioredis';
+import { Histogram } from '../histogram.ts';
+import { inParallel, sleep, until } from '../waiting.ts';
+import { Choice, valueSizeBytes } from '../workload.ts';
+
+/** Longer than any run, so that a login ends only by its logout, and every logout leaves one tombstone. */
+const LOGIN_TTL_MS = 30 * 86_400_000;
+const TIMEOUT_MS = 30_000;
+/** With so many requests open, the cluster does not keep up with the rate. */
+const OPEN_MAX = 20_000;
+const CHANNEL = 'news';
+
+export type Route = 'native' | 'proxy';
+
+export interface TrafficOptions {
+  readonly nodes: readonly string[];
+  readonly proxyPort: number;
+  readonly token: string;
+  readonly sessions: number;
+  /** Of the sessions of visitors who never return. */
+  readonly visitTtlMs: number;
+}
+
+/** One user, who sends one request at a time and therefore knows what each read must return. */
+interface User {
+  readonly name: string;
+  readonly route: Route;
+  id: string;
+  /** The beginning of the session's value. */
+  stamp: string;
+  isBusy: boolean;
+}
+
+type Action = (user: User) => Promise<unknown>;
+
+/** Like the IDs of express-session. */
+function newId(prefix = 'sess:'): string {
+  return prefix + randomBytes(24).toString('base64url');
+}
+
+export const idBytes = newId().length;
+
+function newValue(): string {
+  return randomBytes(0.75 * valueSizeBytes).toString('base64');
+}
+
+export class Traffic implements AsyncDisposable {
+  readonly counts = { requests: 0, failures: 0, logouts: 0, connections: 0 };
+  /** What the long-lived subscribers have received. */
+  readonly received = { messages: 0, notifications: 0, events: 0 };
+  /** The first few failures. */
+  readonly problems: string[] = [];
+  readonly #options: TrafficOptions;
+  readonly #client: Client;
+  readonly #pool: readonly Redis[];
+  readonly #subscriber: Redis;
+  readonly #users: readonly User[];
+  readonly #choice = new Choice(1);
+  #latencies = { native: new Histogram(), proxy: new Histogram() };
+  #open = 0;
+  #isClosed = false;
+
+  /** Each action appears as often as it occurs among 1,000 requests. */
+  readonly #mix: readonly Action[] = (
+    [
+      [600, (user) => this.#read(user)],
+      [150, (user) => this.#touch(user)],
+      [150, (user) => this.#save(user)],
+      [50, (user) => this.#visit(user)],
+      [30, (user) => this.#logOutAndIn(user)],
+      [15, (user) => (user.route === 'proxy' ? this.#redis().publish(CHANNEL, 'a message') : this.#listDevices(user))],
+      [4, (user) => this.#connectBriefly(user)],
+      [1, (user) => this.#subscribeBriefly(user)],
+    ] satisfies [number, Action][]
+  ).flatMap(([share, action]) => Array<Action>(share).fill(action));
+
+  constructor(options: TrafficOptions) {
+    this.#options = options;
+    this.#client = this.#newClient();
+    this.#pool = Array.from({ length: 16 }, () => this.#newRedis());
+    this.#subscriber = this.#newRedis();
+    this.#users = Array.from({ length: options.sessions }, (_, index) => ({
+      name: `user-${index}`,
+      route: index % 2 === 0 ? 'native' : 'proxy',
+      id: newId(),
+      stamp: '',
+      isBusy: false,
+    }));
+  }
+
+  /** Logs every user in, and starts the subscribers. */
+  async begin(): Promise<void> {
+    await inParallel(this.#users.length, 256, (index) => this.#save(this.#users[index] as User));
+    this.#subscriber.on('message', (channel: string) => {
+      this.received[channel === CHANNEL ? 'messages' : 'notifications'] += 1;
+    });
+    await this.#subscriber.subscribe(CHANNEL, '__keyevent@0__:expired');
+    const watch = this.#client.watch({ prefix: 'visit:' });
+    await watch.begin();
+    const follow = async (): Promise<void> => {
+      for await (const { type } of watch) if (type === 'expire') this.received.events += 1;
+    };
+    follow().catch((error: unknown) => this.#fail(error));
+  }
+
+  /** Keeps 64 requests in flight. @returns the requests per second */
+  async saturate(durationMs: number): Promise<number> {
+    const [startMs, before] = [performance.now(), this.counts.requests];
+    await inParallel(Math.min(64, this.#users.length), 64, async () => {
+      while (performance.now() < startMs + durationMs) await this.#request(performance.now());
+    });
+    return (1_000 * (this.counts.requests - before)) / (performance.now() - startMs);
+  }
+
+  /** Sends requests at random intervals, whether or not earlier ones have been answered. */
+  async run(perSecond: number, durationMs: number): Promise<void> {
+    const endMs = performance.now() + durationMs;
+    const openMax = Math.min(OPEN_MAX, this.#users.length / 2);
+    for (let dueMs = performance.now(); dueMs < endMs; await sleep(1)) {
+      for (; dueMs <= Math.min(performance.now(), endMs); dueMs += (1_000 * this.#choice.exponential()) / perSecond) {
+        if (this.#open < openMax) void this.#request(dueMs);
+        else this.#fail(`${this.#open} requests are open: the rate is too high`);
+      }
+    }
+    await until('all requests are answered', async () => this.#open === 0);
+  }
+
+  /** The latencies since the last call, each counted from the time at which its request was due. */
+  takeLatencies(): Readonly<Record<Route, Histogram>> {
+    const taken = this.#latencies;
+    this.#latencies = { native: new Histogram(), proxy: new Histogram() };
+    return taken;
+  }
+
+  countLogins(): Promise<number> {
+    return this.#client.count({ prefix: 'sess:' });
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    this.#isClosed = true;
+    for (const redis of [...this.#pool, this.#subscriber]) redis.disconnect();
+    await this.#client.close();
+  }
+
+  async #request(dueMs: number): Promise<void> {
+    let user: User;
+    do user = this.#users[this.#choice.index(this.#users.length)] as User;
+    while (user.isBusy);
+    user.isBusy = true;
+    this.#open += 1;
+    try {
+      await this.#mix[this.#choice.index(this.#mix.length)]?.(user);
+      this.counts.requests += 1;
+      this.#latencies[user.route].record(1_000 * (performance.now() - dueMs));
+    } catch (error) {
+      this.#fail(error);
+    } finally {
+      user.isBusy = false;
+      this.#open -= 1;
+    }
+  }
+
+  async #read({ id, route, stamp }: User, client = this.#client, redis = this.#redis()): Promise<void> {
+    const value = route === 'native' ? (await client.get<{ value: string }>(id))?.data.value : await redis.get(id);
+    assert.ok(value?.startsWith(stamp), `a ${route} read of ${id} did not return the last save`);
+  }
+
+  #touch({ id, route }: User): Promise<unknown> {
+    return route === 'native' ? this.#client.touch(id) : this.#redis().pexpire(id, LOGIN_TTL_MS);
+  }
+
+  async #save(user: User, client = this.#client, redis = this.#redis()): Promise<void> {
+    const value = newValue();
+    if (user.route === 'native') await client.store(user.id, { value }, { ttlMs: LOGIN_TTL_MS, user: user.name });
+    else await redis.set(user.id, value, 'PX', LOGIN_TTL_MS);
+    user.stamp = Buffer.from(value.slice(0, 12)).toString();
+  }
+
+  #visit({ route }: User): Promise<unknown> {
+    const [id, value, ttlMs] = [newId('visit:'), newValue(), this.#options.visitTtlMs];
+    return route === 'native'
+      ? this.#client.store(id, { value }, { ttlMs })
+      : this.#redis().set(id, value, 'PX', ttlMs);
+  }
+
+  async #logOutAndIn(user: User): Promise<void> {
+    const deleted = await (user.route === 'native' ? this.#client.delete(user.id) : this.#redis().del(user.id));
+    assert.equal(deleted, 1, `the logout of ${user.id} found no session`);
+    this.counts.logouts += 1;
+    user.id = newId();
+    await this.#save(user);
+  }
+
+  /** As PHP and serverless functions do for each request. */
+  async #connectBriefly(user: User): Promise<void> {
+    this.counts.connections += 1;
+    const client = user.route === 'native' ? this.#newClient() : undefined;
+    const redis = user.route === 'proxy' ? this.#newRedis() : undefined;
+    try {
+      await this.#read(user, client, redis);
+      await this.#save(user, client, redis);
+    } finally {
+      redis?.disconnect();
+      await client?.close();
+    }
+  }
+
+  async #listDevices({ name }: User): Promise<void> {
+    assert.equal((await this.#client.list({ user: name })).items.length, 1, `the sessions of ${name}`);
+  }
+
+  /** Leaves without unsubscribing. No channel is used twice. */
+  async #subscribeBriefly({ name, route }: User): Promise<void> {
+    this.counts.connections += 1;
+    if (route === 'native') {
+      await using client = this.#newClient();
+      await client.watch({ user: name }).begin();
+    } else {
+      const redis = this.#newRedis();
+      await redis.subscribe(CHANNEL, newId('room:')).finally(() => redis.disconnect());
+    }
+  }
+
+  #redis(): Redis {
+    return this.#pool[this.#choice.index(this.#pool.length)] as Redis;
+  }
+
+  #newClient(): Client {
+    return new Client({ nodes: this.#options.nodes, token: this.#options.token, timeoutMs: TIMEOUT_MS });
+  }
+
+  /** It never reconnects, so that a connection which the proxy closes shows as a failure. */
+  #newRedis(): Redis {
+    const { proxyPort: port, token: password } = this.#options;
+    const redis = new Redis({ host: '127.0.0.1', port, password, enableReadyCheck: false, retryStrategy: null });
+    return redis.on('error', (error) => this.#fail(error));
+  }
+
+  #fail(error: unknown): void {
+    if (this.#isClosed) return;
+    this.counts.failures += 1;
+    if (this.problems.length < 10) this.problems.push(`${new Date().toISOString()} ${error}`);
+  }
+}

@@ -1,0 +1,54 @@
+import assert from 'node:assert/strict';
+import { growthOf } from '../src/soak/growth.ts';
+import type { Sample } from '../src/soak/samples.ts';
+
+const MEBIBYTE = 1_048_576;
+
+/** One sample a minute, of a steady node and proxy unless `change` says otherwise. */
+function hourOf(change: (minute: number) => Partial<Sample>): Sample[] {
+  return Array.from({ length: 60 }, (_, minute) => ({
+    atMs: 60_000 * (minute + 1),
+    memoryBytes: { n1: 200 * MEBIBYTE, proxy: 80 * MEBIBYTE },
+    descriptors: { n1: 50, proxy: 40 },
+    logBytes: { n1: 64 * MEBIBYTE },
+    stateBytes: { n1: 100 * MEBIBYTE },
+    backupBytes: 0,
+    p99Ms: { native: 5, proxy: 5 },
+    counts: { requests: 0, failures: 0, logouts: 0, connections: 0 },
+    received: { messages: 0, notifications: 0, events: 0 },
+    ...change(minute),
+  }));
+}
+
+function grown(samples: readonly Sample[], tombstoneBytes = 0): string[] {
+  const unsteady = growthOf(samples, tombstoneBytes).filter(({ isSteady }) => !isSteady);
+  return unsteady.map(({ name, figure }) => `${name} ${figure.split(/[ ,]/)[0]}`);
+}
+
+describe('the verdict of the soak test', () => {
+  it('names the process and the figure that leak', () => {
+    const leaking = hourOf((minute) => ({
+      memoryBytes: { n1: (200 + minute) * MEBIBYTE, proxy: 80 * MEBIBYTE },
+      descriptors: { n1: 50, proxy: 40 + Math.floor(minute / 5) },
+    }));
+    assert.deepEqual(grown(leaking), ['n1 memory', 'proxy descriptors']);
+  });
+
+  it('compares the last ten minutes with minutes 20 to 30, and no others', () => {
+    const withPeaksIn = (...minutes: number[]): string[] =>
+      grown(hourOf((minute) => ({ descriptors: { n1: minutes.includes(minute) ? 56 : 50 } })));
+    for (const minutes of [[49], [20, 50], [29, 59]]) assert.deepEqual(withPeaksIn(...minutes), []);
+    for (const minutes of [[50], [19, 59], [30, 59]]) assert.deepEqual(withPeaksIn(...minutes), ['n1 descriptors']);
+  });
+
+  it('excuses only the disk space that tombstones, log and backups take', () => {
+    const samples = hourOf((minute) => ({
+      stateBytes: { n1: (100 + minute) * MEBIBYTE },
+      logBytes: { n1: minute * 10 * MEBIBYTE },
+      backupBytes: minute * 10 * MEBIBYTE,
+      counts: { requests: 0, failures: 0, logouts: (minute * MEBIBYTE) / 64, connections: 0 },
+    }));
+    assert.deepEqual(grown(samples, 64), []);
+    assert.deepEqual(grown(samples, 32), ['n1 disk']);
+  });
+});
