@@ -20,6 +20,8 @@ const pages = new Map(pagesBelow('', 2).map((path) => [path, readFileSync(new UR
 /** Command lines of `holdfast` in blocks for a shell and between backticks, without what stands in quotes. */
 function commandLines(text: string): string[] {
   const blocks = [...text.matchAll(/^```sh\n(.*?)^```/gms)].map(([, block = '']) => block.replaceAll('\\\n', ' '));
+  // In an example with output, a command follows a prompt.
+  blocks.push(...[...text.matchAll(/^\w*\$ (.*\n)/gm)].map(([, line = '']) => line));
   // Other names in the formats begin alike.
   const spans = [...text.replaceAll(/^```.*?^```/gms, '').matchAll(/`([^`]+)`/g)]
     .map(([, span = '']) => span)
