@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { withThresholds } from '@holdfast/base';
-import { Meters } from '@holdfast/monitoring';
 import {
   decodeAnswer,
   type Extensions,
@@ -14,68 +13,29 @@ import {
 } from '@holdfast/protocol';
 import { createHost } from '@holdfast/transport';
 import { createDialler } from '@holdfast/transport/dialler';
-import { authenticatorOf } from '../../frontend/test/authenticators.ts';
-import { testService } from '../../frontend/test/test-service.ts';
 import { metadata } from '../../protocol/test/metadata.ts';
-import { ManualClock, settled } from '../../replica/test/manual-clock.ts';
+import { settled } from '../../replica/test/manual-clock.ts';
 import { bytes } from '../../replica/test/messages.ts';
 import type { SimulatedChannel } from '../../simulation/src/host/channel.ts';
 import { ClientDoor } from '../src/clients/client-door.ts';
-import { ClientHandler } from '../src/clients/client-handler.ts';
-import { code, get, slowlog, status, store, TestClient, TestSink } from './client-fixtures.ts';
-import { silentLog } from './silent-log.ts';
-import { TestNetwork } from './test-network.ts';
+import { code, get, slowlog, status, store, TestClient } from './client-fixtures.ts';
+import {
+  clients,
+  clock,
+  connect,
+  dial,
+  emptyStatus,
+  handler,
+  meters,
+  serve,
+  sink,
+  useHandler,
+} from './served-handler.ts';
 
-const emptyStatus = { clusterId: 'cluster', leader: null, term: 1, commitIndex: 1, nodes: [] };
 const token = new TextEncoder().encode('a secret');
 
 describe('client handler', () => {
-  let clock: ManualClock;
-  let network: TestNetwork;
-  let sink: TestSink;
-  let handler: ClientHandler;
-  let clients: number;
-  let meters: Meters;
-  beforeEach(() => {
-    clock = new ManualClock();
-    network = new TestNetwork(new ManualClock());
-    sink = new TestSink();
-    clients = 0;
-    meters = new Meters(() => clock.monotonicMs());
-  });
-  afterEach(() => {
-    handler.close();
-    assert.equal(clock.pending, 0, 'no timer is left');
-  });
-
-  function serve(options: { token?: Uint8Array; loopback?: boolean; soon?: (run: () => void) => void } = {}): void {
-    const host = network.host('node', '127.0.0.1:7400', { loopback: options.loopback ?? true });
-    handler = new ClientHandler({
-      host,
-      door: new ClientDoor(host),
-      clock,
-      soon: options.soon ?? queueMicrotask,
-      clusterId: 'cluster',
-      authenticator: authenticatorOf(options.token, { clock }),
-      randomBytes: (size) => bytes(size, 9),
-      log: silentLog,
-      requests: testService(sink, { clock, meter: meters.requests, soon: options.soon ?? queueMicrotask }),
-      welcome: () => ({ name: 'n1', logTimeMs: 77, leader: '127.0.0.1:7400', members: [] }),
-    });
-    handler.start();
-  }
-
-  async function dial(): Promise<TestClient> {
-    clients += 1;
-    const host = network.host(`client-${clients}`);
-    return new TestClient(await host.dial('127.0.0.1:7400', '/holdfast/client/1', {}));
-  }
-
-  async function connect(): Promise<TestClient> {
-    const client = await dial();
-    await client.hello();
-    return client;
-  }
+  useHandler();
 
   it('welcomes a client with what it needs to begin', async () => {
     serve();
@@ -299,7 +259,7 @@ describe('client handler', () => {
       const client = await connect();
       const handshake = {
         clusterId: 'cluster',
-        clientPeerId: 'client-1',
+        clientPeerId: `client-${clients}`,
         nodePeerId: 'node',
         clientNonce: bytes(32),
         nodeNonce: client.welcome?.nonce ?? bytes(0),
@@ -337,7 +297,6 @@ describe('client handler', () => {
       assert.equal(client.welcome?.tokenRequired, false);
       await client.send(get(1));
       assert.equal(sink.submitted.length, 1);
-      clients = 0;
       assert.equal((await prove(bytes(8))).refused?.code, 'NOT_AUTHORISED');
     });
   });

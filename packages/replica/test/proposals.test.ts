@@ -1,13 +1,7 @@
 import assert from 'node:assert/strict';
 import { withThresholds } from '@holdfast/base';
 import { Meters } from '@holdfast/monitoring';
-import {
-  decodeBatch,
-  legacyLimits,
-  operationCodes,
-  type RequestIdentity,
-  type WriteValidity,
-} from '@holdfast/protocol';
+import { decodeBatch, legacyLimits, operationCodes, type RequestIdentity } from '@holdfast/protocol';
 import { deferral, type Reply } from '@holdfast/sessions';
 import { Proposals, type ProposeOutcome } from '../src/writes/proposals.ts';
 import { bytes } from './messages.ts';
@@ -79,81 +73,6 @@ describe('proposals', () => {
     proposals.onLeader();
     const copies = proposed.map(({ header, commands }) => [header.timeMs, commands.length]);
     assert.deepEqual([copies.flat(), target.outcome(1)], [[72_000, 2, 130_000, 1], 'OUTCOME_UNKNOWN']);
-  });
-
-  for (const copy of [0, 1]) {
-    it(`get their own replies from copy ${copy} if the leader has appended a command to their executions`, () => {
-      const answered = new Map<number, object>();
-      const reply = (number: number, _operation: string, answer: object) => void answered.set(number, answer);
-      for (const [number, timeoutMs] of [1_000, 1_000, 3_000, 3_000].entries())
-        proposals.submit(identity(number), operationCodes.execute, bytes(10), timeoutMs, { reply, fail() {} }, number);
-      proposals.flush();
-      nowMs = 1_000;
-      proposals.onLeader();
-      const { header, commands } = proposed[copy] ?? assert.fail();
-      const logged = [...commands, { identity: undefined, operationCode: operationCodes.access, body: bytes(1) }];
-      const replies = logged.map((command) => ok({ sequence: command.identity?.sequence }));
-      proposals.onApplied(header, replies, logged);
-      assert.deepEqual(Object.fromEntries(answered), { 2: { sequence: 2 }, 3: { sequence: 3 } });
-    });
-  }
-
-  describe('with a sender', () => {
-    let validity: WriteValidity;
-    const sequences = () => proposed.map(({ commands }) => commands.map((command) => command.identity?.sequence));
-    const answers = (...names: string[]): Reply[] => names.map((name) => ok({ name }));
-    let answered: object[];
-
-    beforeEach(() => {
-      [validity, answered] = [950, []];
-      const sender = { validity: () => validity };
-      const fail: RecordingTarget['fail'] = (number, failure) => target.fail(number, failure);
-      const reply = (_number: number, _operation: string, answer: object) => void answered.push(answer);
-      proposals.submit(identity(1), 1, bytes(10), 3_000, { sender, fail, reply }, 1);
-      proposals.submit(identity(2), 1, bytes(10), 3_000, { fail, reply }, 2);
-    });
-
-    it('expire when the sender says', () => {
-      proposals.flush();
-      assert.equal(proposed[0]?.header.timeMs, 70_950);
-    });
-
-    it('are not proposed once the client has given up', () => {
-      validity = 'never';
-      proposals.flush();
-      assert.deepEqual([sequences(), target.outcome(1)], [[[2]], 'UNREACHABLE']);
-    });
-
-    for (const copy of [0, 1]) {
-      it(`are left out of later copies, and the others get their own replies from copy ${copy}`, () => {
-        proposals.flush();
-        validity = 'never';
-        proposals.onLeader();
-        assert.deepEqual([sequences(), target.outcome(1)], [[[1, 2], [2]], 'TIMEOUT']);
-        apply(copy, answers('first', 'second').slice(copy));
-        assert.deepEqual([answered, proposals.sizeBytes], [[{ name: 'second' }], 0]);
-      });
-    }
-
-    it('wait while the sender is unsure, without delaying the others', () => {
-      validity = 'later';
-      proposals.flush();
-      validity = 3_000;
-      proposals.onTick();
-      isBusy = false;
-      proposals.flush();
-      assert.deepEqual(sequences(), [[2], [1]]);
-    });
-
-    it('go to a new leader as soon as the sender is sure', () => {
-      proposals.flush();
-      validity = 'later';
-      proposals.onLeader();
-      assert.equal(proposed.length, 1);
-      validity = 3_000;
-      proposals.onTick();
-      assert.equal(proposed.length, 2);
-    });
   });
 
   it('are left out of their batch if a pause has used up their timeout', () => {

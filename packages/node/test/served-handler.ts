@@ -1,0 +1,66 @@
+import assert from 'node:assert/strict';
+import { Meters } from '@holdfast/monitoring';
+import { authenticatorOf } from '../../frontend/test/authenticators.ts';
+import { testService } from '../../frontend/test/test-service.ts';
+import { ManualClock } from '../../replica/test/manual-clock.ts';
+import { bytes } from '../../replica/test/messages.ts';
+import { ClientDoor } from '../src/clients/client-door.ts';
+import { ClientHandler } from '../src/clients/client-handler.ts';
+import { TestClient, TestSink } from './client-fixtures.ts';
+import { silentLog } from './silent-log.ts';
+import { TestNetwork } from './test-network.ts';
+
+export const emptyStatus = { clusterId: 'cluster', leader: null, term: 1, commitIndex: 1, nodes: [] };
+
+export let clock: ManualClock;
+export let network: TestNetwork;
+export let sink: TestSink;
+export let handler: ClientHandler;
+export let clients: number;
+export let meters: Meters;
+
+/** Gives each test of the calling suite a new network and sink. */
+export function useHandler(): void {
+  beforeEach(() => {
+    clock = new ManualClock();
+    network = new TestNetwork(new ManualClock());
+    sink = new TestSink();
+    clients = 0;
+    meters = new Meters(() => clock.monotonicMs());
+  });
+  afterEach(() => {
+    handler.close();
+    assert.equal(clock.pending, 0, 'no timer is left');
+  });
+}
+
+export function serve(
+  options: { token?: Uint8Array; loopback?: boolean; soon?: (run: () => void) => void } = {},
+): void {
+  const host = network.host('node', '127.0.0.1:7400', { loopback: options.loopback ?? true });
+  handler = new ClientHandler({
+    host,
+    door: new ClientDoor(host),
+    clock,
+    soon: options.soon ?? queueMicrotask,
+    clusterId: 'cluster',
+    authenticator: authenticatorOf(options.token, { clock }),
+    randomBytes: (size) => bytes(size, 9),
+    log: silentLog,
+    requests: testService(sink, { clock, meter: meters.requests, soon: options.soon ?? queueMicrotask }),
+    welcome: () => ({ name: 'n1', logTimeMs: 77, leader: '127.0.0.1:7400', members: [] }),
+  });
+  handler.start();
+}
+
+export async function dial(): Promise<TestClient> {
+  clients += 1;
+  const host = network.host(`client-${clients}`);
+  return new TestClient(await host.dial('127.0.0.1:7400', '/holdfast/client/1', {}));
+}
+
+export async function connect(): Promise<TestClient> {
+  const client = await dial();
+  await client.hello();
+  return client;
+}
