@@ -1,3 +1,4 @@
+import { readFileSync } from 'node:fs';
 import { mkdtemp, symlink, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { freePort } from '../free-port.ts';
@@ -36,5 +37,12 @@ export class Application extends Program {
     });
     this.origin = `http://127.0.0.1:${port}`;
     this.site = (stack.site ?? plainSite)(this.origin);
+  }
+
+  /** PHP's workers would outlive their server, and keep serving on its port. */
+  override async kill(): Promise<void> {
+    const workers = this.hasEnded ? '' : readFileSync(`/proc/${this.pid}/task/${this.pid}/children`, 'utf8');
+    for (const pid of workers.match(/\d+/g) ?? []) process.kill(Number(pid), 'SIGKILL');
+    await super.kill();
   }
 }

@@ -25,6 +25,7 @@ const startedAtOnce = 3;
 const failoverMsMax = 40_000;
 /** A lock that is lost in a failover shows only if its holder outlasts that. */
 const longHoldMs = 2_000;
+const exited = 'application exited';
 
 /** For each of an option's comma-separated words, the member of `all` that equals it, or those that begin with it. */
 function chosen<T extends string>(option: string | undefined, all: readonly T[]): readonly T[] {
@@ -96,6 +97,7 @@ async function undergo(name: EventName, deployment: Deployment): Promise<void> {
   for (const cell of cells) {
     const { findings } = cell;
     if (!mayFailRequests(cell, name) && findings.failures.length > 0) findings.faults.push('requests fail');
+    if (cell.application.hasEnded) findings.faults.push(exited);
     if (findings.logouts === 0) findings.faults.push('no logout');
   }
   report(name);
@@ -194,7 +196,7 @@ async function confirmLimitations(hosts: Hosts): Promise<Cell[]> {
   print('the same on Valkey');
   await using deployment = new ValkeyDeployment(hosts);
   await runMatrix(deployment, limited, [...new Set(limited.flatMap(({ stack }) => stack.limitation?.event ?? []))]);
-  return limited.filter(isLimited);
+  return limited.filter((cell) => isLimited(cell) && !failed.get(cell)?.some(({ fault }) => fault === exited));
 }
 
 /** Prints a line for each cell that has just run, and resolves to whether all of their faults are excused. */
