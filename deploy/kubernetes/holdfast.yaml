@@ -1,17 +1,17 @@
-# Three nodes in the current namespace:
-#
-#   kubectl create secret generic holdfast --from-file=token=holdfast.token
-#   kubectl apply -f deploy/kubernetes/holdfast.yaml
-#
-# Native clients connect to holdfast:7400, Redis clients to holdfast:6379.
+# Three nodes in the current namespace. A change reaches the pods only when you run rollout.yaml.
+# Generated from deploy/helm/holdfast. See docs/operating/kubernetes.md.
 
 apiVersion: v1
 kind: Service
 metadata:
   name: holdfast
-  labels: { app.kubernetes.io/name: holdfast }
+  labels:
+    app.kubernetes.io/name: holdfast
+    app.kubernetes.io/instance: "holdfast"
+    app.kubernetes.io/part-of: holdfast
 spec:
-  selector: { app.kubernetes.io/name: holdfast }
+  selector:
+    app.kubernetes.io/name: holdfast
   ports:
     - name: holdfast
       port: 7400
@@ -25,9 +25,13 @@ apiVersion: v1
 kind: Service
 metadata:
   name: holdfast-nodes
-  labels: { app.kubernetes.io/name: holdfast }
+  labels:
+    app.kubernetes.io/name: holdfast
+    app.kubernetes.io/instance: "holdfast"
+    app.kubernetes.io/part-of: holdfast
 spec:
-  selector: { app.kubernetes.io/name: holdfast }
+  selector:
+    app.kubernetes.io/name: holdfast
   clusterIP: None
   publishNotReadyAddresses: true
   ports:
@@ -44,63 +48,87 @@ spec:
       port: 26379
       targetPort: sentinel
 ---
-# Evict one pod at a time, to keep the quorum.
+# One pod may be evicted at a time. The count is absolute, so that pods which were scaled away by hand count as missing.
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
   name: holdfast
+  labels:
+    app.kubernetes.io/name: holdfast
+    app.kubernetes.io/instance: "holdfast"
+    app.kubernetes.io/part-of: holdfast
 spec:
-  maxUnavailable: 1
+  minAvailable: 2
   selector:
-    matchLabels: { app.kubernetes.io/name: holdfast }
+    matchLabels:
+      app.kubernetes.io/name: holdfast
 ---
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
   name: holdfast
-  labels: { app.kubernetes.io/name: holdfast }
+  labels:
+    app.kubernetes.io/name: holdfast
+    app.kubernetes.io/instance: "holdfast"
+    app.kubernetes.io/part-of: holdfast
 spec:
   serviceName: holdfast-nodes
   replicas: 3
   # No pod is ready without a quorum, so ordered startup would deadlock.
   podManagementPolicy: Parallel
-  # The pause between pods in a rolling update.
+  # A rolling update would delete a pod while another is down. The rollout Job replaces the pods instead.
+  updateStrategy:
+    type: OnDelete
+    rollingUpdate: null
+  # The pause between two pods of a rollout.
   minReadySeconds: 10
   selector:
-    matchLabels: { app.kubernetes.io/name: holdfast }
+    matchLabels:
+      app.kubernetes.io/name: holdfast
   template:
     metadata:
-      labels: { app.kubernetes.io/name: holdfast }
+      labels:
+        app.kubernetes.io/name: holdfast
+        app.kubernetes.io/instance: "holdfast"
+        app.kubernetes.io/part-of: holdfast
     spec:
       automountServiceAccountToken: false
-      # Service link variables would look like node options.
-      enableServiceLinks: false
       # Shutdown transfers leadership and flushes the state.
       terminationGracePeriodSeconds: 60
+      # Service link variables would look like options.
+      enableServiceLinks: false
       securityContext:
-        runAsNonRoot: true
-        runAsUser: 1000
-        runAsGroup: 1000
         fsGroup: 1000
         fsGroupChangePolicy: OnRootMismatch
+        runAsGroup: 1000
+        runAsNonRoot: true
+        runAsUser: 1000
         seccompProfile:
           type: RuntimeDefault
-      # Never two voters on one host; different zones where possible.
+      # Voters belong on different hosts, and in different zones where possible.
       affinity:
         podAntiAffinity:
           requiredDuringSchedulingIgnoredDuringExecution:
             - topologyKey: kubernetes.io/hostname
               labelSelector:
-                matchLabels: { app.kubernetes.io/name: holdfast }
+                matchLabels:
+                  app.kubernetes.io/name: holdfast
       topologySpreadConstraints:
         - topologyKey: topology.kubernetes.io/zone
           maxSkew: 1
           whenUnsatisfiable: ScheduleAnyway
           labelSelector:
-            matchLabels: { app.kubernetes.io/name: holdfast }
+            matchLabels:
+              app.kubernetes.io/name: holdfast
       containers:
         - name: holdfast
           image: holdfast:0.5.0
+          imagePullPolicy: IfNotPresent
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities:
+              drop: [ALL]
           env:
             - name: HOLDFAST_NAME
               valueFrom:
@@ -112,12 +140,12 @@ spec:
                   fieldPath: metadata.namespace
             # Clients in other namespaces use these addresses too.
             - name: HOLDFAST_ADVERTISE
-              value: $(HOLDFAST_NAME).holdfast-nodes.$(NAMESPACE).svc:7400
+              value: $(HOLDFAST_NAME).holdfast-nodes.$(NAMESPACE).svc.cluster.local:7400
             - name: HOLDFAST_JOIN
               value: >-
-                holdfast-0.holdfast-nodes.$(NAMESPACE).svc:7400,
-                holdfast-1.holdfast-nodes.$(NAMESPACE).svc:7400,
-                holdfast-2.holdfast-nodes.$(NAMESPACE).svc:7400
+                holdfast-0.holdfast-nodes.$(NAMESPACE).svc.cluster.local:7400,
+                holdfast-1.holdfast-nodes.$(NAMESPACE).svc.cluster.local:7400,
+                holdfast-2.holdfast-nodes.$(NAMESPACE).svc.cluster.local:7400
             - name: HOLDFAST_EXPECT
               value: "3"
             # A pod with an empty volume replaces the member of the same name.
@@ -146,6 +174,7 @@ spec:
             httpGet:
               path: /livez
               port: http
+              scheme: HTTP
             periodSeconds: 10
             timeoutSeconds: 5
             failureThreshold: 6
@@ -153,6 +182,7 @@ spec:
             httpGet:
               path: /livez
               port: http
+              scheme: HTTP
             periodSeconds: 2
             timeoutSeconds: 5
             failureThreshold: 60
@@ -161,6 +191,7 @@ spec:
             httpGet:
               path: /readyz?probe=read
               port: http
+              scheme: HTTP
             periodSeconds: 5
             timeoutSeconds: 3
             failureThreshold: 2
@@ -168,16 +199,11 @@ spec:
             preStop:
               exec:
                 command: [sh, -c, 'holdfast drain "$HOLDFAST_NAME" --timeout 10s || true']
-          securityContext:
-            allowPrivilegeEscalation: false
-            readOnlyRootFilesystem: true
-            capabilities:
-              drop: [ALL]
           resources:
+            limits:
+              memory: 2Gi
             requests:
               cpu: 500m
-              memory: 2Gi
-            limits:
               memory: 2Gi
           volumeMounts:
             - name: data

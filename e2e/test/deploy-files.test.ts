@@ -43,11 +43,13 @@ describe('the files in deploy', () => {
   });
 
   it('set variables that are options of their command', async () => {
-    const files = (await readdir(deploy, { recursive: true })).filter((name) =>
-      /Dockerfile$|\.(yaml|env|service)$/.test(name),
+    const files = (await readdir(deploy, { recursive: true })).filter(
+      (name) => /Dockerfile$|\.(yaml|env|service)$/.test(name) && !name.startsWith('helm'),
     );
     for (const file of files) {
-      const { stdout: help } = await new FakeIo().run(`${file.includes('proxy') ? 'proxy' : 'start'} --help`);
+      const { stdout: help } = await new FakeIo().run(
+        `${file.includes('proxy') ? 'proxy' : file.includes('rollout') ? 'status' : 'start'} --help`,
+      );
       const text = await readFile(join(deploy, file), 'utf8');
       for (const [variable, name = ''] of text.matchAll(/HOLDFAST_([A-Z_]+)/g)) {
         assert.ok(help.includes(` --${name.toLowerCase().replaceAll('_', '-')} `), `${file}: ${variable}`);
@@ -60,6 +62,7 @@ describe('the files in deploy', () => {
     const { version } = JSON.parse(await readFile(join(deploy, '..', 'package.json'), 'utf8'));
     for (const [file, text] of [
       ['Dockerfile', `image.version="${version}"`],
+      ['helm/holdfast/Chart.yaml', `version: ${version}\nappVersion: ${version}`],
       ['kubernetes/holdfast.yaml', `image: holdfast:${version}`],
     ] as const) {
       assert.ok((await readFile(join(deploy, file), 'utf8')).includes(text), `${file}: ${text}`);

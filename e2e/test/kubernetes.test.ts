@@ -83,7 +83,7 @@ describe('deploy/kubernetes', function () {
     const script = `net.connect(26379, '127.0.0.1').end(${request}).pipe(process.stdout)`;
     await until('Sentinel lists a peer by its DNS name', async () => {
       const { stdout } = await first.container.execute(['node', '-e', script]);
-      return stdout.includes('holdfast-2.holdfast-nodes.default.svc:26379');
+      return stdout.includes('holdfast-2.holdfast-nodes.default.svc.cluster.local:26379');
     });
 
     // All are deleted at once, one with its volume, and one is back first.

@@ -62,7 +62,11 @@ describe('the package of a clone', function () {
     const targets = Object.values(manifest.exports).flatMap((target) =>
       typeof target === 'string' ? [target] : [target.import, target.default].flatMap((one) => Object.values(one)),
     );
-    const samples = ['./deploy/haproxy.cfg', './examples/express-cart/src/main.js'];
+    const samples = [
+      './deploy/haproxy.cfg',
+      './deploy/helm/holdfast/templates/_helpers.tpl',
+      './examples/express-cart/src/main.js',
+    ];
     const wanted = ['./README.md', './LICENSE', ...samples, ...Object.values(manifest.bin), ...targets];
     assert.deepEqual(
       wanted.filter((path) => !packed.includes(path)),

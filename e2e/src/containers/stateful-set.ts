@@ -71,6 +71,6 @@ export function podsOf({ metadata, spec }: StatefulSet, namespace: string): PodI
       const expanded = value.replaceAll(/\$\((\w+)\)/g, (whole, other: string) => variables[other] ?? whole);
       variables[name] = valueFrom === undefined ? expanded : (fields[valueFrom.fieldRef.fieldPath] ?? '');
     }
-    return { name, host: `${name}.${spec.serviceName}.${namespace}.svc`, env: variables };
+    return { name, host: `${name}.${spec.serviceName}.${namespace}.svc.cluster.local`, env: variables };
   });
 }

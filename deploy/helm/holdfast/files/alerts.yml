@@ -1,0 +1,234 @@
+# Alerting rules for Holdfast. Name the scrape job `holdfast` or `holdfast-NAME`. The target labels `cluster`, `namespace`
+# and `job` identify a cluster; the first two are optional. The `finding` label is the code that `holdfast doctor` reports.
+groups:
+  - name: holdfast
+    rules:
+      # Jobs that have such a name but serve other metrics, such as `holdfast-redis-exporter`.
+      - record: job:holdfast_unrelated:group
+        expr: |
+          group by (cluster, namespace, job) (max_over_time(up{job=~"holdfast(-.+)?"}[1d]) == 1)
+            unless on (cluster, namespace, job) last_over_time(holdfast_has_leader[1d])
+
+      - alert: HoldfastNoMajority
+        expr: |
+          group by (cluster, namespace, job) (up{job=~"holdfast(-.+)?"} or holdfast_has_leader)
+            unless on (cluster, namespace, job) holdfast_has_leader == 1
+            unless on (cluster, namespace, job) job:holdfast_unrelated:group
+        for: 30s
+        labels: { severity: critical, finding: no-majority }
+        annotations:
+          summary: "No node of {{ $labels.job }}{{ with $labels.namespace }} in {{ . }}{{ end }} reports a leader, so reads and writes are unavailable. Restart the missing nodes with their original data. If the data is lost, see holdfast recover."
+          command: holdfast doctor
+
+      - alert: HoldfastAbsent
+        # A cluster whose targets vanish is remembered for a day. Silence this alert when you retire a cluster.
+        expr: |
+          (group by (cluster, namespace, job) (last_over_time(up{job=~"holdfast(-.+)?"}[1d]))
+            unless on (cluster, namespace, job) up
+            unless on (cluster, namespace, job) job:holdfast_unrelated:group)
+            or absent_over_time(up{job=~"holdfast(-.+)?"}[1d])
+        for: 2m
+        labels: { severity: critical }
+        annotations:
+          summary: "Prometheus has no targets for {{ or $labels.job `Holdfast` }}{{ with $labels.namespace }} in {{ . }}{{ end }}. Check the pods and service discovery."
+          command: holdfast doctor
+
+      - alert: HoldfastNodeDown
+        expr: up{job=~"holdfast(-.+)?"} == 0 unless on (cluster, namespace, job) job:holdfast_unrelated:group
+        for: 2m
+        labels: { severity: warning, finding: node-down }
+        annotations:
+          summary: "{{ $labels.instance }} cannot be scraped. Restart the node with its usual options, or check the network."
+          command: holdfast doctor
+
+      - alert: HoldfastVoterMissing
+        # Voters that HoldfastNodeDown cannot see: pending, scaled away or partitioned from their peers.
+        expr: |
+          min by (cluster, namespace, job) ((holdfast_voters > 0) - holdfast_voters_up)
+            > sum by (cluster, namespace, job) (1 - up)
+        for: 2m
+        labels: { severity: warning, finding: node-down }
+        annotations:
+          summary: "{{ $labels.job }}{{ with $labels.namespace }} in {{ . }}{{ end }} is missing {{ $value }} of its voters. Bring them back, or remove them if you scaled down."
+          command: holdfast doctor
+
+      - alert: HoldfastNodeBehind
+        # The offset allows for nodes being scraped at different times.
+        expr: |
+          holdfast_applied_index
+            < on (cluster, namespace, job) group_left max by (cluster, namespace, job) (holdfast_commit_index offset 1m)
+        for: 3m
+        labels: { severity: warning, finding: node-behind }
+        annotations:
+          summary: "Replication lag on {{ $labels.instance }} exceeds one minute. Unless it is a new node catching up, check its CPU, disk and network."
+          command: holdfast status
+
+      - alert: HoldfastAddressUnreachable
+        expr: max by (cluster, namespace, job, address) (holdfast_advertised_address_reachable) == 0
+        for: 2m
+        labels: { severity: warning, finding: address-unreachable }
+        annotations:
+          summary: "No node can connect to the advertised address {{ $labels.address }}. Check --advertise, --listen, DNS and firewalls."
+          command: holdfast doctor
+
+      - alert: HoldfastDiskLow
+        expr: holdfast_disk_state{state=~"low|full"} == 1
+        for: 1m
+        labels: { severity: warning, finding: "disk-{{ $labels.state }}" }
+        annotations:
+          summary: "The disk state on {{ $labels.instance }} is {{ $labels.state }}. Free space or grow the volume; do not delete files in the data directory."
+          command: df -h DIR
+
+      - alert: HoldfastDiskSlow
+        expr: |
+          histogram_quantile(0.99, rate(holdfast_log_sync_duration_seconds_bucket[5m])) > 0.25
+            or holdfast_log_sync_running_seconds > 2
+        for: 2m
+        labels: { severity: warning, finding: disk-slow }
+        annotations:
+          summary: "Fsync latency on {{ $labels.instance }} is {{ $value | humanizeDuration }}. Check for competing I/O, or use a faster disk."
+          command: iostat -x 5
+
+      - alert: HoldfastBackupFailed
+        expr: holdfast_backup_failed == 1 or holdfast_backup_stalled == 1
+        for: 5m
+        labels: { severity: warning, finding: backup-failed }
+        annotations:
+          summary: "Backups on {{ $labels.instance }} are failing or stalled. The cluster status shows the cause."
+          command: holdfast status
+
+      - alert: HoldfastBackupOld
+        expr: |
+          time() - (max by (cluster, namespace, job) (holdfast_backup_last_timestamp_seconds)
+            or min by (cluster, namespace, job) (process_start_time_seconds))
+            > 2 * min by (cluster, namespace, job) (holdfast_backup_interval_seconds)
+        for: 1m
+        labels: { severity: warning, finding: backup-old }
+        annotations:
+          summary: "{{ $labels.job }}{{ with $labels.namespace }} in {{ . }}{{ end }} has had no backup for {{ $value | humanizeDuration }}. Take one now and check the leader's log."
+          command: holdfast doctor
+
+      - alert: HoldfastClockOff
+        expr: abs(holdfast_clock_error_seconds) > 1
+        for: 5m
+        labels: { severity: warning, finding: clock-off }
+        annotations:
+          summary: "The clock on {{ $labels.instance }} differs from the cluster's time by {{ $value | humanizeDuration }}. Enable NTP."
+          command: timedatectl set-ntp true
+
+      - alert: HoldfastMemoryLow
+        # A node with a memory budget manages its own usage, and reports when that is no longer enough.
+        expr: |
+          (holdfast_memory_anonymous_bytes / holdfast_memory_limit_bytes > 0.9 unless holdfast_memory_budget_bytes)
+            or holdfast_memory_used_bytes / holdfast_memory_budget_bytes
+              and ignoring (step) (holdfast_memory_step{step=~"disconnecting-clients|refusing-writes"} == 1)
+        for: 5m
+        labels: { severity: warning, finding: memory-low }
+        annotations:
+          summary: "{{ $labels.instance }} uses {{ $value | humanizePercentage }} of its memory limit. Delete sessions, or add memory and raise --max-memory."
+          command: holdfast doctor
+
+      - alert: HoldfastCertificateInvalid
+        expr: |
+          holdfast_certificate_not_after_timestamp_seconds < time()
+            or holdfast_certificate_not_before_timestamp_seconds > time()
+        for: 1m
+        labels: { severity: critical, finding: certificate-invalid }
+        annotations:
+          summary: "The {{ $labels.listener }} certificate on {{ $labels.instance }} has expired or is not yet valid. Replace the files; no restart is needed."
+          command: holdfast doctor
+
+      - alert: HoldfastCertificateExpiring
+        # Less than 14 days and less than a fifth of the lifetime remain.
+        expr: |
+          (holdfast_certificate_not_after_timestamp_seconds - time() > 0) < clamp_max(
+            (holdfast_certificate_not_after_timestamp_seconds - holdfast_certificate_not_before_timestamp_seconds) / 5,
+            14 * 86400)
+        for: 5m
+        labels: { severity: warning, finding: certificate-expiring }
+        annotations:
+          summary: "The {{ $labels.listener }} certificate on {{ $labels.instance }} expires in {{ $value | humanizeDuration }}. Replace the files; no restart is needed."
+          command: holdfast doctor
+
+      - alert: HoldfastTokenExpiring
+        # As for certificates, but at least an hour ahead. It keeps firing for a day after the expiry.
+        expr: |
+          (min by (cluster, namespace, job, token) (holdfast_token_expiry_timestamp_seconds) - time() > -86400) < clamp(
+            min by (cluster, namespace, job, token) (
+              holdfast_token_expiry_timestamp_seconds - holdfast_token_created_timestamp_seconds) / 5,
+            3600, 14 * 86400)
+        for: 1m
+        labels: { severity: warning, finding: token-expiring }
+        annotations:
+          summary: "Token {{ $labels.token }} expires soon or has expired. Give its clients a new token, then revoke it."
+          command: holdfast token list
+
+      - alert: HoldfastStoresRefused
+        expr: max by (cluster, namespace, job) (holdfast_stores_refused) == 1
+        for: 1m
+        labels: { severity: critical, finding: stores-refused }
+        annotations:
+          summary: "{{ $labels.job }}{{ with $labels.namespace }} in {{ . }}{{ end }} refuses to store sessions for lack of disk space or memory."
+          command: holdfast doctor
+
+      - alert: HoldfastOverloaded
+        expr: |
+          sum by (cluster, namespace, job) (rate(holdfast_requests_total{outcome="OVERLOADED"}[2m]))
+            / sum by (cluster, namespace, job) (rate(holdfast_requests_total[2m])) > 0.01
+        for: 3m
+        labels: { severity: warning, finding: writes-refused }
+        annotations:
+          summary: "{{ $labels.job }}{{ with $labels.namespace }} in {{ . }}{{ end }} refuses {{ $value | humanizePercentage }} of its requests as overloaded. Find the busiest clients."
+          command: holdfast clients
+
+      - alert: HoldfastCpuBusy
+        expr: |
+          rate(holdfast_event_loop_idle_seconds_total[2m]) < 0.1
+            or histogram_quantile(0.99, rate(holdfast_event_loop_delay_seconds_bucket[2m])) > 0.1
+        for: 3m
+        labels: { severity: warning, finding: cpu-busy }
+        annotations:
+          summary: "{{ $labels.instance }} is short of CPU. Find the cause, or give it more."
+          command: holdfast doctor
+
+      - alert: HoldfastSlowCommands
+        expr: rate(holdfast_slow_execution_seconds_total[2m]) > 0.15
+        for: 2m
+        labels: { severity: warning, finding: slow-commands }
+        annotations:
+          summary: "Slow Redis commands or scripts keep {{ $labels.instance }} busy for {{ $value | humanizePercentage }} of the time."
+          command: holdfast slowlog
+
+      - alert: HoldfastScriptsAborted
+        expr: increase(holdfast_scripts_aborted_total[5m]) > 0
+        labels: { severity: warning, finding: scripts-aborted }
+        annotations:
+          summary: "{{ $labels.instance }} aborts Lua scripts that exceed their limits."
+          command: holdfast slowlog
+
+      - alert: HoldfastConnectionsHigh
+        expr: holdfast_listener_connections / holdfast_listener_connections_limit >= 0.8
+        for: 2m
+        labels: { severity: warning, finding: connections-high }
+        annotations:
+          summary: "The {{ $labels.listener }} listener on {{ $labels.instance }} uses {{ $value | humanizePercentage }} of its connections. Look for a client that leaks them."
+          command: holdfast doctor
+
+      - alert: HoldfastClientsDisconnected
+        expr: increase(holdfast_memory_disconnected_clients_total[5m]) > 0
+        labels: { severity: warning, finding: clients-disconnected }
+        annotations:
+          summary: "{{ $labels.instance }} disconnects clients to free the memory of their buffers. Its log names them."
+          command: holdfast doctor
+
+      - alert: HoldfastQuotaHigh
+        # A scope that evicts is meant to stay full.
+        expr: |
+          max by (cluster, namespace, job, prefix, db, resource) (
+            holdfast_quota_used / holdfast_quota_limit unless ignoring (resource) holdfast_quota_evicting == 1) >= 0.9
+            or max by (cluster, namespace, job, prefix, db, resource) (holdfast_quota_used / holdfast_quota_limit) >= 1.09
+        for: 2m
+        labels: { severity: warning, finding: quota-high }
+        annotations:
+          summary: 'Prefix "{{ $labels.prefix }}" in database {{ $labels.db }} uses {{ $value | humanizePercentage }} of its quota of {{ $labels.resource }}.'
+          command: holdfast quota list

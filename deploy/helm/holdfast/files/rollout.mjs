@@ -1,0 +1,157 @@
+// Changes the pods of a cluster without losing its quorum. It keeps no state, so it can be interrupted and run again.
+//   node rollout.mjs prepare NAME REPLICAS    before the StatefulSet changes: removes the members beyond REPLICAS
+//   node rollout.mjs rollout NAME REPLICAS    afterwards: replaces the outdated pods
+import { execFile } from 'node:child_process';
+import { once } from 'node:events';
+import { readFileSync } from 'node:fs';
+import { request } from 'node:https';
+import { json } from 'node:stream/consumers';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { promisify } from 'node:util';
+
+const ACCOUNT = '/var/run/secrets/kubernetes.io/serviceaccount';
+const REPLICAS_MAX = 7;
+const { NAMESPACE, KUBERNETES_SERVICE_HOST: host, KUBERNETES_SERVICE_PORT: port } = process.env;
+const [step, name, count] = process.argv.slice(2);
+const replicas = Number(count);
+const names = Array.from({ length: REPLICAS_MAX }, (_, ordinal) => `${name}-${ordinal}`);
+const [wanted, surplus] = [names.slice(0, replicas), names.slice(replicas)];
+/** The commit index that the other nodes must have applied before the next eviction. */
+let mark;
+
+function fail(problem) {
+  console.error(`error: ${problem}`);
+  process.exit(1);
+}
+
+/** Resolves to undefined if the object does not exist. */
+async function kubernetes(method, resource, body) {
+  const path = `/${resource.startsWith('statefulsets') ? 'apis/apps' : 'api'}/v1/namespaces/${NAMESPACE}/${resource}`;
+  const payload = JSON.stringify(body) ?? '';
+  const headers = {
+    authorization: `Bearer ${readFileSync(`${ACCOUNT}/token`)}`,
+    'content-type': 'application/json',
+    'content-length': payload.length,
+  };
+  const options = { host, port, method, path, headers, ca: readFileSync(`${ACCOUNT}/ca.crt`) };
+  const call = request({ ...options, signal: AbortSignal.timeout(10_000) }).end(payload);
+  const [response] = await once(call, 'response');
+  const result = await json(response);
+  if (response.statusCode === 404) return undefined;
+  if (response.statusCode === 401) fail('the service account is gone, as after a timeout of Helm; repeat the command');
+  if (response.statusCode >= 300) throw new Error(`${method} ${resource}: ${result.message}`);
+  return result;
+}
+
+async function holdfast(...words) {
+  const { stdout } = await promisify(execFile)('holdfast', [...words, '--json']).catch((error) => {
+    throw new Error(`holdfast ${words.join(' ')}: ${error.stderr?.trim() || error.message}`);
+  });
+  return JSON.parse(stdout);
+}
+
+async function readPod(name) {
+  const { metadata, status } = (await kubernetes('GET', `pods/${name}`)) ?? {};
+  if (metadata === undefined || metadata.deletionTimestamp) return { name, isReady: false };
+  const isReady = status.conditions?.some(({ type, status }) => type === 'Ready' && status === 'True') ?? false;
+  return { name, isReady, uid: metadata.uid, revision: metadata.labels['controller-revision-hash'] };
+}
+
+/** A ready pod may still be a learner, or forward its requests while it catches up. */
+function requireVoters({ leader, nodes }, pods, index = 0) {
+  if (leader === null) throw new Error('the cluster has no leader');
+  for (const pod of pods) {
+    const [node, twin] = nodes.filter(({ name }) => name === pod);
+    const isVoter = ['leader', 'follower'].includes(node?.role) && node.state === 'up' && twin === undefined;
+    if (!isVoter) throw new Error(`${pod} is not a running voter`);
+    if (node.appliedIndex < index) throw new Error(`${pod} is catching up`);
+  }
+}
+
+function requireReady(pods) {
+  const unready = pods.filter(({ isReady }) => !isReady).map(({ name }) => name);
+  if (unready.length > 0) throw new Error(`not ready: ${unready.join(', ')}`);
+}
+
+/** Takes one step toward removing the surplus members, and only while all that stay are running. */
+async function shrink(status) {
+  requireVoters(status, wanted);
+  const member = (await holdfast('members')).items.findLast(({ name }) => surplus.includes(name));
+  if (member === undefined) return undefined;
+  if ((await readPod(member.name)).isReady) {
+    await holdfast('drain', member.name);
+    return `draining ${member.name}`;
+  }
+  await holdfast('remove', `${member.nodeId}`);
+  return `removed the member ${member.name}`;
+}
+
+// Each step resolves to what it did, or to undefined when nothing is left to do. It throws what it has to wait for.
+
+async function prepare() {
+  const set = await kubernetes('GET', `statefulsets/${name}`);
+  // Any other change must be possible without a quorum, because it may be the repair.
+  return set?.spec.replicas > replicas ? shrink(await holdfast('status')) : undefined;
+}
+
+async function rollout() {
+  const set = await kubernetes('GET', `statefulsets/${name}`);
+  if (set === undefined) throw new Error(`the StatefulSet ${name} does not exist`);
+  if (set.spec.replicas !== replicas) {
+    fail(`the StatefulSet has ${set.spec.replicas} replicas, but this Job is for ${replicas}; make them equal`);
+  }
+  if (set.status.observedGeneration !== set.metadata.generation) throw new Error('the StatefulSet has just changed');
+  const pods = await Promise.all(wanted.map(readPod));
+  const outdated = pods.filter(({ uid, revision }) => uid !== undefined && revision !== set.status.updateRevision);
+
+  // A pod whose node is down adds nothing to the quorum, and the new revision may be what it needs.
+  const unready = outdated.filter(({ isReady }) => !isReady);
+  if (unready.length > 0) {
+    const { nodes } = await holdfast('status').catch(() => ({ nodes: [] }));
+    const down = unready.find((pod) => !nodes.some(({ name, state }) => name === pod.name && state === 'up'));
+    if (down !== undefined) {
+      await kubernetes('DELETE', `pods/${down.name}`, { preconditions: { uid: down.uid } });
+      return `deleted ${down.name}, which was down`;
+    }
+  }
+
+  const stable = pods.filter((pod) => pod !== unready[0]);
+  requireReady(stable);
+  if (outdated.length > 0 && (set.status.availableReplicas ?? 0) < stable.length) {
+    throw new Error(`every pod must have been ready for ${set.spec.minReadySeconds} s`);
+  }
+  const status = await holdfast('status');
+  if (status.nodes.some(({ name }) => surplus.includes(name))) return (await shrink(status)) ?? 'scaled down';
+  if (outdated.length === 0) return finish(status);
+
+  // The leader goes last, so that leadership moves only once.
+  const next = unready[0] ?? outdated.findLast(({ name }) => name !== status.leader) ?? outdated[0];
+  const others = wanted.filter((name) => name !== next.name);
+  mark ??= status.commitIndex;
+  requireVoters(status, others, mark);
+  // Unlike a deletion, an eviction asks the disruption budget, which also counts a host that is being drained.
+  const eviction = { apiVersion: 'policy/v1', kind: 'Eviction', metadata: { name: next.name } };
+  const deleteOptions = { preconditions: { uid: next.uid } };
+  await kubernetes('POST', `pods/${next.name}/eviction`, { ...eviction, deleteOptions });
+  mark = undefined;
+  return `evicted ${next.name}`;
+}
+
+/** A removed member can never start again from its volume, which would block the next scaling up. */
+async function finish(status) {
+  requireVoters(status, wanted);
+  for (const pod of surplus) {
+    if (await kubernetes('DELETE', `persistentvolumeclaims/data-${pod}`)) console.log(`deleted the claim data-${pod}`);
+  }
+  return undefined;
+}
+
+// The first process of a container ignores a signal that it does not handle.
+process.on('SIGTERM', () => fail('stopped before the end'));
+for (let last; ; await sleep(1_000)) {
+  const progress = await { prepare, rollout }[step]().catch((error) => `waiting: ${error.message}`);
+  if (progress === undefined) break;
+  if (progress !== last) console.log(progress);
+  last = progress;
+}
+console.log('done');
