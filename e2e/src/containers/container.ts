@@ -1,17 +1,20 @@
 /** Runs a process as container engines do: its own files, read-only, as process 1 of its own, without any privilege. */
+import { type ChildProcessWithoutNullStreams, spawn } from 'node:child_process';
 import { readFile } from 'node:fs/promises';
 import { type CommandResult, Program, runProgram } from '../program.ts';
 import { sleep } from '../waiting.ts';
-import type { Image } from './image.ts';
+import type { Image, ImageSettings } from './image.ts';
 import type { PodNetwork } from './pod-network.ts';
 
 export interface ContainerSettings {
   readonly image: Image;
-  readonly network: PodNetwork;
+  readonly network: Pick<PodNetwork, 'hostsFile' | 'namespaceOf'>;
   readonly host: string;
   readonly env: Readonly<Record<string, string>>;
   /** Directories and files of this machine, by where they are seen. Only what is at a volume of the image may be written. */
   readonly mounts: Readonly<Record<string, string>>;
+  /** Take the place of the image's own. */
+  readonly overrides?: Partial<Pick<ImageSettings, 'command' | 'user' | 'volumes'>>;
 }
 
 /** `$1` is the root of the image, `$2` the user, and mounts follow up to `--`: what, where, and `ro` or `rw`. Then comes the command. */
@@ -36,12 +39,14 @@ exec chroot --userspec="$user" --groups= "$root" "$@"
 
 export class Container {
   readonly #settings: ContainerSettings;
+  readonly #effective: ImageSettings;
   #process: Program | undefined;
   /** Of its process 1, as this machine counts. */
   #pid = 0;
 
   constructor(settings: ContainerSettings) {
     this.#settings = settings;
+    this.#effective = { ...settings.image.settings, ...settings.overrides };
   }
 
   /** What it has printed since it was started last. */
@@ -57,16 +62,13 @@ export class Container {
 
   async start(): Promise<void> {
     const { image, network, host, mounts } = this.#settings;
+    const { command, user, volumes } = this.#effective;
     const all = { ...mounts, '/etc/hosts': network.hostsFile };
-    const words = Object.entries(all).flatMap(([at, path]) => [
-      path,
-      at,
-      image.settings.volumes.includes(at) ? 'rw' : 'ro',
-    ]);
+    const words = Object.entries(all).flatMap(([at, path]) => [path, at, volumes.includes(at) ? 'rw' : 'ro']);
     const own = ['unshare', '--mount', '--pid', '--fork', '--kill-child', '--propagation', 'private'];
-    const enter = ['/bin/sh', '-c', ENTER, 'enter', image.root, image.settings.user, ...words, '--'];
+    const enter = ['/bin/sh', '-c', ENTER, 'enter', image.root, user, ...words, '--'];
     const inNamespace = ['ip', 'netns', 'exec', network.namespaceOf(host)];
-    const child = new Program([...inNamespace, ...own, ...enter, ...image.settings.command], { env: this.#env });
+    const child = new Program([...inNamespace, ...own, ...enter, ...command], { env: this.#env });
     this.#process = child;
     this.#pid = 0;
     while (this.#pid === 0 && !child.hasEnded) {
@@ -95,9 +97,19 @@ export class Container {
 
   /** Runs a command in it, as its user and with its variables. */
   execute(words: readonly string[]): Promise<CommandResult> {
-    const [uid = '', gid = ''] = this.#settings.image.settings.user.split(':');
-    const enter = ['--target', `${this.#pid}`, '--mount', '--net', '--pid', '--root', '--wdns=/'];
-    return runProgram(['nsenter', ...enter, `--setuid=${uid}`, `--setgid=${gid}`, ...words], { env: this.#env });
+    return runProgram([...this.#enter, ...words], { env: this.#env });
+  }
+
+  /** As `execute`, for a caller that needs the streams. */
+  spawn(words: readonly string[]): ChildProcessWithoutNullStreams {
+    const [program = '', ...args] = [...this.#enter, ...words];
+    return spawn(program, args, { env: this.#env });
+  }
+
+  get #enter(): string[] {
+    const [uid = '', gid = ''] = this.#effective.user.split(':');
+    const namespaces = ['--target', `${this.#pid}`, '--mount', '--net', '--pid', '--root', '--wdns=/'];
+    return ['nsenter', ...namespaces, `--setuid=${uid}`, `--setgid=${gid}`];
   }
 
   get #env(): Record<string, string> {

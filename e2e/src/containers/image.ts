@@ -8,7 +8,7 @@ import { Mount } from '../mounts.ts';
 import { type Instruction, pairsOf, readDockerfile, wordsOf } from './dockerfile.ts';
 
 const run = promisify(execFile);
-const clone = fileURLToPath(new URL('../../../', import.meta.url));
+const ownClone = fileURLToPath(new URL('../../../', import.meta.url));
 
 /** What a container is started with unless it is told otherwise. */
 export interface ImageSettings {
@@ -33,10 +33,8 @@ export class Image implements AsyncDisposable {
   }
 
   /** @param scratch a directory that the caller removes */
-  static async build(scratch: string): Promise<Image> {
-    // Makes the package, unless it is there.
-    const { npm_config_user_agent: _, ...env } = process.env;
-    await run(process.execPath, [join(clone, 'scripts', 'packing', 'prepare.mjs')], { env });
+  static async build(scratch: string, clone = ownClone): Promise<Image> {
+    await makePackage(clone);
     const stage = readDockerfile(await readFile(join(clone, 'deploy', 'Dockerfile'), 'utf8')).at(-1) ?? [];
     // Files may not lie above themselves: so what the stage adds goes to a file system of its own.
     const layer = await Mount.tmpfs(join(scratch, 'layer'), 512 * 1_048_576);
@@ -51,7 +49,7 @@ export class Image implements AsyncDisposable {
     try {
       await run('mount', ['-t', 'overlay', 'overlay', '-o', layers, root]);
       for (const { name, text } of stage) {
-        if (name === 'COPY') await copy(text, root);
+        if (name === 'COPY') await copy(text, clone, root);
         if (name === 'RUN') await run('chroot', [root, '/bin/sh', '-c', text]);
       }
     } catch (error) {
@@ -68,8 +66,14 @@ export class Image implements AsyncDisposable {
   }
 }
 
+/** Makes the package of a clone, unless it is there. */
+export async function makePackage(clone: string): Promise<void> {
+  const { npm_config_user_agent: _, ...env } = process.env;
+  await run(process.execPath, [join(clone, 'scripts', 'packing', 'prepare.mjs')], { env });
+}
+
 /** What earlier stages hold is there already: Node.js, and the package with everything that it is made of. */
-async function copy(text: string, root: string): Promise<void> {
+async function copy(text: string, clone: string, root: string): Promise<void> {
   const words = text.split(/\s+/);
   const sources = words.filter((word) => !word.startsWith('--'));
   const target = sources.pop() ?? '';

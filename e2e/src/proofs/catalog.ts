@@ -336,6 +336,13 @@ export const catalog: Readonly<Record<string, SizedProof | ProgramProof>> = {
     smoke: '--rounds 1 --faults fsync-eio,torn-tail,engine-bit',
     program: 'e2e/src/faults/main.ts',
   },
+  kubernetes: {
+    does: 'Runs the commands of the Kubernetes page against a real control plane, with real nodes under load. Needs root and micromamba. Options: --only, --lanes, --serve.',
+    passesIf:
+      'every update completes, no acknowledged write is lost, no request fails unless all pods are deleted, and the manifest of 0.4.0 fails the same update',
+    minutes: 15,
+    program: 'e2e/src/kubernetes/main.ts',
+  },
   'redis-suites': {
     does: 'Runs the test suites of Valkey, redis-py, ioredis and connect-redis from checkouts in DIR.',
     passesIf: 'every test passes that is not excluded with a reason',

@@ -1,0 +1,120 @@
+/** A light load that checks every reply. It retries nothing, so it sees whatever an application would. */
+import assert from 'node:assert/strict';
+import { Client } from '@holdfast/client';
+import { Redis } from 'ioredis';
+import { seconds } from '../proofs/telling.ts';
+import { inParallel, sleep, until } from '../waiting.ts';
+
+const WRITERS = 2;
+const PAUSE_MS = 100;
+const DELETION_EVERY = 4;
+
+export interface Store {
+  set(key: string, value: string): Promise<unknown>;
+  get(key: string): Promise<unknown>;
+  del(key: string): Promise<unknown>;
+  close(): unknown;
+}
+
+/** A lost connection fails its commands. The next command opens another. */
+export function redisStore(host: string, port: number, password: string): Store {
+  let redis: Redis | undefined;
+  const open = () => {
+    if (redis === undefined || redis.status === 'end') {
+      redis = new Redis({ host, port, password, retryStrategy: null, enableReadyCheck: false });
+      redis.on('error', () => {});
+    }
+    return redis;
+  };
+  return {
+    set: (key, value) => open().set(key, value),
+    get: (key) => open().get(key),
+    del: (key) => open().del(key),
+    close: () => redis?.disconnect(),
+  };
+}
+
+/** With the client's default timeout. */
+export function nativeStore(address: string, token: string): Store {
+  const client = new Client({ nodes: [address], token });
+  return {
+    set: (key, value) => client.store(key, value),
+    get: async (key) => (await client.get(key))?.data ?? null,
+    del: (key) => client.delete(key),
+    close: () => client.close(),
+  };
+}
+
+export class Load implements AsyncDisposable {
+  /** Since the last `check`. */
+  readonly failures: string[] = [];
+  readonly #store: Store;
+  /** What each key must hold; null after an acknowledged deletion. A key in doubt is left out. */
+  readonly #expected = new Map<string, string | null>();
+  readonly #wrong: string[] = [];
+  readonly #writers: Promise<void>[];
+  #next = 0;
+  #answered = 0;
+  #longestMs = 0;
+  #isOver = false;
+
+  constructor(store: Store) {
+    this.#store = store;
+    this.#writers = Array.from({ length: WRITERS }, () => this.#keepWriting());
+  }
+
+  /** Resolves once a few more requests have succeeded. */
+  async progress(): Promise<void> {
+    const target = this.#answered + 20;
+    await until('the load makes progress', async () => this.#answered >= target, 60_000);
+  }
+
+  /** Reads back everything that was ever acknowledged. @returns a summary of the time since the last check */
+  async check({ mayFail = false } = {}): Promise<string> {
+    await this.progress();
+    const expected = [...this.#expected];
+    await inParallel(expected.length, 16, async (index) => {
+      const [key = '', value] = expected[index] ?? [];
+      assert.equal(await this.#store.get(key), value, `an acknowledged write of ${key} is lost`);
+    });
+    assert.deepEqual(this.#wrong, []);
+    const failures = this.failures.splice(0);
+    if (!mayFail) assert.deepEqual(failures, [], 'requests failed');
+    const summary = `${this.#answered} requests, ${failures.length} failed, longest ${seconds(this.#longestMs)}`;
+    this.#answered = 0;
+    this.#longestMs = 0;
+    return `${summary}; ${expected.length} keys intact`;
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    this.#isOver = true;
+    await Promise.all(this.#writers);
+    await this.#store.close();
+  }
+
+  async #keepWriting(): Promise<void> {
+    for (; !this.#isOver; await sleep(PAUSE_MS)) {
+      const serial = this.#next++;
+      const key = `key-${serial}`;
+      try {
+        const value = serial % DELETION_EVERY === 0 ? null : `value-${serial}`;
+        await this.#timed(this.#store.set(key, value ?? 'to be deleted'));
+        if (value === null) await this.#timed(this.#store.del(key));
+        this.#expected.set(key, value);
+        const read = await this.#timed(this.#store.get(key));
+        if (read !== value) this.#wrong.push(`${key}: ${read} instead of ${value}`);
+      } catch (error) {
+        this.failures.push(`${new Date().toISOString()} ${key}: ${error}`);
+      }
+    }
+  }
+
+  async #timed<T>(request: Promise<T>): Promise<T> {
+    const startMs = performance.now();
+    const result = await request.finally(() => {
+      this.#longestMs = Math.max(this.#longestMs, performance.now() - startMs);
+    });
+    this.#answered += 1;
+    return result;
+  }
+}

@@ -1,0 +1,146 @@
+/** What operators do to a running release. Each scenario leaves three healthy nodes to the next. */
+import assert from 'node:assert/strict';
+import { sleep, until } from '../waiting.ts';
+import { SPARE_TAGS } from './cluster.ts';
+import type { Load } from './load.ts';
+import { block, replaced } from './page.ts';
+import { isReady, type Workspace } from './workspace.ts';
+
+/** Long enough for a rollout that did not wait to evict a second pod. */
+const DOWN_MS = 15_000;
+const tags = [...SPARE_TAGS];
+
+/** @returns a summary */
+export type Routine = (user: Workspace, load: Load) => Promise<string>;
+
+function upgrade(values: string, timeout = '15m'): string {
+  return replaced(replaced(block('Upgrade'), 'image.tag="$TAG"', values), '15m', timeout);
+}
+
+async function update(user: Workspace, load: Load): Promise<string> {
+  const TAG = tags.shift() ?? '';
+  const before = await user.belongings('holdfast');
+  await user.run(block('Upgrade'), { TAG });
+  await user.assertRolledOut(3, TAG);
+  assert.deepEqual(await user.belongings('holdfast'), before);
+  return load.check();
+}
+
+function updateWithPodDown(name: string, outlastsGrace = false): Routine {
+  return async (user, load) => {
+    const { spec } = await user.statefulSet();
+    const graceMs = Number(spec?.template.spec?.terminationGracePeriodSeconds) * 1_000;
+    const { [name]: _, ...others } = await user.podIds();
+    const hold = await user.cluster.standIn.holdDown(user.namespace, name);
+    const updated = update(user, load);
+    const outage = async () => {
+      using _ = hold;
+      const isWaiting = async () => {
+        const { stdout } = await user.attempt('kubectl logs job/holdfast-rollout');
+        return stdout.includes(`waiting: not ready: ${name}`);
+      };
+      await until(`the rollout says that it waits for ${name}`, isWaiting, 120_000, 2_000);
+      await sleep(DOWN_MS + (outlastsGrace ? graceMs : 0));
+      const { [name]: __, ...left } = await user.podIds();
+      assert.deepEqual(left, others, 'a healthy pod was deleted while another was down');
+    };
+    return (await Promise.all([updated, outage()]))[0];
+  };
+}
+
+async function badImage(user: Workspace, load: Load): Promise<string> {
+  const before = await user.podIds();
+  assert.notEqual((await user.attempt(upgrade('image.tag=missing', '10s'))).code, 0);
+  await user.run(block('Roll back'));
+  await user.assertRolledOut();
+  assert.deepEqual(await user.podIds(), before, 'an image that cannot be pulled must not reach a node');
+
+  // Here the Jobs run, but no node can start.
+  const failed = await user.attempt(upgrade("'extraEnv[0].name=HOLDFAST_LOG_LEVEL,extraEnv[0].value=wrong'", '45s'));
+  assert.notEqual(failed.code, 0);
+  const pods = await user.pods();
+  assert.equal(pods.filter(({ metadata }) => before[metadata.name] === metadata.uid).length, 2);
+  assert.equal(pods.filter(isReady).length, 2);
+  await user.run(block('Roll back'));
+  await user.assertRolledOut();
+  return load.check();
+}
+
+/** Drains the hosts of all three pods at once. */
+async function evictions(user: Workspace, load: Load): Promise<string> {
+  const before = await user.pods();
+  await Promise.all(before.map(({ spec }) => user.run(block('Drain a host'), { HOST: spec?.nodeName ?? '' })));
+  const after = await user.untilReady();
+  assert.ok(after.every((pod) => before.every(({ metadata }) => metadata.uid !== pod.metadata.uid)));
+  await user.assertRolledOut();
+  return load.check();
+}
+
+async function scale(user: Workspace, load: Load): Promise<string> {
+  const before = await user.belongings('holdfast');
+  const resize = async (count: number, options = '') => {
+    await user.run(replaced(block('Scale'), 'replicas=5', `replicas=${count}${options}`));
+    await user.assertRolledOut(count);
+  };
+  await resize(5);
+  await resize(3);
+  assert.deepEqual(await user.belongings('holdfast'), before, 'only the claims of the removed members are deleted');
+  await resize(5);
+
+  // Lowering the count alone leaves three of five voters, none of which may then be evicted.
+  await user.run('kubectl scale statefulset holdfast --replicas=3');
+  await user.untilReady(3);
+  const eviction = { apiVersion: 'policy/v1', kind: 'Eviction', metadata: { name: 'holdfast-0' } };
+  const path = `/api/v1/namespaces/${user.namespace}/pods/holdfast-0/eviction`;
+  await assert.rejects(user.api.send('POST', path, eviction), /disruption budget/);
+  await resize(3);
+  return load.check();
+}
+
+async function lostVolume(user: Workspace, load: Load): Promise<string> {
+  const before = await user.belongings();
+  {
+    using _ = await user.cluster.standIn.holdDown(user.namespace, 'holdfast-2');
+    await user.run(block('Lose a host'));
+  }
+  await user.untilReady();
+  const hasReplaced = async () => (await user.members()).join() === 'holdfast-0,holdfast-1,holdfast-2';
+  await until('the new node has replaced the lost member', hasReplaced, 60_000, 1_000);
+  assert.notEqual((await user.belongings())[2], before[2]);
+  await user.run('kubectl exec holdfast-2 -- holdfast check');
+  await user.assertRolledOut();
+  return load.check();
+}
+
+async function allPods(user: Workspace, load: Load): Promise<string> {
+  await user.run('kubectl delete pods --selector app.kubernetes.io/name=holdfast');
+  await user.untilReady();
+  await user.assertRolledOut();
+  const [application] = await user.pods('app=web');
+  assert.ok(application !== undefined && isReady(application));
+  assert.equal(application.status?.initContainerStatuses?.[0]?.restartCount, 0, 'the sidecar needs no quorum');
+  return load.check({ mayFail: true });
+}
+
+async function growVolume(user: Workspace, load: Load): Promise<string> {
+  const before = await user.podIds();
+  await user.run(block('Grow a volume'));
+  await user.assertRolledOut();
+  assert.deepEqual(await user.podIds(), before, 'no pod restarts');
+  assert.equal(await user.run('kubectl get pvc -o jsonpath={..spec.resources.requests.storage}'), '20Gi 20Gi 20Gi');
+  return load.check();
+}
+
+/** The longest come first, so that the lanes end together. */
+export const routines: Readonly<Record<string, Routine>> = {
+  scale,
+  'pod-0-down': updateWithPodDown('holdfast-0', true),
+  'pod-1-down': updateWithPodDown('holdfast-1'),
+  'pod-2-down': updateWithPodDown('holdfast-2'),
+  'bad-image': badImage,
+  update,
+  evictions,
+  'lost-volume': lostVolume,
+  'all-pods': allPods,
+  'grow-volume': growVolume,
+};

@@ -1,0 +1,163 @@
+/** What can be checked of deploy/helm without a cluster. `npm run prove -- kubernetes` runs it. */
+import assert from 'node:assert/strict';
+import { spawnSync } from 'node:child_process';
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import type { Deployment, StatefulSet } from 'kubernetes-types/apps/v1.js';
+import type { NetworkPolicy } from 'kubernetes-types/networking/v1.js';
+import { parse, parseAllDocuments } from 'yaml';
+import { skip } from '../../packages/base/test/skip.ts';
+import { FakeIo } from '../../packages/cli/test/fake-io.ts';
+import { EVERY_OPTION } from '../src/kubernetes/every-option.ts';
+import { block } from '../src/kubernetes/page.ts';
+import { chart, clone, PATH } from '../src/kubernetes/programs.ts';
+
+const options = { env: { ...process.env, PATH }, encoding: 'utf8' } as const;
+
+function helm(words: readonly string[], values: object) {
+  const input = JSON.stringify({ image: { repository: 'example/holdfast' }, ...values });
+  return spawnSync('helm', [...words, chart, '--namespace', 'shop', '--values', '-'], { ...options, input });
+}
+
+function render(values: object, release = 'holdfast') {
+  const { status, stdout, stderr } = helm(['template', release], values);
+  assert.equal(status, 0, stderr);
+  const all = parseAllDocuments(stdout).map((document) => document.toJS());
+  const find = (wanted: string) => all.find(({ kind }) => kind === wanted);
+  return { all, find, text: stdout, pod: (find('StatefulSet') as StatefulSet).spec?.template.spec };
+}
+
+describe('the Helm chart', function () {
+  this.timeout(60_000);
+  beforeEach(function () {
+    if (spawnSync('helm', ['version'], options).status !== 0) skip(this, 'requires helm');
+  });
+
+  it('passes helm lint, by default and with every option', () => {
+    for (const values of [{}, EVERY_OPTION]) {
+      const { status, stdout, stderr } = helm(['lint', '--strict'], values);
+      assert.equal(status, 0, stdout + stderr);
+    }
+  });
+
+  it('is the source of the plain manifests, and has the shipped alerting rules', () => {
+    const script = join(clone, 'scripts/kubernetes-manifests.mjs');
+    const { status, stderr } = spawnSync(process.execPath, [script, '--check'], options);
+    assert.equal(status, 0, stderr);
+    const rules = parse(readFileSync(join(clone, 'deploy/prometheus/alerts.yml'), 'utf8'));
+    assert.deepEqual(render(EVERY_OPTION).find('PrometheusRule').spec, rules);
+  });
+
+  it('refuses wrong values with the cause', () => {
+    for (const [values, cause] of [
+      [{ image: {} }, /set image\.repository/],
+      [{ replicas: 2 }, /replicas.*3, 5, 7/],
+      [{ replicas: 0 }, /replicas.*3, 5, 7/],
+      [{ replicaCount: 5 }, /replicaCount.*not allowed/],
+      [{ tls: { enabled: true } }, /needs a certificate: set tls\.existingSecret/],
+      [{ backup: { enabled: true } }, /needs a volume: set backup\.existingClaim/],
+      [{ backup: { every: 'hourly' } }, /backup.every/],
+      [{ persistence: { size: '10GB' } }, /persistence.size/],
+      [{ extraEnv: [{ name: 'HOLDFAST_HTTP_CERT', value: 'a' }] }, /extraEnv cannot set HOLDFAST_HTTP_CERT/],
+      [{ fullnameOverride: 'a'.repeat(53) }, /longer than the 52 characters/],
+    ] as const) {
+      const { status, stderr } = helm(['template', 'holdfast'], values);
+      assert.equal(status, 1, JSON.stringify(values));
+      assert.match(stderr, cause);
+    }
+  });
+
+  it('sets only variables that are options of a node', async () => {
+    const { stdout: help } = await new FakeIo().run('start --help');
+    const names = render(EVERY_OPTION).pod?.containers[0]?.env?.map(({ name }) => name) ?? [];
+    assert.ok(names.includes('HOLDFAST_REDIS_CERT'));
+    for (const name of names.filter((one) => one !== 'NAMESPACE')) {
+      assert.ok(help.includes(` ${name.replace('HOLDFAST', '_').toLowerCase().replaceAll('_', '-')} `), name);
+    }
+  });
+
+  it('spreads the nodes over hosts and zones', () => {
+    const { pod } = render({});
+    const labelSelector = { matchLabels: { 'app.kubernetes.io/name': 'holdfast' } };
+    assert.deepEqual(pod?.affinity?.podAntiAffinity, {
+      requiredDuringSchedulingIgnoredDuringExecution: [{ topologyKey: 'kubernetes.io/hostname', labelSelector }],
+    });
+    assert.deepEqual(pod?.topologySpreadConstraints, [
+      { topologyKey: 'topology.kubernetes.io/zone', maxSkew: 1, whenUnsatisfiable: 'ScheduleAnyway', labelSelector },
+    ]);
+  });
+
+  it('switches the probes and the ServiceMonitor to TLS with one setting, and labels what Prometheus selects', () => {
+    for (const enabled of [false, true]) {
+      const { pod, find } = render({ ...EVERY_OPTION, tls: { enabled, existingSecret: 'certificate' } });
+      const { startupProbe, livenessProbe, readinessProbe } = pod?.containers[0] ?? {};
+      for (const probe of [startupProbe, livenessProbe, readinessProbe]) {
+        assert.equal(probe?.httpGet?.scheme, enabled ? 'HTTPS' : 'HTTP');
+      }
+      assert.equal(find('ServiceMonitor').spec.endpoints[0].scheme, enabled ? 'https' : undefined);
+      for (const kind of ['ServiceMonitor', 'PrometheusRule']) {
+        assert.equal(find(kind).metadata.labels.release, 'kube-prometheus-stack');
+      }
+    }
+  });
+
+  it('uses full names with the cluster domain', () => {
+    const { text } = render({ ...EVERY_OPTION, clusterDomain: 'k8s.example' });
+    assert.deepEqual([...new Set(text.match(/\.svc[\w.]*/g))], ['.svc.k8s.example']);
+  });
+
+  it('gives two releases no name or selector in common, and each a scrape job that the alerts know', () => {
+    const releases = ['holdfast', 'shop'].map((release) => render(EVERY_OPTION, release));
+    const names = releases.flatMap(({ all }) => all.map(({ kind, metadata }) => `${kind} ${metadata.name}`));
+    assert.equal(new Set(names).size, names.length);
+    for (const { find } of releases) {
+      const selector = Object.entries(find('StatefulSet').spec.selector.matchLabels);
+      const selected = releases
+        .flatMap(({ all }) => all)
+        .filter(({ spec }) => selector.every(([key, value]) => spec?.template?.metadata.labels[key] === value));
+      assert.deepEqual(selected, [find('StatefulSet')]);
+      const job = find('ServiceMonitor').spec.endpoints[0].relabelings?.[0].replacement;
+      assert.match(job ?? find('StatefulSet').spec.serviceName, /^holdfast-/);
+    }
+  });
+
+  it('generates only the Secrets that were not supplied', () => {
+    const generated = (values: object) =>
+      render(values).all.flatMap(({ kind, metadata }) => (kind === 'Secret' ? [metadata.name] : []));
+    assert.deepEqual(generated(EVERY_OPTION).sort(), ['holdfast', 'holdfast-keys']);
+    const supplied = { auth: { existingSecret: 'a' }, encryption: { enabled: true, existingSecret: 'b' } };
+    assert.deepEqual(generated(supplied), []);
+  });
+
+  it('admits nobody but its own pods when the lists of the network policy are empty', () => {
+    const networkPolicy = { enabled: true, clients: [], httpClients: [] };
+    const policy: NetworkPolicy = render({ networkPolicy }).find('NetworkPolicy');
+    assert.deepEqual(
+      policy.spec?.ingress?.map(({ from }) =>
+        from?.map(({ podSelector }) => podSelector?.matchExpressions?.[0]?.values),
+      ),
+      [[['holdfast', 'holdfast-rollout']]],
+    );
+  });
+
+  it('lets a platform assign the user', () => {
+    const { pod } = render({ podSecurityContext: { runAsUser: null, runAsGroup: null, fsGroup: null } });
+    assert.deepEqual(Object.keys(pod?.securityContext ?? {}), [
+      'fsGroupChangePolicy',
+      'runAsNonRoot',
+      'seccompProfile',
+    ]);
+  });
+});
+
+describe('the sidecar of the Kubernetes page', () => {
+  it('starts before the application, and has no probe that needs a quorum', () => {
+    const deployment: Deployment = parse(block('The proxy as sidecar'));
+    const [proxy] = deployment.spec?.template.spec?.initContainers ?? [];
+    assert.equal(proxy?.restartPolicy, 'Always');
+    assert.deepEqual(
+      [proxy.startupProbe?.httpGet?.path, proxy.livenessProbe?.httpGet?.path, proxy.readinessProbe],
+      ['/livez', '/livez', undefined],
+    );
+  });
+});
