@@ -1,3 +1,6 @@
+import assert from 'node:assert/strict';
+import { VirtualCluster } from '../src/cluster/virtual-cluster.ts';
+import { destroyQuorum, recoverCluster } from '../src/faults/lost-quorum.ts';
 import { checkUntil } from './run-seeds.ts';
 
 describe('a simulated cluster that loses its quorum', () => {
@@ -10,5 +13,20 @@ describe('a simulated cluster that loses its quorum', () => {
       faults: ['lost-quorum', 'isolation', 'delay', 'crash'],
     } as const;
     await checkUntil(options, { losslessRecoveries: 1, lossyRecoveries: 1, salvages: 1 });
+  });
+
+  it('continues from its last entry if the clock of the survivor is behind, and may neither lose nor gain that time', async () => {
+    const hourMs = 3_600_000;
+    const cluster = await VirtualCluster.start();
+    const { world, operator } = cluster;
+    for (const { clock } of cluster.machines) clock.jump(-hourMs);
+    const disaster = destroyQuorum({ world, cluster, operator });
+    assert.ok(disaster !== undefined);
+    await cluster.complete(recoverCluster(world, disaster));
+    await cluster.until(() => disaster.machine.serving !== undefined && cluster.leader !== undefined);
+    await cluster.complete(cluster.requester(disaster.machine).store('id', 1));
+    const timeMs = cluster.leader?.node.replica.clusterClock.nowMs() ?? 0;
+    for (const errorMs of [-hourMs, -20_000, 5_000])
+      assert.throws(() => world.time.checkPace(timeMs + errorMs, world.scheduler.nowMs, false), /log time has gained/);
   });
 });

@@ -41,6 +41,7 @@ export class RunningNode {
     const { nodeId } = this.member;
     world.identities.started(this.member);
     world.checker.opened(nodeId, this.stored.log, mayHaveLostState);
+    world.time.noteStart(this.replica, world.scheduler.nowMs);
     this.#seen = world.checker.begins(nodeId, this.replica);
     const isReachable = (id: number): boolean => id === nodeId || this.isLinkUp(id);
     const fail = (violation: Violation): void => void (life.isAlive && world.fail(violation));

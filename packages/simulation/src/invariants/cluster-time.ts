@@ -62,6 +62,16 @@ export class ClusterTime {
     );
   }
 
+  /**
+   * The check begins anew after a recovery, but log time does not. It continues from the survivor's last entry, however
+   * far behind the survivor's clock is.
+   */
+  noteStart({ machine }: Replica, realMs: number): void {
+    if (this.#logTimeMs > 0 || machine.logTimeMs === 0) return;
+    this.#logTimeMs = machine.logTimeMs;
+    this.#mostMs = Math.max(this.#mostMs, machine.logTimeMs - WALL_START_MS - realMs);
+  }
+
   /** After every event on a node. */
   observe({ machine }: Replica): void {
     this.#hasRunVersion5 ||= machine.version === sinceVersion.wallOffset;
