@@ -117,7 +117,11 @@ export class CommandRouter {
     }
     const decided = this.#session.login.decide().then(
       () => this.#ports.isClosing() || this.#take(args),
-      (error) => this.#replies.add(replyErrorOf(error, true), this.#session.version),
+      (error) => {
+        this.#replies.add(replyErrorOf(error, true), this.#session.version);
+        // Later commands would run in the wrong database, or without their transaction.
+        if (/^(select|multi|watch)$/i.test(String(args[0]))) this.#session.close();
+      },
     );
     this.#pauseFor(decided);
   }
