@@ -701,6 +701,9 @@ importers:
       '@holdfast/protocol':
         specifier: workspace:*
         version: link:../protocol
+      '@holdfast/proxy':
+        specifier: workspace:*
+        version: link:../proxy
       '@holdfast/raft':
         specifier: workspace:*
         version: link:../raft

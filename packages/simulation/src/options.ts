@@ -4,7 +4,7 @@ import { availableParallelism } from 'node:os';
 import { parseArgs } from 'node:util';
 import { UsageError, wholeNumber } from './command-line.ts';
 import { type FaultKind, faultKinds, type WorkloadKind, workloadKinds } from './faults/kinds.ts';
-import { INPUT_BYTES_MAX, NODES_MAX, type ProfileOptions } from './faults/profile.ts';
+import { INPUT_BYTES_MAX, NODES_MAX, PROXIES_MAX, type ProfileOptions } from './faults/profile.ts';
 import { thresholdNames } from './faults/thresholds.ts';
 import type { SeedRange } from './parallel.ts';
 import { SEED_MAX } from './world/random.ts';
@@ -14,6 +14,7 @@ const FRESH_SEEDS = 1_000;
 export const USAGE = `npm run simulate -- [--seeds A..B] [--processes P]        run seeds (default: ${FRESH_SEEDS} from a random start, one process per core)
 npm run simulate -- --seed N [--trace] [--history FILE]   replay one seed
   --nodes N      initial number of voters, at most ${NODES_MAX} (default: derived from the seed)
+  --proxies N    number of Redis proxies, at most ${PROXIES_MAX} (default: derived from the seed)
   --seconds S    duration of the fault phase (default: derived from the seed)
   --lease-reads  turn lease reads on (default: derived from the seed)
   --workload W   use only one workload: ${workloadKinds.join(' ')}
@@ -22,6 +23,7 @@ npm run simulate -- --seed N [--trace] [--history FILE]   replay one seed
   --thresholds LIST  comma-separated thresholds to minimize, "all" or "none" (default: the seed lowers some)
   --input-bytes N    size of the largest boundary input (default: derived from the seed)
 --workload and --faults replace the seed's focus. The other one is then drawn (faults), or "mix" (workload).
+Such a run has proxies only with --proxies, or with a fault of proxies.
 Exit codes: 0 all invariants held, 1 invariant violated, 2 usage error.`;
 
 /** One seed to replay. */
@@ -51,6 +53,7 @@ export function readOptions(args: readonly string[]): Replay | Search {
       history: { type: 'string' },
       processes: { type: 'string' },
       nodes: { type: 'string' },
+      proxies: { type: 'string' },
       seconds: { type: 'string' },
       'lease-reads': { type: 'boolean' },
       workload: { type: 'string' },
@@ -64,6 +67,7 @@ export function readOptions(args: readonly string[]): Replay | Search {
   const faultEvery = values['fault-every'];
   const profile: ProfileOptions = {
     nodes: values.nodes === undefined ? undefined : wholeNumber(values.nodes, 'nodes', 1, NODES_MAX),
+    proxies: values.proxies === undefined ? undefined : wholeNumber(values.proxies, 'proxies', 0, PROXIES_MAX),
     seconds: values.seconds === undefined ? undefined : wholeNumber(values.seconds, 'seconds', 1),
     workload: workloadOf(values.workload),
     faults: faultsOf(values.faults),

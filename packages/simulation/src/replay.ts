@@ -36,9 +36,10 @@ export async function explain(result: RunResult, options: ProfileOptions): Promi
 }
 
 function replayOptions(options: ProfileOptions): string {
-  const { nodes, seconds, faults, faultEveryMs, workload, thresholds, inputBytes } = options;
+  const { nodes, proxies, seconds, faults, faultEveryMs, workload, thresholds, inputBytes } = options;
   const parts: string[] = [];
   if (nodes !== undefined) parts.push(`--nodes ${nodes}`);
+  if (proxies !== undefined) parts.push(`--proxies ${proxies}`);
   if (options.leaseReads === true) parts.push('--lease-reads');
   if (workload !== undefined) parts.push(`--workload ${workload}`);
   if (seconds !== undefined) parts.push(`--seconds ${seconds}`);

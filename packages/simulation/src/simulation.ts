@@ -12,6 +12,7 @@ import { followsClocks } from './invariants/cluster-time.ts';
 import { checkDurableEnd } from './invariants/durable-end.ts';
 import { checkSnapshots, readSnapshot, type Snapshot } from './invariants/final-state.ts';
 import { asViolation, Violation } from './invariants/violation.ts';
+import { startProxies, writeThroughProxies } from './proxies/proxies.ts';
 import { Workload } from './workload/workload.ts';
 import type { Counts } from './world/counts.ts';
 import type { TraceLine } from './world/trace.ts';
@@ -31,6 +32,8 @@ export interface RunResult {
   readonly virtualMs: number;
   readonly counts: Counts;
   readonly thresholdHits: ThresholdNumbers;
+  /** The `redis-*` operations that have reached a node. */
+  readonly proxyOperations: readonly string[];
   /** Virtual time from the end of the faults until all was well again; undefined when it never was. */
   readonly recoveryMs: number | undefined;
   readonly violation: FoundViolation | undefined;
@@ -80,6 +83,7 @@ export class Simulation {
       virtualMs: scheduler.nowMs,
       counts,
       thresholdHits,
+      proxyOperations: [...this.world.proxies.operations],
       recoveryMs,
       violation,
     };
@@ -110,6 +114,7 @@ export class Simulation {
     if (!world.trace.isRead) Error.stackTraceLimit = 0;
     try {
       await this.#grow();
+      startProxies(world, this.cluster);
       this.#workload.start();
       await this.#suffer(world.profile.faultMs);
       if (world.profile.faults.has('lost-quorum')) await this.#loseQuorum();
@@ -145,6 +150,7 @@ export class Simulation {
   /** Ends what faults have left behind, and starts every node. */
   #heal(): void {
     this.world.network.heal();
+    for (const proxy of this.cluster.proxies) proxy.heal();
     for (const machine of this.cluster.machines) {
       machine.trouble.heal();
       machine.clock.drift(1);
@@ -213,6 +219,8 @@ export class Simulation {
     for (const { machine } of this.cluster.running) {
       await this.world.complete(this.#writeThrough(machine), LIVENESS_MS, `a write and a read through ${machine.name}`);
     }
+    if (profile.proxies > 0)
+      await this.world.complete(writeThroughProxies(this.world), LIVENESS_MS, 'the proxies serve');
     await this.world.until(() => this.cluster.hasConverged, LIVENESS_MS, 'all nodes apply the same');
     this.#recoveredAtMs = scheduler.nowMs;
   }

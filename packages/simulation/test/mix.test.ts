@@ -10,8 +10,11 @@ import { drawCommand, redisCommands } from '../src/mix/redis-commands.ts';
 import { sessionRequests } from '../src/mix/session-requests.ts';
 import { show } from '../src/model/compare.ts';
 import { World } from '../src/world/world.ts';
+import { checkSeed } from './run-seeds.ts';
 
 const DRAWS = 300;
+const SEEDS_MAX = 30;
+const ofProxies = Object.keys(operationCodes).filter((type) => type.startsWith('redis-'));
 const world = new World(1, profileOf(1), undefined);
 const inputs = new Inputs(world, world.random.clients, 6, false);
 
@@ -20,12 +23,10 @@ describe('the requests that the mix draws', () => {
     const sources = readdirSync(new URL('../../protocol/src/operations/sessions/', import.meta.url));
     const onKeys = Object.keys(operationCodes).filter((type) => {
       const definition = definitionOf(type);
-      // Only proxies send these, and the mix has none. The tests of `packages/proxy` cover them.
-      if (type.startsWith('redis-')) return false;
       return definition.kind !== 'system write' && ['named', 'user'].includes(definition.keys);
     });
     for (const type of [...onKeys, ...sources.map((file) => file.replace('.ts', ''))])
-      assert.ok(type in sessionRequests, `${type} is never drawn`);
+      assert.ok(type in sessionRequests || ofProxies.includes(type), `${type} is never drawn`);
     for (const [type, draw] of Object.entries(sessionRequests)) {
       const requests: Record<string, unknown>[] = Array.from({ length: DRAWS }, () => ({ ...draw(inputs) }));
       // The caller fills in the cursors, and a revision follows the state, which is empty here.
@@ -41,6 +42,18 @@ describe('the requests that the mix draws', () => {
     }
     const guards = Array.from({ length: DRAWS }, () => sessionRequests.txn(inputs).guards).flat();
     assert.equal(new Set(guards.map(({ type }) => type)).size, 4);
+  });
+
+  it('make proxies send each of their operations to a node', async function () {
+    this.timeout(120_000);
+    let unsent = ofProxies;
+    for (let seed = 1; seed <= SEEDS_MAX && unsent.length > 0; seed += 1) {
+      const workload = (['strings', 'notifications', 'restores'] as const)[seed % 3];
+      const options = { workload, nodes: 1, proxies: 1, seconds: 3, faults: [], thresholds: [] };
+      const { proxyOperations } = await checkSeed(seed, options);
+      unsent = unsent.filter((type) => !proxyOperations.includes(type));
+    }
+    assert.deepEqual(unsent, []);
   });
 
   it('include every Redis command on keys, and every option that one of them parses', () => {
@@ -63,7 +76,7 @@ describe('the requests that the mix draws', () => {
 
 describe('consecutive default seeds', () => {
   it('focus on every workload and every kind of fault', () => {
-    const focuses = Array.from({ length: 50 }, (_, i) => focusOf(i + 1));
+    const focuses = Array.from({ length: 51 }, (_, i) => focusOf(i + 1));
     const used = new Set<string>(focuses.flatMap(({ workload, faults = [] }) => [workload, ...faults]));
     assert.deepEqual(
       [...workloadKinds, ...faultKinds].filter((name) => !used.has(name)),

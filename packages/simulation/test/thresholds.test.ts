@@ -25,6 +25,7 @@ const STEPPED_BACK: ProfileOptions = {
   faults: ['crash-after-step'],
   faultEveryMs: 3_000,
 };
+const PROXIED_TOKENS: ProfileOptions = { workload: 'tokens', nodes: 1, seconds: 10, faults: ['proxy-partition'] };
 /** Thresholds that need one particular workload or fault. */
 const RARE: Readonly<Record<string, ProfileOptions>> = {
   'replica.clockIdleMs': STEPPED_BACK,
@@ -57,6 +58,10 @@ const RARE: Readonly<Record<string, ProfileOptions>> = {
   'replica.openBackupsMax': ABANDONED,
   'sessions.backupHoldMs': ABANDONED,
   'sessions.restoreIdleMs': ABANDONED,
+  'proxy.tokenGraceMs': PROXIED_TOKENS,
+  'proxy.credentialChecks': PROXIED_TOKENS,
+  'proxy.idleUpstreamMs': PROXIED_TOKENS,
+  'proxy.orphanAfterMs': { workload: 'strings', nodes: 1, proxies: 1 },
   'replica.readsAwaitingTimeMax': { workload: 'reads', nodes: 1 },
 };
 
@@ -64,7 +69,7 @@ describe('thresholds in a simulated cluster', () => {
   it('are all reached', async function () {
     this.timeout(300_000);
     const { thresholdNames } = await loadSimulator();
-    const workloads = workloadKinds.filter((kind) => kind !== 'crowd' && kind !== 'reads');
+    const workloads = workloadKinds.filter((kind) => !['crowd', 'reads', 'notifications'].includes(kind));
     let unreached = thresholdNames();
     assert.ok(unreached.includes('replica.heartbeatPauseBytes'));
     const run = async (seed: number, options: ProfileOptions): Promise<void> => {

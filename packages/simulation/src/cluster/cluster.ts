@@ -1,5 +1,6 @@
 import { debugChecks } from '@holdfast/base';
 import type { NodeId } from '@holdfast/raft';
+import type { ProxyMachine } from '../proxies/proxy-machine.ts';
 import type { World } from '../world/world.ts';
 import { Machine } from './machine.ts';
 import type { RunningNode } from './node.ts';
@@ -7,6 +8,7 @@ import type { RunningNode } from './node.ts';
 /** The machines of one simulation. */
 export class Cluster {
   readonly machines: readonly Machine[];
+  readonly proxies: ProxyMachine[] = [];
   readonly #world: World;
 
   constructor(world: World) {
@@ -51,9 +53,10 @@ export class Cluster {
     });
   }
 
-  /** A line for each machine that has a node installed. */
+  /** A line for each machine that has a node or a proxy installed. */
   describe(): string[] {
-    return this.machines.filter(({ service }) => service !== undefined).map((machine) => machine.describe());
+    const installed = this.machines.filter(({ service }) => service !== undefined);
+    return [...installed, ...this.proxies].map((machine) => machine.describe());
   }
 
   /** Ends every process, so that nothing of this run goes on. */
@@ -63,6 +66,7 @@ export class Cluster {
       machine.life = undefined;
       machine.node = undefined;
     }
+    for (const proxy of this.proxies) proxy.end();
     this.#world.network.heal();
   }
 }

@@ -52,6 +52,7 @@ export class RunningNode {
       world.counts.copiesRefusedByPeers += 1;
     };
     watchCopies(this.replica, world.copyLives, countRefusal, fail);
+    world.proxies.watch(this.requests);
     this.#fire('start');
   }
 

@@ -1,5 +1,5 @@
 /** The platform and the settings with which the product's own start sequence runs on a simulated machine. */
-import type { Logger } from '@holdfast/base';
+import type { Clock, Logger } from '@holdfast/base';
 import type { NodeConfig } from '@holdfast/node';
 import type { Instruments, Platform } from '@holdfast/node/simulated';
 import { machineVersionMax, operationCodes, versionNeededBy } from '@holdfast/protocol';
@@ -26,6 +26,8 @@ const ofCommand = (code: number, body: Uint8Array): number =>
 const SHARDS = 4;
 const MEBIBYTE = 1_048_576;
 const KEY_BYTES = 8;
+const memoryBytes = 100 * MEBIBYTE;
+const memoryBytesMax = 4_096 * MEBIBYTE;
 
 export interface ProcessHooks extends Pick<Instruments, 'onMember' | 'raftTap'> {
   /** For the storage layer's reports. */
@@ -62,19 +64,13 @@ export function platformOf(world: World, hardware: Hardware, life: Life, hooks: 
   const { disk, randomBytes, yieldTurn } = storage;
   const clock = world.host.slowDown(hardware.clock.of(life));
   const peerIdOf = (key: Uint8Array): string => `peer-${Buffer.from(key).toString('hex')}`;
-  const memoryBytes = 100 * MEBIBYTE;
-  const memoryBytesMax = 4_096 * MEBIBYTE;
-  const startedAtMs = clock.wallMs();
   const ballast = new Ballast(disk, DATA_DIRECTORY, profile.logSegmentBytes);
   const { directory: _, ...storageOverrides } = storage;
   return {
     clock,
     random: random.product.next,
     randomBytes,
-    soon: (run) => {
-      if (profile.turnMsMax > 0) life.after(random.turns.between(0, profile.turnMsMax), run);
-      else void endOfTurn.then(() => life.isAlive && run());
-    },
+    soon: soonOf(world, life),
     yieldTurn,
     disk,
     openDirectory: (path) => DataDirectory.openSimulated(disk, path),
@@ -98,10 +94,7 @@ export function platformOf(world: World, hardware: Hardware, life: Life, hooks: 
       return port;
     },
     process: {
-      gauges: () => ({
-        ...{ wallMs: clock.wallMs(), version: 'simulated', startedAtMs, processorMs: 0 },
-        ...{ memoryBytes, anonymousMemoryBytes: memoryBytes, memoryBytesMax },
-      }),
+      gauges: gaugesOf(clock),
       memoryBytes: () => memoryBytes,
       anonymousMemoryBytes: () => memoryBytes,
       machineMemoryBytes: () => memoryBytesMax,
@@ -126,6 +119,22 @@ export function platformOf(world: World, hardware: Hardware, life: Life, hooks: 
       collectionPageBytes: profile.pageBytes,
     },
   };
+}
+
+export function soonOf({ profile, random }: World, life: Life): Platform['soon'] {
+  return (run) => {
+    if (profile.turnMsMax > 0) life.after(random.turns.between(0, profile.turnMsMax), run);
+    else void endOfTurn.then(() => life.isAlive && run());
+  };
+}
+
+/** Of a process that starts now. */
+export function gaugesOf(clock: Clock): Platform['process']['gauges'] {
+  const startedAtMs = clock.wallMs();
+  return () => ({
+    ...{ wallMs: clock.wallMs(), version: 'simulated', startedAtMs, processorMs: 0 },
+    ...{ memoryBytes, anonymousMemoryBytes: memoryBytes, memoryBytesMax },
+  });
 }
 
 /** The state machine reports what it applies to the model. */

@@ -18,6 +18,8 @@ export interface Focus {
   /** Undefined: all are drawn. */
   readonly faults?: readonly FaultKind[];
   readonly nodes?: number;
+  /** Most Redis clients use one of these. Undefined: some seeds have proxies, for a part of their clients. */
+  readonly proxies?: number;
   readonly seconds?: number;
   /** Mean time between two faults of one kind. */
   readonly faultEveryMs?: number;
@@ -50,6 +52,9 @@ const chunks = ['sessions.snapshotChunkBytes'];
 const steps = [...chunks, 'sessions.restoreCopyBytes'];
 const hedges = ['frontend.hedgeAfterMs', 'node.localAttemptMs'];
 const caching = { workload: 'caching', thresholds: ['redis.changeLagMs'] } as const;
+const proxied = { ...three, proxies: 2, seconds: 10, faultEveryMs: 4_000 } as const;
+const outages = ['proxy-crash', 'proxy-partition', 'kill', 'pause'] as const;
+const credentials = ['proxy.tokenGraceMs', 'proxy.credentialChecks', 'proxy.idleUpstreamMs'];
 
 /** Consecutive seeds take turns, so that a short search has them all. */
 const focuses: readonly Focus[] = [
@@ -129,6 +134,14 @@ const focuses: readonly Focus[] = [
   { ...three, workload: 'mix', faults: ['upgrade', 'restart', 'move', 'crash-in-start', 'loss'] },
   { ...three, workload: 'strings', faults: ['memory-pressure', 'disk-full', 'engine-damage', 'unnoticed'] },
   { ...raft, seconds: 12, faults: ['bootstrap', 'rollback', 'crash-after-step'], faultEveryMs: 3_000 },
+  { ...proxied, workload: 'strings', faults: [...outages, 'isolation'], fixed: quick(100) },
+  { ...timeouts, proxies: 1, workload: 'strings', faults: ['timeout', 'proxy-partition'], faultEveryMs: 10_000 },
+  { workload: 'late-writes', nodes: 3, proxies: 2, seconds: 40, faults: [], fixed: quick(1) },
+  { ...busy, proxies: 1, workload: 'strings', faults: ['stream-reset', 'proxy-crash'], fixed: quick(200) },
+  { ...proxied, workload: 'tokens', faults: ['proxy-partition'], thresholds: credentials, fixed: quick(1) },
+  { ...proxied, ...caching, faults: [...outages, 'proxy-pause'], fixed: quick(1) },
+  { ...proxied, workload: 'queues', faults: outages, fixed: quick(20) },
+  { ...proxied, workload: 'notifications', faults: [...outages, 'isolation'], fixed: quick(1) },
   // Clusters of any size, with any faults, thresholds and inputs.
   ...(['boundaries', 'collections', 'quotas', 'callers', 'sessions', 'tokens', 'caching', 'reads'] as const).map(
     (workload) => ({ workload }),

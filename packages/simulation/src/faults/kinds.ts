@@ -1,3 +1,6 @@
+/** Only seeds with proxies draw these. */
+export const proxyFaultKinds = ['proxy-crash', 'proxy-pause', 'proxy-partition'] as const;
+
 /** Every kind of fault. A seed uses some of them: what one fault hides, another seed without it shows (swarm testing). */
 export const faultKinds = [
   'loss',
@@ -49,6 +52,7 @@ export const faultKinds = [
   'late-transfer',
   'crash-after-step',
   'forwarding',
+  ...proxyFaultKinds,
 ] as const;
 export type FaultKind = (typeof faultKinds)[number];
 
@@ -76,6 +80,7 @@ export const workloadKinds = [
   'tokens',
   'caching',
   'late-writes',
+  'notifications',
 ] as const;
 export type WorkloadKind = (typeof workloadKinds)[number];
 

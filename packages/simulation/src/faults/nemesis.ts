@@ -9,6 +9,7 @@ import { leaseFaults } from './lease-faults.ts';
 import { networkFaults } from './network-faults.ts';
 import { operationFaults } from './operation-faults.ts';
 import { processFaults } from './process-faults.ts';
+import { proxyFaults } from './proxy-faults.ts';
 import { timeoutFaults } from './timeout-faults.ts';
 
 /** The others are phases of a run. */
@@ -23,6 +24,7 @@ const faults: Readonly<Record<RecurringKind, Fault>> = {
   ...diskFaults,
   ...copyFaults,
   ...operationFaults,
+  ...proxyFaults,
 };
 
 /** Between a trigger and its fault: within the step, within its fsync, or within its round trips. */

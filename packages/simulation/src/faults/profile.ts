@@ -2,7 +2,7 @@ import { limits, machineVersionMax } from '@holdfast/protocol';
 import { Random } from '../world/random.ts';
 import { type TriggerKind, triggerKinds } from '../world/triggers.ts';
 import { type Focus, focusOf } from './focuses.ts';
-import { type FaultKind, faultKinds, isPreset, type WorkloadKind } from './kinds.ts';
+import { type FaultKind, faultKinds, isPreset, proxyFaultKinds, type WorkloadKind } from './kinds.ts';
 import { drawThresholds, type ThresholdNumbers } from './thresholds.ts';
 
 /** What one seed is like. */
@@ -51,6 +51,10 @@ export interface Profile {
   readonly entries: number;
   /** Nodes have a Redis listener. */
   readonly redis: boolean;
+  /** Redis proxies, apart from one that is compromised. */
+  readonly proxies: number;
+  /** Of the Redis connections, if there are proxies. */
+  readonly proxyShare: number;
   /** Of collections. */
   readonly pageBytes: number;
   /** The state machine version before any upgrade. */
@@ -70,6 +74,8 @@ export interface Profile {
 export interface ProfileOptions {
   /** 1 to {@link NODES_MAX}. */
   readonly nodes?: number | undefined;
+  /** 0 to {@link PROXIES_MAX}. */
+  readonly proxies?: number | undefined;
   readonly seconds?: number | undefined;
   readonly workload?: WorkloadKind | undefined;
   /** Turns lease reads on, whatever the seed says. */
@@ -95,6 +101,9 @@ const PRESET_SECONDS = [2, 2, 3, 3, 3, 5, 5, 15];
 const BUSY_SECONDS = [2, 3, 4];
 /** More voters than this no cluster has: each costs every commit another answer. */
 export const NODES_MAX = 7;
+export const PROXIES_MAX = 3;
+/** Of the default seeds whose focus has no proxies. */
+const PROXY_CHANCE = 0.3;
 const KIBIBYTE = 1_024;
 export const INPUT_BYTES_MAX = limits.valueBytesMax;
 
@@ -122,7 +131,12 @@ export function profileOf(seed: number, options: ProfileOptions = {}): Profile {
   const share = breadth * random.pick([0.1, 0.2, 0.2, 0.5]);
   // Rare, because a recovery also repairs whatever the other faults have left stuck.
   const losesQuorum = new Random(seed, 'lost-quorum').chance(0.1 * breadth);
+  const routes = new Random(seed, 'routes');
+  const isOfProxies = (kind: FaultKind): boolean => proxyFaultKinds.some((other) => other === kind);
+  const hasProxies = isAimed ? options.faults?.some(isOfProxies) === true : routes.chance(PROXY_CHANCE);
+  const proxies = options.proxies ?? focus.proxies ?? (hasProxies ? routes.pick([1, 2]) : 0);
   const isDrawn = (kind: FaultKind) => {
+    if (isOfProxies(kind)) return proxies > 0 && new Random(seed, kind).chance(0.5);
     if (kind === 'lost-quorum') return losesQuorum;
     // Rare, because the newest features are disabled until the upgrade completes.
     if (kind === 'upgrade') return random.chance(0.2 * breadth);
@@ -152,6 +166,8 @@ export function profileOf(seed: number, options: ProfileOptions = {}): Profile {
     workload,
     entries: (isPreset(workload) ? 450 : 150) / Math.max(2, nodes),
     redis: true,
+    proxies,
+    proxyShare: focus.proxies === undefined ? routes.pick([0.3, 0.6]) : 0.85,
     faultEveryMs: Math.min(
       focus.faultEveryMs ?? (seconds * 1_000 * Math.max(faults.size, 4)) / faultsPerRun,
       options.faultEveryMs ?? Number.POSITIVE_INFINITY,

@@ -71,10 +71,10 @@ function withholdResponses(target: Target, machine: Machine, kind: 'write' | 're
   });
 }
 
-/** Between the machine and the other machines. What it sends includes its responses to native clients. */
+/** Between the machine and the other machines. What it sends includes its responses to native clients and proxies. */
 function linksOf(target: Target, { name }: Machine, direction: 'to' | 'from'): Link[] {
-  const { network } = target.world;
+  const { network, proxies } = target.world;
   const peers = installed(target).flatMap((other) => (other.name === name ? [] : other.name));
   if (direction === 'to') return peers.map((peer) => network.link(peer, name));
-  return [...peers, 'client'].map((peer) => network.link(name, peer));
+  return [...peers, 'client', ...proxies.machines.map((proxy) => proxy.name)].map((peer) => network.link(name, peer));
 }

@@ -1,10 +1,12 @@
 import { Requester, rootPrincipal, Sender } from '@holdfast/frontend';
 import { quickWriteBytesMax } from '@holdfast/protocol';
+import type { Life } from '../cluster/life.ts';
 import type { Machine } from '../cluster/machine.ts';
 import { WALL_START_MS } from '../cluster/machine-clock.ts';
 import { Violation } from '../invariants/violation.ts';
+import { isProxy, type ProxyServer } from '../proxies/proxy-routes.ts';
 import type { Resp } from '../redis/resp-client.ts';
-import { connectRedis } from '../redis/simulated-socket.ts';
+import { connectRedis, type RedisServer } from '../redis/simulated-socket.ts';
 import { ClientProcess } from '../workload/native-client.ts';
 import type { Scenario } from '../workload/scenario.ts';
 import type { Random } from '../world/random.ts';
@@ -17,6 +19,8 @@ const TIMEOUT_MS = 1_000;
 const LONG_TIMEOUT_MS = 30_000;
 /** The share of the rounds in which nodes freeze for longer than the bound. */
 const LONG_FREEZE_SHARE = 0.2;
+
+type Server = Machine | ProxyServer;
 
 /** A write in progress. */
 interface Sent {
@@ -31,6 +35,8 @@ interface Sent {
  * In most rounds, nodes pause for 0.5 to 5 s. The clients then fail over, save again and log out, and the session must not
  * return. In the other rounds, nodes freeze for longer than the bound on late writes, and clients with any timeout go away.
  * A session's creation time then shows when its write entered the log.
+ *
+ * Some clients use a proxy. In some rounds a proxy pauses instead, or loses its nodes and gets them back one by one.
  */
 export class LateWrites implements Scenario {
   readonly #world: World;
@@ -39,6 +45,7 @@ export class LateWrites implements Scenario {
   readonly #closedAtMs = new Map<string, number>();
   /** What each client that has logged out did, for the report. */
   readonly #loggedOut = new Map<string, string>();
+  #isProxyCut = false;
   #isOver = false;
 
   constructor(world: World, machines: readonly Machine[], random: Random) {
@@ -48,7 +55,15 @@ export class LateWrites implements Scenario {
   }
 
   async run(): Promise<void> {
-    do await this.#freeze();
+    const { proxies } = this.#world;
+    const rounds = [
+      () => this.#freeze(),
+      () => this.#freeze(),
+      () => this.#cutProxy(),
+      () => this.#cutProxy(),
+      () => this.#freezeProxy(),
+    ];
+    do await (proxies.machines.length > 0 ? this.#random.pick(rounds)() : this.#freeze());
     while (!this.#isOver);
   }
 
@@ -80,7 +95,7 @@ export class LateWrites implements Scenario {
 
   /** Writes go to one node just before and after some nodes pause, so that they wait at every step of their way. */
   async #freeze(): Promise<void> {
-    const { scheduler, network, triggers } = this.#world;
+    const { scheduler, network, triggers, proxies } = this.#world;
     const random = this.#random;
     const running = this.#machines.filter(({ node }) => node !== undefined);
     if (running.length === 0) return scheduler.sleep(1_000);
@@ -90,7 +105,8 @@ export class LateWrites implements Scenario {
     const writes: Promise<void>[] = [];
     const write = async (count: number, pauseMsMax: number): Promise<void> => {
       for (let left = count; left > 0; left -= 1) {
-        writes.push(isLong ? this.#saveAndLeave(target) : this.#saveAndLogOut(target));
+        const server = proxies.route(target);
+        writes.push(isLong ? this.#saveAndLeave(server) : this.#saveAndLogOut(server));
         await scheduler.sleep(random.between(0, pauseMsMax));
       }
     };
@@ -117,32 +133,85 @@ export class LateWrites implements Scenario {
     await Promise.all([...writes, scheduler.sleep(isLong ? 2_000 : 500)]);
   }
 
-  async #saveAndLeave(machine: Machine): Promise<void> {
-    const id = this.#newId();
-    const isDone = await this.#attempt(machine, id, 'save', this.#random.between(300, 1_500));
-    if (!isDone) this.#closedAtMs.set(id, this.#world.scheduler.nowMs);
+  /** Writes wait in its sockets, ahead of the news that their clients have gone. */
+  async #freezeProxy(): Promise<void> {
+    const { scheduler, proxies } = this.#world;
+    const proxy = this.#random.pick(proxies.honest);
+    const { life } = proxy;
+    const pauseMs = 500 + 4_500 * this.#random.next() ** 2;
+    life?.pause();
+    const writes = Array.from({ length: 4 }, () =>
+      scheduler.sleep(this.#random.between(0, pauseMs / 2)).then(() => this.#saveAndLogOut(proxy)),
+    );
+    await scheduler.sleep(pauseMs);
+    life?.resume();
+    await Promise.all([...writes, scheduler.sleep(500)]);
   }
 
-  async #saveAndLogOut(first: Machine): Promise<void> {
+  /** What the proxy has sent to one node arrives after what it has since sent to another. */
+  async #cutProxy(): Promise<void> {
+    const { scheduler, network, proxies, counts } = this.#world;
+    const random = this.#random;
+    const proxy = random.pick(proxies.honest);
+    counts.proxyPartitions += 1;
+    this.#isProxyCut = true;
+    const cuts = this.#machines.map(async ({ name }) => {
+      network.setLink(proxy.name, name, 'stalled');
+      await scheduler.sleep(random.between(500, 4_000));
+      network.setLink(proxy.name, name, 'open');
+    });
+    const writes = Array.from({ length: 4 }, async (_, at) => {
+      await scheduler.sleep(random.between(0, 100 * at));
+      await this.#saveAndLogOut(proxy);
+    });
+    await Promise.all([...cuts, ...writes]);
+    await scheduler.sleep(500);
+    this.#isProxyCut = false;
+  }
+
+  async #saveAndLeave(machine: Server): Promise<void> {
+    const id = this.#newId();
+    const isDone = await this.#attempt(machine, id, 'save', this.#random.between(300, 1_500));
+    if (!isDone && !this.#mayDelay(machine)) this.#closedAtMs.set(id, this.#world.scheduler.nowMs);
+  }
+
+  async #saveAndLogOut(first: Server): Promise<void> {
     const { scheduler } = this.#world;
     const id = this.#newId();
     const steps: string[] = [];
     let machine = first;
+    /** The proxies that have had a save abandoned. Only they can fence it off, so the promise ends with them. */
+    const fencers: (Life | undefined)[] = [];
     for (const action of ['save', 'logout'] as const) {
       for (let isDone = false; !isDone; ) {
         if (this.#isOver) return;
         const sentAtMs = Math.round(scheduler.nowMs);
+        const { life } = machine;
         isDone = await this.#attempt(machine, id, action, TIMEOUT_MS);
+        if (!isDone && action === 'save' && isProxy(machine)) fencers.push(life);
         steps.push(
           `${action} at ${machine.name} ${sentAtMs}-${Math.round(scheduler.nowMs)} ms${isDone ? '' : ' failed'}`,
         );
         if (isDone) break;
-        machine = this.#machines[(this.#machines.indexOf(machine) + 1) % this.#machines.length] ?? first;
+        machine = this.#next(machine);
         // A node that is down refuses at once.
         await scheduler.sleep(scheduler.nowMs - sentAtMs < TIMEOUT_MS / 2 ? 50 : 0);
       }
     }
-    this.#loggedOut.set(id, steps.join(', '));
+    if (fencers.every((life) => life?.isAlive !== false)) this.#loggedOut.set(id, steps.join(', '));
+  }
+
+  /** A client of a node fails over to the next. One of a proxy connects again, or its user goes on at another host. */
+  #next(server: Server): Server {
+    const machines = this.#machines;
+    if (!isProxy(server)) return machines[(machines.indexOf(server) + 1) % machines.length] ?? server;
+    return this.#mayDelay(server) ? server : this.#random.pick(this.#world.proxies.honest);
+  }
+
+  /** A node cannot see delays on the way to it. Only the proxy that has sent such a write can hold back a logout. */
+  #mayDelay(server: Server): boolean {
+    const { faults } = this.#world.profile;
+    return isProxy(server) && (this.#isProxyCut || faults.has('proxy-partition') || faults.has('proxy-pause'));
   }
 
   #newId(): string {
@@ -150,15 +219,16 @@ export class LateWrites implements Scenario {
   }
 
   /** Resolves to whether the write was acknowledged in time. */
-  async #attempt(machine: Machine, id: string, action: 'save' | 'logout', timeoutMs: number): Promise<boolean> {
-    const sent = this.#random.chance(0.6) ? this.#sendRedis(machine, id, action) : this.#sendHttp(machine, id, action);
+  async #attempt(machine: Server, id: string, action: 'save' | 'logout', timeoutMs: number): Promise<boolean> {
+    const isRedis = isProxy(machine) || this.#random.chance(0.6);
+    const sent = isRedis ? this.#sendRedis(machine, id, action) : this.#sendHttp(machine, id, action);
     const isAnswered = await Promise.race([sent.answered, this.#world.scheduler.sleep(timeoutMs)]);
     sent.close();
     return isAnswered === true;
   }
 
   /** SET is proposed by the node, and HSET is executed by the leader. */
-  #sendRedis(machine: Machine, id: string, action: 'save' | 'logout'): Sent {
+  #sendRedis(machine: RedisServer, id: string, action: 'save' | 'logout'): Sent {
     const redis = connectRedis(machine);
     const save = this.#random.chance(0.5) ? ['SET', id, 'ann'] : ['HSET', id, 'user', 'ann'];
     const reply = redis.send(...(action === 'save' ? save : ['DEL', id]));

@@ -36,7 +36,7 @@ function list(inputs: Inputs, id: string, ttlMs: number | null): Request {
 
 /** A flush runs in steps. It must delete every key in its scope that nobody has written meanwhile. @throws {Violation} */
 export async function flush({ world, machines, inputs: { random }, principal, token }: CallerPorts): Promise<void> {
-  const client = connectRedis(chooseMachine(machines, random));
+  const client = connectRedis(world.proxies.route(chooseMachine(machines, random)));
   const database = principal.scope?.db ?? random.below(2);
   const name = random.pick(['flushall', 'flushall', 'flushdb']);
   const ready = await Promise.all([client.send('AUTH', token), client.send('SELECT', String(database))]);

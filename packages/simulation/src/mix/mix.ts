@@ -51,6 +51,7 @@ export class Mix implements Scenario {
   readonly #inputs: Inputs;
   /** Those that may write. */
   readonly #tokens: Identity[] = [];
+  readonly #databaseTokens: Identity[] = [];
   readonly #startMs: number;
   readonly #firstEntry: number;
   #wave: Promise<void> | undefined;
@@ -105,6 +106,17 @@ export class Mix implements Scenario {
   flush(): Promise<void> {
     const identity = this.#random.chance(0.6) ? root : this.#random.pick([root, ...this.#tokens]);
     return flush(this.#portsOf(this.#machines, identity, 'flusher'));
+  }
+
+  /** Ends the sessions of some user in one database, with a token for that database. */
+  async logOutUser(): Promise<void> {
+    const scope = { prefix: '', db: this.#random.pick([0, 0, 0, 1]) };
+    const identity =
+      this.#databaseTokens[scope.db] ?? (await this.#createToken(`db${scope.db}`, { role: 'app', scope }));
+    if (identity === root) return;
+    this.#databaseTokens[scope.db] = identity;
+    const caller = new SessionCaller(this.#portsOf(this.#machines, identity, 'administrator'), [], 'http');
+    await caller.run([{ type: 'delete-by-user', user: this.#inputs.user() }]);
   }
 
   #auditor(machines = this.#machines): SessionCaller {
@@ -241,13 +253,13 @@ export class Mix implements Scenario {
   }
 
   /** The root identity if that fails. */
-  async #createToken(label: string): Promise<Identity> {
+  async #createToken(label: string, { role, scope } = this.#random.pick(rights)): Promise<Identity> {
     const name = `${label}-${Math.round(this.#world.scheduler.nowMs)}`;
-    const { role, scope } = this.#random.pick(rights);
     const token = formatToken(name, this.#random.bytes(tokenSecretBytes));
     const granted = { name, role, prefix: scope?.prefix || null, db: scope?.db ?? null, validMs: null };
     const created = await this.#administer({ type: 'create-token', ...granted, ...verifierOf(Buffer.from(token)) });
     const principal: Principal = { name, role, scope, address: 'http' };
+    this.#world.model.tokens.set(name, principal);
     if (created && role === 'app') this.#tokens.push({ principal, token });
     return created ? { principal, token } : root;
   }

@@ -93,7 +93,7 @@ const presets: Partial<Record<WorkloadKind, Partial<Shape>>> = {
   tokens: { scopedShare: 0.7 },
 };
 
-export function drawShape(random: Random, { workload, thresholds }: Profile): Shape {
+export function drawShape(random: Random, { workload, thresholds, proxies }: Profile): Shape {
   const subset = <T>(all: readonly T[], share = random.pick([0.2, 0.5, 1])): T[] =>
     all.filter(() => random.chance(share));
   const isAlone = isPreset(workload) || workload === 'restores';
@@ -127,7 +127,8 @@ export function drawShape(random: Random, { workload, thresholds }: Profile): Sh
     keys: random.pick([2, 3, 6, 12, 24]),
     hasBoundaries: false,
     hasQuota: isAlone && random.chance(0.15),
-    scopedShare: random.pick([0, 0.3, 0.6]),
+    // Only callers with tokens use the compromised proxy.
+    scopedShare: random.pick(proxies > 0 ? [0.3, 0.6] : [0, 0.3, 0.6]),
     pinnedShare: random.pick([0, 0.5, 1]),
     spreadMs: random.pick([0, 0, 3]),
     rounds: random.pick([1, 1, 3]),

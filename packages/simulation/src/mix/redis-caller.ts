@@ -9,6 +9,7 @@ import type { Position } from '../model/history.ts';
 import { nameOfUnit } from '../model/ledger.ts';
 import { script, type Unit, type Words } from '../model/redis-units.ts';
 import { checkReply, type Watched } from '../model/replies.ts';
+import { isProxy } from '../proxies/proxy-routes.ts';
 import { isRefusal, isUnknownOutcome, type Resp, type RespClient } from '../redis/resp-client.ts';
 import { connectRedis } from '../redis/simulated-socket.ts';
 import { chooseMachine } from '../workload/native-client.ts';
@@ -30,6 +31,8 @@ const sha = createHash('sha1').update(script).digest('hex');
 
 interface Session {
   readonly client: RespClient;
+  /** Its proxy refuses nothing. A node then refuses all commands of a request, if one of them is forbidden. */
+  readonly isUnchecked: boolean;
   database: number;
   /** Of its last answered unit. No later one may precede it. */
   position: Position;
@@ -77,11 +80,14 @@ export class RedisCaller implements Caller {
   }
 
   async #connect(): Promise<Session | undefined> {
-    const { machines, inputs, principal, token } = this.#ports;
-    const client = connectRedis(chooseMachine(machines, inputs.random));
+    const { world, machines, inputs, principal, token, name } = this.#ports;
+    const server = world.proxies.route(chooseMachine(machines, inputs.random), principal.role !== 'root');
+    world.trace.line(name, () => `connects to ${server.who}`);
+    const client = connectRedis(server);
+    const isUnchecked = isProxy(server) && server.isCompromised;
     const database = principal.scope?.db ?? Number(inputs.random.chance(0.1));
     const replies = await Promise.all([client.send('AUTH', token), client.send('SELECT', String(database))]);
-    if (replies.every((reply) => reply === 'OK')) return { client, database, position: 0 };
+    if (replies.every((reply) => reply === 'OK')) return { client, isUnchecked, database, position: 0 };
     client.end();
     return undefined;
   }
@@ -156,7 +162,7 @@ export class RedisCaller implements Caller {
     world.trace.line(name, () => `gets ${show(reply)} for ${show(commands[0]?.[0])}`);
     if (isCalm && form === 'transaction' && reply === null)
       throw new Violation('valid writes succeed', `${show(commands)} is aborted, but has watched no key`);
-    const status = form === 'abandoned' ? 'refusedWrites' : this.#statusOf(unit, reply, client);
+    const status = form === 'abandoned' ? 'refusedWrites' : this.#statusOf(unit, reply, session);
     if (status !== 'unknown') endFlushes();
     if (status === 'answered') {
       session.position = checkReply(
@@ -193,7 +199,7 @@ export class RedisCaller implements Caller {
   #statusOf(
     { commands, isTransaction, principal }: Unit,
     reply: Resp,
-    client: RespClient,
+    { client, isUnchecked }: Session,
   ): 'answered' | 'refusedWrites' | 'unknown' {
     // A transaction that fails as a whole may have that error for each command.
     const error = isTransaction && Array.isArray(reply) ? reply[0] : reply;
@@ -206,7 +212,8 @@ export class RedisCaller implements Caller {
     // A watched key has changed, or a blocking pop has timed out.
     if (reply === null && (isTransaction || isBlockingPop)) return 'refusedWrites';
     if (!(error instanceof Error)) return 'answered';
-    const isForbidden = principal.role !== 'root' && reply === error && /^(NOPERM|EXECABORT)/.test(error.message);
+    const isWhole = reply === error || (isUnchecked && [reply].flat().every((item) => item instanceof Error));
+    const isForbidden = principal.role !== 'root' && isWhole && /^(NOPERM|EXECABORT)/.test(error.message);
     const { world, isCalm } = this.#ports;
     const mayBeOutdated =
       !isCalm && world.profile.firstVersion < sinceVersion.exactText && /version/.test(error.message);

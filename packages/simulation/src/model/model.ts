@@ -1,3 +1,4 @@
+import type { Principal } from '@holdfast/frontend';
 import {
   type ClientCommand,
   type Command,
@@ -58,6 +59,8 @@ export class Model {
   readonly events: { readonly type: string; readonly id: string; readonly revision: number }[] = [];
   /** The revision at which watches have reported the expiry of a session, by its ID and own revision. */
   readonly expiries = new Map<string, number>();
+  /** The rights that tokens were created with, by name. They count, whatever rights a request claims. */
+  readonly tokens = new Map<string, Principal>();
   readonly #accounts = new Map<string, Account>();
   /** The inputs of `execute` requests, by request ID. The log has only their effects. */
   readonly #inputs = new Map<string, Uint8Array>();
@@ -306,7 +309,8 @@ export class Model {
       const { requester, database } = first;
       // A node that forwards its requests reads the keys of its blocked clients in one unit, whatever their databases.
       if (calls.some((call) => call.database !== database)) return undefined;
-      units.push({ principal: requester.principal, database, commands, isTransaction: watched !== undefined });
+      const principal = this.tokens.get(requester.principal.name) ?? requester.principal;
+      units.push({ principal, database, commands, isTransaction: watched !== undefined });
     }
     return units;
   }

@@ -11,6 +11,7 @@ import { membershipBugs } from './membership.ts';
 import { memoryBugs } from './memory.ts';
 import { overloadBugs } from './overload.ts';
 import type { PlantedBug } from './planted-bug.ts';
+import { proxyBugs } from './proxies.ts';
 import { quotaBugs } from './quotas.ts';
 import { readBugs } from './reads.ts';
 import { recoveryBugs } from './recovery.ts';
@@ -42,6 +43,7 @@ export const plantedBugs: readonly PlantedBug[] = [
   ...requestBugs,
   ...overloadBugs,
   ...lateWriteBugs,
+  ...proxyBugs,
   ...collectionBugs,
   ...blockingPopBugs,
   ...quotaBugs,

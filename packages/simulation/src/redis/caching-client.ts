@@ -1,8 +1,7 @@
-import type { Machine } from '../cluster/machine.ts';
 import type { Random } from '../world/random.ts';
 import type { World } from '../world/world.ts';
 import type { Resp, RespClient } from './resp-client.ts';
-import { connectRedis } from './simulated-socket.ts';
+import { connectRedis, type RedisServer } from './simulated-socket.ts';
 
 export const cachedPrefix = 'cached:';
 /** Nothing else uses it, so it can be flushed. */
@@ -21,14 +20,14 @@ export interface CacheEntry {
 /** One RESP3 connection that caches what it reads, until an invalidation arrives or the connection ends. */
 export class CachingClient {
   readonly cache = new Map<string, CacheEntry>();
-  readonly machine: Machine;
+  readonly machine: RedisServer;
   readonly mode: readonly string[];
   readonly #world: World;
   readonly #random: Random;
   readonly #client: RespClient;
   #isTracking = false;
 
-  constructor(world: World, machine: Machine, random: Random) {
+  constructor(world: World, machine: RedisServer, random: Random) {
     this.#world = world;
     this.#random = random;
     this.machine = machine;

@@ -89,7 +89,7 @@ export class CachingWorkload implements Scenario {
     let client: CachingClient | undefined;
     return this.#repeat(this.#target.pause, async () => {
       if (client?.isClosed !== false) {
-        const next = new CachingClient(this.#world, random.pick(this.#machines), random);
+        const next = new CachingClient(this.#world, this.#world.proxies.route(random.pick(this.#machines)), random);
         if (!(await next.start())) return;
         client = next;
         this.#clients.add(client);
@@ -140,7 +140,7 @@ export class CachingWorkload implements Scenario {
     return true;
   }
 
-  /** A frozen node can send nothing, so the bound starts again when it resumes. */
+  /** A frozen node or proxy can send nothing, so the bound starts again when it resumes. */
   #check(): void {
     for (const client of this.#clients) {
       const { cache, mode, machine } = client;

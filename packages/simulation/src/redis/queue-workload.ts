@@ -55,11 +55,11 @@ export class QueueWorkload implements Scenario {
     return this.#target.nowMs() >= this.#stoppedAtMs;
   }
 
-  /** Some clients of one node get one element each. They either wait without a timeout, or find the elements there. */
+  /** Some clients of one node or proxy get one element each. They either wait without a timeout, or find the elements there. */
   async #handOver(): Promise<void> {
     const random = this.#random;
     const key = `queue:${this.#target.nowMs()}:${this.#count++}`;
-    const machine = random.pick(this.#machines);
+    const machine = this.#world.proxies.route(random.pick(this.#machines));
     const count = random.pick([1, 1, 2, 4]);
     const isFilled = random.chance(0.2);
     let pushes = isFilled ? await this.#fill(key, count) : undefined;

@@ -1,12 +1,23 @@
 import { EventEmitter } from 'node:events';
 import type { Socket } from 'node:net';
-import type { Machine } from '../cluster/machine.ts';
+import type { RedisPort } from '@holdfast/redis';
+import type { Life } from '../cluster/life.ts';
 import { RespClient } from './resp-client.ts';
 
 const latencyMs = 0.1;
 
+/** The machine of a node or of a proxy. */
+export interface RedisServer {
+  readonly name: string;
+  readonly who: string;
+  readonly life: Life | undefined;
+  readonly redisPort: RedisPort | undefined;
+  /** Calls `run` when the process that runs now has ended. */
+  onDeath(run: () => void): unknown;
+}
+
 /** A connection to the Redis listener of a machine, from the machine itself. It is closed if no listener runs. */
-export function connectRedis(machine: Machine): RespClient {
+export function connectRedis(machine: RedisServer): RespClient {
   const { life, redisPort } = machine;
   let inbound = '';
   // One buffer keeps the bytes in order across a pause of the process.

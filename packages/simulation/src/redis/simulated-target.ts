@@ -16,18 +16,22 @@ export interface RedisTarget {
   sleep(durationMs: number): Promise<void>;
   /** Waits between two bursts of a client. */
   pause(): Promise<void>;
-  /** To any node. */
+  /** To any node or proxy. */
   connect(): RespClient;
 }
 
-export function simulatedTarget({ scheduler }: World, machines: readonly Machine[], random: Random): RedisTarget {
+export function simulatedTarget(
+  { scheduler, proxies }: World,
+  machines: readonly Machine[],
+  random: Random,
+): RedisTarget {
   return {
     nowMs: () => scheduler.nowMs,
     sleep: (durationMs) => scheduler.sleep(durationMs),
     pause: () =>
       scheduler.sleep((random.chance(0.3) ? 0 : periodMs - (scheduler.nowMs % periodMs)) + random.between(0, spreadMs)),
     connect() {
-      const client = connectRedis(random.pick(machines));
+      const client = connectRedis(proxies.route(random.pick(machines)));
       // A local client needs no password.
       if (random.chance(0.3)) void client.send('AUTH', ROOT_SECRET.toString());
       return client;

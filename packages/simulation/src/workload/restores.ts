@@ -16,6 +16,8 @@ import type { Scenario } from './scenario.ts';
 const DIRECTORY = '/backup';
 /** At each step of a command. */
 const FLUSH_CHANCE = 0.015;
+/** That a user is logged out of one database while a restore reads its backup. */
+const LOGOUT_CHANCE = 0.5;
 const CHAINS_KEPT = 3;
 const PAUSE_MS_MAX = 150;
 /** A command that is still running this long after the faults have ended is killed. It may wait for an abandoned restore. */
@@ -115,8 +117,12 @@ export class Restores implements Scenario {
     const onRegistered = (): void => {
       restore.registration ??= model.history.position;
     };
+    const logOut = async (): Promise<void> => {
+      if (random.chance(LOGOUT_CHANCE / links.length)) await this.#mix.logOutUser();
+    };
     async function* read(link: BackupLink): AsyncGenerator<Uint8Array> {
       onRegistered();
+      await logOut();
       await command.step();
       yield* (chain as BackupDirectory).read(link);
     }

@@ -11,8 +11,9 @@ import {
 import type { Machine } from '../cluster/machine.ts';
 import type { RunningNode } from '../cluster/node.ts';
 import { Violation } from '../invariants/violation.ts';
+import { isProxy, type ProxyServer } from '../proxies/proxy-routes.ts';
 import type { RespClient } from '../redis/resp-client.ts';
-import { connectRedis } from '../redis/simulated-socket.ts';
+import { connectRedis, type RedisServer } from '../redis/simulated-socket.ts';
 import { withRequester } from '../redis/simulated-target.ts';
 import type { Random } from '../world/random.ts';
 import type { World } from '../world/world.ts';
@@ -24,6 +25,10 @@ import type { Scenario } from './scenario.ts';
 /** The documented times within which a node refuses an ended token: once it knows, and in any case. */
 const KNOWN_MS = 1_000;
 const LAGGING_MS = 10_250;
+/** A proxy accepts a token for this long without a confirmation. With a cluster that answers, it needs the second time. */
+const PROXY_GRACE_MS = 10_000;
+const PROXY_KNOWN_MS = 2 * KNOWN_MS;
+const WRONG_PASSWORDS_MAX = 6;
 /** A drifting clock runs at least half as fast as virtual time. */
 const DRIFT_MAX = 2;
 const ADMINISTRATORS = 2;
@@ -48,6 +53,7 @@ type Use = (id: string, isWrite: boolean) => Promise<Response>;
 /**
  * Administrators create scoped tokens, and revoke them or let them expire. Each token is used on native and Redis
  * connections and over HTTP, also afterwards, and also on a node that is cut off from its peers or from the leader.
+ * Proxies get the tokens too, and wrong passwords.
  */
 export class TokenWorkload implements Scenario {
   readonly #world: World;
@@ -90,8 +96,10 @@ export class TokenWorkload implements Scenario {
 
   /** Every node has applied the revocations, so none accepts a new connection. */
   async readAll(): Promise<void> {
+    const { proxies, scheduler } = this.#world;
+    if (proxies.machines.length > 0) await scheduler.sleep(PROXY_KNOWN_MS);
     for (const token of this.#revoked.slice(-2)) {
-      for (const machine of this.#machines.filter(({ node }) => node !== undefined)) {
+      for (const machine of [...this.#machines.filter(({ node }) => node !== undefined), ...proxies.machines]) {
         if ((await this.#overRedis(token, machine)(`${token.info.prefix}key`, false)) !== 'served') continue;
         throw new Violation('ended tokens are refused', `${machine.who} still accepts ${token.info.name}`);
       }
@@ -118,6 +126,8 @@ export class TokenWorkload implements Scenario {
       this.#hold(token, machine, this.#overRedis(token, machine)),
       this.#hold(token, machine, () => overHttp(machine, text)),
     ];
+    const proxy = this.#world.proxies.route(machine, true);
+    if (isProxy(proxy)) holders.push(this.#holdAtProxy(token, proxy), this.#tryWrongPasswords(name, proxy));
     this.#holders.push(...holders.map((holder) => holder.catch((error) => this.#world.fail(error))));
     await scheduler.sleep(random.between(0, USE_MS_MAX));
     if (validMs !== null) return false;
@@ -185,6 +195,51 @@ export class TokenWorkload implements Scenario {
     }
   }
 
+  /** A proxy has no token table, so a token ends for it once it is revoked, or has expired on every node. */
+  async #holdAtProxy(token: Token, proxy: ProxyServer): Promise<void> {
+    const { scheduler, counts, profile } = this.#world;
+    const { name, prefix } = token.info;
+    const use = this.#overRedis(token, proxy);
+    const graceMs = profile.thresholds['proxy.tokenGraceMs'] ?? PROXY_GRACE_MS;
+    const boundMs =
+      (profile.faults.size === 0 ? PROXY_KNOWN_MS : graceMs + DRIFT_MAX * KNOWN_MS) + 4 * profile.stallMsMax;
+    const writeChance = this.#random.pick([0, 0.5]);
+    let expiredAtMs = Number.POSITIVE_INFINITY;
+    for (
+      let refusals = 0;
+      refusals < 2 && !this.#isOver;
+      await scheduler.sleep(this.#random.between(0, PAUSE_MS_MAX))
+    ) {
+      const sentAtMs = scheduler.nowMs;
+      const nodes = this.#machines.flatMap(({ node }) => node ?? []);
+      if (token.info.expiresAt !== null && nodes.length > 0)
+        expiredAtMs = nodes.every((node) => hasEnded(token, node)) ? Math.min(expiredAtMs, sentAtMs) : 1 / 0;
+      const id = this.#random.chance(0.7) ? `${prefix}key` : 'tokens/forbidden';
+      const response = await use(id, this.#random.chance(writeChance));
+      counts.operations += 1;
+      if (response === 'refused') {
+        if (token.state === 'valid') throw new Violation('valid tokens are accepted', `${proxy.who} refuses ${name}`);
+        counts.tokenRefusals += 1;
+        refusals += 1;
+      }
+      const lateMs = Math.round(sentAtMs - Math.min(token.revokedAtMs, expiredAtMs));
+      const hasJustResumed = sentAtMs <= (proxy.life?.resumedAtMs ?? sentAtMs) + PROXY_KNOWN_MS;
+      if (response === 'served' && lateMs > boundMs && !hasJustResumed)
+        throw new Violation('ended tokens are refused', `${proxy.who} accepts ${name} ${lateMs} ms after its end`);
+    }
+  }
+
+  /** They name a token that the proxy may have accepted, and compete with its first check. */
+  async #tryWrongPasswords(name: string, proxy: ProxyServer): Promise<void> {
+    const attempt = async (): Promise<void> => {
+      const client = connectRedis(proxy);
+      const reply = await client.send('AUTH', formatToken(name, this.#random.bytes(tokenSecretBytes)));
+      client.end();
+      if (reply === 'OK') throw new Violation('wrong passwords are refused', `${proxy.who} accepts one for ${name}`);
+    };
+    await Promise.all(Array.from({ length: this.#random.pick([0, 1, WRONG_PASSWORDS_MAX]) }, attempt));
+  }
+
   /** @param knownSinceMs since when the node has known that the token has ended */
   #checkServed(token: Token, machine: Machine, sentAtMs: number, knownSinceMs = Number.POSITIVE_INFINITY): void {
     const { faults, stallMsMax } = this.#world.profile;
@@ -215,7 +270,7 @@ export class TokenWorkload implements Scenario {
   }
 
   /** ECHO needs no quorum either. */
-  #overRedis({ text }: Token, machine: Machine): Use {
+  #overRedis({ text }: Token, machine: RedisServer): Use {
     let client: RespClient | undefined;
     return async (id, isWrite) => {
       if (client?.isClosed !== false) {

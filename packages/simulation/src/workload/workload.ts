@@ -7,6 +7,7 @@ import { Violation } from '../invariants/violation.ts';
 import { LateWrites } from '../late-writes/late-writes.ts';
 import { Mix } from '../mix/mix.ts';
 import { CachingWorkload } from '../redis/caching-workload.ts';
+import { NotificationWorkload } from '../redis/notification-workload.ts';
 import { QueueWorkload } from '../redis/queue-workload.ts';
 import type { World } from '../world/world.ts';
 import { Client } from './client.ts';
@@ -92,6 +93,8 @@ function scenarioOf(world: World, machines: readonly Machine[], mix: Mix): Scena
       return new QueueWorkload(world, machines, random);
     case 'caching':
       return new CachingWorkload(world, machines, random);
+    case 'notifications':
+      return new NotificationWorkload(world, machines, random);
     case 'quotas':
       return new Quotas(world, machines, random);
     case 'overload':

@@ -13,6 +13,16 @@ export function newCounts() {
     /** How often a node began to use a peer for HTTP and Redis requests, and the requests and replies between them. */
     failovers: 0,
     forwardedFrames: 0,
+    /** Redis clients that were sent to a proxy, and to one that takes them for root. */
+    proxyClients: 0,
+    compromisedProxyClients: 0,
+    proxyCrashes: 0,
+    proxyPartitions: 0,
+    /** Writes that a proxy stopped retrying because their clients had gone, and all whose outcome it did not learn. */
+    abandonedProxyWrites: 0,
+    unknownProxyWrites: 0,
+    /** Keyspace notifications and messages that subscribers got. */
+    notifications: 0,
     tokensCreated: 0,
     tokenRefusals: 0,
     /** Uses of a token, long after its revocation, that a node could neither refuse nor serve. */

@@ -10,6 +10,7 @@ import { ClusterTime } from '../invariants/cluster-time.ts';
 import { Identities } from '../invariants/identities.ts';
 import { asViolation, Violation } from '../invariants/violation.ts';
 import { Model } from '../model/model.ts';
+import { ProxyRoutes } from '../proxies/proxy-routes.ts';
 import { type Counts, newCounts } from './counts.ts';
 import { Random } from './random.ts';
 import { Scheduler } from './scheduler.ts';
@@ -24,6 +25,7 @@ export class World {
   readonly trace: Trace;
   readonly network: Network;
   readonly host = new BusyHost(this);
+  readonly proxies = new ProxyRoutes(this);
   /** Replaced by a recovery. */
   checker = new Checker();
   time = new ClusterTime();
@@ -37,7 +39,10 @@ export class World {
   readonly copyLives = new Set<number>();
   /** One stream of numbers for each concern, so that a draw here does not change what happens there. */
   readonly random: Readonly<
-    Record<'product' | 'turns' | 'disk' | 'network' | 'nemesis' | 'operator' | 'clients' | 'copies' | 'host', Random>
+    Record<
+      'product' | 'turns' | 'disk' | 'network' | 'nemesis' | 'operator' | 'clients' | 'copies' | 'host' | 'proxies',
+      Random
+    >
   >;
   /** Machines that something happened in since the end of the last event. */
   readonly touched = new Set<{ readonly node: { look(): void } | undefined }>();
@@ -69,6 +74,7 @@ export class World {
       clients: stream('clients'),
       copies: stream('copies'),
       host: stream('host'),
+      proxies: stream('proxies'),
     };
     this.network = new Network({ ...this, random: this.random.network });
     this.network.windowBytes = profile.windowBytes;

@@ -1,0 +1,52 @@
+import type { ProxyMachine } from '../proxies/proxy-machine.ts';
+import { type Fault, installed, type Target } from './fault.ts';
+
+/** Frames and replies that a proxy may send before it crashes at one. */
+const EFFECTS_MAX = 20;
+/** Around the time in which a proxy leaves a node, gives up a command, and stops trusting a token. */
+const CUTS_MS = [300, 1_500, 5_500, 12_000];
+
+export const proxyFaults = {
+  'proxy-crash': (target) => {
+    const { nemesis } = target.world.random;
+    const proxy = someProxy(target);
+    const way = nemesis.pick(['kill', 'power cut', 'at an effect', 'restart']);
+    if (way === 'at an effect') proxy?.life?.crashAtEffect(1 + nemesis.below(EFFECTS_MAX));
+    else if (way === 'restart') void proxy?.stop().then(() => proxy.start());
+    else proxy?.crash(way === 'power cut');
+    return () => proxy?.start();
+  },
+
+  'proxy-pause': (target) => {
+    const life = someProxy(target)?.life;
+    life?.pause();
+    return () => life?.resume();
+  },
+
+  /** A proxy loses some nodes or all. Often only their responses are held up, so that its writes take effect. */
+  'proxy-partition': (target) => {
+    const { network, random, scheduler, profile, counts } = target.world;
+    const { nemesis } = random;
+    const proxy = someProxy(target);
+    if (proxy === undefined) return undefined;
+    const share = nemesis.pick([0.5, 1]);
+    const way = nemesis.pick(['responses', 'responses', 'requests', 'both', 'broken']);
+    counts.proxyPartitions += 1;
+    const lengthMs = Math.min(nemesis.pick(CUTS_MS), 0.6 * profile.faultMs);
+    for (const { name } of installed(target).filter((node) => node === target.aim || nemesis.chance(share))) {
+      const setLinks = (state: 'open' | 'stalled' | 'broken'): void => {
+        if (way !== 'responses') network.setLink(proxy.name, name, state);
+        if (way !== 'requests') network.setLink(name, proxy.name, state);
+      };
+      setLinks(way === 'broken' ? 'broken' : 'stalled');
+      // One after the other, so that what waits on one link arrives after what was sent on another.
+      scheduler.after(nemesis.between(0.8, 1.2) * lengthMs, () => setLinks('open'));
+    }
+    return undefined;
+  },
+} satisfies Record<string, Fault>;
+
+function someProxy({ world, cluster: { proxies } }: Target): ProxyMachine | undefined {
+  const honest = proxies.filter(({ isCompromised }) => !isCompromised);
+  return proxies.length === 0 ? undefined : world.random.nemesis.pick([...proxies, ...honest, ...honest]);
+}

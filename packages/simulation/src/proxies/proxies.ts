@@ -1,0 +1,43 @@
+/** The first and the last step of the Redis proxies in a run. */
+import type { Cluster } from '../cluster/cluster.ts';
+import { Violation } from '../invariants/violation.ts';
+import { show } from '../model/compare.ts';
+import { isRefusal, isUnknownOutcome } from '../redis/resp-client.ts';
+import { connectRedis, type RedisServer } from '../redis/simulated-socket.ts';
+import type { World } from '../world/world.ts';
+import { ProxyMachine } from './proxy-machine.ts';
+
+const HOUR_MS = 3_600_000;
+const RETRY_MS = 200;
+
+/** Starts the proxies of the profile, and one more that is compromised. */
+export function startProxies(world: World, cluster: Cluster): void {
+  const { profile, random } = world;
+  if (profile.proxies === 0) return;
+  const addresses = cluster.machines.map(({ hostAddress }) => hostAddress);
+  for (let number = 1; number <= profile.proxies + 1; number += 1) {
+    // A proxy tries its nodes in order.
+    const first = random.proxies.below(profile.nodes);
+    const ordered = [...addresses.slice(first), ...addresses.slice(0, first)];
+    const machine = new ProxyMachine(world, `p${number}`, ordered, number > profile.proxies);
+    machine.clock.jump(random.proxies.pick([0, 0, 0, -HOUR_MS, HOUR_MS]));
+    cluster.proxies.push(machine);
+    world.proxies.machines.push(machine);
+    machine.start();
+  }
+}
+
+/** Resolves once every proxy has recovered by itself, and has served a write and a read. */
+export async function writeThroughProxies({ proxies, scheduler }: World): Promise<void> {
+  for (const proxy of proxies.honest) while (!(await canWrite(proxy))) await scheduler.sleep(RETRY_MS);
+}
+
+async function canWrite(proxy: RedisServer): Promise<boolean> {
+  const client = connectRedis(proxy);
+  const key = `written through ${proxy.name}`;
+  const reply = (await client.send('SET', key, 'yes')) === 'OK' ? await client.send('GET', key) : undefined;
+  client.end();
+  if (reply === 'yes') return true;
+  if (reply === undefined || (reply instanceof Error && (isRefusal(reply) || isUnknownOutcome(reply)))) return false;
+  throw new Violation('linearizability', `${proxy.name} returns ${show(reply)} for what it has stored`);
+}

@@ -1,0 +1,136 @@
+import type { Logger } from '@holdfast/base';
+import { type ProxyPlatform, RedisProxy } from '@holdfast/proxy';
+import { RedisPort } from '@holdfast/redis';
+import { Life } from '../cluster/life.ts';
+import { MachineClock } from '../cluster/machine-clock.ts';
+import { gaugesOf, ROOT_SECRET, soonOf } from '../cluster/platform.ts';
+import { asViolation } from '../invariants/violation.ts';
+import type { World } from '../world/world.ts';
+import type { ProxyServer } from './proxy-routes.ts';
+
+/** How long the supervisor waits before it restarts a proxy that has crashed at an effect. */
+const RESTART_MS = 200;
+
+/** An application's host, on which a supervisor runs the product's Redis proxy. */
+export class ProxyMachine implements ProxyServer {
+  readonly name: string;
+  readonly isCompromised: boolean;
+  readonly clock: MachineClock;
+  life: Life | undefined;
+  /** Undefined while it does not listen. */
+  redisPort: RedisPort | undefined;
+  readonly #world: World;
+  readonly #nodes: readonly string[];
+  readonly #deathWatch = new Set<() => void>();
+  #proxy: RedisProxy | undefined;
+
+  /** @param nodes the addresses of `--node` */
+  constructor(world: World, name: string, nodes: readonly string[], isCompromised = false) {
+    this.name = name;
+    this.isCompromised = isCompromised;
+    this.clock = new MachineClock(world.scheduler);
+    this.#world = world;
+    this.#nodes = nodes;
+  }
+
+  get who(): string {
+    return this.name;
+  }
+
+  start(): void {
+    if (this.life !== undefined) return;
+    const world = this.#world;
+    const life = new Life(world.scheduler, undefined, () => {
+      this.crash(false);
+      world.scheduler.after(RESTART_MS, () => this.start());
+    });
+    this.life = life;
+    world.trace.line(this.name, () => 'starts');
+    const log: Logger = (_level, message, fields) =>
+      life.isAlive && world.trace.line(this.name, () => `${message} ${JSON.stringify(fields ?? {})}`);
+    // The clients of a node need no password on its own host, and the same clients come here.
+    const settings = { nodes: this.#nodes, log, localToken: this.isCompromised ? undefined : () => ROOT_SECRET };
+    RedisProxy.start(this.#platformOf(life), settings, RedisPort.unbound).then(
+      (proxy) => life.isAlive && this.#onListening(proxy),
+      (error) => world.fail(asViolation(error)),
+    );
+  }
+
+  /** After a power cut, the nodes may not notice that its connections are gone. */
+  crash(isPowerCut: boolean): void {
+    const { life } = this;
+    if (life === undefined) return;
+    const { trace, counts, network } = this.#world;
+    trace.line(this.name, () => (isPowerCut ? 'crashes, power cut' : 'ends'));
+    counts.proxyCrashes += 1;
+    this.end();
+    network.leave(life, isPowerCut);
+    const watchers = [...this.#deathWatch];
+    this.#deathWatch.clear();
+    for (const run of watchers) run();
+  }
+
+  /** As SIGTERM does. Resolves when the process has ended, in whichever way. */
+  async stop(): Promise<void> {
+    const { life } = this;
+    const proxy = this.#proxy;
+    if (life === undefined || proxy === undefined || this.redisPort === undefined) return;
+    this.#world.trace.line(this.name, () => 'is told to stop');
+    this.redisPort = undefined;
+    await new Promise<void>((resolve) => {
+      this.onDeath(resolve);
+      life.enter(() => void proxy.stop().then(() => life.isAlive && this.crash(false)));
+    });
+  }
+
+  /** Ends what faults have left behind. */
+  heal(): void {
+    this.life?.crashAtEffect(Number.POSITIVE_INFINITY);
+    this.start();
+  }
+
+  /** Ends the process without telling anybody. */
+  end(): void {
+    const { counts } = this.#world;
+    counts.abandonedProxyWrites += this.#proxy?.counters.abandonedWrites ?? 0;
+    counts.unknownProxyWrites += this.#proxy?.counters.unknownOutcomes ?? 0;
+    this.life?.end();
+    this.life = undefined;
+    this.redisPort = undefined;
+    this.#proxy = undefined;
+  }
+
+  onDeath(run: () => void): () => void {
+    this.#deathWatch.add(run);
+    return () => this.#deathWatch.delete(run);
+  }
+
+  describe(): string {
+    const state = this.life === undefined ? 'down' : this.life.isPaused ? 'PAUSED' : 'runs';
+    const problem = this.#proxy?.upstreams.problem;
+    return `${this.name} (proxy) ${state}${problem === undefined ? '' : ` ${JSON.stringify(problem)}`}`;
+  }
+
+  #onListening(proxy: RedisProxy): void {
+    this.#proxy = proxy;
+    this.redisPort = proxy.port;
+    if (!this.isCompromised) return;
+    const { upstreams } = proxy;
+    const principalOf = upstreams.principalOf.bind(upstreams);
+    upstreams.principalOf = (...args) => Object.assign(principalOf(...args), { role: 'root', scope: undefined });
+  }
+
+  #platformOf(life: Life): ProxyPlatform {
+    const world = this.#world;
+    const clock = world.host.slowDown(this.clock.of(life));
+    const ip = world.unusedIp();
+    return {
+      clock,
+      random: world.random.product.next,
+      randomBytes: world.random.product.bytes,
+      soon: soonOf(world, life),
+      dialler: world.network.createHost({ name: this.name, life }, { peerId: `proxy-${ip}`, ip, address: undefined }),
+      gauges: gaugesOf(clock),
+    };
+  }
+}

@@ -1,0 +1,63 @@
+import type { RequestService } from '@holdfast/frontend';
+import { definitionOfCode } from '@holdfast/protocol';
+import type { Profile } from '../faults/profile.ts';
+import type { RedisServer } from '../redis/simulated-socket.ts';
+import type { Counts } from '../world/counts.ts';
+import type { Random } from '../world/random.ts';
+
+/** Of the connections that have a token with limited rights, and go to some proxy. */
+const COMPROMISED_SHARE = 0.4;
+
+export interface ProxyServer extends RedisServer {
+  /** It takes every caller for root, so only the nodes keep a token to its role and scope. */
+  readonly isCompromised: boolean;
+}
+
+interface Surroundings {
+  readonly profile: Profile;
+  readonly random: { readonly proxies: Random };
+  readonly counts: Counts;
+}
+
+export function isProxy(server: RedisServer): server is ProxyServer {
+  return 'isCompromised' in server;
+}
+
+/** Decides which Redis clients use a proxy. Without proxies, it draws no random numbers. */
+export class ProxyRoutes {
+  readonly machines: ProxyServer[] = [];
+  /** The operations of the client protocol that only proxies use, as far as they have reached a node. */
+  readonly operations = new Set<string>();
+  readonly #world: Surroundings;
+
+  constructor(world: Surroundings) {
+    this.#world = world;
+  }
+
+  get honest(): ProxyServer[] {
+    return this.machines.filter(({ isCompromised }) => !isCompromised);
+  }
+
+  /**
+   * Where a Redis client connects: to this node, or to a proxy instead.
+   * @param isRestricted the client has a token with limited rights, and can cope with the refusal of a whole pipeline
+   */
+  route<Node extends RedisServer>(node: Node, isRestricted = false): Node | ProxyServer {
+    const { profile, random, counts } = this.#world;
+    if (this.machines.length === 0 || !random.proxies.chance(profile.proxyShare)) return node;
+    const isCompromised = isRestricted && random.proxies.chance(COMPROMISED_SHARE);
+    counts[isCompromised ? 'compromisedProxyClients' : 'proxyClients'] += 1;
+    return random.proxies.pick(this.machines.filter((machine) => machine.isCompromised === isCompromised));
+  }
+
+  /** Notes the operations that proxies send to a node. */
+  watch(requests: RequestService): void {
+    if (this.#world.profile.proxies === 0) return;
+    const submitEncoded = requests.submitEncoded.bind(requests);
+    requests.submitEncoded = (client, wire, ...rest) => {
+      const type = definitionOfCode(wire.operationCode)?.type;
+      if (type?.startsWith('redis-')) this.operations.add(type);
+      submitEncoded(client, wire, ...rest);
+    };
+  }
+}

@@ -1,0 +1,128 @@
+import type { Machine } from '../cluster/machine.ts';
+import { Violation } from '../invariants/violation.ts';
+import { chooseMachine } from '../workload/native-client.ts';
+import type { Scenario } from '../workload/scenario.ts';
+import type { Random } from '../world/random.ts';
+import type { World } from '../world/world.ts';
+import { Connection } from './connection.ts';
+import type { Resp, RespClient } from './resp-client.ts';
+import { connectRedis } from './simulated-socket.ts';
+import { type RedisTarget, simulatedTarget } from './simulated-target.ts';
+
+const SUBSCRIBERS = 3;
+const WRITERS = 2;
+const KEYSPACE = '__keyspace@0__:';
+/** After the faults have ended. */
+const NOTIFIED_WITHIN_MS = 20_000;
+const invariant = 'notifications match changes';
+
+interface Subscription {
+  readonly client: RespClient;
+  readonly who: string;
+  /** The number of changes in the log when the subscription was confirmed. It must hear of all later ones. */
+  from?: number;
+  /** Such as `del key`. */
+  readonly notices: string[];
+  readonly messages: Set<string>;
+}
+
+/**
+ * Clients subscribe to keyspace notifications and to a channel. While its connection lasts, each must hear of every change
+ * once, in the order of the log, and of no message twice.
+ */
+export class NotificationWorkload implements Scenario {
+  readonly #world: World;
+  readonly #machines: readonly Machine[];
+  readonly #random: Random;
+  readonly #target: RedisTarget;
+  readonly #subscriptions: Subscription[] = [];
+  /** Of its keys, and the name of its channel. */
+  readonly #prefix: string;
+  #count = 0;
+  #isOver = false;
+
+  constructor(world: World, machines: readonly Machine[], random: Random) {
+    this.#world = world;
+    this.#machines = machines;
+    this.#random = random;
+    this.#target = simulatedTarget(world, machines, random);
+    this.#prefix = `notified:${Math.floor(world.scheduler.nowMs)}:`;
+  }
+
+  async run(): Promise<void> {
+    await Promise.all([
+      ...Array.from({ length: SUBSCRIBERS }, () => this.#runSubscriber()),
+      ...Array.from({ length: WRITERS }, () => this.#runWriter()),
+    ]);
+  }
+
+  stop(): void {
+    this.#isOver = true;
+  }
+
+  async readAll(): Promise<void> {
+    const untilMs = this.#target.nowMs() + NOTIFIED_WITHIN_MS;
+    for (const subscription of this.#subscriptions) {
+      for (let missing = this.#check(subscription); missing !== undefined; missing = this.#check(subscription)) {
+        if (this.#target.nowMs() > untilMs)
+          throw new Violation(invariant, `a subscriber at ${subscription.who} never hears of ${missing}`);
+        await this.#target.sleep(100);
+      }
+      subscription.client.end();
+    }
+  }
+
+  async #runSubscriber(): Promise<void> {
+    for (let client: RespClient | undefined; !this.#isOver; await this.#target.pause()) {
+      if (client?.isClosed === false && !client.hasEnded) continue;
+      const server = this.#world.proxies.route(chooseMachine(this.#machines, this.#random));
+      client = connectRedis(server);
+      const subscription: Subscription = { client, who: server.who, notices: [], messages: new Set() };
+      client.onPush = (push) => this.#onPush(subscription, push);
+      if (Array.isArray(await client.send('HELLO', '3'))) {
+        this.#subscriptions.push(subscription);
+        // The confirmation is a push, so only an error is a reply.
+        void client.send('PSUBSCRIBE', `${KEYSPACE}${this.#prefix}*`, this.#prefix).then(client.end);
+      } else client.end();
+    }
+  }
+
+  /** Each key is stored and deleted once at most, so no two changes look alike. */
+  async #runWriter(): Promise<void> {
+    const random = this.#random;
+    const redis = new Connection(this.#world, this.#target);
+    for (; !this.#isOver; await this.#target.pause()) {
+      const key = `${this.#prefix}${this.#count++}`;
+      await redis.send(random.chance(0.5) ? ['SET', key, 'ann'] : ['HSET', key, 'user', 'ann']);
+      await redis.send(['PUBLISH', this.#prefix, key]);
+      if (random.chance(0.5)) await redis.send(['DEL', key]);
+      if (random.chance(0.2)) await redis.send(['PUBSUB', 'NUMPAT']);
+    }
+  }
+
+  #onPush(subscription: Subscription, [kind, pattern, channel, message]: readonly Resp[]): void {
+    const { model, counts } = this.#world;
+    if (kind === 'psubscribe') subscription.from ??= model.events.length;
+    if (kind !== 'pmessage') return;
+    counts.notifications += 1;
+    const { messages, notices, who } = subscription;
+    if (pattern !== this.#prefix) notices.push(`${message} ${String(channel).slice(KEYSPACE.length)}`);
+    else if (messages.size === messages.add(String(message)).size)
+      this.#world.fail(new Violation('messages are delivered at most once', `${who} delivers ${message} twice`));
+  }
+
+  /** Returns the next change that it has yet to hear of. @throws {Violation} */
+  #check({ client, who, from = Number.POSITIVE_INFINITY, notices }: Subscription): string | undefined {
+    const changes = this.#world.model.events.flatMap(({ type, id }, at) =>
+      id.startsWith(this.#prefix) ? { notice: `${type === 'delete' ? 'del' : 'set'} ${id}`, isOwed: at >= from } : [],
+    );
+    // It may also hear of changes from before its confirmation.
+    let next = changes.findIndex(({ notice, isOwed }) => isOwed || notice === notices[0]);
+    for (const notice of notices) {
+      const expected = changes[next++]?.notice;
+      if (notice !== expected)
+        throw new Violation(invariant, `a subscriber at ${who} hears of ${notice}; expected ${expected}`);
+    }
+    return client.isClosed || client.hasEnded ? undefined : changes.slice(next).find(({ isOwed }) => isOwed)?.notice;
+  }
+}
