@@ -41,6 +41,11 @@ describe('the verdict of the soak test', () => {
     for (const minutes of [[50], [19, 59], [30, 59]]) assert.deepEqual(withPeaksIn(...minutes), ['n1 descriptors']);
   });
 
+  it('finds the periods by time, if a stall has left a gap in the samples', () => {
+    const samples = hourOf((minute) => ({ descriptors: { n1: minute === 50 ? 56 : 50 } }));
+    assert.deepEqual(grown(samples.slice(15)), ['n1 descriptors']);
+  });
+
   it('excuses only the disk space that tombstones, log and backups take', () => {
     const samples = hourOf((minute) => ({
       stateBytes: { n1: (100 + minute) * MEBIBYTE },

@@ -20,7 +20,10 @@ export interface Growth {
 }
 
 export function samplesIn(samples: readonly Sample[], [from, to]: readonly [number, number]): Sample[] {
-  return samples.slice(Math.floor(from * samples.length), Math.ceil(to * samples.length));
+  const durationMs = samples.at(-1)?.atMs ?? 0;
+  return samples.filter(
+    ({ atMs }, index) => atMs > from * durationMs && (samples[index - 1]?.atMs ?? 0) < to * durationMs,
+  );
 }
 
 function inMebibytes(bytes: Readonly<Record<string, number>>, less = 0): Record<string, number> {

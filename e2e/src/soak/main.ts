@@ -90,6 +90,7 @@ async function soak(site: Site, rate: number): Promise<string[]> {
   // Saved first, so that an hour's samples outlast a failure of the checks below.
   await mkdir(out, { recursive: true });
   await writeFile(join(out, 'soak.json'), JSON.stringify({ rate, ...siteOptions, leaderChanges, samples }));
+  await writeFile(join(out, 'soak.log'), site.logs());
   const logins = await traffic.countLogins();
   await cluster.run('check');
   await traffic[Symbol.asyncDispose]();
@@ -103,7 +104,7 @@ async function soak(site: Site, rate: number): Promise<string[]> {
   print(
     `${requests} requests, ${logouts} logouts, ${connections} short-lived connections, ${leaderChanges} leader changes`,
   );
-  print(`wrote soak.svg and soak.json to ${out}\n`);
+  print(`wrote soak.svg, soak.json and soak.log to ${out}\n`);
 
   const growth = growthOf(samples, tombstoneBytes);
   const rows = growth.map(({ figure, name, middle, end }) => [

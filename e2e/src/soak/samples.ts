@@ -16,6 +16,7 @@ type ByName = Record<string, number>;
 
 /** Memory and descriptors are the peaks of an interval. Sizes on disk are those at its end. */
 export interface Sample {
+  /** The end of the interval, which begins at the previous sample. */
   readonly atMs: number;
   /** Resident memory without mapped files, as in the manual. */
   readonly memoryBytes: ByName;
@@ -65,29 +66,32 @@ export async function takeSamples(
   const samples: Sample[] = [];
   traffic.takeLatencies();
   for (let number = 1; number <= count; number += 1) {
-    const atMs = (number * durationMs) / count;
+    const dueMs = startMs + (number * durationMs) / count;
     const [memoryBytes, descriptors, logBytes, stateBytes]: [ByName, ByName, ByName, ByName] = [{}, {}, {}, {}];
     do {
-      await sleep(Math.max(0, Math.min(READ_EVERY_MS, startMs + atMs - performance.now())));
+      await sleep(Math.max(0, Math.min(READ_EVERY_MS, dueMs - performance.now())));
       for (const { name, pid = 0 } of processes) {
         memoryBytes[name] = Math.max(memoryBytes[name] ?? 0, memoryOf(pid, 'RssAnon'));
         descriptors[name] = Math.max(descriptors[name] ?? 0, readdirSync(`/proc/${pid}/fd`).length);
       }
-    } while (performance.now() < startMs + atMs);
+    } while (performance.now() < dueMs);
     for (const { name, dataDirectory } of nodes) {
       logBytes[name] = await bytesBelow(join(dataDirectory, 'log'));
       stateBytes[name] = await bytesBelow(dataDirectory, 'log');
     }
+    const backupBytes = await bytesBelow(backupDirectory);
+    // After a stall of the host, this sample covers the intervals that have passed, so that later ones keep their times.
+    number = Math.min(count, Math.max(number, Math.floor((count * (performance.now() - startMs)) / durationMs)));
     const latencies = traffic.takeLatencies();
     const p99Of = (route: Route): number | null =>
       latencies[route].count === 0 ? null : latencies[route].percentileUs(0.99) / 1_000;
     const sample: Sample = {
-      atMs,
+      atMs: (number * durationMs) / count,
       memoryBytes,
       descriptors,
       logBytes,
       stateBytes,
-      backupBytes: await bytesBelow(backupDirectory),
+      backupBytes,
       p99Ms: { native: p99Of('native'), proxy: p99Of('proxy') },
       counts: { ...traffic.counts },
       received: { ...traffic.received },

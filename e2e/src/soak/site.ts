@@ -17,6 +17,8 @@ export interface SiteOptions extends Pick<TrafficOptions, 'sessions' | 'visitTtl
 
 export interface Site extends Watched {
   readonly cluster: ClusterProcess;
+  /** What the nodes and the proxy have logged so far. */
+  readonly logs: () => string;
 }
 
 /** Runs `work` once every user is logged in, and then removes the site. */
@@ -34,12 +36,15 @@ export async function withSite<T>(options: SiteOptions, work: (site: Site) => Pr
   const token = (await cluster.run('token', 'create', 'web', '--role', 'app')).trim();
   await using proxy = await ProxyProcess.start(cluster.addresses);
   await using traffic = new Traffic({ ...options, nodes: cluster.addresses, proxyPort: proxy.port, token });
+  const logs = (): string =>
+    [...cluster.nodes, { name: 'proxy', stderr: proxy.stderr }]
+      .map(({ name, stderr }) => `log of ${name}:\n${stderr}`)
+      .join('\n');
   try {
     await traffic.begin();
-    return await work({ cluster, nodes: cluster.nodes, proxyPid: proxy.pid, backupDirectory, traffic });
+    return await work({ cluster, nodes: cluster.nodes, proxyPid: proxy.pid, backupDirectory, traffic, logs });
   } catch (error) {
-    for (const { name, stderr } of [...cluster.nodes, { name: 'proxy', stderr: proxy.stderr }])
-      console.error(`log of ${name}:\n${stderr}`);
+    console.error(logs());
     throw error;
   }
 }

@@ -233,11 +233,20 @@ export class Traffic implements AsyncDisposable {
     return new Client({ nodes: this.#options.nodes, token: this.#options.token, timeoutMs: TIMEOUT_MS });
   }
 
-  /** It never reconnects, so that a connection which the proxy closes shows as a failure. */
+  /** A connection that the proxy closes counts as a failure. It reconnects, so that the load continues. */
   #newRedis(): Redis {
     const { proxyPort: port, token: password } = this.#options;
-    const redis = new Redis({ host: '127.0.0.1', port, password, enableReadyCheck: false, retryStrategy: null });
-    return redis.on('error', (error) => this.#fail(error));
+    const redis = new Redis({
+      host: '127.0.0.1',
+      port,
+      password,
+      enableReadyCheck: false,
+      autoResendUnfulfilledCommands: false,
+      commandTimeout: TIMEOUT_MS,
+    });
+    return redis
+      .on('error', (error) => this.#fail(error))
+      .on('reconnecting', () => this.#fail('the proxy closed a connection'));
   }
 
   #fail(error: unknown): void {
