@@ -270,4 +270,32 @@ describe('a node that gets the requests of a proxy', () => {
       ['own:2'],
     );
   });
+
+  it('delivers nothing to a subscription outside the scope, whatever its kind, and counts no receiver', async () => {
+    const names = {
+      named: ['other', 'own:3', '__keyspace@1__:other', '__keyevent@1__:set', '__redis__:invalidate'],
+      shard: ['other', 'own:3'],
+      patterns: ['o*', '__*'],
+    };
+    const changes = (['named', 'shard', 'patterns'] as const).flatMap((kind) =>
+      names[kind].map((name) => ({ kind, name: bytes(name), count: 1 })),
+    );
+    const { stream } = await scoped.execute<'redis-subscribe'>({ type: 'redis-subscribe', stream: null, changes });
+    const [own, other] = [cluster.direct({ db: 1 }), cluster.direct()];
+    // The node produces keyspace notifications only while one of its own clients wants them.
+    await cluster.direct().psubscribe('__key*@1__:none');
+    await own.set('other', 'hidden');
+    for (const verb of ['publish', 'spublish']) {
+      for (const channel of ['other', '__keyevent@1__:set', '__redis__:invalidate'])
+        assert.equal(await own.call(verb, channel, 'hidden'), 0);
+      assert.equal(await other.call(verb, 'own:3', 'hidden'), 0);
+      await own.call(verb, 'own:3', 'visible');
+    }
+    const receive = { type: 'redis-receive', stream: stream ?? 0, waitMs: 0 } as const;
+    const { messages } = await scoped.execute<'redis-receive'>(receive);
+    assert.deepEqual(
+      messages.map(({ kind, message }) => `${kind} ${Buffer.from(message ?? [])}`),
+      ['named visible', 'patterns visible', 'shard visible'],
+    );
+  });
 });
