@@ -60,6 +60,7 @@ const withNodes = [
 const inProcess = [
   { name: 'in-process nodes', args: testsOf(others) },
   { name: 'in-process scenarios', args: [...embedded, ...testsOf(['examples/*'])] },
+  { name: 'access through the proxy', args: ['e2e/test/access/@(quotas|roles).test.ts'], route: 'proxy' },
 ];
 /** As `nice` counts: such a process gets a third of what another one gets, where both want all. */
 const BACKGROUND_NICENESS = 5;
@@ -97,11 +98,16 @@ const held = [];
 let isPrinting = false;
 
 /** One run at a time prints as it goes. The output of the others follows in one piece. */
-async function run({ name, program = 'mocha', args, niceness = 0, lane }) {
+async function run({ name, program = 'mocha', args, niceness = 0, lane, route = process.env.HOLDFAST_TEST_ROUTE }) {
   const isLive = !isPrinting;
   isPrinting = true;
   const stdio = isLive ? 'inherit' : ['ignore', 'pipe', 'pipe'];
-  const env = { ...process.env, HOLDFAST_TEST_COUNTS: countsPath, HOLDFAST_TEST_LANE: lane };
+  const env = {
+    ...process.env,
+    HOLDFAST_TEST_COUNTS: countsPath,
+    HOLDFAST_TEST_LANE: lane,
+    HOLDFAST_TEST_ROUTE: route,
+  };
   const words = program === 'mocha' ? [...asked, ...args] : args;
   const startS = process.uptime();
   const child = spawn(join(root, 'node_modules', '.bin', program), words, { cwd: root, stdio, env });

@@ -1,11 +1,11 @@
-// npm run prove -- NAME [ARGUMENTS | --smoke] | --list | --all
+// npm run prove -- NAME [ARGUMENTS | --smoke] [--proxy] | --list | --all
 import { spawnSync } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import { catalog } from './proofs/catalog.ts';
 import type { SizedProof } from './proofs/proof.ts';
 
 function usage(): number {
-  console.error(`usage: npm run prove -- NAME [SIZE | --smoke] | --list | --all
+  console.error(`usage: npm run prove -- NAME [SIZE | --smoke] [--proxy] | --list | --all
   NAME  one of ${Object.keys(catalog).join(', ')}
   SIZE  a positive integer; --list explains it for each stress test`);
   return 2;
@@ -14,7 +14,10 @@ function usage(): number {
 function list(): number {
   for (const [name, proof] of Object.entries(catalog)) {
     const args = 'size' in proof ? `[SIZE=${proof.size}]` : (proof.requires ?? '[OPTIONS]');
-    console.log(`${name} ${args}  (about ${proof.minutes} min)\n  ${proof.does}\n  Passes if ${proof.passesIf}.`);
+    const route = proof.hasProxyRoute ? ' [--proxy]' : '';
+    console.log(
+      `${name} ${args}${route}  (about ${proof.minutes} min)\n  ${proof.does}\n  Passes if ${proof.passesIf}.`,
+    );
   }
   return 0;
 }
@@ -36,23 +39,34 @@ async function runSized(proof: SizedProof, args: readonly string[]): Promise<num
 /** Each in its own process, so that a crash does not stop the rest. */
 function runAll(): number {
   let hasFailed = false;
-  const results = Object.entries(catalog).map(([name, proof]) => {
-    if ('requires' in proof) return `${name}: skipped, needs ${proof.requires}`;
+  const run = (name: string): string => {
     console.log(`\n${name}`);
     const startMs = performance.now();
-    const holds = runProgram('e2e/src/prove.ts', [name]) === 0;
+    const holds = runProgram('e2e/src/prove.ts', name.split(' ')) === 0;
     hasFailed ||= !holds;
     return `${name}: ${holds ? 'holds' : 'DOES NOT HOLD'} (${Math.round((performance.now() - startMs) / 1_000)} s)`;
+  };
+  const results = Object.entries(catalog).flatMap(([name, proof]) => {
+    if ('requires' in proof) return `${name}: skipped, needs ${proof.requires}`;
+    return proof.hasProxyRoute ? [run(name), run(`${name} --proxy`)] : run(name);
   });
   console.log(`\n${results.join('\n')}`);
   return hasFailed ? 1 : 0;
 }
 
-async function main([name = '', ...args]: readonly string[]): Promise<number> {
-  if (name === '--list' && args.length === 0) return list();
-  if (name === '--all' && args.length === 0) return runAll();
+async function main([name = '', ...given]: readonly string[]): Promise<number> {
+  const args = given.filter((word) => word !== '--proxy');
+  if (name === '--list' && given.length === 0) return list();
+  if (name === '--all' && given.length === 0) return runAll();
   const proof = Object.hasOwn(catalog, name) ? catalog[name] : undefined;
   if (proof === undefined) return usage();
+  if (given.includes('--proxy')) {
+    if (!proof.hasProxyRoute) {
+      console.error(`error: ${name} has no route through the proxy`);
+      return 2;
+    }
+    process.env.HOLDFAST_TEST_ROUTE = 'proxy';
+  }
   const isSmoke = args.join() === '--smoke';
   const words = isSmoke ? proof.smoke?.split(' ') : args;
   if (words === undefined) {

@@ -2,8 +2,11 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { connect as connectTcp } from 'node:net';
 import { Redis } from 'ioredis';
+import { Random } from '../../packages/base/test/random.ts';
+import { findAnomaly } from '../../packages/linearizability/src/index.ts';
 import { SecuredCluster } from '../src/access/secured-cluster.ts';
 import { ClusterProcess, type NodeProcess } from '../src/cluster-process.ts';
+import { MixedHistory } from '../src/mixed-history/mixed-history.ts';
 import { ProxyProcess } from '../src/proxy-process.ts';
 import { addNode, redisOf } from '../src/redis-node.ts';
 import { sleep, until } from '../src/waiting.ts';
@@ -85,6 +88,13 @@ describe('holdfast proxy', function () {
     assert.deepEqual(deleted, [...Array.from({ length: sessions }, (_, at) => `session:${at + 1}`), 'jobs']);
     assert.equal(await proxy.metric('holdfast_proxy_unknown_outcomes_total'), 0);
     assert.ok(!proxy.stderr.includes(password.slice(-64)));
+  });
+
+  it('keeps pipelines, transactions and scripts strictly serializable while a leader is frozen and killed', async () => {
+    await using mixed = await MixedHistory.start(new Random(1).next, [], true);
+    const history = await mixed.transactionsUnderFaults();
+    assert.equal(findAnomaly(history), undefined);
+    assert.ok(history.filter(({ status }) => status === 'ok').length >= 50);
   });
 
   it('does not undo a logout with a write whose client gave up while the proxy was frozen', async () => {

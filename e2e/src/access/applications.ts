@@ -7,6 +7,7 @@ import { serveExpress } from '../applications/express.ts';
 import { install } from '../applications/install.ts';
 import { stacks } from '../applications/stacks.ts';
 import { freePort } from '../free-port.ts';
+import { isThroughProxy } from '../redis-route.ts';
 import type { SecuredCluster } from './secured-cluster.ts';
 
 export async function checkApplications(cluster: SecuredCluster): Promise<string> {
@@ -14,12 +15,18 @@ export async function checkApplications(cluster: SecuredCluster): Promise<string
   const address = `127.0.0.1:${redisPort}`;
   const express = await cluster.createToken('Express', '--prefix', 'sess:');
   const django = await cluster.createToken('Django', '--db', '2');
+  const route = isThroughProxy ? 'proxy' : 'haproxy';
   await install();
   for (const [stack, replacements] of [
     [stacks['Express on node-redis 6'], { "password: 'TOKEN'": `url: 'redis://Express:${express}@${address}'` }],
-    [stacks.Django, { TOKEN: django, '127.0.0.1:6379': `Django@${address}/2` }],
+    [
+      stacks.Django,
+      isThroughProxy
+        ? { ':TOKEN@127.0.0.1:6379': `Django:${django}@${address}/2` }
+        : { TOKEN: django, '127.0.0.1:6379': `Django@${address}/2` },
+    ],
   ] as const) {
-    await using application = await Application.start(stack, 'haproxy', { directory: cluster.directory, replacements });
+    await using application = await Application.start(stack, route, { directory: cluster.directory, replacements });
     await visit(application.origin);
   }
   const client = new Client({ nodes: process.address, token: await cluster.createToken('shop', '--prefix', 'shop:') });

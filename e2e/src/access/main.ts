@@ -1,5 +1,5 @@
 // Authentication on real processes. Needs nginx with its stream module.
-// npm run prove -- access [CLONE_OF_THE_PREVIOUS_RELEASE]
+// npm run prove -- access [CLONE_OF_THE_PREVIOUS_RELEASE] [--proxy]
 import assert from 'node:assert/strict';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -30,10 +30,13 @@ async function checkCluster(): Promise<void> {
 
 async function checkCanaries(cluster: SecuredCluster): Promise<string> {
   const { directory } = cluster.processes;
-  for (const { process, httpPort } of cluster.nodes) {
+  for (const { process, httpPort, proxy } of cluster.nodes) {
     await cluster.http(httpPort, '/metrics');
     await cluster.http(httpPort, '/v1/cluster', cluster.root);
     cluster.output.push(process.stderr);
+    if (proxy === undefined) continue;
+    for (const path of ['/metrics', '/readyz']) await cluster.http(Number(proxy.http.split(':')[1]), path);
+    cluster.output.push(proxy.stderr);
   }
   // Shows that the search finds what the data directories do contain.
   const control = 'an-id-that-is-not-secret';

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { rename, writeFile } from 'node:fs/promises';
 import { Client } from '@holdfast/client';
+import { Redis } from 'ioredis';
 import { sleep, until } from '../waiting.ts';
 import type { SecuredCluster } from './secured-cluster.ts';
 
@@ -9,14 +10,21 @@ export async function checkRotation(cluster: SecuredCluster): Promise<string> {
   const [old, next] = [cluster.root, cluster.newSecret()];
   const nodes = cluster.last.process.address;
   const root = new Client({ nodes, token: [old, next] });
-  const app = new Client({ nodes, token: await cluster.createToken('rotation') });
+  const token = await cluster.createToken('rotation');
+  const app = new Client({ nodes, token });
+  const redis = new Redis(cluster.last.redisPort, '127.0.0.1', { password: token, retryStrategy: null });
   const failures: unknown[] = [];
   let writes = 0;
   let isDone = false;
   await root.store('counter', { n: 0 });
-  const load = [root, app].map(async (client) => {
+  const increments = [
+    () => root.increment('counter', 'n'),
+    () => app.increment('counter', 'n'),
+    () => redis.hincrby('counter', 'n', 1),
+  ];
+  const load = increments.map(async (increment) => {
     for (; !isDone; writes++) {
-      await client.increment('counter', 'n').catch((error: unknown) => failures.push(error));
+      await increment().catch((error: unknown) => failures.push(error));
       await sleep(10);
     }
   });
@@ -39,10 +47,11 @@ export async function checkRotation(cluster: SecuredCluster): Promise<string> {
     await cluster.run('token', 'list');
     isDone = true;
     await Promise.all(load);
-    assert.deepEqual([failures, (await root.get('counter'))?.data], [[], { n: writes }]);
+    assert.deepEqual([failures, await redis.hget('counter', 'n')], [[], String(writes)]);
     return `the root secret was rotated under ${writes} writes; none failed or was applied twice`;
   } finally {
     isDone = true;
+    redis.disconnect();
     await Promise.all([root.close(), app.close()]);
   }
 }

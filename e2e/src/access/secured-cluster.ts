@@ -6,12 +6,16 @@ import { join } from 'node:path';
 import { ClusterProcess, holdfast, type NodeProcess } from '../cluster-process.ts';
 import { freePort } from '../free-port.ts';
 import type { CommandResult } from '../program.ts';
+import { ProxyProcess } from '../proxy-process.ts';
+import { isThroughProxy } from '../redis-route.ts';
 
 interface SecuredNode {
   readonly process: NodeProcess;
   readonly tokenFile: string;
   readonly httpPort: number;
+  /** That of the proxy, if there is one. */
   readonly redisPort: number;
+  readonly proxy: ProxyProcess | undefined;
 }
 
 /** Real nodes, each with its own token file. It records every secret and all output, for the canary search. */
@@ -54,7 +58,9 @@ export class SecuredCluster implements AsyncDisposable {
       [...flags, ...listeners, '--token-file', tokenFile, '--log-level', 'debug'],
       through,
     );
-    this.nodes.push({ process, tokenFile, httpPort, redisPort });
+    const proxyFlags = ['--http', '127.0.0.1:0', '--log-level', 'debug'];
+    const proxy = isThroughProxy ? await ProxyProcess.start([process.address], proxyFlags) : undefined;
+    this.nodes.push({ process, tokenFile, httpPort, redisPort: proxy?.port ?? redisPort, proxy });
   }
 
   /** Runs a command with the root secret, through the last node. */
@@ -87,6 +93,7 @@ export class SecuredCluster implements AsyncDisposable {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
+    await Promise.all(this.nodes.map(({ proxy }) => proxy?.kill()));
     await this.processes[Symbol.asyncDispose]();
     await rm(this.directory, { recursive: true, force: true });
   }

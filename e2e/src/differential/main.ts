@@ -1,9 +1,10 @@
-// npm run prove -- differential [--minutes N] [--seed N] [--kills N]
+// npm run prove -- differential [--minutes N] [--seed N] [--kills N] [--proxy]
 import assert from 'node:assert/strict';
 import { isRedisInstalled } from '../../../packages/redis/test/redis-server.ts';
-import { isSmoke, requires } from '../proofs/criteria.ts';
+import { assertSpeed, isSmoke, requires } from '../proofs/criteria.ts';
 import { integerOptions } from '../proofs/options.ts';
 import { print } from '../proofs/telling.ts';
+import { isThroughProxy } from '../redis-route.ts';
 import { runRound } from './round.ts';
 
 /** Replies to TTL are compared in steps of 100 s, so a round must be shorter. */
@@ -22,4 +23,5 @@ do {
   seed += 1;
 } while (!isSmoke && performance.now() < untilMs);
 for (const name of ['redis', 'native', 'http', 'increments', 'largeWrites']) assert.ok(sums[name], `no ${name}`);
+if (isThroughProxy) assertSpeed(sums.interrupted === 0, `${sums.interrupted} pipelines were interrupted`);
 print(`no difference in ${seed - firstSeed} rounds: ${JSON.stringify(sums)}`);

@@ -23,14 +23,14 @@ export function isUnknown(reply: Resp): boolean {
   return typeof reply === 'string' ? reply.startsWith('-ERR outcome unknown') : reply.some(isUnknown);
 }
 
-/** Repeats `action` on new connections to random nodes until it succeeds. */
+/** Repeats `action` on new connections to random nodes or proxies until it succeeds. */
 export async function onAnyNode<T>(
-  { nodes }: RoundContext,
+  { redisPorts }: RoundContext,
   random: Random,
   action: (connection: RespClient) => Promise<T>,
 ): Promise<[RespClient, T]> {
   for (let attempt = 1; ; attempt += 1) {
-    const connection = new RespClient(random.pick(nodes).redisPort);
+    const connection = new RespClient(random.pick(redisPorts()));
     try {
       return [connection, await action(connection)];
     } catch (error) {

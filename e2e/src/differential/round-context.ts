@@ -1,5 +1,4 @@
 import type { Random } from '../../../packages/simulation/src/world/random.ts';
-import type { RedisNode } from '../redis-node.ts';
 
 export interface Totals {
   /** Replies that equalled those of Redis, by protocol. */
@@ -19,8 +18,8 @@ export interface Totals {
 /** What the clients of one round share. */
 export interface RoundContext {
   readonly random: Random;
-  /** Grows when a node joins. Any of them may be down. */
-  readonly nodes: readonly RedisNode[];
+  /** Those of the proxies, or else of the nodes, any of which may be down. */
+  readonly redisPorts: () => readonly number[];
   readonly referencePort: number;
   readonly isBefore72: boolean;
   readonly totals: Totals;

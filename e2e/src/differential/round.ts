@@ -8,6 +8,7 @@ import { Random } from '../../../packages/simulation/src/world/random.ts';
 import { commandJson } from '../backup-commands.ts';
 import { ClusterProcess } from '../cluster-process.ts';
 import { addNode, type RedisNode } from '../redis-node.ts';
+import { isThroughProxy, startProxies } from '../redis-route.ts';
 import { sleep, until } from '../waiting.ts';
 import { dumpKeys } from './key-dump.ts';
 import { runRedisWorkload } from './redis-workload.ts';
@@ -39,6 +40,8 @@ export async function runRound({ seed, kills, pauseMs }: RoundOptions): Promise<
     origins.push(await node.httpOrigin());
   };
   while (nodes.length < 3) await add();
+  await using proxies = await startProxies(cluster.addresses);
+  const redisPorts = () => (isThroughProxy ? proxies.map(({ port }) => port) : nodes.map(({ redisPort }) => redisPort));
 
   const random = new Random(seed, 'faults');
   const totals = { redis: 0, native: 0, http: 0, increments: 0, largeWrites: 0, refused: 0, interrupted: 0, kills };
@@ -54,7 +57,7 @@ export async function runRound({ seed, kills, pauseMs }: RoundOptions): Promise<
     await sleep(pauseMs);
   };
   const isBefore72 = /redis_version:7\.0/.test(await reference.redis.info('server'));
-  const context = { random, nodes, referencePort: reference.port, isBefore72, totals, isOver: () => isOver };
+  const context = { random, redisPorts, referencePort: reference.port, isBefore72, totals, isOver: () => isOver };
   await using client = new Client({ nodes: cluster.addresses, leaderWrites: false, timeoutMs: TIMEOUT_MS });
   const tasks = [injectFaults(), ...startClients(context, client, origins)];
   await Promise.race(tasks).catch(() => {});
@@ -66,6 +69,7 @@ export async function runRound({ seed, kills, pauseMs }: RoundOptions): Promise<
   const expected = await dumpOf(reference.port);
   await cluster.run('check');
   for (const node of nodes) assert.deepEqual(await dumpOf(node.redisPort), expected, `the keys of ${node.name} differ`);
+  for (const { port } of proxies) assert.deepEqual(await dumpOf(port), expected, 'the keys differ through a proxy');
   await cluster.run('backup', 'create', backup, ...(kills > 0 ? ['--incremental'] : []), ...keys);
   await Promise.all(nodes.map((node) => node.kill()));
   assert.deepEqual(await restoredDump(backup, keys, flags), expected, 'the restored keys differ');

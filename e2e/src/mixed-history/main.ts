@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { Random } from '../../../packages/base/test/random.ts';
 import { findAnomaly } from '../../../packages/linearizability/src/index.ts';
 import { print } from '../proofs/telling.ts';
+import { isThroughProxy } from '../redis-route.ts';
 import { lies } from './lies.ts';
 import { MixedHistory } from './mixed-history.ts';
 import { type Partition, type Place, partitions } from './network.ts';
@@ -34,5 +35,7 @@ async function checkTransactions(partition: Partition | undefined): Promise<stri
   const acknowledged = history.filter(({ status }) => status === 'ok').length;
   assert.equal(findAnomaly(history), undefined);
   assert.ok(acknowledged >= acknowledgedMin, `only ${acknowledged} transactions were acknowledged`);
-  return `${acknowledged} of ${history.length} acknowledged: no anomaly`;
+  const unknown = history.filter(({ status, description }) => status === 'unknown' && !/^expiry/.test(description));
+  if (isThroughProxy) assert.deepEqual(unknown, [], 'a proxy must hide every single failure');
+  return `${acknowledged} of ${history.length} acknowledged, ${unknown.length} unknown: no anomaly`;
 }

@@ -11,6 +11,7 @@ import {
 } from '../../../packages/linearizability/src/index.ts';
 import { ClusterProcess, type NodeProcess, rotations } from '../cluster-process.ts';
 import { freePort } from '../free-port.ts';
+import { isThroughProxy, type Proxies, startProxies } from '../redis-route.ts';
 import { sleep, until } from '../waiting.ts';
 import { writesOf } from './counting.ts';
 import { type Door, token } from './door.ts';
@@ -45,6 +46,7 @@ export class MixedHistory implements AsyncDisposable {
   readonly #places: readonly Place[];
   readonly #random: () => number;
   readonly #nodes: readonly Ports[];
+  readonly #proxies: Proxies;
   #rounds = 0;
 
   private constructor(
@@ -53,7 +55,9 @@ export class MixedHistory implements AsyncDisposable {
     places: readonly Place[],
     random: () => number,
     nodes: readonly Ports[],
+    proxies: Proxies,
   ) {
+    this.#proxies = proxies;
     this.#nodes = nodes;
     this.#cluster = cluster;
     this.#doors = doors;
@@ -62,7 +66,11 @@ export class MixedHistory implements AsyncDisposable {
   }
 
   /** @param places one for each node; none: all are on loopback, where there are no partitions */
-  static async start(random: () => number, places: readonly Place[] = []): Promise<MixedHistory> {
+  static async start(
+    random: () => number,
+    places: readonly Place[] = [],
+    hasProxies = isThroughProxy,
+  ): Promise<MixedHistory> {
     const cluster = await ClusterProcess.start(0);
     try {
       const tokenFile = join(cluster.directory, 'token');
@@ -70,13 +78,18 @@ export class MixedHistory implements AsyncDisposable {
       const nodes: Ports[] = [];
       for (let i = 0; i < NODES; i += 1) nodes.push(await addNode(cluster, tokenFile, places[i]));
       const { addresses } = cluster;
+      const proxies = await startProxies(addresses, hasProxies);
+      const routes = nodes.map((node, i) => ({
+        ...node,
+        ...(proxies[i] && { host: '127.0.0.1', redis: proxies[i].port }),
+      }));
       const open = () =>
-        nodes.flatMap(({ name, host, redis, origin }, i) => [
+        routes.flatMap(({ name, host, redis, origin }, i) => [
           new RedisDoor(name, host, redis),
           new NativeDoor(name, rotations(addresses)[i] ?? []),
           new HttpDoor(name, origin),
         ]);
-      return new MixedHistory(cluster, [...open(), ...open()], places, random, nodes);
+      return new MixedHistory(cluster, [...open(), ...open()], places, random, routes, proxies);
     } catch (error) {
       await cluster[Symbol.asyncDispose]();
       throw error;
@@ -120,6 +133,7 @@ export class MixedHistory implements AsyncDisposable {
 
   async [Symbol.asyncDispose](): Promise<void> {
     await Promise.all(this.#doors.map((each) => each.close()));
+    await this.#proxies[Symbol.asyncDispose]();
     await this.#cluster[Symbol.asyncDispose]();
   }
 

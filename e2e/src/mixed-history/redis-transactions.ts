@@ -19,15 +19,15 @@ export async function recordTransactions(
 ): Promise<readonly ObservedTransaction[]> {
   const random = new Random(seed, 'redis');
   const sockets: Socket[] = [];
-  const open = (): RespClient => {
-    const { host, redis } = random.pick(nodes);
+  const open = ({ host, redis } = random.pick(nodes)): RespClient => {
     const socket = connect({ host, port: redis, noDelay: true }).setEncoding('latin1');
     const client = new RespClient((text) => socket.write(text));
     socket.on('data', (text: string) => client.onData(text));
     socket.on('error', () => {});
     socket.on('close', () => client.onClose());
     sockets.push(socket);
-    void client.send('AUTH', Buffer.from(token).toString());
+    // The commands behind it would only report NOAUTH.
+    void client.send('AUTH', token).then((reply) => reply instanceof Error && console.error(`AUTH: ${reply.message}`));
     return client;
   };
   await using native = new Client({ nodes: addresses, token });
@@ -42,7 +42,9 @@ export async function recordTransactions(
     random,
   );
   try {
-    await until('an empty database', async () => (await open().send('FLUSHALL')) === 'OK');
+    // Through each address, so that all of them serve when the faults begin.
+    for (const node of nodes)
+      await until('an empty database', async () => (await open(node).send('FLUSHALL')) === 'OK');
     await Promise.all([workload.run(), disturb().finally(() => workload.stop())]);
     await workload.readAll();
     return workload.recorder.history;

@@ -39,6 +39,7 @@ export const catalog: Readonly<Record<string, SizedProof | ProgramProof>> = {
     passesIf: 'every reply and all final keys equal those of redis-server, and shared counters are exact',
     minutes: 6,
     smoke: '--kills 1',
+    hasProxyRoute: true,
     program: 'e2e/src/differential/main.ts',
   },
   'memory-limits': {
@@ -172,6 +173,7 @@ export const catalog: Readonly<Record<string, SizedProof | ProgramProof>> = {
     does: 'Runs Redis pipelines, transactions and scripts through SIZE rounds of partitions and kills. Needs root.',
     passesIf: 'every history is strictly serializable, in the order of each connection',
     minutes: 3,
+    hasProxyRoute: true,
     size: 15,
     load: async () => (await import('./mixed-history.ts')).proveInNamespaces.bind(null, 'redis-order'),
   },
@@ -347,6 +349,7 @@ export const catalog: Readonly<Record<string, SizedProof | ProgramProof>> = {
     does: 'Runs the test suites of Valkey, redis-py, ioredis and connect-redis from checkouts in DIR.',
     passesIf: 'every test passes that is not excluded with a reason',
     minutes: 10,
+    hasProxyRoute: true,
     program: 'e2e/src/redis-suites/main.ts',
     requires: 'DIR',
   },
@@ -354,6 +357,7 @@ export const catalog: Readonly<Record<string, SizedProof | ProgramProof>> = {
     does: 'Tests tokens behind nginx, with Express and Django, revocation and rotation; with CLONE, the commands of a release.',
     passesIf: 'no access without a token; revocation takes under 1 s; rotation fails no request; no secret is stored',
     minutes: 2,
+    hasProxyRoute: true,
     program: 'e2e/src/access/main.ts',
   },
   'large-data': {

@@ -7,6 +7,8 @@ interface Description {
   readonly minutes: number;
   /** The arguments of a short run, which the long tier makes with `--smoke`. Each that needs only Node.js has one. */
   readonly smoke?: string;
+  /** With `--proxy`, its Redis clients connect through `holdfast proxy`. See `redis-route.ts`. */
+  readonly hasProxyRoute?: true;
 }
 
 /** Takes one number: kills, rounds, sessions, seconds or requests. */

@@ -1,9 +1,11 @@
-// Public test suites of Redis and of its clients ask a node, from folders of the user's: main.ts DIR [SUITE...]
+// Public test suites of Redis and of its clients ask a node or a proxy, from folders of the user's: main.ts DIR [SUITE...]
 import { existsSync } from 'node:fs';
 import { createConnection } from 'node:net';
 import { join, resolve } from 'node:path';
 import { ClusterProcess } from '../cluster-process.ts';
 import { freePort } from '../free-port.ts';
+import { ProxyProcess } from '../proxy-process.ts';
+import { isThroughProxy } from '../redis-route.ts';
 import { connectRedis } from './connect-redis.ts';
 import { ioredis } from './ioredis.ts';
 import { redisPy } from './redis-py.ts';
@@ -14,7 +16,7 @@ const suites = [connectRedis, ioredis, redisPy, valkey];
 const [directory, ...names] = process.argv.slice(2);
 const asked = names.length === 0 ? suites : suites.filter(({ name }) => names.includes(name));
 if (directory === undefined || asked.length < names.length) {
-  console.error(`usage: npm run prove -- redis-suites DIR [SUITE...]
+  console.error(`usage: npm run prove -- redis-suites DIR [SUITE...] [--proxy]
   DIR    has the repositories of the suites, with what they need installed
   SUITE  one of ${suites.map(({ name }) => name).join(', ')}`);
   process.exitCode = 2;
@@ -47,7 +49,9 @@ async function runOn(suite: Suite, folder: string): Promise<SuiteRun | undefined
     console.log(`${suite.name}: skipped, since it asks port ${port}, which another program has`);
     return undefined;
   }
-  await using _node = await ClusterProcess.start(1, ['--redis', `127.0.0.1:${port}`]);
+  const listen = ['--redis', `127.0.0.1:${port}`];
+  await using cluster = await ClusterProcess.start(1, isThroughProxy ? [] : listen);
+  await using _proxy = isThroughProxy ? await ProxyProcess.start(cluster.addresses, listen) : undefined;
   return await suite.run(folder, port);
 }
 

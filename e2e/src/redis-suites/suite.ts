@@ -1,5 +1,5 @@
-import { readFileSync } from 'node:fs';
-import { fileURLToPath } from 'node:url';
+import { existsSync, readFileSync } from 'node:fs';
+import { isThroughProxy } from '../redis-route.ts';
 
 export interface SuiteRun {
   readonly passed: number;
@@ -26,12 +26,13 @@ export function summaryOf({ passed, failed, leftOut, skipped }: SuiteRun): strin
   return `${passed} passed, ${failed.length} failed, ${leftOut} left out, ${skipped} skipped by the suite`;
 }
 
-/** Each line names tests that are left out of a suite. Lines that begin with `#` say why. */
-export function listOf(suite: string): string {
-  return fileURLToPath(new URL(`left-out/${suite}.txt`, import.meta.url));
-}
-
+/**
+ * Each line of `left-out/SUITE.txt` names tests that are left out. Lines that begin with `#` say why. Through the proxy,
+ * those of `left-out/proxy/SUITE.txt` are left out as well.
+ */
 export function leftOutOf(suite: string): string[] {
-  const lines = readFileSync(listOf(suite), 'utf8').split('\n');
+  const folders = isThroughProxy ? ['left-out', 'left-out/proxy'] : ['left-out'];
+  const lists = folders.map((folder) => new URL(`${folder}/${suite}.txt`, import.meta.url)).filter(existsSync);
+  const lines = lists.flatMap((list) => readFileSync(list, 'utf8').split('\n'));
   return lines.filter((line) => line !== '' && !line.startsWith('#'));
 }

@@ -2,7 +2,7 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { run } from '../adoption/run.ts';
-import { listOf, type Suite, type SuiteRun, summaryOf } from './suite.ts';
+import { leftOutOf, type Suite, type SuiteRun, summaryOf } from './suite.ts';
 
 const typeUnits = ['string', 'incr', 'hash', 'set', 'list', 'list-2', 'list-3', 'zset'];
 const otherUnits = [
@@ -41,7 +41,7 @@ function prepareUnit(name: string, folder: string): string {
 async function runUnit(name: string, folder: string, port: number): Promise<SuiteRun> {
   const unit = prepareUnit(name, folder);
   const words = ['./runtest', '--host', '127.0.0.1', '--port', `${port}`, '--clients', '1', '--durable'];
-  words.push('--single', unit, '--skipfile', listOf('valkey'));
+  words.push('--single', unit, ...leftOutOf('valkey').flatMap((test) => ['--skiptest', test]));
   // These inspect Redis's memory layout, or need DEBUG, its replication stream, RDB files or values of gigabytes.
   words.push('--ignore-encoding', '--ignore-digest');
   words.push('--tags', '-needs:debug -needs:repl -needs:save -needs:config-maxmemory -large-memory');

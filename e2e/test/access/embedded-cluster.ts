@@ -1,10 +1,16 @@
-/** In-process nodes with all three listeners, and callers that present tokens to them. */
+/**
+ * In-process nodes with all three listeners, and callers that present tokens to them. With
+ * `HOLDFAST_TEST_ROUTE=proxy`, a proxy in front of each node takes the place of its Redis listener.
+ */
 import { randomBytes } from 'node:crypto';
 import { Redis } from 'ioredis';
+import type { Logger } from '../../../packages/base/src/index.ts';
 import { Client } from '../../../packages/client/src/index.ts';
 import { ask } from '../../../packages/http/test/http-node.ts';
 import { formatToken, type RequestOf, verifierOf } from '../../../packages/protocol/src/index.ts';
+import { type RunningProxy, startProxy } from '../../../packages/proxy/src/index.ts';
 import { type RedisNode, startRedisNode } from '../../../packages/redis/test/redis-node.ts';
+import { isThroughProxy } from '../../src/redis-route.ts';
 
 export type Rights = Pick<RequestOf<'create-token'>, 'role'> & { readonly prefix?: string; readonly db?: number };
 
@@ -22,25 +28,30 @@ export class EmbeddedCluster {
   readonly rootSecret = randomBytes(32).toString('hex');
   readonly auditRecords: Readonly<Record<string, unknown>>[] = [];
   readonly #servers: RedisNode[] = [];
+  readonly #proxies: RunningProxy[] = [];
   readonly #closers: (() => unknown)[] = [];
   #root: TokenHolder | undefined;
 
   async start(nodes: number): Promise<void> {
+    const log: Logger = (_level, message, fields) => {
+      if (fields?.audit !== undefined) this.auditRecords.push({ message, ...fields });
+    };
     for (let i = 0; i < nodes; i += 1) {
       const server = await startRedisNode({
         join: this.#servers.map(({ node }) => node.address),
         token: Buffer.from(this.rootSecret),
         http: { listen: '127.0.0.1:0' },
-        log: (_level, message, fields) => {
-          if (fields?.audit !== undefined) this.auditRecords.push({ message, ...fields });
-        },
+        log,
       });
       this.#servers.push(server);
+      const proxy = { nodes: [server.node.address], redis: { listen: '127.0.0.1:0' }, log, memoryBytesMax: 0 };
+      if (isThroughProxy) this.#proxies.push(await startProxy(proxy));
     }
   }
 
   async stop(): Promise<void> {
     await Promise.all(this.#closers.map((close) => close()));
+    await Promise.all(this.#proxies.map((proxy) => proxy.stop()));
     for (const server of this.#servers.toReversed()) await server[Symbol.asyncDispose]();
   }
 
@@ -69,7 +80,8 @@ export class EmbeddedCluster {
     this.#closers.push(() => native.close());
     const connectRedis = (nodeIndex = -1): Redis => {
       const { host, port } = this.#servers.at(nodeIndex)!;
-      const redis = new Redis({ host, port, db, password: token });
+      const proxyPort = this.#proxies.at(nodeIndex)?.redis.split(':')[1];
+      const redis = new Redis({ host, port: Number(proxyPort ?? port), db, password: token });
       this.#closers.push(() => redis.disconnect());
       return redis;
     };

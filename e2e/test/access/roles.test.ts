@@ -7,6 +7,7 @@ import { command, query } from '../../../packages/protocol/test/arbitraries.ts';
 import { commandOf } from '../../../packages/redis/src/commands/table.ts';
 import { Wire } from '../../../packages/redis/test/wire.ts';
 import { isValid } from '../../../packages/simulation/src/mix/session-caller.ts';
+import { isThroughProxy } from '../../src/redis-route.ts';
 import { EmbeddedCluster, type TokenHolder } from './embedded-cluster.ts';
 
 const rightsOfRoles = {
@@ -255,15 +256,22 @@ describe('the audit log and token metrics', function () {
     await cluster.root.redis.flushall();
 
     const records = cluster.auditRecords;
+    // A proxy logs an administrative command, and so does the node that executes it.
+    const flushes = new Array(isThroughProxy ? 2 : 1).fill('root flushall');
     assert.deepEqual(
       records.map(({ audit, token, action }) => `${token} ${action ?? audit}`),
-      ['root create-token', 'shop refusal', 'shop refusal', 'shop refusal', 'root flushall'],
+      ['root create-token', 'shop refusal', 'shop refusal', 'shop refusal', ...flushes],
     );
     assert.equal(records[0]?.details, 'name="shop" role="app" prefix="shop:"');
     for (const { address } of records) assert.match(String(address), /127\.0\.0\.1/);
     assert.doesNotMatch(JSON.stringify(records), /secret-id/);
     const metrics = String((await shop.http('GET /metrics')).bytes);
-    assert.match(metrics, /holdfast_token_requests_total\{token="shop",outcome="ok"\} 3\n/);
-    assert.match(metrics, /holdfast_token_requests_total\{token="shop",outcome="forbidden"\} 3\n/);
+    const count = (outcome: string): number =>
+      Number(
+        new RegExp(`holdfast_token_requests_total{token="shop",outcome="${outcome}"} (\\d+)\n`).exec(metrics)?.[1],
+      );
+    // A node also counts the proxy's confirmations of the token, and never sees a command that the proxy refuses.
+    if (isThroughProxy) assert.deepEqual([count('ok') >= 3, count('forbidden')], [true, 2]);
+    else assert.deepEqual([count('ok'), count('forbidden')], [3, 3]);
   });
 });

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Overview, SlowEntry } from '../../../packages/protocol/src/index.ts';
+import { isThroughProxy } from '../../src/redis-route.ts';
 import { EmbeddedCluster, type TokenHolder } from './embedded-cluster.ts';
 
 const endless = 'while true do end -- secret-in-script';
@@ -39,8 +40,8 @@ describe('the slow log', function () {
       [
         ['http', 'get', 'shop', 'shop:nativ…', 0],
         ['native', 'store', 'shop', 'shop:nativ…', 0],
-        ['redis', 'SET', 'blog', 'redis-s…', 2],
-      ],
+        [...(isThroughProxy ? ['native', 'store'] : ['redis', 'SET']), 'blog', 'redis-s…', 2],
+      ].sort(),
     );
     for (const { address, sizeBytes } of entries) assert.ok(/^127.0.0.1:\d+$/.test(address) && sizeBytes > 300_000);
   });
@@ -56,7 +57,9 @@ describe('the slow log', function () {
     const [, seconds = 0, microseconds = 0, args = [], address, name] =
       entries.find(([, , , words]) => words.at(-1)?.includes('reason=execution outcome=aborted')) ?? [];
     assert.deepEqual([args.slice(0, 3), name], [['EVAL', sha, 'shop:scrip...'], 'shop']);
-    assert.equal(address, `127.0.0.1:${shop.redis.stream.localPort}`);
+    // The nodes know only the address of a proxy.
+    if (isThroughProxy) assert.match(address ?? '', /^127\.0\.0\.1:\d+$/);
+    else assert.equal(address, `127.0.0.1:${shop.redis.stream.localPort}`);
     assert.match(args[3] ?? '', new RegExp(` node=${cluster.nodes[0]?.name} `));
     assert.ok(Math.abs(seconds - Date.now() / 1_000) < 120 && microseconds >= 250_000);
     await assert.rejects(shop.redis.call('slowlog', 'get', '-2'), /count should be/);
@@ -88,9 +91,10 @@ describe('the slow log', function () {
       (overview.tokens?.length ?? 0) < 3
     );
     assert.match(JSON.stringify(overview.verdict), new RegExp(`CPU.*script ${sha} .*token shop`));
+    // A proxy on the node's host has a connection without a token.
     assert.equal(
-      overview.clients?.find(({ token }) => token === 'local'),
-      undefined,
+      overview.clients?.some(({ token }) => token === 'local'),
+      isThroughProxy,
       'AUTH counts for the token that it presents',
     );
     const traffic = overview.clients?.find(({ token }) => token === 'shop');
