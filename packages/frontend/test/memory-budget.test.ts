@@ -89,6 +89,22 @@ describe('the memory budget', () => {
     assert.equal(logged.at(-1), 'memory is available again: accepting writes');
   });
 
+  it('does not say in a proxy that it refuses writes', async () => {
+    const gauge = { usedBytes: () => 0.9 * LIMIT, collectGarbage() {} };
+    const log = (level: string, message: string) => level === 'error' && logged.push(message);
+    const own = new MemoryBudget({
+      clock,
+      meter: new MemoryMeter(),
+      log,
+      limit: { sizeBytes: LIMIT, gauge },
+      isProxy: true,
+    });
+    own.start();
+    await clock.pass(1_000);
+    own.stop();
+    assert.deepEqual(logged, ['memory is exhausted: raise --max-memory']);
+  });
+
   it('lets clients hold a sixteenth while it refuses writes, and a quarter of that from 88%', async () => {
     connect('reader', 900);
     await use(0.87);

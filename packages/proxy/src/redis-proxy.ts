@@ -49,7 +49,7 @@ export class RedisProxy {
     this.#context = context;
     const meters = new Meters(() => clock.monotonicMs(), clock.idleMs?.bind(clock));
     this.meters = meters;
-    const resources = new Resources({ clock, log, meters, memoryLimit, descriptorsMax });
+    const resources = new Resources({ clock, log, meters, memoryLimit, descriptorsMax, isProxy: true });
     const requests = new RequestService({ resources, clock, soon, randomBytes, meter: meters.requests, log });
     this.#requests = requests;
     const proxyId = Buffer.from(randomBytes(4)).toString('hex');

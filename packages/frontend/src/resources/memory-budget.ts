@@ -57,6 +57,8 @@ export interface MemoryBudgetPorts {
   readonly meter: MemoryMeter;
   /** Undefined: memory is neither measured nor limited. */
   readonly limit?: { readonly sizeBytes: number; readonly gauge: MemoryGauge } | undefined;
+  /** A proxy stores nothing, so it refuses no writes. */
+  readonly isProxy?: boolean | undefined;
 }
 
 export class MemoryBudget implements MemoryPressure {
@@ -212,14 +214,14 @@ export class MemoryBudget implements MemoryPressure {
   }
 
   #gateWrites(gauge: MemoryGauge, nowMs: number): void {
-    const { meter, log } = this.#ports;
+    const { meter, log, isProxy = false } = this.#ports;
     const limitBytes = this.limitBytes - this.#reservedBytes;
     const allocatedBytes = (): number => gauge.allocatedBytes?.() ?? meter.usedBytes;
     if (meter.usedBytes < ACCEPT_BELOW * limitBytes) this.#retained = undefined;
     if (this.isExhausted) {
       if (this.#retained?.mayResume(meter.usedBytes, allocatedBytes(), nowMs) === false) return;
       this.isExhausted = false;
-      log('warn', 'memory is available again: accepting writes', this.#fields());
+      log('warn', `memory is available again${isProxy ? '' : ': accepting writes'}`, this.#fields());
     } else if (meter.usedBytes >= REFUSE_AT * limitBytes) {
       if (this.#retained?.mayContinue(meter.usedBytes, allocatedBytes()) === true) return;
       this.#measureWithoutGarbage(gauge);
@@ -229,11 +231,8 @@ export class MemoryBudget implements MemoryPressure {
       this.#retained ??= new RetainedMemory(limitBytes, nowMs);
       this.isExhausted = true;
       meter.writeRefusals += 1;
-      log(
-        'error',
-        'memory is exhausted: refusing writes that add data; delete sessions or raise --max-memory',
-        this.#fields(),
-      );
+      const advice = isProxy ? 'raise' : 'refusing writes that add data; delete sessions or raise';
+      log('error', `memory is exhausted: ${advice} --max-memory`, this.#fields());
     }
   }
 

@@ -8,6 +8,7 @@ export interface ResourcesPorts {
   readonly log: Logger;
   readonly meters?: { readonly memory: MemoryMeter; readonly connections: ConnectionMeter };
   readonly memoryLimit?: MemoryBudgetPorts['limit'];
+  readonly isProxy?: boolean;
   readonly descriptorsMax?: number | undefined;
 }
 
@@ -16,8 +17,9 @@ export class Resources {
   readonly memory: MemoryBudget;
   readonly connections: ConnectionLimits;
 
-  constructor({ clock, log, meters, memoryLimit, descriptorsMax }: ResourcesPorts) {
-    this.memory = new MemoryBudget({ clock, log, meter: meters?.memory ?? new MemoryMeter(), limit: memoryLimit });
+  constructor({ clock, log, meters, memoryLimit, descriptorsMax, isProxy }: ResourcesPorts) {
+    const meter = meters?.memory ?? new MemoryMeter();
+    this.memory = new MemoryBudget({ clock, log, meter, limit: memoryLimit, isProxy });
     this.connections = new ConnectionLimits({
       clock,
       log,
