@@ -48,7 +48,7 @@ describe('the requests that the mix draws', () => {
     this.timeout(120_000);
     let unsent = ofProxies;
     for (let seed = 1; seed <= SEEDS_MAX && unsent.length > 0; seed += 1) {
-      const workload = (['strings', 'notifications', 'restores'] as const)[seed % 3];
+      const workload = (['strings', 'notifications', 'restores', 'late-writes'] as const)[seed % 4];
       const options = { workload, nodes: 1, proxies: 1, seconds: 3, faults: [], thresholds: [] };
       const { proxyOperations } = await checkSeed(seed, options);
       unsent = unsent.filter((type) => !proxyOperations.includes(type));

@@ -10,14 +10,14 @@ describe('simulated proxies', function () {
   it('serve the mix through their own crashes and partitions', async () => {
     await checkUntil(
       { workload: 'strings', nodes: 1, seconds: 10, faults: ['proxy-crash', 'proxy-partition'] },
-      { proxyClients: 10, compromisedProxyClients: 1, proxyCrashes: 3, proxyPartitions: 3, unknownProxyWrites: 1 },
+      { proxyClients: 10, compromisedProxyClients: 1, proxyCrashes: 3, proxyPartitions: 3 },
     );
   });
 
   it('abandon the saves of clients that have gone on to log out', async () => {
     await checkUntil(
       { workload: 'late-writes', nodes: 3, proxies: 1, seconds: 10, faults: [] },
-      { abandonedProxyWrites: 3 },
+      { abandonedProxyWrites: 3, unknownProxyWrites: 1 },
     );
   });
 });
