@@ -1,12 +1,14 @@
 /**
  * An application that gives up on a write closes its connection, and goes on: it may log the user out through another
- * connection or another proxy. The write that it left behind, an orphan, must not take effect after that. Three rules see
+ * connection. The write that it left behind, an orphan, must not take effect after that. Three rules see
  * to it, and none needs to know the keys of a write:
  *
  * 1. The proxy stops retrying an orphan once it is late, by the same rule as a node.
  * 2. A frozen node may still hold a copy. So after every unknown outcome the proxy sends an empty write, which declares
  *    all earlier request IDs as finished. Once that is applied, the cluster refuses the copy.
  * 3. Later writes through this proxy wait until the orphan has ended, and until that empty write has.
+ *
+ * A logout through another proxy does not wait, so it is safe only while this proxy runs and reaches the cluster.
  */
 import { Threshold, type Timer } from '@holdfast/base';
 import { lateWrite, type RequestOrigin } from '@holdfast/frontend';

@@ -19,13 +19,13 @@ describe('a node that gets a request which takes long to decode', () => {
       const { onFrame } = channel;
       channel.onFrame = (frame) => {
         if (notice.equals(frame)) notices += 1;
-        onFrame(frame);
+        onFrame?.(frame);
       };
     }
   });
 
   it('warns its clients before it checks, decodes and executes a write', async () => {
-    assert.equal(await redis.rpush('list', many), many.length);
+    assert.equal(await redis.call('RPUSH', ['list', ...many]), many.length);
     assert.ok(notices >= 3, `${notices} notices`);
   });
 
