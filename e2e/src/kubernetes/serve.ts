@@ -14,7 +14,7 @@ export async function serve(cluster: Cluster): Promise<never> {
   // This process knows only its ID within its own namespace, so the script looks for one that shares it.
   const script = `#!/bin/sh
 pid=$(lsns --noheadings --type pid --output NS,PID | awk '$1 == ${/\d+/.exec(readlinkSync('/proc/self/ns/pid'))?.[0]} { print $2 }')
-exec nsenter --target "$pid" --net --mount --wd="$PWD" env ${variables.join(' ')} "$@"
+exec nsenter --target "$pid" --net --mount --pid --wd="$PWD" env ${variables.join(' ')} "$@"
 `;
   await writeFile(enter, script, { mode: 0o755 });
   print(`The cluster has a network of its own. Run every command through this script, in ${clone}:
