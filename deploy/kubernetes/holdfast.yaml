@@ -196,9 +196,10 @@ spec:
             timeoutSeconds: 3
             failureThreshold: 2
           lifecycle:
+            # Services take a moment to drop a deleted pod. Until then it must accept connections, and send no client away.
             preStop:
               exec:
-                command: [sh, -c, 'holdfast drain "$HOLDFAST_NAME" --timeout 10s || true']
+                command: [sh, -c, 'sleep 5; holdfast drain "$HOLDFAST_NAME" --timeout 10s || true']
           resources:
             limits:
               memory: 2Gi
