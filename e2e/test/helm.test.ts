@@ -9,6 +9,7 @@ import { parse, parseAllDocuments } from 'yaml';
 import { skip } from '../../packages/base/test/skip.ts';
 import { FakeIo } from '../../packages/cli/test/fake-io.ts';
 import { EVERY_OPTION } from '../src/kubernetes/every-option.ts';
+import { refusalOf } from '../src/kubernetes/lookups.ts';
 import { block } from '../src/kubernetes/page.ts';
 import { chart, clone, PATH } from '../src/kubernetes/programs.ts';
 
@@ -60,11 +61,45 @@ describe('the Helm chart', function () {
       [{ persistence: { size: '10GB' } }, /persistence.size/],
       [{ extraEnv: [{ name: 'HOLDFAST_HTTP_CERT', value: 'a' }] }, /extraEnv cannot set HOLDFAST_HTTP_CERT/],
       [{ fullnameOverride: 'a'.repeat(53) }, /longer than the 52 characters/],
+      [{ fullnameOverride: 'my.shop' }, /my\.shop is not a valid name for a Service/],
+      [{ fullnameOverride: '1shop' }, /1shop is not a valid name for a Service/],
+      [{ image: { repository: 'example/holdfast:0.5.0' } }, /move it to image\.tag/],
+      [{ tls: { existingSecret: 'a' } }, /no effect without tls\.enabled/],
+      [{ encryption: { existingSecret: 'a' } }, /no effect without encryption\.enabled/],
+      [{ backup: { existingClaim: 'a' } }, /no effect without backup\.enabled/],
     ] as const) {
       const { status, stderr } = helm(['template', 'holdfast'], values);
       assert.equal(status, 1, JSON.stringify(values));
       assert.match(stderr, cause);
     }
+  });
+
+  it('accepts a registry with a port', () => {
+    assert.equal(
+      render({ image: { repository: 'localhost:5000/a' } }).pod?.containers[0]?.image,
+      'localhost:5000/a:0.5.0',
+    );
+  });
+
+  describe('with the volumes of an earlier installation', () => {
+    const claims = (count: number) =>
+      Array.from({ length: count }, (_, ordinal) => [`persistentvolumeclaims/data-holdfast-${ordinal}`, {}] as const);
+    const running = (replicas: number) => ['statefulsets/holdfast', { spec: { replicas } }] as const;
+
+    it('generates no key that cannot open them', async () => {
+      const values = 'encryption.enabled=true';
+      assert.match(await refusalOf(values, claims(3)), /the Secret holdfast-keys is missing/);
+      assert.equal(await refusalOf(values, [...claims(3), ['secrets/holdfast-keys', {}]]), '');
+      assert.equal(await refusalOf(values, []), '');
+    });
+
+    it('lowers replicas only while the members can be removed', async () => {
+      const cause = /data-holdfast-3 belongs to a cluster of more than 3 nodes/;
+      assert.match(await refusalOf('replicas=3', claims(5)), cause);
+      assert.match(await refusalOf('replicas=3', [...claims(5), running(0)]), cause);
+      assert.equal(await refusalOf('replicas=3', [...claims(5), running(5)]), '');
+      assert.equal(await refusalOf('replicas=5', claims(5)), '');
+    });
   });
 
   it('sets only variables that are options of a node', async () => {
@@ -74,6 +109,11 @@ describe('the Helm chart', function () {
     for (const name of names.filter((one) => one !== 'NAMESPACE')) {
       assert.ok(help.includes(` ${name.replace('HOLDFAST', '_').toLowerCase().replaceAll('_', '-')} `), name);
     }
+  });
+
+  it('keeps a deleted pod serving until the Services have dropped it', () => {
+    const command = render({}).pod?.containers[0]?.lifecycle?.preStop?.exec?.command;
+    assert.match(command?.at(-1) ?? '', /^sleep [1-9]\d*; holdfast drain /);
   });
 
   it('spreads the nodes over hosts and zones', () => {
@@ -89,7 +129,7 @@ describe('the Helm chart', function () {
 
   it('switches the probes and the ServiceMonitor to TLS with one setting, and labels what Prometheus selects', () => {
     for (const enabled of [false, true]) {
-      const { pod, find } = render({ ...EVERY_OPTION, tls: { enabled, existingSecret: 'certificate' } });
+      const { pod, find } = render({ ...EVERY_OPTION, tls: enabled ? EVERY_OPTION.tls : {} });
       const { startupProbe, livenessProbe, readinessProbe } = pod?.containers[0] ?? {};
       for (const probe of [startupProbe, livenessProbe, readinessProbe]) {
         assert.equal(probe?.httpGet?.scheme, enabled ? 'HTTPS' : 'HTTP');

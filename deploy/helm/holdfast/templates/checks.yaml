@@ -1,0 +1,30 @@
+{{- /* Refuses values that pass the schema, but would fail later or do less than they seem to. */ -}}
+{{- $name := include "holdfast.fullname" . -}}
+{{- if not (regexMatch "^[a-z]([-a-z0-9]*[a-z0-9])?$" $name) -}}
+{{- fail (printf "%s is not a valid name for a Service: set fullnameOverride to lowercase letters, digits and dashes, with a letter first" $name) -}}
+{{- end -}}
+{{- if regexMatch ":[^/]*$" .Values.image.repository -}}
+{{- fail "image.repository ends with a tag: move it to image.tag" -}}
+{{- end -}}
+{{- range $part, $key := dict "tls" "existingSecret" "encryption" "existingSecret" "backup" "existingClaim" -}}
+{{- $values := get $.Values $part -}}
+{{- if and (get $values $key) (not $values.enabled) -}}
+{{- fail (printf "%s.%s has no effect without %s.enabled: set both or neither" $part $key $part) -}}
+{{- end -}}
+{{- end -}}
+
+{{- /* Volumes outlive a release. A tool that only renders finds none. */ -}}
+{{- $isRunning := dig "spec" "replicas" 0 (lookup "apps/v1" "StatefulSet" .Release.Namespace $name) -}}
+{{- $keys := include "holdfast.keysSecret" . -}}
+{{- $needsKeys := and .Values.encryption.enabled (not (lookup "v1" "Secret" .Release.Namespace $keys)) -}}
+{{- range $ordinal := until 7 -}}
+{{- $claim := printf "data-%s-%d" $name $ordinal -}}
+{{- if lookup "v1" "PersistentVolumeClaim" $.Release.Namespace $claim -}}
+{{- if $needsKeys -}}
+{{- fail (printf "the Secret %s is missing, and a new key cannot open the claim %s: recreate the Secret from your copy, or turn encryption off if the cluster was installed without it" $keys $claim) -}}
+{{- end -}}
+{{- if and (ge $ordinal (int $.Values.replicas)) (not $isRunning) -}}
+{{- fail (printf "the claim %s belongs to a cluster of more than %v nodes: set replicas to its size and scale down afterward, or delete the claim if its member was removed" $claim $.Values.replicas) -}}
+{{- end -}}
+{{- end -}}
+{{- end -}}
