@@ -21,9 +21,10 @@ export class ApiError extends Error {
   }
 }
 
-/** For `catch`: the object is gone or has been replaced, which any controller must expect. */
+/** For `catch`: the object or its namespace is gone or has been replaced, which any controller must expect. */
 export function unlessGone(error: unknown): undefined {
   if (error instanceof ApiError && [404, 409, 422].includes(error.status)) return undefined;
+  if (error instanceof ApiError && error.message.includes('is being terminated')) return undefined;
   throw error;
 }
 

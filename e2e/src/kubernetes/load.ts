@@ -6,7 +6,7 @@ import { seconds } from '../proofs/telling.ts';
 import { inParallel, sleep, until } from '../waiting.ts';
 
 const WRITERS = 2;
-const PAUSE_MS = 100;
+const PAUSE_MS = 200;
 const DELETION_EVERY = 4;
 
 export interface Store {
