@@ -7,7 +7,7 @@ import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { type CommandResult, runProgram } from '../program.ts';
 import { Container } from './container.ts';
-import { Image } from './image.ts';
+import { Image, makePackage } from './image.ts';
 import { PodNetwork } from './pod-network.ts';
 
 const run = promisify(execFile);
@@ -50,6 +50,7 @@ export class Engine implements AsyncDisposable {
   static async start(hosts: readonly string[]): Promise<Engine> {
     const directory = await mkdtemp(join(tmpdir(), 'holdfast-containers-'));
     await mkdir(join(directory, 'image'));
+    await makePackage();
     const image = await Image.build(join(directory, 'image'));
     try {
       return new Engine(image, await PodNetwork.make(hosts, directory), directory);

@@ -32,9 +32,8 @@ export class Image implements AsyncDisposable {
     this.#layer = layer;
   }
 
-  /** @param scratch a directory that the caller removes */
+  /** Needs the clone's package. @param scratch a directory that the caller removes */
   static async build(scratch: string, clone = ownClone): Promise<Image> {
-    await makePackage(clone);
     const stage = readDockerfile(await readFile(join(clone, 'deploy', 'Dockerfile'), 'utf8')).at(-1) ?? [];
     // Files may not lie above themselves: so what the stage adds goes to a file system of its own.
     const layer = await Mount.tmpfs(join(scratch, 'layer'), 512 * 1_048_576);
@@ -67,7 +66,7 @@ export class Image implements AsyncDisposable {
 }
 
 /** Makes the package of a clone, unless it is there. */
-export async function makePackage(clone: string): Promise<void> {
+export async function makePackage(clone = ownClone): Promise<void> {
   const { npm_config_user_agent: _, ...env } = process.env;
   await run(process.execPath, [join(clone, 'scripts', 'packing', 'prepare.mjs')], { env });
 }

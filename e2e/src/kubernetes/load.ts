@@ -45,6 +45,9 @@ export function nativeStore(address: string, token: string): Store {
   };
 }
 
+/** Everything else about the scenario was right. */
+export class RequestsFailed extends Error {}
+
 export class Load implements AsyncDisposable {
   /** Since the last `check`. */
   readonly failures: string[] = [];
@@ -75,15 +78,18 @@ export class Load implements AsyncDisposable {
     const expected = [...this.#expected];
     await inParallel(expected.length, 16, async (index) => {
       const [key = '', value] = expected[index] ?? [];
-      assert.equal(await this.#store.get(key), value, `an acknowledged write of ${key} is lost`);
+      // A failure counts, but must not hide whether the key is intact.
+      const read = () => this.#store.get(key).catch((error) => this.#fail(key, error));
+      assert.equal(await until(`${key} is read`, read, 60_000), value, `an acknowledged write of ${key} is lost`);
     });
     assert.deepEqual(this.#wrong, []);
     const failures = this.failures.splice(0);
-    if (!mayFail) assert.deepEqual(failures, [], 'requests failed');
     const summary = `${this.#answered} requests, ${failures.length} failed, longest ${seconds(this.#longestMs)}`;
     this.#answered = 0;
     this.#longestMs = 0;
-    return `${summary}; ${expected.length} keys intact`;
+    const result = `${summary}; ${expected.length} keys intact`;
+    if (!mayFail && failures.length > 0) throw new RequestsFailed([result, ...failures.slice(0, 5)].join('\n'));
+    return result;
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
@@ -104,9 +110,13 @@ export class Load implements AsyncDisposable {
         const read = await this.#timed(this.#store.get(key));
         if (read !== value) this.#wrong.push(`${key}: ${read} instead of ${value}`);
       } catch (error) {
-        this.failures.push(`${new Date().toISOString()} ${key}: ${error}`);
+        this.#fail(key, error);
       }
     }
+  }
+
+  #fail(key: string, error: unknown): undefined {
+    this.failures.push(`${new Date().toISOString()} ${key}: ${error}`);
   }
 
   async #timed<T>(request: Promise<T>): Promise<T> {

@@ -6,7 +6,7 @@ import { print } from '../proofs/telling.ts';
 import { sleep } from '../waiting.ts';
 import { type Cluster, startCluster } from './cluster.ts';
 import { installations, NEED_PREVIOUS_RELEASE } from './installations.ts';
-import type { Load } from './load.ts';
+import { type Load, RequestsFailed } from './load.ts';
 import { block } from './page.ts';
 import { install } from './programs.ts';
 import { routines } from './routine.ts';
@@ -29,7 +29,7 @@ const needsPreviousRelease = queue.some((name) => NEED_PREVIOUS_RELEASE.includes
 const failed: string[] = [];
 let releases = 0;
 
-/** @returns whether the scenario passed */
+/** @returns whether the namespace is fit for another scenario */
 async function report(name: string, user: Workspace, scenario: () => Promise<string>): Promise<boolean> {
   const startMs = performance.now();
   try {
@@ -39,7 +39,7 @@ async function report(name: string, user: Workspace, scenario: () => Promise<str
   } catch (error) {
     failed.push(name);
     print(`${name} FAILED: ${(error as Error).stack}\n${user.cluster.standIn.describe(user.namespace)}`);
-    return false;
+    return error instanceof RequestsFailed;
   }
 }
 
@@ -47,7 +47,7 @@ function remove({ api, namespace }: Workspace): Promise<unknown> {
   return api.send('DELETE', `/api/v1/namespaces/${namespace}`);
 }
 
-/** Installs a release, and runs routines on it until none is next or one fails. */
+/** Installs a release, and runs routines on it until none is next or one breaks it. */
 async function runRoutines(cluster: Cluster, first: string): Promise<void> {
   const user = await Workspace.create(cluster, `release-${++releases}`);
   let started: Load | undefined;

@@ -30,12 +30,10 @@ export async function install(needsPreviousRelease: boolean): Promise<void> {
     await new Program([...create, '--override-channels', '--channel', 'conda-forge', ...names]).succeeded();
   }
   await makePackage(clone);
-  if (!needsPreviousRelease) return;
-  if (!existsSync(join(previousRelease, 'dist'))) {
-    print('building release 0.4.0 from the history of this clone');
-    await mkdir(previousRelease, { recursive: true });
-    const script = `git archive ${RELEASE_COMMIT} | tar -x -C "$0"`;
-    await new Program(['bash', '-o', 'pipefail', '-c', script, previousRelease], { cwd: clone }).succeeded();
-  }
+  if (!needsPreviousRelease || existsSync(join(previousRelease, 'node_modules/.package-stamp'))) return;
+  print('building release 0.4.0 from the history of this clone');
+  await mkdir(previousRelease, { recursive: true });
+  const script = `git archive ${RELEASE_COMMIT} | tar -x -C "$0"`;
+  await new Program(['bash', '-o', 'pipefail', '-c', script, previousRelease], { cwd: clone }).succeeded();
   await makePackage(previousRelease);
 }
