@@ -184,10 +184,10 @@ async function everyOption(user: Workspace): Promise<string> {
 
 export const installations: Readonly<Record<string, Installation>> = {
   'move-to-helm': move(() => block('Move from the manifest of 0.4.0')),
+  control,
   'move-to-manifests': move(() => block('Without Helm', 1)),
   'every-option': everyOption,
   backups,
-  control,
   manifests: plainManifests,
 };
 

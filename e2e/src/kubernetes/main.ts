@@ -15,9 +15,11 @@ import { Workspace } from './workspace.ts';
 
 /** Starting nodes is what costs the most CPU time. */
 const STAGGER_MS = 20_000;
-const known = [...Object.keys(routines), ...Object.keys(installations)];
+const [firstRoutine = '', ...laterRoutines] = Object.keys(routines);
+/** One lane works through the routines. The others join it when they have run the rest. */
+const known = [firstRoutine, ...Object.keys(installations), ...laterRoutines];
 const { values } = parseArgs({
-  options: { only: { type: 'string' }, lanes: { type: 'string', default: '3' }, serve: { type: 'boolean' } },
+  options: { only: { type: 'string' }, lanes: { type: 'string', default: '2' }, serve: { type: 'boolean' } },
 });
 const queue = values.serve ? [] : (values.only?.split(',') ?? [...known]);
 const lanes = Number(values.lanes);
@@ -47,7 +49,12 @@ function remove({ api, namespace }: Workspace): Promise<unknown> {
   return api.send('DELETE', `/api/v1/namespaces/${namespace}`);
 }
 
-/** Installs a release, and runs routines on it until none is next or one breaks it. */
+function takeRoutine(): string | undefined {
+  const index = queue.findIndex((name) => name in routines);
+  return index < 0 ? undefined : queue.splice(index, 1)[0];
+}
+
+/** Installs a release, and runs routines on it until none is left or one breaks it. */
 async function runRoutines(cluster: Cluster, first: string): Promise<void> {
   const user = await Workspace.create(cluster, `release-${++releases}`);
   let started: Load | undefined;
@@ -59,10 +66,10 @@ async function runRoutines(cluster: Cluster, first: string): Promise<void> {
   });
   if (started !== undefined) {
     await using load = started;
-    for (let name = first; ; name = queue.shift() ?? '') {
+    for (let name: string | undefined = first; name !== undefined; name = takeRoutine()) {
       const routine = routines[name];
       assert.ok(routine !== undefined);
-      if (!(await report(name, user, () => routine(user, load))) || !((queue[0] ?? '') in routines)) break;
+      if (!(await report(name, user, () => routine(user, load)))) break;
     }
   }
   await remove(user);

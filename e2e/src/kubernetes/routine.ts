@@ -131,16 +131,15 @@ async function growVolume(user: Workspace, load: Load): Promise<string> {
   return load.check();
 }
 
-/** The longest come first, so that the lanes end together. */
 export const routines: Readonly<Record<string, Routine>> = {
-  scale,
   'pod-0-down': updateWithPodDown('holdfast-0', true),
-  'pod-1-down': updateWithPodDown('holdfast-1'),
-  'pod-2-down': updateWithPodDown('holdfast-2'),
   'bad-image': badImage,
-  update,
-  evictions,
   'lost-volume': lostVolume,
   'all-pods': allPods,
+  evictions,
   'grow-volume': growVolume,
+  scale,
+  'pod-1-down': updateWithPodDown('holdfast-1'),
+  'pod-2-down': updateWithPodDown('holdfast-2'),
+  update,
 };
