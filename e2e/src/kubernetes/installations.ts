@@ -47,7 +47,7 @@ function move(commands: () => string): Installation {
     await user.run(commands());
     await user.assertRolledOut(3, '0.5.0');
     assert.deepEqual(await user.belongings('holdfast'), before);
-    return load.check();
+    return await load.check();
   };
 }
 

@@ -342,7 +342,7 @@ export const catalog: Readonly<Record<string, SizedProof | ProgramProof>> = {
     does: 'Runs the commands of the Kubernetes page against a real control plane, with real nodes under load. Needs root and micromamba. Options: --only, --lanes, --serve.',
     passesIf:
       'every update completes, no acknowledged write is lost, no request fails unless all pods are deleted, and the manifest of 0.4.0 fails the same update',
-    minutes: 15,
+    minutes: 20,
     program: 'e2e/src/kubernetes/main.ts',
   },
   'redis-suites': {
