@@ -54,7 +54,8 @@ async function readPod(name) {
   const { metadata, status } = (await kubernetes('GET', `pods/${name}`)) ?? {};
   if (metadata === undefined || metadata.deletionTimestamp) return { name, isReady: false };
   const isReady = status.conditions?.some(({ type, status }) => type === 'Ready' && status === 'True') ?? false;
-  return { name, isReady, uid: metadata.uid, revision: metadata.labels['controller-revision-hash'] };
+  const isCrashing = status.containerStatuses?.some(({ started, restartCount }) => !started && restartCount > 0);
+  return { name, isReady, isCrashing, uid: metadata.uid, revision: metadata.labels['controller-revision-hash'] };
 }
 
 /** A ready pod may still be a learner, or forward its requests while it catches up. */
@@ -103,6 +104,10 @@ async function rollout() {
   if (set.status.observedGeneration !== set.metadata.generation) throw new Error('the StatefulSet has just changed');
   const pods = await Promise.all(wanted.map(readPod));
   const outdated = pods.filter(({ uid, revision }) => uid !== undefined && revision !== set.status.updateRevision);
+
+  // An outdated pod that is down may return by itself, but not with a revision that cannot start.
+  const crashing = pods.find((pod) => pod.isCrashing && !outdated.includes(pod));
+  if (crashing !== undefined) throw new Error(`not ready: ${crashing.name}, which fails to start; see its log`);
 
   // A pod whose node is down adds nothing to the quorum, and the new revision may be what it needs.
   const unready = outdated.filter(({ isReady }) => !isReady);

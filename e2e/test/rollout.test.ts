@@ -1,0 +1,48 @@
+/** The first decision of the chart's rollout Job, with mocks for the API server and for `holdfast`. */
+import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { runInNewContext } from 'node:vm';
+import { chart } from '../src/kubernetes/programs.ts';
+
+const script = readFileSync(join(chart, 'files/rollout.mjs'), 'utf8');
+
+function pod(revision: string, container: { readonly started: boolean; readonly restartCount: number }) {
+  const metadata = { uid: 'uid', labels: { 'controller-revision-hash': revision } };
+  return { metadata, status: { conditions: [], containerStatuses: [container] } };
+}
+
+/** No pod is ready, and `holdfast status` fails. @returns the first line that the Job prints */
+function decide(...pods: readonly object[]): Promise<string> {
+  const set = { metadata: {}, spec: { replicas: 3 }, status: { updateRevision: 'new' } };
+  return new Promise((log) => {
+    const context = {
+      process: { env: {}, argv: ['', '', 'rollout', 'holdfast', '3'], on: () => {} },
+      console: { log },
+      AbortSignal,
+      readFileSync: () => '',
+      request: ({ path }: { path: string }) => ({ end: () => pods[Number(path.at(-1))] ?? set }),
+      once: async (body: object) => [{ statusCode: 200, body }],
+      json: ({ body }: { body: object }) => body,
+      execFile: undefined,
+      promisify: () => () => Promise.reject(new Error('no node answers')),
+      sleep: () => new Promise(() => {}),
+    };
+    runInNewContext(`(async () => {${script.replaceAll(/^import .*/gm, '')}})()`, context);
+  });
+}
+
+describe('the rollout Job without a quorum', () => {
+  const running = { started: true, restartCount: 0 };
+  const crashing = { started: false, restartCount: 1 };
+
+  it('replaces the pods that are down, because the new revision may be the repair', async () => {
+    const decision = await decide(pod('old', crashing), pod('old', crashing), pod('new', running));
+    assert.equal(decision, 'deleted holdfast-0, which was down');
+  });
+
+  it('gives no further pod a revision with which one cannot start', async () => {
+    const decision = await decide(pod('old', running), pod('old', running), pod('new', crashing));
+    assert.match(decision, /^waiting: not ready: holdfast-2, which fails to start/);
+  });
+});
