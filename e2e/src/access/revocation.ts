@@ -39,14 +39,17 @@ export async function checkRevocation(cluster: SecuredCluster, token: string): P
 
 export async function checkPartition(cluster: SecuredCluster): Promise<string> {
   const token = await cluster.createToken('partitioned');
-  const { httpPort, redisPort } = cluster.last;
+  const { httpPort, redisPort, proxy } = cluster.last;
   const wire = await subscribe(redisPort, token);
   const others = cluster.processes.nodes.slice(0, -1);
   const startedAtMs = performance.now();
   for (const node of others) node.freeze();
   await wire.rest();
   const seconds = ((performance.now() - startedAtMs) / 1_000).toFixed(1);
-  assert.equal(await cluster.http(httpPort, '/v1/sessions/private?stale=true', token), 503);
+  const isRefused = async () => (await cluster.http(httpPort, '/v1/sessions/private?stale=true', token)) === 503;
+  // A proxy stops trusting a token up to two seconds before the node does.
+  if (proxy === undefined) assert.ok(await isRefused());
+  else await until('the node refuses the token too', isRefused, 4_000);
   assert.equal(await cluster.http(httpPort, '/v1/cluster', cluster.root), 200);
   for (const node of others) node.thaw();
   await until('the token works again', async () => (await cluster.http(httpPort, '/v1/sessions', token)) === 200);
