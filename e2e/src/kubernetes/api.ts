@@ -12,7 +12,7 @@ export const API_PORT = 6443;
 /** An object as the server returns it. */
 export type Stored<T> = T & { metadata: ObjectMeta & { name: string; namespace: string; uid: string } };
 
-export class ApiError extends Error {
+class ApiError extends Error {
   readonly status: number;
 
   constructor(status: number, message: string) {

@@ -13,7 +13,7 @@ import { TestNetwork } from './test-network.ts';
 export const emptyStatus = { clusterId: 'cluster', leader: null, term: 1, commitIndex: 1, nodes: [] };
 
 export let clock: ManualClock;
-export let network: TestNetwork;
+let network: TestNetwork;
 export let sink: TestSink;
 export let handler: ClientHandler;
 export let clients: number;

@@ -23,7 +23,7 @@ describe('the replies of a proxy to random commands', () => {
       const send = (lines: readonly (readonly string[])[]) => Promise.all([ours.send(lines), theirs.send(lines)]);
       await send([['HELLO', version], ['FLUSHALL']]);
       const isBefore72 = /redis_version:7\.0/.test(await reference.redis.info('server'));
-      const commands = commandsBy({ seed: 1, count: 700, subject, isBefore72 });
+      const commands = [...commandsBy({ seed: 1, count: 700, subject, isBefore72 })];
       while (commands.length > 0) {
         const pipeline = commands.splice(0, PIPELINE_LENGTH);
         const replies = await send(pipeline.map(({ args }) => args));

@@ -19,7 +19,7 @@ import { checksum, openEngine } from '@holdfast/storage';
 import { Sequencer, type SequencerPorts } from '../src/writes/sequencer.ts';
 import { ManualClock } from './manual-clock.ts';
 
-export const nothing = new Uint8Array(0);
+const nothing = new Uint8Array(0);
 export const nowMs = 1_700_000_000_000;
 
 export function batch(batchNumber: number, command: Command): Uint8Array {
