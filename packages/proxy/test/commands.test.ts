@@ -41,6 +41,20 @@ describe('commands through a proxy', () => {
     });
   }
 
+  it('include CLIENT UNBLOCK for a pop whose keys are still being read', async () => {
+    const waiter = proxy.connect();
+    const id = await waiter.client('ID');
+    const held: (() => void)[] = [];
+    proxy.network.intercept = (_frame, deliver) => void held.push(deliver);
+    const popping = waiter.blpop('empty', 0);
+    await until('the pop has arrived', async () => /cmd=blpop/.test(String(await redis.client('LIST'))));
+    const unblocked = await redis.call('CLIENT', 'UNBLOCK', id);
+    proxy.network.intercept = undefined;
+    for (const deliver of held) deliver();
+    assert.equal(unblocked, 1);
+    assert.equal(await popping, null);
+  });
+
   it('read and write the largest value', async () => {
     const value = Buffer.alloc(8 * 1_048_576, 'v');
     await redis.set('large', value);

@@ -159,7 +159,8 @@ function unblock({ port, requester }: ClientSession, args: readonly Buffer[]): R
     throw new ReplyError('ERR CLIENT UNBLOCK reason should be TIMEOUT or ERROR');
   }
   const blocked = port.sessions.get(Number(requireInteger(args[2])));
-  if (blocked?.waiter?.isBlocked !== true) return 0;
+  // In Redis, a pop that has arrived is blocked or done. Here, its keys may still be being read.
+  if (blocked?.waiter === undefined) return 0;
   audit(requester, 'client|unblock', `client=${blocked.address}`);
   blocked.waiter.unblock(
     reason === 'error' ? new ReplyError('UNBLOCKED client unblocked via CLIENT UNBLOCK') : nullList,
