@@ -118,4 +118,15 @@ describe('the write queues of native connections', () => {
       [1_024, 976, 0, 0],
     );
   });
+
+  it('never start a write that was still being decoded when its connection closed', async () => {
+    const { connect, run } = newNode();
+    const [busy, late] = [connect(), connect()];
+    late.queue.close();
+    late.send(1);
+    busy.send(2_000);
+    late.send(2_000);
+    await run(3_000);
+    assert.deepEqual([late.counts.started, late.counts.failed], [0, 2_001]);
+  });
 });

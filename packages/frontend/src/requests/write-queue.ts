@@ -52,6 +52,7 @@ export class WriteQueue implements Share {
   readonly #shedder = new LoadShedder();
   #waiting: QueuedWrite[] = [];
   #isScheduled = false;
+  #isClosed = false;
   /** Ends writes in time while none completes. */
   #timer: Timer | undefined;
 
@@ -66,8 +67,10 @@ export class WriteQueue implements Share {
 
   add(write: QueuedWrite): void {
     const { admission } = this.#ports;
+    // The connection may have closed while the write was being prepared.
+    if (this.#isClosed) write.target.fail(write.number, closed);
     // The queue is checked once per sample, which is too seldom for a short timeout.
-    if (this.hasRoom || write.timeoutMs <= 2 * sampleMs.value) {
+    else if (this.hasRoom || write.timeoutMs <= 2 * sampleMs.value) {
       if (write.timeoutMs < admission.latencyMs) write.target.fail(write.number, tooLate);
       else this.#start(write, write.timeoutMs);
     } else if (waitingBytesMax.isExceededBy(admission.waitingBytes)) write.target.fail(write.number, full);
@@ -81,6 +84,7 @@ export class WriteQueue implements Share {
 
   /** Drops the writes that have not started. */
   close(): void {
+    this.#isClosed = true;
     for (const write of this.#waiting.splice(0)) this.#refuse(write, closed);
     this.#ports.admission.setWaiting(this, false);
     this.#timer?.cancel();
