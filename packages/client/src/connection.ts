@@ -298,7 +298,7 @@ export class Connection {
         return;
       }
       if (kind === 'stall') {
-        liveness.stalledUntilMs = liveness.heardAtMs + decodeStall(frame);
+        liveness.stalledUntilMs = Math.max(liveness.stalledUntilMs, liveness.heardAtMs + decodeStall(frame));
         return;
       }
       if (kind === 'error') {

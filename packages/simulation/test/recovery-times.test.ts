@@ -34,6 +34,20 @@ describe('the time to recover, in virtual time', function () {
 
   it('is under a second with five nodes', () => assertWaits(900, 'frozen', 'leader', { nodes: 5 }));
 
+  it('is bounded although a node that is cut off keeps announcing stalls', async () => {
+    const cluster = await startCluster({ redis: false });
+    const { scheduler } = cluster.world;
+    const { machine, node } = cluster.running.find((each) => !each.node.replica.raft.isLeader) ?? assert.fail();
+    const { client, hasMoved } = clientOn(cluster, machine);
+    await cluster.complete(client.get('k'));
+    inject(cluster, machine, 'cut off');
+    for (let atMs = 0; atMs < 10_000; atMs += 250)
+      scheduler.after(atMs, () => void node.replica.requests.announceStall(1_000));
+    void client.get('k');
+    await cluster.run(2_500);
+    assert.ok(hasMoved());
+  });
+
   it('grows with the round trip', () => assertWaits(3_000, 'frozen', 'leader', { roundTripMs: 100 }));
 
   it('grows with the election timeout', async () => {
@@ -98,6 +112,18 @@ describe('a slow cluster, in virtual time', () => {
     const { length } = dials;
     await cluster.run(3_000);
     assert.ok(length <= 4 && dials.length === length, dials.join());
+  });
+
+  it('keeps its clients for the longest of the stalls that a node has announced', async () => {
+    const cluster = await startCluster({ redis: false });
+    const { machine, node } = cluster.running.find((each) => !each.node.replica.raft.isLeader) ?? assert.fail();
+    const moves = await countMoves(cluster, async () => {
+      await cluster.complete(Promise.all([3_000, 100].map((ms) => node.replica.requests.announceStall(ms))));
+      machine.life?.pause();
+      await cluster.run(2_000);
+      machine.life?.resume();
+    });
+    assert.equal(moves, 0);
   });
 
   for (const role of ['leader', 'follower'] as const) {

@@ -42,7 +42,9 @@ export function redisExecutor(service: RequestService, given: ExecutionEnvironme
     if (!isSlowToDecode(input))
       return isPending === undefined ? withWaiting(decode(), context) : withoutWaiting(decode(), context, isPending);
     if (isPending !== undefined) return undefined;
-    return afterNotice(service, decode).then((units) => afterNotice(service, () => withWaiting(units, context)));
+    return afterNotice(service, input, decode).then((units) =>
+      afterNotice(service, input, () => withWaiting(units, context)),
+    );
   };
   return (input, view) => {
     try {

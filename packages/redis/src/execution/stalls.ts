@@ -5,8 +5,10 @@ import { type StateView, scan, tooManyItems } from '@holdfast/protocol';
 
 /** A command or transaction with this many arguments is a bulk write. */
 export const bulkArguments = new Threshold('redis.bulkArguments', 4_000, [4, 12]);
-/** The longest ordinary run has fewer encoded values than this many times `bulkArguments`. */
+/** Decoding is announced beyond this many times `bulkArguments` encoded values, in one unit or in many. */
 const BULK_VALUES_FACTOR = 8;
+/** Far below the speed of a busy node. */
+const DECODED_BYTES_PER_MS = 1_024;
 /** Covers the time limit of a local read, the command that exceeds it, and the reply. */
 export const localStallMs = 3_000;
 
@@ -39,7 +41,7 @@ export function isSlowToDecode(encoded: Uint8Array): boolean {
   return encoded.length > itemsMax && scan(encoded, { depthMax: 5, itemsMax }) === tooManyItems(itemsMax);
 }
 
-/** Runs a step that may block the node, after a notice of its own. */
-export function afterNotice<T>({ state }: RequestService, step: () => T | Promise<T>): Promise<T> {
-  return state.announceStall(localStallMs).then(step);
+/** Runs a step on these units after a notice of its own. Clients detect no failure until that ends, so it fits their size. */
+export function afterNotice<T>({ state }: RequestService, encoded: Uint8Array, step: () => T | Promise<T>): Promise<T> {
+  return state.announceStall(Math.min(localStallMs, Math.ceil(encoded.length / DECODED_BYTES_PER_MS))).then(step);
 }

@@ -78,7 +78,8 @@ export class ProxyService implements ProxyHandler {
     try {
       if (write.type === 'redis-begin-flush') return beginFlush(requester, write.database);
       const execution = () => this.#execution(requester, write.units);
-      return isSlowToDecode(write.units) ? afterNotice(this.#requests, execution).catch(throwAsFailure) : execution();
+      if (!isSlowToDecode(write.units)) return execution();
+      return afterNotice(this.#requests, write.units, execution).catch(throwAsFailure);
     } catch (error) {
       return throwAsFailure(error);
     }
@@ -168,7 +169,7 @@ export class ProxyService implements ProxyHandler {
 
   async #read(requester: Requester, query: RequestOf<'redis-read'>, timeoutMs: number): Promise<Answers['redis-read']> {
     const decode = () => this.#withScripts(checkedUnits(query.units, requester));
-    const units = await (isSlowToDecode(query.units) ? afterNotice(this.#requests, decode) : decode());
+    const units = await (isSlowToDecode(query.units) ? afterNotice(this.#requests, query.units, decode) : decode());
     if (!units.every(isRead)) throw invalid('the request has a command that may write', 'send it with redis-write');
     const outcomes = await readLocally(units, {
       clock: this.#requests.clock,

@@ -1,3 +1,4 @@
+import { NONE } from '@holdfast/raft';
 import type { Core } from '../core.ts';
 import type { ReplicaParts } from '../replica-parts.ts';
 import type { ReplicatedState } from '../state/replicated-state.ts';
@@ -20,7 +21,7 @@ export class Reads {
   /** @param firstContext of the rounds of this start, unlike those of earlier ones */
   constructor(
     { environment, stored, peers }: ReplicaParts,
-    { driver, clusterClock, machine }: Core,
+    { raft, driver, clusterClock, machine }: Core,
     state: ReplicatedState,
     { commands }: Writes,
     { accesses, sweeper }: Upkeep,
@@ -43,7 +44,8 @@ export class Reads {
     const notReady = () => state.notReady;
     const pacer = new ReadPacer(clock, notReady);
     const announceStall = (durationMs: number): Promise<void> => {
-      peers.onStall(durationMs);
+      // A node without a leader may be cut off, and repeated notices would keep its clients from leaving.
+      if (raft.lead !== NONE) peers.onStall(durationMs);
       return driver.stalls.announce();
     };
     this.announceStall = announceStall;
