@@ -3,6 +3,7 @@ import { createHash } from 'node:crypto';
 import { inspect } from 'node:util';
 import type { Redis } from 'ioredis';
 import { RespClient } from '../../redis/test/resp-client.ts';
+import { Wire } from '../../redis/test/wire.ts';
 import { type TestProxy, until, useCluster } from './test-cluster.ts';
 
 describe('commands through a proxy', () => {
@@ -40,6 +41,22 @@ describe('commands through a proxy', () => {
         assert.deepEqual(await run(proxy.port, isPipelined), await run(cluster.servers[1]?.port ?? 0, isPipelined));
     });
   }
+
+  it('are not reported to their author with NOLOOP, although the proxy hears of them after their replies', async () => {
+    const wire = new Wire(proxy.port);
+    await wire.ask('hello 3\r\nclient tracking on bcast noloop\r\n', '+OK\r\n');
+    // The changes of all these writes arrive only after the last reply.
+    const held: (() => void)[] = [];
+    proxy.network.intercept = (frame, deliver) => (frame.includes('own-') ? deliver() : held.push(deliver));
+    let received = '';
+    for (let at = 0; at < 3; at += 1) received += await wire.ask(`set own-${at} 1\r\n`, '+OK\r\n');
+    proxy.network.intercept = undefined;
+    for (const deliver of held) deliver();
+    await direct.set('foreign', '1');
+    received += await wire.ask('', 'foreign\r\n');
+    wire.close();
+    assert.doesNotMatch(received, /own-/);
+  });
 
   it('include CLIENT UNBLOCK for a pop whose keys are still being read', async () => {
     const waiter = proxy.connect();

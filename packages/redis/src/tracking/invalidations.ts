@@ -27,12 +27,13 @@ export class Invalidations {
     this.#byId.set(id, isSameWrite ? invalidation : { prefix: invalidation.prefix ?? earlier.prefix });
   }
 
-  /** Removes those that only the write with this revision caused, and returns their IDs. */
-  takeCausedBy(revision: number): string[] {
-    const ids: string[] = [];
-    for (const [id, invalidation] of this.#byId) if (invalidation.revision === revision) ids.push(id);
-    for (const id of ids) this.#byId.delete(id);
-    return ids;
+  /** Removes and returns those that only one write caused, if it has one of these revisions. */
+  takeCausedBy(revisions: ReadonlySet<number>): { id: string; revision: number }[] {
+    const taken: { id: string; revision: number }[] = [];
+    for (const [id, { revision }] of this.#byId)
+      if (revision !== undefined && revisions.has(revision)) taken.push({ id, revision });
+    for (const { id } of taken) this.#byId.delete(id);
+    return taken;
   }
 
   /** Removes all, and returns the keys of each message: as in Redis, one key, those of one prefix, or null for all. */

@@ -15,6 +15,9 @@ import type { ProtocolVersion } from '../protocol/reply-writer.ts';
 import { type Invalidation, Invalidations } from './invalidations.ts';
 import type { TrackingTable } from './tracking-table.ts';
 
+/** With NOLOOP, the changes of this many own writes are recognized. Any other is reported, which is safe. */
+const OWN_REVISIONS_MAX = 32;
+
 export const invalidationChannel = '__redis__:invalidate';
 /**
  * Invalidations wait this long for the reply to the connection's own write. Clients expect that reply first, and only it
@@ -67,7 +70,8 @@ export class Tracker {
   readonly #pending = new Invalidations();
   #wasClientCommand = false;
   #openWrites = 0;
-  #ownRevision: number | undefined;
+  /** Of its last writes. A proxy hears of a change after the reply, when further writes may have ended. */
+  readonly #ownRevisions = new Set<number>();
   #hold: Timer | undefined;
   #isDue = false;
 
@@ -119,7 +123,8 @@ export class Tracker {
   /** @param revision of the write, if it changed something and no other connection had a part in it */
   onWriteReplied(revision: number | undefined): void {
     this.#openWrites -= 1;
-    this.#ownRevision = revision ?? this.#ownRevision;
+    const own = this.#ownRevisions;
+    if (revision !== undefined && own.add(revision).size > OWN_REVISIONS_MAX) own.delete(Math.min(...own));
     this.#isDue = true;
   }
 
@@ -168,10 +173,10 @@ export class Tracker {
       return;
     }
     this.#endHold();
-    const revision = this.#ownRevision;
     // The client may cache what it wrote, so those keys stay tracked.
-    if (this.options.isNoLoop && revision !== undefined)
-      this.onReadReplied({ ids: this.#pending.takeCausedBy(revision), revision });
+    if (this.options.isNoLoop)
+      for (const { id, revision } of this.#pending.takeCausedBy(this.#ownRevisions))
+        this.onReadReplied({ ids: [id], revision });
     const { sizeBytes } = this.#pending;
     const messages = this.#pending.takeMessages();
     if (messages.length > 0) this.#send(messages, sizeBytes);
