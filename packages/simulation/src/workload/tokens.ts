@@ -205,6 +205,7 @@ export class TokenWorkload implements Scenario {
       (profile.faults.size === 0 ? PROXY_KNOWN_MS : graceMs + DRIFT_MAX * KNOWN_MS) + 4 * profile.stallMsMax;
     const writeChance = this.#random.pick([0, 0.5]);
     let expiredAtMs = Number.POSITIVE_INFINITY;
+    let unknownAtMs = Number.NEGATIVE_INFINITY;
     for (
       let refusals = 0;
       refusals < 2 && !this.#isOver;
@@ -214,6 +215,7 @@ export class TokenWorkload implements Scenario {
       const nodes = this.#machines.flatMap(({ node }) => node ?? []);
       if (token.info.expiresAt !== null && nodes.length > 0)
         expiredAtMs = nodes.every((node) => hasEnded(token, node)) ? Math.min(expiredAtMs, sentAtMs) : 1 / 0;
+      if (nodes.some((node) => !hasEnded(token, node))) unknownAtMs = sentAtMs;
       const id = this.#random.chance(0.7) ? `${prefix}key` : 'tokens/forbidden';
       const response = await use(id, this.#random.chance(writeChance));
       counts.operations += 1;
@@ -224,7 +226,9 @@ export class TokenWorkload implements Scenario {
       }
       const lateMs = Math.round(sentAtMs - Math.min(token.revokedAtMs, expiredAtMs));
       const hasJustResumed = sentAtMs <= (proxy.life?.resumedAtMs ?? sentAtMs) + PROXY_KNOWN_MS;
-      if (response === 'served' && lateMs > boundMs && !hasJustResumed)
+      // A node that lags may confirm the token for as long as it accepts it from its own clients.
+      const mayLag = lateMs <= LAGGING_MS + PROXY_KNOWN_MS && sentAtMs <= unknownAtMs + PROXY_KNOWN_MS;
+      if (response === 'served' && lateMs > boundMs && !hasJustResumed && !mayLag)
         throw new Violation('ended tokens are refused', `${proxy.who} accepts ${name} ${lateMs} ms after its end`);
     }
   }
