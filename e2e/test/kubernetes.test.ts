@@ -25,7 +25,9 @@ describe('deploy/kubernetes', function () {
     };
     const lines = manifests.map((manifest, index) => {
       const type = `import('kubernetes-types/${types[manifest.kind]}').${manifest.kind}`;
-      return `export const manifest${index}: ${type} = ${JSON.stringify(manifest)};`;
+      // `kubectl apply` takes null as the removal of a field, whose name must exist all the same.
+      const literal = JSON.stringify(manifest).replaceAll('":null', '":undefined');
+      return `export const manifest${index}: ${type} = ${literal};`;
     });
     assert.equal(lines.length, 4);
     // Within the clone, where the types are found.
