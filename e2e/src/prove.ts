@@ -1,8 +1,9 @@
-// npm run prove -- NAME [ARGUMENTS | --smoke] [--proxy] | --list | --all
+// npm run prove -- NAME [ARGUMENTS | --smoke] [--proxy] | --list | --matrix | --all
 import { spawnSync } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import { catalog } from './proofs/catalog.ts';
 import type { SizedProof } from './proofs/proof.ts';
+import { releaseProofs } from './proofs/release-proofs.ts';
 
 function usage(): number {
   console.error(`usage: npm run prove -- NAME [SIZE | --smoke] [--proxy] | --list | --all
@@ -19,6 +20,17 @@ function list(): number {
       `${name} ${args}${route}  (about ${proof.minutes} min)\n  ${proof.does}\n  Passes if ${proof.passesIf}.`,
     );
   }
+  return 0;
+}
+
+/** The jobs of the weekly workflow: every stress test that needs no more than the previous release. */
+function matrix(): number {
+  const jobs = Object.entries(catalog).flatMap(([name, proof]) => {
+    const needsRelease = name in releaseProofs;
+    const timeoutMinutes = Math.min(360, 30 + 3 * proof.minutes);
+    return needsRelease || !('requires' in proof) ? [{ name, needsRelease, timeoutMinutes }] : [];
+  });
+  console.log(JSON.stringify(jobs));
   return 0;
 }
 
@@ -57,6 +69,7 @@ function runAll(): number {
 async function main([name = '', ...given]: readonly string[]): Promise<number> {
   const args = given.filter((word) => word !== '--proxy');
   if (name === '--list' && given.length === 0) return list();
+  if (name === '--matrix' && given.length === 0) return matrix();
   if (name === '--all' && given.length === 0) return runAll();
   const proof = Object.hasOwn(catalog, name) ? catalog[name] : undefined;
   if (proof === undefined) return usage();

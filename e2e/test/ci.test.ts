@@ -1,8 +1,11 @@
-/** The scripts in `.ci`. */
+/** The scripts in `.ci`, and the workflows that run them. */
 import assert from 'node:assert/strict';
+import { existsSync } from 'node:fs';
 import { mkdir, symlink, writeFile } from 'node:fs/promises';
+import { homedir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { skip } from '../../packages/base/test/skip.ts';
 import { temporaryDirectory } from '../../packages/base/test/temporary-directory.ts';
 import { type CommandResult, runProgram } from '../src/program.ts';
 
@@ -36,5 +39,18 @@ describe('.ci/with-node', () => {
     const { stdout, stderr } = await versionWith(undefined);
     assert.equal(stdout, `${process.version}\n`);
     assert.match(stderr, /Node.js 99 is not tested/);
+  });
+});
+
+describe('the workflows', () => {
+  it('pass actionlint', async function () {
+    const bin = join(process.env.XDG_CACHE_HOME ?? join(homedir(), '.cache'), 'holdfast', 'actionlint', 'bin');
+    if (!existsSync(join(bin, 'actionlint'))) skip(this, 'requires actionlint from .ci/install-programs');
+    const files = ['ci', 'stress'].map((name) => new URL(`../../.github/workflows/${name}.yml`, import.meta.url));
+    const env = { ...process.env, PATH: `${bin}:${process.env.PATH}` };
+    const { code, stdout, stderr } = await runProgram(['actionlint', ...files.map((file) => fileURLToPath(file))], {
+      env,
+    });
+    assert.equal(code, 0, stdout + stderr);
   });
 });

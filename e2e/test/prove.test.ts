@@ -29,6 +29,15 @@ describe('npm run prove', function () {
     );
   });
 
+  it('gives the weekly workflow the tests without a smoke mode too, and says which need a release', () => {
+    const jobs: { name: string; needsRelease: boolean }[] = JSON.parse(prove('--matrix').stdout);
+    const needsRelease = new Map(jobs.map(({ name, needsRelease }) => [name, needsRelease]));
+    assert.deepEqual(
+      ['failover', 'adoption', 'upgrade'].map((name) => needsRelease.get(name)),
+      [false, false, true],
+    );
+  });
+
   it('names programs that exist', () => {
     const programs = Object.values(catalog).flatMap((proof) => ('program' in proof ? [proof.program] : []));
     assert.deepEqual(
