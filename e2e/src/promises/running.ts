@@ -105,7 +105,7 @@ export async function addRunning(offer: Offer, clone: string): Promise<void> {
 
   if (offer.lines.has('command proxy')) {
     const [own, probes] = [await address(), await address()];
-    const { token } = JSON.parse((await attempt('token create local --role app')).stdout);
+    const { token } = JSON.parse((await attempt('token create sidecar --role app')).stdout);
     await writeFile(join(scratch.path, 'local'), token, { mode: 0o600 });
     const proxy = await follow('proxy', `proxy --redis ${own} --http ${probes} --local-token-file local`);
     await addRedis(offer, 'proxy', portOf(own));
