@@ -1,23 +1,13 @@
 /** Programs that were written against a release keep working: see docs/reference/compatibility.md. */
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
-import { fileURLToPath } from 'node:url';
 import { Offer } from '../src/promises/offer.ts';
-import { offerOf, readRecords } from '../src/promises/records.ts';
+import { readRecords } from '../src/promises/records.ts';
 
 const root = new URL('../../', import.meta.url);
 
-describe('the promises of earlier releases', function () {
-  this.timeout(300_000);
+describe('the promises of earlier releases', () => {
   const records = readRecords();
-
-  it('are all kept by this clone', async () => {
-    const offer = await offerOf(fileURLToPath(root));
-    const broken = [...records].flatMap(([version, lines]) =>
-      lines.filter((line) => offer.lacks(line)).map((line) => `${version}: ${line}`),
-    );
-    assert.deepEqual(broken, []);
-  });
 
   it('are recorded in every category, and up to this release', () => {
     const categories = new Set(records.get('0.4.0')?.map((line) => line.split(' ')[0]));

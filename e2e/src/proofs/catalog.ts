@@ -345,6 +345,12 @@ export const catalog: Readonly<Record<string, SizedProof | ProgramProof>> = {
     minutes: 20,
     program: 'e2e/src/kubernetes/main.ts',
   },
+  promises: {
+    does: 'Lists the commands, flags, JSON fields, metrics, routes, operations and exports of this build.',
+    passesIf: 'it has everything that e2e/promises records for this release and the earlier ones',
+    minutes: 2,
+    program: 'e2e/src/promises/check.ts',
+  },
   'redis-suites': {
     does: 'Runs the test suites of Valkey, redis-py, ioredis and connect-redis from checkouts in DIR.',
     passesIf: 'every test passes that is not excluded with a reason',
