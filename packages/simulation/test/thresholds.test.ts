@@ -48,7 +48,7 @@ const RARE: Readonly<Record<string, ProfileOptions>> = {
   'sessions.keptTouches': { workload: 'sessions', nodes: 1 },
   'sessions.missedDeletionBytes': RESTORES,
   'sessions.restoreFlushBytes': RESTORES,
-  'sessions.restoreCopyBytes': RESTORES,
+  'sessions.restoreCopyBytes': { ...RESTORES, thresholds: ['sessions.restoreCopyBytes', 'backup.blockingMergeMs'] },
   'sessions.restoreAbandonedMs': RESTORES,
   'sessions.checkedPagesPerPass': RESTORES,
   'sessions.backupHoldsMax': RESTORES,
@@ -92,7 +92,7 @@ describe('thresholds in a simulated cluster', () => {
   it('are lowered for some seeds, within their ranges, and restored after a run', async () => {
     const { profileOf, thresholdNames } = await loadSimulator();
     const name = 'replica.heartbeatPauseBytes';
-    const values = Array.from({ length: 100 }, (_, i) => profileOf(i + 1).thresholds[name]);
+    const values = Array.from({ length: 300 }, (_, i) => profileOf(i + 1).thresholds[name]);
     assert.ok(values.includes(undefined));
     assert.ok(new Set(values).size > 10 && values.every((value = 1) => value >= 1 && value <= 4_096));
     const options = { workload: 'sessions', nodes: 1, seconds: 1, faults: [] } as const;
