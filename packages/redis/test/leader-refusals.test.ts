@@ -153,6 +153,17 @@ describe('the Redis executor', () => {
     }
   });
 
+  it('logs the deletion of a missing key during a restore, although the same run creates that key', async () => {
+    for (const lines of [
+      ['DEL a', 'SET a 1'],
+      ['GETDEL a', 'SET a 1'],
+      ['SET a 0', 'DEL a', 'SET a 1'],
+    ]) {
+      assert.equal((await execute(lines, { recordsMisses: true }))[1], 2, lines.join());
+    }
+    assert.equal((await execute(['DEL a', 'SET a 1'], {}))[1], 1);
+  });
+
   it('refuses only the command that names an ID which the log cannot hold', async () => {
     const refuseId = (id: string): Failure | undefined =>
       id === 'bad' ? { code: 'NOT_SUPPORTED', problem: 'upgrade first' } : undefined;

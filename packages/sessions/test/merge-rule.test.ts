@@ -123,6 +123,14 @@ const deletions: Record<string, readonly [Command, left: readonly string[]]> = {
 };
 
 describe('the merge rule', () => {
+  it('keeps the deletion of a missing session whose transaction creates another with its ID', async () => {
+    const target = await Target.lacking(['a', 'b']);
+    target.begin('replace');
+    target.run({ type: 'txn', guards: [], thenDo: [{ type: 'delete', ids: ['a'] }, store('a')], elseDo: [] });
+    target.upload();
+    assert.deepEqual(await target.commit(), ['b']);
+  });
+
   for (const [name, [deletion, left]] of Object.entries(deletions)) {
     it(`applies a deletion ${name} to its scope and no further`, async () => {
       for (const kind of ['blocking', 'merge', 'replace'] as const) {

@@ -90,7 +90,9 @@ export function planOf(keys: IdMap<Key>, view: StateView, pageBytes: number): Pl
   for (const [id, key] of keys) {
     const { loaded, cause } = key;
     if (cause !== undefined) causes.push({ id, cause });
-    if (key.isEnded && key.isPresent === true && loaded !== null) endings.push({ type: 'delete', ids: [id] });
+    // During a restore, the session that has ended may be one that only the backup holds.
+    const hasEnded = key.isMissed || (key.isEnded && (loaded !== null || view.leader?.recordsMisses === true));
+    if (hasEnded && key.isPresent === true) endings.push({ type: 'delete', ids: [id] });
     operations.push(...operationsOn(id, key, view, writer));
   }
   return { endings, operations, causes };

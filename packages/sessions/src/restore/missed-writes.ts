@@ -26,8 +26,13 @@ function record(context: Context, command: Command, scope: Scope | null, reply: 
   const { state, misses, tombstones, work } = context;
   if (reply.ok && 'outcome' in reply.answer && reply.answer.outcome === 'retry') return;
   const staged = StagedGeneration.of(context);
+  const branch =
+    reply.ok && command.type === 'txn' && ((reply.answer as TxnAnswer).succeeded ? command.thenDo : command.elseDo);
+  // A command may delete a missing session, and then create another with its ID.
+  const steps = reply.ok && command.type === 'effects' ? command.operations : branch || [];
+  const deleted = new Set(steps.flatMap((step) => (step.type === 'delete' ? step.ids : [])));
   for (const id of namedIds(command)) {
-    if (peekLive(context, id) !== undefined) continue;
+    if (peekLive(context, id) !== undefined && !deleted.has(id)) continue;
     // The command has found this session, and has left a tombstone.
     if (tombstones.get({ id, idHash: hashId(id) }, state.logTimeMs)?.revision === state.revision + 1) continue;
     misses.addId(id);
@@ -36,7 +41,6 @@ function record(context: Context, command: Command, scope: Scope | null, reply: 
   if (!reply.ok) return;
   if (command.type === 'flush' && misses.addMany(null, { scope: command.scope, prefix: '', isLogin: false }))
     staged?.recheckAll();
-  const branch = command.type === 'txn' && ((reply.answer as TxnAnswer).succeeded ? command.thenDo : command.elseDo);
   for (const { user, prefix, isLogin = false } of (branch || [command]).flatMap(revocationsBy)) {
     if (misses.addMany(user, { scope, prefix, isLogin })) staged?.recheckUser(user, work);
   }
