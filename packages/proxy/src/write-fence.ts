@@ -44,7 +44,7 @@ export class WriteFence {
   readonly #fences = new Set<Promise<unknown>>();
   /** Those that have not been sent yet, which further unknown outcomes can share. */
   readonly #unsent = new Map<Upstream, Promise<unknown>>();
-  /** Controllers that were not aborted. Creating one costs a fifth of all that the proxy does for a write. */
+  /** Controllers that were not aborted, so that a write need not create one. */
   readonly #spare: AbortController[] = [];
   #timer: Timer | undefined;
 
