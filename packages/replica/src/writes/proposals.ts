@@ -301,7 +301,9 @@ export class Proposals {
     if (outcome === 'appended' || outcome === 'forwarded') {
       batch.proposedAtMs = this.#ports.nowMs();
       batch.isAppended = outcome === 'appended';
-      batch.resendAtMs = batch.isAppended ? Number.POSITIVE_INFINITY : batch.proposedAtMs + resendAfterMs(batch);
+      // The leader drops an expired copy without a reply.
+      const lostAtMs = Math.min(batch.proposedAtMs + resendAfterMs(batch), expiresAtMs);
+      batch.resendAtMs = batch.isAppended ? Number.POSITIVE_INFINITY : lostAtMs;
       batch.copies += 1;
     }
     return outcome;
