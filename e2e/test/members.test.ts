@@ -92,7 +92,10 @@ describe('members, by command', function () {
     await json(['store', 'kept', '{"a":1}', '--node', n1.address]);
     await n3.kill();
     // In another directory: it has nothing of the old one, its name excepted.
-    const again = await cluster.add(['--name', 'n3']);
+    const again = await cluster.add(['--name', 'n3', '--http', '127.0.0.1:0']);
+    const probe = async (query: string) => (await fetch(new URL(`/readyz?${query}`, await again.httpOrigin()))).text();
+    await until('the learner serves reads', async () => (await probe('probe=read')) === 'ok\n');
+    assert.equal(await probe('probe=read&voter'), 'this node is not a voter\n');
     assert.deepEqual(await membersOf(n1.address), [
       { nodeId: 1, name: 'n1', role: 'voter' },
       { nodeId: 2, name: 'n2', role: 'voter' },
@@ -110,6 +113,7 @@ describe('members, by command', function () {
       { nodeId: 2, name: 'n2', role: 'voter' },
       { nodeId: 4, name: 'n3', role: 'voter' },
     ]);
+    await until('the new voter is ready', async () => (await probe('probe=read&voter')) === 'ok\n');
     // It counts: without n1 the two others go on.
     await n1.kill();
     await json(['store', 'later', '{"a":2}', '--node', again.address]);

@@ -22,5 +22,5 @@ export interface HttpBackend extends Backend {
    */
   overview(): Overview;
   /** One line why no requests should be sent to this node; undefined when the probe takes less than a second. */
-  notReady(probe: Probe): Promise<string | undefined>;
+  notReady(probe: Probe, mustVote: boolean): Promise<string | undefined>;
 }

@@ -33,6 +33,7 @@ describe('whether requests should be sent to a node', () => {
       },
       read: () => read(),
       hasQuorum: () => true,
+      isVoter: () => true,
       verdict: () => verdict,
       hasOthers: () => hasOthers,
     });

@@ -13,7 +13,7 @@ export function probes(backend: HttpBackend): readonly Route[] {
       answer: async ({ query }) => {
         const probe = query.get('probe') ?? 'write';
         if (probe !== 'read' && probe !== 'write') return text('probe must be read or write\n', 400);
-        const problem = await backend.notReady(probe);
+        const problem = await backend.notReady(probe, query.has('voter'));
         return problem === undefined ? text('ok\n') : text(`${problem}\n`, 503);
       },
     },

@@ -27,8 +27,8 @@ export function httpBackend(platform: Platform, backend: Backend, current: Curre
     meters,
     status: () => member().status(),
     overview: () => member().observation.overview(),
-    notReady: async (probe) =>
-      current.member === undefined ? starting : current.member.observation.readiness.problem(probe),
+    notReady: async (probe, mustVote) =>
+      current.member === undefined ? starting : current.member.observation.readiness.problem(probe, mustVote),
     gauges: () => ({ process: platform.process.gauges(), member: current.member?.observation.gauges() }),
   };
 }

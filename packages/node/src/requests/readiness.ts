@@ -19,6 +19,7 @@ export interface ReadinessPorts {
   /** Resolves when this node has answered a linearizable read. */
   readonly read: (timeoutMs: number) => Promise<void>;
   readonly hasQuorum: () => boolean;
+  readonly isVoter: () => boolean;
   readonly verdict: () => Verdict;
   /** Another node is up, and not about to be stopped. */
   readonly hasOthers: () => boolean;
@@ -69,10 +70,11 @@ export class Readiness {
   }
 
   /** One line why not; undefined when it is ready. Whoever asks within a second shares one probe. */
-  async problem(probe: Probe = 'write'): Promise<string | undefined> {
-    const { clock, notReady, storeRefusal, hasOthers, verdict } = this.#ports;
+  async problem(probe: Probe = 'write', mustVote = false): Promise<string | undefined> {
+    const { clock, notReady, storeRefusal, isVoter, hasOthers, verdict } = this.#ports;
     const failure = notReady() ?? (probe === 'write' ? storeRefusal() : undefined);
     if (failure !== undefined) return describe(failure);
+    if (mustVote && !isVoter()) return 'this node is not a voter';
     // Where all are drained nobody would be left.
     if (this.drainedUntilMs !== null && hasOthers()) return 'this node is drained in preparation for shutdown';
     // Seen as soon as links break. An election, though, is over within a second.

@@ -8,7 +8,7 @@ import type { MemberDirectory } from '../membership/member-directory.ts';
 import { Readiness, readThrough } from '../requests/readiness.ts';
 import type { PeerQueries } from '../rpc/peer-query.ts';
 import { ClusterOverview } from './cluster-overview.ts';
-import type { ClusterView } from './cluster-view.ts';
+import { type ClusterView, isVoter } from './cluster-view.ts';
 import type { Happenings } from './happenings.ts';
 import { MemberMeter } from './member-meter.ts';
 
@@ -52,6 +52,7 @@ export class Observation {
       commit: (timeoutMs) => commands.passTime(timeoutMs),
       read: (timeoutMs) => readThrough(replica, timeoutMs),
       hasQuorum: ports.hasQuorum,
+      isVoter: () => isVoter(replica.machine.conf, identity.nodeId),
       verdict: () => this.#overview.verdict,
       hasOthers: () => this.#overview.hasOthers,
     });
