@@ -186,10 +186,10 @@ spec:
             periodSeconds: 2
             timeoutSeconds: 5
             failureThreshold: 60
-          # Tests reads: with low disks, reads and logouts still work.
+          # Tests reads: with low disks, reads and logouts still work. The disruption budget must not count a learner.
           readinessProbe:
             httpGet:
-              path: /readyz?probe=read
+              path: /readyz?probe=read&voter
               port: http
               scheme: HTTP
             periodSeconds: 5

@@ -41,6 +41,8 @@ data:
 
     const ACCOUNT = '/var/run/secrets/kubernetes.io/serviceaccount';
     const REPLICAS_MAX = 7;
+    /** A starved cluster may miss a few requests. Only after this long a silence do its unready pods count as down. */
+    const SILENCE_MS = 30_000;
     const { NAMESPACE, KUBERNETES_SERVICE_HOST: host, KUBERNETES_SERVICE_PORT: port } = process.env;
     const [step, name, count] = process.argv.slice(2);
     const replicas = Number(count);
@@ -48,6 +50,8 @@ data:
     const [wanted, surplus] = [names.slice(0, replicas), names.slice(replicas)];
     /** The commit index that the other nodes must have applied before the next eviction. */
     let mark;
+    /** Since when every `holdfast` command has failed. */
+    let silentSinceMs;
 
     function fail(problem) {
       console.error(`error: ${problem}`);
@@ -75,8 +79,10 @@ data:
 
     async function holdfast(...words) {
       const { stdout } = await promisify(execFile)('holdfast', [...words, '--json']).catch((error) => {
+        silentSinceMs ??= Date.now();
         throw new Error(`holdfast ${words.join(' ')}: ${error.stderr?.trim() || error.message}`);
       });
+      silentSinceMs = undefined;
       return JSON.parse(stdout);
     }
 
@@ -88,7 +94,7 @@ data:
       return { name, isReady, isCrashing, uid: metadata.uid, revision: metadata.labels['controller-revision-hash'] };
     }
 
-    /** A ready pod may still be a learner, or forward its requests while it catches up. */
+    /** A ready pod may forward its requests while it catches up, and one of 0.4.0 may be a learner. */
     function requireVoters({ leader, nodes }, pods, index = 0) {
       if (leader === null) throw new Error('the cluster has no leader');
       for (const pod of pods) {
@@ -142,7 +148,10 @@ data:
       // A pod whose node is down adds nothing to the quorum, and the new revision may be what it needs.
       const unready = outdated.filter(({ isReady }) => !isReady);
       if (unready.length > 0) {
-        const { nodes } = await holdfast('status').catch(() => ({ nodes: [] }));
+        const { nodes } = await holdfast('status').catch((error) => {
+          if (Date.now() - silentSinceMs < SILENCE_MS) throw error;
+          return { nodes: [] };
+        });
         const down = unready.find((pod) => !nodes.some(({ name, state }) => name === pod.name && state === 'up'));
         if (down !== undefined) {
           await kubernetes('DELETE', `pods/${down.name}`, { preconditions: { uid: down.uid } });

@@ -50,7 +50,7 @@ describe('deploy/kubernetes', function () {
     const labelSelector = { matchLabels: { 'app.kubernetes.io/name': 'holdfast' } };
     const required = [{ topologyKey: 'kubernetes.io/hostname', labelSelector }];
     assert.deepEqual(pod?.affinity, { podAntiAffinity: { requiredDuringSchedulingIgnoredDuringExecution: required } });
-    assert.equal(pod?.containers[0].readinessProbe.httpGet.path, '/readyz?probe=read');
+    assert.equal(pod?.containers[0].readinessProbe.httpGet.path, '/readyz?probe=read&voter');
   });
 
   it('founds one cluster, and comes back from the loss of all pods and of a volume, and from an update', async function () {

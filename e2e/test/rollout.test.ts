@@ -1,4 +1,4 @@
-/** The first decision of the chart's rollout Job, with mocks for the API server and for `holdfast`. */
+/** The decisions of the chart's rollout Job, with mocks for the API server and for `holdfast`. */
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -12,13 +12,19 @@ function pod(revision: string, container: { readonly started: boolean; readonly 
   return { metadata, status: { conditions: [], containerStatuses: [container] } };
 }
 
-/** No pod is ready, and `holdfast status` fails. @returns the first line that the Job prints */
-function decide(...pods: readonly object[]): Promise<string> {
+/** No pod is ready, and `holdfast status` fails. @returns the last line that the Job has printed after so many seconds */
+function decide(seconds: number, ...pods: readonly object[]): Promise<string> {
   const set = { metadata: {}, spec: { replicas: 3 }, status: { updateRevision: 'new' } };
-  return new Promise((log) => {
+  let [nowMs, last] = [0, ''];
+  return new Promise((resolve) => {
     const context = {
       process: { env: {}, argv: ['', '', 'rollout', 'holdfast', '3'], on: () => {} },
-      console: { log },
+      console: {
+        log: (line: string) => {
+          last = line;
+        },
+      },
+      Date: { now: () => nowMs },
       AbortSignal,
       readFileSync: () => '',
       request: ({ path }: { path: string }) => ({ end: () => pods[Number(path.at(-1))] ?? set }),
@@ -26,7 +32,10 @@ function decide(...pods: readonly object[]): Promise<string> {
       json: ({ body }: { body: object }) => body,
       execFile: undefined,
       promisify: () => () => Promise.reject(new Error('no node answers')),
-      sleep: () => new Promise(() => {}),
+      sleep: (forMs: number) => {
+        nowMs += forMs;
+        return nowMs <= 1_000 * seconds || new Promise(() => resolve(last));
+      },
     };
     runInNewContext(`(async () => {${script.replaceAll(/^import .*/gm, '')}})()`, context);
   });
@@ -37,12 +46,17 @@ describe('the rollout Job without a quorum', () => {
   const crashing = { started: false, restartCount: 1 };
 
   it('replaces the pods that are down, because the new revision may be the repair', async () => {
-    const decision = await decide(pod('old', crashing), pod('old', crashing), pod('new', running));
+    const decision = await decide(30, pod('old', crashing), pod('old', crashing), pod('new', running));
     assert.equal(decision, 'deleted holdfast-0, which was down');
   });
 
+  it('deletes no pod of a cluster that has only just stopped answering', async () => {
+    const decision = await decide(29, pod('old', running), pod('old', running), pod('old', running));
+    assert.equal(decision, 'waiting: holdfast status: no node answers');
+  });
+
   it('gives no further pod a revision with which one cannot start', async () => {
-    const decision = await decide(pod('old', running), pod('old', running), pod('new', crashing));
+    const decision = await decide(60, pod('old', running), pod('old', running), pod('new', crashing));
     assert.match(decision, /^waiting: not ready: holdfast-2, which fails to start/);
   });
 });
