@@ -1,14 +1,16 @@
 /** Each scenario prints its figures and returns whether they pass. */
+import { once } from 'node:events';
+import { Worker } from 'node:worker_threads';
 import { Client } from '../../../packages/client/src/index.ts';
 import { isSmoke } from '../proofs/criteria.ts';
 import { seconds as inSeconds, print } from '../proofs/telling.ts';
 import { sleep } from '../waiting.ts';
 import { closedLoop, openLoop, Tally } from './load.ts';
+import type { LogoutTimes } from './logouts-worker.ts';
 import {
   counterTarget,
   encodeCommand,
   hashCommand,
-  logoutTarget,
   nativeTarget,
   pinnedClients,
   RedisConnection,
@@ -80,16 +82,18 @@ async function overload(given: Target, { seconds, doctor }: Setup): Promise<bool
 async function redisOverload({ redisPorts, seconds }: Setup): Promise<boolean> {
   await using target = await counterTarget(redisPorts, redisConnections, runLength);
   const capacity = await capacityOf(target, seconds);
+  const workerData = { ports: redisPorts, seconds: 2 * seconds };
+  const timed = once(new Worker(new URL('logouts-worker.ts', import.meta.url), { workerData }), 'message');
   const startMs = performance.now();
   const load = openLoop(target, overloadFactor * capacity, seconds).then((tally) => tally.settled(10_000 * seconds));
-  const logouts = await (await openLoop(logoutTarget(redisPorts), 4, 2 * seconds)).settled(10_000);
+  const logouts: LogoutTimes = (await timed)[0];
   const during = await load;
   const share = (1_000 * during.ok) / (performance.now() - startMs) / capacity;
   print(`  capacity ${capacity} writes/s; the backlog was served at ${Math.round(100 * share)}% of it`);
   print(`  during: ${during}; ${target.wrongCounts} wrong counts`);
-  print(`  logouts on new connections: ${logouts}; the slowest took ${logouts.percentileMs(1)} ms`);
+  print(`  logouts on new connections: ${logouts.summary}; the slowest took ${logouts.slowestMs} ms`);
   const isExact = during.ok === during.sent && target.wrongCounts === 0;
-  return isExact && share >= goodputMin && logouts.ok === logouts.sent && logouts.percentileMs(1) <= fairMs;
+  return isExact && share >= goodputMin && logouts.failed === 0 && logouts.slowestMs <= fairMs;
 }
 
 /** Sends a few requests to each probe while `load` lasts. */
