@@ -11,7 +11,7 @@ import { until } from '../waiting.ts';
 import { REPOSITORY } from './cluster.ts';
 import { makeCertificate } from './control-plane.ts';
 import { EVERY_OPTION } from './every-option.ts';
-import { Load, nativeStore } from './load.ts';
+import { nativeStore } from './load.ts';
 import { block, replaced } from './page.ts';
 import { previousRelease } from './programs.ts';
 import type { Workspace } from './workspace.ts';
@@ -41,7 +41,7 @@ function move(commands: () => string): Installation {
   return async (user) => {
     await installOldManifest(user, '0.4.0');
     const token = await user.createToken();
-    await using load = new Load(nativeStore(`holdfast.${user.namespace}.svc.cluster.local:7400`, token));
+    await using load = user.startLoad(nativeStore(`holdfast.${user.namespace}.svc.cluster.local:7400`, token));
     await load.progress();
     const before = await user.belongings('holdfast');
     await user.run(commands());
@@ -58,8 +58,8 @@ async function control(user: Workspace): Promise<string> {
   using _ = await user.cluster.standIn.holdDown(user.namespace, 'holdfast-0');
   await load.check();
   await applyOldManifest(user, '0.5.0-1');
-  const failure = await until('a request fails', async () => load.failures[0], 120_000);
-  return `as expected, a request failed: ${failure}`;
+  const failure = await until('the load notices an outage', async () => load.failures[0], 120_000);
+  return `as expected, the update caused an outage: ${failure}`;
 }
 
 async function plainManifests(user: Workspace): Promise<string> {

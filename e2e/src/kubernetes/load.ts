@@ -8,6 +8,7 @@ import { inParallel, sleep, until } from '../waiting.ts';
 const WRITERS = 2;
 const PAUSE_MS = 200;
 const DELETION_EVERY = 4;
+const QUORUM = 2;
 
 export interface Store {
   set(key: string, value: string): Promise<unknown>;
@@ -56,13 +57,24 @@ export class Load implements AsyncDisposable {
   readonly #expected = new Map<string, string | null>();
   readonly #wrong: string[] = [];
   readonly #writers: Promise<void>[];
+  readonly #quorumWatch: NodeJS.Timeout;
   #next = 0;
   #answered = 0;
   #longestMs = 0;
   #isOver = false;
 
-  constructor(store: Store) {
+  /**
+   * @param runningNodes Fewer than a quorum count as a failure. Pods start within seconds here, and clients wait that long, so
+   * the requests alone could hide an outage that lasts much longer on real hosts.
+   */
+  constructor(store: Store, runningNodes: () => number) {
     this.#store = store;
+    let hadQuorum = true;
+    this.#quorumWatch = setInterval(() => {
+      const hasQuorum = runningNodes() >= QUORUM;
+      if (hadQuorum && !hasQuorum) this.#fail('cluster', 'fewer nodes than a quorum are running');
+      hadQuorum = hasQuorum;
+    }, 50);
     this.#writers = Array.from({ length: WRITERS }, () => this.#keepWriting());
   }
 
@@ -94,6 +106,7 @@ export class Load implements AsyncDisposable {
 
   async [Symbol.asyncDispose](): Promise<void> {
     this.#isOver = true;
+    clearInterval(this.#quorumWatch);
     await Promise.all(this.#writers);
     await this.#store.close();
   }

@@ -56,6 +56,14 @@ export class StandIn {
     return { [Symbol.dispose]: () => void this.#held.delete(`${namespace}/${name}`) };
   }
 
+  /** How many pods of the StatefulSet `holdfast` have a running process. */
+  runningNodes(namespace: string): number {
+    return [...this.#pods.values()].filter(
+      ({ pod: { metadata }, supervisors }) =>
+        metadata.namespace === namespace && /^holdfast-\d$/.test(metadata.name) && supervisors[0]?.state.running,
+    ).length;
+  }
+
   /** The state and the last output of every container in the namespace. */
   describe(namespace: string): string {
     return [...this.#pods.values()]

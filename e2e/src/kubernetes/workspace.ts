@@ -8,7 +8,7 @@ import { type CommandResult, runProgram } from '../program.ts';
 import { until } from '../waiting.ts';
 import { type Api, pathOf, type Stored } from './api.ts';
 import { APPLICATION_IMAGE, type Cluster, REPOSITORY } from './cluster.ts';
-import { Load, redisStore } from './load.ts';
+import { Load, redisStore, type Store } from './load.ts';
 import { block, replaced } from './page.ts';
 import { clone, PATH } from './programs.ts';
 
@@ -137,6 +137,10 @@ export class Workspace {
     const [pod] = await this.untilReady(1, 'app=web');
     const store = redisStore(pod?.status?.podIP ?? '', FORWARDED_PORT, token);
     await until('the application listens', () => store.set('first', '1').catch(() => false), 60_000, 500);
-    return new Load(store);
+    return this.startLoad(store);
+  }
+
+  startLoad(store: Store): Load {
+    return new Load(store, () => this.cluster.standIn.runningNodes(this.namespace));
   }
 }
