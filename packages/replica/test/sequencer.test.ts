@@ -1,5 +1,14 @@
 import assert from 'node:assert/strict';
-import { type Command, collectionEffect, encodeValue, stampTime, storeCommand } from '@holdfast/protocol';
+import {
+  type Command,
+  collectionEffect,
+  encodeBatch,
+  encodeCommandBody,
+  encodeValue,
+  operationCodes,
+  stampTime,
+  storeCommand,
+} from '@holdfast/protocol';
 import { settled } from './manual-clock.ts';
 import { batch, forwarded, increment, newLeader, nowMs, set } from './sequencer-leader.ts';
 
@@ -20,6 +29,22 @@ describe('the sequencer', () => {
     propose(increment(1), renewed);
     controls.elapsedMs = 1_001;
     assert.deepEqual(flush(), [1]);
+  });
+
+  it('replaces a held batch by a copy without its expired commands, and never the reverse', async () => {
+    const copy = (timeMs: number, ...ids: string[]): Uint8Array => {
+      const bodies = ids.map((id) => encodeCommandBody(storeCommand(id, encodeValue(1), {})));
+      const commands = bodies.map((body) => ({ identity: undefined, operationCode: operationCodes.store, body }));
+      return encodeBatch({ originNode: 2, originIncarnation: 1, batchNumber: 2, timeMs }, commands, 1);
+    };
+    const { propose, controls, flush, apply, machine } = await newLeader();
+    const whole = copy(nowMs + 1_000, 'old', 'young');
+    propose(increment(1), whole, copy(nowMs + 3_000, 'young'), whole);
+    controls.elapsedMs = 1_001;
+    assert.deepEqual(flush(), [2]);
+    apply();
+    assert.ok(machine.get('young'));
+    assert.equal(machine.get('old'), undefined);
   });
 
   it('passes proposals through while no request waits, and relays none as a follower', async () => {

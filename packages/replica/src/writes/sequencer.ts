@@ -18,7 +18,7 @@ import type { ProposeOutcome } from './proposals.ts';
 const heldBytesMax = new Threshold('replica.heldBytesMax', 64 * 1_048_576, [256, 4_096]);
 
 interface HeldBatch {
-  readonly payload: Uint8Array;
+  payload: Uint8Array;
   /** In log time. From then on it is dropped: its callers have given up, and may have written since. */
   expiresAtMs: number;
 }
@@ -138,8 +138,13 @@ export class Sequencer {
     const key = `${originNode}:${originIncarnation}:${batchNumber}`;
     const held = isRequest(payload) ? this.#requests : this.#others;
     const earlier = held.get(key);
-    // A copy with the same commands renews the held one. A copy with fewer must not prolong the life of those it left out.
+    // A copy with the same commands renews the held one. One with fewer replaces it, so that those it left out end.
     if (earlier?.payload.length === payload.length) earlier.expiresAtMs = Math.max(earlier.expiresAtMs, expiresAtMs);
+    else if (earlier !== undefined && payload.length < earlier.payload.length) {
+      this.#heldBytes -= earlier.payload.length - payload.length;
+      earlier.payload = payload;
+      earlier.expiresAtMs = expiresAtMs;
+    }
     if (earlier !== undefined || heldBytesMax.isExceededBy(this.#heldBytes / (this.#ports.queueScale ?? 1))) return;
     if (held === this.#requests) this.#requests.set(key, { payload, expiresAtMs, awaitedIndex: 0 });
     else this.#others.set(key, { payload, expiresAtMs });
