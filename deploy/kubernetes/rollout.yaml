@@ -50,7 +50,7 @@ data:
     const [wanted, surplus] = [names.slice(0, replicas), names.slice(replicas)];
     /** The commit index that the other nodes must have applied before the next eviction. */
     let mark;
-    /** Since when every `holdfast` command has failed. */
+    /** Since when every step has asked for the status in vain. */
     let silentSinceMs;
 
     function fail(problem) {
@@ -79,10 +79,8 @@ data:
 
     async function holdfast(...words) {
       const { stdout } = await promisify(execFile)('holdfast', [...words, '--json']).catch((error) => {
-        silentSinceMs ??= Date.now();
         throw new Error(`holdfast ${words.join(' ')}: ${error.stderr?.trim() || error.message}`);
       });
-      silentSinceMs = undefined;
       return JSON.parse(stdout);
     }
 
@@ -132,6 +130,8 @@ data:
     }
 
     async function rollout() {
+      const sinceMs = silentSinceMs ?? Date.now();
+      silentSinceMs = undefined;
       const set = await kubernetes('GET', `statefulsets/${name}`);
       if (set === undefined) throw new Error(`the StatefulSet ${name} does not exist`);
       if (set.spec.replicas !== replicas) {
@@ -149,7 +149,8 @@ data:
       const unready = outdated.filter(({ isReady }) => !isReady);
       if (unready.length > 0) {
         const { nodes } = await holdfast('status').catch((error) => {
-          if (Date.now() - silentSinceMs < SILENCE_MS) throw error;
+          silentSinceMs = sinceMs;
+          if (Date.now() - sinceMs < SILENCE_MS) throw error;
           return { nodes: [] };
         });
         const down = unready.find((pod) => !nodes.some(({ name, state }) => name === pod.name && state === 'up'));

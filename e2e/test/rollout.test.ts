@@ -12,10 +12,13 @@ function pod(revision: string, container: { readonly started: boolean; readonly 
   return { metadata, status: { conditions: [], containerStatuses: [container] } };
 }
 
+let nowMs = 0;
+
 /** No pod is ready, and `holdfast status` fails. @returns the last line that the Job has printed after so many seconds */
 function decide(seconds: number, ...pods: readonly object[]): Promise<string> {
   const set = { metadata: {}, spec: { replicas: 3 }, status: { updateRevision: 'new' } };
-  let [nowMs, last] = [0, ''];
+  let last = '';
+  nowMs = 0;
   return new Promise((resolve) => {
     const context = {
       process: { env: {}, argv: ['', '', 'rollout', 'holdfast', '3'], on: () => {} },
@@ -52,6 +55,17 @@ describe('the rollout Job without a quorum', () => {
 
   it('deletes no pod of a cluster that has only just stopped answering', async () => {
     const decision = await decide(29, pod('old', running), pod('old', running), pod('old', running));
+    assert.equal(decision, 'waiting: holdfast status: no node answers');
+  });
+
+  it('does not count the time in which it sent no request as silence', async () => {
+    const recovering = {
+      restartCount: 1,
+      get started() {
+        return nowMs === 0 || nowMs >= 40_000;
+      },
+    };
+    const decision = await decide(40, pod('old', running), pod('old', running), pod('new', recovering));
     assert.equal(decision, 'waiting: holdfast status: no node answers');
   });
 
