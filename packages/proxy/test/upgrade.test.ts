@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { freePort } from '../../../e2e/src/free-port.ts';
 import { unpackArchive } from '../../base/test/archive.ts';
 import { useRealNodes } from '../../node/test/real-nodes.ts';
+import { type Resp, RespClient } from '../../redis/test/resp-client.ts';
 import { TestCluster, until } from './test-cluster.ts';
 
 describe('a proxy in front of a cluster that holds its upgrade', () => {
@@ -16,13 +17,22 @@ describe('a proxy in front of a cluster that holds its upgrade', () => {
     const config = { listen: `127.0.0.1:${await freePort()}`, token: Buffer.from(password) };
     const held = await start('plain', { ...config, holdUpgrade: true });
     assert.equal((await held.client().execute<'redis-status'>({ type: 'redis-status' })).machineVersion, 5);
-    const { proxy, connect, warnings } = await cluster.addProxy({ nodes: [config.listen] });
+    const { proxy, port, connect, warnings } = await cluster.addProxy({ nodes: [config.listen] });
 
     const [local, withPassword] = [connect(), connect()];
     for (const refused of [() => local.incr('n'), () => local.get('n'), () => withPassword.auth(password)])
       await assert.rejects(refused, ({ message }: Error) => /^LOADING /.test(message) && reason.test(message));
     assert.match(String(await proxy.problem()), reason);
     assert.equal(warnings.filter((warning) => reason.test(warning)).length, 1);
+
+    // What follows these commands must not run without them, even if the cluster switches in between.
+    for (const first of ['select 1', 'multi', 'watch n']) {
+      using client = new RespClient(port);
+      const replies: Resp[] = [];
+      await assert.rejects(client.send([first.split(' '), ['incr', 'n']], replies), /the connection closed/);
+      assert.equal(replies.length, 1);
+      assert.match(String(replies[0]), /^-LOADING /);
+    }
 
     await stopAll();
     await start('plain', config);
