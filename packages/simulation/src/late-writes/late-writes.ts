@@ -122,7 +122,7 @@ export class LateWrites implements Scenario {
     const frozen = (isLong || random.chance(0.2) ? some : [random.pick([target, target, leader])]).map(
       ({ life }) => life,
     );
-    const pauseMs = isLong ? BOUND_MS + random.between(3_000, 5_000) : 500 + 4_500 * random.next() ** 2;
+    const pauseMs = isLong ? BOUND_MS + random.between(3_000, 5_000) : this.#shortPauseMs();
     for (const life of frozen) life?.pause();
     const resumed = scheduler.sleep(pauseMs).then(() => {
       for (const life of frozen) life?.resume();
@@ -133,12 +133,18 @@ export class LateWrites implements Scenario {
     await Promise.all([...writes, scheduler.sleep(isLong ? 2_000 : 500)]);
   }
 
+  /** Most pauses end soon after the clients have failed over, because those are the hardest for a node to notice. */
+  #shortPauseMs(): number {
+    const random = this.#random;
+    return random.chance(0.6) ? random.between(TIMEOUT_MS, 2 * TIMEOUT_MS) : 500 + 4_500 * random.next() ** 2;
+  }
+
   /** Writes wait in its sockets, ahead of the news that their clients have gone. */
   async #freezeProxy(): Promise<void> {
     const { scheduler, proxies } = this.#world;
     const proxy = this.#random.pick(proxies.honest);
     const { life } = proxy;
-    const pauseMs = 500 + 4_500 * this.#random.next() ** 2;
+    const pauseMs = this.#shortPauseMs();
     life?.pause();
     const writes = Array.from({ length: 4 }, () =>
       scheduler.sleep(this.#random.between(0, pauseMs / 2)).then(() => this.#saveAndLogOut(proxy)),
