@@ -1,10 +1,19 @@
 import { crc32 } from 'node:zlib';
+import { type EffectsAnswer, keptOutputBytesMax } from '@holdfast/protocol';
 import type { LogIndex, NodeId } from '@holdfast/raft';
-import type { Applied, SessionMachine } from '@holdfast/sessions';
+import type { Applied, Reply, SessionMachine } from '@holdfast/sessions';
 import { Violation } from './violation.ts';
 
 /** Entries after which also members, configuration and versions are compared: every eighth. */
 const WHOLE_EVERY = 8;
+
+interface Answered {
+  readonly nodeId: NodeId;
+  /** Of the replies without their long outputs, and with them. */
+  readonly digest: number;
+  readonly whole: number;
+  readonly longOutputs: number;
+}
 
 interface State {
   readonly nodeId: NodeId;
@@ -19,7 +28,7 @@ interface State {
 /** Replicas at one applied index hold the same, and have answered the same. */
 export class StateDigests {
   readonly #states = new Map<LogIndex, State>();
-  readonly #replies = new Map<LogIndex, { readonly digest: number; readonly nodeId: NodeId }>();
+  readonly #replies = new Map<LogIndex, Answered>();
 
   checkState(nodeId: NodeId, machine: SessionMachine): void {
     const { appliedIndex, logTimeMs, revision } = machine;
@@ -42,16 +51,26 @@ export class StateDigests {
   }
 
   checkReplies(nodeId: NodeId, { index, replies }: Applied): void {
-    const digest = digestOf(replies);
+    // Only memory keeps the long output of a repeated write, so a node that has restarted may lack it.
+    const stored = replies.map(withoutLongOutput);
+    const longOutputs = replies.filter((reply, at) => reply !== stored[at]).length;
+    const digest = digestOf(stored);
+    const whole = longOutputs === 0 ? digest : digestOf(replies);
     const known = this.#replies.get(index);
-    if (known === undefined) this.#replies.set(index, { digest, nodeId });
-    else if (known.digest !== digest) {
+    if (known === undefined) this.#replies.set(index, { digest, whole, longOutputs, nodeId });
+    else if (known.digest !== digest || (known.longOutputs === longOutputs && known.whole !== whole)) {
       throw new Violation(
         'equal replies',
         `entry ${index} is answered otherwise by node ${nodeId} than by node ${known.nodeId}: ${JSON.stringify(replies)}`,
       );
     }
   }
+}
+
+function withoutLongOutput(reply: Reply): Reply {
+  if (!reply.ok || reply.operation !== 'effects') return reply;
+  const isLong = ((reply.answer as EffectsAnswer).output?.length ?? 0) > keptOutputBytesMax;
+  return isLong ? { ...reply, answer: { ...reply.answer, output: null } } : reply;
 }
 
 /** Ignores the order of fields, which may differ in a reply that was stored and read back. */
