@@ -128,6 +128,7 @@ async function soak(site: Site, rate: number): Promise<string[]> {
 
   // In a run of seconds, the last period is too short for every subscriber to receive something.
   const before = isSmoke ? undefined : samplesIn(samples, periods.end)[0]?.received;
+  const backupSizes = new Set(samplesIn(samples, periods.end).map(({ backupBytes }) => backupBytes));
   const criteria: [isMet: boolean, otherwise: string][] = [
     [failures === 0, `${failures} requests failed:\n  ${traffic.problems.join('\n  ')}`],
     [logins === options.sessions, `${logins} of ${options.sessions} users are logged in`],
@@ -135,6 +136,7 @@ async function soak(site: Site, rate: number): Promise<string[]> {
     // A few tombstones do not fill their blocks.
     [tombstoneBytes <= manual.tombstoneBytes || logouts < 1_000, 'tombstones are larger than the manual says'],
     [logBytes <= manual.logBytes, 'the log is larger than the manual says'],
+    [backupSizes.size > 1 || isSmoke, 'no backup was taken at the end'],
     // The nodes may have stopped between a new chain and the removal of the oldest.
     [chains.length <= BACKUPS_KEPT + 1, `${chains.length} backup chains were kept`],
     ...chains.map(({ path, fullBytes, earlierIncrementalBytes }): [boolean, string] => [

@@ -59,6 +59,7 @@ export function plot(
   const [width, height] = [COLUMNS * cell.width, Math.ceil(charts.length / COLUMNS) * cell.height];
   return [
     `<svg xmlns="http://www.w3.org/2000/svg" width="${width}" height="${height}" viewBox="0 0 ${width} ${height}" font-family="sans-serif" font-size="11">`,
+    '<title>Resource use and latency during the soak test</title>',
     `<rect width="${width}" height="${height}" fill="#fff"/>`,
     ...charts.flatMap((chart, index) => [
       `<g transform="translate(${(index % COLUMNS) * cell.width} ${Math.floor(index / COLUMNS) * cell.height})">`,
