@@ -31,7 +31,7 @@ jobs:
 
   # Each has a machine to itself, because most of them measure time.
   prove:
-    name: ${{ matrix.name }}
+    name: ${{ matrix.name }} ${{ matrix.route }}
     needs: list
     strategy:
       fail-fast: false
@@ -44,6 +44,7 @@ jobs:
     timeout-minutes: ${{ matrix.timeoutMinutes }}
     env:
       NAME: ${{ matrix.name }}
+      ROUTE: ${{ matrix.route }}
     steps:
       - uses: actions/checkout@v7
         with:
@@ -56,7 +57,7 @@ jobs:
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - run: .ci/install-programs
       - if: ${{ !matrix.needsRelease }}
-        run: npm run prove -- "$NAME"
+        run: npm run prove -- "$NAME" ${ROUTE:+"$ROUTE"}
       - if: ${{ matrix.needsRelease }}
         run: |
           git worktree add --detach /tmp/previous "$PREVIOUS_RELEASE"

@@ -28,7 +28,9 @@ function matrix(): number {
   const jobs = Object.entries(catalog).flatMap(([name, proof]) => {
     const needsRelease = name in releaseProofs;
     const timeoutMinutes = Math.min(360, 30 + 3 * proof.minutes);
-    return needsRelease || !('requires' in proof) ? [{ name, needsRelease, timeoutMinutes }] : [];
+    if ('requires' in proof && !needsRelease) return [];
+    const routes = proof.hasProxyRoute ? ['', '--proxy'] : [''];
+    return routes.map((route) => ({ name, route, needsRelease, timeoutMinutes }));
   });
   console.log(JSON.stringify(jobs));
   return 0;

@@ -22,7 +22,7 @@ let isAbsenceShown = false;
 export function describeTranscripts({ folder, newInterpreter, required }: TranscriptSuite): void {
   const chosen = process.env.ETCD_RAFT_TESTDATA;
   const path = join(chosen ?? join(REPOSITORY, '../shared/etcd-raft-testdata'), folder);
-  if (!existsSync(path)) {
+  if (chosen === undefined && !existsSync(path)) {
     if (!isAbsenceShown) it.skip("etcd transcripts: need etcd's raft testdata, set ETCD_RAFT_TESTDATA");
     isAbsenceShown = true;
     return;
