@@ -3,6 +3,7 @@ import { spawnSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { Redis } from 'ioredis';
 import { temporaryDirectory } from '../../../packages/base/test/temporary-directory.ts';
 import { commandIn } from '../cluster-process.ts';
 import { freePort } from '../free-port.ts';
@@ -101,6 +102,9 @@ export async function addRunning(offer: Offer, clone: string): Promise<void> {
   await attempt('store w {}');
   await (await follow('watch', 'watch --from-revision 1')).kill();
   for (const line of usage) await run(line);
+  const writer = new Redis(portOf(redis), '127.0.0.1');
+  await writer.hset('h', 'f', 'v').finally(() => writer.disconnect());
+  await run('collection h');
   await addEndpoints(offer, 'node', `http://${http}`);
 
   if (offer.lines.has('command proxy')) {
@@ -122,7 +126,11 @@ export async function addRunning(offer: Offer, clone: string): Promise<void> {
 
   for (const line of ['drain n3', 'promote n2', 'step-down']) await run(line);
   await n3.stop();
-  await run('remove n3');
+  const n4 = await join_('n4');
+  await run('replace n3 n4');
+  await n4.stop();
+  // The label is the one in the records.
+  await run('remove n4', 'remove n3');
   await Promise.all([n1.stop(), n2.stop()]);
   await run('recover --data n1 --dry-run --encryption-key-file keys');
 }

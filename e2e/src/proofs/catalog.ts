@@ -349,6 +349,8 @@ export const catalog: Readonly<Record<string, SizedProof | ProgramProof>> = {
     does: 'Lists the commands, flags, JSON fields, metrics, routes, operations and exports of this build.',
     passesIf: 'it has everything that e2e/promises records for this release and the earlier ones',
     minutes: 2,
+    // It has only one size.
+    smoke: '--all',
     program: 'e2e/src/promises/check.ts',
   },
   'redis-suites': {
