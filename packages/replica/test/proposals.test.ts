@@ -68,15 +68,13 @@ describe('proposals', () => {
   it('are proposed again when a copy has expired, so that the rest of its batch does not wait a second', () => {
     submit(1, { timeoutMs: 2_000 });
     submit(2, { timeoutMs: 60_000 });
-    nowMs = 1_950;
-    proposals.flush();
     const copiesAt = (atMs: number): number[] => {
       nowMs = atMs;
+      proposals.flush();
       proposals.onTick();
       return proposed.map(({ commands }) => commands.length);
     };
-    assert.deepEqual(copiesAt(1_999), [2]);
-    assert.deepEqual(copiesAt(2_000), [2, 1]);
+    assert.deepEqual([copiesAt(1_999), copiesAt(2_000)], [[2], [2, 1]]);
   });
 
   it('carry their earliest expiry, and are not proposed again after it', () => {

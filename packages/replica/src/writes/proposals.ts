@@ -173,9 +173,7 @@ export class Proposals {
       if (outcome === 'overloaded' && batch.copies === 0) {
         this.#failAll(batch, { code: 'OVERLOADED', problem: 'the leader has too many uncommitted writes' });
       } else if (outcome === 'expired') this.#drop(batch);
-      else {
-        this.#inFlight.set(batch.number, batch);
-      }
+      else this.#inFlight.set(batch.number, batch);
     }
   }
 
