@@ -7,7 +7,7 @@ type Write = Losses['uncertainWrites'][number];
 type Position = Losses['ranges'][number]['after'];
 
 export function printLosses(output: Output, losses: Losses): void {
-  const lines = [...logLines(losses), ...sessionLines(losses), ...otherLines(losses)];
+  const lines = [...logLines(losses), ...sessionLines(losses), ...otherLines(losses), ...doubtLines(losses)];
   if (lines.length === 0) lines.push(['dropped', 'nothing']);
   // A long list would exceed the argument limit in `fields`.
   const width = lines.reduce((widest, [name]) => Math.max(widest, name.length), 0);
@@ -44,12 +44,7 @@ function sessionLines({ sessions, unidentifiedSessions, ranges }: Losses): Line[
 
 function otherLines({ uncertainWrites, tombstones, systemRecords, unfinishedRestore, lostRestore }: Losses): Line[] {
   const lines = uncertainWrites.map((write): Line => ['uncertain write', describeWrite(write)]);
-  if (tombstones > 0) {
-    lines.push([
-      'dropped tombstones',
-      `${tombstones}: restore --merge will skip all earlier backups unless overridden`,
-    ]);
-  }
+  if (tombstones > 0) lines.push(['dropped tombstones', `${tombstones}`]);
   if (systemRecords > 0) {
     const effect = 'a later retry may be applied twice, and a session may count as never read';
     lines.push(['dropped metadata', `${systemRecords} records of clients, events and read counts: ${effect}`]);
@@ -57,6 +52,13 @@ function otherLines({ uncertainWrites, tombstones, systemRecords, unfinishedRest
   if (lostRestore) lines.push(['dropped restore', 'the sessions of a committed restore are lost: run it again']);
   else if (unfinishedRestore) lines.push(['dropped restore', 'a restore was unfinished: run it again']);
   return lines;
+}
+
+function doubtLines({ backupIndexMin }: Losses): Line[] {
+  if (backupIndexMin === 0) return [];
+  const backups =
+    backupIndexMin === null ? 'all' : `those before log index ${backupIndexMin} (see backup inspect --json)`;
+  return [['backups in doubt', `${backups}: restore --merge declines them without --include-uncertain`]];
 }
 
 function describeWrite({ index, operation, ids, user, token }: Write): string {

@@ -116,12 +116,10 @@ async function salvage(
   const losses = { ...found, entries, logProblem: sources.logProblem ?? failure ?? gap };
   const doubtfulIds = losses.sessions.flatMap(({ id, problem }) => (problem === inDoubt ? [id] : []));
   const isEvidenceLost = hasLostWrites || !!sources.logProblem || losses.tombstones > 0 || losses.lostRestore;
-  salvaged.restores.withhold(
-    [...history.changedIds, ...lostIds, ...doubtfulIds].filter(isMissing),
-    isEvidenceLost ? 'all' : history.firstKnownIndex,
-  );
+  const doubtful = isEvidenceLost ? 'all' : history.firstKnownIndex;
+  salvaged.restores.withhold([...history.changedIds, ...lostIds, ...doubtfulIds].filter(isMissing), doubtful);
   if (losses.sessions.length + losses.unidentifiedSessions > 0) salvaged.restores.noteDroppedSessions();
-  return { machine: salvaged, losses };
+  return { machine: salvaged, losses: { ...losses, backupIndexMin: doubtful === 'all' ? null : doubtful } };
 }
 
 async function dropDamaged(
