@@ -27,6 +27,15 @@ describe('the HTTP port', () => {
     assert.deepEqual([status, headers['retry-after'], json.error.retryable], [503, '1', true]);
   });
 
+  it('requires a voter only if the parameter says so', async () => {
+    const notReady = async (_: string, needsVoter = false) => (needsVoter ? 'this node is a learner' : undefined);
+    const learner = await HttpPort.open({ listen: '127.0.0.1:0', names: [] }, { ...startingNode, notReady });
+    const statusOf = async (query: string) => (await ask(learner.address, `GET /readyz${query}`)).status;
+    const queries = ['', '?voter=false', '?voter', '?voter=true', '?voter=no'];
+    const statuses = await Promise.all(queries.map(statusOf)).finally(() => learner.close());
+    assert.deepEqual(statuses, [200, 200, 503, 503, 400]);
+  });
+
   it('refuses pages of others, by their origin and by a name that they have bound to our address', async () => {
     for (const headers of [
       { origin: 'https://shop.example' },

@@ -13,7 +13,9 @@ export function probes(backend: HttpBackend): readonly Route[] {
       answer: async ({ query }) => {
         const probe = query.get('probe') ?? 'write';
         if (probe !== 'read' && probe !== 'write') return text('probe must be read or write\n', 400);
-        const problem = await backend.notReady(probe, query.has('voter'));
+        const voter = query.get('voter') ?? 'false';
+        if (!['', 'true', 'false'].includes(voter)) return text('voter must be true or false\n', 400);
+        const problem = await backend.notReady(probe, voter !== 'false');
         return problem === undefined ? text('ok\n') : text(`${problem}\n`, 503);
       },
     },
