@@ -1,4 +1,4 @@
-/** Commands, arguments, flags and exit codes, from the tables that the command line runs on. */
+/** Commands, arguments, flags, variables and exit codes, from the tables that the command line runs on. */
 import type { CommandEntry } from '../../../packages/cli/src/command-table.ts';
 import { FakeIo } from '../../../packages/cli/test/fake-io.ts';
 import { importFrom, type Offer } from './offer.ts';
@@ -6,13 +6,36 @@ import { importFrom, type Offer } from './offer.ts';
 type Command = Awaited<ReturnType<CommandEntry['load']>>;
 type ExitCodes = Record<'exitCodes' | 'exitCodeByFailure', Record<string, number>>;
 
+/** Each run ends early, at its missing file or at the fake client, after it has read its variables. */
+const readersOfVariables = new Map([
+  ['start', ['--token-file', '/missing/token']],
+  ['proxy', ['--local-token-file', '/missing/token']],
+  ['status', []],
+  ['recover', ['--data', '/missing/data', '--dry-run']],
+  ['import', ['-']],
+]);
+
 export async function addCommandLine(offer: Offer, clone: string): Promise<void> {
   const { commandTable } = await importFrom<{ commandTable: CommandEntry[] }>(clone, 'cli', 'command-table.js');
-  for (const { name, load } of commandTable) addCommand(offer, name, await load(new FakeIo()));
+  for (const { name, load } of commandTable) {
+    const io = new FakeIo();
+    const command = await load(Object.assign(io, { env: recordingEnvironment(offer, name) }));
+    addCommand(offer, name, command);
+    const words = readersOfVariables.get(name);
+    if (words !== undefined) await command.parseAsync(words, { from: 'user' }).catch(() => {});
+  }
   const { exitCodes, exitCodeByFailure } = await importFrom<ExitCodes>(clone, 'cli', 'exit-codes.js');
   for (const [meaning, code] of Object.entries({ ...exitCodes, ...exitCodeByFailure })) {
     offer.add(`exit ${code} ${meaning}`);
   }
+}
+
+/** An empty environment, which notes the variables that a command looks up. */
+function recordingEnvironment(offer: Offer, command: string): Record<string, string> {
+  const get = (_: object, name: string | symbol): undefined => {
+    if (String(name).startsWith('HOLDFAST_')) offer.add(`variable ${command} ${String(name)}`);
+  };
+  return new Proxy({}, { get });
 }
 
 function addCommand(offer: Offer, path: string, command: Command): void {

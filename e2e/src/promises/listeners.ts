@@ -11,6 +11,12 @@ export async function addEndpoints(offer: Offer, server: string, origin: string)
     await response.arrayBuffer();
     if (response.status !== 404) offer.add(`http ${server} GET ${path}`);
   }
+  // A parameter that is unknown would be ignored.
+  for (const name of ['probe', 'voter']) {
+    const response = await fetch(`${origin}/readyz?${name}=wrong`);
+    await response.arrayBuffer();
+    if (response.status === 400) offer.add(`http ${server} GET /readyz query ${name}`);
+  }
   const page = await (await fetch(`${origin}/metrics`)).text();
   for (const [, name, type, samples = ''] of page.matchAll(/^# TYPE (\w+) (\w+)\n((?:\w.*\n)*)/gm)) {
     offer.add(`metric ${server} ${name} ${type}`);
