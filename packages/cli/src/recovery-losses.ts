@@ -7,7 +7,8 @@ type Write = Losses['uncertainWrites'][number];
 type Position = Losses['ranges'][number]['after'];
 
 export function printLosses(output: Output, losses: Losses): void {
-  const lines = [...logLines(losses), ...sessionLines(losses), ...otherLines(losses), ...doubtLines(losses)];
+  const lines = [...logLines(losses), ...sessionLines(losses), ...otherLines(losses)];
+  if (losses.backupsInDoubt) lines.push(['backups in doubt', 'restore --merge may decline even the newest backup']);
   if (lines.length === 0) lines.push(['dropped', 'nothing']);
   // A long list would exceed the argument limit in `fields`.
   const width = lines.reduce((widest, [name]) => Math.max(widest, name.length), 0);
@@ -52,13 +53,6 @@ function otherLines({ uncertainWrites, tombstones, systemRecords, unfinishedRest
   if (lostRestore) lines.push(['dropped restore', 'the sessions of a committed restore are lost: run it again']);
   else if (unfinishedRestore) lines.push(['dropped restore', 'a restore was unfinished: run it again']);
   return lines;
-}
-
-function doubtLines({ backupIndexMin }: Losses): Line[] {
-  if (backupIndexMin === 0) return [];
-  const backups =
-    backupIndexMin === null ? 'all' : `those before log index ${backupIndexMin} (see backup inspect --json)`;
-  return [['backups in doubt', `${backups}: restore --merge declines them without --include-uncertain`]];
 }
 
 function describeWrite({ index, operation, ids, user, token }: Write): string {

@@ -18,7 +18,7 @@ function linesOf(losses: Partial<Losses>): string[] {
     systemRecords: 0,
     unfinishedRestore: false,
     lostRestore: false,
-    backupIndexMin: 0,
+    backupsInDoubt: false,
     ...losses,
   });
   return lines.map((line) => line.replace(/\t| {2,}/, ' = '));
@@ -45,9 +45,8 @@ describe('the losses of a recovery', () => {
     ]);
   });
 
-  it('name the backups that a merge will decline', () => {
+  it('warn if a merge may decline the newest backup', () => {
     assert.deepEqual(linesOf({}), ['dropped = nothing']);
-    assert.match(linesOf({ backupIndexMin: 167 }).join(), /^backups in doubt = those before log index 167 /);
-    assert.match(linesOf({ backupIndexMin: null }).join(), /^backups in doubt = all: .*--include-uncertain$/);
+    assert.match(linesOf({ backupsInDoubt: true }).join(), /^backups in doubt = restore --merge may decline/);
   });
 });

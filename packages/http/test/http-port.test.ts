@@ -30,6 +30,7 @@ describe('the HTTP port', () => {
   it('requires a voter only if the parameter says so', async () => {
     const notReady = async (_: string, needsVoter = false) => (needsVoter ? 'this node is a learner' : undefined);
     const learner = await HttpPort.open({ listen: '127.0.0.1:0', names: [] }, { ...startingNode, notReady });
+    assert.ok(learner);
     const statusOf = async (query: string) => (await ask(learner.address, `GET /readyz${query}`)).status;
     const queries = ['', '?voter=false', '?voter', '?voter=true', '?voter=no'];
     const statuses = await Promise.all(queries.map(statusOf)).finally(() => learner.close());

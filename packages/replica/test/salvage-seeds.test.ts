@@ -80,13 +80,13 @@ describe('a salvage after random damage, and a merge of an older backup', functi
       await damages[damage](ports, random);
 
       const survivor = await salvageSurvivor(ports, record);
-      const { sessions, unidentifiedSessions, logProblem, lostRestore, ranges, backupIndexMin } = survivor.losses;
+      const { sessions, unidentifiedSessions, logProblem, lostRestore, ranges, backupsInDoubt } = survivor.losses;
       await recovered(ports, survivor, async (machine: SessionMachine) => {
         const salvaged = await sessionDigests(machine);
         const target = new Driven(new TinyEngine(), machine);
         target.log.entries.length = machine.appliedIndex - 1;
         const isInDoubt = machine.restores.isInDoubt(backup);
-        assert.equal(backupIndexMin === null || backup.index < backupIndexMin, isInDoubt, 'the report tells the doubt');
+        assert.equal(backupsInDoubt, isInDoubt, 'the report warns of the doubt');
         if (!isInDoubt) await merge(target);
         const merged = await sessionDigests(machine);
         const missing = [...acknowledged.keys()].filter((id) => !salvaged.has(id));

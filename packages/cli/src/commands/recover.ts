@@ -117,11 +117,9 @@ async function askForConfirmation(io: Io, { json }: RecoverOptions): Promise<voi
 
 function printNextSteps(output: Output, { survivor, dropped, dropSessions }: Report): void {
   const hasLosses = !dropSessions && dropped.sessions.length + dropped.unidentifiedSessions > 0;
-  const step =
-    dropped.backupIndexMin === null
-      ? 'If logouts may be undone, bring back the dropped sessions: holdfast restore NEWEST_BACKUP --merge --include-uncertain'
-      : 'Then bring back the dropped sessions: holdfast restore NEWEST_BACKUP --merge';
-  const merge = hasLosses ? `\n     ${step}` : '';
+  let merge = hasLosses ? '\n     Then bring back the dropped sessions: holdfast restore NEWEST_BACKUP --merge' : '';
+  if (hasLosses && dropped.backupsInDoubt)
+    merge += '\n     If it declines, and you accept that logouts may be undone, add --include-uncertain';
   output.hint(`Recovered. Next:
   1. Start this node as before. Running clients reconnect.${merge}
   2. Start new nodes with empty data directories and --join ${printable(survivor.address)}

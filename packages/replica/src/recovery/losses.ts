@@ -29,8 +29,8 @@ export interface Losses {
   readonly unfinishedRestore: boolean;
   /** It was committed, but could not be replayed. Its sessions are missing, and are not counted above. */
   readonly lostRestore: boolean;
-  /** The salvage puts the backups that end before this log index in doubt. Null: all of them. */
-  readonly backupIndexMin: number | null;
+  /** A merge will decline even the newest backup that the node knows of. */
+  readonly backupsInDoubt: boolean;
 }
 
 export const noLosses: Losses = {
@@ -44,7 +44,7 @@ export const noLosses: Losses = {
   systemRecords: 0,
   unfinishedRestore: false,
   lostRestore: false,
-  backupIndexMin: 0,
+  backupsInDoubt: false,
 };
 
 export const inDoubt = 'the outcome of a logged write to it is unknown';

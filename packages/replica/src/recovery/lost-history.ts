@@ -23,6 +23,11 @@ export interface LostHistory {
   readonly firstKnownIndex: LogIndex | 'all';
 }
 
+/** 0 if the machine knows of no backup. */
+export function newestBackupIndex(machine: SessionMachine): LogIndex {
+  return Math.min(machine.heldIndices.at(-1) ?? 0, machine.appliedIndex);
+}
+
 /**
  * A tombstone needs a revision, and the log does not tell at which one a lost session was changed. So only the newest backup
  * is told apart: a change either follows it, or does not matter.
@@ -31,8 +36,7 @@ export function historyOfLost(machine: SessionMachine, log: Log | undefined, all
   const salvages = all.filter(hasLostSessions);
   const [namedIds, changedIds] = [new Set<string>(), new Set<string>()];
   if (log === undefined || salvages.length === 0) return { namedIds, changedIds, firstKnownIndex: 0 };
-  const newestBackup = Math.min(machine.heldIndices.at(-1) ?? 0, machine.appliedIndex);
-  let firstKnownIndex = Math.max(log.firstIndex() - 1, newestBackup);
+  let firstKnownIndex = Math.max(log.firstIndex() - 1, newestBackupIndex(machine));
   let hasUnknownDeletions = false;
   for (const entry of commandEntries(log, 0, machine.appliedIndex + 1)) {
     // An expiry adds nothing to what a backup holds.

@@ -7,7 +7,7 @@ import { isCovered, machineOptionsOf, openSnapshotFiles } from '../state/storage
 import type { StorageBootPorts } from '../state/storage-boot-ports.ts';
 import { checkUntil, commandEntries, entriesAfter, exactReplayer, finishRestore, replayLog } from './log-replay.ts';
 import { inDoubt, type Losses, lossesOf } from './losses.ts';
-import { historyOfLost } from './lost-history.ts';
+import { historyOfLost, newestBackupIndex } from './lost-history.ts';
 import { openSalvageBase, type SalvageSources } from './salvage-base.ts';
 import { openSalvageLog } from './salvage-log.ts';
 import { refuseEmpty, type Survivor } from './survivor.ts';
@@ -119,7 +119,8 @@ async function salvage(
   const doubtful = isEvidenceLost ? 'all' : history.firstKnownIndex;
   salvaged.restores.withhold([...history.changedIds, ...lostIds, ...doubtfulIds].filter(isMissing), doubtful);
   if (losses.sessions.length + losses.unidentifiedSessions > 0) salvaged.restores.noteDroppedSessions();
-  return { machine: salvaged, losses: { ...losses, backupIndexMin: doubtful === 'all' ? null : doubtful } };
+  const backupsInDoubt = doubtful === 'all' || doubtful > newestBackupIndex(salvaged);
+  return { machine: salvaged, losses: { ...losses, backupsInDoubt } };
 }
 
 async function dropDamaged(
