@@ -11,7 +11,7 @@ describe('the promises of earlier releases', () => {
 
   it('are recorded in every category, and up to this release', () => {
     const categories = new Set(records.get('0.4.0')?.map((line) => line.split(' ')[0]));
-    assert.equal([...categories].join(' '), 'command exit export flag http json metric protocol redis');
+    assert.equal([...categories].join(' '), 'command exit export flag http json metric protocol redis variable');
     const { version } = JSON.parse(readFileSync(new URL('package.json', root), 'utf8'));
     assert.ok(records.has(version), 'run: npm run record-promises');
   });
