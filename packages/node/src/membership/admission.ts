@@ -1,4 +1,4 @@
-import { invalid, RequestError } from '@holdfast/protocol';
+import { invalid, isRequestError, RequestError } from '@holdfast/protocol';
 import { NONE, type NodeId, type RawNode } from '@holdfast/raft';
 import { type Clock, type Membership, removedFromCluster, type SystemCommands } from '@holdfast/replica';
 import type { SessionMachine } from '@holdfast/sessions';
@@ -47,7 +47,12 @@ export class Admission {
     this.#refuseConflicts(request);
     if (raft.lead === NONE)
       throw new RequestError({ code: 'NO_QUORUM', problem: 'the cluster currently has no leader' });
-    return queries.ask(raft.lead, { kind: 'allocate-member', ...request });
+    return queries.ask(raft.lead, { kind: 'allocate-member', ...request }).catch((error: unknown) => {
+      if (!isRequestError(error) || error.code !== 'NOT_AUTHORISED') throw error;
+      // The leader has refused this node, not the joiner, who must try its next address.
+      const problem = 'the node that was asked to admit this one has been removed from the cluster';
+      throw new RequestError({ code: 'NOT_READY', problem });
+    });
   }
 
   async #admitHere(request: JoinRequest): Promise<JoinReply> {

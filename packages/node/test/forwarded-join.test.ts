@@ -1,0 +1,28 @@
+import assert from 'node:assert/strict';
+import { type Failure, isRetryable, RequestError } from '@holdfast/protocol';
+import { Admission, type AdmissionPorts } from '../src/membership/admission.ts';
+
+/** What a joiner hears from a follower whose leader refuses the forwarded request. */
+async function refusalAfter(failure: Failure): Promise<Failure> {
+  const admission = new Admission({
+    raft: { isLeader: false, lead: 2 },
+    directory: { members: () => [], byPeerId: () => undefined },
+    queries: { handle: () => {}, ask: () => Promise.reject(new RequestError(failure)) },
+  } as unknown as AdmissionPorts);
+  const request = { peerId: 'joiner', nonce: 'nonce', name: 'n5', address: '10.0.0.5:7400' };
+  const error = await admission.admit(request as Parameters<Admission['admit']>[0]).catch((error) => error);
+  assert.ok(error instanceof RequestError);
+  return error.failure;
+}
+
+describe('a join through a follower', () => {
+  it('goes on to the next address if that follower has been removed', async () => {
+    const failure = await refusalAfter({ code: 'NOT_AUTHORISED', problem: 'peer-1 is not a known member', hint: '' });
+    assert.ok(isRetryable(failure), failure.code);
+  });
+
+  it('ends if the leader refuses the joiner itself', async () => {
+    const failure: Failure = { code: 'VALIDATION', problem: 'the name is taken', hint: 'choose another' };
+    assert.deepEqual(await refusalAfter(failure), failure);
+  });
+});
