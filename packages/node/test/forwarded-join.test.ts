@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { type Failure, isRetryable, RequestError } from '@holdfast/protocol';
+import { removedFromCluster } from '@holdfast/replica';
 import { Admission, type AdmissionPorts } from '../src/membership/admission.ts';
 
 /** What a joiner hears from a follower whose leader refuses the forwarded request. */
@@ -22,7 +23,7 @@ describe('a join through a follower', () => {
   });
 
   it('ends if the leader refuses the joiner itself', async () => {
-    const failure: Failure = { code: 'VALIDATION', problem: 'the name is taken', hint: 'choose another' };
-    assert.deepEqual(await refusalAfter(failure), failure);
+    const taken: Failure = { code: 'VALIDATION', problem: 'the name is taken', hint: 'choose another' };
+    for (const failure of [taken, removedFromCluster().failure]) assert.deepEqual(await refusalAfter(failure), failure);
   });
 });

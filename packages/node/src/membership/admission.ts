@@ -1,9 +1,10 @@
-import { invalid, isRequestError, RequestError } from '@holdfast/protocol';
+import { invalid, RequestError } from '@holdfast/protocol';
 import { NONE, type NodeId, type RawNode } from '@holdfast/raft';
 import { type Clock, type Membership, removedFromCluster, type SystemCommands } from '@holdfast/replica';
 import type { SessionMachine } from '@holdfast/sessions';
 import { KeyInUseError } from '../rpc/envelope.ts';
 import type { PeerQueries } from '../rpc/peer-query.ts';
+import { isUnknownCaller } from '../rpc/server.ts';
 import { isLearner, isVoter } from '../status/cluster-view.ts';
 import type { JoinReply, JoinRequest } from './join-protocol.ts';
 import { memberFields } from './known-members.ts';
@@ -48,7 +49,7 @@ export class Admission {
     if (raft.lead === NONE)
       throw new RequestError({ code: 'NO_QUORUM', problem: 'the cluster currently has no leader' });
     return queries.ask(raft.lead, { kind: 'allocate-member', ...request }).catch((error: unknown) => {
-      if (!isRequestError(error) || error.code !== 'NOT_AUTHORISED') throw error;
+      if (!isUnknownCaller(error)) throw error;
       // The leader has refused this node, not the joiner, who must try its next address.
       const problem = 'the node that was asked to admit this one has been removed from the cluster';
       throw new RequestError({ code: 'NOT_READY', problem });
