@@ -45,7 +45,12 @@ export class MergeRule {
     if (isTaken && this.#restore.mode === 'merge') return 'skipped';
     if (this.#hasEndedEarly(session, existing)) return 'deleted';
     // A copy of a live session belongs to the live generation, which frees its pages.
-    return this.#restore.generation === null ? 'restored' : 'skipped';
+    if (this.#restore.generation !== null) return 'skipped';
+    const { state, tombstones } = this.#ports;
+    // The sweeper will not see the expired session, so an early end must be recorded here.
+    if (!isTaken && state.version >= sinceVersion.mergeRule)
+      tombstones.removed(existing, this.#restore.revision, this.#timeMs, state.version);
+    return 'restored';
   }
 
   hasTombstone(session: Pick<SessionRecord, 'id' | 'idHash'>, createdAt: () => number): boolean {
