@@ -29,7 +29,7 @@ export interface Losses {
   readonly unfinishedRestore: boolean;
   /** It was committed, but could not be replayed. Its sessions are missing, and are not counted above. */
   readonly lostRestore: boolean;
-  /** A merge will decline even the newest backup that the node knows of. */
+  /** A merge may decline even the newest backup. Also true if the log is compacted and no recent backup is known. */
   readonly backupsInDoubt: boolean;
 }
 
