@@ -1,9 +1,11 @@
-import { invalid } from '@holdfast/protocol';
+import { invalid, isRequestError } from '@holdfast/protocol';
 import type { BackupDirectory } from '@holdfast/storage';
 import { type BackupLinks, type KeyOptions, linksOf, lockBackup, openBackup } from './backup-files.ts';
 import { type BackupClient, noProgress, type ProgressSink } from './ports.ts';
 import { requireQuorum } from './require-quorum.ts';
 import { takeLink } from './take-link.ts';
+
+const ATTEMPTS_MAX = 4;
 
 export interface CreateBackupOptions extends KeyOptions {
   /**
@@ -42,9 +44,22 @@ export async function createBackup(
       );
     }
     await requireQuorum(client);
-    const { holdProblem } = await takeLink(client, backup, options.progressOf ?? (() => noProgress));
-    return { backup, links: linksOf(backup, directory), holdProblem };
+    for (let attempt = 1; ; attempt += 1) {
+      try {
+        const { holdProblem } = await takeLink(client, backup, options.progressOf ?? (() => noProgress));
+        return { backup, links: linksOf(backup, directory), holdProblem };
+      } catch (error) {
+        if (attempt === ATTEMPTS_MAX || !hasChangedNode(error)) throw error;
+        options.warn?.('the node of this backup has failed or is too slow, so the backup begins again');
+      }
+    }
   } finally {
     await unlock();
   }
+}
+
+/** A backup belongs to one node, but the client leaves a node that is slow or down. */
+function hasChangedNode(error: unknown): boolean {
+  const failure = isRequestError(error) ? error.failure : undefined;
+  return failure?.code === 'VALIDATION' && failure.problem === 'this backup is not in progress on this node';
 }
