@@ -1,26 +1,27 @@
 import assert from 'node:assert/strict';
-import { invalid, type Request } from '@holdfast/protocol';
+import type { Request } from '@holdfast/protocol';
 import { useTemporaryDirectory } from '../../base/test/temporary-directory.ts';
+import { useRealNodes } from '../../node/test/real-nodes.ts';
 import { createBackup, verifyBackup } from '../src/index.ts';
 import { type BackupClient, noProgress } from '../src/ports.ts';
-import { FakeCluster } from './fake-cluster.ts';
-
-/** A client that has moved to another node during each of its first `moves` backups. */
-async function movingClient(moves: number): Promise<BackupClient> {
-  const cluster = await FakeCluster.start();
-  cluster.store(1_000, 'a', 'b');
-  let begun = 0;
-  const execute = async (request: Request): Promise<unknown> => {
-    if (request.type === 'backup-begin') begun += 1;
-    if (request.type === 'backup-read' && begun <= moves)
-      throw invalid('this backup is not in progress on this node', 'restart the backup');
-    return cluster.client.execute(request);
-  };
-  return { ...cluster.client, execute } as BackupClient;
-}
 
 describe('a backup whose client moves to another node', () => {
   const directory = useTemporaryDirectory();
+  const { start } = useRealNodes({ listen: '127.0.0.1:0', diskReserveBytes: 0 });
+
+  /** The node forgets each of the first `moves` backups, so the refusal is the one that another node would send. */
+  async function movingClient(moves: number): Promise<BackupClient> {
+    const client = (await start('n1')).client();
+    await Promise.all(['a', 'b'].map((id) => client.store(id, {})));
+    let begun = 0;
+    const execute = async (request: Request): Promise<unknown> => {
+      if (request.type === 'backup-begin') begun += 1;
+      if (request.type === 'backup-read' && begun <= moves)
+        await client.execute({ type: 'backup-end', backupId: request.backupId });
+      return client.execute(request);
+    };
+    return { execute } as BackupClient;
+  }
 
   it('begins again there', async () => {
     const { backup, links } = await createBackup(await movingClient(2), directory);
