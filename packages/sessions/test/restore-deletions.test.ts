@@ -68,8 +68,25 @@ describe('a session that gets its first TTL just after a backup', () => {
   }
 
   it('leaves no tombstone if it is the counter of a rate limiter', async () => {
-    assert.equal(await isRestored(4, null, false), true);
+    for (const version of [4, 6]) assert.equal(await isRestored(version, null, false), true);
   });
+
+  for (const [name, change] of [
+    ['gets a user with it', { user: 'u', ttlMs: 2_000 }],
+    ['ends at once', { lifetimeMs: 100 }],
+  ] as const) {
+    it(`is not restored if it ${name}`, async () => {
+      for (const version of [5, 6]) {
+        const node = await openAtVersion(version);
+        node.done(1_000, store('s'));
+        const [chunks, { revision }] = [await backUp(node), node.machine];
+        node.done(1_500, store('s', change));
+        node.done(20_000, sweep);
+        const { restored } = await restore(node, 20_000, chunks, 'merge', revision);
+        assert.equal(restored, version === 6 ? 0 : 1, 'logs of version 5 must replay unchanged');
+      }
+    });
+  }
 });
 
 describe('a key with a TTL that is written once and deleted, like a lock', () => {
@@ -92,5 +109,18 @@ describe('a session that expired early and whose ID was reused before a sweep', 
     node.done(5_000, shorten);
     node.done(10_000, store('s', { ttlMs: 3_600_000 }));
     assert.equal((await restore(node, 11_000, chunks, 'replace', revision)).skippedDeleted, 1);
+  });
+});
+
+describe('a session that a write has ended at once', () => {
+  it('stays deleted although a replacement preceded the sweep', async () => {
+    const node = await openAtVersion(6);
+    node.done(1_000, store('other'));
+    const older = await backUp(node);
+    node.done(1_000, store('s', { user: 'u' }));
+    const [newer, { revision }] = [await backUp(node), node.machine];
+    node.done(5_000, store('s', { user: 'u', lifetimeMs: 100 }));
+    await restore(node, 5_000, older, 'replace', 1);
+    assert.equal((await restore(node, 6_000, newer, 'merge', revision)).skippedDeleted, 1);
   });
 });

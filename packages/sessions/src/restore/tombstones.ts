@@ -56,15 +56,16 @@ export class Tombstones {
     this.#table.entries.tidy();
   }
 
-  /** Records an expiry that is being shortened: a backup may hold the longer one. */
+  /** Records an expiry that is being shortened: a backup may hold the longer one. One in the past is a deletion. */
   changed(before: SessionRecord, after: SessionRecord, timeMs: number, version: number): void {
     if (version < sinceVersion.latestExpiry || isReserved(before.id, version)) return;
-    if (version >= sinceVersion.deletionTime && !isLive(before, timeMs)) {
+    const hasEnded = !isLive(before, timeMs) || (version >= sinceVersion.mergeRule && !isLive(after, timeMs));
+    if (version >= sinceVersion.deletionTime && hasEnded) {
       this.removed(before, after.revision, timeMs, version);
       return;
     }
     const untilMs = restorableUntil(before, timeMs);
-    if (untilMs <= restorableUntil(after, timeMs) || isPartOfCreation(before, timeMs, version)) return;
+    if (untilMs <= restorableUntil(after, timeMs) || isPartOfCreation(before, after, timeMs, version)) return;
     const earlier = this.get(before, timeMs);
     if (untilMs <= (earlier?.untilMs ?? 0)) return;
     this.set(before, { revision: earlier?.revision ?? 0, untilMs, deletedAt: earlier?.deletedAt ?? 0 }, version);
@@ -119,9 +120,11 @@ function isReserved(id: string, version: number): boolean {
 
 /**
  * Whether setting the first TTL now completes the creation of a key, as INCR and EXPIRE do. Remembering that would keep
- * every key of a rate limiter for days. From version 4 this does not hold for the session of a user.
+ * every key of a rate limiter for days. From version 4 this does not hold for the session of a user, and from version 6
+ * not for one that gets its user now.
  */
-function isPartOfCreation(before: SessionRecord, timeMs: number, version: number): boolean {
+function isPartOfCreation(before: SessionRecord, after: SessionRecord, timeMs: number, version: number): boolean {
+  if (version >= sinceVersion.mergeRule && after.user !== null) return false;
   const isNew = before.expiresAt === null && timeMs - before.createdAt < resolutionMs;
   return isNew && (version < sinceVersion.deletionTime || before.user === null);
 }
