@@ -103,7 +103,9 @@ async function onCopy<T>(
 }
 
 async function attempt(world: World, { machine, isLossless }: Disaster, life: Life): Promise<void> {
-  const ports = observed(world, offlinePorts(world, machine, life));
+  const offline = offlinePorts(world, machine, life);
+  // After a loss, the survivor's log may continue with entries of an older term, which the model has seen replaced.
+  const ports = isLossless ? observed(world, offline) : offline;
   const { disk, directory } = ports;
   await settleRecovery(disk, directory.path);
   const record = await recordIn(ports);
