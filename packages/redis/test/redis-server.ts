@@ -4,7 +4,8 @@ import { once } from 'node:events';
 import { Redis } from 'ioredis';
 import { freePort } from '../../../e2e/src/free-port.ts';
 
-export const isRedisInstalled = spawnSync('redis-server', ['--version']).status === 0;
+/** Valkey installs a `redis-server` too, but is no reference for replies: it refuses hexadecimal scores, for example. */
+export const isRedisInstalled = /^Redis server/.test(String(spawnSync('redis-server', ['--version']).stdout));
 
 export interface RedisServer extends AsyncDisposable {
   readonly port: number;
