@@ -4,6 +4,7 @@ import { randomBytes } from 'node:crypto';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { Redis } from 'ioredis';
+import { unpackArchive } from '../../../packages/base/test/archive.ts';
 import { temporaryDirectory } from '../../../packages/base/test/temporary-directory.ts';
 import { commandIn } from '../cluster-process.ts';
 import { freePort } from '../free-port.ts';
@@ -133,4 +134,8 @@ export async function addRunning(offer: Offer, clone: string): Promise<void> {
   await run('remove n4', 'remove n3');
   await Promise.all([n1.stop(), n2.stop()]);
   await run('recover --data n1 --dry-run --encryption-key-file keys');
+  // Only a directory at an earlier state machine version can be rolled back.
+  const earlier = new URL('../../../packages/backup/test/fixtures/third-release.json.br', import.meta.url);
+  await unpackArchive(earlier, join(scratch.path, 'earlier'));
+  await run('downgrade --data earlier/plain');
 }
