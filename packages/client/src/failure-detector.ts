@@ -159,6 +159,9 @@ function probeDueAtMs(connection: Connection): number {
     // Requests are in the order of their sending.
     if (isQuick(operation)) return Math.min(dueAtMs, after(sentAtMs, probeAfterMs.value));
     if (isMovable(operation)) dueAtMs = Math.min(dueAtMs, after(sentAtMs, STREAM_PROBE_MS));
+    // A backup must begin again on another node, so its own gets much longer.
+    else if (operation === 'backup-begin' || operation === 'backup-read')
+      dueAtMs = Math.min(dueAtMs, after(sentAtMs, SILENCE_MS));
   }
   return dueAtMs;
 }

@@ -61,6 +61,20 @@ describe('a client whose node is frozen', () => {
     assert.equal((await answer)?.data, 'b');
   });
 
+  it('leaves it during a backup, but only after 2.5 s', async () => {
+    using time = new ManualTime();
+    const { client, healthy } = await connectAndFreeze();
+    healthy.decide = () => ({ code: 'VALIDATION', problem: 'no such backup', hint: '' });
+    const startMs = monotonicMs();
+    const read = client.execute({ type: 'backup-read', backupId: 'b', number: 0 }, { timeoutMs: 6_000 });
+    let isOver = false;
+    const refused = assert.rejects(read, /no such backup/).finally(() => {
+      isOver = true;
+    });
+    await Promise.all([refused, advanceUntil(time, () => isOver)]);
+    assert.ok(monotonicMs() - startMs >= 2_500);
+  });
+
   it('gives each call one grace period while the event loop is slow', async () => {
     using time = new ManualTime();
     const { client, frozen } = await connectAndFreeze();
