@@ -20,7 +20,7 @@ export type BackupLinks = readonly [BackupLink, ...BackupLink[]];
 
 export interface KeyOptions {
   readonly encryptionKeyFile?: string;
-  /** Called with a warning if the key file is readable by other users. */
+  /** Called with each warning, such as that the key file is readable by other users. */
   readonly warn?: (warning: string) => void;
 }
 

@@ -18,6 +18,7 @@ const mergeSessionsPerSecond = 35_000;
 const mergeBytesPerSecond = 100_000_000;
 /** A longer merge first copies the existing sessions, which takes time and disk space but blocks nothing. */
 const blockingMergeMs = new Threshold('backup.blockingMergeMs', 100, [0, 1]);
+const cleanupTimeout = { timeoutMs: 120_000 };
 
 export interface RestorePorts {
   readonly client: BackupClient;
@@ -81,6 +82,8 @@ export async function runRestore(
   const point = restorePoint(links, options);
   await requireQuorum(client);
   if (options.mode === undefined) await refuseOverwrite(client);
+  // Otherwise a session that has expired early would count as existing, or its sweep as a deletion after the registration.
+  if (options.includeDeleted) await client.execute<'cleanup'>({ type: 'cleanup' }, cleanupTimeout);
   const { clusterId } = await client.execute<'status'>({ type: 'status' });
   const isOtherCluster = clusterId !== point.full.clusterId;
   // Only the replay finds the exact revision of a point in time, so the registration names the highest possible one.

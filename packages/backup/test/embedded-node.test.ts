@@ -79,6 +79,26 @@ describe('backups of an embedded node', () => {
     assert.equal(await client.get('b'), undefined);
   });
 
+  it('bring back a session that has expired early and is not swept, in a merge that is too large to block', async () => {
+    const dataDirectory = join(directory, 'n1');
+    const node = await startNode({
+      dataDirectory,
+      listen: '127.0.0.1:0',
+      join: [],
+      cleanupIntervalMs: 0,
+      log: () => {},
+    });
+    stop = () => node.stop();
+    const client = node.client();
+    const backup = join(directory, 'monday');
+    await Promise.all(Array.from({ length: 4_000 }, (_, number) => client.store(`s${number}`, number)));
+    await createBackup(client, backup);
+    await client.store('s7', 'short', { ttlMs: 1 });
+    await sleep(20);
+    assert.equal((await restoreBackup(client, backup, { mode: 'merge', includeDeleted: true })).restored, 1);
+    assert.equal((await client.get('s7'))?.data, 7);
+  });
+
   it('do not undo a logout when they are restored into a new cluster again', async () => {
     const start = (name: string) =>
       startNode({ dataDirectory: join(directory, name), listen: '127.0.0.1:0', join: [], log: () => {} });

@@ -33,7 +33,10 @@ export class MergeRule {
     this.#timeMs = timeMs;
   }
 
-  /** @param existing the session with the same ID in the contents that receive the backup */
+  /**
+   * Also writes the tombstones that its verdict requires.
+   * @param existing the session with the same ID in the contents that receive the backup
+   */
   judge(session: SessionRecord, existing: SessionRecord | undefined): Verdict {
     const isTaken = existing !== undefined && isLive(existing, this.#timeMs);
     if (!isLive(session, this.#timeMs)) return 'skipped';
