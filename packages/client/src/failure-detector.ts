@@ -10,6 +10,8 @@ import { pause } from './waits.ts';
 const probeAfterMs = new Threshold('client.probeAfterMs', 100, [1, 50]);
 /** A watch or a scan may take any time, so its node is probed at this interval. */
 const STREAM_PROBE_MS = 300;
+/** Leaving a node restarts the backup that it sends, so that node is probed much later. */
+const BACKUP_PROBE_MS = 2_500;
 /** The search for a better node starts when a probe has had no success for this long. */
 const patienceMs = new Threshold('client.patienceMs', 150, [1, 100]);
 /** Each time that a request is sent again, the next node gets this much longer, because the request may be the cause. */
@@ -148,7 +150,7 @@ export class FailureDetector {
   }
 }
 
-/** Infinity if the node owes nothing that another could serve. */
+/** Infinity if the node owes nothing that is a reason to leave it. */
 function probeDueAtMs(connection: Connection): number {
   const { owedSinceMs, servedAtMs, stalledUntilMs, roundTripMs } = connection.liveness;
   const scale = scaleOf(connection);
@@ -159,9 +161,7 @@ function probeDueAtMs(connection: Connection): number {
     // Requests are in the order of their sending.
     if (isQuick(operation)) return Math.min(dueAtMs, after(sentAtMs, probeAfterMs.value));
     if (isMovable(operation)) dueAtMs = Math.min(dueAtMs, after(sentAtMs, STREAM_PROBE_MS));
-    // A backup must begin again on another node, so its own gets much longer.
-    else if (operation === 'backup-begin' || operation === 'backup-read')
-      dueAtMs = Math.min(dueAtMs, after(sentAtMs, SILENCE_MS));
+    else if (operation.startsWith('backup-')) dueAtMs = Math.min(dueAtMs, after(sentAtMs, BACKUP_PROBE_MS));
   }
   return dueAtMs;
 }

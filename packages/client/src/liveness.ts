@@ -5,6 +5,8 @@ import type { OpenRequest } from './open-request.ts';
 const unavailable: ReadonlySet<FailureCode> = new Set(['TIMEOUT', 'OUTCOME_UNKNOWN', 'NO_QUORUM', 'NOT_READY']);
 /** Requests that name no sessions, but pass a quorum all the same. */
 const confirmedReads: ReadonlySet<Operation> = new Set(['redis-read', 'redis-watch']);
+/** Besides the reads of sessions, these queries get the same answer from every node. */
+const clusterQueries: ReadonlySet<Operation> = new Set(['redis-call', 'stats', 'cleanup', 'time', 'restore-status']);
 /** The weight of a new sample, as in TCP's smoothed round-trip time. */
 const SAMPLE_WEIGHT = 1 / 8;
 /** A slow script or an election says little about the next request. */
@@ -67,5 +69,5 @@ export class Liveness {
 export function isMovable(operation: Operation): boolean {
   const definition = definitionOf(operation);
   if (definition.kind !== 'query' || definition.isQuick === true) return true;
-  return definition.access === 'read' || operation === 'redis-call';
+  return definition.access === 'read' || clusterQueries.has(operation);
 }

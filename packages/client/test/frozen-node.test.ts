@@ -61,6 +61,19 @@ describe('a client whose node is frozen', () => {
     assert.equal((await answer)?.data, 'b');
   });
 
+  for (const request of [
+    { type: 'stats' },
+    { type: 'cleanup' },
+    { type: 'time' },
+    { type: 'restore-status', restoreId: 'r' },
+  ] as const) {
+    it(`sends ${request.type} to another node`, async () => {
+      const { client, healthy } = await connectAndFreeze();
+      healthy.decide = () => ({ code: 'VALIDATION', problem: 'the other node has answered', hint: '' });
+      await assert.rejects(client.execute(request, { timeoutMs: 8_000 }), /the other node has answered/);
+    });
+  }
+
   it('leaves it during a backup, but only after 2.5 s', async () => {
     using time = new ManualTime();
     const { client, healthy } = await connectAndFreeze();
