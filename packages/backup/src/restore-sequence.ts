@@ -9,7 +9,7 @@ import { type BackupLoss, type StateAtPoint, stateAt } from './replay-backup.ts'
 import { requireQuorum } from './require-quorum.ts';
 import { type PointOptions, type RestorePoint, restorePoint } from './restore-point.ts';
 import { Registration } from './restore-registration.ts';
-import { restoreSessions } from './restore-sessions.ts';
+import { restoreSessions, sweep } from './restore-sessions.ts';
 import { shiftBetween, shifted, timeOf } from './time-shift.ts';
 import { verifyLinks } from './verify-links.ts';
 
@@ -18,7 +18,6 @@ const mergeSessionsPerSecond = 35_000;
 const mergeBytesPerSecond = 100_000_000;
 /** A longer merge first copies the existing sessions, which takes time and disk space but blocks nothing. */
 const blockingMergeMs = new Threshold('backup.blockingMergeMs', 100, [0, 1]);
-const cleanupTimeout = { timeoutMs: 120_000 };
 
 export interface RestorePorts {
   readonly client: BackupClient;
@@ -83,7 +82,8 @@ export async function runRestore(
   await requireQuorum(client);
   if (options.mode === undefined) await refuseOverwrite(client);
   // Otherwise a session that has expired early would count as existing, or its sweep as a deletion after the registration.
-  if (options.includeDeleted) await client.execute<'cleanup'>({ type: 'cleanup' }, cleanupTimeout);
+  if (options.includeDeleted && !(await sweep(client)))
+    options.warn?.('sessions that have expired early may be skipped; if so, run cleanup and repeat the restore');
   const { clusterId } = await client.execute<'status'>({ type: 'status' });
   const isOtherCluster = clusterId !== point.full.clusterId;
   // Only the replay finds the exact revision of a point in time, so the registration names the highest possible one.

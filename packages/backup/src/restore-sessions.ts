@@ -79,9 +79,13 @@ async function copyExisting(
 /**
  * A session that expired earlier than its backup says counts as deleted only once it is swept, which `stats` does. A
  * sweep that takes too long must not prevent the restore.
+ * @returns whether the sweep is complete
  */
-async function sweep(client: BackupClient): Promise<void> {
-  await client.execute<'stats'>({ type: 'stats' }, { timeoutMs: sweepTimeoutMs }).catch(() => {});
+export async function sweep(client: BackupClient): Promise<boolean> {
+  return client.execute<'stats'>({ type: 'stats' }, { timeoutMs: sweepTimeoutMs }).then(
+    () => true,
+    () => false,
+  );
 }
 
 /** Sends the chunks of a restore, several at a time. */
