@@ -28,6 +28,17 @@ describe('long keys and large values', function () {
     assert.equal((await client.store('large', value)).sizeBytes, value.length + 5);
   });
 
+  it('are no new name for the session of a user, and the error names that limit', async () => {
+    await using server = await startRedisNode();
+    const redis = new Redis(server.port, server.host);
+    using _ = { [Symbol.dispose]: () => redis.disconnect() };
+    await server.node.client().store('owned', 'data', { user: 'ann' });
+    await assert.rejects(redis.rename('owned', 'k'.repeat(513)), {
+      message: 'ERR the id of a session with a user is 513 bytes; the limit is 512, and nothing was written',
+    });
+    assert.deepEqual(await redis.keys('*'), ['owned']);
+  });
+
   it('are stored whole, and one byte more is refused with nothing written', async () => {
     await using server = await startRedisNode();
     const redis = new Redis(server.port, server.host, { db: 15 });

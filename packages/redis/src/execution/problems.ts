@@ -95,7 +95,7 @@ function messageOf(failure: Failure): string {
     case 'QUOTA_EXCEEDED':
       return `OOM ${problem}`;
     case 'TOO_LARGE':
-      return tooLong;
+      return failure.what === 'the session data' ? tooLong : `ERR ${problem}, and nothing was written`;
     case 'OUTCOME_UNKNOWN':
       return 'LOADING no answer in time';
     default:
