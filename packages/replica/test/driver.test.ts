@@ -60,6 +60,11 @@ async function startDriver(nodeId: NodeId, voters: NodeId[]) {
       return { index, header: undefined, replies: [] };
     },
   });
+  const clusterClock = new ClusterClock(clock, 0, {
+    nodeId: 1,
+    voters: () => [1],
+    steps: { stoppedAtMs: 0, wallOffsetMs: () => 0, uncorrectedMs: () => 0 },
+  });
   const driver: Driver = new Driver({
     environment: {
       clock,
@@ -71,11 +76,7 @@ async function startDriver(nodeId: NodeId, voters: NodeId[]) {
     },
     raft,
     log,
-    clusterClock: new ClusterClock(clock, 0, {
-      nodeId: 1,
-      voters: () => [1],
-      steps: { stoppedAtMs: 0, wallOffsetMs: () => 0, uncorrectedMs: () => 0 },
-    }),
+    clusterClock,
     send: (messages) => sent.push([...messages]),
     work: {
       flush: () => {},
@@ -97,7 +98,7 @@ async function startDriver(nodeId: NodeId, voters: NodeId[]) {
     },
     settings: {},
   });
-  return { driver, raft, log, clock, sent, events, fatal, installs };
+  return { driver, raft, log, clock, clusterClock, sent, events, fatal, installs };
 }
 
 function sentOf(sent: readonly Message[][], type: Message['type']): Message[] {
@@ -121,6 +122,19 @@ describe('the driver', () => {
     logTerm: 2,
     entries: [entry],
     commit: 10,
+  });
+
+  it('takes no time from a leader that has restarted, and so goes by its wall clock', async () => {
+    const { driver, raft, clusterClock } = await startDriver(2, [1, 2, 3]);
+    const receive = async (type: Message['type'], term: number, logTimeMs: number): Promise<number> => {
+      driver.onMessages(1, [message({ type, from: 1, to: 2, term })], { logTimeMs, wallMs: logTimeMs });
+      await settled();
+      assert.equal(raft.lead, 1);
+      return clusterClock.nowMs();
+    };
+    assert.equal(await receive('MsgHeartbeat', 2, 5_000), 5_000);
+    assert.equal(await receive('MsgPreVote', 3, 7_200_000), 5_000);
+    assert.equal(await receive('MsgHeartbeat', 2, 6_000), 6_000);
   });
 
   for (const [name, hints, isDisconnected, fromTicks] of [

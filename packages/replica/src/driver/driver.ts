@@ -147,7 +147,8 @@ export class Driver {
         const isFromLeader = message.type === 'MsgApp' || message.type === 'MsgHeartbeat';
         if (isFromLeader && from === raft.lead) this.#silence.onHeard(raft.term);
       }
-      if (from === raft.lead) clusterClock.observeLeader(times.logTimeMs);
+      // A leader that has restarted may still count as the leader here, but its time then comes from wall clocks.
+      if (from === raft.lead && messages.some(isSentByLeader)) clusterClock.observeLeader(times.logTimeMs);
     });
   }
 
@@ -368,6 +369,10 @@ export class Driver {
     this.stop();
     this.#ports.work.onFatal(error instanceof Error ? error : new Error(String(error)));
   }
+}
+
+function isSentByLeader({ type }: Message): boolean {
+  return type === 'MsgApp' || type === 'MsgHeartbeat' || type === 'MsgReadIndexResp' || type === 'MsgSnap';
 }
 
 function isVoteRequest({ type }: Message): boolean {
