@@ -5,7 +5,7 @@ import type { OpenRequest } from './open-request.ts';
 const unavailable: ReadonlySet<FailureCode> = new Set(['TIMEOUT', 'OUTCOME_UNKNOWN', 'NO_QUORUM', 'NOT_READY']);
 /** Requests that name no sessions, but pass a quorum all the same. */
 const confirmedReads: ReadonlySet<Operation> = new Set(['redis-read', 'redis-watch']);
-/** Besides the reads of sessions, these queries get the same answer from every node. */
+/** Besides the reads of sessions, these queries concern the whole cluster, so any node can serve them. */
 const clusterQueries: ReadonlySet<Operation> = new Set(['redis-call', 'stats', 'cleanup', 'time', 'restore-status']);
 /** The weight of a new sample, as in TCP's smoothed round-trip time. */
 const SAMPLE_WEIGHT = 1 / 8;
