@@ -146,6 +146,10 @@ export class RestoreOracle {
     );
     if (isBack && removal !== undefined) throw undone(restore, id, `it was deleted at ${removal.position}`);
     if (isBack && logout !== undefined) throw undone(restore, id, `${show(logout.deletion)} was acknowledged`);
+    // A missed deletion by user leaves a tombstone that names only the ID, and so also holds back another owner's session.
+    const mayBeMissed = !isBack && removal === undefined && history.at().version >= sinceVersion.mergeRule;
+    const missed = logged.findLast((write) => write.position > restore.start && 'user' in write.deletion);
+    if (mayBeMissed && missed !== undefined) this.#logged.push({ position: missed.position, deletion: { id } });
     if (removal === undefined && logout !== undefined) this.counts.logoutsOfMissingSessions += 1;
     // A session that has expired earlier than its backup says may count as deleted.
     if (isBack || logged.length > 0 || logout !== undefined || history.hasExpired(id, since)) return;
