@@ -4,6 +4,7 @@ import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { ClusterProcess, holdfast } from '../src/cluster-process.ts';
+import { runProgram } from '../src/program.ts';
 
 const root = fileURLToPath(new URL('../../', import.meta.url));
 
@@ -22,6 +23,20 @@ describe('a platform without a LevelDB binary', () => {
     const { code, stderr } = await holdfast(start, { through });
     assert.equal(code, 2);
     assert.match(stderr, /^error: LevelDB.* cannot be loaded on this platform: .*riscv64.*\n.*run nodes on Linux/);
+  });
+
+  it('lets a program go on that catches the error', async () => {
+    const storage = new URL('../../packages/storage/dist/engine/leveldb/load-leveldb.js', import.meta.url);
+    const script = `import { loadLevelDb } from '${storage}';
+      await loadLevelDb().catch((error) => console.log(error.code));`;
+    const { code, stdout, stderr } = await runProgram([
+      ...through,
+      process.execPath,
+      '--input-type=module',
+      '-e',
+      script,
+    ]);
+    assert.deepEqual([code, stdout, stderr], [0, 'NOT_SUPPORTED\n', '']);
   });
 });
 

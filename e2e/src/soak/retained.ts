@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { bytesOf, openBackup } from '../../../packages/backup/src/backup-files.ts';
 import { blockKey } from '../../../packages/sessions/src/engine/keys.ts';
 import { loadMachine } from '../../../packages/sessions/src/machine-loader.ts';
-import { ClassicLevel } from '../../../packages/storage/src/engine/leveldb/binding.ts';
+import { loadLevelDb } from '../../../packages/storage/src/engine/leveldb/load-leveldb.ts';
 import { checksum, openEngine } from '../../../packages/storage/src/index.ts';
 import { idBytes } from './traffic.ts';
 
@@ -29,7 +29,8 @@ export async function tombstonesOf(dataDirectory: string): Promise<Tombstones> {
   const directory = join(dataDirectory, 'engine');
   const engine = await openEngine({ backend: 'disk', directory });
   const { store } = await loadMachine(engine, { hashBytes: checksum }).finally(() => engine.close());
-  const database = new ClassicLevel<Uint8Array, Uint8Array>(directory, { keyEncoding: 'view', valueEncoding: 'view' });
+  const LevelDb = await loadLevelDb();
+  const database = new LevelDb<Uint8Array, Uint8Array>(directory, { keyEncoding: 'view', valueEncoding: 'view' });
   let [count, sizeBytes] = [0, 0];
   try {
     for (const { liveRows, firstBlock, lastBlock } of store.tables.tombstones.stored.segments) {

@@ -8,7 +8,8 @@ import { messageOf } from '../level-failures.ts';
  */
 export async function loadLevelDb(): Promise<typeof ClassicLevel> {
   try {
-    return (await import('./binding.ts')).ClassicLevel;
+    // Import it directly: if an ES module imports it and it throws, Node.js 20 also reports an unhandled rejection.
+    return (await import('classic-level')).default.ClassicLevel;
   } catch (cause) {
     const [reason] = messageOf(cause).split('\n');
     const problem = `LevelDB, which stores and locks data directories, cannot be loaded on this platform: ${reason}`;

@@ -1,2 +1,0 @@
-/** Importing this module loads LevelDB's native binary. Use `loadLevelDb`. */
-export { ClassicLevel } from 'classic-level';
