@@ -3,7 +3,7 @@
  *
  * ```
  * header   kind u8 · version u8 · messages u16 · recovery epoch u32 · log time f64 · wall clock f64 · head bytes u32 ·
- *          promised term f64 · promised index f64 · room u8 · noted index f64
+ *          promised term f64 · promised index f64 · status u8 · noted index f64
  * message  type u8 · flags u8 · entries u16 · to u32 · from u32 · vote u32 · term, logTerm, index, commit, rejectHint,
  *          context f64 · [snapshot] · entry headers (term f64, index f64, type u8, data bytes u32)
  * data     of all entries, in order
@@ -45,6 +45,8 @@ export interface PeerFrameHeader {
   readonly epoch: number;
   /** The sender's log time. */
   readonly logTimeMs: number;
+  /** That time comes from a leader, and not from wall clocks after a start. Default false. */
+  readonly isTimeAnchored?: boolean;
   /** The sender's wall clock, for the median that slews log time. */
   readonly wallMs: number;
   /** What the sender has promised durably; absent: it does not say. */
@@ -74,6 +76,8 @@ const diskRooms = ['ok', 'low', 'full'] as const satisfies DiskRoom[];
 const roomRefuses = 4;
 /** Nodes before state machine version 4 reject this flag. */
 const roomLacksMemory = 8;
+/** Shares the byte for room. Nodes before state machine version 6 reject this flag. */
+const flagTimeAnchored = 16;
 const enoughRoom: ToldRoom = { disk: 'ok', refusesStores: false };
 
 /** Never renumber: old and new versions meet during an upgrade. Messages inside one node are not here. */
@@ -140,7 +144,7 @@ export function encodeMessages(header: PeerFrameHeader, messages: readonly Messa
   view.setUint32(24, size);
   view.setFloat64(28, checkedCount(header.promised?.term ?? 0));
   view.setFloat64(36, checkedCount(header.promised?.index ?? 0));
-  view.setUint8(44, roomByte(header.room ?? enoughRoom));
+  view.setUint8(44, roomByte(header.room ?? enoughRoom) + (header.isTimeAnchored === true ? flagTimeAnchored : 0));
   view.setFloat64(45, checkedCount(header.notedIndex ?? 0));
   let at = frameHeaderBytes;
   for (const message of messages) at = writeMessage(view, at, message, parts);
@@ -234,9 +238,10 @@ export function decodeMessages(frame: Uint8Array): { header: Required<PeerFrameH
   const header = {
     epoch: view.getUint32(4),
     logTimeMs: view.getFloat64(8),
+    isTimeAnchored: (view.getUint8(44) & flagTimeAnchored) !== 0,
     wallMs: view.getFloat64(16),
     promised: { term: count(view, 28), index: count(view, 36) },
-    room: roomOf(view.getUint8(44)),
+    room: roomOf(view.getUint8(44) & ~flagTimeAnchored),
     notedIndex: count(view, 45),
   };
   if (!Number.isFinite(header.logTimeMs) || !Number.isFinite(header.wallMs)) throw malformed('invalid timestamp');

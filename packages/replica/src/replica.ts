@@ -6,6 +6,7 @@ import {
   operationCodes,
   type RequestSink,
   type StateQuery,
+  sinceVersion,
 } from '@holdfast/protocol';
 import { type LogIndex, type Message, NONE, type NodeId, RawNode } from '@holdfast/raft';
 import type { Applied, SessionMachine } from '@holdfast/sessions';
@@ -209,6 +210,7 @@ export class Replica {
   frameFacts(): FrameFacts {
     return {
       logTimeMs: this.clusterClock.nowMs(),
+      isTimeAnchored: this.clusterClock.isAnchored && this.#machine.version >= sinceVersion.anchoredTime,
       wallMs: this.#parts.environment.clock.wallMs(),
       promised: this.#driver.promised,
       room: this.#writes.gate.told,

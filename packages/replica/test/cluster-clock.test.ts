@@ -37,6 +37,26 @@ describe('the cluster clock', () => {
     assert.equal(leading(new TwoClocks()).nowMs(), 1_000_000);
   });
 
+  it('takes the time of anchored peers after a start, from the frame that was least late, and reports no downtime', () => {
+    const clocks = new TwoClocks(1_000_000);
+    const clock = started(clocks, 900_000, [1, 2, 3], 0);
+    for (const logTimeMs of [945_000, 950_000, 947_000]) clock.observeAnchoredPeer(logTimeMs);
+    assert.equal(clock.isAnchored, false);
+    clock.lead();
+    clock.observeAnchoredPeer(990_000);
+    for (const peer of [2, 3]) clock.observePeerWall(peer, 1_000_000);
+    assert.deepEqual([clock.nowMs(), clock.takeStart()], [950_000, undefined]);
+  });
+
+  it('prefers its own log, and then a leader, to an anchored peer', () => {
+    const clock = started(new TwoClocks(1_000_000), 900_000, [1, 2, 3], 0);
+    clock.observeAnchoredPeer(800_000);
+    assert.equal(clock.nowMs(), 900_000);
+    clock.observeAnchoredPeer(920_000);
+    clock.observeLeader(910_000);
+    assert.equal(clock.nowMs(), 910_000);
+  });
+
   it('never goes back behind the last log time, and goes on from there though the wall clock is behind', () => {
     const clocks = new TwoClocks(1_000_000);
     const clock = leading(clocks, 5_000_000);

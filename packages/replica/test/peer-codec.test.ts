@@ -8,6 +8,7 @@ import { bytes, joined } from './messages.ts';
 const header = {
   epoch: 3,
   logTimeMs: 1_700_000_000_123,
+  isTimeAnchored: true,
   wallMs: 1_700_000_000_456.5,
   promised: { term: 7, index: 2 ** 40 },
   room: { disk: 'low', refusesStores: true } as const,

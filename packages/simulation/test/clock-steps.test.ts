@@ -81,6 +81,31 @@ describe('a step of the wall clocks', () => {
     await assertTimeIsRight();
   });
 
+  for (const [whose, restartedMs, runningMs] of [
+    ['its own clock is behind', -24_000, 0],
+    ['both clocks are ahead', HOUR_MS, HOUR_MS],
+  ] as const) {
+    it(`changes no TTL if a restarted node wins with the vote of a running one, and ${whose}`, async () => {
+      await startWrong(0);
+      await cluster.run(25_000);
+      const leader = cluster.needLeader();
+      const [restarted, running] = cluster.followers as [ScriptedNode, ScriptedNode];
+      cluster.holds = (from, _, { type }) => from === running.nodeId && type === 'MsgPreVote';
+      leader.machine.crash();
+      restarted.machine.clock.jump(restartedMs);
+      running.machine.clock.jump(runningMs);
+      await cluster.reboot(restarted);
+      assert.equal(await cluster.elect(leader), restarted);
+      await send(running, 'SET', 'login', 1, 'PX', 20_000);
+      const loginEndsAtMs = trueMs() + 20_000;
+      await cluster.boot(leader);
+      await cluster.converge();
+      assertNear(await send(running, 'PTTL', 'login'), loginEndsAtMs - trueMs(), 'the new TTL');
+      assertNear(await send(running, 'PTTL', 'old'), oldEndsAtMs - trueMs(), 'the old TTL');
+      assert.doesNotMatch(restarted.log.join('\n'), /downtime/);
+    });
+  }
+
   it('changes nothing if it is that of one node, even while another is down', async () => {
     await startWrong(0);
     cluster.followers[0]?.machine.crash();

@@ -17,7 +17,7 @@ import type { Log } from '@holdfast/storage';
 import type { Environment } from '../environment.ts';
 import { LeaderSilence } from '../members/leader-silence.ts';
 import { OwnPromise, type Promised } from '../members/peer-memory.ts';
-import type { ReplicaSettings } from '../replica-parts.ts';
+import type { FrameFacts, ReplicaSettings } from '../replica-parts.ts';
 import type { Timer } from '../time/clock.ts';
 import type { ClusterClock } from '../time/cluster-clock.ts';
 import { admitForwarded } from '../writes/forwarded-proposals.ts';
@@ -125,10 +125,11 @@ export class Driver {
     return this.#promise.promised;
   }
 
-  /** Messages of one frame of one peer. `logTimeMs` is the sender's log time. */
-  onMessages(from: NodeId, messages: readonly Message[], times: { logTimeMs: number; wallMs: number }): void {
+  /** Messages of one frame of one peer. */
+  onMessages(from: NodeId, messages: readonly Message[], times: FrameFacts): void {
     this.#input(({ raft, clusterClock, work }) => {
       clusterClock.observePeerWall(from, times.wallMs);
+      if (times.isTimeAnchored === true) clusterClock.observeAnchoredPeer(times.logTimeMs);
       for (const message of messages) {
         if (message.type === 'MsgSnap') {
           work.onStateAnnounced(message);
@@ -144,8 +145,8 @@ export class Driver {
         }
         raft.step(message);
         this.stalls.receive(message);
-        const isFromLeader = message.type === 'MsgApp' || message.type === 'MsgHeartbeat';
-        if (isFromLeader && from === raft.lead) this.#silence.onHeard(raft.term);
+        const endsSilence = message.type === 'MsgApp' || message.type === 'MsgHeartbeat';
+        if (endsSilence && from === raft.lead) this.#silence.onHeard(raft.term);
       }
       // A leader that has restarted may still count as the leader here, but its time then comes from wall clocks.
       if (from === raft.lead && messages.some(isSentByLeader)) clusterClock.observeLeader(times.logTimeMs);

@@ -37,9 +37,10 @@ export interface ClusterStart {
  * most 10 % toward a majority of the voters' wall clocks. It does not follow a step of those clocks: the leader records
  * that as the wall offset, through which all wall clocks are read here.
  *
- * After a start it follows nobody yet: how long the node was down only wall clocks can tell, so log time is their
- * median, at least the last log time. The first leader that is heard, or its own leadership, ends that. If the clocks have
- * recently gone back, apparent downtime first counts as the correction of that step, and only the rest as downtime.
+ * After a start it is not anchored, until it hears a leader or leads itself. Meanwhile it takes the time from peers that
+ * are anchored. Without one, only wall clocks can tell how long the node was down, so log time is their median, at least
+ * the last log time. If the clocks have recently gone back, apparent downtime first counts as the correction of that
+ * step, and only the rest as downtime.
  *
  * The first leader may have heard only clocks that disagree. It then takes the lower middle one, because an expiry cannot
  * be undone, and steps forward when another clock outvotes it or an entry of an earlier term proves it wrong.
@@ -50,6 +51,8 @@ export class ClusterClock {
   /** Log time minus monotonic time. */
   #offsetMs: number;
   #isAnchored = false;
+  /** Log time minus monotonic time by the anchored peers that were heard before this clock was anchored. */
+  #peersOffsetMs: number | undefined;
   /** The time is the leader's: only the leader itself is pulled toward the wall clocks. */
   #isFollowing = false;
   #slewedAtMs: number;
@@ -87,6 +90,10 @@ export class ClusterClock {
     if (!this.#isFollowing) this.#slew(monotonicMs);
     this.#lastMs = Math.max(this.#lastMs, Math.floor(monotonicMs + this.#offsetMs));
     return this.#lastMs;
+  }
+
+  get isAnchored(): boolean {
+    return this.#isAnchored;
   }
 
   /** Wall clock time minus log time. */
@@ -135,6 +142,8 @@ export class ClusterClock {
     this.#isFollowing = false;
     if (this.#isAnchored) return;
     this.#anchor(this.#startOffsetMs(monotonicMs), monotonicMs);
+    // A peer has kept the time, so the cluster was not down.
+    if (this.#peersOffsetMs !== undefined) return;
     this.#noteStart(monotonicMs);
     this.#doubtedClocks = this.#readingsMs(monotonicMs).length;
     this.#reviewStart();
@@ -173,6 +182,13 @@ export class ClusterClock {
     this.#lastMs = Math.max(this.#lastMs, Math.floor(logTimeMs));
   }
 
+  /** The log time of a peer that is anchored. A frame may be late, so the one that is furthest ahead counts. */
+  observeAnchoredPeer(logTimeMs: number): void {
+    if (this.#isAnchored) return;
+    const heardMs = logTimeMs - this.#clock.monotonicMs();
+    this.#peersOffsetMs = Math.max(this.#peersOffsetMs ?? heardMs, heardMs);
+  }
+
   /** A member's wall clock, from one of its frames. */
   observePeerWall(nodeId: number, wallMs: number): void {
     const nowMs = this.#clock.monotonicMs();
@@ -201,6 +217,7 @@ export class ClusterClock {
   }
 
   #startOffsetMs(monotonicMs: number): number {
+    if (this.#peersOffsetMs !== undefined) return Math.max(this.#offsetMs, this.#peersOffsetMs);
     const apparentMs = this.#apparentOffsetMs(monotonicMs);
     return Math.max(this.#offsetMs, apparentMs - this.#correctionMs(apparentMs));
   }

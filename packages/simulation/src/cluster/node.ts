@@ -29,7 +29,8 @@ export class RunningNode {
   readonly #fire: (kind: TriggerKind) => void;
   readonly #seen: Seen;
   #lead = NONE;
-  #hasFollowed = false;
+  /** It has followed a leader, or heard a peer that has kept the time before it led itself. */
+  #wasToldTime = false;
 
   /** @param mayHaveLostState its start may have replaced a damaged state, and the log with it, by that of a peer */
   constructor(world: World, internals: MemberInternals, life: Life, machineName: string, mayHaveLostState: boolean) {
@@ -53,6 +54,12 @@ export class RunningNode {
     };
     watchCopies(this.replica, world.copyLives, countRefusal, fail);
     world.proxies.watch(this.requests);
+    const receive = this.replica.onMessages.bind(this.replica);
+    this.replica.onMessages = (from, messages, facts) => {
+      const { clusterClock, trust } = this.replica;
+      this.#wasToldTime ||= facts.isTimeAnchored === true && !clusterClock.isAnchored && !trust.isRemoved(from);
+      receive(from, messages, facts);
+    };
     this.#fire('start');
   }
 
@@ -92,12 +99,12 @@ export class RunningNode {
       world.leader = { replica: this.replica, term, life: this.#life };
     if (lead === nodeId) this.#fire('election');
     if (lead === nodeId) this.#noteFirstLeader();
-    this.#hasFollowed ||= lead !== NONE && lead !== nodeId;
+    this.#wasToldTime ||= lead !== NONE && lead !== nodeId;
   }
 
-  /** Who leads without ever having followed goes by the wall clocks (`replica/cluster-clock`). */
+  /** Who leads without having been told the time goes by the wall clocks (`replica/cluster-clock`). */
   #noteFirstLeader(): void {
-    if (this.#hasFollowed) return;
+    if (this.#wasToldTime) return;
     const world = this.#world;
     world.time.noteFirstLeader(world.clocks, this.replica, world.scheduler.nowMs);
     world.isTimeInDoubt ||= world.time.isInDoubt;

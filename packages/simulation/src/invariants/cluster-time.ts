@@ -86,7 +86,7 @@ export class ClusterTime {
     this.#current.untilMs = machine.logTimeMs;
   }
 
-  /** A node leads without having followed, so only the wall clocks can tell it how much time has passed. */
+  /** A node leads without having been told the time, so only the wall clocks can tell it how much time has passed. */
   noteFirstLeader(clocks: readonly MachineClock[], { machine, clusterClock }: Replica, realMs: number): void {
     const trueMs = WALL_START_MS + realMs;
     // The leader's log may have a step that nobody has applied.
