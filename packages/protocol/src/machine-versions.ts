@@ -72,8 +72,8 @@ export const sinceVersion = {
   proxies: 6,
   /** The state holds the last step back of the wall clocks, and its time. */
   stepBack: 6,
-  /** A frame between members says whether its log time comes from a leader. */
-  anchoredTime: 6,
+  /** A frame between members names the term of the leader that its log time comes from. */
+  timeTerm: 6,
 } as const;
 
 /** The newest state machine version that this code can run. */

@@ -108,6 +108,9 @@ export class RawNode {
   get lastIndex(): LogIndex {
     return this.#core.log.lastIndex();
   }
+  get lastTerm(): Term {
+    return this.#core.log.lastTerm();
+  }
   get commitIndex(): LogIndex {
     return this.#core.log.committed;
   }

@@ -3,7 +3,7 @@
  *
  * ```
  * header   kind u8 · version u8 · messages u16 · recovery epoch u32 · log time f64 · wall clock f64 · head bytes u32 ·
- *          promised term f64 · promised index f64 · status u8 · noted index f64
+ *          promised term f64 · promised index f64 · status u8 · noted index f64 · [time term f64]
  * message  type u8 · flags u8 · entries u16 · to u32 · from u32 · vote u32 · term, logTerm, index, commit, rejectHint,
  *          context f64 · [snapshot] · entry headers (term f64, index f64, type u8, data bytes u32)
  * data     of all entries, in order
@@ -12,7 +12,7 @@
  * exact for every safe integer, and one instruction to read.
  */
 import type { DiskRoom } from '@holdfast/protocol';
-import type { ConfState, Entry, EntryType, LogIndex, Message, MessageType, SnapshotMeta } from '@holdfast/raft';
+import type { ConfState, Entry, EntryType, LogIndex, Message, MessageType, SnapshotMeta, Term } from '@holdfast/raft';
 import type { Promised } from './members/peer-memory.ts';
 import type { ToldRoom } from './writes/store-gate.ts';
 
@@ -45,8 +45,8 @@ export interface PeerFrameHeader {
   readonly epoch: number;
   /** The sender's log time. */
   readonly logTimeMs: number;
-  /** That time comes from a leader, and not from wall clocks after a start. Default false. */
-  readonly isTimeAnchored?: boolean;
+  /** The term of the leader that this time comes from. Default 0: it may come from wall clocks after a start. */
+  readonly timeTerm?: Term;
   /** The sender's wall clock, for the median that slews log time. */
   readonly wallMs: number;
   /** What the sender has promised durably; absent: it does not say. */
@@ -57,8 +57,10 @@ export interface PeerFrameHeader {
   readonly notedIndex?: LogIndex;
 }
 
-/** Encode adds this for the header of a frame. */
-export const frameHeaderBytes = 53;
+/** Encode adds at most this for the header of a frame. */
+export const frameHeaderBytes = 61;
+/** Where the time term is, or the header ends without one. */
+const timeTermAt = 53;
 const frameKind = 1;
 const frameVersion = 2;
 const messageBytes = 64;
@@ -77,7 +79,7 @@ const roomRefuses = 4;
 /** Nodes before state machine version 4 reject this flag. */
 const roomLacksMemory = 8;
 /** Shares the byte for room. Nodes before state machine version 6 reject this flag. */
-const flagTimeAnchored = 16;
+const flagTimeTerm = 16;
 const enoughRoom: ToldRoom = { disk: 'ok', refusesStores: false };
 
 /** Never renumber: old and new versions meet during an upgrade. Messages inside one node are not here. */
@@ -128,7 +130,9 @@ function confIds(conf: ConfState): number {
 export function encodeMessages(header: PeerFrameHeader, messages: readonly Message[]): Uint8Array[] {
   if (messages.length > messagesPerFrameMax) throw new RangeError(`${messages.length} messages in one frame`);
   if (header.epoch > 0xffff_ffff) throw new RangeError(`epoch ${header.epoch} cannot be encoded`);
-  let size = frameHeaderBytes;
+  const { timeTerm = 0 } = header;
+  const headerBytes = timeTerm === 0 ? timeTermAt : frameHeaderBytes;
+  let size = headerBytes;
   for (const message of messages) size += headBytes(message);
   // From Node's pool: memory of its own would cost more than all the rest here. Every byte of it is written below.
   const { buffer, byteOffset } = Buffer.allocUnsafe(size);
@@ -144,9 +148,10 @@ export function encodeMessages(header: PeerFrameHeader, messages: readonly Messa
   view.setUint32(24, size);
   view.setFloat64(28, checkedCount(header.promised?.term ?? 0));
   view.setFloat64(36, checkedCount(header.promised?.index ?? 0));
-  view.setUint8(44, roomByte(header.room ?? enoughRoom) + (header.isTimeAnchored === true ? flagTimeAnchored : 0));
+  view.setUint8(44, roomByte(header.room ?? enoughRoom) + (timeTerm === 0 ? 0 : flagTimeTerm));
   view.setFloat64(45, checkedCount(header.notedIndex ?? 0));
-  let at = frameHeaderBytes;
+  if (timeTerm !== 0) view.setFloat64(timeTermAt, checkedCount(timeTerm));
+  let at = headerBytes;
   for (const message of messages) at = writeMessage(view, at, message, parts);
   return parts;
 }
@@ -227,7 +232,9 @@ interface Cursor {
  * that the frame does not have.
  */
 export function decodeMessages(frame: Uint8Array): { header: Required<PeerFrameHeader>; messages: readonly Message[] } {
-  if (frame.length < frameHeaderBytes) throw malformed('the frame is shorter than its header');
+  const hasTimeTerm = ((frame[44] ?? 0) & flagTimeTerm) !== 0;
+  const headerBytes = hasTimeTerm ? frameHeaderBytes : timeTermAt;
+  if (frame.length < headerBytes) throw malformed('the frame is shorter than its header');
   const view = new DataView(frame.buffer, frame.byteOffset, frame.byteLength);
   if (view.getUint8(0) !== frameKind) throw malformed(`frame kind ${view.getUint8(0)}`);
   if (view.getUint8(1) !== frameVersion) throw malformed(`frame version ${view.getUint8(1)}`);
@@ -238,14 +245,14 @@ export function decodeMessages(frame: Uint8Array): { header: Required<PeerFrameH
   const header = {
     epoch: view.getUint32(4),
     logTimeMs: view.getFloat64(8),
-    isTimeAnchored: (view.getUint8(44) & flagTimeAnchored) !== 0,
+    timeTerm: hasTimeTerm ? count(view, timeTermAt) : 0,
     wallMs: view.getFloat64(16),
     promised: { term: count(view, 28), index: count(view, 36) },
-    room: roomOf(view.getUint8(44) & ~flagTimeAnchored),
+    room: roomOf(view.getUint8(44) & ~flagTimeTerm),
     notedIndex: count(view, 45),
   };
   if (!Number.isFinite(header.logTimeMs) || !Number.isFinite(header.wallMs)) throw malformed('invalid timestamp');
-  const cursor: Cursor = { frame, view, headEnd, at: frameHeaderBytes, dataAt: headEnd };
+  const cursor: Cursor = { frame, view, headEnd, at: headerBytes, dataAt: headEnd };
   const messages: Message[] = [];
   for (let i = 0; i < messageCount; i++) messages.push(readMessage(cursor));
   if (cursor.at !== headEnd || cursor.dataAt !== frame.length) throw malformed('unexpected trailing bytes');

@@ -41,7 +41,6 @@ describe('the cluster clock', () => {
     const clocks = new TwoClocks(1_000_000);
     const clock = started(clocks, 900_000, [1, 2, 3], 0);
     for (const logTimeMs of [945_000, 950_000, 947_000]) clock.observeAnchoredPeer(logTimeMs);
-    assert.equal(clock.isAnchored, false);
     clock.lead();
     clock.observeAnchoredPeer(990_000);
     for (const peer of [2, 3]) clock.observePeerWall(peer, 1_000_000);

@@ -8,7 +8,7 @@ import { bytes, joined } from './messages.ts';
 const header = {
   epoch: 3,
   logTimeMs: 1_700_000_000_123,
-  isTimeAnchored: true,
+  timeTerm: 6,
   wallMs: 1_700_000_000_456.5,
   promised: { term: 7, index: 2 ** 40 },
   room: { disk: 'low', refusesStores: true } as const,
@@ -127,6 +127,12 @@ describe('peer codec', () => {
       frame[44] = byte;
       assert.throws(() => decodeMessages(frame), { code: 'MALFORMED' });
     }
+  });
+
+  it('keeps the header that 0.4.0 reads unless there is a time term', () => {
+    const frame = joined(encodeMessages({ ...header, timeTerm: 0 }, []));
+    assert.deepEqual([frame.length, frame[44]], [53, 5]);
+    assert.deepEqual(decodeMessages(frame).header, { ...header, timeTerm: 0 });
   });
 
   it('reads frames that begin anywhere in a buffer', () => {

@@ -12,6 +12,7 @@ import {
   type Ready,
   type SnapshotMeta,
   type SoftState,
+  type Term,
 } from '@holdfast/raft';
 import type { Log } from '@holdfast/storage';
 import type { Environment } from '../environment.ts';
@@ -84,6 +85,7 @@ export class Driver {
   #scheduled = false;
   #stopped = false;
   #lead: NodeId = NONE;
+  #timeTerm: Term = 0;
   #wasLeader = false;
   #wasFollower = true;
   #ticker: Timer | undefined;
@@ -125,11 +127,17 @@ export class Driver {
     return this.#promise.promised;
   }
 
+  /** The term of the leader that this node's log time comes from, or 0. */
+  get timeTerm(): Term {
+    return this.#timeTerm;
+  }
+
   /** Messages of one frame of one peer. */
   onMessages(from: NodeId, messages: readonly Message[], times: FrameFacts): void {
     this.#input(({ raft, clusterClock, work }) => {
       clusterClock.observePeerWall(from, times.wallMs);
-      if (times.isTimeAnchored === true) clusterClock.observeAnchoredPeer(times.logTimeMs);
+      // A peer that has missed a term may have missed a start at which the cluster chose another time.
+      if ((times.timeTerm ?? 0) >= Math.max(1, raft.lastTerm)) clusterClock.observeAnchoredPeer(times.logTimeMs);
       for (const message of messages) {
         if (message.type === 'MsgSnap') {
           work.onStateAnnounced(message);
@@ -149,7 +157,9 @@ export class Driver {
         if (endsSilence && from === raft.lead) this.#silence.onHeard(raft.term);
       }
       // A leader that has restarted may still count as the leader here, but its time then comes from wall clocks.
-      if (from === raft.lead && messages.some(isSentByLeader)) clusterClock.observeLeader(times.logTimeMs);
+      if (from !== raft.lead || !messages.some(isSentByLeader)) return;
+      clusterClock.observeLeader(times.logTimeMs);
+      this.#timeTerm = raft.term;
     });
   }
 
@@ -361,7 +371,10 @@ export class Driver {
     if (lead !== NONE && lead !== this.#lead) meters.leaderChanges += 1;
     this.#lead = lead;
     this.#wasLeader = isLeader;
-    if (isLeader) clusterClock.lead();
+    if (isLeader) {
+      clusterClock.lead();
+      this.#timeTerm = raft.term;
+    }
     work.onLeader(lead, isLeader);
   }
 

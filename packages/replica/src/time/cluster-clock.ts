@@ -92,10 +92,6 @@ export class ClusterClock {
     return this.#lastMs;
   }
 
-  get isAnchored(): boolean {
-    return this.#isAnchored;
-  }
-
   /** Wall clock time minus log time. */
   get wallOffsetMs(): number {
     return this.#members.steps.wallOffsetMs() ?? 0;

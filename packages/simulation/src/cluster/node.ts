@@ -31,6 +31,7 @@ export class RunningNode {
   #lead = NONE;
   /** It has followed a leader, or heard a peer that has kept the time before it led itself. */
   #wasToldTime = false;
+  #hasLed = false;
 
   /** @param mayHaveLostState its start may have replaced a damaged state, and the log with it, by that of a peer */
   constructor(world: World, internals: MemberInternals, life: Life, machineName: string, mayHaveLostState: boolean) {
@@ -56,8 +57,9 @@ export class RunningNode {
     world.proxies.watch(this.requests);
     const receive = this.replica.onMessages.bind(this.replica);
     this.replica.onMessages = (from, messages, facts) => {
-      const { clusterClock, trust } = this.replica;
-      this.#wasToldTime ||= facts.isTimeAnchored === true && !clusterClock.isAnchored && !trust.isRemoved(from);
+      const { raft, trust } = this.replica;
+      const isCurrent = (facts.timeTerm ?? 0) >= Math.max(1, raft.lastTerm);
+      this.#wasToldTime ||= isCurrent && !this.#hasLed && !trust.isRemoved(from);
       receive(from, messages, facts);
     };
     this.#fire('start');
@@ -99,6 +101,7 @@ export class RunningNode {
       world.leader = { replica: this.replica, term, life: this.#life };
     if (lead === nodeId) this.#fire('election');
     if (lead === nodeId) this.#noteFirstLeader();
+    this.#hasLed ||= lead === nodeId;
     this.#wasToldTime ||= lead !== NONE && lead !== nodeId;
   }
 
