@@ -45,7 +45,7 @@ export interface PeerFrameHeader {
   readonly epoch: number;
   /** The sender's log time. */
   readonly logTimeMs: number;
-  /** The term of the leader that this time comes from. Default 0: it may come from wall clocks after a start. */
+  /** The latest term with whose leader this time has agreed. Default 0: it may come from wall clocks after a start. */
   readonly timeTerm?: Term;
   /** The sender's wall clock, for the median that slews log time. */
   readonly wallMs: number;

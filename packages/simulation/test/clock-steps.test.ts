@@ -106,24 +106,31 @@ describe('a step of the wall clocks', () => {
     });
   }
 
-  it('is not undone by a running node that has missed a restart of the others', async () => {
-    await startWrong(0);
-    const leader = cluster.needLeader();
-    const [follower, stale] = cluster.followers as [ScriptedNode, ScriptedNode];
-    cluster.isolate(stale);
-    for (const { machine } of [leader, follower]) machine.crash();
-    await cluster.run(60_000);
-    // They continue from the last write, a minute behind the time of the isolated node.
-    for (const { machine } of [leader, follower]) machine.clock.jump(-HOUR_MS);
-    await cluster.boot(leader, follower);
-    await cluster.run(15_000);
-    await send(follower, 'SET', 'login', 1, 'PX', 50_000);
-    for (const { machine } of [leader, follower]) machine.crash();
-    cluster.heal();
-    await cluster.boot(follower);
-    await cluster.serve(follower);
-    assert.equal(await send(follower, 'GET', 'login'), '1');
-  });
+  for (const hearsLeader of [false, true]) {
+    it(`is not undone by a running node that has missed a restart of the others${hearsLeader ? ', and follows again' : ''}`, async () => {
+      await startWrong(0);
+      const leader = cluster.needLeader();
+      const [follower, stale] = cluster.followers as [ScriptedNode, ScriptedNode];
+      cluster.isolate(stale);
+      for (const { machine } of [leader, follower]) machine.crash();
+      await cluster.run(20_000);
+      // They continue from the last write, 20 s behind the time of the isolated node.
+      for (const { machine } of [leader, follower]) machine.clock.jump(-HOUR_MS);
+      await cluster.boot(leader, follower);
+      await cluster.run(15_000);
+      if (hearsLeader) {
+        cluster.heal();
+        await cluster.converge();
+        cluster.isolate(stale);
+      }
+      await send(follower, 'SET', 'login', 1, 'PX', 15_000);
+      for (const { machine } of [leader, follower]) machine.crash();
+      cluster.heal();
+      await cluster.boot(follower);
+      await cluster.serve(follower);
+      assert.equal(await send(follower, 'GET', 'login'), '1');
+    });
+  }
 
   it('changes nothing if it is that of one node, even while another is down', async () => {
     await startWrong(0);

@@ -127,7 +127,7 @@ export class Driver {
     return this.#promise.promised;
   }
 
-  /** The term of the leader that this node's log time comes from, or 0. */
+  /** The latest term with whose leader this node's log time has agreed, or 0. */
   get timeTerm(): Term {
     return this.#timeTerm;
   }
@@ -159,7 +159,7 @@ export class Driver {
       // A leader that has restarted may still count as the leader here, but its time then comes from wall clocks.
       if (from !== raft.lead || !messages.some(isSentByLeader)) return;
       clusterClock.observeLeader(times.logTimeMs);
-      this.#timeTerm = raft.term;
+      if (!clusterClock.isAheadOf(times.logTimeMs)) this.#timeTerm = raft.term;
     });
   }
 

@@ -178,6 +178,11 @@ export class ClusterClock {
     this.#lastMs = Math.max(this.#lastMs, Math.floor(logTimeMs));
   }
 
+  /** A follower that is ahead of a new leader stays so for a while, because it only slews back. */
+  isAheadOf(logTimeMs: number): boolean {
+    return this.nowMs() - logTimeMs > AGREEMENT_MS;
+  }
+
   /** The log time of a peer that is anchored. A frame may be late, so the one that is furthest ahead counts. */
   observeAnchoredPeer(logTimeMs: number): void {
     if (this.#isAnchored) return;
