@@ -132,6 +132,12 @@ describe('a step of the wall clocks', () => {
     });
   }
 
+  it('is not guarded by a time term while a node of 0.4.0, which rejects one, may be a member', async () => {
+    await startWrong(0, sinceVersion.timeTerm - 1);
+    const timeTerms = cluster.live.map(({ replica }) => replica.frameFacts().timeTerm);
+    assert.deepEqual(timeTerms, [0, 0, 0]);
+  });
+
   it('changes nothing if it is that of one node, even while another is down', async () => {
     await startWrong(0);
     cluster.followers[0]?.machine.crash();
