@@ -356,6 +356,7 @@ export class Machine extends Hardware {
   #end(isPowerCut: boolean): void {
     const { life } = this;
     life?.end();
+    this.#world.model.followRestore();
     this.life = undefined;
     this.node = undefined;
     this.serving = undefined;

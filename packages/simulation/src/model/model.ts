@@ -81,13 +81,18 @@ export class Model {
 
   /** Includes a restore from the moment when some node can serve its sessions. Read it anew after every wait. */
   get history(): History {
-    if (this.#committed === undefined) return this.#history;
+    this.followRestore();
+    return this.#history;
+  }
+
+  /** Completes a restore that some node has applied. Call it before a node ends, which may be the only one that has. */
+  followRestore(): void {
+    if (this.#committed === undefined) return;
     const machine = this.machines().find(
       ({ appliedIndex, restores }) => appliedIndex >= this.#index && !restores.isMoving,
     );
     const isDone = machine?.restores.outcome(this.#committed.id).state === 'done';
     if (machine !== undefined) this.#completeRestore(isDone, (id) => machine.get(id)?.revision);
-    return this.#history;
   }
 
   /** Of the last point that fits. */

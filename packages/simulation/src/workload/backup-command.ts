@@ -56,9 +56,13 @@ export class BackupCommand {
       nowMs: () => WALL_START_MS + this.#world.scheduler.nowMs,
       sleep: (durationMs, signal) =>
         new Promise((resolve) => {
-          if (signal?.aborted) resolve();
-          signal?.addEventListener('abort', () => resolve(), { once: true });
-          void this.#sleep(durationMs).then(resolve);
+          const end = (): void => {
+            signal?.removeEventListener('abort', end);
+            resolve();
+          };
+          signal?.addEventListener('abort', end);
+          if (signal?.aborted) end();
+          void this.#sleep(durationMs).then(end);
         }),
       yieldTurn,
       chunkBytes: this.#random.pick([512, 2_048, 65_536]),

@@ -127,6 +127,7 @@ export class World {
     this.trace.note(Math.round(this.scheduler.nowMs * 1_000));
     for (const { node } of this.touched) node?.look();
     this.touched.clear();
+    this.model.followRestore();
     if (this.#failure !== undefined) throw this.#failure;
   }
 }
