@@ -3,12 +3,11 @@ import { openSync, writeFileSync } from 'node:fs';
 import { formatHistory } from '@holdfast/linearizability';
 import { runCommand, UsageError } from './command-line.ts';
 import { profileOf } from './faults/profile.ts';
-import { addHits } from './faults/thresholds.ts';
 import { type Replay, readOptions, type Search, USAGE } from './options.ts';
 import { runSeeds } from './parallel.ts';
 import { explain } from './replay.ts';
+import { SearchSummary } from './search-summary.ts';
 import { Simulation } from './simulation.ts';
-import { addCounts, newCounts } from './world/counts.ts';
 import { formatLine } from './world/trace.ts';
 
 async function main(): Promise<number> {
@@ -41,44 +40,21 @@ async function replay({ seed, profile: options, isTraced, historyPath }: Replay)
   return 0;
 }
 
-async function search({ seeds, profile, processes }: Search): Promise<number> {
-  console.log(`seeds ${seeds.from}..${seeds.to}`);
-  const startedAtMs = performance.now();
-  let done = 0;
-  let violations = 0;
-  const counts = newCounts();
-  const hits: Record<string, number> = {};
-  const operations: number[] = [];
-  let cpuMs = 0;
-  let recoveryMsMax = 0;
-  await runSeeds(seeds, profile, processes, (report) => {
-    done += 1;
-    addCounts(counts, report.counts);
-    addHits(hits, report.thresholdHits);
-    operations.push(report.counts.operations);
-    cpuMs += report.cpuMs;
-    recoveryMsMax = Math.max(recoveryMsMax, report.recoveryMs ?? 0);
-    if (report.violation !== undefined) {
-      violations += 1;
-      console.log(`${report.violation}\n`);
-    }
-    if (done % 500 === 0) console.log(`${done} seeds, ${violations} violations`);
-  });
-  const minutes = (performance.now() - startedAtMs) / 60_000;
-  const perMinute = Math.round(done / minutes);
-  const perCore = Math.round(done / (cpuMs / 60_000));
-  console.log(`${done} seeds, ${violations} violations`);
-  console.log(`${perMinute} seeds/min in ${processes} processes, ${perCore} seeds/min per core (by CPU time)`);
-  const rate = (count: number): string => ((1_000 * count) / cpuMs).toFixed(1);
-  console.log(`per CPU second: ${rate(counts.acknowledged)} checked writes, ${rate(counts.faults)} faults`);
-  console.log(`slowest recovery ${Math.round(recoveryMsMax)} virtual ms`);
-  operations.sort((a, b) => a - b);
+async function search(asked: Search): Promise<number> {
+  const { seeds, processes, durationMs } = asked;
+  const isTimed = Number.isFinite(durationMs);
   console.log(
-    `${counts.operations} operations; per seed: median ${operations[done >> 1]}, maximum ${operations.at(-1)}`,
+    isTimed ? `seeds from ${seeds.from}, for ${durationMs / 60_000} min` : `seeds ${seeds.from}..${seeds.to}`,
   );
-  console.log(`coverage ${JSON.stringify(counts)}`);
-  console.log(`threshold hits ${JSON.stringify(hits)}`);
-  return violations === 0 ? 0 : 1;
+  const startedAtMs = performance.now();
+  const summary = new SearchSummary();
+  await runSeeds(asked, (report) => {
+    summary.add(report);
+    if (report.violation !== undefined) console.log(`${report.violation.explanation}\n`);
+    if (summary.seeds % 500 === 0) console.log(summary.progress);
+  });
+  console.log(summary.lines(performance.now() - startedAtMs, processes).join('\n'));
+  return summary.violations === 0 ? 0 : 1;
 }
 
 function openForWriting(path: string): number {

@@ -6,12 +6,15 @@ import { UsageError, wholeNumber } from './command-line.ts';
 import { type FaultKind, faultKinds, type WorkloadKind, workloadKinds } from './faults/kinds.ts';
 import { INPUT_BYTES_MAX, NODES_MAX, PROXIES_MAX, type ProfileOptions } from './faults/profile.ts';
 import { thresholdNames } from './faults/thresholds.ts';
-import type { SeedRange } from './parallel.ts';
 import { SEED_MAX } from './world/random.ts';
 
 const FRESH_SEEDS = 1_000;
+/** A mean seed takes about a second. */
+const SEED_TIMEOUT_SECONDS = 300;
+const SEED_TIMEOUT_SECONDS_MAX = 86_400;
 
 export const USAGE = `npm run simulate -- [--seeds A..B] [--processes P]        run seeds (default: ${FRESH_SEEDS} from a random start, one process per core)
+npm run simulate -- --minutes N [--processes P]           run fresh seeds, or those of --seeds, for this long
 npm run simulate -- --seed N [--trace] [--history FILE]   replay one seed
   --nodes N      initial number of voters, at most ${NODES_MAX} (default: derived from the seed)
   --proxies N    number of Redis proxies, at most ${PROXIES_MAX} (default: derived from the seed)
@@ -22,6 +25,7 @@ npm run simulate -- --seed N [--trace] [--history FILE]   replay one seed
   --fault-every MS   mean time between two faults of one kind in the focus, at most (default: derived from the seed)
   --thresholds LIST  comma-separated thresholds to minimize, "all" or "none" (default: the seed lowers some)
   --input-bytes N    size of the largest boundary input (default: derived from the seed)
+  --seed-timeout S   seconds after which a search stops a seed and reports it as failed (default: ${SEED_TIMEOUT_SECONDS})
 --workload and --faults replace the seed's focus. The other one is then drawn (faults), or "mix" (workload).
 Such a run has proxies only with --proxies, or with a fault of proxies.
 Exit codes: 0 all invariants held, 1 invariant violated, 2 usage error.`;
@@ -35,11 +39,20 @@ export interface Replay {
   readonly historyPath: string | undefined;
 }
 
+/** Seeds `from` to `to`, both included. */
+interface SeedRange {
+  readonly from: number;
+  readonly to: number;
+}
+
 /** Many seeds to run. */
 export interface Search {
   readonly profile: ProfileOptions;
   readonly seeds: SeedRange;
   readonly processes: number;
+  /** No seed begins after this time, which may be infinite. */
+  readonly durationMs: number;
+  readonly seedTimeoutMs: number;
 }
 
 /** @throws {UsageError} for an invalid value; `parseArgs` throws its own error for an unknown option */
@@ -52,6 +65,8 @@ export function readOptions(args: readonly string[]): Replay | Search {
       trace: { type: 'boolean', default: false },
       history: { type: 'string' },
       processes: { type: 'string' },
+      minutes: { type: 'string' },
+      'seed-timeout': { type: 'string' },
       nodes: { type: 'string' },
       proxies: { type: 'string' },
       seconds: { type: 'string' },
@@ -76,22 +91,32 @@ export function readOptions(args: readonly string[]): Replay | Search {
     inputBytes: inputBytes === undefined ? undefined : wholeNumber(inputBytes, 'input-bytes', 16, INPUT_BYTES_MAX),
     ...(values['lease-reads'] === true && { leaseReads: true }),
   };
-  const { seed, seeds, processes, trace, history } = values;
+  const { seed, seeds, processes, minutes, trace, history, 'seed-timeout': timeout } = values;
   if (seed !== undefined && seeds === undefined) {
     if (processes !== undefined) throw new UsageError('--processes requires --seeds');
+    if ((minutes ?? timeout) !== undefined)
+      throw new UsageError('--minutes and --seed-timeout cannot be used with --seed');
     return { profile, seed: wholeNumber(seed, 'seed', 1, SEED_MAX), isTraced: trace, historyPath: history };
   }
   if (seed !== undefined) throw new UsageError('specify either --seed or --seeds');
   if (trace || history !== undefined) throw new UsageError('--trace and --history require --seed');
   const perCore = String(availableParallelism());
-  return { profile, seeds: rangeOf(seeds), processes: wholeNumber(processes ?? perCore, 'processes', 1) };
+  return {
+    profile,
+    seeds: seeds === undefined ? freshSeeds(minutes === undefined ? FRESH_SEEDS : SEED_MAX >>> 1) : rangeOf(seeds),
+    processes: wholeNumber(processes ?? perCore, 'processes', 1),
+    durationMs: minutes === undefined ? Number.POSITIVE_INFINITY : 60_000 * wholeNumber(minutes, 'minutes', 1),
+    seedTimeoutMs:
+      1_000 * wholeNumber(timeout ?? String(SEED_TIMEOUT_SECONDS), 'seed-timeout', 1, SEED_TIMEOUT_SECONDS_MAX),
+  };
 }
 
-function rangeOf(text: string | undefined): SeedRange {
-  if (text === undefined) {
-    const from = randomInt(1, SEED_MAX - FRESH_SEEDS);
-    return { from, to: from + FRESH_SEEDS - 1 };
-  }
+function freshSeeds(count: number): SeedRange {
+  const from = randomInt(1, SEED_MAX - count);
+  return { from, to: from + count - 1 };
+}
+
+function rangeOf(text: string): SeedRange {
   const [first = '', last, ...more] = text.split('..');
   if (last === undefined || more.length > 0)
     throw new UsageError(`--seeds must be a range such as 1..1000, not "${text}"`);

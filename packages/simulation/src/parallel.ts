@@ -1,59 +1,60 @@
 import { type ChildProcess, fork } from 'node:child_process';
 import { extname } from 'node:path';
-import type { ProfileOptions } from './faults/profile.ts';
+import type { Search } from './options.ts';
+import { replayCommand } from './replay.ts';
 import type { SeedReport, Task } from './task.ts';
+import { newCounts } from './world/counts.ts';
 
 /**
  * One thread collects garbage while the other cores run seeds of their own; and as a run makes much that dies young, it
  * gets room to die in.
  */
 const WORKER_FLAGS = ['--single-threaded-gc', '--min-semi-space-size=16', '--max-semi-space-size=32'];
-/** Seeds that a process is given at a time. */
-const SEEDS_PER_TASK = 8;
 
-/** Seeds `from` to `to`, both included. */
-export interface SeedRange {
-  readonly from: number;
-  readonly to: number;
-}
-
-/** Runs seeds in several processes. `onReport` hears of each, in the order in which they end. */
-export async function runSeeds(
-  { from, to }: SeedRange,
-  options: ProfileOptions,
-  processes: number,
-  onReport: (report: SeedReport) => void,
-): Promise<void> {
-  let next = from;
-  const task = (): Task | undefined => {
-    if (next > to) return undefined;
-    const seeds = Array.from({ length: Math.min(SEEDS_PER_TASK, to - next + 1) }, (_, i) => next + i);
-    next += seeds.length;
-    return { seeds, options };
+/** Runs seeds in several processes, until none is left or the time is up. `onReport` gets them in the order in which they end. */
+export async function runSeeds(search: Search, onReport: (report: SeedReport) => void): Promise<void> {
+  const { seeds, profile, processes, durationMs, seedTimeoutMs } = search;
+  const endMs = performance.now() + durationMs;
+  let next = seeds.from;
+  const work = async (): Promise<void> => {
+    let child: ChildProcess | undefined;
+    while (next <= seeds.to && performance.now() < endMs) {
+      const task = { seed: next, options: profile };
+      next += 1;
+      child ??= fork(new URL(`./worker${extname(import.meta.url)}`, import.meta.url), {
+        execArgv: [...process.execArgv, ...WORKER_FLAGS],
+      });
+      onReport(await runTask(child, task, seedTimeoutMs));
+      if (child.killed || child.exitCode !== null || child.signalCode !== null) child = undefined;
+    }
+    child?.disconnect();
   };
-  await Promise.all(Array.from({ length: processes }, () => work(task, onReport)));
+  await Promise.all(Array.from({ length: processes }, work));
 }
 
-function work(task: () => Task | undefined, onReport: (report: SeedReport) => void): Promise<void> {
-  const first = task();
-  if (first === undefined) return Promise.resolve();
-  const child: ChildProcess = fork(new URL(`./worker${extname(import.meta.url)}`, import.meta.url), {
-    execArgv: [...process.execArgv, ...WORKER_FLAGS],
-  });
+/** A seed that spins may never yield to the event loop, so only another process can stop it. */
+function runTask(child: ChildProcess, task: Task, timeoutMs: number): Promise<SeedReport> {
   return new Promise((resolve, reject) => {
-    let left = 0;
-    const give = (given: Task | undefined) => {
-      left = given?.seeds.length ?? 0;
-      if (given === undefined) child.disconnect();
-      else child.send(given);
+    const timer = setTimeout(() => child.kill('SIGKILL'), timeoutMs);
+    const onReport = (report: SeedReport): void => {
+      clearTimeout(timer);
+      child.off('message', onReport).off('exit', onExit).off('error', reject);
+      resolve(report);
     };
-    child.on('message', (report: SeedReport) => {
-      onReport(report);
-      left -= 1;
-      if (left === 0) give(task());
-    });
-    child.on('error', reject);
-    child.on('exit', (code) => (code === 0 ? resolve() : reject(new Error(`a process ended with code ${code}`))));
-    give(first);
+    const onExit = (code: number | null, signal: string | null): void => {
+      const problem = child.killed
+        ? `stopped after ${timeoutMs / 1_000} s; if the seed is only slow, raise --seed-timeout`
+        : `its process ended with ${signal ?? `code ${code}`}`;
+      onReport(unfinished(task, problem));
+    };
+    child.on('message', onReport).on('exit', onExit).on('error', reject);
+    child.send(task);
   });
+}
+
+function unfinished({ seed, options }: Task, problem: string): SeedReport {
+  const invariant = 'a run ends';
+  const explanation = `seed ${seed}: VIOLATION of "${invariant}"\n  ${problem}\nreplay: ${replayCommand(seed, options)}`;
+  const violation = { invariant, explanation };
+  return { seed, counts: newCounts(), thresholdHits: {}, recoveryMs: undefined, cpuMs: 0, violation };
 }

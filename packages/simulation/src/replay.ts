@@ -31,11 +31,11 @@ export async function explain(result: RunResult, options: ProfileOptions): Promi
     `thresholds: ${JSON.stringify(profile.thresholds)}`,
     isSame ? `the last ${lines.length} lines:` : 'THE SAME SEED RAN OTHERWISE: the last lines are of another run:',
     ...lines.map((line) => `  ${formatLine(line)}`),
-    `replay: npm run simulate -- --seed ${seed}${replayOptions(options)} --trace`,
+    `replay: ${replayCommand(seed, options)}`,
   ].join('\n');
 }
 
-function replayOptions(options: ProfileOptions): string {
+export function replayCommand(seed: number, options: ProfileOptions): string {
   const { nodes, proxies, seconds, faults, faultEveryMs, workload, thresholds, inputBytes } = options;
   const parts: string[] = [];
   if (nodes !== undefined) parts.push(`--nodes ${nodes}`);
@@ -47,5 +47,5 @@ function replayOptions(options: ProfileOptions): string {
   if (faultEveryMs !== undefined) parts.push(`--fault-every ${faultEveryMs}`);
   if (thresholds !== undefined) parts.push(`--thresholds ${thresholds.join(',') || 'none'}`);
   if (inputBytes !== undefined) parts.push(`--input-bytes ${inputBytes}`);
-  return parts.map((part) => ` ${part}`).join('');
+  return [`npm run simulate -- --seed ${seed}`, ...parts, '--trace'].join(' ');
 }

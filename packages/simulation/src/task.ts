@@ -5,19 +5,18 @@ import type { Counts } from './world/counts.ts';
 
 /** What a process is asked to do. */
 export interface Task {
-  readonly seeds: readonly number[];
+  readonly seed: number;
   readonly options: ProfileOptions;
 }
 
 /** What one seed came to. */
 export interface SeedReport {
   readonly seed: number;
-  readonly traceHash: string;
   readonly counts: Counts;
   readonly thresholdHits: ThresholdNumbers;
   readonly recoveryMs: number | undefined;
   /** Processor time that it took. */
   readonly cpuMs: number;
-  /** For people; undefined: all invariants held. */
-  readonly violation: string | undefined;
+  /** Undefined: all invariants held. */
+  readonly violation: { readonly invariant: string; readonly explanation: string } | undefined;
 }

@@ -2,22 +2,21 @@
 import { explain, runSeed } from './replay.ts';
 import type { SeedReport, Task } from './task.ts';
 
-async function report(seed: number, { options }: Task): Promise<SeedReport> {
+async function report({ seed, options }: Task): Promise<SeedReport> {
   const before = process.cpuUsage();
   const result = await runSeed(seed, options);
   const { user, system } = process.cpuUsage(before);
-  const { traceHash, counts, thresholdHits, recoveryMs, violation } = result;
+  const { counts, thresholdHits, recoveryMs, violation } = result;
   return {
     seed,
-    traceHash,
     counts,
     thresholdHits,
     recoveryMs,
     cpuMs: (user + system) / 1_000,
-    violation: violation === undefined ? undefined : await explain(result, options),
+    violation: violation && { invariant: violation.invariant, explanation: await explain(result, options) },
   };
 }
 
 process.on('message', async (task: Task) => {
-  for (const seed of task.seeds) process.send?.(await report(seed, task));
+  process.send?.(await report(task));
 });

@@ -24,6 +24,7 @@ describe('the options of a command of the simulation', () => {
     ['--seeds 5..1', '--seeds must be a whole number from 5 to 4294967295, not "1"'],
     ['--seeds 1..2 --trace', '--trace and --history require --seed'],
     ['--seed 1 --processes 2', '--processes requires --seeds'],
+    ['--seed 1 --minutes 2', '--minutes and --seed-timeout cannot be used with --seed'],
     ['--seed 4294967296', '--seed must be a whole number from 1 to 4294967295, not "4294967296"'],
     ['--seed 1 --nodes 8', '--nodes must be a whole number from 1 to 7, not "8"'],
     ['--seed 1 --faults loss,fire', '--faults: unknown fault "fire"'],
