@@ -19,10 +19,12 @@ const COARSE_SLEEP_MIN_MS = 2_000;
 /**
  * Time that has passed, sleep of the machine included, however its wall clock is set meanwhile. So a sleep looks like a
  * pause of the process: afterwards every lease has ended, and every session is as much older as it should be.
+ * An uptime can jump too, as in a container, so a sleep counts only as far as the wall clock confirms it.
  */
 export class ElapsedTime {
   readonly #time: MachineTime;
   #asleepMs = 0;
+  #unconfirmedSleepMs = 0;
   /** Awake time before the uptime was last asked. */
   #lookedAtMs: number;
   #uptimeMs: number;
@@ -37,14 +39,20 @@ export class ElapsedTime {
     this.#wallOffsetMs = time.wallMs() - this.#lookedAtMs;
   }
 
+  /** The sleep that only the uptime has shown, as of the last call of `nowMs`. */
+  get unconfirmedSleepMs(): number {
+    return this.#unconfirmedSleepMs;
+  }
+
   /** Never goes back. */
   nowMs(): number {
     const awakeMs = this.#time.awakeMs();
     const wallOffsetMs = this.#time.wallMs() - awakeMs;
     const hasJumped = Math.abs(wallOffsetMs - this.#wallOffsetMs) >= JUMP_MS;
     if (!hasJumped && awakeMs - this.#lookedAtMs < LOOK_EVERY_MS) return awakeMs + this.#asleepMs;
+    const nowMs = this.#look(awakeMs) + this.#asleepMs;
     this.#wallOffsetMs = wallOffsetMs;
-    return this.#look(awakeMs) + this.#asleepMs;
+    return nowMs;
   }
 
   /** The process may stand still between two questions: that must not pass for a sleep, so awake time is asked again. */
@@ -53,7 +61,11 @@ export class ElapsedTime {
     const awakeMs = this.#time.awakeMs();
     const asleepMs = uptimeMs - this.#uptimeMs - (awakeMs - this.#lookedAtMs);
     this.#isCoarse &&= uptimeMs % 1_000 === 0;
-    if (asleepMs >= (this.#isCoarse ? COARSE_SLEEP_MIN_MS : SLEEP_MIN_MS)) this.#asleepMs += asleepMs;
+    if (asleepMs >= (this.#isCoarse ? COARSE_SLEEP_MIN_MS : SLEEP_MIN_MS)) {
+      const confirmedMs = Math.min(asleepMs, Math.max(0, this.#time.wallMs() - awakeMs - this.#wallOffsetMs));
+      this.#asleepMs += confirmedMs;
+      this.#unconfirmedSleepMs += asleepMs - confirmedMs;
+    }
     this.#uptimeMs = uptimeMs;
     this.#lookedAtMs = beforeMs;
     return awakeMs;

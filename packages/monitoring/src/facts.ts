@@ -47,6 +47,10 @@ const factTypes = {
 
   /** This node's wall clock minus the cluster's time. */
   clockErrorMs: 'number',
+  /** For an hour after a start of the whole cluster that has ended sessions, from its first leader. */
+  startDowntimeMs: 'number',
+  startEndedSessions: 'number',
+  startRevision: 'number',
 
   authAlways: 'boolean',
   /** Of the current root secret and, during a rotation, the next. */

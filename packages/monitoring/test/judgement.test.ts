@@ -91,7 +91,7 @@ describe('the health verdict', () => {
     const { findings } = verdictOf(clusterOf([{}, { clockOffsetMs: 5_000 }, { clockOffsetMs: 5_010 }]));
     assert.deepEqual(
       findings.map(({ text }) => text),
-      ['The clock on n1 is 5 s behind. Enable NTP.'],
+      ['The clock on n1 is 5 s behind. Enable NTP while the cluster runs.'],
     );
   });
 
@@ -102,6 +102,23 @@ describe('the health verdict', () => {
       findings.map(({ text }) => text.split(/[,.]/)[0]),
       ["The cluster's time is 2 h behind", 'The clock on n3 is 5 s ahead'],
     );
+  });
+
+  it('clocks of which no majority agrees', () => {
+    const [slow, right] = [0, 300_000].map((clockErrorMs) => ({ facts: { clockErrorMs } }));
+    const textOf = (third: object | undefined) =>
+      verdictOf(clusterOf([{ ...slow }, { ...right }, { ...third }])).findings.find(
+        ({ code }) => code === 'clocks-disagree',
+      )?.text;
+    assert.match(String(textOf(down(9_000))), /5 min apart.*while the cluster runs, before you stop all nodes/);
+    assert.equal(textOf(right), undefined);
+  });
+
+  it('repeats that a start has ended sessions, and stays healthy', () => {
+    const facts = { startDowntimeMs: 7_200_400, startEndedSessions: 100, startRevision: 104 };
+    const { verdict, checks } = judge(clusterOf([{ facts }]));
+    assert.equal(verdict.level, 'good');
+    assert.match(JSON.stringify(checks), /revision 104, counted 2 h as downtime, which ended 100 of its sessions/);
   });
 
   it('a slow disk, a node that cannot keep up, and versions that differ', () => {

@@ -210,7 +210,7 @@ export class Replica {
   frameFacts(): FrameFacts {
     return {
       logTimeMs: this.clusterClock.nowMs(),
-      timeTerm: this.#machine.version >= sinceVersion.timeTerm ? this.#driver.timeTerm : 0,
+      timeTerm: this.#machine.version >= sinceVersion.timeTerm ? this.clusterClock.term : 0,
       wallMs: this.#parts.environment.clock.wallMs(),
       promised: this.#driver.promised,
       room: this.#writes.gate.told,

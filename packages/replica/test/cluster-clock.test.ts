@@ -28,7 +28,7 @@ function started(clocks: TwoClocks, lastLogTimeMs: number, voters = [1], wallOff
 
 function leading(clocks: TwoClocks, lastLogTimeMs = 0, voters = [1], wallOffsetMs?: number): ClusterClock {
   const clock = started(clocks, lastLogTimeMs, voters, wallOffsetMs);
-  clock.lead();
+  clock.lead(1);
   return clock;
 }
 
@@ -37,23 +37,35 @@ describe('the cluster clock', () => {
     assert.equal(leading(new TwoClocks()).nowMs(), 1_000_000);
   });
 
-  it('takes the time of anchored peers after a start, from the frame that was least late, and reports no downtime', () => {
+  it('takes the time of running peers after a start, from the frame that was least late, and reports no downtime', () => {
     const clocks = new TwoClocks(1_000_000);
     const clock = started(clocks, 900_000, [1, 2, 3], 0);
-    for (const logTimeMs of [945_000, 950_000, 947_000]) clock.observeAnchoredPeer(logTimeMs);
-    clock.lead();
-    clock.observeAnchoredPeer(990_000);
+    for (const logTimeMs of [945_000, 950_000, 947_000]) clock.observePeer(logTimeMs, 1);
+    clock.lead(1);
+    clock.observePeer(990_000, 1);
     for (const peer of [2, 3]) clock.observePeerWall(peer, 1_000_000);
     assert.deepEqual([clock.nowMs(), clock.takeStart()], [950_000, undefined]);
   });
 
-  it('prefers its own log, and then a leader, to an anchored peer', () => {
+  it('prefers its own log, and then a new leader, to a running peer', () => {
     const clock = started(new TwoClocks(1_000_000), 900_000, [1, 2, 3], 0);
-    clock.observeAnchoredPeer(800_000);
+    clock.observePeer(800_000, 1);
     assert.equal(clock.nowMs(), 900_000);
-    clock.observeAnchoredPeer(920_000);
-    clock.observeLeader(910_000);
+    clock.observePeer(920_000, 1);
+    clock.observeLeader(910_000, 2);
     assert.equal(clock.nowMs(), 910_000);
+  });
+
+  it('catches up with a peer after a freeze, but not with one of an earlier term, nor past its own wall clock', () => {
+    const clocks = new TwoClocks(1_000_000);
+    const clock = started(clocks, 0, [1, 2, 3], 0);
+    clock.observeLeader(1_000_000, 2);
+    clocks.pass(600_000);
+    for (const logTimeMs of [1_000_100, 1_000_200]) clock.observeLeader(logTimeMs, 2);
+    clock.observePeer(1_600_000, 1);
+    assert.ok(clock.nowMs() < 1_600_000);
+    clock.observePeer(1_600_000 + year, 2);
+    assert.equal(clock.nowMs(), 1_600_000);
   });
 
   it('never goes back behind the last log time, and goes on from there though the wall clock is behind', () => {
@@ -165,41 +177,41 @@ describe('the cluster clock', () => {
   it('follows the leader', () => {
     const clocks = new TwoClocks();
     const clock = started(clocks, 0);
-    clock.observeLeader(7_000_000);
+    clock.observeLeader(7_000_000, 1);
     assert.equal(clock.nowMs(), 7_000_000);
-    clock.observeLeader(6_990_000);
+    clock.observeLeader(6_990_000, 1);
     assert.equal(clock.nowMs(), 7_000_000, 'does not go back');
   });
 
   it('is not set back by frames that were held up on their way, as after a pause of this node', () => {
     const clocks = new TwoClocks();
     const clock = started(clocks, 0);
-    clock.observeLeader(7_000_000);
+    clock.observeLeader(7_000_000, 1);
     clocks.pass(5_000);
     // The last words of a leader that has died meanwhile.
-    clock.observeLeader(7_000_100);
-    clock.observeLeader(7_000_200);
-    clock.lead();
+    clock.observeLeader(7_000_100, 1);
+    clock.observeLeader(7_000_200, 1);
+    clock.lead(1);
     assert.equal(clock.nowMs(), 7_004_500, 'at most 10 % of the time that has passed');
-    clock.observeLeader(7_004_500);
+    clock.observeLeader(7_004_500, 1);
     clocks.pass(60_000);
-    clock.observeLeader(7_004_600);
-    clock.lead();
+    clock.observeLeader(7_004_600, 1);
+    clock.lead(1);
     assert.equal(clock.nowMs(), 7_004_500 + 54_000, 'however long that pause was');
   });
 
   it('leaves a leader whose time no entry has carried for one that is far behind that', () => {
     const clocks = new TwoClocks();
     const clock = started(clocks, 0);
-    clock.observeLeader(7_000_000);
+    clock.observeLeader(7_000_000, 1);
     clock.observeEntry(7_000_000);
-    clock.observeLeader(7_000_000 + 3_600_000);
+    clock.observeLeader(7_000_000 + 3_600_000, 1);
     assert.equal(clock.nowMs(), 10_600_000);
     clocks.pass(100);
-    clock.observeLeader(7_000_100);
+    clock.observeLeader(7_000_100, 1);
     assert.equal(clock.nowMs(), 7_000_100);
     clock.observeEntry(10_600_000);
-    clock.observeLeader(7_000_200);
+    clock.observeLeader(7_000_200, 1);
     clocks.pass(100);
     assert.equal(clock.nowMs(), 10_600_100, 'never behind an entry');
   });
@@ -207,10 +219,10 @@ describe('the cluster clock', () => {
   it('takes back what it ran ahead of the leader, by up to 10 %', () => {
     const clocks = new TwoClocks();
     const clock = started(clocks, 0);
-    clock.observeLeader(7_000_000);
+    clock.observeLeader(7_000_000, 1);
     for (let i = 1; i <= 100; i += 1) {
       clocks.pass(105);
-      clock.observeLeader(7_000_000 + i * 100);
+      clock.observeLeader(7_000_000 + i * 100, 1);
     }
     clocks.pass(100);
     assert.equal(clock.nowMs(), 7_010_100);
@@ -220,18 +232,36 @@ describe('the cluster clock', () => {
     const clocks = new TwoClocks(1_000_000 + 3_600_000);
     const clock = started(clocks, 1_000_000);
     clock.observePeerWall(2, clocks.wall);
-    clock.lead();
+    clock.lead(1);
     assert.equal(clock.nowMs(), 4_600_000);
   });
 
   it('does not take a wall clock that is a year ahead for the time when it becomes the first leader', () => {
     const clocks = new TwoClocks(1_000_000 + year);
-    const clock = started(clocks, 1_000_000);
+    const clock = started(clocks, 1_000_000, [1, 2, 3]);
     clock.nowMs();
     clocks.pass(500);
     clock.observePeerWall(2, 1_000_500);
-    clock.lead();
+    // The voter may be gone before the candidate's own vote is durable.
+    clock.forgetPeer(2);
+    clock.lead(1);
     assert.equal(clock.nowMs(), 1_000_500);
+  });
+
+  it('waits for another clock only while two disagree and a voter is missing, and for at most 5 s', () => {
+    const awaits = (voters: number[], aheadMs: number, waitedMs = 0): boolean => {
+      const clocks = new TwoClocks();
+      const clock = started(clocks, 900_000, voters);
+      clock.observePeerWall(2, clocks.wall + aheadMs);
+      clock.awaitsClocks();
+      clocks.pass(waitedMs);
+      return clock.awaitsClocks();
+    };
+    assert.equal(awaits([1, 2, 3], 3_000, 4_900), true);
+    assert.deepEqual(
+      [awaits([1, 2, 3], 3_000, 5_000), awaits([1, 2, 3], 900), awaits([1, 2], 3_000)],
+      [false, false, false],
+    );
   });
 
   describe('after all nodes were down for 5 s, with one wrong wall clock of three', () => {
@@ -243,9 +273,10 @@ describe('the cluster clock', () => {
       /** A leader that has heard the wrong clock and one right clock. */
       const restart = (errorMs: number, lastLogTimeMs: number) => {
         const clocks = new TwoClocks(isOwnWrong ? nowMs + errorMs : nowMs);
-        const clock = started(clocks, lastLogTimeMs, [1, 2, 3]);
+        const steps = { stoppedAtMs, wallOffsetMs: () => undefined, uncorrectedMs: () => 0 };
+        const clock = new ClusterClock(clocks, lastLogTimeMs, { nodeId: 1, voters: () => [1, 2, 3], steps });
         clock.observePeerWall(2, isOwnWrong ? nowMs : nowMs + errorMs);
-        clock.lead();
+        clock.lead(1);
         return { clocks, clock };
       };
 
@@ -253,20 +284,16 @@ describe('the cluster clock', () => {
         assert.equal(restart(-3_600_000, stoppedAtMs).clock.nowMs(), nowMs);
       });
 
-      it(`ignores ${whose} clock once it applies an entry that is ahead of it`, () => {
-        const { clock } = restart(-3_600_000, 0);
-        clock.observeEntry(stoppedAtMs);
-        assert.equal(clock.nowMs(), nowMs);
+      it(`ignores ${whose} clock if it is behind an entry that is not yet applied`, () => {
+        assert.equal(restart(-3_600_000, 0).clock.nowMs(), nowMs);
       });
 
-      it(`lets the third clock decide against ${whose} slow one, and then only slews`, () => {
+      it(`only slews when the third clock outvotes ${whose} slow one after the start`, () => {
         const { clocks, clock } = restart(-4_000, stoppedAtMs);
-        assert.equal(clock.nowMs(), nowMs - 4_000);
         clock.observePeerWall(3, nowMs);
-        assert.equal(clock.nowMs(), nowMs);
-        for (const nodeId of [2, 3]) clock.observePeerWall(nodeId, nowMs + year);
+        assert.equal(clock.nowMs(), nowMs - 4_000);
         clocks.pass(1_000);
-        assert.equal(clock.nowMs(), nowMs + 1_100);
+        assert.equal(clock.nowMs(), nowMs - 2_900);
       });
 
       it(`never steps to ${whose} fast one, even when the right one is silent or late`, () => {
@@ -294,23 +321,28 @@ describe('the cluster clock', () => {
 
     it('counts only the rest as downtime, also if the third clock decides late', () => {
       clock.observePeerWall(2, clocks.wall + year);
-      clock.lead();
-      assert.deepEqual(clock.takeStart(), { stoppedAtMs: 9_000_000, startedAtMs: 9_005_000, correctionMs: hourMs });
+      clock.lead(1);
+      assert.deepEqual(clock.takeStart(), {
+        stoppedAtMs: 9_000_000,
+        startedAtMs: 9_005_000,
+        correctionMs: hourMs,
+        undecidedMs: year,
+      });
       clock.observePeerWall(3, clocks.wall);
       assert.deepEqual([clock.nowMs(), clock.takeStart()], [9_005_000, undefined]);
     });
 
     it('reports no start whose time a later leader has replaced', () => {
       clocks.wall += year;
-      clock.lead();
-      clock.observeLeader(9_005_000);
+      clock.lead(1);
+      clock.observeLeader(9_005_000, 2);
       assert.equal(clock.takeStart(), undefined);
     });
 
     it('does not prefer a fast clock to one that has not been corrected', () => {
       clocks.wall -= hourMs;
       clock.observePeerWall(2, clocks.wall + year);
-      clock.lead();
+      clock.lead(1);
       assert.equal(clock.nowMs(), 9_000_000);
     });
 
@@ -325,9 +357,9 @@ describe('the cluster clock', () => {
     const clocks = new TwoClocks(1_000_000 + year);
     const clock = started(clocks, 1_000_000);
     clock.nowMs();
-    clock.observeLeader(1_000_010);
+    clock.observeLeader(1_000_010, 1);
     assert.equal(clock.nowMs(), 1_000_010);
-    clock.lead();
+    clock.lead(1);
     assert.equal(clock.nowMs(), 1_000_010);
   });
 

@@ -86,16 +86,19 @@ describe('elapsed time', () => {
     assert.equal(elapsed.nowMs() - startMs, 20);
   });
 
-  it('counts a sleep after which the wall clock was set back to where it had been', () => {
-    const machine = new SleepyMachine();
-    const elapsed = new ElapsedTime(machine);
-    const startMs = elapsed.nowMs();
-    machine.sleep(NIGHT_MS);
-    machine.setWall(-NIGHT_MS);
-    elapsed.nowMs();
-    machine.pass(1_000);
-    assertAbout(elapsed.nowMs() - startMs, NIGHT_MS + 1_000, 10);
-  });
+  for (const shownMs of [0, 60_000, -60_000]) {
+    it(`counts a jump of the uptime only as far as the wall clock, which shows ${shownMs} ms, confirms it`, () => {
+      const machine = new SleepyMachine();
+      const elapsed = new ElapsedTime(machine);
+      const startMs = elapsed.nowMs();
+      machine.sleep(NIGHT_MS);
+      machine.setWall(shownMs - NIGHT_MS);
+      elapsed.nowMs();
+      machine.pass(1_000);
+      assertAbout(elapsed.nowMs() - startMs, Math.max(0, shownMs) + 1_000, 10);
+      assertAbout(elapsed.unconfirmedSleepMs, NIGHT_MS - Math.max(0, shownMs), 10);
+    });
+  }
 
   it('counts a pause of the process once, wherever it stood still', () => {
     const pause = (machine: SleepyMachine) => () => machine.pass(NIGHT_MS);
@@ -134,7 +137,7 @@ describe('cluster time after a suspend or a clock step', () => {
       voters: () => [1],
       steps: { stoppedAtMs: 0, wallOffsetMs: () => 0, uncorrectedMs: () => 0 },
     });
-    clock.lead();
+    clock.lead(1);
     return {
       nowMs: () => {
         for (const peer of [2, 3]) clock.observePeerWall(peer, machine.wallMs());

@@ -26,6 +26,13 @@ describe('the lease clock', () => {
     assert.deepEqual(counted([310, 10]), [310, 10]);
   });
 
+  it('ends a lease, but not a promise, after a sleep that only the uptime shows', () => {
+    let sleepMs = 0;
+    const clock = new LeaseClock({ monotonicMs: () => 7, wallMs: () => 9, unconfirmedSleepMs: () => sleepMs });
+    sleepMs = 3_000;
+    assert.deepEqual([clock.leaderNowMs(), clock.followerNowMs()], [3_000, 0]);
+  });
+
   it('keeps running when the wall clock is set back', () => {
     assert.deepEqual(counted([10, -3_600_000], [5, 5]), [15, 5]);
   });

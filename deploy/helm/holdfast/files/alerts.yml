@@ -113,7 +113,7 @@ groups:
         for: 5m
         labels: { severity: warning, finding: clock-off }
         annotations:
-          summary: "The clock on {{ $labels.instance }} differs from the cluster's time by {{ $value | humanizeDuration }}. Enable NTP."
+          summary: "The clock on {{ $labels.instance }} differs from the cluster's time by {{ $value | humanizeDuration }}. Enable NTP while the cluster runs."
           command: timedatectl set-ntp true
 
       - alert: HoldfastMemoryLow

@@ -1,5 +1,5 @@
-import { type Check, type Found, warning } from './check.ts';
-import type { JudgedCluster, JudgedNode } from './cluster.ts';
+import { type Check, type Found, notice, warning } from './check.ts';
+import { isUp, isVoter, type JudgedCluster, type JudgedNode } from './cluster.ts';
 import { isIsolated } from './network.ts';
 import { duration, milliseconds } from './wording.ts';
 
@@ -26,10 +26,11 @@ export const clocks: Check = {
     const isClusterOff = isOff(commonMs) && agreeing.length > cluster.nodes.length / 2;
     const nodesOff = measured.flatMap(({ name, errorMs }) => {
       const offMs = isClusterOff ? errorMs - commonMs : errorMs;
-      const text = `The clock on ${name} is ${distance(offMs)}. Enable NTP.`;
+      const text = `The clock on ${name} is ${distance(offMs)}. Enable NTP while the cluster runs.`;
       return isOff(offMs) ? [warning('clock-off', 'a clock is out of sync', text, enableNtp)] : [];
     });
-    return isClusterOff ? [clusterTimeOff(-commonMs), ...nodesOff] : nodesOff;
+    const clusterOff = isClusterOff ? [clusterTimeOff(-commonMs)] : [];
+    return [...clusterOff, ...disagreement(cluster), ...nodesOff, ...cluster.nodes.flatMap(endedByStart)];
   },
 };
 
@@ -38,7 +39,8 @@ export function clientClockFinding(clientAheadMs: number): Found | undefined {
   if (Math.abs(clientAheadMs) < CLIENT_CLOCK_OFF_MS) return undefined;
   const text =
     `The cluster's time is ${distance(-clientAheadMs)}, compared with this machine. Applications that set absolute ` +
-    'expiry times, as with PEXPIREAT, need the same time as the cluster. Enable NTP on the members and here.';
+    'expiry times, as with PEXPIREAT, need the same time as the cluster. Enable NTP here, and on the members ' +
+    'while the cluster runs: a stopped cluster can take the correction for downtime, and end sessions early.';
   return warning('client-clock-differs', "the cluster's time differs from this machine's", text, enableNtp);
 }
 
@@ -47,6 +49,29 @@ function clusterTimeOff(aheadMs: number): Found {
     `The cluster's time is ${distance(aheadMs)}, compared with the members' clocks, so PEXPIREAT and the like are wrong by ` +
     'that much. It follows them within a minute. If it does not, finish the upgrade to state machine version 5.';
   return warning('cluster-time-off', "the cluster's time is out of sync", text);
+}
+
+/** Without a majority, the cluster's time may be that of the wrong clock, and the right one then looks wrong. */
+function disagreement(cluster: JudgedCluster): Found[] {
+  const voters = cluster.nodes.filter(isVoter);
+  const errorsMs = voters.filter(isUp).flatMap((node) => errorMsOf(node, cluster) ?? []);
+  const isMajority = ({ length }: readonly number[]): boolean => length > voters.length / 2;
+  const agrees = errorsMs.some((errorMs) => isMajority(errorsMs.filter((otherMs) => !isOff(otherMs - errorMs))));
+  if (agrees || !isMajority(errorsMs)) return [];
+  const text =
+    `The voters' clocks are up to ${rounded(Math.max(...errorsMs) - Math.min(...errorsMs))} apart, and no majority agrees, so ` +
+    'any of them may be the wrong one. Correct them while the cluster runs, before you stop all nodes: the next start ' +
+    'could end sessions early by that much.';
+  return [warning('clocks-disagree', 'no majority of the clocks agrees', text, enableNtp)];
+}
+
+function endedByStart({ facts }: JudgedNode): Found[] {
+  const { startDowntimeMs, startEndedSessions, startRevision } = facts ?? {};
+  if (startDowntimeMs === undefined) return [];
+  const text =
+    `The cluster's last start, at revision ${startRevision}, counted ${rounded(startDowntimeMs)} as downtime, which ended ` +
+    `${startEndedSessions} of its sessions. If it was not down for that long, see "After a wrong clock" in docs/operating/clocks.md.`;
+  return [notice('start-ended-sessions', text)];
 }
 
 /** A node's clock minus the cluster's time. Older nodes do not report it, and are compared with the median clock. */
@@ -63,6 +88,10 @@ function isOff(errorMs: number): boolean {
   return Math.abs(errorMs) >= CLOCK_OFF_MS;
 }
 
+function rounded(durationMs: number): string {
+  return duration(1_000 * Math.round(durationMs / 1_000));
+}
+
 function distance(aheadMs: number): string {
-  return `${duration(1_000 * Math.round(Math.abs(aheadMs) / 1_000))} ${aheadMs > 0 ? 'ahead' : 'behind'}`;
+  return `${rounded(Math.abs(aheadMs))} ${aheadMs > 0 ? 'ahead' : 'behind'}`;
 }

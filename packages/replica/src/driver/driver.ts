@@ -12,7 +12,6 @@ import {
   type Ready,
   type SnapshotMeta,
   type SoftState,
-  type Term,
 } from '@holdfast/raft';
 import type { Log } from '@holdfast/storage';
 import type { Environment } from '../environment.ts';
@@ -85,7 +84,6 @@ export class Driver {
   #scheduled = false;
   #stopped = false;
   #lead: NodeId = NONE;
-  #timeTerm: Term = 0;
   #wasLeader = false;
   #wasFollower = true;
   #ticker: Timer | undefined;
@@ -127,23 +125,21 @@ export class Driver {
     return this.#promise.promised;
   }
 
-  /** The latest term with whose leader this node's log time has agreed, or 0. */
-  get timeTerm(): Term {
-    return this.#timeTerm;
-  }
-
   /** Messages of one frame of one peer. */
   onMessages(from: NodeId, messages: readonly Message[], times: FrameFacts): void {
     this.#input(({ raft, clusterClock, work }) => {
       clusterClock.observePeerWall(from, times.wallMs);
       // A peer that has missed a term may have missed a start at which the cluster chose another time.
-      if ((times.timeTerm ?? 0) >= Math.max(1, raft.lastTerm)) clusterClock.observeAnchoredPeer(times.logTimeMs);
+      const { timeTerm = 0 } = times;
+      if (raft.lead === NONE && timeTerm >= Math.max(1, raft.lastTerm))
+        clusterClock.observePeer(times.logTimeMs, timeTerm);
       for (const message of messages) {
         if (message.type === 'MsgSnap') {
           work.onStateAnnounced(message);
           continue;
         }
         if (message.type === 'MsgTimeoutNow' && this.#watchdog.isHung) continue;
+        if (isPreVote(message) && clusterClock.awaitsClocks()) continue;
         const mayBeOlder = isVoteRequest(message) && work.activeVersion() < sinceVersion.stepBack;
         if (mayBeOlder && clusterClock.withholdsVote(times.logTimeMs)) continue;
         if (message.type === 'MsgProp') {
@@ -157,9 +153,7 @@ export class Driver {
         if (endsSilence && from === raft.lead) this.#silence.onHeard(raft.term);
       }
       // A leader that has restarted may still count as the leader here, but its time then comes from wall clocks.
-      if (from !== raft.lead || !messages.some(isSentByLeader)) return;
-      clusterClock.observeLeader(times.logTimeMs);
-      if (!clusterClock.isAheadOf(times.logTimeMs)) this.#timeTerm = raft.term;
+      if (from === raft.lead && messages.some(isSentByLeader)) clusterClock.observeLeader(times.logTimeMs, raft.term);
     });
   }
 
@@ -371,10 +365,7 @@ export class Driver {
     if (lead !== NONE && lead !== this.#lead) meters.leaderChanges += 1;
     this.#lead = lead;
     this.#wasLeader = isLeader;
-    if (isLeader) {
-      clusterClock.lead();
-      this.#timeTerm = raft.term;
-    }
+    if (isLeader) clusterClock.lead(raft.term);
     work.onLeader(lead, isLeader);
   }
 
@@ -387,6 +378,10 @@ export class Driver {
 
 function isSentByLeader({ type }: Message): boolean {
   return type === 'MsgApp' || type === 'MsgHeartbeat' || type === 'MsgReadIndexResp' || type === 'MsgSnap';
+}
+
+function isPreVote({ type }: Message): boolean {
+  return type === 'MsgPreVote' || type === 'MsgPreVoteResp';
 }
 
 function isVoteRequest({ type }: Message): boolean {

@@ -1,4 +1,5 @@
-import type { NodeId } from '@holdfast/raft';
+import { Threshold } from '@holdfast/base';
+import type { NodeId, Term } from '@holdfast/raft';
 import type { Clock } from './clock.ts';
 import { PeerWallClock } from './peer-wall-clock.ts';
 import type { RecordedSteps } from './recorded-steps.ts';
@@ -13,6 +14,8 @@ const FRAME_LATE_MAX_MS = 30_000;
 const PEER_CLOCK_MS = 10_000;
 /** Correct clocks, log time among them, differ by no more than this. */
 const AGREEMENT_MS = 1_000;
+/** A start whose clocks disagree waits this long for those of the other voters. */
+const startWaitMs = new Threshold('replica.clockStartWaitMs', 5_000, [200, 2_000]);
 /** A start withholds its vote for at most this long, and only to protect a correction of at least the second amount. */
 const VOTE_WITHHELD_MS = 10_000;
 const PROTECTED_CORRECTION_MS = 60_000;
@@ -29,64 +32,53 @@ export interface ClusterStart {
   readonly startedAtMs: number;
   /** The apparent downtime that was taken for the correction of a step back, and so lies in neither time. */
   readonly correctionMs: number;
+  /** By how much the clocks differed if no majority of them agreed, or else 0. */
+  readonly undecidedMs: number;
 }
 
 /**
- * Log time: the one clock that decides when sessions expire. The leader stamps it into entries; followers take it over
- * from the leader's frames. It goes on from the last log time with monotonic time, in which sleep counts, pulled by at
- * most 10 % toward a majority of the voters' wall clocks. It does not follow a step of those clocks: the leader records
- * that as the wall offset, through which all wall clocks are read here.
+ * Log time: the one clock that decides when sessions expire. The leader stamps it into entries, and the other nodes take
+ * it from frames.
  *
- * After a start it is not anchored, until it hears a leader or leads itself. Meanwhile it takes the time from peers that
- * are anchored. Without one, only wall clocks can tell how long the node was down, so log time is their median, at least
- * the last log time. If the clocks have recently gone back, apparent downtime first counts as the correction of that
- * step, and only the rest as downtime.
- *
- * The first leader may have heard only clocks that disagree. It then takes the lower middle one, because an expiry cannot
- * be undone, and steps forward when another clock outvotes it or an entry of an earlier term proves it wrong.
+ * Wall clocks move log time in a jump only once: in `lead`, if no node has told this one the time since it started. The
+ * whole cluster was stopped then, and only wall clocks can tell for how long. Afterwards, log time advances with
+ * monotonic time, and slews by at most 10 % toward a majority of the voters' wall clocks. It does not follow a step of
+ * those clocks: the leader records that as the wall offset, through which all wall clocks are read here.
  */
 export class ClusterClock {
   readonly #clock: Clock;
   readonly #members: ClockMembers;
-  /** Log time minus monotonic time. */
+  #term: Term = 0;
+  /** Log time minus monotonic time. Until this node has the time: as if there had been no downtime. */
   #offsetMs: number;
-  #isAnchored = false;
-  /** Log time minus monotonic time by the anchored peers that were heard before this clock was anchored. */
-  #peersOffsetMs: number | undefined;
   /** The time is the leader's: only the leader itself is pulled toward the wall clocks. */
   #isFollowing = false;
   #slewedAtMs: number;
   #lastMs: number;
-  /** The latest time that an entry carried. */
+  /** The latest time that an applied entry carried. */
   #entryMs: number;
-  /** The latest log time known from before the start: a wall clock that is behind it is wrong. */
-  #provenMs: number;
-  /** While this leader's start time is in doubt: the number of clocks that it was chosen from. */
-  #doubtedClocks: number | undefined;
-  /** Log time minus monotonic time if there was no downtime at all. */
-  readonly #resumedOffsetMs: number;
-  /** The wall offset once the recent steps back from before the start are corrected. */
-  readonly #correctedWallOffsetMs: number;
   #unreportedStart: ClusterStart | undefined;
-  #withheldSinceMs: number | undefined;
+  #delayedSinceMs: number | undefined;
   readonly #peerClocks = new Map<number, PeerWallClock>();
 
   constructor(clock: Clock, lastLogTimeMs: number, members: ClockMembers) {
     this.#clock = clock;
     this.#members = members;
     this.#slewedAtMs = clock.monotonicMs();
-    this.#offsetMs = lastLogTimeMs - this.#slewedAtMs;
+    this.#offsetMs = members.steps.stoppedAtMs - this.#slewedAtMs;
     this.#lastMs = lastLogTimeMs;
     this.#entryMs = lastLogTimeMs;
-    this.#provenMs = lastLogTimeMs;
-    this.#resumedOffsetMs = members.steps.stoppedAtMs - this.#slewedAtMs;
-    this.#correctedWallOffsetMs = this.wallOffsetMs + members.steps.uncorrectedMs();
   }
 
-  /** Log time now in whole ms; never goes back once this node leads, and never behind an entry. */
+  /** The term of the leader whose time this node has, or 0 if it has only wall clocks to go by. */
+  get term(): Term {
+    return this.#term;
+  }
+
+  /** Log time now in whole ms; never goes back while this node leads, and never behind an entry. */
   nowMs(): number {
     const monotonicMs = this.#clock.monotonicMs();
-    if (!this.#isAnchored) return Math.max(this.#lastMs, Math.floor(monotonicMs + this.#startOffsetMs(monotonicMs)));
+    if (this.#term === 0) return Math.max(this.#lastMs, this.#start(monotonicMs).startedAtMs);
     if (!this.#isFollowing) this.#slew(monotonicMs);
     this.#lastMs = Math.max(this.#lastMs, Math.floor(monotonicMs + this.#offsetMs));
     return this.#lastMs;
@@ -102,11 +94,21 @@ export class ClusterClock {
     return this.#members.steps.uncorrectedMs() > AGREEMENT_MS;
   }
 
-  /** Returns a start of this node as the first leader once, and again if more clocks have moved its time forward. */
+  /** Returns a start of this node as the first leader once. */
   takeStart(): ClusterStart | undefined {
     const start = this.#unreportedStart;
     this.#unreportedStart = undefined;
     return start;
+  }
+
+  /** Whether this starting node should stay out of elections, because another voter's clock may yet decide the time. */
+  awaitsClocks(): boolean {
+    if (this.#term !== 0) return false;
+    const monotonicMs = this.#clock.monotonicMs();
+    const hasAll = this.#readingsMs(monotonicMs).length >= this.#members.voters().length;
+    if (hasAll || this.#undecidedMs(monotonicMs) === 0) return false;
+    this.#delayedSinceMs ??= monotonicMs;
+    return !startWaitMs.isReachedBy(monotonicMs - this.#delayedSinceMs);
   }
 
   /**
@@ -115,14 +117,12 @@ export class ClusterClock {
    * the wait is limited.
    */
   withholdsVote(candidateTimeMs: number): boolean {
-    if (this.#isAnchored) return false;
+    if (this.#term !== 0) return false;
     const monotonicMs = this.#clock.monotonicMs();
-    const apparentMs = this.#apparentOffsetMs(monotonicMs);
-    const correctionMs = this.#correctionMs(apparentMs);
-    if (correctionMs < PROTECTED_CORRECTION_MS || candidateTimeMs < monotonicMs + apparentMs - correctionMs / 2)
-      return false;
-    this.#withheldSinceMs ??= monotonicMs;
-    return monotonicMs - this.#withheldSinceMs < VOTE_WITHHELD_MS;
+    const { startedAtMs, correctionMs } = this.#start(monotonicMs);
+    if (correctionMs < PROTECTED_CORRECTION_MS || candidateTimeMs < startedAtMs + correctionMs / 2) return false;
+    this.#delayedSinceMs ??= monotonicMs;
+    return monotonicMs - this.#delayedSinceMs < VOTE_WITHHELD_MS;
   }
 
   /** For the leader: the wall offset that a step of the clocks requires, if there has been one. */
@@ -132,62 +132,58 @@ export class ClusterClock {
   }
 
   /** This node leads from now on: its clock is the cluster's. A majority has been heard by then. */
-  lead(): void {
+  lead(term: Term): void {
     const monotonicMs = this.#clock.monotonicMs();
-    if (this.#isFollowing) this.#slewedAtMs = monotonicMs;
+    if (this.#term === 0) {
+      const start = this.#start(monotonicMs);
+      this.#offsetMs = start.startedAtMs - monotonicMs;
+      // A new cluster has had no downtime.
+      if (start.stoppedAtMs > 0) this.#unreportedStart = start;
+    }
+    this.#term = term;
     this.#isFollowing = false;
-    if (this.#isAnchored) return;
-    this.#anchor(this.#startOffsetMs(monotonicMs), monotonicMs);
-    // A peer has kept the time, so the cluster was not down.
-    if (this.#peersOffsetMs !== undefined) return;
-    this.#noteStart(monotonicMs);
-    this.#doubtedClocks = this.#readingsMs(monotonicMs).length;
-    this.#reviewStart();
+    this.#slewedAtMs = monotonicMs;
   }
 
   /** An applied entry carried this time: log time is at least that, and goes on from there. */
   observeEntry(timeMs: number): void {
-    // A leader's own entries are never ahead of its clock.
-    if (timeMs > this.#lastMs) this.#provenMs = timeMs;
     this.#entryMs = Math.max(this.#entryMs, timeMs);
     this.#lastMs = Math.max(this.#lastMs, timeMs);
     this.#offsetMs = Math.max(this.#offsetMs, timeMs - this.#clock.monotonicMs());
-    this.#reviewStart();
   }
 
   /**
-   * The leader's log time, from one of its frames: a follower's clock follows it. A frame may be late, above all when
-   * this node was paused, so it tells only how far log time is at least: back goes this clock by at most 10 %. Unless it
-   * is further ahead than any frame is late: then it has followed a leader that began with wrong wall clocks, and was
-   * lost before an entry of its carried that time.
+   * The leader's log time, from one of its frames. A frame may be late, so it tells only how far log time is at least,
+   * and this clock slews back toward it. It is set back if it is further ahead than any frame is late, or if it is ahead
+   * of a new leader, which may have started the cluster with another time.
    */
-  observeLeader(logTimeMs: number): void {
+  observeLeader(logTimeMs: number, term: Term): void {
     const monotonicMs = this.#clock.monotonicMs();
     const heardMs = logTimeMs - monotonicMs;
     const sinceHeardMs = Math.max(0, monotonicMs - this.#slewedAtMs);
     // A process that stood still finds frames that have waited as long as that.
-    if (this.#offsetMs - heardMs > FRAME_LATE_MAX_MS + sinceHeardMs && logTimeMs >= this.#entryMs) {
-      this.#isAnchored = false;
+    const toleratedMs = term > this.#term ? AGREEMENT_MS : FRAME_LATE_MAX_MS + sinceHeardMs;
+    if (this.#term === 0 || this.#offsetMs - heardMs > toleratedMs) {
+      this.#offsetMs = Math.max(logTimeMs, this.#entryMs) - monotonicMs;
       this.#lastMs = this.#entryMs;
       this.#unreportedStart = undefined;
-    }
-    const leastMs = this.#offsetMs - sinceHeardMs * SLEW_MAX;
-    this.#anchor(this.#isAnchored ? Math.max(heardMs, leastMs) : heardMs, monotonicMs);
+    } else this.#offsetMs = Math.max(heardMs, this.#offsetMs - sinceHeardMs * SLEW_MAX);
+    this.#term = term;
     this.#isFollowing = true;
-    this.#doubtedClocks = undefined;
+    this.#slewedAtMs = monotonicMs;
     this.#lastMs = Math.max(this.#lastMs, Math.floor(logTimeMs));
   }
 
-  /** A follower that is ahead of a new leader stays so for a while, because it only slews back. */
-  isAheadOf(logTimeMs: number): boolean {
-    return this.nowMs() - logTimeMs > AGREEMENT_MS;
-  }
-
-  /** The log time of a peer that is anchored. A frame may be late, so the one that is furthest ahead counts. */
-  observeAnchoredPeer(logTimeMs: number): void {
-    if (this.#isAnchored) return;
-    const heardMs = logTimeMs - this.#clock.monotonicMs();
-    this.#peersOffsetMs = Math.max(this.#peersOffsetMs ?? heardMs, heardMs);
+  /**
+   * The log time that a peer has from the leader of `term`. A restarted node takes it. A follower that has read only late
+   * frames catches up with it, as far as its own wall clock confirms that the time has passed.
+   */
+  observePeer(logTimeMs: number, term: Term): void {
+    if (this.#term === 0) this.observeLeader(logTimeMs, term);
+    else if (this.#isFollowing && term >= this.#term) {
+      const confirmedMs = Math.min(logTimeMs, this.#clock.wallMs() - this.wallOffsetMs);
+      this.#offsetMs = Math.max(this.#offsetMs, confirmedMs - this.#clock.monotonicMs());
+    }
   }
 
   /** A member's wall clock, from one of its frames. */
@@ -196,7 +192,6 @@ export class ClusterClock {
     const peer = this.#peerClocks.get(nodeId);
     if (peer === undefined) this.#peerClocks.set(nodeId, new PeerWallClock(wallMs, nowMs));
     else peer.observe(wallMs, nowMs);
-    this.#reviewStart();
   }
 
   /** How far the wall clock of a peer is from the one here; undefined when it was not heard lately. */
@@ -207,57 +202,35 @@ export class ClusterClock {
     return peer.offsetMs - (this.#clock.wallMs() - monotonicMs);
   }
 
+  /** A start keeps every clock that it has heard, because a vote still counts after its voter has gone. */
   forgetPeer(nodeId: number): void {
-    this.#peerClocks.delete(nodeId);
+    if (this.#term !== 0) this.#peerClocks.delete(nodeId);
   }
 
-  #anchor(offsetMs: number, monotonicMs: number): void {
-    this.#isAnchored = true;
-    this.#offsetMs = offsetMs;
-    this.#slewedAtMs = monotonicMs;
+  /**
+   * The start that this node would make now. An expiry cannot be undone, so it counts only the downtime that a quorum of
+   * the clocks shows. There are two exceptions. A clock that is behind the last entry gives way to the next one, up to the
+   * median. And after a recent step back, apparent downtime first counts as the correction of that step.
+   */
+  #start(monotonicMs: number): ClusterStart {
+    const { steps } = this.#members;
+    const { stoppedAtMs } = steps;
+    const readings = this.#readingsMs(monotonicMs);
+    const candidates = readings.slice(Math.max(0, readings.length - this.#quorum), (readings.length >> 1) + 1);
+    const chosenMs = candidates.find((offsetMs) => monotonicMs + offsetMs >= stoppedAtMs - AGREEMENT_MS);
+    const apparentMs = Math.max(0, (chosenMs ?? this.#offsetMs) - this.#offsetMs);
+    const correctionMs = Math.min(apparentMs, steps.uncorrectedMs());
+    return {
+      stoppedAtMs,
+      startedAtMs: Math.floor(monotonicMs + this.#offsetMs + apparentMs - correctionMs),
+      correctionMs: correctionMs > AGREEMENT_MS ? Math.round(correctionMs) : 0,
+      undecidedMs: this.#undecidedMs(monotonicMs),
+    };
   }
 
-  #startOffsetMs(monotonicMs: number): number {
-    if (this.#peersOffsetMs !== undefined) return Math.max(this.#offsetMs, this.#peersOffsetMs);
-    const apparentMs = this.#apparentOffsetMs(monotonicMs);
-    return Math.max(this.#offsetMs, apparentMs - this.#correctionMs(apparentMs));
-  }
-
-  /** The part of the apparent downtime that corrects a recent step back. */
-  #correctionMs(apparentOffsetMs: number): number {
-    const uncorrectedMs = this.#correctedWallOffsetMs - this.wallOffsetMs;
-    return Math.max(0, Math.min(uncorrectedMs, apparentOffsetMs - this.#resumedOffsetMs));
-  }
-
-  /** Of two middle clocks, the lower one counts unless it is provably wrong. */
-  #apparentOffsetMs(monotonicMs: number): number {
-    const offsets = this.#readingsMs(monotonicMs);
-    const lower = lowerMedian(offsets);
-    const isDisproved = monotonicMs + lower < this.#provenMs - AGREEMENT_MS;
-    return isDisproved ? (offsets[offsets.length >> 1] ?? lower) : lower;
-  }
-
-  #noteStart(monotonicMs: number): void {
-    const { stoppedAtMs } = this.#members.steps;
-    // A new cluster has had no downtime.
-    if (stoppedAtMs === 0) return;
-    const correctionMs = Math.round(this.#correctionMs(this.#apparentOffsetMs(monotonicMs)));
-    const startedAtMs = Math.floor(monotonicMs + this.#offsetMs);
-    this.#unreportedStart = { stoppedAtMs, startedAtMs, correctionMs: correctionMs > AGREEMENT_MS ? correctionMs : 0 };
-  }
-
-  /** The doubt ends once a majority of the clocks agrees. From then on, log time only slews. */
-  #reviewStart(): void {
-    if (this.#doubtedClocks === undefined) return;
-    const monotonicMs = this.#clock.monotonicMs();
-    const offsets = this.#readingsMs(monotonicMs);
-    if (offsets.length < this.#doubtedClocks) return;
-    const beforeMs = this.#offsetMs;
-    this.#offsetMs = this.#startOffsetMs(monotonicMs);
-    if (this.#offsetMs - beforeMs > AGREEMENT_MS) this.#noteStart(monotonicMs);
-    const median = lowerMedian(offsets);
-    const agreeing = offsets.filter((offsetMs) => Math.abs(offsetMs - median) <= AGREEMENT_MS);
-    if (agreeing.length > offsets.length / 2) this.#doubtedClocks = undefined;
+  #undecidedMs(monotonicMs: number): number {
+    const [leastMs, mostMs] = this.#quorumRangeMs(monotonicMs);
+    return mostMs - leastMs > AGREEMENT_MS ? Math.round(mostMs - leastMs) : 0;
   }
 
   #slew(monotonicMs: number): void {
@@ -275,27 +248,31 @@ export class ClusterClock {
 
   /** How far a majority of the voters' clocks is ahead at least, or behind if negative. A minority has no say. */
   #driftMs(monotonicMs: number): number {
-    const voters = this.#members.voters();
-    const readings = this.#readingsMs(monotonicMs, voters);
-    const quorum = (voters.length >> 1) + 1;
-    const [leastMs, mostMs] = [readings[readings.length - quorum], readings[quorum - 1]];
-    if (leastMs === undefined || mostMs === undefined) return 0;
+    const [leastMs, mostMs] = this.#quorumRangeMs(monotonicMs);
     return Math.min(Math.max(this.#offsetMs, leastMs), mostMs) - this.#offsetMs;
   }
 
-  /** Log time minus monotonic time by the wall clocks of this node and the peers heard lately, in ascending order. */
-  #readingsMs(monotonicMs: number, only?: readonly NodeId[]): number[] {
+  /** The reading that a quorum has reached, and the one that a quorum has not passed. Without a quorum, log time. */
+  #quorumRangeMs(monotonicMs: number): [leastMs: number, mostMs: number] {
+    const readings = this.#readingsMs(monotonicMs);
+    return [readings.at(-this.#quorum) ?? this.#offsetMs, readings[this.#quorum - 1] ?? this.#offsetMs];
+  }
+
+  get #quorum(): number {
+    return (this.#members.voters().length >> 1) + 1;
+  }
+
+  /** Log time minus monotonic time by the voters' wall clocks, in ascending order. A starting learner has only its own. */
+  #readingsMs(monotonicMs: number): number[] {
     const { wallOffsetMs } = this;
-    const hasOwn = only?.includes(this.#members.nodeId) !== false;
+    const voters = this.#members.voters();
+    const isStarting = this.#term === 0;
+    const hasOwn = isStarting || voters.includes(this.#members.nodeId);
     const offsets = hasOwn ? [this.#clock.wallMs() - monotonicMs - wallOffsetMs] : [];
     for (const [nodeId, { offsetMs, heardAtMs }] of this.#peerClocks) {
-      const counts = monotonicMs - heardAtMs <= PEER_CLOCK_MS && only?.includes(nodeId) !== false;
-      if (counts) offsets.push(offsetMs - wallOffsetMs);
+      const isCurrent = isStarting || monotonicMs - heardAtMs <= PEER_CLOCK_MS;
+      if (isCurrent && voters.includes(nodeId)) offsets.push(offsetMs - wallOffsetMs);
     }
     return offsets.sort((a, b) => a - b);
   }
-}
-
-function lowerMedian(sorted: readonly number[]): number {
-  return sorted[(sorted.length - 1) >> 1] ?? 0;
 }

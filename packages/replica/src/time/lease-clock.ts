@@ -9,16 +9,16 @@ const STEP_MS_MIN = 2;
  * So either kind of step can only shorten a lease or lengthen a promise.
  */
 export class LeaseClock {
-  readonly #clock: Pick<Clock, 'monotonicMs' | 'wallMs'>;
+  readonly #clock: Omit<Clock, 'after'>;
   #monotonicMs: number;
   /** Wall time minus monotonic time, as of the last step. */
   #offsetMs: number;
   #leaderMs = 0;
   #followerMs = 0;
 
-  constructor(clock: Pick<Clock, 'monotonicMs' | 'wallMs'>) {
+  constructor(clock: Omit<Clock, 'after'>) {
     this.#clock = clock;
-    this.#monotonicMs = clock.monotonicMs();
+    this.#monotonicMs = this.#readMonotonicMs();
     this.#offsetMs = clock.wallMs() - this.#monotonicMs;
   }
 
@@ -32,8 +32,13 @@ export class LeaseClock {
     return this.#followerMs;
   }
 
+  /** A lease ends with any sign of a sleep. */
+  #readMonotonicMs(): number {
+    return this.#clock.monotonicMs() + (this.#clock.unconfirmedSleepMs?.() ?? 0);
+  }
+
   #advance(): void {
-    const monotonicMs = this.#clock.monotonicMs();
+    const monotonicMs = this.#readMonotonicMs();
     const elapsedMs = monotonicMs - this.#monotonicMs;
     const changeMs = this.#clock.wallMs() - monotonicMs - this.#offsetMs;
     const stepMs = Math.abs(changeMs) < STEP_MS_MIN ? 0 : changeMs;

@@ -1,4 +1,5 @@
 import { formatDuration, type Logger, Threshold } from '@holdfast/base';
+import type { NodeFacts } from '@holdfast/monitoring';
 import type { ClusterClock, ClusterStart } from '../time/cluster-clock.ts';
 import { PeriodicTask, type UpkeepPorts } from './periodic-task.ts';
 
@@ -11,6 +12,8 @@ const idleMs = new Threshold('replica.clockIdleMs', 10_000, [500, 2_000]);
 /** A start is reported if it skips this much time, or ends this many sessions. */
 const REPORTED_DOWNTIME_MS = 60_000;
 const REPORTED_SESSIONS = 100;
+/** `doctor` repeats the warning about ended sessions for this long. */
+const REPEATED_MS = 3_600_000;
 
 interface ClockStepsPorts extends UpkeepPorts {
   readonly clusterClock: ClusterClock;
@@ -21,16 +24,25 @@ interface ClockStepsPorts extends UpkeepPorts {
 export class ClockSteps extends PeriodicTask {
   readonly #ports: ClockStepsPorts;
   #polls = 0;
+  #warned: { readonly facts: NodeFacts; readonly untilMs: number } | undefined;
 
   constructor(ports: ClockStepsPorts) {
     super(ports.clock, POLL_EVERY_MS);
     this.#ports = ports;
   }
 
+  /** What a recent start has ended, if this node was its first leader. */
+  get facts(): NodeFacts {
+    return this.#warned !== undefined && this.#ports.clock.monotonicMs() < this.#warned.untilMs
+      ? this.#warned.facts
+      : {};
+  }
+
   /** To be called when an entry of the current term is applied: the log is replayed then, and nothing is swept yet. */
   reportStart(): void {
     const start = this.#ports.clusterClock.takeStart();
     if (start === undefined) return;
+    if (start.undecidedMs > 0) this.#reportDisagreement(start.undecidedMs);
     // Both fail only if this node stops leading or its state is replaced. A later poll then records the correction.
     this.#recordCorrection(start).catch(() => {});
     this.#reportDowntime(start).catch(() => {});
@@ -72,6 +84,11 @@ export class ClockSteps extends PeriodicTask {
     if (stepMs !== 0) report('warn', message, { stepMs, wallOffsetMs });
   }
 
+  #reportDisagreement(differenceMs: number): void {
+    const message = `no majority of the clocks agrees: they were ${rounded(differenceMs)} apart at this start. Correct the wrong clock while the cluster runs, because another stop of all nodes could end sessions early by that much`;
+    this.#ports.report('warn', message, { differenceMs });
+  }
+
   async #reportDowntime({ stoppedAtMs, startedAtMs }: ClusterStart): Promise<void> {
     const machine = this.#ports.machine();
     const downtimeMs = startedAtMs - stoppedAtMs;
@@ -82,8 +99,12 @@ export class ClockSteps extends PeriodicTask {
     const sessions = machine.stats().totalSessions;
     const ended = await machine.count({ expiresBefore: startedAtMs + 1 }, stoppedAtMs);
     if (!isLong && ended < REPORTED_SESSIONS) return;
+    if (ended > 0) {
+      const facts = { startDowntimeMs: downtimeMs, startEndedSessions: ended, startRevision: revision };
+      this.#warned = { facts, untilMs: this.#ports.clock.monotonicMs() + REPEATED_MS };
+    }
     const message = `by the members' clocks, this start counts ${rounded(downtimeMs)} as downtime, which ends ${ended} of ${sessions} sessions`;
-    const advice = '. If the clocks are ahead, correct them, and see "After a wrong clock" in docs/operating/clocks.md';
+    const advice = '. If the cluster was not down for that long, see "After a wrong clock" in docs/operating/clocks.md';
     this.#ports.report(ended > 0 ? 'warn' : 'info', ended > 0 ? message + advice : message, {
       downtimeMs,
       ended,

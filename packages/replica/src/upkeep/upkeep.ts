@@ -54,6 +54,7 @@ export class Upkeep {
       hasLeader: () => raft.lead !== NONE,
     });
     this.#tasks = [this.sweeper, pages, quotas, this.clockSteps, this.versions];
+    meters.facts.provide('downtime', () => this.clockSteps.facts);
     meters.facts.provide('upgrade', () => ({
       machineVersion: machine().version,
       machineVersionMax: machine().versions.max,

@@ -36,7 +36,7 @@ export class BusyHost {
     const { scheduler, profile, random } = this.#world;
     let lastYieldAtMs = 0;
     return {
-      wallMs: clock.wallMs,
+      ...clock,
       monotonicMs: () => {
         if (profile.stallMsMax > 0) this.#compute();
         return clock.monotonicMs();

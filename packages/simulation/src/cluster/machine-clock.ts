@@ -21,6 +21,11 @@ export class MachineClock {
   #asleepMs = 0;
   #isAsleep = false;
   #wallOffsetMs = 0;
+  #uptimeErrorMs = 0;
+  #hiddenSleepMs = 0;
+  #beforeSleep = { atMs: 0, errorMs: 0 };
+  /** The wall clock's error before each time that it was set. */
+  readonly #pastErrors: { readonly untilMs: number; readonly errorMs: number }[] = [];
 
   constructor(scheduler: Scheduler) {
     this.#scheduler = scheduler;
@@ -33,6 +38,19 @@ export class MachineClock {
   /** Positive if the wall clock is ahead. */
   get wallErrorMs(): number {
     return this.wallMs - WALL_START_MS - this.#scheduler.nowMs;
+  }
+
+  /** The errors that the wall clock has had since then, in the simulator's time. */
+  wallErrorsSince(sinceMs: number): number[] {
+    return [
+      this.wallErrorMs,
+      ...this.#pastErrors.flatMap(({ untilMs, errorMs }) => (untilMs > sinceMs ? errorMs : [])),
+    ];
+  }
+
+  /** How much of its sleeps the wall clock has not shown, because it was set back meanwhile. */
+  get hiddenSleepMs(): number {
+    return this.#hiddenSleepMs;
   }
 
   get wallMs(): number {
@@ -61,28 +79,37 @@ export class MachineClock {
   fallAsleep(): void {
     this.#change();
     this.#isAsleep = true;
+    this.#beforeSleep = { atMs: this.#scheduler.nowMs, errorMs: this.wallErrorMs };
   }
 
   wake(): void {
     this.#change();
     this.#isAsleep = false;
+    const { atMs, errorMs } = this.#beforeSleep;
+    this.#hiddenSleepMs += Math.min(this.#scheduler.nowMs - atMs, Math.max(0, errorMs - this.wallErrorMs));
   }
 
   /** Someone sets the wall clock. */
   jump(byMs: number): void {
+    this.#pastErrors.push({ untilMs: this.#scheduler.nowMs, errorMs: this.wallErrorMs });
     this.#wallOffsetMs += byMs;
   }
 
   /** Someone has set the wall clock right. */
   setRight(): void {
-    this.#wallOffsetMs = this.#scheduler.nowMs - this.#uptimeMs();
+    this.jump(-this.wallErrorMs);
+  }
+
+  /** The uptime jumps without a sleep, as when a container begins to see that of its host. */
+  jumpUptime(byMs: number): void {
+    this.#uptimeErrorMs += byMs;
   }
 
   /** These clocks as one process sees them; its timers end with it. */
   of(life: Life): Clock {
     const elapsed = new ElapsedTime({
       awakeMs: () => this.#awakeMs(),
-      uptimeMs: () => Math.floor(this.#uptimeMs() / UPTIME_STEP_MS) * UPTIME_STEP_MS,
+      uptimeMs: () => Math.floor((this.#uptimeMs() + this.#uptimeErrorMs) / UPTIME_STEP_MS) * UPTIME_STEP_MS,
       wallMs: () => this.wallMs,
     });
     let lastMs = elapsed.nowMs();
@@ -92,6 +119,7 @@ export class MachineClock {
         if (!this.#isAsleep) lastMs = elapsed.nowMs();
         return lastMs;
       },
+      unconfirmedSleepMs: () => elapsed.unconfirmedSleepMs,
       wallMs: () => this.wallMs,
       after: (delayMs: number, run: () => void): Timer => this.#after(life, Math.max(0, delayMs) / this.#rate, run),
     };
