@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { WALL_START_MS } from '../src/cluster/machine-clock.ts';
 import { VirtualCluster } from '../src/cluster/virtual-cluster.ts';
 import { destroyQuorum, recoverCluster } from '../src/faults/lost-quorum.ts';
 import { checkUntil } from './run-seeds.ts';
@@ -26,7 +27,9 @@ describe('a simulated cluster that loses its quorum', () => {
     await cluster.until(() => disaster.machine.serving !== undefined && cluster.leader !== undefined);
     await cluster.complete(cluster.requester(disaster.machine).store('id', 1));
     const timeMs = cluster.leader?.node.replica.clusterClock.nowMs() ?? 0;
-    for (const errorMs of [-hourMs, -20_000, 5_000])
-      assert.throws(() => world.time.checkPace(timeMs + errorMs, world.scheduler.nowMs, false), /log time has gained/);
+    assert.ok(Math.abs(timeMs - WALL_START_MS - world.scheduler.nowMs) < 2_000);
+    const check = (errorMs: number) => () => world.time.check(timeMs + errorMs, world.scheduler.nowMs, new Set());
+    assert.throws(check(5_000), /sessions end \d+ ms early/);
+    assert.throws(check(-20_000), /sessions end \d+ ms late/);
   });
 });

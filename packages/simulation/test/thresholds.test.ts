@@ -29,6 +29,7 @@ const PROXIED_TOKENS: ProfileOptions = { workload: 'tokens', nodes: 1, seconds: 
 /** Thresholds that need one particular workload or fault. */
 const RARE: Readonly<Record<string, ProfileOptions>> = {
   'replica.clockIdleMs': STEPPED_BACK,
+  'replica.clockStartWaitMs': { ...STEPPED_BACK, workload: 'reads', nodes: 3, faults: ['skewed-start'] },
   'sessions.recentStepMs': STEPPED_BACK,
   'replica.clockStepPolls': STEPPED_BACK,
   'replica.readRetryMs': { workload: 'reads', faults: ['delay'] },

@@ -67,7 +67,6 @@ export class Machine extends Hardware {
     super(world, name);
     this.#world = world;
     this.#machines = machines;
-    world.clocks.push(this.clock);
     this.trouble.onSync = () => world.triggers.fire('sync', name);
   }
 
@@ -282,7 +281,7 @@ export class Machine extends Hardware {
     const { counts, trace } = this.#world;
     const { identity, replica, stored } = internals;
     const previous = this.member;
-    const node = new RunningNode(this.#world, internals, life, this.name, this.#mayHaveLostData);
+    const node = new RunningNode(this.#world, internals, life, this, this.#mayHaveLostData);
     if (previous === undefined) counts[replica.machine.appliedIndex === 0 ? 'joins' : 'bootstraps'] += 1;
     else if (previous.nodeId !== identity.nodeId) {
       this.#world.identities.replaced(previous, identity);

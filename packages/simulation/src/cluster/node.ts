@@ -11,6 +11,7 @@ import { watchExecutions } from '../model/ledger.ts';
 import type { TriggerKind } from '../world/triggers.ts';
 import type { World } from '../world/world.ts';
 import type { Life } from './life.ts';
+import type { MachineClock } from './machine-clock.ts';
 
 /** Who a node is. A machine that lost its disk holds another member. */
 export type Member = MemberInternals['identity'];
@@ -29,21 +30,24 @@ export class RunningNode {
   readonly #fire: (kind: TriggerKind) => void;
   readonly #seen: Seen;
   #lead = NONE;
-  /** It has followed a leader, or heard a peer that has kept the time before it led itself. */
-  #wasToldTime = false;
-  #hasLed = false;
 
   /** @param mayHaveLostState its start may have replaced a damaged state, and the log with it, by that of a peer */
-  constructor(world: World, internals: MemberInternals, life: Life, machineName: string, mayHaveLostState: boolean) {
+  constructor(
+    world: World,
+    internals: MemberInternals,
+    life: Life,
+    machine: { readonly name: string; readonly clock: MachineClock },
+    mayHaveLostState: boolean,
+  ) {
     ({ identity: this.member, replica: this.replica, stored: this.stored, requests: this.requests } = internals);
     ({ authenticator: this.authenticator, isLinkUp: this.isLinkUp, isServing: this.isServing } = internals);
     this.#world = world;
     this.#life = life;
-    this.#fire = (kind) => life.isAlive && world.triggers.fire(kind, machineName);
+    this.#fire = (kind) => life.isAlive && world.triggers.fire(kind, machine.name);
     const { nodeId } = this.member;
     world.identities.started(this.member);
     world.checker.opened(nodeId, this.stored.log, mayHaveLostState);
-    world.time.noteStart(this.replica, world.scheduler.nowMs);
+    world.time.noteProcess(this.replica, machine.clock, life, world.scheduler.nowMs);
     this.#seen = world.checker.begins(nodeId, this.replica);
     const isReachable = (id: number): boolean => id === nodeId || this.isLinkUp(id);
     const fail = (violation: Violation): void => void (life.isAlive && world.fail(violation));
@@ -55,13 +59,6 @@ export class RunningNode {
     };
     watchCopies(this.replica, world.copyLives, countRefusal, fail);
     world.proxies.watch(this.requests);
-    const receive = this.replica.onMessages.bind(this.replica);
-    this.replica.onMessages = (from, messages, facts) => {
-      const { raft, trust } = this.replica;
-      const isCurrent = (facts.timeTerm ?? 0) >= Math.max(1, raft.lastTerm);
-      this.#wasToldTime ||= isCurrent && !this.#hasLed && !trust.isRemoved(from);
-      receive(from, messages, facts);
-    };
     this.#fire('start');
   }
 
@@ -83,12 +80,11 @@ export class RunningNode {
 
   #checkTime(): void {
     const { replica } = this;
-    // The clocks may be stepped between its election and its first entry.
-    if (replica.raft.isLeader && !this.isServing()) this.#noteFirstLeader();
     const { time, leader, profile, scheduler } = this.#world;
     time.observe(replica);
-    if (leader?.replica !== replica || !replica.raft.isLeader || profile.faults.has('clock-drift')) return;
-    time.checkPace(replica.clusterClock.nowMs(), scheduler.nowMs, profile.faults.has('sleep'));
+    if (leader?.replica !== replica || !replica.raft.isLeader || replica.machine.appliedTerm !== replica.raft.term)
+      return;
+    time.check(replica.clusterClock.nowMs(), scheduler.nowMs, profile.faults);
   }
 
   #leaderChanged(): void {
@@ -100,16 +96,7 @@ export class RunningNode {
     if (lead === nodeId && term > (world.leader?.term ?? 0))
       world.leader = { replica: this.replica, term, life: this.#life };
     if (lead === nodeId) this.#fire('election');
-    if (lead === nodeId) this.#noteFirstLeader();
-    this.#hasLed ||= lead === nodeId;
-    this.#wasToldTime ||= lead !== NONE && lead !== nodeId;
-  }
-
-  /** Who leads without having been told the time goes by the wall clocks (`replica/cluster-clock`). */
-  #noteFirstLeader(): void {
-    if (this.#wasToldTime) return;
-    const world = this.#world;
-    world.time.noteFirstLeader(world.clocks, this.replica, world.scheduler.nowMs);
+    if (lead !== NONE) world.time.noteLeader(this.replica, this.#life);
     world.isTimeInDoubt ||= world.time.isInDoubt;
   }
 }

@@ -25,6 +25,8 @@ export const faultKinds = [
   'sleep',
   'clock-jump',
   'clock-drift',
+  'skewed-start',
+  'uptime-jump',
   'fsync-error',
   'disk-full',
   'slow-disk',

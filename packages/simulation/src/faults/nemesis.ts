@@ -1,5 +1,6 @@
 import type { Machine } from '../cluster/machine.ts';
 import type { Random } from '../world/random.ts';
+import { clockFaults } from './clock-faults.ts';
 import { copyFaults } from './copy-faults.ts';
 import { diskFaults } from './disk-faults.ts';
 import { electionFaults } from './election-faults.ts';
@@ -21,6 +22,7 @@ const faults: Readonly<Record<RecurringKind, Fault>> = {
   ...electionFaults,
   ...leaseFaults,
   ...processFaults,
+  ...clockFaults,
   ...diskFaults,
   ...copyFaults,
   ...operationFaults,

@@ -7,9 +7,6 @@ const EFFECTS_MAX = 60;
 /** About as many as a join and the start after it have. */
 const START_EFFECTS_MAX = 150;
 const SYNC_WAIT_MS = 500;
-const HOUR_MS = 3_600_000;
-/** Longer than a leader needs to record a step of the clocks. */
-const STEP_RECORDED_MS = 15_000;
 
 export const processFaults = {
   'memory-pressure': (target) => {
@@ -100,80 +97,6 @@ export const processFaults = {
     const life = machine?.life;
     life?.pause();
     return () => life?.resume();
-  },
-
-  /** Laptops at night, or virtual machines: all at once, some, or one. */
-  sleep: (target) => {
-    const { nemesis } = target.world.random;
-    const { machines } = target.cluster;
-    const share = nemesis.pick([0, 0.7, 1]);
-    const one = nemesis.pick(machines);
-    const wakes = machines.filter((machine) => machine === one || nemesis.chance(share)).map((each) => each.sleep());
-    return () => {
-      for (const wake of wakes) wake();
-    };
-  },
-
-  /** Somebody sets one clock, or all; some are set right again. */
-  'clock-jump': (target) => {
-    const { nemesis } = target.world.random;
-    const { machines } = target.cluster;
-    const byMs = nemesis.pick([-HOUR_MS, -5_000, -200, 200, 5_000, 2 * HOUR_MS, 365 * 24 * HOUR_MS]);
-    const clocks = (nemesis.chance(0.3) ? machines : [nemesis.pick(machines)]).map(({ clock }) => clock);
-    for (const clock of clocks) clock.jump(byMs);
-    if (nemesis.chance(0.5)) return undefined;
-    return () => {
-      for (const clock of clocks) clock.setRight();
-    };
-  },
-
-  /**
-   * All clocks are stepped, while the nodes run or at a restart. Once the leader has recorded that, the power fails, often
-   * before any disk has the commit index. Before one of the next starts, an operator may undo the step.
-   */
-  'crash-after-step': ({ world, cluster }) => {
-    const { scheduler, random } = world;
-    const { nemesis } = random;
-    const offsetMs = () => cluster.leader?.node.replica.machine.wallOffsetMs;
-    const beforeMs = offsetMs();
-    if (beforeMs === undefined) return undefined;
-    const jump = (byMs: number): void => {
-      for (const { clock } of cluster.machines) clock.jump(byMs);
-    };
-    const restartAll = (byMs: number): void => {
-      const machines = cluster.machines.filter(({ life }) => life !== undefined);
-      for (const machine of machines) machine.crash();
-      jump(byMs);
-      for (const machine of machines) machine.start();
-      world.counts.crashes += machines.length;
-    };
-    const stepMs = nemesis.pick([2 * HOUR_MS, -2 * HOUR_MS, -48 * HOUR_MS]);
-    if (stepMs < 0 && nemesis.chance(0.5)) restartAll(stepMs);
-    else jump(stepMs);
-    // The share of the step that is undone during each of the stops.
-    const shares = nemesis.pick(stepMs < 0 ? [[1], [1], [0, 1], [0.5, 0.5], [0]] : [[0], [0], [1]]);
-    const stop = ([share, ...rest]: readonly number[]): void => {
-      if (world.hasHealed || share === undefined) return;
-      restartAll(-share * stepMs);
-      scheduler.after(nemesis.between(100, 3_000), () => stop(rest));
-    };
-    const untilMs = scheduler.nowMs + STEP_RECORDED_MS;
-    const poll = (): void => {
-      if (world.hasHealed || scheduler.nowMs > untilMs) return;
-      if (Math.abs((offsetMs() ?? beforeMs) - beforeMs) < HOUR_MS) scheduler.after(5, poll);
-      else if (nemesis.chance(0.6)) stop(shares);
-      else scheduler.after(nemesis.between(0, 3_000), () => stop(shares));
-    };
-    poll();
-    return undefined;
-  },
-
-  'clock-drift': (target) => {
-    const { nemesis } = target.world.random;
-    const machine = nemesis.pick(target.cluster.machines);
-    // Leases assume that no clock is more than 20% slower than another.
-    machine.clock.drift(nemesis.pick(target.world.profile.leaseReads ? [0.89, 1.11] : [0.5, 0.9, 1.1, 2]));
-    return () => machine.clock.drift(1);
   },
 } satisfies Record<string, Fault>;
 

@@ -1,33 +1,61 @@
 import { allThresholds } from '@holdfast/base';
 import { sinceVersion } from '@holdfast/protocol';
+import type { NodeId, Term } from '@holdfast/raft';
 import type { Replica } from '@holdfast/replica';
+import type { Life } from '../cluster/life.ts';
 import { type MachineClock, WALL_START_MS } from '../cluster/machine-clock.ts';
+import type { FaultKind } from '../faults/kinds.ts';
 import { Violation } from './violation.ts';
 
 /** A wall clock is wrong when it is off by more. */
 const WRONG_MS = 1_000;
-/** The simulator's clocks are this far behind the log at least, where a node can prove that they are. */
-const PROVABLY_SLOW_MS = 2_000;
-/** Log time runs at most this much faster or slower than real time (`replica/cluster-clock`). */
+/** Log time runs at most this much faster or slower than real time. */
 const SLEW_MAX = 0.1;
+/** The same on a machine whose clocks run at twice their speed. */
+const DRIFTING_SLEW_MAX = 1.2;
 /** A first leader takes its time from wall clocks, and a later one from frames, which may be late. */
-const AHEAD_MS_MAX = 2 * WRONG_MS;
-const BEHIND_MS_MAX = 5_000;
+const EARLY_MS_MAX = 2 * WRONG_MS;
+const LATE_MS_MAX = 5_000;
 /** The length of a sleep is known to about a second. */
 const SLEEP_ERROR_MS = 2_000;
 
-/** A wall offset that the cluster has recorded, and the log time until which the offset is known to have held. */
+/** A step that the cluster has announced, and the log time until which its wall offset is known to have held. */
 interface Recorded {
   readonly offsetMs: number;
   untilMs: number;
 }
 
+interface Process {
+  readonly clock: MachineClock;
+  readonly life: Life;
+  readonly startedAtMs: number;
+  /** The latest term in which it has led or followed, or 0. */
+  term: Term;
+}
+
+/** For each voter, the errors that its wall clock had while a stopped cluster elected its first leader. */
+type Start = readonly (readonly number[])[];
+
+interface Measurement {
+  /** Log time minus true time. */
+  readonly aheadMs: number;
+  readonly atMs: number;
+  /** The time of the last entry, and the number of recorded offsets. */
+  readonly entryMs: number;
+  readonly steps: number;
+  /** Those that came after it. */
+  readonly starts: Start[];
+}
+
 /**
- * Compares log time with true time, by the promises of `docs/operating/clocks.md`. The check is never switched off. A
- * start of the whole cluster widens the permitted range by no more than its wrong clocks explain, and clocks that have
- * only returned to where they recently were explain nothing.
+ * Checks the promises of `docs/operating/clocks.md` by true time. Sessions and tokens expire by the leader's time, so one
+ * ends early or late by as much as that time gains or loses on true time during its life. Between any two moments, only
+ * slewing may explain that. The exception is a start of the whole cluster, which may move the time as far as the true
+ * errors of the clocks explain. Whether there was such a start follows from which processes ran, not from what they claim.
  */
 export class ClusterTime {
+  readonly #processes = new Map<NodeId, Process>();
+  #electedTerm: Term = 0;
   #appliedIndex = 0;
   #logTimeMs = 0;
   #current: Recorded = { offsetMs: 0, untilMs: 0 };
@@ -35,44 +63,47 @@ export class ClusterTime {
   #steppedBackAtMs = Number.NEGATIVE_INFINITY;
   /** A state of version 5 stores neither the time of a step nor the offset before the step. */
   #hasRunVersion5 = false;
-  /** The permitted range of log time minus true time. */
-  #leastMs = Number.POSITIVE_INFINITY;
-  #mostMs = Number.NEGATIVE_INFINITY;
-  /** The latest measurement of that difference, and the true time of the first. */
-  #aheadMs = 0;
-  #sinceMs: number | undefined;
+  #last: Measurement | undefined;
+  /** How early and how late a session could end now, beyond the slewing, if it was stored at the worst moment. */
+  #earlyMs = 0;
+  #lateMs = 0;
+  #isInDoubt = false;
 
   /** Wrong clocks at a start may have moved log time, so a workload cannot tell when its sessions expire. */
   get isInDoubt(): boolean {
-    return this.#leastMs < -WRONG_MS || this.#mostMs > WRONG_MS;
+    return this.#isInDoubt;
   }
 
-  /** Sessions expire by the leader's clock, so that must keep pace with real time. @throws {Violation} */
-  checkPace(logTimeMs: number, realMs: number, maySleep: boolean): void {
-    this.#sinceMs ??= realMs;
-    const elapsedMs = realMs - this.#sinceMs;
-    const aheadMs = logTimeMs - WALL_START_MS - realMs;
-    this.#aheadMs = aheadMs;
-    const slackMs = SLEW_MAX * elapsedMs + (maySleep ? SLEEP_ERROR_MS : 0);
-    if (aheadMs <= this.#mostMs + AHEAD_MS_MAX + slackMs && aheadMs >= this.#leastMs - BEHIND_MS_MAX - slackMs) return;
-    const range = `${Math.round(this.#leastMs)} to ${Math.round(this.#mostMs)} ms`;
-    throw new Violation(
-      'sessions expire on time',
-      `in ${Math.round(elapsedMs)} ms, log time has gained ${Math.round(aheadMs)} ms, but the clocks explain only ${range}`,
-    );
+  noteProcess(replica: Replica, clock: MachineClock, life: Life, realMs: number): void {
+    this.#processes.set(replica.raft.id, { clock, life, startedAtMs: realMs, term: 0 });
+    if (this.#last !== undefined) return;
+    // The check begins anew after a recovery, but log time continues from the survivor's state.
+    const { logTimeMs: entryMs, wallOffsetMs, stepBack } = replica.machine;
+    this.#current = { offsetMs: stepBack?.fromOffsetMs ?? 0, untilMs: 0 };
+    this.#history.splice(0, 1, this.#current);
+    this.observe(replica);
+    const aheadMs = Math.max(entryMs - WALL_START_MS - realMs, clock.wallErrorMs - wallOffsetMs);
+    this.#last = { aheadMs, atMs: realMs, entryMs, steps: this.#history.length, starts: [] };
   }
 
-  /**
-   * The check begins anew after a recovery, but log time does not. It continues from the survivor's last entry, however
-   * far behind the survivor's clock is.
-   */
-  noteStart({ machine }: Replica, realMs: number): void {
-    if (this.#logTimeMs > 0 || machine.logTimeMs === 0) return;
-    this.#logTimeMs = machine.logTimeMs;
-    this.#mostMs = Math.max(this.#mostMs, machine.logTimeMs - WALL_START_MS - realMs);
+  /** A node has begun to lead or follow. The cluster was stopped if a quorum of its voters has not seen the last leader. */
+  noteLeader({ raft, machine }: Replica, life: Life): void {
+    const own = this.#processes.get(raft.id);
+    if (own?.life !== life) return;
+    if (raft.isLeader && own.term === 0) {
+      const voters = machine.conf.voters.flatMap((id) => this.#processes.get(id) ?? []);
+      const running = voters.filter((voter) => voter.life.isAlive && voter.term >= Math.max(1, this.#electedTerm));
+      if (running.length < voters.length / 2 || machine.version < sinceVersion.timeTerm) {
+        const start = voters.map(({ clock }) => clock.wallErrorsSince(own.startedAtMs));
+        this.#last?.starts.push(start);
+        this.#isInDoubt ||= this.#history.length > 1 || start.flat().some((errorMs) => Math.abs(errorMs) > WRONG_MS);
+      }
+    }
+    own.term = raft.term;
+    this.#electedTerm = Math.max(this.#electedTerm, raft.term);
   }
 
-  /** After every event on a node. */
+  /** After a node has applied entries. */
   observe({ machine }: Replica): void {
     this.#hasRunVersion5 ||= machine.version === sinceVersion.wallOffset;
     if (machine.appliedIndex <= this.#appliedIndex) return;
@@ -86,34 +117,60 @@ export class ClusterTime {
     this.#current.untilMs = machine.logTimeMs;
   }
 
-  /** A node leads without having been told the time, so only the wall clocks can tell it how much time has passed. */
-  noteFirstLeader(clocks: readonly MachineClock[], { machine, clusterClock }: Replica, realMs: number): void {
-    const trueMs = WALL_START_MS + realMs;
-    // The leader's log may have a step that nobody has applied.
-    const isApplied = this.#history.some(({ offsetMs }) => offsetMs === clusterClock.wallOffsetMs);
-    const offsetsMs = [this.#current.offsetMs, ...(isApplied ? [] : [clusterClock.wallOffsetMs])];
-    const errorsMs = clocks.map(({ wallErrorMs }) => wallErrorMs).sort((a, b) => a - b);
-    const [slowestMs = 0, fastestMs = 0] = [errorsMs[0], errorsMs.at(-1)];
-    // With three voters or more, one clock may be fast, or provably slow because it is behind the log.
-    const isOneOutvoted = machine.conf.voters.length >= 3;
-    const isProvablySlow = trueMs + slowestMs - Math.min(...offsetsMs) < machine.logTimeMs - PROVABLY_SLOW_MS;
-    const maySeemSlow = slowestMs - Math.max(...offsetsMs) < this.#aheadMs - WRONG_MS / 2;
-    const slowMs = (isOneOutvoted && isProvablySlow ? errorsMs[1] : undefined) ?? slowestMs;
-    const fastMs = (isOneOutvoted && !maySeemSlow ? errorsMs.at(-2) : undefined) ?? fastestMs;
-
-    const recentMs = allThresholds().find(({ name }) => name === 'sessions.recentStepMs')?.value ?? 0;
-    const latestMs = Math.max(this.#logTimeMs, trueMs + this.#aheadMs) + WRONG_MS;
-    const recent = this.#history.filter(({ untilMs }, index) => {
-      return latestMs - untilMs < recentMs && (index === 0 || !this.#hasRunVersion5);
-    });
-    const returnMs = Math.max(...recent.map(({ offsetMs }) => offsetMs), Math.min(...offsetsMs));
-    this.#mostMs = Math.max(this.#mostMs, fastMs - returnMs);
-
-    // The price: after a recent step back, real downtime may be forgiven, up to the size of the step.
-    const mayForgive = !isApplied || this.#hasRunVersion5 || this.#logTimeMs - this.#steppedBackAtMs < recentMs;
-    const highestMs = Math.max(...offsetsMs, ...(mayForgive ? this.#history.map(({ offsetMs }) => offsetMs) : []));
-    this.#leastMs = Math.min(this.#leastMs, Math.max(slowMs - highestMs, this.#logTimeMs - trueMs));
+  /** @param timeMs the time by which a serving leader now computes TTLs @throws {Violation} */
+  check(timeMs: number, realMs: number, faults: ReadonlySet<FaultKind>): void {
+    const aheadMs = timeMs - WALL_START_MS - realMs;
+    if (this.#last !== undefined) {
+      const [leastMs, mostMs] = this.#explainedMs(this.#last, realMs);
+      const gainMs = aheadMs - Math.min(Math.max(aheadMs, leastMs), mostMs);
+      const slewMs = (realMs - this.#last.atMs) * (faults.has('clock-drift') ? DRIFTING_SLEW_MAX : SLEW_MAX);
+      this.#earlyMs = Math.max(0, this.#earlyMs + gainMs - slewMs);
+      this.#lateMs = Math.max(0, this.#lateMs - gainMs - slewMs);
+    }
+    this.#last = { aheadMs, atMs: realMs, entryMs: this.#logTimeMs, steps: this.#history.length, starts: [] };
+    const hiddenMs = Math.max(...[...this.#processes.values()].map(({ clock }) => clock.hiddenSleepMs));
+    const sleepMs = faults.has('sleep') ? SLEEP_ERROR_MS + hiddenMs : 0;
+    const isEarly = this.#earlyMs > EARLY_MS_MAX + sleepMs;
+    if (!isEarly && this.#lateMs <= LATE_MS_MAX + sleepMs) return;
+    const error = isEarly ? `${Math.round(this.#earlyMs)} ms early` : `${Math.round(this.#lateMs)} ms late`;
+    throw new Violation('sessions expire on time', `sessions end ${error}, beyond what slewing and the clocks explain`);
   }
+
+  /** The range of log time minus true time that the starts since the last measurement explain. */
+  #explainedMs({ aheadMs, entryMs, steps, starts }: Measurement, realMs: number): [leastMs: number, mostMs: number] {
+    if (starts.length === 0) return [aheadMs, aheadMs];
+    const trueMs = WALL_START_MS + realMs;
+    const offsetsMs = this.#history.slice(steps - 1).map(({ offsetMs }) => offsetMs);
+    const recentMs = allThresholds().find(({ name }) => name === 'sessions.recentStepMs')?.value ?? 0;
+    // After a recent step back, real downtime may be forgiven, up to the size of the step.
+    const mayForgive = this.#hasRunVersion5 || entryMs - this.#steppedBackAtMs < recentMs;
+    const highestMs = Math.max(...offsetsMs, ...(mayForgive ? this.#history.map(({ offsetMs }) => offsetMs) : []));
+    let [leastMs, mostMs] = [aheadMs, aheadMs];
+    for (const start of starts) {
+      // Clocks that only return to where they recently were end nothing.
+      const recent = this.#history.slice(0, steps).filter(({ untilMs }, index) => {
+        return trueMs + mostMs + WRONG_MS - untilMs < recentMs && (index === 0 || !this.#hasRunVersion5);
+      });
+      const returnMs = Math.max(...recent.map(({ offsetMs }) => offsetMs), Math.min(...offsetsMs));
+      // A majority limits the downtime, unless its clocks are ignored for being behind the last entry.
+      const counted = start.filter(
+        (errorsMs) => Math.min(...errorsMs) - Math.max(...offsetsMs) > mostMs - 0.9 * WRONG_MS,
+      );
+      const fastMs = ascending(counted.map((errorsMs) => Math.max(...errorsMs)))[start.length >> 1];
+      mostMs = Math.max(mostMs, (fastMs ?? Math.max(...start.flat())) - returnMs);
+      // Any slow clock may decide, except a single one that is behind the last entry.
+      const dead = start.find(
+        (errorsMs) => trueMs + Math.max(...errorsMs) - Math.min(...offsetsMs) < entryMs - WRONG_MS,
+      );
+      const slowMs = Math.min(...start.filter((errorsMs) => errorsMs !== dead || start.length === 1).flat());
+      leastMs = Math.min(leastMs, Math.max(slowMs - highestMs, entryMs - trueMs));
+    }
+    return [leastMs, mostMs];
+  }
+}
+
+function ascending(values: number[]): number[] {
+  return values.sort((a, b) => a - b);
 }
 
 /** Must come true after the faults: no majority of the voters has its clocks on one side of any node's cluster time. */

@@ -37,8 +37,44 @@ export const timeBugs: readonly PlantedBug[] = [
     patches: [
       {
         file: 'packages/replica/src/time/cluster-clock.ts',
-        find: 'this.wallOffsetMs + members.steps.uncorrectedMs()',
-        replace: 'this.wallOffsetMs',
+        find: 'Math.min(apparentMs, steps.uncorrectedMs())',
+        replace: '0',
+      },
+    ],
+    foundBy: ['sessions expire on time'],
+  },
+  {
+    name: 'a first leader revises its start until a majority of the clocks agrees',
+    source: 'docs/operating/clocks.md',
+    breaks: 'enabling NTP on hosts whose clocks are behind and disagree ends every session',
+    patches: [
+      {
+        file: 'packages/replica/src/time/cluster-clock.ts',
+        find: '      const start = this.#start(monotonicMs);',
+        replace: '      const start = this.#start(monotonicMs); this.isInDoubt = true;',
+      },
+      {
+        file: 'packages/replica/src/time/cluster-clock.ts',
+        find: 'else peer.observe(wallMs, nowMs);',
+        replace: `else peer.observe(wallMs, nowMs);
+          const readings = this.#readingsMs(nowMs);
+          if (!this.isInDoubt || this.#isFollowing || readings.length < this.#members.voters().length) return;
+          this.#offsetMs = Math.max(this.#offsetMs, this.#start(nowMs).startedAtMs - nowMs);
+          const medianMs = readings[(readings.length - 1) >> 1];
+          this.isInDoubt = readings.filter((ms) => Math.abs(ms - medianMs) <= AGREEMENT_MS).length < this.#quorum;`,
+      },
+    ],
+    foundBy: ['sessions expire on time'],
+  },
+  {
+    name: 'a jump of the uptime counts as a sleep',
+    source: 'docs/operating/clocks.md',
+    breaks: 'a wrong uptime on the leader ends every session',
+    patches: [
+      {
+        file: 'packages/base/src/elapsed-time.ts',
+        find: 'this.#asleepMs += confirmedMs;',
+        replace: 'this.#asleepMs += asleepMs;',
       },
     ],
     foundBy: ['sessions expire on time'],

@@ -2,7 +2,6 @@ import type { Replica } from '@holdfast/replica';
 import type { Host } from '@holdfast/transport';
 import { BusyHost } from '../cluster/busy-host.ts';
 import { Life } from '../cluster/life.ts';
-import type { MachineClock } from '../cluster/machine-clock.ts';
 import type { Profile } from '../faults/profile.ts';
 import { Network } from '../host/network.ts';
 import { Checker } from '../invariants/checker.ts';
@@ -47,8 +46,6 @@ export class World {
   /** Machines that something happened in since the end of the last event. */
   readonly touched = new Set<{ readonly node: { look(): void } | undefined }>();
   readonly counts: Counts = newCounts();
-  /** Of all machines. */
-  readonly clocks: MachineClock[] = [];
   /** Nobody but wall clocks could tell the time at some moment, and one was wrong: sessions may have ended at any time. */
   isTimeInDoubt = false;
   /** All faults have ended: none may begin or go on. */

@@ -1,0 +1,123 @@
+import type { Random } from '../world/random.ts';
+import type { Fault } from './fault.ts';
+
+const HOUR_MS = 3_600_000;
+const JUMPS_MS = [-HOUR_MS, -5_000, -200, 200, 5_000, 2 * HOUR_MS, 365 * 24 * HOUR_MS];
+/** Longer than a leader needs to record a step of the clocks. */
+const STEP_RECORDED_MS = 15_000;
+/** The faults that set wall clocks. */
+export const wallClockFaults = ['clock-jump', 'crash-after-step', 'skewed-start'] as const;
+
+export const clockFaults = {
+  /** Laptops at night, or virtual machines: all at once, some, or one. */
+  sleep: (target) => {
+    const { nemesis } = target.world.random;
+    const { machines } = target.cluster;
+    const share = nemesis.pick([0, 0.7, 1]);
+    const one = nemesis.pick(machines);
+    const wakes = machines.filter((machine) => machine === one || nemesis.chance(share)).map((each) => each.sleep());
+    return () => {
+      for (const wake of wakes) wake();
+    };
+  },
+
+  /** Somebody sets one clock, or all; some are set right again. */
+  'clock-jump': (target) => {
+    const { nemesis } = target.world.random;
+    const { machines } = target.cluster;
+    const byMs = nemesis.pick(JUMPS_MS);
+    const clocks = (nemesis.chance(0.3) ? machines : [nemesis.pick(machines)]).map(({ clock }) => clock);
+    for (const clock of clocks) clock.jump(byMs + ownErrorMs(nemesis));
+    if (nemesis.chance(0.5)) return undefined;
+    return () => {
+      for (const clock of clocks) clock.setRight();
+    };
+  },
+
+  /**
+   * All clocks are stepped, while the nodes run or at a restart. Once the leader has recorded that, the power fails, often
+   * before any disk has the commit index. Before one of the next starts, an operator may undo the step.
+   */
+  'crash-after-step': ({ world, cluster }) => {
+    const { scheduler, random } = world;
+    const { nemesis } = random;
+    const offsetMs = () => cluster.leader?.node.replica.machine.wallOffsetMs;
+    const beforeMs = offsetMs();
+    if (beforeMs === undefined) return undefined;
+    const jump = (byMs: number): void => {
+      for (const { clock } of cluster.machines) clock.jump(byMs && byMs + ownErrorMs(nemesis));
+    };
+    const restartAll = (byMs: number): void => {
+      const machines = cluster.machines.filter(({ life }) => life !== undefined);
+      for (const machine of machines) machine.crash();
+      jump(byMs);
+      for (const machine of machines) machine.start();
+      world.counts.crashes += machines.length;
+    };
+    const stepMs = nemesis.pick([2 * HOUR_MS, -2 * HOUR_MS, -48 * HOUR_MS]);
+    if (stepMs < 0 && nemesis.chance(0.5)) restartAll(stepMs);
+    else jump(stepMs);
+    // The share of the step that is undone during each of the stops.
+    const shares = nemesis.pick(stepMs < 0 ? [[1], [1], [0, 1], [0.5, 0.5], [0]] : [[0], [0], [1]]);
+    const stop = ([share, ...rest]: readonly number[]): void => {
+      if (world.hasHealed || share === undefined) return;
+      restartAll(-share * stepMs);
+      scheduler.after(nemesis.between(100, 3_000), () => stop(rest));
+    };
+    const untilMs = scheduler.nowMs + STEP_RECORDED_MS;
+    const poll = (): void => {
+      if (world.hasHealed || scheduler.nowMs > untilMs) return;
+      if (Math.abs((offsetMs() ?? beforeMs) - beforeMs) < HOUR_MS) scheduler.after(5, poll);
+      else if (nemesis.chance(0.6)) stop(shares);
+      else scheduler.after(nemesis.between(0, 3_000), () => stop(shares));
+    };
+    poll();
+    return undefined;
+  },
+
+  'clock-drift': (target) => {
+    const { nemesis } = target.world.random;
+    const machine = nemesis.pick(target.cluster.machines);
+    // Leases assume that no clock is more than 20% slower than another.
+    machine.clock.drift(nemesis.pick(target.world.profile.leaseReads ? [0.89, 1.11] : [0.5, 0.9, 1.1, 2]));
+    return () => machine.clock.drift(1);
+  },
+
+  /** All nodes restart, one by one, with clocks that disagree. Later, NTP steps all clocks while the nodes run. */
+  'skewed-start': ({ world, cluster }) => {
+    const { scheduler, random, counts } = world;
+    const { nemesis } = random;
+    const machines = cluster.machines.filter(({ life }) => life !== undefined);
+    const isMinority = nemesis.chance(0.4);
+    const first = nemesis.below(cluster.machines.length);
+    const apartMs = nemesis.pick([3_000, 60_000]);
+    const withinMs = nemesis.pick([100, 100, 2_000, 8_000]);
+    counts.crashes += machines.length;
+    for (const [index, machine] of machines.entries()) {
+      const rank = (first + index) % machines.length;
+      const minority = (machines.length - 1) >> 1;
+      machine.crash();
+      if (!isMinority) machine.clock.jump((rank - minority) * apartMs);
+      else if (rank < minority) machine.clock.jump(nemesis.pick(JUMPS_MS) + ownErrorMs(nemesis));
+      scheduler.after(nemesis.between(0, withinMs), () => world.hasHealed || machine.start());
+    }
+    // A cluster cannot tell whether its clocks were wrong before a step, or are wrong after it.
+    const stepMs = isMinority ? 0 : nemesis.pick([HOUR_MS, HOUR_MS, -HOUR_MS]);
+    scheduler.after(withinMs + nemesis.between(1_000, 4_000), () => {
+      for (const { clock } of world.hasHealed ? [] : cluster.machines) clock.jump(stepMs - clock.wallErrorMs);
+    });
+    return undefined;
+  },
+
+  'uptime-jump': ({ world, cluster }) => {
+    // An uptime and a wall clock that jump together are a sleep, as far as a node can tell.
+    if (wallClockFaults.some((kind) => world.profile.faults.has(kind))) return undefined;
+    world.random.nemesis.pick(cluster.machines).clock.jumpUptime(24 * HOUR_MS);
+    return undefined;
+  },
+} satisfies Record<string, Fault>;
+
+/** No two hosts are wrong by the same amount. */
+function ownErrorMs(random: Random): number {
+  return random.between(-1, 1) * random.pick([50, 50, 3_000, 60_000]);
+}
