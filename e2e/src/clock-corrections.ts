@@ -2,93 +2,12 @@
 // DIR is a built clone of release 0.4.0. PATTERN selects cases by their names.
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
-import { Client } from '@holdfast/client';
-import { temporaryDirectory } from '../../packages/base/test/temporary-directory.ts';
+import { Deployment, SESSIONS } from './clock-deployment.ts';
 import { ClusterProcess, command, holdfast } from './cluster-process.ts';
-import { NodeClocks } from './node-clocks.ts';
 import { released } from './upgrade/release.ts';
 import { until } from './waiting.ts';
 
 const DAY_MS = 86_400_000;
-const SESSIONS = 100;
-const ids = Array.from({ length: SESSIONS }, (_, index) => `s${index}`);
-
-/** A cluster with sessions and a token that are valid for a day, and with clocks of its own. */
-class Deployment {
-  readonly cluster: ClusterProcess;
-  readonly #clocks: NodeClocks;
-  #errorMs = 0;
-  #storedAtMs = 0;
-
-  constructor(cluster: ClusterProcess, clocks: NodeClocks) {
-    this.cluster = cluster;
-    this.#clocks = clocks;
-  }
-
-  /** What the nodes have logged since their last start. */
-  get log(): string {
-    return this.cluster.nodes.map(({ stderr }) => stderr).join('');
-  }
-
-  async create(executables: readonly string[]): Promise<void> {
-    await this.#clocks.set(0);
-    for (const executable of executables) await this.cluster.add([], ['env', this.#clocks.variable], executable);
-    await using client = this.#client();
-    this.#storedAtMs = Date.now();
-    await Promise.all(ids.map((id) => client.store(id, { id }, { ttlMs: DAY_MS })));
-    await this.createToken();
-  }
-
-  async createToken(): Promise<void> {
-    await this.cluster.run('token', 'create', 'web', '--role', 'app', '--expires', '1d');
-  }
-
-  /** Sets the clocks while the nodes run, and waits until the cluster has recorded that. */
-  async step(errorMs: number): Promise<void> {
-    await this.#set(errorMs);
-    await this.followed();
-  }
-
-  /** Stops all nodes, sets the clocks, and starts the nodes again, each with its executable. */
-  async restart(errorMs: number, executables: readonly string[] = [], flags: readonly string[] = []): Promise<void> {
-    const { nodes } = this.cluster;
-    await Promise.all(nodes.map((node) => node.stop()));
-    await this.#set(errorMs);
-    await Promise.all(
-      nodes.map((node, index) => node.start(executables[index] === released ? [] : flags, executables[index])),
-    );
-  }
-
-  async followed(): Promise<void> {
-    await using client = this.#client();
-    const hasFollowed = async (): Promise<boolean> => {
-      const { logTimeMs, wallOffsetMs } = await client.execute<'time'>({ type: 'time' });
-      return Math.abs(logTimeMs + wallOffsetMs - Date.now() - this.#errorMs) < 5_000;
-    };
-    await until('the cluster follows its clocks', hasFollowed, 120_000, 500);
-  }
-
-  /** Asserts how many sessions are left, that none of them will end early, and the state of the token. */
-  async expect(sessions: number, token: 'active' | 'expired'): Promise<void> {
-    await using client = this.#client();
-    const left = (await Promise.all(ids.map((id) => client.get(id)))).flatMap((session) => session ?? []);
-    const { logTimeMs } = await client.execute<'time'>({ type: 'time' });
-    const earliestMs = Math.min(...left.map(({ metadata }) => Number(metadata.expiresAt) - logTimeMs));
-    const state = /\b(active|expired)\b/.exec(await this.cluster.run('token', 'list'))?.[1];
-    console.log(`  ${left.length} of ${SESSIONS} sessions are left, and the token is ${state}`);
-    assert.deepEqual([left.length, state], [sessions, token]);
-    assert.ok(earliestMs > DAY_MS - (Date.now() - this.#storedAtMs) - 2_000, `a TTL has only ${earliestMs} ms left`);
-  }
-
-  async #set(errorMs: number): Promise<void> {
-    this.#errorMs = errorMs;
-    await this.#clocks.set(errorMs);
-  }
-
-  #client(): Client {
-    return new Client({ nodes: this.cluster.addresses, timeoutMs: 60_000 });
-  }
-}
 
 interface Case {
   readonly name: string;
@@ -214,9 +133,8 @@ const selected = [1, 3].flatMap(casesOf).filter(({ name }) => pattern.test(name)
 assert.ok(selected.length > 0, `no case matches ${pattern}`);
 for (const { name, first, run } of selected) {
   console.log(name);
-  await using directory = await temporaryDirectory();
   await using cluster = await ClusterProcess.start(0);
-  const deployment = new Deployment(cluster, await NodeClocks.create(directory.path));
+  const deployment = new Deployment(cluster, DAY_MS);
   await deployment.create(first);
   await run(deployment);
 }

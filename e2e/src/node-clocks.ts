@@ -1,7 +1,7 @@
 import { rename, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 
-/** Wall clocks of Node.js processes that a test can set while they run. */
+/** Wall clocks and uptimes of Node.js processes that a test can set while they run. */
 export class NodeClocks {
   readonly #errorFile: string;
   /** Gives a process these clocks. */
@@ -16,17 +16,21 @@ export class NodeClocks {
     const clocks = new NodeClocks(directory);
     await writeFile(
       join(directory, 'clock.cjs'),
-      `const read = () => Number(require('node:fs').readFileSync(${JSON.stringify(clocks.#errorFile)}, 'utf8'));
+      `const read = () => JSON.parse(require('node:fs').readFileSync(${JSON.stringify(clocks.#errorFile)}, 'utf8'));
       const { now } = Date;
-      let errorMs = read();
-      setInterval(() => (errorMs = read()), 200).unref();
-      Date.now = () => now() + errorMs;`,
+      const os = require('node:os');
+      const { uptime } = os;
+      let errors = read();
+      setInterval(() => (errors = read()), 200).unref();
+      Date.now = () => now() + errors.errorMs;
+      os.uptime = () => uptime() + errors.uptimeErrorMs / 1000;
+      require('node:module').syncBuiltinESMExports();`,
     );
     return clocks;
   }
 
-  async set(errorMs: number): Promise<void> {
-    await writeFile(`${this.#errorFile}.new`, `${errorMs}`);
+  async set(errorMs: number, uptimeErrorMs = 0): Promise<void> {
+    await writeFile(`${this.#errorFile}.new`, JSON.stringify({ errorMs, uptimeErrorMs }));
     await rename(`${this.#errorFile}.new`, this.#errorFile);
   }
 }

@@ -34,6 +34,13 @@ export const catalog: Readonly<Record<string, SizedProof | ProgramProof>> = {
     smoke: '--seconds 1',
     program: 'e2e/src/failure-detection/elections-main.ts',
   },
+  'wrong-clocks': {
+    does: 'Gives each of one and three nodes its own wrong clock or uptime, restarts them, and corrects the clocks while they run. An argument selects cases by name.',
+    passesIf: 'no session or token is lost, absolute times are right within a minute, and real downtime still counts',
+    minutes: 9,
+    smoke: '3603,.-3597.*restart',
+    program: 'e2e/src/wrong-clocks.ts',
+  },
   differential: {
     does: 'Sends boundary inputs over all protocols, with kills, a join, backup and restore. Options: --minutes, --seed, --kills.',
     passesIf: 'every reply and all final keys equal those of redis-server, and shared counters are exact',
