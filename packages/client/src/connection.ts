@@ -5,6 +5,7 @@ import {
   decodeReplyFrame,
   decodeStall,
   type Extensions,
+  encodeCancel,
   encodeQuery,
   encodeRequestFrame,
   type Failure,
@@ -252,8 +253,14 @@ export class Connection {
     return result;
   }
 
+  /** Asks the node not to propose a write, or not again. It still replies. */
+  cancel({ isWrite, number }: OpenRequest): void {
+    if (isWrite && this.welcome.extensions?.cancelFrames === true) this.#channel.send(encodeCancel(number));
+  }
+
   /** The caller no longer waits for this request; its reply, if any, is dropped. */
   forget(request: OpenRequest): void {
+    this.cancel(request);
     this.#land(request);
     this.#closeIfDrained();
   }

@@ -33,7 +33,7 @@ import {
 import { ReadyQueue } from './ready-queue.ts';
 import { Retries } from './retries.ts';
 import { SessionOrder } from './session-order.ts';
-import { SignalWatch } from './signal-watch.ts';
+import { GracefulAbort, SignalWatch } from './signal-watch.ts';
 
 /** A node that is starting reports an old time, and the cluster refuses client IDs that were created with it. */
 const clockBehind: Failure = { code: 'NOT_READY', problem: "the node has not caught up with the cluster's time" };
@@ -250,7 +250,8 @@ export class Dispatcher implements LinkEvents {
     request.lastFailure = failure;
     request.inDoubt ||= mayBeApplied(failure) && changesState(request);
     const step = nextStep(failure, request.isWrite ? request : undefined);
-    if (step === 'retry') this.#retry(connection, request, failure);
+    if ((step === 'retry' || step === 'renew') && request.signal?.aborted === true) this.#giveUp(request);
+    else if (step === 'retry') this.#retry(connection, request, failure);
     else if (step === 'renew') this.#renew(request, bornTooLateMs(failure));
     else if (step === 'unknown') this.#fail(request, outcomeUnknown(request, this.#way));
     else if (failure.code === 'NOT_FOUND' && request.absentAsUndefined) {
@@ -310,6 +311,7 @@ export class Dispatcher implements LinkEvents {
       request.inDoubt ||= changesState(request);
       if (failure !== undefined) request.lastFailure = failure;
       if (final) this.#fail(request, unlessUnknown(failure, request, this.#way));
+      else if (request.signal?.aborted === true) this.#giveUp(request);
       // A message has no request ID, and must not be delivered twice.
       else if (request.operation === 'redis-publish') this.#fail(request, outcomeUnknown(request, this.#way));
     }
@@ -330,9 +332,10 @@ export class Dispatcher implements LinkEvents {
 
   /** The caller's signal came. */
   #giveUp(request: OpenRequest): void {
-    if (mayHappen(request)) {
-      this.#fail(request, outcomeUnknown(request, this.#way));
-    } else this.#reject(request, request.signal?.reason);
+    const { connection, signal } = request;
+    if (connection !== undefined && signal?.reason instanceof GracefulAbort) connection.cancel(request);
+    else if (mayHappen(request)) this.#fail(request, outcomeUnknown(request, this.#way));
+    else this.#reject(request, signal?.reason);
   }
 
   /** Ends a request that has had no effect. */

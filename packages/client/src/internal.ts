@@ -4,4 +4,5 @@ export { ClientIdentity, EarlierIdentity, formatRequestId, type Identity, parseR
 export type { ReadAnswer } from './open-request.ts';
 export { Operations } from './operations.ts';
 export { proxyOption } from './options.ts';
+export { GracefulAbort } from './signal-watch.ts';
 export { pause } from './waits.ts';

@@ -35,7 +35,7 @@ export class OpenRequest {
   /** What its latest sending told. */
   lowestUnanswered = 0;
   /** Where it is under way now, since when and under which number. */
-  connection: { forget(request: OpenRequest): void } | undefined;
+  connection: { cancel(request: OpenRequest): void; forget(request: OpenRequest): void } | undefined;
   sentAtMs = 0;
   number = 0;
   /** It was sent before, by whoever named its id: it is no new write, whatever happens. */

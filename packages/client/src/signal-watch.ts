@@ -1,4 +1,8 @@
+import { RequestError } from '@holdfast/protocol';
 import type { OpenRequest } from './open-request.ts';
+
+/** As the reason of a signal, it cancels a write and ends its retries, but lets the attempt in flight report its outcome. */
+export class GracefulAbort extends RequestError {}
 
 /** Tells when the signal of a request comes. Each signal has one listener, however many requests have the signal. */
 export class SignalWatch {

@@ -18,6 +18,7 @@ export type {
   RequestOrigin,
   RequestRelay,
 } from './requests/proxy-ports.ts';
+export { ProxySenders } from './requests/proxy-senders.ts';
 export type { MeteredRequest, RequestDescription } from './requests/recorder.ts';
 export { type FailoverSink, RequestService } from './requests/request-service.ts';
 export { Requester } from './requests/requester.ts';

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import type { Clock } from '@holdfast/base';
 import { failureOf, type ReplyTarget } from '@holdfast/protocol';
 import { ManualClock } from '../../replica/test/manual-clock.ts';
-import { localPrincipal, Requester, type RequestService, Sender } from '../src/index.ts';
+import { localPrincipal, ProxySenders, Requester, type RequestService, Sender } from '../src/index.ts';
 import { testService } from './test-service.ts';
 
 describe('a write with a sender', () => {
@@ -36,12 +36,12 @@ describe('a write with a sender', () => {
     return { sender, close, code: deleted.catch((error) => failureOf(error).code) };
   }
 
-  it('is valid until just before a timeout of a second, and again if its client outlasts that', async () => {
+  it('is valid until just before a timeout of a second, and briefly again if its client outlasts that', async () => {
     const startMs = now();
     write();
     const validities = [validity()];
-    for (const waitMs of [900, 200, 50]) validities.push(await timers.pass(waitMs).then(validity));
-    assert.deepEqual(validities, [startMs + 950, 'later', 'later', Number.POSITIVE_INFINITY]);
+    for (const waitMs of [900, 200, 50, 850]) validities.push(await timers.pass(waitMs).then(validity));
+    assert.deepEqual(validities, [startMs + 950, 'later', 'later', startMs + 1_400, startMs + 2_750]);
   });
 
   it('is never retried once its client has given up', async () => {
@@ -163,6 +163,40 @@ describe('a write with a sender', () => {
     const { close } = write();
     blocked = { elapsedMs: 2_000, cpuMs: 1_800 };
     close();
-    assert.equal(validity(), Number.POSITIVE_INFINITY);
+    assert.equal(validity(), now() + 750);
+  });
+
+  describe('behind a proxy', () => {
+    function add(senders: ProxySenders, sequence: number, lowestUnanswered = 1, body = new Uint8Array(1)) {
+      return senders.add(
+        { number: sequence, operationCode: 1, timeoutMs: 5_000, sequence, lowestUnanswered, body },
+        now(),
+      );
+    }
+
+    it('ends when the proxy cancels it, declares it finished, or disconnects', () => {
+      const senders = new ProxySenders(service.pauses);
+      const writes = [1, 2, 3].map((sequence) => add(senders, sequence));
+      const ended = () => writes.map((sender) => sender.validity(now()) === 'never');
+      senders.remove(2);
+      assert.deepEqual(ended(), [false, true, false]);
+      add(senders, 4, 3);
+      assert.deepEqual(ended(), [true, true, false]);
+      senders.clear();
+      assert.deepEqual(ended(), [true, true, true]);
+    });
+
+    it('waits after a pause while large writes arrive, behind which its cancellation may be', async () => {
+      const senders = new ProxySenders(service.pauses);
+      blocked.elapsedMs = 2_000;
+      const first = add(senders, 1);
+      for (let sequence = 2; sequence < 50; sequence += 1) {
+        add(senders, sequence, 1, new Uint8Array(100_000));
+        await timers.pass(10);
+      }
+      assert.equal(first.validity(now()), 'later');
+      await timers.pass(200);
+      assert.equal(typeof first.validity(now()), 'number');
+    });
   });
 });

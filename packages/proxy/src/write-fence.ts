@@ -3,14 +3,15 @@
  * connection. The write that it left behind, an orphan, must not take effect after that. Three rules see
  * to it, and none needs to know the keys of a write:
  *
- * 1. The proxy stops retrying an orphan once it is late, by the same rule as a node.
- * 2. A frozen node may still hold a copy. So after every unknown outcome the proxy sends an empty write, which declares
+ * 1. The proxy stops retrying an orphan once it is late, by the same rule as a node, and cancels it at the node that has it.
+ * 2. A copy may still be on its way. So after every unknown outcome the proxy sends an empty write, which declares
  *    all earlier request IDs as finished. Once that is applied, the cluster refuses the copy.
  * 3. Later writes through this proxy wait until the orphan has ended, and until that empty write has.
  *
  * A logout through another proxy does not wait, so it is safe only while this proxy runs and reaches the cluster.
  */
 import { Threshold, type Timer } from '@holdfast/base';
+import { GracefulAbort } from '@holdfast/client/internal';
 import { lateWrite, type RequestOrigin } from '@holdfast/frontend';
 import { type Failure, RequestError } from '@holdfast/protocol';
 import type { ProxyContext } from './context.ts';
@@ -47,6 +48,7 @@ export class WriteFence {
   /** Controllers that were not aborted, so that a write need not create one. */
   readonly #spare: AbortController[] = [];
   #timer: Timer | undefined;
+  #isCheckDue = false;
 
   constructor(context: ProxyContext) {
     this.#context = context;
@@ -81,6 +83,7 @@ export class WriteFence {
     const write = { upstream, origins, signal: controller.signal };
     this.#open.set(write, { sinceMs: clock.monotonicMs(), controller });
     this.#timer ??= clock.after(CHECK_MS, this.#check);
+    for (const { sender } of origins) if (sender !== undefined) sender.onGiveUp = this.#checkSoon;
     return write;
   }
 
@@ -112,15 +115,24 @@ export class WriteFence {
     return fence;
   }
 
+  readonly #checkSoon = (): void => {
+    if (this.#isCheckDue) return;
+    this.#isCheckDue = true;
+    this.#context.platform.soon(this.#check);
+  };
+
   readonly #check = (): void => {
     const { clock, counters } = this.#context;
     const nowMs = clock.monotonicMs();
+    this.#isCheckDue = false;
+    this.#timer?.cancel();
     this.#timer = this.#open.size > 0 ? clock.after(CHECK_MS, this.#check) : undefined;
     for (const [{ origins, signal }, { controller }] of this.#open) {
-      // A write that carries the commands of several connections goes on while one of them waits for it.
-      if (signal.aborted || !origins.every((origin) => origin.isLate(nowMs))) continue;
+      if (signal.aborted || !origins.some((origin) => origin.isLate(nowMs))) continue;
       counters.abandonedWrites += 1;
-      controller.abort(new RequestError(lateWrite));
+      // Other connections whose commands it carries need its outcome. If nothing was written, theirs are sent again.
+      const isAwaited = origins.some((origin) => !origin.isLate(nowMs));
+      controller.abort(isAwaited ? new GracefulAbort(lateWrite) : new RequestError(lateWrite));
     }
   };
 }

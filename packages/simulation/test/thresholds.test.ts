@@ -62,6 +62,8 @@ const RARE: Readonly<Record<string, ProfileOptions>> = {
   'proxy.tokenGraceMs': PROXIED_TOKENS,
   'proxy.credentialChecks': PROXIED_TOKENS,
   'proxy.idleUpstreamMs': PROXIED_TOKENS,
+  'frontend.renewalMs': { workload: 'late-writes', seconds: 15 },
+  'frontend.proxyBacklogBytes': { workload: 'late-writes', nodes: 1, proxies: 1 },
   'proxy.orphanAfterMs': { workload: 'strings', nodes: 1, proxies: 1 },
   'replica.readsAwaitingTimeMax': { workload: 'reads', nodes: 1 },
 };

@@ -15,6 +15,8 @@ const lateMs = new Threshold('frontend.lateWriteMs', 3_000, [100, 1_000]);
 const UNDETECTED_MS = 250;
 /** A proposal expires this long before a short timeout, because the client's timer started before the node read the write. */
 const EXPIRY_MARGIN_MS = 50;
+/** After a short timeout, a proposal is valid for at least this long. */
+const renewalMs = new Threshold('frontend.renewalMs', 250, [100, 200]);
 
 export const lateWrite: Failure = {
   code: 'UNREACHABLE',
@@ -29,6 +31,8 @@ export const lateWrite: Failure = {
  * The client's wait begins when its request arrives, and begins again whenever the node completes a step for the client.
  */
 export class Sender implements WriteSender {
+  /** Set by a proxy, which must pass the news on before the client's next write arrives by another route. */
+  onGiveUp: (() => void) | undefined;
   readonly #pauses: PauseWatch;
   /** When the node saw the wait begin. */
   #seenAtMs = 0;
@@ -76,6 +80,7 @@ export class Sender implements WriteSender {
     const waitedMs = nowMs - this.#sinceMs - (this.#pauses.computedMs - this.#computedMs);
     if (this.#state === 'open' && gaveUpMs.isExceededBy(waitedMs)) this.#state = 'gave up';
     else if (this.#state === 'open' || isReset) this.#state = isReset ? 'reset' : 'closed';
+    if (this.#state === 'gave up') this.onGiveUp?.();
   }
 
   isLate(nowMs: number): boolean {
@@ -87,12 +92,17 @@ export class Sender implements WriteSender {
     return this.#pauses.delayMs(nowMs) > 0 && nowMs - this.#sinceMs > gaveUpMs.value;
   }
 
-  /** No proposal is valid when a short timeout ends. A client that is still connected afterward has a longer timeout. */
+  /**
+   * No proposal is valid when a short timeout ends. A client that is still connected afterward may give up at any moment, so
+   * its proposals expire soon. They last longer as the wait goes on, so that one gets through even a slow network.
+   */
   validity(nowMs: number): WriteValidity {
     if (this.isLate(nowMs)) return 'never';
     const waitedMs = nowMs - this.#seenAtMs;
     if (this.awaitsCatchUp(nowMs) || isNearTimeout(waitedMs)) return 'later';
-    return waitedMs < shortTimeoutMs ? this.#seenAtMs + shortTimeoutMs - EXPIRY_MARGIN_MS : Number.POSITIVE_INFINITY;
+    if (waitedMs < shortTimeoutMs) return this.#seenAtMs + shortTimeoutMs - EXPIRY_MARGIN_MS;
+    const grownMs = waitedMs - shortTimeoutMs - renewalMs.value;
+    return nowMs + (renewalMs.isExceededBy(grownMs) ? grownMs : renewalMs.value);
   }
 }
 

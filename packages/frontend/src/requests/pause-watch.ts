@@ -15,6 +15,8 @@ const CATCH_UP_TICKS = 5;
 /** A steady flood of connections must not hold writes back for good. A busy host needs seconds for a full listen queue. */
 const CATCH_UP_MS_MAX = 15_000;
 const NEAR_TIMEOUT_MS = 150;
+/** If proxies deliver this much in one tick, more of their input is probably waiting. */
+const proxyBacklogBytes = new Threshold('frontend.proxyBacklogBytes', 65_536, [16, 1_024]);
 
 /** Whether a client with a short timeout is about to close its connection after this wait, or has only just closed it. */
 export function isNearTimeout(waitedMs: number): boolean {
@@ -34,6 +36,8 @@ interface CatchUp {
   readonly tickMs: number;
   readonly isLong: boolean;
   quietTicks: number;
+  /** Since the last tick. */
+  proxyBytes: number;
 }
 
 /**
@@ -92,6 +96,11 @@ export class PauseWatch {
     this.#backlogs.push(hasBacklog);
   }
 
+  /** The cancellation of a proxy's write waits behind the writes of all its other clients. */
+  onProxyInput(sizeBytes: number): void {
+    if (this.#catchUp !== undefined) this.#catchUp.proxyBytes += sizeBytes;
+  }
+
   /** How long the input that is read now may have waited because of a pause; 0 once the node has caught up. */
   delayMs(nowMs: number): number {
     // The code that the pause interrupted runs before the next tick.
@@ -123,6 +132,7 @@ export class PauseWatch {
         tickMs: Math.min(TICK_MS, pausedMs * CATCH_UP_TICK_SHARE),
         isLong,
         quietTicks: 0,
+        proxyBytes: 0,
       };
     }
     this.#mark(nowMs);
@@ -134,7 +144,9 @@ export class PauseWatch {
     this.start();
     const catchUp = this.#catchUp;
     if (catchUp === undefined) return;
-    if (this.#backlogs.filter((hasBacklog) => hasBacklog()).length === 0) catchUp.quietTicks += 1;
+    const backlogs = this.#backlogs.filter((hasBacklog) => hasBacklog());
+    if (backlogs.length === 0 && !proxyBacklogBytes.isReachedBy(catchUp.proxyBytes)) catchUp.quietTicks += 1;
+    catchUp.proxyBytes = 0;
     // Whether the first clients that waited give up decides whether the held writes are refused.
     const isUndecided = isNearTimeout(delayMs) && this.#held.length > 0 && this.hasPeers();
     if ((catchUp.quietTicks >= CATCH_UP_TICKS && !isUndecided) || nowMs >= catchUp.untilMs) this.#release();

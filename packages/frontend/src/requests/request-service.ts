@@ -31,6 +31,7 @@ import {
   sessionEffect,
   type ViewQuery,
   type WireRequest,
+  type WriteSender,
 } from '@holdfast/protocol';
 import { accessOf, authorize, type ClientDefinition } from '../authorization/authorize.ts';
 import { scopedIdentity } from '../authorization/scoped-identity.ts';
@@ -196,8 +197,17 @@ export class RequestService {
     return new WriteQueue({ admission: this.admission, clock: this.clock, soon: this.#soon });
   }
 
-  /** Submits a request of the native protocol. A write's bytes go into the log as they are. */
-  submitEncoded(client: NativeClient, wire: WireRequest, target: ReplyTarget, writes: WriteQueue): void {
+  /**
+   * Submits a request of the native protocol. A write's bytes go into the log as they are.
+   * @param sender of a write that comes through a proxy
+   */
+  submitEncoded(
+    client: NativeClient,
+    wire: WireRequest,
+    target: ReplyTarget,
+    writes: WriteQueue,
+    sender?: WriteSender,
+  ): void {
     const { number, operationCode, body, sequence, lowestUnanswered } = wire;
     const submission = new Submission(this, client.principal, operationCode, target).native(body);
     const timeoutMs = Math.min(Math.max(wire.timeoutMs, 1), limits.timeoutMsMax);
@@ -229,6 +239,7 @@ export class RequestService {
             deadlineMs: submission.startedAtMs + timeoutMs,
             target: isProxyRequest(command) ? answeringAs(command, submission) : submission,
             number,
+            sender,
             start: (leftMs, started) => propose(this.#member.local, write, leftMs, started),
           });
         };

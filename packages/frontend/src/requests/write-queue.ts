@@ -8,6 +8,7 @@ import {
   type ReplyTarget,
   retryRules,
   sampleMs,
+  type WriteSender,
 } from '@holdfast/protocol';
 import type { Admission, Share } from './admission.ts';
 
@@ -34,6 +35,7 @@ export interface QueuedWrite {
   readonly deadlineMs: number;
   readonly target: ReplyTarget;
   readonly number: number;
+  readonly sender?: WriteSender | undefined;
   /** Passes it to the replica. */
   start(leftMs: number, target: ReplyTarget): void;
 }
@@ -141,7 +143,7 @@ export class WriteQueue implements Share {
 
   #start(write: QueuedWrite, leftMs: number): void {
     this.#ports.admission.start(this, write.cost);
-    write.start(leftMs, new StartedWrite(this, write.cost, write.deadlineMs - leftMs, write.target));
+    write.start(leftMs, new StartedWrite(this, write, write.deadlineMs - leftMs));
   }
 
   #refuse({ sizeBytes, target, number }: QueuedWrite, failure: Failure): void {
@@ -152,12 +154,14 @@ export class WriteQueue implements Share {
 
 class StartedWrite implements ReplyTarget {
   readonly sinceMs: number;
+  readonly sender: WriteSender | undefined;
   readonly #queue: WriteQueue;
   /** 0 once it is answered. */
   #cost: number;
   readonly #target: ReplyTarget;
 
-  constructor(queue: WriteQueue, cost: number, sinceMs: number, target: ReplyTarget) {
+  constructor(queue: WriteQueue, { cost, target, sender }: QueuedWrite, sinceMs: number) {
+    this.sender = sender;
     this.sinceMs = sinceMs;
     this.#queue = queue;
     this.#cost = cost;

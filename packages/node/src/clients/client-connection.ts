@@ -2,8 +2,15 @@
 
 import type { Logger } from '@holdfast/base';
 import { PassingMap, Threshold } from '@holdfast/base';
-import type { BufferHolder, ConnectionSlot, RequestService, WriteQueue } from '@holdfast/frontend';
 import {
+  type BufferHolder,
+  type ConnectionSlot,
+  ProxySenders,
+  type RequestService,
+  type WriteQueue,
+} from '@holdfast/frontend';
+import {
+  decodeCancel,
   decodeRequestFrame,
   encodeErrorFrame,
   encodeLeader,
@@ -77,6 +84,8 @@ export class ClientConnection implements ReplyTarget, BufferHolder {
   readonly #open = new PassingMap<number, number>();
   #openBytes = 0;
   readonly #writes: WriteQueue;
+  /** Set if the client is a proxy. */
+  #senders: ProxySenders | undefined;
   #replies: WireReply[] = [];
   #repliesBytes = 0;
   /** Of a frame that is arriving. */
@@ -99,6 +108,7 @@ export class ClientConnection implements ReplyTarget, BufferHolder {
     channel.onPartialFrame = (sizeBytes) => {
       const addedBytes = sizeBytes - this.#partialBytes;
       this.#partialBytes = sizeBytes;
+      if (this.#senders !== undefined) ports.requests.pauses.onProxyInput(addedBytes);
       memory.allocated(addedBytes);
     };
     channel.onClose = () => {
@@ -192,7 +202,8 @@ export class ClientConnection implements ReplyTarget, BufferHolder {
     try {
       if (this.#state === 'closed') return;
       this.#partialBytes = 0;
-      if (this.#client !== undefined && frame[0] !== frameKinds.proof) this.#receiveRequests(this.#client, frame);
+      if (this.#senders !== undefined && frame[0] === frameKinds.cancel) this.#senders.remove(decodeCancel(frame));
+      else if (this.#client !== undefined && frame[0] !== frameKinds.proof) this.#receiveRequests(this.#client, frame);
       else this.#handshake.receive(frame);
     } catch (error) {
       // Not one request but the channel itself is wrong: nothing after this frame could be trusted.
@@ -203,6 +214,7 @@ export class ClientConnection implements ReplyTarget, BufferHolder {
   #opened(client: AcceptedClient): void {
     this.#client = client;
     this.#state = 'open';
+    if (client.extensions.proxy !== undefined) this.#senders = new ProxySenders(this.#ports.requests.pauses);
     if (client.extensions.largeFrames === true) this.#frameBytesMax = limits.frameBytesMax;
     this.#channel.frameBytesMax = this.#frameBytesMax;
     this.#timer?.cancel();
@@ -242,7 +254,10 @@ export class ClientConnection implements ReplyTarget, BufferHolder {
     } else if (this.#hasTooManyOpen(request)) {
       const problem = `this client has too many pending requests: ${this.#open.size} (${this.#openBytes} bytes)`;
       requests.reject(client.principal, request, { code: 'OVERLOADED', problem }, this);
-    } else requests.submitEncoded(client, request, this, this.#queueOf(client, request));
+    } else {
+      const sender = request.sequence > 0 ? this.#senders?.add(request, requests.clock.monotonicMs()) : undefined;
+      requests.submitEncoded(client, request, this, this.#queueOf(client, request), sender);
+    }
   }
 
   /** Each write of a proxy belongs to another Redis connection, so each gets the share that such a connection would. */
@@ -263,6 +278,7 @@ export class ClientConnection implements ReplyTarget, BufferHolder {
     const sizeBytes = this.#open.get(number);
     if (sizeBytes === undefined) return false;
     this.#open.delete(number);
+    this.#senders?.remove(number);
     this.#openBytes -= sizeBytes;
     return true;
   }
@@ -307,6 +323,7 @@ export class ClientConnection implements ReplyTarget, BufferHolder {
     this.#handshake.close();
     this.#timer?.cancel();
     this.#open.clear();
+    this.#senders?.clear();
     this.#writes.close();
     if (this.#client !== undefined) this.#ports.requests.proxies?.onClose(this.#client);
     this.#openBytes = 0;

@@ -117,7 +117,8 @@ export class ClientHandshake {
         const proof = verifier === undefined ? null : nodeProof(verifier, transcript);
         const { wallMs } = extensions;
         const welcome = this.#ports.welcome(Number.isFinite(wallMs) ? Math.floor(Number(wallMs)) : undefined);
-        const about = { ...welcome, extensions: { ...welcome.extensions, largeFrames: true } };
+        const offered = { largeFrames: true, ...(extensions.proxy !== undefined && { cancelFrames: true }) };
+        const about = { ...welcome, extensions: { ...welcome.extensions, ...offered } };
         this.#channel.send(encodeWelcome({ protocolVersion, clusterId, ...about, nonce, tokenRequired: false, proof }));
         this.#events.onAccepted({ ...identityOf(hello, about.logTimeMs), principal, extensions });
       });

@@ -22,6 +22,7 @@ export const frameKinds = {
   challenge: 8,
   authenticate: 9,
   stall: 10,
+  cancel: 11,
 } as const;
 export type FrameKind = keyof typeof frameKinds;
 const kindsByCode = new Map<number | undefined, string>(Object.entries(frameKinds).map(([name, code]) => [code, name]));

@@ -165,6 +165,19 @@ export function decodeStall(bytes: Uint8Array): number {
   return durationMs;
 }
 
+/** Asks a node not to propose the write with this request number. Only for a node that sent the extension `cancelFrames`. */
+export function encodeCancel(number: number): Uint8Array {
+  return frame('cancel', encodeArray([number]));
+}
+
+/** @throws {RequestError} UPGRADE_REQUIRED, VALIDATION */
+export function decodeCancel(bytes: Uint8Array): number {
+  const fields = open(bytes, 'cancel');
+  const number = fields.integer('number');
+  fields.end();
+  return number;
+}
+
 /** Why this end closes the channel: the last frame on it. */
 export function encodeErrorFrame(failure: Failure): Uint8Array {
   return frame('error', encodeFailure(failure));

@@ -1,0 +1,39 @@
+import { PassingMap } from '@holdfast/base';
+import type { WireRequest, WriteSender } from '@holdfast/protocol';
+import { Sender } from './late-writes.ts';
+import type { PauseWatch } from './pause-watch.ts';
+
+/**
+ * The clients behind one connection of a proxy. Their writes follow the rules for the node's own Redis clients, except that
+ * the proxy reports who has given up: it cancels the write, declares it finished in a later write, or disconnects.
+ */
+export class ProxySenders {
+  readonly #pauses: PauseWatch;
+  /** The writes that somebody waits for, by request number. */
+  readonly #awaited = new PassingMap<number, Sender>();
+  #lowestUnanswered = 0;
+
+  constructor(pauses: PauseWatch) {
+    this.#pauses = pauses;
+  }
+
+  add({ number, sequence, lowestUnanswered, body }: WireRequest, nowMs: number): WriteSender {
+    const sender = new Sender(this.#pauses, nowMs);
+    this.#pauses.onProxyInput(body.length);
+    this.#awaited.set(number, sender);
+    this.#lowestUnanswered = Math.max(this.#lowestUnanswered, lowestUnanswered);
+    return {
+      validity: (atMs) =>
+        this.#awaited.get(number) === sender && sequence >= this.#lowestUnanswered ? sender.validity(atMs) : 'never',
+    };
+  }
+
+  /** The write was answered or canceled. */
+  remove(number: number): void {
+    this.#awaited.delete(number);
+  }
+
+  clear(): void {
+    this.#awaited.clear();
+  }
+}

@@ -1,0 +1,149 @@
+import assert from 'node:assert/strict';
+import { ProxyMachine } from '../src/proxies/proxy-machine.ts';
+import { connectRedis, type RedisServer } from '../src/redis/simulated-socket.ts';
+import { ScriptedCluster, type ScriptedNode } from './scripted-cluster.ts';
+
+describe('a write whose client gives up', () => {
+  let cluster: ScriptedCluster;
+  let leader: ScriptedNode;
+  let follower: ScriptedNode;
+
+  /** Turns take time, so that a proxy joins the commands that arrive together. */
+  async function start(electionTimeoutMs: number): Promise<void> {
+    cluster = await new ScriptedCluster({ redis: true, turnMsMax: 0.5, tickMs: electionTimeoutMs / 10 }).grow(3);
+    leader = cluster.needLeader();
+    follower = cluster.followers[0] ?? assert.fail();
+  }
+
+  const ask = (server: RedisServer, ...command: string[]) => cluster.complete(connectRedis(server).send(...command));
+
+  /** Its first write goes to this node, even if that is a follower. */
+  async function proxyOf({ machine }: ScriptedNode): Promise<ProxyMachine> {
+    const proxy = new ProxyMachine(cluster.world, 'p1', [machine.hostAddress]);
+    proxy.start();
+    await cluster.until(() => proxy.redisPort !== undefined);
+    await ask(proxy, 'GET', 's');
+    return proxy;
+  }
+
+  async function abandon(server: RedisServer, timeoutMs: number, ...command: string[]): Promise<void> {
+    const client = connectRedis(server);
+    void client.send(...command);
+    await cluster.run(timeoutMs);
+    client.end();
+  }
+
+  async function resumeLeader(afterMs: number): Promise<void> {
+    await cluster.run(afterMs);
+    leader.machine.life?.resume();
+    await cluster.run(6_000);
+  }
+
+  for (const route of ['directly', 'through a proxy']) {
+    for (const [timeoutMs, heldMs] of [
+      [1_000, 1_020],
+      [1_200, 1_470],
+      [1_500, 1_770],
+      [1_500, 1_900],
+    ] as const) {
+      it(`after ${timeoutMs} ms undoes no logout if a follower's proposals are held for ${heldMs} ms, ${route}`, async () => {
+        await start(500);
+        const server = route === 'directly' ? follower.machine : await proxyOf(follower);
+        cluster.holds = (from, _, { type }) => from === follower.nodeId && type === 'MsgProp';
+        await abandon(server, timeoutMs, 'SET', 's', 'ann');
+        assert.equal(await ask(leader.machine, 'DEL', 's'), 0);
+        await cluster.run(heldMs - timeoutMs);
+        cluster.release();
+        await cluster.run(6_000);
+        assert.equal(await ask(leader.machine, 'EXISTS', 's'), 0);
+      });
+    }
+
+    it(`is not confused with one whose client waits for a distant follower, ${route}`, async () => {
+      // A proxy waits longer than a node, so a proposal that is sent again still arrives in time.
+      const lagMs = route === 'directly' ? 800 : 1_000;
+      await start(4_000);
+      const server = route === 'directly' ? follower.machine : await proxyOf(follower);
+      cluster.world.network.link(follower.machine.name, leader.machine.name).lagMs = () => lagMs;
+      assert.equal(await ask(server, 'INCR', 'visits'), 1);
+      await cluster.run(6_000);
+      assert.equal(await ask(leader.machine, 'GET', 'visits'), '1');
+    });
+  }
+
+  for (const role of ['leader', 'follower']) {
+    it(`at a proxy of the ${role} is dropped after the leader's pause, while the others are applied once`, async () => {
+      await start(2_000);
+      const proxy = await proxyOf(role === 'leader' ? leader : follower);
+      leader.machine.life?.pause();
+      // An older write that is still awaited keeps the proxy from declaring the abandoned one as finished.
+      const patient = connectRedis(proxy);
+      const replies = Promise.all(['a', 'b', 'c'].map((element) => patient.send('RPUSH', 'list', element)));
+      await cluster.run(5);
+      await abandon(proxy, 1_000, 'SET', 's', 'ann');
+      await resumeLeader(600);
+      assert.deepEqual(await cluster.complete(replies), [1, 2, 3]);
+      assert.deepEqual(await ask(proxy, 'LRANGE', 'list', '0', '-1'), ['a', 'b', 'c']);
+      assert.equal(await ask(proxy, 'GET', 's'), null);
+    });
+  }
+
+  it('is dropped if its proxy has died during the pause', async () => {
+    await start(2_000);
+    const proxy = await proxyOf(leader);
+    leader.machine.life?.pause();
+    await abandon(proxy, 500, 'SET', 's', 'ann');
+    proxy.crash(false);
+    await resumeLeader(1_000);
+    assert.equal(await ask(leader.machine, 'GET', 's'), null);
+  });
+
+  describe('and which a proxy has joined with that of a patient client', () => {
+    let proxy: ProxyMachine;
+    beforeEach(async () => {
+      await start(2_000);
+      proxy = await proxyOf(leader);
+    });
+
+    async function join(timeoutMs = 1_000) {
+      const reply = connectRedis(proxy).send('HINCRBY', 's', 'visits', '1');
+      await abandon(proxy, timeoutMs, 'HSET', 's', 'user', 'ann');
+      return { reply };
+    }
+
+    it('is dropped alone by a paused leader', async () => {
+      leader.machine.life?.pause();
+      const { reply } = await join();
+      await resumeLeader(600);
+      assert.equal(await cluster.complete(reply), 1);
+      assert.deepEqual(await ask(proxy, 'HGETALL', 's'), ['visits', '1']);
+    });
+
+    it('is dropped alone by a proxy that could not send it', async () => {
+      for (const { name } of cluster.machines) cluster.world.network.setLink(proxy.name, name, 'broken');
+      await cluster.run(50);
+      const { reply } = await join();
+      await cluster.run(5);
+      cluster.heal();
+      assert.equal(await cluster.complete(reply), 1);
+      assert.deepEqual(await ask(proxy, 'HGETALL', 's'), ['visits', '1']);
+    });
+
+    it('leaves the other its reply if both are committed before they would be proposed again', async () => {
+      cluster.holds = (from) => from === leader.nodeId;
+      const { reply } = await join(700);
+      await cluster.run(100);
+      cluster.release();
+      assert.equal(await cluster.complete(reply), 1);
+      assert.deepEqual(await ask(proxy, 'HMGET', 's', 'visits', 'user'), ['1', 'ann']);
+    });
+
+    it('is not sent to the next leader, so the outcome of the other is unknown', async () => {
+      leader.machine.life?.pause();
+      const { reply } = await join();
+      assert.match(String(await cluster.complete(reply)), /outcome unknown/);
+      await resumeLeader(100);
+      assert.equal(await ask(proxy, 'EXISTS', 's'), 0);
+    });
+  });
+});
