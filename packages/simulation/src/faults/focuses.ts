@@ -123,6 +123,8 @@ const focuses: readonly Focus[] = [
   { ...alone, workload: 'boundaries', fixed: { entries: 80, inputBytesMax: 200_000 } },
   { ...busy, workload: 'strings' },
   { workload: 'mix' },
+  // Overwritten values are checked only between other faults, so those are rare here.
+  { ...proxied, workload: 'late-writes', seconds: 15, faults: [], faultEveryMs: 60_000, fixed: { entries: 1 } },
   { ...timeouts, workload: 'strings' },
   { ...three, workload: 'counters', seconds: 20, faults: ['lag', 'timeout'], faultEveryMs: 4_000 },
   { ...busy, workload: 'sessions' },

@@ -11,6 +11,7 @@ import { ClientProcess } from '../workload/native-client.ts';
 import type { Scenario } from '../workload/scenario.ts';
 import type { Random } from '../world/random.ts';
 import type { World } from '../world/world.ts';
+import { Overwrites } from './overwrites.ts';
 
 /** The bound for any closed connection, a pause that is too short to be detected, and the error of log time. */
 const BOUND_MS = 6_000 + 400 + 1_000;
@@ -63,8 +64,12 @@ export class LateWrites implements Scenario {
       () => this.#cutProxy(),
       () => this.#freezeProxy(),
     ];
-    do await (proxies.machines.length > 0 ? this.#random.pick(rounds)() : this.#freeze());
-    while (!this.#isOver);
+    const overwrites = new Overwrites(this.#world, this.#machines, this.#random);
+    do {
+      const hasProxies = proxies.machines.length > 0;
+      if (hasProxies) await overwrites.round();
+      await (hasProxies ? this.#random.pick(rounds)() : this.#freeze());
+    } while (!this.#isOver);
   }
 
   stop(): void {

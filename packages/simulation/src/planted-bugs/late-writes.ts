@@ -38,6 +38,19 @@ export const lateWriteBugs: readonly PlantedBug[] = [
     foundBy: common.foundBy,
   },
   {
+    name: "late write: a node does not ask whether a proxy's client still waits",
+    source: 'a fence that travels behind the write comes too late',
+    breaks: 'a leader that resumes lets a SET that was given up at one proxy overwrite a later one through another',
+    patches: [
+      {
+        file: 'packages/node/src/clients/client-connection.ts',
+        find: 'this.#queueOf(client, request), sender);',
+        replace: 'this.#queueOf(client, request));',
+      },
+    ],
+    foundBy: common.foundBy,
+  },
+  {
     name: 'late write: proposed again without its client',
     source: 'a retry must not outlive its caller',
     breaks: 'a write that waits for a leader or for a resend is proposed after its client has given up',

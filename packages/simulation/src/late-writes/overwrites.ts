@@ -1,0 +1,115 @@
+import type { Machine } from '../cluster/machine.ts';
+import { Violation } from '../invariants/violation.ts';
+import type { Resp } from '../redis/resp-client.ts';
+import { connectRedis, type RedisServer } from '../redis/simulated-socket.ts';
+import type { Random } from '../world/random.ts';
+import type { World } from '../world/world.ts';
+
+const CLIENTS = 3;
+const TIMEOUT_MS = 1_000;
+const PATIENT_TIMEOUT_MS = 5_000;
+/** A healthy cluster completes a write in this time. */
+const HEALTHY_MS = 300;
+/** The manual allows a write that is proposed just as its client closes to race with the next one. */
+const RACE_MS = 200;
+/** It also allows this much for a write that had to wait in its proxy, as lowered limits make it do. */
+const DELAYED_MS = 1_000;
+
+/**
+ * Clients give up a write through a proxy while the leader is paused, and never return to that connection. The key is then
+ * written through another proxy or a node. Once that is acknowledged, nobody may read the abandoned value.
+ *
+ * The manual promises this for a pause alone, so a round that meets any other fault has no verdict.
+ */
+export class Overwrites {
+  readonly #world: World;
+  readonly #machines: readonly Machine[];
+  readonly #random: Random;
+
+  constructor(world: World, machines: readonly Machine[], random: Random) {
+    this.#world = world;
+    this.#machines = machines;
+    this.#random = random;
+  }
+
+  async round(): Promise<void> {
+    const { scheduler, proxies, counts } = this.#world;
+    const { faults } = counts;
+    const proxy = this.#random.pick(proxies.honest);
+    const isServed = (await this.#send(proxy, HEALTHY_MS, 'SET', 'late:probe', 'v')) === 'OK';
+    const running = this.#machines.filter(({ node }) => node !== undefined);
+    const leader = running.find(({ node }) => node?.replica.raft.isLeader);
+    if (!isServed || leader === undefined || !this.#isHealthy()) return scheduler.sleep(HEALTHY_MS);
+    const { life } = proxy;
+    const others = proxies.honest.filter((other) => other !== proxy);
+    const settled = this.#pause(leader, running, proxy).then(() => scheduler.sleep(TIMEOUT_MS));
+    const problems = await Promise.all(
+      Array.from({ length: CLIENTS }, (_, at) => {
+        const next = this.#random.pick<RedisServer>(at > 0 && others.length > 0 ? others : running);
+        return this.#overwrite(`late:${scheduler.nowMs}:overwritten:${at}`, proxy, next, settled);
+      }),
+    );
+    const problem = problems.find((found) => found !== undefined);
+    if (problem !== undefined && counts.faults === faults && life?.isAlive === true && this.#isHealthy())
+      throw new Violation('no late write', problem);
+  }
+
+  /** Followers that pause too hold no election, so the proxy has nowhere to go, as with a long election timeout. */
+  async #pause(leader: Machine, running: readonly Machine[], proxy: RedisServer): Promise<void> {
+    const { scheduler, network, profile } = this.#world;
+    const random = this.#random;
+    const paused = (random.chance(0.7) ? running : [leader]).map(({ life }) => life);
+    const marginMs = Object.keys(profile.thresholds).length > 0 ? DELAYED_MS : RACE_MS;
+    for (const life of paused) life?.pause();
+    // A process that resumes reads its sockets in any order. This one comes last.
+    network.setLink(proxy.name, leader.name, 'stalled');
+    await scheduler.sleep(TIMEOUT_MS + marginMs + random.between(100, 500));
+    for (const life of paused) life?.resume();
+    await scheduler.sleep(random.between(0, 5));
+    network.setLink(proxy.name, leader.name, 'open');
+  }
+
+  /** Resolves to what went wrong, if anything. */
+  async #overwrite(
+    key: string,
+    first: RedisServer,
+    next: RedisServer,
+    settled: Promise<void>,
+  ): Promise<string | undefined> {
+    const isHash = this.#random.chance(0.3);
+    const write = isHash ? ['HSET', key, 'user'] : ['SET', key];
+    const read = isHash ? ['HGET', key, 'user'] : ['GET', key];
+    // The proxy joins this client's command and the abandoned one into one request.
+    const patient = isHash && this.#send(first, PATIENT_TIMEOUT_MS, 'HSET', key, 'theme', 'dark');
+    await this.#send(first, TIMEOUT_MS, ...write, 'abandoned');
+    await this.#world.scheduler.sleep(RACE_MS);
+    const [reply] = await Promise.all([this.#send(next, PATIENT_TIMEOUT_MS, ...write, 'later'), patient, settled]);
+    if (reply === undefined || reply instanceof Error) return undefined;
+    if ((await this.#send(next, TIMEOUT_MS, ...read)) !== 'abandoned') return undefined;
+    return `${write.join(' ')} was given up at ${first.name}, and overwrote a later one that ${next.name} acknowledged`;
+  }
+
+  /** Resolves to undefined if the client has given up. */
+  async #send(server: RedisServer, timeoutMs: number, ...command: string[]): Promise<Resp> {
+    const redis = connectRedis(server);
+    const timeout = this.#world.scheduler.sleep(timeoutMs).then(() => undefined);
+    const reply = await Promise.race([redis.send(...command), timeout]);
+    redis.end();
+    return reply;
+  }
+
+  /** No process is paused, and the network delays nothing. */
+  #isHealthy(): boolean {
+    const { network, proxies } = this.#world;
+    const { delayMsMax, reorderMsMax, straggling, streamResets } = network.weather;
+    const servers = [...this.#machines, ...proxies.honest].filter(({ life }) => life !== undefined);
+    const links = servers.flatMap((from) => servers.map((to) => network.link(from.name, to.name)));
+    return (
+      delayMsMax <= 1 &&
+      reorderMsMax + straggling + streamResets === 0 &&
+      network.interceptor === undefined &&
+      servers.every(({ life }) => life?.isPaused === false) &&
+      links.every(({ isBlocked, lagMs }) => !isBlocked && lagMs === undefined)
+    );
+  }
+}
