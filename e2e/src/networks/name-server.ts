@@ -1,8 +1,14 @@
 import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
+import { sleep } from '../waiting.ts';
 
 const [A, AAAA] = [1, 28];
 const HEADER_BYTES = 12;
+const errorCodes = { SERVFAIL: 2, NXDOMAIN: 3, NOTIMP: 4, REFUSED: 5 } as const;
+
+/** Raw addresses of 4 or 16 bytes, an error, or no response at all. */
+export type Response = readonly Uint8Array[] | keyof typeof errorCodes | 'silent';
+type Override = (name: string) => Response | undefined;
 
 /** Answers A and AAAA queries for the domain `test` (RFC 1035). */
 export class NameServer implements Disposable {
@@ -10,14 +16,25 @@ export class NameServer implements Disposable {
   readonly records = new Map<string, readonly Uint8Array[]>();
   /** Queries for names with these first labels get no response. */
   readonly silent = new Set<string>();
-  readonly #socket = createSocket('udp6');
+  readonly #socket = createSocket({ type: 'udp6', reuseAddr: true });
+  readonly #override: Override | undefined;
+  readonly #delayMs: number;
+  #isClosed = false;
 
-  async start(): Promise<this> {
-    this.#socket.on('message', (query, { address, port }) => {
+  /** @param override takes a full name, and has precedence over `records` */
+  constructor(override?: Override, delayMs = 0) {
+    this.#override = override;
+    this.#delayMs = delayMs;
+  }
+
+  /** @param ipv4 by default, the server listens on every address that no other server has */
+  async start(ipv4?: string): Promise<this> {
+    this.#socket.on('message', async (query, { address, port }) => {
       const response = this.#respond(query);
-      if (response !== undefined) this.#socket.send(response, port, address);
+      await sleep(this.#delayMs);
+      if (response !== undefined && !this.#isClosed) this.#socket.send(response, port, address);
     });
-    await once(this.#socket.bind(53, '::'), 'listening');
+    await once(this.#socket.bind(53, ipv4 === undefined ? '::' : `::ffff:${ipv4}`), 'listening');
     return this;
   }
 
@@ -29,19 +46,21 @@ export class NameServer implements Disposable {
       at += 1 + length;
     }
     const [host = '', ...domain] = labels;
-    if (this.silent.has(host)) return undefined;
     const type = query.readUInt16BE(at + 1);
     const addresses = domain.join('.') === 'test' ? this.records.get(host) : undefined;
-    const answers = (addresses ?? [])
+    const response = this.#override?.(labels.join('.')) ?? addresses ?? 'NXDOMAIN';
+    if (response === 'silent' || this.silent.has(host)) return undefined;
+    const answers = (typeof response === 'string' ? [] : response)
       .filter(({ length }) => type === (length === 4 ? A : AAAA))
       // A pointer to the queried name, the type, the class IN, a TTL of 0 and the address.
       .map((address) => Buffer.from([0xc0, HEADER_BYTES, 0, type, 0, 1, 0, 0, 0, 0, 0, address.length, ...address]));
-    const flags = [0x85, addresses === undefined ? 0x83 : 0x80];
+    const flags = [0x85, 0x80 | (typeof response === 'string' ? errorCodes[response] : 0)];
     const header = Buffer.from([...query.subarray(0, 2), ...flags, 0, 1, 0, answers.length, 0, 0, 0, 0]);
     return Buffer.concat([header, query.subarray(HEADER_BYTES, at + 5), ...answers]);
   }
 
   [Symbol.dispose](): void {
+    this.#isClosed = true;
     this.#socket.close();
   }
 }

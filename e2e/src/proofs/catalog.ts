@@ -115,6 +115,13 @@ export const catalog: Readonly<Record<string, SizedProof | ProgramProof>> = {
     minutes: 2,
     program: 'e2e/src/networks/slow-names-main.ts',
   },
+  'name-servers': {
+    does: 'Resolves names through failing, refusing, silent and slow name servers, and restarts a cluster behind one. Needs root. Options: --only, --clone.',
+    passesIf: 'every lookup agrees with getent, and the restarted nodes serve',
+    minutes: 1,
+    program: 'e2e/src/networks/name-servers-main.ts',
+    smoke: '--only lookups,restart',
+  },
   partitions: {
     does: 'Partitions all links of five loaded nodes that share one core, and resets their connections. Needs root. Options: --partitions, --clone.',
     passesIf: 'no node exits, and no acknowledged write is lost',

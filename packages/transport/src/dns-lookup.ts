@@ -8,24 +8,33 @@
 import dns from 'node:dns';
 import { readFileSync } from 'node:fs';
 import { isIP } from 'node:net';
+import { hostname } from 'node:os';
 import { type Family, routableFamilies } from './families.ts';
+import { type SearchPlan, searchPlan, wordsOf } from './resolv-conf.ts';
 import { clearTimeout, monotonicMs, setTimeout } from './timers.ts';
 
-/** The timeout doubles with each try, so a silent name server is given up after about seven seconds. */
-const resolverOptions = { timeout: 1_000, tries: 3 };
+/** The first search gives each server only this long, so that a dead server or a lost packet costs little. */
+const quickTimeoutMs = 1_000;
 /** Some name servers never answer queries for one address family. The other family's answer waits this long. */
 const otherFamilyMs = 100;
 /** If DNS took longer to find nothing, `getaddrinfo` would wait as long again, so it is not called. */
 const promptAnswerMs = 1_000;
+
+interface Query {
+  readonly name: string;
+  readonly server: string;
+  readonly timeoutMs: number;
+}
 
 /** What a lookup uses of its machine. */
 export interface NameSources {
   /** The text of a configuration file, or undefined if the file cannot be read. */
   readonly read: (path: '/etc/hosts' | '/etc/resolv.conf') => string | undefined;
   readonly env: Readonly<Record<string, string | undefined>>;
+  readonly hostname: () => string;
   readonly families: () => readonly Family[];
   /** Sends one DNS query. It fails with a `code` of `node:dns`. */
-  readonly query: (name: string, family: Family, signal: AbortSignal) => Promise<readonly string[]>;
+  readonly query: (query: Query, family: Family, signal: AbortSignal) => Promise<readonly string[]>;
   /** `getaddrinfo`, which also knows sources such as mDNS. */
   readonly system: (name: string) => Promise<readonly string[]>;
 }
@@ -40,10 +49,13 @@ const systemSources: NameSources = {
     }
   },
   env: process.env,
+  hostname,
   families: routableFamilies,
-  query(name, family, signal) {
-    // A new resolver reads the current list of name servers, and can be cancelled without affecting other queries.
-    const resolver = new dns.promises.Resolver(resolverOptions);
+  query({ name, server, timeoutMs }, family, signal) {
+    // A new resolver can be cancelled without affecting other queries. Left to itself, it takes SERVFAIL as final.
+    const resolver = new dns.promises.Resolver({ timeout: timeoutMs, tries: 1 });
+    // `setServers` drops the interface of a link-local address, which the resolver's own copy of the list has.
+    if (!server.includes('%')) resolver.setServers([server]);
     const cancel = (): void => resolver.cancel();
     signal.addEventListener('abort', cancel);
     const answer = family === 4 ? resolver.resolve4(name) : resolver.resolve6(name);
@@ -71,21 +83,14 @@ export async function lookUp(name: string, signal: AbortSignal, sources = system
   if (/^localhost\.?$/i.test(name)) return ['127.0.0.1', '::1'];
 
   const startedAtMs = monotonicMs();
-  let code: 'ENOTFOUND' | 'EAI_AGAIN' = 'ENOTFOUND';
-  let hasTimedOut = false;
-  for (const candidate of candidatesOf(name, config, sources.env)) {
-    // A later search domain might hold another host of the same name.
-    if (hasTimedOut && candidate !== name) continue;
-    signal.throwIfAborted();
-    const { addresses, errors } = await queryBoth(candidate, families, signal, sources);
-    if (addresses.length > 0) return preferring(families, addresses);
-    if (errors.some((error) => error !== dns.NOTFOUND && error !== dns.NODATA)) code = 'EAI_AGAIN';
-    hasTimedOut ||= errors.includes(dns.TIMEOUT);
-  }
-  signal.throwIfAborted();
-  const isPrompt = !hasTimedOut && monotonicMs() - startedAtMs < promptAnswerMs;
+  const plan = searchPlan(name, config, sources.env, sources.hostname());
+  const send: Send = (query) => queryBoth(query, families, signal, sources);
+  const outcome = (await searchQuickly(plan, send)) ?? (await search(name, plan, send));
+  if (typeof outcome !== 'string') return preferring(families, outcome);
+  const isPrompt = outcome !== 'timeout' && monotonicMs() - startedAtMs < promptAnswerMs;
   const others = isPrompt ? await sources.system(name).catch(() => []) : [];
   if (others.length > 0) return preferring(families, others);
+  const code = outcome === 'absent' ? 'ENOTFOUND' : 'EAI_AGAIN';
   throw Object.assign(new Error(`cannot resolve ${name}: ${code}`), { code });
 }
 
@@ -101,49 +106,98 @@ function inHostsFile(name: string, text: string): readonly string[] {
     });
 }
 
-/** The full names to query, in the order that resolv.conf(5) specifies. */
-function candidatesOf(name: string, config: string, env: NameSources['env']): readonly string[] {
-  if (name.endsWith('.')) return [name];
-  const valuesOf = (keyword: RegExp): string[] => [...config.matchAll(keyword)].map(([, value = '']) => value);
-  const domains = wordsOf(env.LOCALDOMAIN ?? valuesOf(/^(?:search|domain)[ \t]+([^#;\n]*)/gm).at(-1) ?? '');
-  const options = [...valuesOf(/^options[ \t]+(.*)/gm), env.RES_OPTIONS ?? ''].join(' ');
-  const ndots = Number([...options.matchAll(/\bndots:(\d+)/g)].at(-1)?.[1] ?? 1);
-  const searched = domains.filter((domain) => domain !== '.').map((domain) => `${name}.${domain}`);
-  return name.split('.').length > ndots ? [name, ...searched] : [...searched, name];
+/** Why there is no address. Only `absent` says anything about the name. */
+type Miss = 'absent' | 'failed' | 'refused' | 'timeout' | 'unreachable';
+type Outcome = readonly string[] | Miss;
+type Send = (query: Query) => Promise<Outcome>;
+
+/** Any other error, such as SERVFAIL, is `failed`. */
+const missByCode: Readonly<Record<string, Miss>> = {
+  [dns.NOTFOUND]: 'absent',
+  [dns.NODATA]: 'absent',
+  [dns.REFUSED]: 'refused',
+  [dns.NOTIMP]: 'refused',
+  [dns.TIMEOUT]: 'timeout',
+  [dns.CANCELLED]: 'timeout',
+  [dns.CONNREFUSED]: 'unreachable',
+};
+
+/** @returns undefined if a server that is given more time, or another attempt, might still find the name */
+async function searchQuickly({ candidates, servers }: SearchPlan, send: Send): Promise<Outcome | undefined> {
+  let hasTimedOut = false;
+  for (const name of candidates) {
+    const outcome = await queryInTurn(servers, async (server) => {
+      const response = await send({ name, server, timeoutMs: quickTimeoutMs });
+      hasTimedOut ||= response === 'timeout';
+      return response;
+    });
+    if (outcome !== 'absent') return typeof outcome === 'string' ? undefined : outcome;
+  }
+  return hasTimedOut ? undefined : 'absent';
 }
 
-interface Answers {
-  readonly addresses: string[];
-  readonly errors: unknown[];
+/** Searches with the timeout, the attempts and the rules of glibc. */
+async function search(plainName: string, plan: SearchPlan, send: Send): Promise<Outcome> {
+  const { candidates, servers, attempts, timeoutMs } = plan;
+  const turns = Array.from({ length: attempts }, () => servers).flat();
+  let miss: Miss = 'absent';
+  let skipsDomains = false;
+  for (const name of candidates) {
+    if (skipsDomains && name !== plainName) continue;
+    const outcome = await queryInTurn(turns, (server) => send({ name, server, timeoutMs }));
+    if (typeof outcome !== 'string') return outcome;
+    if (outcome === 'absent') continue;
+    miss = outcome;
+    // A later search domain might hold another host of the same name.
+    skipsDomains ||= name !== plainName && outcome !== 'failed';
+  }
+  return miss;
+}
+
+/** Goes on until a server knows whether the name exists. If none does, the last one that responded decides. */
+async function queryInTurn(servers: readonly string[], query: (server: string) => Promise<Outcome>): Promise<Outcome> {
+  let miss: Miss = 'unreachable';
+  for (const server of servers) {
+    const outcome = await query(server);
+    if (typeof outcome !== 'string' || outcome === 'absent') return outcome;
+    if (miss === 'unreachable' || outcome === 'failed' || outcome === 'refused') miss = outcome;
+  }
+  return miss;
 }
 
 async function queryBoth(
-  name: string,
+  query: Query,
   usable: readonly Family[],
   signal: AbortSignal,
-  { query }: NameSources,
-): Promise<Answers> {
-  const answers: Answers = { addresses: [], errors: [] };
+  sources: NameSources,
+): Promise<Outcome> {
+  signal.throwIfAborted();
+  const addresses: string[] = [];
+  const misses: Miss[] = [];
   const enough = new AbortController();
   const stop = (): void => enough.abort();
-  let timer: NodeJS.Timeout | undefined;
+  // The resolver notices its own timeout up to a second late.
+  const timers = [setTimeout(stop, query.timeoutMs)];
   signal.addEventListener('abort', stop);
+  // On a machine with one family, any answer for that family decides, even that the name does not exist.
+  const onlyFamily = usable.length === 1 ? usable[0] : undefined;
   const queries = ([4, 6] as const).map(async (family) => {
-    let found: readonly string[] = [];
     try {
-      found = await query(name, family, enough.signal);
+      addresses.push(...(await sources.query(query, family, enough.signal)));
     } catch (error) {
-      if (!enough.signal.aborted) answers.errors.push(Object(error).code);
+      if (family === (onlyFamily ?? family)) misses.push(missByCode[Object(error).code] ?? 'failed');
     }
-    answers.addresses.push(...found);
-    // On a machine with one family, any answer for that family decides, even that the name does not exist.
-    const isEnough = usable.length === 1 ? usable.includes(family) : found.length > 0;
-    if (isEnough) timer ??= setTimeout(stop, otherFamilyMs);
+    if (onlyFamily ? family === onlyFamily : addresses.length > 0) timers.push(setTimeout(stop, otherFamilyMs));
   });
   await Promise.all(queries);
-  clearTimeout(timer);
+  for (const timer of timers) clearTimeout(timer);
   signal.removeEventListener('abort', stop);
-  return answers;
+  signal.throwIfAborted();
+  const failure = misses.find((miss) => miss !== 'absent');
+  if (addresses.length > 0 && !(onlyFamily && failure)) return addresses;
+  if (failure === undefined) return 'absent';
+  // A server that mishandles one family must not end the search.
+  return misses.includes('absent') ? 'failed' : failure;
 }
 
 /** Drops the addresses that this machine has no route to, unless none would be left. IPv4 comes first. */
@@ -151,8 +205,4 @@ function preferring(families: readonly Family[], addresses: readonly string[]): 
   const all = [...new Set(addresses)].sort((left, right) => isIP(left) - isIP(right));
   const usable = all.filter((address) => /^(127\.|::1$)/.test(address) || families.includes(isIP(address) as Family));
   return usable.length > 0 ? usable : all;
-}
-
-function wordsOf(text: string): string[] {
-  return text.split(/\s+/).filter((word) => word !== '');
 }

@@ -116,7 +116,7 @@ describe('a lookup', () => {
     readonly config?: string | null;
     readonly env?: NameSources['env'];
     readonly families?: readonly Family[];
-    /** By `name` or `name/family`: addresses, an error code, or `silent`. Other names do not exist. */
+    /** By `name`, `name/family` or `server/family`: addresses, an error code, or `silent`. Other names do not exist. */
     readonly zone?: Readonly<Record<string, readonly string[] | string>>;
     readonly system?: readonly string[];
   }
@@ -129,9 +129,10 @@ describe('a lookup', () => {
       read: (path) => (path === '/etc/hosts' ? hosts : (config ?? undefined)),
       env,
       families: () => families,
-      async query(full, family, signal) {
+      hostname: () => 'host',
+      async query({ name: full, server }, family, signal) {
         asked.add(full);
-        const entry = zone[`${full}/${family}`] ?? zone[full] ?? 'ENOTFOUND';
+        const entry = zone[`${server}/${family}`] ?? zone[`${full}/${family}`] ?? zone[full] ?? 'ENOTFOUND';
         if (entry === 'silent') await new Promise((resolve) => signal.addEventListener('abort', resolve));
         if (typeof entry === 'string') throw failure(entry);
         return entry.filter((address) => address.includes(':') === (family === 6));
@@ -168,6 +169,18 @@ describe('a lookup', () => {
   it('calls neither getaddrinfo nor another search domain after a timeout', async () => {
     const machine = { config: 'search a b', zone: { 'n.a': 'ETIMEOUT', 'n.b': ['10.0.0.1'] }, system: ['10.0.0.2'] };
     assert.deepEqual(await on(machine, 'n'), { result: 'EAI_AGAIN', asked: ['n.a', 'n'] });
+  });
+
+  for (const code of ['ESERVFAIL', 'EREFUSED', 'ECONNREFUSED', 'ETIMEOUT'])
+    it(`asks the next server before the next domain after ${code}, also if the other family has an answer`, async () => {
+      const config = 'nameserver 10.0.0.53\nnameserver fd00::53 # spare\nsearch a b';
+      const zone = { '10.0.0.53/4': code, 'n.a': ['10.0.0.1', 'fd00::1'], 'n.b': ['10.0.0.2'] };
+      assert.deepEqual(await on({ config, zone, families: [4] }, 'n'), { result: ['10.0.0.1'], asked: ['n.a'] });
+    });
+
+  it('goes on to the next search domain if a server denies the name for one family and refuses the other', async () => {
+    const zone = { 'n.a/6': 'EREFUSED', 'n.b': ['10.0.0.1'] };
+    assert.deepEqual((await on({ config: 'search a b', zone }, 'n')).result, ['10.0.0.1']);
   });
 
   it('leaves to getaddrinfo the names that DNS promptly denies, and all names on other systems', async () => {
