@@ -9,8 +9,10 @@ permissions:
   contents: read
 
 env:
-  # The commit of release 0.4.0, from which the tests upgrade.
-  PREVIOUS_RELEASE: 7cd00dff46b3452b88f54f44a5a8cd402df4fc0e
+  # The commit of release 0.5.0, from which the tests upgrade.
+  PREVIOUS_RELEASE: 63050e09b056dad9568497aa70135783f8406d43
+  # clock-corrections needs the last release that stored no record of the clocks' steps back.
+  RELEASE_0_4_0: 7cd00dff46b3452b88f54f44a5a8cd402df4fc0e
 
 jobs:
   list:
@@ -60,6 +62,7 @@ jobs:
         run: npm run prove -- "$NAME" ${ROUTE:+"$ROUTE"}
       - if: ${{ matrix.needsRelease }}
         run: |
+          if [ "$NAME" = clock-corrections ]; then PREVIOUS_RELEASE=$RELEASE_0_4_0; fi
           git worktree add --detach /tmp/previous "$PREVIOUS_RELEASE"
           node /tmp/previous/scripts/setup.mjs
           npm run prove -- "$NAME" /tmp/previous

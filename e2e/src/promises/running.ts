@@ -134,7 +134,7 @@ export async function addRunning(offer: Offer, clone: string): Promise<void> {
   await run('remove n4', 'remove n3');
   await Promise.all([n1.stop(), n2.stop()]);
   await run('recover --data n1 --dry-run --encryption-key-file keys');
-  // Only a directory at an earlier state machine version can be rolled back.
+  // Every release can roll back a directory at this earlier state machine version.
   const earlier = new URL('../../../packages/backup/test/fixtures/third-release.json.br', import.meta.url);
   await unpackArchive(earlier, join(scratch.path, 'earlier'));
   await run('downgrade --data earlier/plain');

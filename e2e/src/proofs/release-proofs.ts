@@ -32,9 +32,9 @@ export const releaseProofs: Readonly<Record<string, ProgramProof>> = {
     requires: 'DIR',
   },
   upgrade: {
-    does: 'Upgrades from 0.4.0, built in DIR, at versions 5, 4 and 3: holds, catches up, rolls back and switches, under load.',
+    does: 'Upgrades from 0.5.0, built in DIR, at versions 6 to 3: holds, catches up, rolls back and switches, under load.',
     passesIf: 'no acknowledged native or Redis write is lost, and the replicas agree after every restart',
-    minutes: 4,
+    minutes: 5,
     program: 'e2e/src/upgrade/main.ts',
     requires: 'DIR',
   },

@@ -10,7 +10,15 @@ import { freePort } from '../free-port.ts';
 import { print } from '../proofs/telling.ts';
 import { sleep, until } from '../waiting.ts';
 import { RedisWriter } from './redis-writer.ts';
-import { hasListeners, hasPeerProtocol, hasRowLayout, released, releasedClient, runReleased } from './release.ts';
+import {
+  hasListeners,
+  hasNewestVersion,
+  hasPeerProtocol,
+  hasRowLayout,
+  released,
+  releasedClient,
+  runReleased,
+} from './release.ts';
 
 const TIMEOUT_MS = 60_000;
 const SESSIONS = 2_000;
@@ -36,9 +44,9 @@ await redis?.stop();
 if (!hasPeerProtocol) await refusesRunningCluster();
 await Promise.all([n1.stop(), n2.kill(), n3.stop()]);
 await Promise.all([start(n1), start(n2)]);
-await waitsForLastMember();
+if (!hasNewestVersion) await waitsForLastMember();
 await start(n3);
-for (const node of [n1, n2, n3])
+for (const node of hasNewestVersion ? [] : [n1, n2, n3])
   await until('the switch is logged', async () => /switched to state machine version 6/.test(node.stderr), TIMEOUT_MS);
 // A node that could not read its directory would have rejoined under a new id.
 assert.deepEqual(JSON.parse(await run('members', '--json')), JSON.parse(members));
@@ -48,7 +56,7 @@ await run('check');
 print(`full stop: ${expected.length} sessions and ${(await redis?.verify()) ?? 0} Redis writes are on every node`);
 
 await servesReleasedClients();
-await refusesReleasedJoiner();
+if (!hasNewestVersion) await refusesReleasedJoiner();
 await Promise.all([n1.stop(), n2.stop(), n3.stop()]);
 await restoresBackup();
 

@@ -1,6 +1,6 @@
 /**
- * A held rolling upgrade, a rollback, a second upgrade and the switch, all under load. The part `v5` starts from the
- * previous release's state machine version, and `v4` and `v3` from clusters that it holds at earlier ones.
+ * A rolling upgrade, a rollback and a second upgrade, all under load. The part `v6` starts from the previous release's
+ * state machine version. `v5` to `v3` start from clusters that it holds at earlier ones, and end with the switch.
  */
 import assert from 'node:assert/strict';
 import { rename } from 'node:fs/promises';
@@ -16,11 +16,12 @@ import { isPrevious, released } from './release.ts';
 
 const HOLD = ['--hold-upgrade'];
 /** A release bootstraps a cluster only at its own version, so earlier versions begin with a directory of their release. */
-const fixtures = { 3: 'second-release', 4: 'third-release' } as const;
+const fixtures = { 3: 'second-release', 4: 'third-release', 5: 'fourth-release' } as const;
 
-assert.ok(isPrevious, 'only version 0.4.0 can be upgraded node by node: use the stress test full-stop');
+assert.ok(isPrevious, 'only version 0.5.0 can be upgraded node by node: use the stress test full-stop');
 const parts: Readonly<Record<string, () => Promise<void>>> = {
   bootstrap: bootstrapsBesideRelease,
+  v6: () => upgradesFrom(6),
   v5: () => upgradesFrom(5),
   v4: () => upgradesFrom(4),
   v3: () => upgradesFrom(3),
@@ -28,13 +29,13 @@ const parts: Readonly<Record<string, () => Promise<void>>> = {
 for (const name of process.argv[3]?.split(',') ?? Object.keys(parts))
   await (parts[name] ?? assert.fail(`the parts are ${Object.keys(parts).join(', ')}`))();
 
-/** Founders of both releases must compute the same first state, and a founder's hold must last. */
+/** Founders of both releases must compute the same first state. */
 async function bootstrapsBesideRelease(): Promise<void> {
   for (const oldNodes of [1, 2]) {
     await using mixed = await ClusterProcess.start(0);
     const addresses: string[] = [];
     while (addresses.length < 3) addresses.push(`127.0.0.1:${await freePort()}`);
-    const flags = (i: number) => ['--listen', addresses[i] ?? '', '--http', 'none', ...(i === 2 ? HOLD : [])];
+    const flags = (i: number) => ['--listen', addresses[i] ?? '', '--http', 'none'];
     const founding = ['--expect', '3', '--join', addresses.join(',')];
     mixed.nodes.push(...addresses.map((_, i) => new NodeProcess(`n${i}`, join(mixed.directory, `n${i}`), [])));
     await Promise.all(
@@ -47,22 +48,21 @@ async function bootstrapsBesideRelease(): Promise<void> {
       await node.stop();
       await node.start(flags(i));
     }
-    const status = async () => (await holdfast(['status', '--node', addresses.join(',')])).stderr;
-    await until('the hold is reported', async () => /held at state machine version 5/.test(await status()), TIMEOUT_MS);
+    assert.ok((await client.check()).equal);
     for (const { stderr } of mixed.nodes) assert.doesNotMatch(stderr, /switched to/);
   }
-  print('bootstrap: clusters of both releases start at version 5, and a founder holds them there');
+  print('bootstrap: nodes of both releases form a cluster together, and agree on its state');
 }
 
-async function upgradesFrom(version: 3 | 4 | 5): Promise<void> {
+async function upgradesFrom(version: 3 | 4 | 5 | 6): Promise<void> {
   await using processes = await ClusterProcess.start(0);
-  const oldFlags = version < 5 ? HOLD : [];
-  if (version !== 5) {
+  const hold = version < 6 ? HOLD : [];
+  if (version !== 6) {
     const archive = new URL(`../../../packages/backup/test/fixtures/${fixtures[version]}.json.br`, import.meta.url);
     await unpackArchive(archive, processes.directory);
     await rename(join(processes.directory, 'plain'), join(processes.directory, 'n1'));
   }
-  await using cluster = await LoadedCluster.start(processes, oldFlags, released);
+  await using cluster = await LoadedCluster.start(processes, hold, released);
   const [n1, n2, n3] = processes.nodes;
   assert.ok(n1 && n2 && n3);
   const verify = async (phase: string) => print(`version ${version}, ${phase}: ${await cluster.verify()}`);
@@ -71,36 +71,37 @@ async function upgradesFrom(version: 3 | 4 | 5): Promise<void> {
 
   /** One node is killed, so that each release also replays the log of the other. */
   const replace = async (node: NodeProcess, flags: readonly string[], executable?: string): Promise<void> => {
+    if (node !== n2) await cluster.run('drain', node.name);
     await (node === n2 ? node.kill() : node.stop());
     assert.doesNotMatch(node.stderr, /switched to/);
     if (executable === released) {
       const { code, stderr } = await holdfast(['downgrade', '--data', node.dataDirectory]);
       assert.equal(code, 0, stderr);
       assert.match(stderr, new RegExp(`at state machine version ${version};`));
-      assert.equal(stderr.includes('--hold-upgrade'), version < 5);
+      assert.equal(stderr.includes('--hold-upgrade'), version < 6);
     }
     await cluster.start(node, flags, executable);
     // Both releases lead a mixed cluster, and compute the same state.
     if (node !== n3) await cluster.leadBy(node === n1 ? n3 : n2);
   };
 
-  await replace(n1, HOLD);
-  await cluster.catchUp(n1, HOLD);
-  await replace(n2, HOLD);
-  await cluster.catchUp(n3, oldFlags, released);
+  await replace(n1, hold);
+  await cluster.catchUp(n1, hold);
+  await replace(n2, hold);
+  await cluster.catchUp(n3, hold, released);
   await verify('each release catches up from the log and from a snapshot of the other');
-  await replace(n3, HOLD);
-  await until('status shows the hold', isHeld, TIMEOUT_MS);
-  assert.match((await holdfast(['doctor', '--json', '--node', n1.address])).stdout, /upgrade-held/);
-  await verify('upgrade with hold');
+  await replace(n3, hold);
+  await verify('upgrade');
 
-  for (const node of [n1, n2, n3]) await replace(node, oldFlags, released);
+  for (const node of [n1, n2, n3]) await replace(node, hold, released);
   await verify('rollback');
 
-  for (const node of [n1, n2, n3]) await replace(node, node === n1 ? HOLD : []);
-  await until('status shows the hold', isHeld, TIMEOUT_MS);
-  await verify('upgrade held by one node');
+  for (const node of [n1, n2, n3]) await replace(node, node === n1 ? hold : []);
+  await verify('second upgrade');
+  if (version === 6) return;
 
+  await until('status shows the hold of one node', isHeld, TIMEOUT_MS);
+  assert.match((await holdfast(['doctor', '--json', '--node', n1.address])).stdout, /upgrade-held/);
   for (const { stderr } of [n1, n2, n3]) assert.doesNotMatch(stderr, /switched to/);
   await n1.stop();
   await cluster.start(n1, []);
@@ -114,9 +115,8 @@ async function upgradesFrom(version: 3 | 4 | 5): Promise<void> {
   await verify('switch');
 
   await n1.stop();
-  assert.match((await holdfast(['downgrade', '--data', n1.dataDirectory])).stderr, /has switched/);
-  await assert.rejects(cluster.start(n1, [], released), /ended with exit 1.*version 6/s);
-  await cluster.start(n1, []);
+  assert.equal((await holdfast(['downgrade', '--data', n1.dataDirectory])).code, 0);
+  await cluster.start(n1, [], released);
   await cluster.run('check');
-  await verify('rollback refused after the switch, and check passes');
+  await verify('rollback after the switch, and check passes');
 }

@@ -22,9 +22,11 @@ if (process.argv[2] === undefined || !existsSync(released)) {
 
 const { version } = JSON.parse(readFileSync(resolve(clone, 'package.json'), 'utf8'));
 /** The release from which a rolling upgrade is supported. */
-export const isPrevious = version === '0.4.0';
+export const isPrevious = version === '0.5.0';
 /** Nodes of earlier releases cannot talk to this one, and are refused. */
-export const hasPeerProtocol = isPrevious || version === '0.3.0';
+export const hasPeerProtocol = !['0.1.0', '0.2.0'].includes(version);
+/** Its clusters are at the newest state machine version, so an upgrade needs no switch. */
+export const hasNewestVersion = version === '0.5.0';
 
 /** Runs a command of the release, which must succeed. @returns its output */
 export async function runReleased(...args: string[]): Promise<string> {

@@ -54,7 +54,7 @@ for (const { name, heldVersion } of releases) {
         assert.equal((await downgrade()).machineVersion, heldVersion);
         await checkLast(await start(kind, keys));
         await stopAll();
-        await assert.rejects(downgrade(), new RegExp(`switched to state machine version ${machineVersionMax}`));
+        assert.equal((await downgrade()).machineVersion, machineVersionMax);
 
         const node = await start(kind, keys);
         await checkLast(node);

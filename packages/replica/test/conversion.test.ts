@@ -208,7 +208,7 @@ describe('a data directory of version 0.1.0', () => {
   });
 
   for (const version of [3, 4, 5, 6])
-    it(`${version < 6 ? 'can' : 'cannot'} be downgraded once its log contains the switch to version ${version}`, async () => {
+    it(`can be downgraded once its log contains the switch to version ${version}`, async () => {
       await create(idle);
       const { log, engine } = await openStorage(ports, record);
       const commands = [
@@ -227,9 +227,7 @@ describe('a data directory of version 0.1.0', () => {
       log.append({ entries: [{ index: idle.index + 1, term: 1, type: 'EntryNormal', data }] }, () => {});
       await log.close();
       await engine.close();
-      const outcome = downgrade(ports, record);
-      if (version < 6) assert.equal((await outcome).machineVersion, version);
-      else await assert.rejects(outcome, /switched to state machine version 6, which version 0\.4\.0 cannot run/);
+      assert.equal((await downgrade(ports, record)).machineVersion, version);
       await assertOpensAs(idle);
     });
 });

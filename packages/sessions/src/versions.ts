@@ -16,7 +16,7 @@ export const firstVersion = 1;
 /** The lowest version at which nodes of another release can run beside this one: that of a held 0.3.0 cluster. */
 export const oldestPeerVersion = 3;
 /** The newest version of the previous release. */
-export const previousVersion = 5;
+export const previousVersion = 6;
 
 export interface MachineVersions {
   /** The oldest and the newest version that this machine can run as. */

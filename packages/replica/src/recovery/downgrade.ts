@@ -11,7 +11,7 @@ export interface DowngradeOutcome {
   readonly sessions: number;
 }
 
-/** Checks that the previous release can run a data directory. @throws {RequestError} VALIDATION after the version switch */
+/** Checks that the previous release can run a data directory. @throws {RequestError} VALIDATION at a version that it lacks */
 export async function downgrade(ports: StorageBootPorts, record: NodeRecord): Promise<DowngradeOutcome> {
   // The switch may be in the part of the log that no checkpoint covers.
   const survivor = await openSurvivor(ports, record, { allowsEmpty: true });
@@ -19,7 +19,7 @@ export async function downgrade(ports: StorageBootPorts, record: NodeRecord): Pr
   await survivor.close();
   if (machineVersion <= previousVersion) return { changed: false, machineVersion, sessions };
   throw invalid(
-    `the cluster has switched to state machine version ${machineVersion}, which version 0.4.0 cannot run`,
+    `the cluster has switched to state machine version ${machineVersion}, which the previous release cannot run`,
     'nothing was changed. To go back, restore a backup from before the upgrade into a new cluster',
   );
 }
