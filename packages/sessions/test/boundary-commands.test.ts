@@ -1,9 +1,8 @@
 import assert from 'node:assert/strict';
 import { withThresholds } from '@holdfast/base';
-import { type Command, checkCommand, RequestError } from '@holdfast/protocol';
 import { Random } from '../../simulation/src/world/random.ts';
 import type { SessionMachine } from '../src/index.ts';
-import { BoundaryCommands } from './boundary-commands.ts';
+import { BoundaryCommands, isAccepted } from './boundary-commands.ts';
 import { audit, openAtVersion, sessionOf } from './harness.ts';
 
 const seeds = Number(process.env.HOLDFAST_BOUNDARY_SEEDS ?? 4);
@@ -17,16 +16,6 @@ const thresholds = {
 /** One command may exceed each budget by a session with all its fields, and deletions have a budget of their own. */
 const sessionBytesMax = 500_000;
 const workBytesMax = 2 * (50_000 + 80_000 + sessionBytesMax) + 300_000;
-
-function isAccepted(command: Command): boolean {
-  try {
-    checkCommand(command);
-    return true;
-  } catch (error) {
-    if (error instanceof RequestError) return false;
-    throw error;
-  }
-}
 
 function stateOf(machine: SessionMachine) {
   const { revision, hasGarbage, heldIndices } = machine;

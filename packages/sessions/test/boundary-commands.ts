@@ -2,12 +2,14 @@
 import {
   type ClientCommand,
   type Command,
+  checkCommand,
   collectionKinds,
   encodeCommandBody,
   encodeValue,
   limits,
   operationCodes,
   type ProxyWrite,
+  RequestError,
   type RequestOf,
   type TxnOperation,
   verifierOf,
@@ -20,6 +22,17 @@ import { store } from './harness.ts';
 const valueBytesMax = 70_000;
 
 type Makers<T extends Command['type']> = { readonly [Type in T]: () => RequestOf<Type> };
+
+/** Whether a node would let the command into the log. */
+export function isAccepted(command: Command): boolean {
+  try {
+    checkCommand(command);
+    return true;
+  } catch (error) {
+    if (error instanceof RequestError) return false;
+    throw error;
+  }
+}
 
 export class BoundaryCommands {
   readonly ids: readonly string[];

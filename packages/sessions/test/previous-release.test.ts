@@ -1,0 +1,84 @@
+/** Nodes of two releases apply one log during an upgrade and after a rollback, so they must compute the same bytes. */
+import assert from 'node:assert/strict';
+import { withThresholds } from '@holdfast/base';
+import { operationCodes } from '@holdfast/protocol';
+import { skip } from '../../base/test/skip.ts';
+import { proxyWrites } from '../../protocol/src/operations/proxy/writes.ts';
+import { systemWrites, writes } from '../../protocol/src/operations/table.ts';
+import { type LogEntry, previousVersion, SessionMachine } from '../src/index.ts';
+import { each, options, takeSnapshot } from './harness.ts';
+import { hasHistory, loadPreviousRelease, previousCommit, type Release } from './previous-release.ts';
+import { TinyEngine } from './tiny-engine.ts';
+import { variedLog } from './varied-log.ts';
+
+const SNAPSHOT_INTERVAL = 80;
+const lowLimits = {
+  'sessions.commandWorkBytes': 300_000,
+  'sessions.entryWorkBytes': 50_000,
+  'sessions.eventDataBytes': 80_000,
+  'sessions.endedBytes': 40_000,
+  'sessions.clientTableBytes': 8_192,
+  'sessions.fieldRevisions': 2,
+  'sessions.restoreCopyBytes': 4_096,
+};
+const logs = [
+  { title: 'at its newest version', versions: [previousVersion], limits: {} },
+  { title: 'with version switches and low limits', versions: [3, 4, 5, previousVersion], limits: lowLimits },
+];
+const neverLogged: readonly string[] = ['execute', ...proxyWrites.map(({ type }) => type)];
+const loggedWrites = [...writes, ...systemWrites].filter(
+  ({ type, since }) => since <= previousVersion && !neverLogged.includes(type),
+);
+const failures = 'NOT_FOUND CONFLICT USER_LIMIT VALIDATION CLIENT_EXPIRED QUOTA_EXCEEDED'.split(' ');
+
+describe('the state machine of the previous release', function () {
+  this.timeout(180_000);
+  let release: Release;
+
+  before(async function () {
+    if (!hasHistory()) skip(this, `needs a Git clone with commit ${previousCommit}: run git fetch --unshallow`);
+    release = await loadPreviousRelease();
+  });
+
+  /** @returns the operation codes that succeeded at the newest version, and the failure codes */
+  async function replay(log: readonly LogEntry[]): Promise<Set<unknown>> {
+    let current = await SessionMachine.open(new TinyEngine(), options);
+    let previous = await release.SessionMachine.open(new TinyEngine(), options);
+    const outcomes = new Set<unknown>();
+    for (const entry of log) {
+      const applied = await apply(current, entry);
+      assert.deepEqual(applied, await apply(previous, entry));
+      for (const [position, reply] of applied.replies.entries()) {
+        if (!reply.ok) outcomes.add(reply.failure.code);
+        else if (current.version === previousVersion) outcomes.add(applied.codes[position]);
+      }
+      if (entry.index % SNAPSHOT_INTERVAL !== 0 && entry !== log.at(-1)) continue;
+      const [ours, theirs] = [(await takeSnapshot(current)).chunks, (await takeSnapshot(previous)).chunks];
+      assert.ok(Buffer.concat(ours).equals(Buffer.concat(theirs)), `the snapshots differ at index ${entry.index}`);
+      if (entry.index % (3 * SNAPSHOT_INTERVAL) !== 0) continue;
+      current = await SessionMachine.install(new TinyEngine(), each(theirs), options);
+      previous = await release.SessionMachine.install(new TinyEngine(), each(ours), options);
+    }
+    return outcomes;
+  }
+
+  for (const [seed, { title, versions, limits }] of logs.entries())
+    it(`gives the same replies and snapshots for a log of every write, ${title}`, async () => {
+      const run = async () => replay(await variedLog(seed, versions));
+      const outcomes = await withThresholds(limits, () => release.withThresholds(limits, run));
+      const missing = [
+        ...loggedWrites.map(({ type }) => type).filter((type) => !outcomes.has(operationCodes[type])),
+        ...failures.filter((code) => !outcomes.has(code)),
+      ];
+      assert.deepEqual(missing, [], `add to varied-log.ts: ${missing.join(', ')}`);
+    });
+});
+
+async function apply(machine: SessionMachine, entry: LogEntry) {
+  const { index, commands, replies, workBytes } = machine.apply(entry);
+  // A copy has plain objects in place of each release's own classes.
+  const copies = structuredClone(replies);
+  await machine.restores.finish(() => false);
+  const codes = commands.map(({ operationCode }) => operationCode);
+  return { index, codes, replies: copies, workBytes, stateHash: machine.stateHash() };
+}
