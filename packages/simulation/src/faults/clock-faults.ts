@@ -1,4 +1,5 @@
 import type { Random } from '../world/random.ts';
+import type { World } from '../world/world.ts';
 import type { Fault } from './fault.ts';
 
 const HOUR_MS = 3_600_000;
@@ -6,7 +7,11 @@ const JUMPS_MS = [-HOUR_MS, -5_000, -200, 200, 5_000, 2 * HOUR_MS, 365 * 24 * HO
 /** Longer than a leader needs to record a step of the clocks. */
 const STEP_RECORDED_MS = 15_000;
 /** The faults that set wall clocks. */
-export const wallClockFaults = ['clock-jump', 'crash-after-step', 'skewed-start'] as const;
+const wallClockFaults = ['clock-jump', 'crash-after-step', 'skewed-start'] as const;
+
+/** A fault with several steps would never reach its last if the next one began meanwhile. */
+const busyUntilMs = new WeakMap<World, number>();
+const isBusy = (world: World): boolean => world.scheduler.nowMs < (busyUntilMs.get(world) ?? 0);
 
 export const clockFaults = {
   /** Laptops at night, or virtual machines: all at once, some, or one. */
@@ -43,7 +48,7 @@ export const clockFaults = {
     const { nemesis } = random;
     const offsetMs = () => cluster.leader?.node.replica.machine.wallOffsetMs;
     const beforeMs = offsetMs();
-    if (beforeMs === undefined) return undefined;
+    if (beforeMs === undefined || isBusy(world)) return undefined;
     const jump = (byMs: number): void => {
       for (const { clock } of cluster.machines) clock.jump(byMs && byMs + ownErrorMs(nemesis));
     };
@@ -62,9 +67,11 @@ export const clockFaults = {
     const stop = ([share, ...rest]: readonly number[]): void => {
       if (world.hasHealed || share === undefined) return;
       restartAll(-share * stepMs);
+      busyUntilMs.set(world, scheduler.nowMs + 3_000);
       scheduler.after(nemesis.between(100, 3_000), () => stop(rest));
     };
     const untilMs = scheduler.nowMs + STEP_RECORDED_MS;
+    busyUntilMs.set(world, untilMs);
     const poll = (): void => {
       if (world.hasHealed || scheduler.nowMs > untilMs) return;
       if (Math.abs((offsetMs() ?? beforeMs) - beforeMs) < HOUR_MS) scheduler.after(5, poll);
@@ -85,13 +92,15 @@ export const clockFaults = {
 
   /** All nodes restart, one by one, with clocks that disagree. Later, NTP steps all clocks while the nodes run. */
   'skewed-start': ({ world, cluster }) => {
+    if (isBusy(world)) return undefined;
     const { scheduler, random, counts } = world;
     const { nemesis } = random;
     const machines = cluster.machines.filter(({ life }) => life !== undefined);
-    const isMinority = nemesis.chance(0.4);
+    const beforeMs = nemesis.pick(cluster.machines).clock.wallErrorMs;
+    const isMinority = nemesis.chance(0.3);
     const first = nemesis.below(cluster.machines.length);
     const apartMs = nemesis.pick([3_000, 60_000]);
-    const withinMs = nemesis.pick([100, 100, 2_000, 8_000]);
+    const withinMs = nemesis.pick([100, 100, 100, 2_000, 8_000]);
     counts.crashes += machines.length;
     for (const [index, machine] of machines.entries()) {
       const rank = (first + index) % machines.length;
@@ -102,9 +111,11 @@ export const clockFaults = {
       scheduler.after(nemesis.between(0, withinMs), () => world.hasHealed || machine.start());
     }
     // A cluster cannot tell whether its clocks were wrong before a step, or are wrong after it.
-    const stepMs = isMinority ? 0 : nemesis.pick([HOUR_MS, HOUR_MS, -HOUR_MS]);
-    scheduler.after(withinMs + nemesis.between(1_000, 4_000), () => {
-      for (const { clock } of world.hasHealed ? [] : cluster.machines) clock.jump(stepMs - clock.wallErrorMs);
+    const errorMs = beforeMs + (isMinority ? 0 : nemesis.pick([2 * HOUR_MS, 2 * HOUR_MS, -HOUR_MS]));
+    const stepAfterMs = withinMs + nemesis.between(1_000, 4_000);
+    busyUntilMs.set(world, scheduler.nowMs + stepAfterMs + nemesis.between(1_000, 6_000));
+    scheduler.after(stepAfterMs, () => {
+      for (const { clock } of world.hasHealed ? [] : cluster.machines) clock.jump(errorMs - clock.wallErrorMs);
     });
     return undefined;
   },

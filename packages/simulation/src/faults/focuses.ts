@@ -136,7 +136,7 @@ const focuses: readonly Focus[] = [
   { ...three, workload: 'mix', faults: ['upgrade', 'restart', 'move', 'crash-in-start', 'loss'] },
   { ...three, workload: 'strings', faults: ['memory-pressure', 'disk-full', 'engine-damage', 'unnoticed'] },
   { ...raft, seconds: 12, faults: ['bootstrap', 'rollback', 'crash-after-step'], faultEveryMs: 3_000 },
-  { ...raft, seconds: 30, faults: ['skewed-start'], faultEveryMs: 7_000, fixed: quick(10) },
+  { ...raft, seconds: 30, faults: ['skewed-start'], faultEveryMs: 1_500, fixed: quick(10) },
   { ...proxied, workload: 'strings', faults: [...outages, 'isolation'], fixed: quick(100) },
   { ...timeouts, proxies: 1, workload: 'strings', faults: ['timeout', 'proxy-partition'], faultEveryMs: 10_000 },
   { workload: 'late-writes', nodes: 3, proxies: 2, seconds: 40, faults: [], fixed: quick(1) },
