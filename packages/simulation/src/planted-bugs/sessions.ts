@@ -139,7 +139,7 @@ export const sessionBugs: readonly PlantedBug[] = [
     patches: [
       {
         file: 'packages/base/src/elapsed-time.ts',
-        find: 'this.#asleepMs += asleepMs;',
+        find: 'this.#asleepMs += confirmedMs;',
         replace: 'this.#asleepMs += 0;',
       },
     ],
