@@ -63,6 +63,7 @@ export class Simulation {
   constructor(seed: number, profile: Profile, sink?: (line: TraceLine) => void) {
     this.world = new World(seed, profile, sink);
     this.cluster = new Cluster(this.world);
+    for (const machine of this.cluster.machines) machine.checkRestarts();
     this.#operator = new Operator(this.world, this.cluster);
     this.#workload = new Workload(this.world, this.cluster.machines);
     this.#nemesis = new Nemesis({ world: this.world, cluster: this.cluster, operator: this.#operator });

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { patchedSources } from '../src/patching/bundle.ts';
-import { findBug } from '../src/planted-bugs/find-bug.ts';
+import { findBug, isFoundBy } from '../src/planted-bugs/find-bug.ts';
 import { plantedBugs } from '../src/planted-bugs/planted-bugs.ts';
 
 describe('planted bugs', () => {
@@ -42,7 +42,7 @@ describe('planted bugs', () => {
       const bug = plantedBugs.find((planted) => planted.name === name);
       assert.ok(bug !== undefined);
       const { found } = await findBug(bug, 20);
-      assert.ok(found !== undefined && bug.foundBy.includes(found.invariant), JSON.stringify(found));
+      assert.ok(found !== undefined && isFoundBy(bug, found.invariant), JSON.stringify(found));
     });
   }
 });

@@ -52,6 +52,7 @@ describe('a simulated cluster under all faults', function () {
         pagesFreed: 1,
         swept: 12,
         stalls: 1,
+        checkedRestarts: 10,
       },
     );
   });

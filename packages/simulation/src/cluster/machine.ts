@@ -7,6 +7,7 @@ import type { RedisPort } from '@holdfast/redis';
 import type { Stored } from '@holdfast/replica';
 import type { DiskCopy } from '@holdfast/storage';
 import { raftTap } from '../host/raft-tap.ts';
+import { RestartCheck } from '../invariants/restartable.ts';
 import { judgeTransfer } from '../invariants/snapshot-transfers.ts';
 import { Violation } from '../invariants/violation.ts';
 import { countLogged } from '../world/counts.ts';
@@ -72,6 +73,16 @@ export class Machine extends Hardware {
 
   get who(): string {
     return this.member === undefined ? this.name : `n${this.member.nodeId}`;
+  }
+
+  /** From now on, checks after some disk operations that the node could start if the power failed. */
+  checkRestarts(): void {
+    const check = new RestartCheck(this.#world, this, () =>
+      this.node === undefined || this.#mayHaveLostData
+        ? undefined
+        : this.#world.checker.mirror(this.node.member.nodeId),
+    );
+    this.trouble.onStep = (operation, path) => check.onStep(operation, path);
   }
 
   /** Starts a process; whether it gets to serve shows later. */

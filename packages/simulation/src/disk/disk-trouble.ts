@@ -5,6 +5,7 @@ import type { Random } from '../world/random.ts';
 /** How long the operations of a sound disk take, ms. */
 const SYNC_MS_MIN = 0.2;
 const SYNC_MS_MAX = 2;
+const SLOW_SYNC_MS = 20;
 
 /** Room that a node keeps free on its disk, bytes. */
 export const RESERVE_BYTES = 1_048_576;
@@ -20,6 +21,8 @@ export class DiskTrouble {
   isFull = false;
   /** Every operation takes up to this long; 0: as a sound disk. */
   slowMs = 0;
+  /** Only paths with this prefix are slow, as on a volume of their own. */
+  slowPath = '';
   /** The next fsync fails, once. */
   failsNextSync = false;
   /** It has refused something since the process that runs now was started. */
@@ -28,6 +31,10 @@ export class DiskTrouble {
   onEngineWrite: (() => void) | undefined;
   /** Called when an fsync begins. */
   onSync = (): void => {};
+  /** Called in the event in which an operation takes effect. */
+  onStep: ((operation: DiskOperation, path: string) => void) | undefined;
+  /** The path of each slow sync that is running, and its process. */
+  readonly #slowSyncs = new Map<string, Life>();
   #isHung = false;
   #waiting: (() => void)[] = [];
 
@@ -37,6 +44,11 @@ export class DiskTrouble {
 
   get isHung(): boolean {
     return this.#isHung;
+  }
+
+  hasSlowSyncOutside(directory: string): boolean {
+    for (const [path, life] of this.#slowSyncs) if (life.isAlive && !path.startsWith(directory)) return true;
+    return false;
   }
 
   /** Asynchronous operations neither end nor fail until it is let go. */
@@ -66,8 +78,17 @@ export class DiskTrouble {
         return this.isFull;
       },
       freeBytes: () => (this.isFull ? 0 : this.isLow ? RESERVE_BYTES / 2 : 1_000 * RESERVE_BYTES),
-      fault: (operation) => this.#fault(operation),
-      delay: (operation) => this.#delay(operation),
+      fault: (operation, path) => {
+        // Writes are synchronous.
+        if (operation === 'write') this.onStep?.(operation, path);
+        return this.#fault(operation);
+      },
+      delay: (operation, path) => {
+        const delay = this.#delay(operation, path);
+        if (delay === undefined) this.onStep?.(operation, path);
+        else void delay.then(() => this.onStep?.(operation, path));
+        return delay;
+      },
     };
   }
 
@@ -79,7 +100,7 @@ export class DiskTrouble {
     return 'EIO';
   }
 
-  #delay(operation: DiskOperation): Promise<void> | undefined {
+  #delay(operation: DiskOperation, path: string): Promise<void> | undefined {
     const { life } = this;
     if (life === undefined) return undefined;
     if (!life.isAlive) return new Promise(() => {});
@@ -87,13 +108,17 @@ export class DiskTrouble {
     if (this.#isHung) {
       return new Promise((resolve) => this.#waiting.push(() => life.enter(() => life.effect() && resolve())));
     }
-    const delayMs = this.#durationMs(operation);
+    const delayMs = this.#durationMs(operation, path);
     if (delayMs === 0) return undefined;
+    if (operation === 'sync' && delayMs > SLOW_SYNC_MS) {
+      this.#slowSyncs.set(path, life);
+      life.after(delayMs, () => this.#slowSyncs.delete(path));
+    }
     return new Promise((resolve) => void life.after(delayMs, () => life.effect() && resolve()));
   }
 
-  #durationMs(operation: DiskOperation): number {
-    if (this.slowMs > 0) return this.#random.between(0, this.slowMs);
+  #durationMs(operation: DiskOperation, path: string): number {
+    if (this.slowMs > 0 && path.startsWith(this.slowPath)) return this.#random.between(0, this.slowMs);
     return operation === 'sync' || operation === 'syncDirectory' || operation === 'allocate'
       ? this.#random.between(SYNC_MS_MIN, SYNC_MS_MAX)
       : 0;

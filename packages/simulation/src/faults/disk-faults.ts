@@ -33,7 +33,8 @@ export const diskFaults = {
 
   'slow-disk': (target) => {
     const { nemesis } = target.world.random;
-    const { trouble } = target.aim ?? nemesis.pick(target.cluster.machines);
+    const { trouble } = victim(target) ?? nemesis.pick(target.cluster.machines);
+    trouble.slowPath = DATA_DIRECTORY + nemesis.pick(['', '', '/log', '/log', '/engine', '/snapshots']);
     trouble.slowMs = nemesis.pick([10, 60, 300]);
     return () => {
       trouble.slowMs = 0;

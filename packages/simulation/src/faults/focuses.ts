@@ -7,6 +7,7 @@ import type { FaultKind, WorkloadKind } from './kinds.ts';
 type Size =
   | 'entries'
   | 'tickMs'
+  | 'engineWriteMsMax'
   | 'cleanupIntervalMs'
   | `${'block' | 'checkpoint' | 'logSegment' | 'logKeep'}Bytes`
   | 'inputBytesMax';
@@ -149,6 +150,13 @@ const focuses: readonly Focus[] = [
   ...(['boundaries', 'collections', 'quotas', 'callers', 'sessions', 'tokens', 'caching', 'reads'] as const).map(
     (workload) => ({ workload }),
   ),
+  {
+    ...three,
+    workload: 'sessions',
+    faults: ['slow-disk'],
+    faultEveryMs: 300,
+    fixed: { ...small(100), engineWriteMsMax: 1 },
+  },
 ];
 
 export function focusOf(seed: number): Focus {

@@ -83,6 +83,14 @@ export class LogMirror {
     return this.#durable;
   }
 
+  copy(): LogMirror {
+    const copy = new LogMirror();
+    copy.#written = this.#written?.copy();
+    copy.#durable = this.#durable?.copy();
+    copy.#pending = [...this.#pending];
+    return copy;
+  }
+
   /** Whether the entry is durable here, by itself or in a snapshot. */
   holds(index: LogIndex, term: Term): boolean {
     const durable = this.#durable;

@@ -46,7 +46,7 @@ const checks = new Map<string, Promise<boolean>>();
  * invariant counts.
  */
 export async function findBug(bug: PlantedBug, seedsMax: number, unaimedSeconds?: number): Promise<Hunt> {
-  const { name, patches, foundBy } = bug;
+  const { name, patches } = bug;
   const { setting = [], options = {} } = unaimedSeconds === undefined ? bug : {};
   const budget = unaimedSeconds ?? Number.MAX_SAFE_INTEGER;
   const unproven: Finding[] = [];
@@ -59,13 +59,19 @@ export async function findBug(bug: PlantedBug, seedsMax: number, unaimedSeconds?
     // A process on a busy machine may only seem stuck, and it has not reported its CPU time.
     if (unaimedSeconds !== undefined && finding.invariant === STUCK)
       return { bug, found: undefined, unproven: [...unproven, finding], cpuSeconds };
-    const isExpected = unaimedSeconds !== undefined || foundBy.includes(finding.invariant);
+    const isExpected = unaimedSeconds !== undefined || isFoundBy(bug, finding.invariant);
     if (isExpected && (await holds(name, setting, finding.seed, options)))
       return { bug, found: finding, unproven, cpuSeconds };
     unproven.push(finding);
     from = finding.seed + 1;
   }
   return { bug, found: undefined, unproven, cpuSeconds };
+}
+
+/** The check of what is durable finds earlier what would stop the next start. */
+export function isFoundBy({ foundBy }: PlantedBug, invariant: string): boolean {
+  if (invariant === 'what is durable would start' && foundBy.includes('a node stops only for its disk')) return true;
+  return foundBy.includes(invariant);
 }
 
 /** Whether a seed breaks no promise without the bug. Without a setting, too, these are the sources that run here. */

@@ -17,6 +17,20 @@ export const storageBugs: readonly PlantedBug[] = [
     foundBy: ['durable stays durable', 'a node stops only for its disk', 'nothing is thrown'],
   },
   {
+    name: 'checkpoint ahead of the WAL',
+    source: 'the rule that an entry is applied only once it is durable in the local log',
+    breaks:
+      'a node with a slow log checkpoints entries that only its peers have synced, and cannot start after a power cut',
+    patches: [
+      {
+        file: 'packages/raft/src/config.ts',
+        find: '    applyUnstableEntries: false,',
+        replace: '    applyUnstableEntries: true,',
+      },
+    ],
+    foundBy: ['what is durable would start'],
+  },
+  {
     name: 'fsync failure taken as success',
     source: 'PostgreSQL fsyncgate; Rebello 2020',
     breaks: 'after a failed fsync the log goes on as if what it wrote were on disk',

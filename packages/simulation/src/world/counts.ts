@@ -90,6 +90,8 @@ export function newCounts() {
     salvages: 0,
     sessionsLostInSalvages: 0,
     checkpoints: 0,
+    /** Copies of what a power cut could leave that were opened. */
+    checkedRestarts: 0,
     startsFromCheckpoint: 0,
     /** Starts that found blocks newer than the root. */
     interruptedCheckpoints: 0,

@@ -1,5 +1,5 @@
 import type { Disk, DiskFile, DiskSpace, OpenOptions } from './disk.ts';
-import { beginSync, type Inode, newInode, read, tear, truncate, write } from './memory-inode.ts';
+import { beginSync, type Inode, newInode, read, tear, tornCopy, truncate, write } from './memory-inode.ts';
 
 export type DiskOperation =
   | 'open'
@@ -45,8 +45,8 @@ interface DirectoryChange {
  * systems do; directories themselves are durable at once.
  */
 export class MemoryDisk implements Disk {
-  readonly #files = new Map<string, Inode>();
-  readonly #directories = new Set<string>();
+  #files = new Map<string, Inode>();
+  #directories = new Set<string>();
   #changes: DirectoryChange[] = [];
   readonly #options: MemoryDiskOptions;
   /** Grows with every crash; handles of an earlier life do nothing any more. */
@@ -62,17 +62,32 @@ export class MemoryDisk implements Disk {
    */
   crash(random: () => number): void {
     this.#life += 1;
-    // Directory changes reach the journal in order: some last ones are lost, per directory.
-    const lost = new Map<string, number>();
-    for (const { directory } of this.#changes) lost.set(directory, (lost.get(directory) ?? 0) + 1);
-    for (const [directory, count] of lost) lost.set(directory, Math.floor(random() * (count + 1)));
-    for (const change of this.#changes.reverse()) {
-      const left = lost.get(change.directory) ?? 0;
-      if (left > 0) change.revert();
-      lost.set(change.directory, left - 1);
-    }
+    this.#revertChanges((_directory, count) => Math.floor(random() * (count + 1)));
     this.#changes = [];
     for (const inode of this.#files.values()) tear(inode, random);
+  }
+
+  /**
+   * What a power cut could leave now. The disk itself stays as it is.
+   * @param survives whether all that is unsynced in a directory is kept, or all is lost; undefined: `random` decides
+   */
+  copyAfterCrash(random: () => number, survives: (directory: string) => boolean | undefined): DiskCopy {
+    const [files, directories] = [this.#files, this.#directories];
+    this.#files = new Map(files);
+    this.#directories = new Set(directories);
+    this.#revertChanges((directory, count) => {
+      const isKept = survives(directory);
+      if (isKept === undefined) return Math.floor(random() * (count + 1));
+      return isKept ? 0 : count;
+    });
+    for (const [path, inode] of this.#files) {
+      const isKept = survives(parentOf(path));
+      if (isKept !== true) this.#files.set(path, tornCopy(inode, isKept === undefined ? random : () => 0));
+    }
+    const copy = this.copy();
+    this.#files = files;
+    this.#directories = directories;
+    return copy;
   }
 
   /**
@@ -161,6 +176,18 @@ export class MemoryDisk implements Disk {
   }
   syncDirectory(directory: string): Promise<void> {
     return this.mount().syncDirectory(directory);
+  }
+
+  /** Directory changes reach the journal in order: some last ones are lost, per directory. */
+  #revertChanges(lostOf: (directory: string, count: number) => number): void {
+    const lost = new Map<string, number>();
+    for (const { directory } of this.#changes) lost.set(directory, (lost.get(directory) ?? 0) + 1);
+    for (const [directory, count] of lost) lost.set(directory, lostOf(directory, count));
+    for (const change of [...this.#changes].reverse()) {
+      const left = lost.get(change.directory) ?? 0;
+      if (left > 0) change.revert();
+      lost.set(change.directory, left - 1);
+    }
   }
 
   #open(life: number, path: string, options: OpenOptions): DiskFile {

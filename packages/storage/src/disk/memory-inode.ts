@@ -118,3 +118,9 @@ export function tear(inode: Inode, random: () => number): void {
   inode.undecided = [];
   inode.undoSize = undefined;
 }
+
+export function tornCopy(inode: Inode, random: () => number): Inode {
+  const copy = { ...inode, bytes: inode.bytes.slice(), syncing: [...inode.syncing], undecided: [...inode.undecided] };
+  tear(copy, random);
+  return copy;
+}
