@@ -1,9 +1,11 @@
 import { checkHistory, type FinalState, type History } from '@holdfast/linearizability';
-import { machineVersionMax } from '@holdfast/protocol';
+import { limits, machineVersionMax } from '@holdfast/protocol';
 import { Cluster } from './cluster/cluster.ts';
 import type { Machine } from './cluster/machine.ts';
 import { Operator } from './cluster/operator.ts';
 import { bootstrapUnderFaults } from './faults/bootstrap-faults.ts';
+import { isPreset } from './faults/kinds.ts';
+import { loseMinority, unsettlingFaults } from './faults/lost-minority.ts';
 import { destroyQuorum, recoverCluster } from './faults/lost-quorum.ts';
 import { Nemesis } from './faults/nemesis.ts';
 import type { Profile } from './faults/profile.ts';
@@ -22,6 +24,11 @@ import { World } from './world/world.ts';
 const GROWTH_MS_PER_NODE = 5_000;
 /** After all faults have ended: everything that is promised to come again has come by then. */
 const LIVENESS_MS = 60_000;
+/** A majority serves within this time, although the other members stay broken. */
+const MAJORITY_MS = 20_000;
+/** Long enough for most timeouts, and long enough that clients are forgotten. */
+const SHORT_IDLE_MS = [5_000, 70_000] as const;
+const LONG_IDLE_MS = [1.12 * limits.clientIdleMs, 1.2 * limits.clientIdleMs] as const;
 const READ_AGAIN_MS = 10;
 const WRITE_AGAIN_MS = 100;
 
@@ -117,7 +124,8 @@ export class Simulation {
       await this.#grow();
       startProxies(world, this.cluster);
       this.#workload.start();
-      await this.#suffer(world.profile.faultMs);
+      if (world.profile.faults.has('idle')) await this.#sufferAndIdle();
+      else await this.#suffer(world.profile.faultMs);
       if (world.profile.faults.has('lost-quorum')) await this.#loseQuorum();
       await this.#recover();
       await this.#compare();
@@ -172,6 +180,29 @@ export class Simulation {
     await scheduler.run(() => scheduler.nowMs >= endMs);
   }
 
+  /** Three rounds of requests and faults, with idle periods between them. */
+  async #sufferAndIdle(): Promise<void> {
+    const { world, cluster } = this;
+    const { scheduler, random, profile, trace, counts } = world;
+    // Each node's heartbeats and gossip make a long period cost more.
+    const other = random.nemesis.chance(1 / profile.nodes) ? LONG_IDLE_MS : SHORT_IDLE_MS;
+    const periods = random.nemesis.chance(0.5) ? [SHORT_IDLE_MS, other] : [other, SHORT_IDLE_MS];
+    const roundMs = profile.faultMs / (periods.length + 1);
+    await this.#suffer(roundMs);
+    for (const [minMs, maxMs] of periods) {
+      const idleMs = random.nemesis.between(minMs, maxMs);
+      const endMs = scheduler.nowMs + idleMs;
+      trace.line('nemesis', () => `faults and the mix pause for ${Math.round(idleMs / 1_000)} s`);
+      this.#nemesis.stop();
+      this.#heal();
+      this.#workload.pause(idleMs);
+      await scheduler.run(() => scheduler.nowMs >= endMs);
+      if (idleMs > limits.clientIdleMs) counts.longIdlePeriods += 1;
+      this.#nemesis = new Nemesis({ world, cluster, operator: this.#operator });
+      await this.#suffer(roundMs);
+    }
+  }
+
   async #loseQuorum(): Promise<void> {
     const { world, cluster } = this;
     const target = { world, cluster, operator: this.#operator };
@@ -213,12 +244,23 @@ export class Simulation {
         this.#runsVersion(machineVersionMax)
       );
     };
+    if (profile.faults.has('lost-minority')) {
+      // The clients of the other workloads end with checks that expect every node to be healthy.
+      if (!isPreset(profile.workload) || unsettlingFaults.some((kind) => profile.faults.has(kind)))
+        await this.world.until(isWell, LIVENESS_MS, 'members settle and converge');
+      await this.#serveWithoutMinority();
+      this.#healedAtMs = scheduler.nowMs;
+    }
     await this.world.until(isWell, LIVENESS_MS, 'members settle and converge');
     const isOnTime = () =>
       followsClocks(this.cluster.running.map(({ machine, node }) => ({ clock: machine.clock, replica: node.replica })));
     await this.world.until(isOnTime, LIVENESS_MS, "the cluster's time follows the wall clocks");
     for (const { machine } of this.cluster.running) {
-      await this.world.complete(this.#writeThrough(machine), LIVENESS_MS, `a write and a read through ${machine.name}`);
+      await this.world.complete(
+        this.#writeThrough([machine]),
+        LIVENESS_MS,
+        `a write and a read through ${machine.name}`,
+      );
     }
     if (profile.proxies > 0)
       await this.world.complete(writeThroughProxies(this.world), LIVENESS_MS, 'the proxies serve');
@@ -226,10 +268,25 @@ export class Simulation {
     this.#recoveredAtMs = scheduler.nowMs;
   }
 
+  /** Every other member and every proxy serves, and so does a client that knows all members. They still do a while later. */
+  async #serveWithoutMinority(): Promise<void> {
+    const { world, cluster } = this;
+    const minority = loseMinority({ world, cluster, operator: this.#operator });
+    if (minority === undefined) return;
+    const routes = [...minority.rest.map((machine) => [machine]), [...this.#operator.wanted]];
+    for (const delayMs of [0, world.random.nemesis.pick([500, 2_000, 12_000])]) {
+      await world.complete(world.scheduler.sleep(delayMs), LIVENESS_MS, 'time passes');
+      const served = Promise.all([...routes.map((route) => this.#writeThrough(route)), writeThroughProxies(world)]);
+      await world.complete(served, MAJORITY_MS, 'a majority serves without the other members');
+    }
+    minority.end();
+    this.#heal();
+  }
+
   /** As a client does, it asks again: that disks have room, for one, a node hears with the next frames of its leader. */
-  async #writeThrough(machine: Machine): Promise<void> {
+  async #writeThrough(machines: readonly Machine[]): Promise<void> {
     const { scheduler } = this.world;
-    while (!(await this.#workload.canWrite(machine))) await scheduler.sleep(WRITE_AGAIN_MS);
+    while (!(await this.#workload.canWrite(machines))) await scheduler.sleep(WRITE_AGAIN_MS);
   }
 
   /** All nodes hold the same bytes: sessions, expiry, members and the table of requests that were applied. */

@@ -57,6 +57,20 @@ describe('a simulated cluster under all faults', function () {
     );
   });
 
+  it('serves without a minority, also through a proxy, while callers give up', async () => {
+    await checkUntil(
+      { workload: 'counters', nodes: 3, proxies: 1, seconds: 1, faults: ['lost-minority'], thresholds: [] },
+      { lostMinorities: 1, abandonedBursts: 1 },
+    );
+  });
+
+  it('serves clients again that it has forgotten while they were idle', async () => {
+    await checkUntil(
+      { workload: 'counters', nodes: 1, seconds: 3, faults: ['idle'], thresholds: [] },
+      { longIdlePeriods: 1 },
+    );
+  });
+
   it('changes members, also two at once', async () => {
     const options = { workload: 'sessions', nodes: 4, seconds: 5, faults: ['removals', 'membership'] } as const;
     await checkUntil(options, { membershipChanges: 1, concurrentRemovals: 2 });

@@ -12,6 +12,7 @@ const MEBIBYTE = 1_048_576;
 /** Timing as in production, and limits that a small test does not reach. */
 const quiet: Partial<Profile> = {
   expect: undefined,
+  hasLastingFaults: false,
   tickMs: 50,
   turnMsMax: 0,
   stallMsMax: 0,

@@ -26,6 +26,8 @@ export interface Focus {
   readonly faultEveryMs?: number;
   /** These are always lowered. */
   readonly thresholds?: readonly string[];
+  /** Each is lowered in half of the seeds, because it can keep the load from reaching the others. */
+  readonly someThresholds?: readonly string[];
   /** Replaces what the seed draws. */
   readonly fixed?: Fixed;
 }
@@ -56,6 +58,12 @@ const caching = { workload: 'caching', thresholds: ['redis.changeLagMs'] } as co
 const proxied = { ...three, proxies: 2, seconds: 10, faultEveryMs: 4_000 } as const;
 const outages = ['proxy-crash', 'proxy-partition', 'kill', 'pause'] as const;
 const credentials = ['proxy.tokenGraceMs', 'proxy.credentialChecks', 'proxy.idleUpstreamMs'];
+/** Few ticks make the idle minutes cheap. Its faults spare the processes, which so go through each of them many times. */
+const long = {
+  seconds: 45,
+  faultEveryMs: 6_000,
+  fixed: { ...small(100), tickMs: 200, cleanupIntervalMs: 10_000, inputBytesMax: 3_000 },
+} as const;
 
 /** Consecutive seeds take turns, so that a short search has them all. */
 const focuses: readonly Focus[] = [
@@ -156,6 +164,34 @@ const focuses: readonly Focus[] = [
     faults: ['slow-disk'],
     faultEveryMs: 300,
     fixed: { ...small(100), engineWriteMsMax: 1 },
+  },
+  { ...long, workload: 'mix', nodes: 1, proxies: 1, faults: ['idle', 'timeout', 'pause', 'proxy-partition'] },
+  { ...long, workload: 'counters', nodes: 3, faults: ['idle', 'isolation', 'transfer', 'forwarding'] },
+  { ...proxied, workload: 'counters', nodes: 5, seconds: 3, faults: ['lost-minority', 'partition'], fixed: quick(20) },
+  {
+    ...alone,
+    workload: 'restores',
+    seconds: 8,
+    thresholds: [...steps, 'backup.blockingMergeMs', 'sessions.checkedPagesPerPass', 'sessions.backupHoldsMax'],
+    someThresholds: ['sessions.missedDeletionBytes', 'sessions.restoreIdleMs', 'replica.openBackupsMax'],
+  },
+  {
+    ...alone,
+    workload: 'mix',
+    thresholds: ['replica.readSliceBytes', 'replica.loadSliceMs', 'replica.slowReadTurnMs', 'sessions.keptTouches'],
+    someThresholds: [
+      'replica.readsAwaitingTimeMax',
+      'node.openRequests',
+      'frontend.admissionBytes',
+      'frontend.waitingBytes',
+    ],
+  },
+  {
+    ...alone,
+    workload: 'collections',
+    proxies: 2,
+    thresholds: ['redis.changedMembers', 'redis.localNoticeMs', 'redis.scriptMs'],
+    someThresholds: ['redis.openCommands', 'sessions.longOutputBytes', 'sessions.commandWorkBytes'],
   },
 ];
 

@@ -39,6 +39,8 @@ export const faultKinds = [
   'upgrade',
   'copy',
   'lost-quorum',
+  'lost-minority',
+  'idle',
   'removals',
   'bootstrap',
   'crash-in-start',

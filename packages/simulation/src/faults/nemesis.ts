@@ -10,11 +10,12 @@ import { leaseFaults } from './lease-faults.ts';
 import { networkFaults } from './network-faults.ts';
 import { operationFaults } from './operation-faults.ts';
 import { processFaults } from './process-faults.ts';
+import type { Profile } from './profile.ts';
 import { proxyFaults } from './proxy-faults.ts';
 import { timeoutFaults } from './timeout-faults.ts';
 
 /** The others are phases of a run. */
-type RecurringKind = Exclude<FaultKind, 'lost-quorum' | 'bootstrap'>;
+type RecurringKind = Exclude<FaultKind, 'lost-quorum' | 'lost-minority' | 'idle' | 'bootstrap'>;
 
 const faults: Readonly<Record<RecurringKind, Fault>> = {
   ...networkFaults,
@@ -33,6 +34,8 @@ const faults: Readonly<Record<RecurringKind, Fault>> = {
 const DELAYS_MS = [0, 0.2, 2, 6];
 const AWAIT_MS = 300;
 const RARITY = 5;
+/** A fault that recurs meets the recovery from its last time. */
+const RECURS_WITHIN_MS = [20, 300, 1_500];
 
 /** Makes the faults of a profile happen, each kind by itself, and ends them. */
 export class Nemesis {
@@ -48,8 +51,7 @@ export class Nemesis {
   start(kinds: Iterable<FaultKind>, everyMs: number): void {
     const { rareFaults } = this.#target.world.profile;
     for (const kind of kinds) {
-      if (kind !== 'lost-quorum' && kind !== 'bootstrap')
-        this.#plan(kind, everyMs * (rareFaults.has(kind) ? RARITY : 1));
+      if (isRecurring(kind)) this.#plan(kind, everyMs * (rareFaults.has(kind) ? RARITY : 1));
     }
   }
 
@@ -87,15 +89,23 @@ export class Nemesis {
       if (!this.#open.delete(end)) return;
       trace.line('nemesis', () => `${kind} ends`);
       undo();
+      if (!profile.hasLastingFaults || !random.nemesis.chance(0.25)) return;
+      const delayMs = random.nemesis.between(0, random.nemesis.pick(RECURS_WITHIN_MS));
+      scheduler.after(delayMs, () => this.#isOver || this.#begin(kind, aim));
     };
     this.#open.add(end);
-    scheduler.after(lengthMs(kind, random.nemesis, profile.faultMs), end);
+    scheduler.after(lengthMs(kind, random.nemesis, profile), end);
   }
 }
 
+function isRecurring(kind: FaultKind): kind is RecurringKind {
+  return kind in faults;
+}
+
 /** Most faults are short, so that clients get answers between them. Some outlast several election timeouts. */
-function lengthMs(kind: FaultKind, random: Random, runMs: number): number {
+function lengthMs(kind: FaultKind, random: Random, { faultMs: runMs, hasLastingFaults }: Profile): number {
   if (kind === 'sleep') return random.between(0.1, 0.7) * runMs;
   if (kind === 'forwarding' || kind === 'lag') return random.between(300, 2_500);
+  if (hasLastingFaults) return random.between(100, random.pick([1_000, 3_000, runMs]));
   return random.between(5, random.pick([50, 50, 300, 300, 1_500, 0.6 * runMs]));
 }

@@ -4,6 +4,7 @@ import { trappedProtocols, type Weather } from '../host/network.ts';
 import { type Fault, installed, type Target } from './fault.ts';
 
 const FAILOVER_MS_MAX = 3_000;
+const REOPEN_MS_MAX = 700;
 
 export const networkFaults = {
   loss: ({ world }) => changeWeather(world, { lost: world.random.nemesis.pick([0.01, 0.1, 0.4]) }),
@@ -96,14 +97,19 @@ function kindOfCut({ world: { network, random } }: Target): LinkState {
 }
 
 function setLinks(target: Target, state: LinkState, isChosen: (from: Machine, to: Machine) => boolean): () => void {
-  const { network } = target.world;
+  const { network, scheduler, random, profile } = target.world;
   const machines = installed(target);
   const chosen = machines.flatMap((from) =>
     machines.filter((to) => to !== from && isChosen(from, to)).map((to) => [from.name, to.name] as const),
   );
   for (const [from, to] of chosen) network.setLink(from, to, state);
   return () => {
-    for (const [from, to] of chosen) network.setLink(from, to, 'open');
+    for (const [from, to] of chosen) {
+      const open = (): void => network.setLink(from, to, 'open');
+      if (profile.hasLastingFaults && !target.world.hasHealed)
+        scheduler.after(random.nemesis.between(0, REOPEN_MS_MAX), open);
+      else open();
+    }
   };
 }
 

@@ -20,6 +20,8 @@ export interface Profile {
   readonly rareFaults: ReadonlySet<FaultKind>;
   /** Mean time between two faults of one kind. */
   readonly faultEveryMs: number;
+  /** Faults last longer, often recur, and end link by link. */
+  readonly hasLastingFaults: boolean;
   /** This share of the faults waits for one of these steps of a node. */
   readonly triggeredShare: number;
   readonly triggers: readonly TriggerKind[];
@@ -103,7 +105,9 @@ const BUSY_SECONDS = [2, 3, 4];
 export const NODES_MAX = 7;
 export const PROXIES_MAX = 3;
 /** Of the default seeds whose focus has no proxies. */
-const PROXY_CHANCE = 0.3;
+const PROXY_CHANCE = 0.45;
+/** That a focus for three nodes runs on five. */
+const ENLARGED_CHANCE = 0.2;
 const KIBIBYTE = 1_024;
 export const INPUT_BYTES_MAX = limits.valueBytesMax;
 
@@ -120,11 +124,13 @@ const OVERLOAD_THRESHOLDS: readonly string[] = [
 /** Draws the profile of a seed; `options` fix what they name. */
 export function profileOf(seed: number, options: ProfileOptions = {}): Profile {
   const random = new Random(seed, 'profile');
-  const drawn = random.pick([...Array(14).fill(3), 1, 1, 1, 2, 4, 5, 5, 7]);
+  const drawn = random.pick([...Array(11).fill(3), 5, 5, 6, 1, 1, 4, 2, 4, 5, 5, 7]);
   const isAimed = options.workload !== undefined || options.faults !== undefined;
   const focus: Focus = isAimed ? { workload: options.workload ?? 'mix' } : focusOf(seed);
   const { workload } = focus;
-  const nodes = options.nodes ?? focus.nodes ?? drawn;
+  // The other workloads cost too much on more nodes.
+  const isEnlarged = focus.nodes === 3 && isPreset(workload) && new Random(seed, 'size').chance(ENLARGED_CHANCE);
+  const nodes = options.nodes ?? (isEnlarged ? 5 : (focus.nodes ?? drawn));
   // Many other faults and thresholds would hide those of the focus.
   const breadth =
     focus.faults === undefined ? 1 : new Random(seed, 'breadth').pick([0, 0, 0.05, 0.1, 0.1, 0.2, 0.2, 1]);
@@ -134,10 +140,13 @@ export function profileOf(seed: number, options: ProfileOptions = {}): Profile {
   const routes = new Random(seed, 'routes');
   const isOfProxies = (kind: FaultKind): boolean => proxyFaultKinds.some((other) => other === kind);
   const hasProxies = isAimed ? options.faults?.some(isOfProxies) === true : routes.chance(PROXY_CHANCE);
-  const proxies = options.proxies ?? focus.proxies ?? (hasProxies ? routes.pick([1, 2]) : 0);
+  const proxies = options.proxies ?? focus.proxies ?? (hasProxies ? routes.pick([1, 2, 2]) : 0);
   const isDrawn = (kind: FaultKind) => {
     if (isOfProxies(kind)) return proxies > 0 && new Random(seed, kind).chance(0.5);
     if (kind === 'lost-quorum') return losesQuorum;
+    if (kind === 'lost-minority') return nodes >= 3 && new Random(seed, kind).chance(0.35);
+    // It costs as much as a whole seed, so only its focuses have it.
+    if (kind === 'idle') return false;
     // Rare, because the newest features are disabled until the upgrade completes.
     if (kind === 'upgrade') return random.chance(0.2 * breadth);
     // It costs little, and happens only once in a run.
@@ -155,6 +164,7 @@ export function profileOf(seed: number, options: ProfileOptions = {}): Profile {
     options.seconds ??
     focus.seconds ??
     random.stream('seconds').pick(SECONDS[workload] ?? (isPreset(workload) ? PRESET_SECONDS : BUSY_SECONDS));
+  const someThresholds = (focus.someThresholds ?? []).filter((name) => new Random(seed, `some ${name}`).chance(0.5));
   const faultsPerRun = random.pick([10, 30, 30, 60]);
   return {
     nodes,
@@ -167,11 +177,12 @@ export function profileOf(seed: number, options: ProfileOptions = {}): Profile {
     entries: (isPreset(workload) ? 450 : 150) / Math.max(2, nodes),
     redis: true,
     proxies,
-    proxyShare: focus.proxies === undefined ? routes.pick([0.3, 0.6]) : 0.85,
+    proxyShare: focus.proxies === undefined ? routes.pick([0.4, 0.8]) : 0.85,
     faultEveryMs: Math.min(
       focus.faultEveryMs ?? (seconds * 1_000 * Math.max(faults.size, 4)) / faultsPerRun,
       options.faultEveryMs ?? Number.POSITIVE_INFINITY,
     ),
+    hasLastingFaults: new Random(seed, 'lasting').chance(0.3),
     triggeredShare: random.pick([0.3, 0.9]),
     triggers: Array.from({ length: 3 }, () => random.pick(triggerKinds)),
     awaitsLeader: new Random(seed, 'awaitsLeader').chance(0.5),
@@ -197,7 +208,7 @@ export function profileOf(seed: number, options: ProfileOptions = {}): Profile {
     windowBytes: random.pick([4, 1_024]) * KIBIBYTE,
     thresholds: {
       ...(workload === 'overload' && drawThresholds(seed, OVERLOAD_THRESHOLDS)),
-      ...drawThresholds(seed, options.thresholds ?? focus.thresholds ?? []),
+      ...drawThresholds(seed, options.thresholds ?? [...(focus.thresholds ?? []), ...someThresholds]),
       ...(options.thresholds === undefined && drawThresholds(seed, undefined, breadth)),
     },
     inputBytesMax: edges.chance(0.03) ? INPUT_BYTES_MAX : edges.pick([300, 3_000, 3_000, 200_000]),

@@ -24,6 +24,8 @@ export interface Caller {
   burst(size: number): Promise<boolean>;
   /** The next burst uses a new process or connection. */
   leave(): void;
+  /** Leaves without waiting for replies. False if it has no process or connection. */
+  abandon?(): boolean;
 }
 
 /** Call it when a request is sent, and the function that it returns when the reply arrives. */

@@ -31,6 +31,8 @@ const listOfAll = { type: 'list', filter: {}, limit: limits.listLimitMax, cursor
 /** How many waves a caller waits for a burst, before it goes on beside it. */
 const PATIENCE_WAVES = 6;
 const OPEN_BURSTS_MAX = 3;
+/** A caller gives up within a round trip, within a commit, or during a fault. */
+const GIVE_UP_MS = [2, 10, 1_000];
 const WAVES_MAX = 60;
 /** The share of a run's requests that callers may send ahead of time. */
 const LEAD = 0.15;
@@ -52,8 +54,9 @@ export class Mix implements Scenario {
   /** Those that may write. */
   readonly #tokens: Identity[] = [];
   readonly #databaseTokens: Identity[] = [];
-  readonly #startMs: number;
-  readonly #firstEntry: number;
+  #startMs: number;
+  #firstEntry: number;
+  #pause: Promise<void> | undefined;
   #wave: Promise<void> | undefined;
   #endRest = (): void => {};
   readonly #readBacks: Promise<unknown>[] = [];
@@ -85,6 +88,16 @@ export class Mix implements Scenario {
 
   stop(): void {
     this.#isOver = true;
+  }
+
+  /** No wave begins for this long. Neither that time nor its log entries count toward the run. */
+  pause(durationMs: number): void {
+    const { scheduler, counts } = this.#world;
+    const { entries } = counts;
+    this.#pause = scheduler.sleep(durationMs).then(() => {
+      this.#startMs += durationMs;
+      this.#firstEntry += counts.entries - entries;
+    });
   }
 
   /** Begins the next wave now. */
@@ -160,7 +173,8 @@ export class Mix implements Scenario {
 
   async #live(kind: Shape['callers'][number] | 'recorded', number: number): Promise<void> {
     const random = this.#random;
-    const { operations, commands, forms, scopedShare, pinnedShare, burstMax, rounds, leaveChance } = this.#shape;
+    const { operations, commands, forms, scopedShare, pinnedShare, burstMax, rounds, leaveChance, abandonChance } =
+      this.#shape;
     const isScoped = kind !== 'recorded' && random.chance(scopedShare);
     const identity = isScoped ? await this.#createToken(`${kind}-${number}`) : root;
     const machines = random.chance(pinnedShare)
@@ -178,16 +192,33 @@ export class Mix implements Scenario {
     // Long bursts would only add to the refusals of an unavailable node.
     let isServed = true;
     const open = new Map<Caller, Promise<void>>();
+    // A caller's next request may repair what its last one has left behind, so some send none.
+    let hasDeparted = false;
+    const abandon = (own: Caller): void => {
+      if (own.abandon?.() !== true) return;
+      this.#world.counts.abandonedBursts += 1;
+      if (hasDeparted || this.#progress < 0.5 || random.chance(0.7)) return;
+      this.#world.counts.departedCallers += 1;
+      hasDeparted = true;
+    };
     const work = async (own: Caller): Promise<void> => {
       await this.#world.scheduler.sleep(random.between(0, this.#shape.spreadMs));
-      for (let left = 1 + random.below(rounds); left > 0 && own === caller && !this.#isOver; left -= 1) {
+      for (
+        let left = 1 + random.below(rounds);
+        left > 0 && own === caller && !hasDeparted && !this.#isOver;
+        left -= 1
+      ) {
+        const giveUp = random.chance(abandonChance)
+          ? this.#world.scheduler.after(random.between(0, random.pick(GIVE_UP_MS)), () => abandon(own))
+          : undefined;
         isServed = await own.burst(this.#burstSize(isServed ? sizeMax : 3));
+        giveUp?.cancel();
         this.#readBack();
       }
       open.delete(own);
       if (own !== caller || random.chance(leaveChance)) own.leave();
     };
-    for (let waited = 0; !this.#isOver; await this.#nextWave()) {
+    for (let waited = 0; !this.#isOver && !hasDeparted; await this.#nextWave()) {
       if (open.has(caller)) {
         if (++waited < PATIENCE_WAVES || open.size >= OPEN_BURSTS_MAX) continue;
         caller.leave();
@@ -230,9 +261,11 @@ export class Mix implements Scenario {
 
   /** All callers work at once and then rest, so that few requests make many races. */
   #nextWave(): Promise<void> {
-    this.#wave ??= this.#rest().finally(() => {
-      this.#wave = undefined;
-    });
+    this.#wave ??= this.#rest()
+      .then(() => this.#pause)
+      .finally(() => {
+        this.#wave = undefined;
+      });
     return this.#wave;
   }
 

@@ -24,6 +24,8 @@ export interface Shape {
   readonly burstMax: number;
   /** That a caller starts a wave with a new process or connection. */
   readonly leaveChance: number;
+  /** That a caller gives up a burst if its replies take a while. */
+  readonly abandonChance: number;
 }
 
 /** If one is lowered, a long burst would use up the run's log entries. */
@@ -134,6 +136,7 @@ export function drawShape(random: Random, { workload, thresholds, proxies }: Pro
     rounds: random.pick([1, 1, 3]),
     burstMax: random.pick(BATCH_LIMITS.some((name) => name in thresholds) ? [3, 12, 40] : [12, 200, 400, 400, 400]),
     leaveChance: random.pick([0, 0.05, 0.3]),
+    abandonChance: random.pick([0, 0.05, 0.2]),
     ...presets[workload],
   };
 }

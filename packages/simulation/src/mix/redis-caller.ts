@@ -11,7 +11,7 @@ import { script, type Unit, type Words } from '../model/redis-units.ts';
 import { checkReply, type Watched } from '../model/replies.ts';
 import { isProxy } from '../proxies/proxy-routes.ts';
 import { isRefusal, isUnknownOutcome, type Resp, type RespClient } from '../redis/resp-client.ts';
-import { connectRedis } from '../redis/simulated-socket.ts';
+import { connectRedis, type RedisServer } from '../redis/simulated-socket.ts';
 import { chooseMachine } from '../workload/native-client.ts';
 import { beginWindow, type Caller, type CallerPorts } from './caller.ts';
 import { bytesOf } from './inputs.ts';
@@ -44,6 +44,9 @@ export class RedisCaller implements Caller {
   readonly #commands: readonly RedisCommand[];
   readonly #forms: readonly Form[];
   #session: Promise<Session | undefined> | undefined;
+  #server: RedisServer | undefined;
+  /** Where it has last given up. It continues through another proxy, if there is one. */
+  #avoided: RedisServer | undefined;
 
   constructor(ports: CallerPorts, commands: readonly RedisCommand[], forms: readonly Form[]) {
     this.#ports = ports;
@@ -54,6 +57,13 @@ export class RedisCaller implements Caller {
   leave(): void {
     void this.#session?.then((session) => session?.client.end());
     this.#session = undefined;
+  }
+
+  abandon(): boolean {
+    if (this.#session === undefined) return false;
+    this.#avoided = this.#server;
+    this.leave();
+    return true;
   }
 
   async burst(size: number): Promise<boolean> {
@@ -81,7 +91,12 @@ export class RedisCaller implements Caller {
 
   async #connect(): Promise<Session | undefined> {
     const { world, machines, inputs, principal, token, name } = this.#ports;
-    const server = world.proxies.route(chooseMachine(machines, inputs.random), principal.role !== 'root');
+    const server = world.proxies.route(
+      chooseMachine(machines, inputs.random),
+      principal.role !== 'root',
+      this.#avoided,
+    );
+    this.#server = server;
     world.trace.line(name, () => `connects to ${server.who}`);
     const client = connectRedis(server);
     const isUnchecked = isProxy(server) && server.isCompromised;

@@ -77,6 +77,13 @@ export class SessionCaller implements Caller {
     this.#process = undefined;
   }
 
+  abandon(): boolean {
+    if (this.#process === undefined) return false;
+    this.#process.crash();
+    this.#process = undefined;
+    return true;
+  }
+
   burst(size: number): Promise<boolean> {
     const { inputs, principal } = this.#ports;
     if (this.#answered.length > 0) void this.#repeatOldWrite();

@@ -42,12 +42,13 @@ export class ProxyRoutes {
    * Where a Redis client connects: to this node, or to a proxy instead.
    * @param isRestricted the client has a token with limited rights, and can cope with the refusal of a whole pipeline
    */
-  route<Node extends RedisServer>(node: Node, isRestricted = false): Node | ProxyServer {
+  route<Node extends RedisServer>(node: Node, isRestricted = false, avoided?: RedisServer): Node | ProxyServer {
     const { profile, random, counts } = this.#world;
     if (this.machines.length === 0 || !random.proxies.chance(profile.proxyShare)) return node;
     const isCompromised = isRestricted && random.proxies.chance(COMPROMISED_SHARE);
     counts[isCompromised ? 'compromisedProxyClients' : 'proxyClients'] += 1;
-    return random.proxies.pick(this.machines.filter((machine) => machine.isCompromised === isCompromised));
+    const fitting = this.machines.filter((machine) => machine.isCompromised === isCompromised);
+    return random.proxies.pick(fitting.length > 1 ? fitting.filter((machine) => machine !== avoided) : fitting);
   }
 
   /** Notes the operations that proxies send to a node. */

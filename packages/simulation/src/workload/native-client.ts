@@ -2,6 +2,7 @@ import { Client as NativeClient } from '@holdfast/client';
 import { type Environment, environmentOption } from '@holdfast/client/internal';
 import { type Answers, type Failure, isRequestError, type Request } from '@holdfast/protocol';
 import { type Host, TransportError } from '@holdfast/transport';
+import { Life } from '../cluster/life.ts';
 import type { Machine } from '../cluster/machine.ts';
 import { WALL_START_MS } from '../cluster/machine-clock.ts';
 import { ROOT_SECRET } from '../cluster/platform.ts';
@@ -37,6 +38,7 @@ export class ClientProcess {
   /** Where it connected last. */
   address = '';
   readonly #world: World;
+  readonly #life: Life;
   readonly #host: Host;
   readonly #client: NativeClient;
   #openCalls = 0;
@@ -53,7 +55,8 @@ export class ClientProcess {
     const first = chooseMachine(machines, random);
     const nodes = [first, ...machines.filter((other) => other !== first)].map(({ hostAddress }) => hostAddress);
     const isPinned = machines.length === 1;
-    const host = world.clientHost();
+    this.#life = new Life(scheduler);
+    const host = world.clientHost('client', this.#life);
     const dial: Host['dial'] = async (address, protocol, options) => {
       if (isPinned && address !== first.hostAddress) {
         throw new TransportError({ code: 'UNREACHABLE', address, problem: 'connection refused' });
@@ -94,11 +97,19 @@ export class ClientProcess {
     this.#openCalls += 1;
     const outcome = await outcomeOf(this.#client.execute(request, { timeoutMs, ...(requestId && { requestId }) }));
     this.#openCalls -= 1;
+    if (!this.#life.isAlive && this.isIdle) this.close();
     // A stall delays every process, because they share one virtual CPU.
     if (profile.stallMsMax === 0 && scheduler.nowMs > deadlineMs + 1) {
       throw new Violation('calls end in time', `${request.type} ends ${scheduler.nowMs - deadlineMs} ms late`);
     }
     return outcome as Outcome<Answers[R['type']]>;
+  }
+
+  /** The cluster hears nothing of it any more. Its open calls time out, which tells the model what may have been sent. */
+  crash(): void {
+    this.#life.end();
+    this.#world.network.leave(this.#life, true);
+    if (this.isIdle) this.close();
   }
 
   close(): void {

@@ -26,6 +26,7 @@ export class Workload {
   readonly operations: readonly Operation[];
   readonly #world: World;
   readonly #scenarios: readonly Scenario[];
+  readonly #mix: Mix;
   #running = 0;
   #overloads = 0;
 
@@ -33,6 +34,7 @@ export class Workload {
     this.#world = world;
     const mix = new Mix(world, machines);
     const scenario = scenarioOf(world, machines, mix);
+    this.#mix = mix;
     this.operations = mix.history;
     this.#scenarios = scenario === undefined ? [mix] : [scenario, mix];
   }
@@ -57,20 +59,24 @@ export class Workload {
     for (const scenario of this.#scenarios) scenario.stop();
   }
 
+  /** The callers of the mix send nothing for this long, but stay connected. */
+  pause(durationMs: number): void {
+    this.#mix.pause(durationMs);
+  }
+
   get isIdle(): boolean {
     return this.#running === 0;
   }
 
-  /** Writes through one machine and reads it back through it. False while that does not succeed. */
-  async canWrite(machine: Machine): Promise<boolean> {
-    const client = new Client(this.#world, [machine], 1_000);
-    const id = `written through ${machine.name}`;
+  /** Writes through these machines and reads it back. False while that does not succeed. */
+  async canWrite(machines: readonly Machine[]): Promise<boolean> {
+    const client = new Client(this.#world, machines, 1_000);
+    const id = `written through ${machines.map(({ name }) => name)}`;
     const isWritten = typeof (await client.submit(storeCommand(id, encodeValue(1), {}))) !== 'string';
     const session = isWritten ? await client.get(id) : 'fail';
     client.close();
-    if (session === undefined)
-      throw new Violation('linearizability', `${machine.who} does not find what it has stored`);
-    this.#overloads = !isWritten && client.lastFailure?.code === 'OVERLOADED' ? this.#overloads + 1 : 0;
+    if (session === undefined) throw new Violation('linearizability', `a client does not find what it has ${id}`);
+    this.#overloads = this.isIdle && !isWritten && client.lastFailure?.code === 'OVERLOADED' ? this.#overloads + 1 : 0;
     if (this.#overloads < OVERLOADS_MAX) return session !== 'fail';
     throw new Violation('a new client can write', `the idle cluster answers ${JSON.stringify(client.lastFailure)}`);
   }

@@ -7,6 +7,11 @@ export function newCounts() {
     clients: 0,
     /** Connections of native clients after their first. */
     clientReconnections: 0,
+    /** Callers that gave up in the middle of a burst, and those of them that never returned. */
+    abandonedBursts: 0,
+    departedCallers: 0,
+    /** Without requests, for so long that the cluster forgets its clients. */
+    longIdlePeriods: 0,
     repeatedRequests: 0,
     /** Requests that were refused as not executed, because of overload. */
     shedNative: 0,
@@ -82,6 +87,7 @@ export function newCounts() {
     quotaEvictions: 0,
     cacheShrinks: 0,
     clientsDisconnectedForMemory: 0,
+    lostMinorities: 0,
     membershipChanges: 0,
     concurrentRemovals: 0,
     /** From a survivor with every committed entry, and from one without. */

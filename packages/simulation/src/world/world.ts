@@ -86,10 +86,10 @@ export class World {
     return `10.0.${this.#ips >> 8}.${this.#ips & 0xff}`;
   }
 
-  /** A transport host for a client, on a machine of that name that never fails. */
-  clientHost(name = 'client'): Host {
+  /** A transport host for a client, on a machine of that name that fails only if `life` ends. */
+  clientHost(name = 'client', life = new Life(this.scheduler)): Host {
     const ip = this.unusedIp();
-    const endpoint = { name, life: new Life(this.scheduler) };
+    const endpoint = { name, life };
     return this.network.createHost(endpoint, { peerId: `client-${ip}`, ip, address: undefined });
   }
 

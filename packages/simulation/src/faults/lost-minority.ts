@@ -1,0 +1,96 @@
+/** A bug that makes a majority wait for a broken member stays hidden if every fault ends. So this one lasts until the rest have served. */
+import type { Machine } from '../cluster/machine.ts';
+import type { LinkState } from '../host/link.ts';
+import type { Target } from './fault.ts';
+import type { FaultKind } from './kinds.ts';
+
+/** After these, a majority of the machines may be no quorum until the cluster has settled. */
+export const unsettlingFaults: readonly FaultKind[] = [
+  'membership',
+  'removals',
+  'stalled-change',
+  'wipe',
+  'rollback',
+  'bit-flip',
+  'engine-damage',
+  'lost-quorum',
+  'move',
+  'upgrade',
+];
+
+const ways = ['dead', 'dead', 'paused', 'stalled', 'broken', 'deaf', 'mute'] as const;
+type Way = (typeof ways)[number];
+const CUT_AGAIN_MS = 50;
+
+interface LostMinority {
+  readonly rest: readonly Machine[];
+  /** The final checks compare all members. The links stay cut until the network is healed. */
+  readonly end: () => void;
+}
+
+/** Breaks as many voters as the cluster tolerates, each in a way of its own. Undefined if it tolerates none. */
+export function loseMinority(target: Target): LostMinority | undefined {
+  const { world, cluster, operator } = target;
+  const { nemesis } = world.random;
+  const rest = new Set(operator.wanted);
+  const ends: (() => void)[] = [];
+  while (2 * (rest.size - 1) > operator.wanted.size) {
+    const leader = cluster.leader?.machine;
+    const machine = leader !== undefined && rest.has(leader) && nemesis.chance(0.6) ? leader : nemesis.pick([...rest]);
+    const way = nemesis.pick(ways);
+    rest.delete(machine);
+    world.trace.line('nemesis', () => `${machine.who} stays ${way}`);
+    ends.push(breakMachine(target, machine, way));
+  }
+  if (ends.length === 0) return undefined;
+  world.counts.lostMinorities += 1;
+  const end = (): void => {
+    for (const endOne of ends) endOne();
+  };
+  return { rest: [...rest], end };
+}
+
+function breakMachine(target: Target, machine: Machine, way: Way): () => void {
+  const { life, service } = machine;
+  switch (way) {
+    case 'dead':
+      machine.service = () => undefined;
+      machine.crash();
+      return () => {
+        machine.service = service;
+      };
+    case 'paused':
+      life?.pause();
+      return () => life?.resume();
+    case 'deaf':
+      return cutOff(target, machine, 'stalled', 'open');
+    case 'mute':
+      return cutOff(target, machine, 'open', 'stalled');
+    default:
+      return cutOff(target, machine, way, way);
+  }
+}
+
+/** Clients still reach it, and must leave it by themselves. So do some proxies. */
+function cutOff({ world, cluster }: Target, machine: Machine, inbound: LinkState, outbound: LinkState): () => void {
+  const { network, scheduler, random } = world;
+  const proxies = cluster.proxies.filter(() => random.nemesis.chance(0.5));
+  const others = [...cluster.machines.filter((other) => other !== machine), ...proxies];
+  const cutLink = (from: string, to: string, state: LinkState): void => {
+    if (network.link(from, to).state === 'open') network.setLink(from, to, state);
+  };
+  let isOver = false;
+  const cut = (): void => {
+    if (isOver) return;
+    for (const { name } of others) {
+      cutLink(name, machine.name, inbound);
+      cutLink(machine.name, name, outbound);
+    }
+    // The timer of an earlier fault may still open a link.
+    scheduler.after(CUT_AGAIN_MS, cut);
+  };
+  cut();
+  return () => {
+    isOver = true;
+  };
+}
