@@ -15,7 +15,8 @@ export function race<C, T>(
   options: { readonly clock: ClientClock; readonly staggerMs: number; readonly signal: AbortSignal },
 ): Promise<{ readonly winner: T } | { readonly errors: readonly unknown[] }> {
   return new Promise((resolve) => {
-    const stop = new AbortController();
+    // One for each attempt, because Node.js warns of a leak if more than ten listen to one signal.
+    const stops: AbortController[] = [];
     const errors: unknown[] = [];
     let next = 0;
     let running = 0;
@@ -24,7 +25,7 @@ export function race<C, T>(
     const finish = (result: { readonly winner: T } | { readonly errors: readonly unknown[] }): void => {
       timer?.cancel();
       options.signal.removeEventListener('abort', onAbort);
-      stop.abort();
+      for (const stop of stops) stop.abort();
       resolve(result);
     };
     const onAbort = (): void => finish({ errors });
@@ -33,6 +34,8 @@ export function race<C, T>(
       const candidate = candidates[next++];
       if (candidate === undefined) return;
       running++;
+      const stop = new AbortController();
+      stops.push(stop);
       attempt(candidate, stop.signal).then(
         (winner) => (stop.signal.aborted ? discard(winner) : finish({ winner })),
         (error: unknown) => {
