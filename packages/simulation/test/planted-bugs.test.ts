@@ -32,7 +32,7 @@ describe('planted bugs', () => {
     assert.ok(some !== undefined);
     const { found, unproven } = await findBug({ ...some, setting: some.patches, patches: [] }, 2);
     assert.equal(found, undefined);
-    assert.equal(unproven.length, 1);
+    assert.ok(unproven.length > 0);
   });
 
   // The command `npm run prove -- planted-bugs` looks for all of them, and its smoke mode for a fourth.

@@ -26,7 +26,7 @@ export const blockingPopBugs: readonly PlantedBug[] = [
       { file: 'packages/simulation/src/faults/nemesis.ts', find: 'nemesis.pick(profile.triggers)', replace: "'write'" },
       {
         file: 'packages/simulation/src/faults/nemesis.ts',
-        find: 'lengthMs(kind, random.nemesis, profile.faultMs)',
+        find: 'lengthMs(kind, random.nemesis, profile)',
         replace: '4_000',
       },
     ],
