@@ -63,6 +63,8 @@ function refuseOutside(flag: string, value: number, min: number, max: number, fo
   if (value >= min && value <= max) return;
   throw invalid(
     `${flag} ${format(value)} is outside the backup, which covers ${format(min)} to ${format(max)}`,
-    'specify a point in that range, or omit the option to restore the latest state',
+    value < min
+      ? 'use an earlier chain, or specify a point in that range'
+      : 'extend the chain with holdfast backup create --incremental, specify a point in that range, or omit the option to restore its end',
   );
 }

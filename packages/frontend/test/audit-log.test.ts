@@ -17,4 +17,16 @@ describe('the audit log', () => {
     audit.refusal('noisy', 'host', 'refused');
     assert.deepEqual(records.slice(100), ['root', 900, 'noisy']);
   });
+
+  it('logs the first step of a deletion by filter, and then one in ten seconds for each token', async () => {
+    const clock = new ManualClock();
+    const tokens: unknown[] = [];
+    const audit = new AuditLog(clock, (_level, _message, fields) => tokens.push(fields?.token));
+    for (let second = 0; second < 15; second += 1) {
+      audit.deletionByFilter(rootPrincipal('host'));
+      if (second === 3) audit.deletionByFilter({ ...rootPrincipal('host'), name: 'web' });
+      await clock.pass(1_000);
+    }
+    assert.deepEqual(tokens, ['root', 'web', 'root']);
+  });
 });

@@ -145,7 +145,7 @@ export function hintFor(failure: Failure): string {
     case 'COMPACTED':
       return 'read the sessions again, then watch from the revision of that read';
     case 'BACKUP_GAP':
-      return 'take a full backup into another directory: holdfast backup create DIR';
+      return 'take a full backup into another directory: holdfast backup create DIR. Keep this chain, which can still be restored up to its last link';
     case 'UNREACHABLE':
       return 'check that the node is running, or specify others with --node ADDR,ADDR or HOLDFAST_NODE';
     case 'NO_QUORUM':

@@ -33,6 +33,8 @@ export class AuditLog {
   readonly #clock: Clock;
   readonly #log: Logger;
   readonly #logged = new Map<string | null, number>();
+  /** By token, when its last deletion by filter was logged. */
+  readonly #deletionsMs = new Map<string, number>();
   #total = 0;
   #suppressed = 0;
   #window: Timer | undefined;
@@ -42,7 +44,7 @@ export class AuditLog {
     this.#log = log;
   }
 
-  /** @param outcome `ok`, `accepted`, or an error code */
+  /** @param outcome `ok`, `accepted`, `requested`, or an error code */
   action({ name, address }: Principal, action: string, outcome: string, details = ''): void {
     const fields = { audit: 'action', token: name, address, action, outcome, ...(details !== '' && { details }) };
     this.#log('info', `audit: ${action} by ${name} from ${address}: ${outcome}`, fields);
@@ -56,6 +58,15 @@ export class AuditLog {
       .filter(([field, value]) => loggedFields.has(field) && typeof value !== 'object')
       .map(([field, value]) => `${field}=${JSON.stringify(value)}`);
     this.action(principal, request.type, outcome, details.join(' '));
+  }
+
+  /** A deletion by filter, or a step of one. It can have thousands, so a token gets one record per window. */
+  deletionByFilter(principal: Principal): void {
+    const nowMs = this.#clock.monotonicMs();
+    for (const [name, loggedMs] of this.#deletionsMs) if (nowMs - loggedMs >= WINDOW_MS) this.#deletionsMs.delete(name);
+    if (this.#deletionsMs.has(principal.name)) return;
+    this.#deletionsMs.set(principal.name, nowMs);
+    this.action(principal, 'delete-matching', 'requested');
   }
 
   /** A failed authentication or authorization. @param token null when the caller is not known */

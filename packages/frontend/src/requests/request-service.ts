@@ -219,6 +219,8 @@ export class RequestService {
         else this.#member.local.submitQuery(query, timeoutMs, submission, number);
       } else if (definition?.kind === 'write') {
         const command = admit(submission, definition, decodeCommandBody(operationCode, body) as ClientCommand);
+        // A native client lists the matching sessions itself, so this is all that a node sees of its deletion.
+        if (command.type === 'delete-unchanged') this.audit.deletionByFilter(client.principal);
         if (sequence < 1 || lowestUnanswered < 1) {
           throw invalid(
             'the write has no sequence number',

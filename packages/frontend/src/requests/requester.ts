@@ -1,4 +1,4 @@
-import type { RequestOptions } from '@holdfast/client';
+import type { DeleteMatchingOptions, RequestOptions } from '@holdfast/client';
 import { Operations, type ReadAnswer } from '@holdfast/client/internal';
 import {
   type AccessLevel,
@@ -8,6 +8,7 @@ import {
   invalid,
   isQuick,
   isWrite,
+  type ListFilter,
   type Operation,
   type ReplyTarget,
   type Request,
@@ -60,6 +61,13 @@ export class Requester extends Operations {
     if (!hasAccess(principal, access)) throw service.refuse(principal, missingAccess(principal, action, access));
     if (keys === 'all' && principal.scope !== undefined)
       throw service.refuse(principal, outsideScope(principal, action, 'keys'));
+  }
+
+  override async deleteMatching(filter: ListFilter, options?: DeleteMatchingOptions): Promise<number> {
+    // A deletion by user is a logout. A filter that is no object is refused below.
+    const isMassDeletion = filter?.user === undefined && hasAccess(this.principal, 'write');
+    if (isMassDeletion) this.service.audit.deletionByFilter(this.principal);
+    return super.deleteMatching(filter, options);
   }
 
   /**
