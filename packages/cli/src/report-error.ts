@@ -59,7 +59,8 @@ function hintOf(failure: Failure, command: string | undefined): string {
   if (failure.code === 'OUTCOME_UNKNOWN') {
     if (command === 'token')
       return 'see holdfast token list; if a token was created but not printed, revoke it and create it again';
-    if (command === 'restore') return 'a restore applies fully or not at all: check holdfast count before repeating it';
+    if (command === 'restore')
+      return 'a restore applies fully or not at all: check holdfast count, and repeat it only if the sessions are missing. A repeat with --include-deleted undoes the logouts since this attempt, and one with --replace discards the writes';
     if (command === 'cleanup') return 'it is safe to run cleanup again';
     return `repeat the command with --request-id ${failure.requestId}; it will not be applied twice`;
   }

@@ -56,7 +56,7 @@ describe('doctor', () => {
     io.overview = undefined;
     const { exitCode, stdout } = await io.run('doctor --json');
     const { verdict, checks }: Health = JSON.parse(stdout);
-    assert.deepEqual([exitCode, verdict.findings[0]?.command], [6, 'holdfast recover --data DIR']);
+    assert.deepEqual([exitCode, verdict.findings[0]?.command], [6, 'holdfast recover --data DIR --dry-run']);
     assert.equal(checks.find(({ name }) => name === 'certificates')?.level, 'unknown');
   });
 });

@@ -104,7 +104,7 @@ describe('the overview of a cluster', () => {
     assert.match(findings[0]?.text ?? '', /empty data directories cannot restore the quorum/);
     assert.deepEqual(
       findings.map(({ command }) => command),
-      ['holdfast recover --data DIR', null, null],
+      ['holdfast recover --data DIR --dry-run', null, null],
     );
   });
 

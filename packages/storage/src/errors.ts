@@ -147,7 +147,7 @@ export function describeStorageFailure(failure: StorageFailure): string {
 }
 
 const salvageHint =
-  'If no other member has the data, rescue what is readable with holdfast recover --data DIR --salvage';
+  'If no other member has the data, see what can be rescued with holdfast recover --data DIR --salvage --dry-run';
 
 /** What to do next. */
 export function hintForStorageFailure(failure: StorageFailure): string {

@@ -5,7 +5,7 @@ import { argument, duration, keyOption, listed, nameAndAddress, names } from './
 
 /** A starting node connects to members one by one, and connections may drop briefly. */
 const DOWN_AFTER_MS = 2_000;
-const RECOVER = 'holdfast recover --data DIR';
+const RECOVER = 'holdfast recover --data DIR --dry-run';
 
 export const quorum: Check = {
   name: 'quorum',
@@ -58,7 +58,7 @@ function noQuorum(voters: readonly JudgedNode[]): Found {
       : 'Nodes with empty data directories cannot restore the quorum.';
   const text =
     `${up} of ${voters.length} voters reachable; a quorum needs ${needed}. ${advice} ` +
-    'Only if the original data is permanently lost, stop all nodes and recover from a survivor.';
+    'Only if the original data is permanently lost, stop all nodes and see what a recovery from a survivor would keep.';
   return bad('no-majority', 'No quorum: reads and writes are unavailable', text, RECOVER);
 }
 

@@ -153,7 +153,7 @@ export class SelfReplacement {
 function alone({ problem }: DataLoss): RequestError {
   return corrupt(
     `${problem}; this node knows of no other member to resynchronize from`,
-    'nothing was changed. Restore an intact copy of the directory, specify a cluster member with --join, restore a backup, or rescue what is readable with holdfast recover --data DIR --salvage',
+    'nothing was changed. If the cluster has another member, specify it with --join. Otherwise, see what can be rescued with holdfast recover --data DIR --salvage --dry-run. An older copy or a backup alone would undo later logouts',
   );
 }
 
@@ -161,7 +161,7 @@ function notGranted({ cause, problem }: DataLoss, addresses: readonly string[], 
   const withoutMajority =
     cause === 'rolled-back'
       ? 'If all nodes were restored from snapshots, do not recover this older copy: stop every node, compare them with holdfast recover --data DIR --dry-run, and recover the newest'
-      : 'If their data is lost, rescue this one with holdfast recover --data DIR --salvage';
+      : 'If their data is lost, see what can be rescued with holdfast recover --data DIR --salvage --dry-run';
   const hint = isRetryable(failure)
     ? `the data directory is unchanged. Start a majority of the voters first, then restart this node. ${withoutMajority}`
     : `the data directory is unchanged; ${hintFor(failure)}`;

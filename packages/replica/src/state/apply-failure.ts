@@ -14,7 +14,7 @@ export class ApplyFailure extends RequestError {
 }
 
 export function remedyFor(index: LogIndex): string {
-  return `if the other members are running, replace this node. If every member stops at this entry, rescue one of them with holdfast recover --data DIR --salvage --until ${index}`;
+  return `if the other members are running, replace this node. If every member stops at this entry, see what can be rescued from one of them with holdfast recover --data DIR --salvage --until ${index} --dry-run`;
 }
 
 /** Names the entry in the error. Failures of storage and unknown versions have remedies of their own. */

@@ -232,7 +232,7 @@ function beginBehind(log: Log, snapshot: SnapshotMeta): Promise<void> {
 function lostState(directory: string, log: Log, cause: unknown): RequestError {
   const problem = `the state in ${directory} is lost: the log starts at entry ${log.firstIndex()}, and no snapshot of the earlier entries is available locally or from another member`;
   const why = cause instanceof Error ? `: ${cause.message}` : '';
-  const hint = `nothing was deleted. If other members have the data, start them and then this node. Otherwise, rescue what is readable with holdfast recover --data ${directory} --salvage`;
+  const hint = `nothing was deleted. If other members have the data, start them and then this node. Otherwise, see what can be rescued with holdfast recover --data ${directory} --salvage --dry-run`;
   return new RequestError({ code: 'CORRUPT', problem: `${problem}${why}`, hint }, { cause });
 }
 
