@@ -76,7 +76,7 @@ export class BackupSeries {
    */
   async take(client: BackupClient, onProgress: () => void): Promise<TakenInSeries> {
     const taken = await this.#takeLink(client, onProgress);
-    await this.#removeOld(onProgress);
+    await this.#removeOld(client, onProgress);
     return taken;
   }
 
@@ -130,11 +130,14 @@ export class BackupSeries {
   }
 
   /** The link that was taken is good all the same. */
-  async #removeOld(onProgress: () => void): Promise<void> {
+  async #removeOld(client: BackupClient, onProgress: () => void): Promise<void> {
     const { keep, log } = this.#options;
     if (keep === undefined) return;
     try {
-      await removeOldBackups({ ...this.#options, directory: this.#directory, keep }, { at: onProgress, end: () => {} });
+      await removeOldBackups(
+        { ...this.#options, directory: this.#directory, keep, client },
+        { at: onProgress, end: () => {} },
+      );
       this.#removalProblem = undefined;
     } catch (error) {
       this.#removalProblem = problemOf(error);

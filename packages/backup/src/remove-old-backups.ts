@@ -1,10 +1,11 @@
 /** Old backups give way to new ones, as far as that is safe. */
 import { readdir, rename, rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import { invalid } from '@holdfast/protocol';
+import { invalid, recoveryRevisionGap } from '@holdfast/protocol';
 import type { BackupDirectory } from '@holdfast/storage';
 import { type KeyOptions, linksOf, lockBackup, openBackup } from './backup-files.ts';
-import type { BackupLog, ProgressSink } from './ports.ts';
+import type { BackupClient, BackupLog, ProgressSink } from './ports.ts';
+import { salvageRevisionOf } from './restore-guards.ts';
 import { backupsBelow } from './series-names.ts';
 import { verifyBackup } from './verify-backup.ts';
 
@@ -15,17 +16,19 @@ export interface RemovalOptions extends KeyOptions {
   readonly directory: string;
   /** How many whole backups stay, the newest among them. */
   readonly keep: number;
+  readonly client: BackupClient;
   readonly log: BackupLog;
   readonly nowMs: () => number;
 }
 
 /**
  * Removes backups of the same cluster that are older than the newest `keep` whole ones, once every byte of the newest is
- * verified. What cannot be read, or is of another cluster, stays, and counts for nothing.
+ * verified. What cannot be read, or is of another cluster, stays, and counts for nothing. While a salvage may await its
+ * merge, the last whole chain before each recovery stays too, because a second salvage can precede the merge of the first.
  * @throws {RequestError | StorageError} when the newest is damaged: nothing is removed then
  */
 export async function removeOldBackups(options: RemovalOptions, progress: ProgressSink): Promise<void> {
-  const { directory, keep, log, nowMs } = options;
+  const { directory, keep, client, log, nowMs } = options;
   if (!(keep >= 1)) throw invalid(`keep is ${keep}`, 'keep at least 1 backup');
   await removeRest(directory);
   const paths = [...(await backupsBelow(directory, nowMs()))].reverse();
@@ -36,11 +39,19 @@ export async function removeOldBackups(options: RemovalOptions, progress: Progre
   const { clusterId } = links[0];
   const old: string[] = [];
   let whole = 0;
+  let keptRevision = links[0].revision;
   for (const path of paths) {
     const backup = await ofCluster(path, clusterId, options);
     if (backup === undefined) continue;
-    if (whole >= keep) old.unshift(path);
-    else if (await isWhole(backup)) whole += 1;
+    const chain = linksOf(backup, path);
+    // A backup can be ahead of the survivor, so the gap after it can be smaller.
+    const precedesRecovery = keptRevision - (chain.at(-1) ?? chain[0]).revision > recoveryRevisionGap / 2;
+    const isKept = whole < keep || (precedesRecovery && (await salvageRevisionOf(client)) !== 0);
+    if (!isKept) old.unshift(path);
+    else if (await isWhole(backup)) {
+      whole += 1;
+      keptRevision = chain[0].revision;
+    }
   }
   if (old.length === 0) return;
   await verifyBackup(newest, links, progress);

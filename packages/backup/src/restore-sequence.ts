@@ -1,12 +1,19 @@
 /** The steps of a restore, in order: register, verify, replay, upload and commit. */
 import { formatTime, Threshold } from '@holdfast/base';
 import { invalid, isRequestError, type RestoreOutcome } from '@holdfast/protocol';
-import { latestExpiryIn, type RestoreChunk, revisionOfOtherCluster, tombstoneKeptMs } from '@holdfast/sessions';
-import type { BackupDirectory, BackupLink } from '@holdfast/storage';
+import {
+  latestExpiryIn,
+  positionOfOtherCluster,
+  type RestoreChunk,
+  revisionOfOtherCluster,
+  tombstoneKeptMs,
+} from '@holdfast/sessions';
+import { type BackupDirectory, type BackupLink, wallTimeOf } from '@holdfast/storage';
 import { type BackupLinks, bytesOf } from './backup-files.ts';
 import { type BackupClient, noProgress, type ProgressSink, type RestoreHost } from './ports.ts';
 import { type BackupLoss, type StateAtPoint, stateAt } from './replay-backup.ts';
 import { requireQuorum } from './require-quorum.ts';
+import { isInDoubt, salvageRevisionOf } from './restore-guards.ts';
 import { type PointOptions, type RestorePoint, restorePoint } from './restore-point.ts';
 import { Registration } from './restore-registration.ts';
 import { restoreSessions, sweep } from './restore-sessions.ts';
@@ -35,6 +42,8 @@ export interface RestoreOptions extends PointOptions {
   readonly includeDeleted?: boolean | undefined;
   /** Merge even if this cluster has lost the evidence of later changes. Default false. */
   readonly includeUncertain?: boolean | undefined;
+  /** Restore even if a salvage awaits the merge of an earlier backup, which is in doubt afterwards. Default false. */
+  readonly abandonDropped?: boolean | undefined;
   /** Restore what is intact of a damaged backup, and report the rest as `loss`. Default false. */
   readonly salvage?: boolean | undefined;
   /**
@@ -50,6 +59,15 @@ export interface RestoreOptions extends PointOptions {
   readonly cancellation?: (() => AbortSignal) | undefined;
 }
 
+/** A salvage whose dropped sessions have not been merged yet. */
+export interface PendingSalvage {
+  readonly clusterId: string;
+  /** The backups from before the salvage are those below this revision. */
+  readonly revision: number;
+  /** The newest of them among the scheduled chains next to the given backup, unless that is as new. */
+  readonly backup: string | null;
+}
+
 /** The result of a restore, including the point in time that was restored. */
 export interface RestoredBackup extends RestoreOutcome {
   readonly backupRevision: number;
@@ -59,6 +77,8 @@ export interface RestoredBackup extends RestoreOutcome {
   readonly isOtherCluster: boolean;
   /** Set if every session in the backup had expired. */
   readonly hasExpired?: boolean;
+  /** Set if the backup was declined, and nothing restored, while a salvage awaits its merge. */
+  readonly pendingSalvage?: PendingSalvage;
   /** Set with `salvage`. */
   readonly loss?: BackupLoss;
 }
@@ -68,6 +88,7 @@ interface Run extends RestorePorts {
   readonly options: RestoreOptions;
   readonly registration: Registration;
   readonly isOtherCluster: boolean;
+  readonly pendingSalvage: PendingSalvage | undefined;
   readonly signal: AbortSignal | undefined;
 }
 
@@ -86,21 +107,44 @@ export async function runRestore(
     options.warn?.('sessions that have expired early may be skipped; if so, run cleanup and repeat the restore');
   const { clusterId } = await client.execute<'status'>({ type: 'status' });
   const isOtherCluster = clusterId !== point.full.clusterId;
+  const salvageRevision = await salvageRevisionOf(client);
+  const pendingSalvage = salvageRevision ? { clusterId, revision: salvageRevision, backup: null } : undefined;
+  // Any completed restore ends the recording of logouts for the salvage. No chain continues across a salvage.
+  if (pendingSalvage && (isOtherCluster || point.full.revision >= pendingSalvage.revision)) {
+    if (options.mode !== 'replace' && options.abandonDropped !== true) {
+      const last = lastLinkOf(point);
+      const source = { backupRevision: last.revision, backupTimeMs: wallTimeOf(last), isOtherCluster };
+      return { ...declined(last.sessions), ...source, pendingSalvage };
+    }
+    options.warn?.('this restore gives up the sessions that the salvage dropped: earlier backups will be in doubt');
+  }
   // Only the replay finds the exact revision of a point in time, so the registration names the highest possible one.
   const revision = Math.min(point.revisionMax, lastLinkOf(point).revision);
   const deletedAfter = deletedAfterOf(revision, isOtherCluster, options);
   const registration = new Registration(client, host, { mode: options.mode ?? 'merge', deletedAfter });
-  const run = { ...ports, options, registration, isOtherCluster, signal: options.cancellation?.() };
+  const run = { ...ports, options, registration, isOtherCluster, pendingSalvage, signal: options.cancellation?.() };
   await registration.begin();
   try {
     options.onRegistered?.();
     const state = await registration.renewDuring(() => verifyAndReplay(run, links, point));
-    return await upload(run, state).finally(state.close);
+    const outcome = await upload(run, state).finally(state.close);
+    if (options.resumeTtls && mayFollowWrongStart(point, outcome)) options.warn?.(wrongStartWarning(outcome));
+    return outcome;
   } catch (error) {
     // A commit whose outcome is unknown may still be in flight.
     if (!isRequestError(error) || error.code !== 'OUTCOME_UNKNOWN') await registration.drop();
     throw error;
   }
+}
+
+function declined(sessions: number): RestoreOutcome {
+  return { state: 'done', restored: 0, skipped: sessions, skippedDeleted: 0, revision: 0 };
+}
+
+/** Each start begins a new term. */
+function mayFollowWrongStart(point: RestorePoint, outcome: RestoredBackup): boolean {
+  if (outcome.isInDoubt) return false;
+  return outcome.restored === 0 || (!Number.isFinite(point.revisionMax) && lastLinkOf(point).term > point.full.term);
 }
 
 function lastLinkOf({ full, replayed }: RestorePoint): BackupLink {
@@ -129,7 +173,7 @@ async function verifyAndReplay(run: Run, links: BackupLinks, point: RestorePoint
 }
 
 async function upload(run: Run, state: StateAtPoint): Promise<RestoredBackup> {
-  const { client, host, options, registration, isOtherCluster, signal } = run;
+  const { client, host, options, registration, isOtherCluster, pendingSalvage, signal } = run;
   const { mode, includeDeleted = false, progressOf = () => noProgress } = options;
   const target = await timeOf(client);
   // The log time of one cluster is continuous.
@@ -143,14 +187,14 @@ async function upload(run: Run, state: StateAtPoint): Promise<RestoredBackup> {
     isOtherCluster,
     ...(state.loss && { loss: state.loss }),
   };
-  if (!includeDeleted && !isOtherCluster && (await isInDoubt(client, state))) {
-    if (mode !== 'replace' && options.includeUncertain !== true) {
+  if (await isInDoubt(client, isOtherCluster ? positionOfOtherCluster : state)) {
+    if (mode !== 'replace' && !includeDeleted && options.includeUncertain !== true) {
       await registration.drop();
-      const counts = { restored: 0, skipped: state.sessions, skippedDeleted: 0, revision: 0 };
-      return { state: 'done', ...counts, isInDoubt: true, ...source };
+      return { ...declined(state.sessions), isInDoubt: true, ...source, ...(pendingSalvage && { pendingSalvage }) };
     }
     options.warn?.(
-      'the cluster has lost the record of changes after this backup: logouts may be undone, and old values may return',
+      'the cluster has lost the record of changes after this backup: logouts may be undone, and old values may return. ' +
+        'Repeat the logouts that matter after the restore',
     );
   }
   if (resumeTtls) options.warn?.(resumedWarning(backupTimeMs));
@@ -179,7 +223,7 @@ async function upload(run: Run, state: StateAtPoint): Promise<RestoredBackup> {
   const outcome = await restoreSessions({ client, host, registration }, watched(), plan, progress).catch(
     (error: unknown) => explainRefusal(error, state),
   );
-  if (hasExpired) options.warn?.(expiredWarning(backupTimeMs, nowMs + (target?.wallOffsetMs ?? 0)));
+  if (hasExpired && !resumeTtls) options.warn?.(expiredWarning(backupTimeMs, nowMs + (target?.wallOffsetMs ?? 0)));
   return { ...outcome, ...source, ...(hasExpired && { hasExpired }) };
 }
 
@@ -190,15 +234,12 @@ async function explainRefusal(error: unknown, state: StateAtPoint): Promise<neve
   throw error;
 }
 
-async function isInDoubt(client: BackupClient, { revision, index }: StateAtPoint): Promise<boolean> {
-  try {
-    const query = { type: 'restore-status', restoreId: 'none', backup: { revision, index } } as const;
-    return (await client.execute<'restore-status'>(query)).isInDoubt === true;
-  } catch (error) {
-    // A node of an earlier release does not know the question, and its salvages record no doubt.
-    if (isRequestError(error) && error.code === 'VALIDATION') return false;
-    throw error;
-  }
+function wrongStartWarning({ restored, backupRevision }: RestoredBackup): string {
+  return (
+    `${restored === 0 ? 'nothing was restored' : 'this chain continues past a start or an election'}. ` +
+    `Sessions that had ended by the restore point, revision ${backupRevision}, do not return. If that point follows the start ` +
+    "with wrong clocks, restore the chain from before that start with --to-revision and the revision in the leader's warning about the downtime"
+  );
 }
 
 function resumedWarning(backupTimeMs: number): string {

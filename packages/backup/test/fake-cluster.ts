@@ -4,6 +4,7 @@ import {
   type Command,
   encodeBatch,
   encodeCommandBody,
+  invalid,
   type NodeStatus,
   operationCodes,
   RequestError,
@@ -31,6 +32,10 @@ export class FakeCluster {
   backup: BackupStatus | null = null;
   /** Told instead of the right one. */
   shardsDigest: number | undefined;
+  /** Added to the revision of each link, as by recoveries. */
+  revisionOffset = 0;
+  /** Undefined: the node is of a release that refuses the question. */
+  salvageRevision: number | undefined = 0;
   /** Backups that nothing goes on from. */
   readonly released: string[] = [];
   #begun = 0;
@@ -86,10 +91,15 @@ export class FakeCluster {
     if (request.type === 'backup-hold' && this.failsToHold) {
       throw new RequestError({ code: 'NO_SPACE', problem: 'no room' });
     }
+    if (request.type === 'restore-status') {
+      if (this.salvageRevision === undefined) throw invalid('the request has too many fields', 'upgrade');
+      return { salvageRevision: this.salvageRevision };
+    }
     if (request.type !== 'backup-begin') return {};
     const { since = null } = request;
     if (since !== null && this.hasGap) throw new RequestError({ code: 'BACKUP_GAP', problem: 'the log is gone' });
     const { version: machineVersion, ...facts } = machine.facts;
+    facts.revision += this.revisionOffset;
     this.#chunks = [];
     for await (const chunk of since === null ? await this.#state() : this.#logSince(since.index)) {
       this.#chunks.push(chunk);

@@ -3,6 +3,7 @@
 import assert from 'node:assert/strict';
 import { mkdir, readdir, truncate, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { recoveryRevisionGap } from '@holdfast/protocol';
 import { useTemporaryDirectory } from '../../base/test/temporary-directory.ts';
 import { lockBackup } from '../src/backup-files.ts';
 import { BackupSeries } from '../src/backup-series.ts';
@@ -44,6 +45,33 @@ describe('old backups', () => {
   it('all stay, unless it is said how many', async () => {
     await takeMany(4);
     assert.deepEqual(await hours(), ['00', '01', '02', '03']);
+  });
+
+  function salvage(): void {
+    cluster.revisionOffset += recoveryRevisionGap;
+    cluster.salvageRevision = cluster.revisionOffset;
+  }
+
+  it('keep the last chain before each salvage until no merge is awaited', async () => {
+    await takeMany(2);
+    salvage();
+    await take(1);
+    await take(1);
+    assert.deepEqual(await hours(), ['01', '03']);
+    salvage();
+    await take(1);
+    assert.deepEqual(await hours(), ['01', '03', '04']);
+    cluster.salvageRevision = 0;
+    await take(1);
+    assert.deepEqual(await hours(), ['05']);
+  });
+
+  it('keep that chain if the node cannot tell whether a merge is awaited', async () => {
+    await takeMany(2);
+    salvage();
+    cluster.salvageRevision = undefined;
+    await take(1);
+    assert.deepEqual(await hours(), ['01', '02']);
   });
 
   it('go, the newest so many stay, and it is told', async () => {

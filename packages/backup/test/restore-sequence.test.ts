@@ -1,6 +1,6 @@
 /** The order of a restore's steps, against a real state machine with an injected clock. */
 import assert from 'node:assert/strict';
-import { type Command, machineVersionMax, RequestError, type RestoreStatusQuery } from '@holdfast/protocol';
+import { type Command, invalid, machineVersionMax, RequestError, type RestoreStatusQuery } from '@holdfast/protocol';
 import type { BackupDirectory } from '@holdfast/storage';
 import { useTemporaryDirectory } from '../../base/test/temporary-directory.ts';
 import { openBackup } from '../src/backup-files.ts';
@@ -22,6 +22,8 @@ describe('the steps of a restore', () => {
   let target: FakeCluster;
   let nowMs: number;
   let sleepers: { readonly untilMs: number; readonly wake: () => void }[];
+  let clusterId: string;
+  let warnings: string[];
   let isReplaying: boolean;
   let refused: string | undefined;
 
@@ -35,6 +37,8 @@ describe('the steps of a restore', () => {
     }
     nowMs = 10_000;
     sleepers = [];
+    clusterId = 'c';
+    warnings = [];
     refused = undefined;
   });
 
@@ -49,12 +53,14 @@ describe('the steps of a restore', () => {
 
   async function execute(request: { readonly type: string }): Promise<unknown> {
     const { restores } = target.machine;
-    if (request.type === 'status') return { clusterId: 'c' };
+    if (request.type === 'status') return { clusterId };
     if (request.type === 'time') return { logTimeMs: nowMs, wallOffsetMs: 0 };
     if (request.type === 'watch' || request.type === 'stats') return {};
+    if (request.type === 'cleanup') return { removed: 0, isDone: true };
     if (request.type === 'restore-status') {
-      const { restoreId, backup } = request as RestoreStatusQuery;
-      return restores.outcome(restoreId, backup);
+      const { restoreId, backup, withSalvage } = request as RestoreStatusQuery;
+      if (withSalvage && refused === 'withSalvage') throw invalid('the request has too many fields', 'upgrade');
+      return restores.outcome(restoreId, backup, withSalvage);
     }
     if (request.type === refused) throw new RequestError({ code: 'NO_SPACE', problem: 'the disk is full' });
     const [reply] = target.apply(nowMs, request as Command);
@@ -90,7 +96,8 @@ describe('the steps of a restore', () => {
     isReplaying = false;
     const host = { ...localHost, nowMs: () => nowMs, sleep, openScratchEngine };
     const client = { execute } as BackupClient;
-    await runRestore({ client, backup, host }, linksOf(backup, directory), { mode: 'merge', ...options });
+    const warn = (text: string) => void warnings.push(text);
+    await runRestore({ client, backup, host }, linksOf(backup, directory), { mode: 'merge', warn, ...options });
     return ['a', 'b', 'c', 'd', 'kept'].filter((id) => target.machine.get(id) !== undefined);
   }
 
@@ -125,11 +132,88 @@ describe('the steps of a restore', () => {
     await startAt(6);
     nowMs = 100_000;
     assert.deepEqual(await merge(() => {}), ['d', 'kept']);
-    const warnings: string[] = [];
-    const options = { resumeTtls: true, onRegistered: logOut, warn: (text: string) => void warnings.push(text) };
+    const options = { resumeTtls: true, onRegistered: logOut };
     assert.deepEqual(await merge(() => {}, options), ['b', 'd', 'kept']);
     assert.equal(target.machine.get('b')?.expiresAt, 106_000);
     assert.match(warnings.join(), /logouts may be undone.*tokens that have expired must be created again/);
+  });
+
+  const mergeWith = (options: RestoreOptions = {}) => merge(() => {}, options);
+  const everything = ['a', 'b', 'c', 'd', 'kept'];
+
+  it('points to --to-revision if resumeTtls restores nothing from a chain that runs past the wrong start', async () => {
+    const source = await FakeCluster.start();
+    source.apply(1_000, { ...storeOf('a', new Uint8Array(1)), ttlMs: 1_000 });
+    backup = await openBackup(`${directory}/past`, {});
+    await takeLink(source.client, backup, () => noProgress);
+    source.store(9_000, 'kept');
+    await takeLink(source.client, backup, () => noProgress);
+    await startAt(6);
+    assert.deepEqual(await mergeWith({ resumeTtls: true }), ['kept']);
+    assert.match(warnings.splice(0).join(), /nothing was restored.*--to-revision/);
+    assert.deepEqual(await mergeWith({ resumeTtls: true, toRevision: 1 }), ['a', 'kept']);
+    assert.doesNotMatch(warnings.join(), /--to-revision/);
+  });
+
+  it('warns if includeDeleted merges a backup that is in doubt', async () => {
+    await startAt(6);
+    target.machine.restores.withhold([], 'all');
+    assert.deepEqual(await mergeWith({ includeDeleted: true }), everything);
+    assert.match(warnings.join(), /lost the record.*old values may return/);
+  });
+
+  it("declines another cluster's backup once the record of missed deletions has overflowed", async () => {
+    await startAt(6);
+    clusterId = 'other';
+    const overflow = () => {
+      logOut();
+      for (let i = 0; i < 200; i++)
+        target.apply(nowMs, { type: 'revoke-sessions', user: 'ann', prefix: `${i}`.padEnd(100, '.') });
+    };
+    assert.deepEqual(await merge(overflow), ['kept']);
+    for (let attempt = 0; attempt < 2; attempt++) assert.deepEqual(await mergeWith(), ['kept']);
+    assert.deepEqual(await mergeWith({ includeUncertain: true }), everything);
+  });
+
+  describe('while a salvage awaits the merge of another backup', () => {
+    beforeEach(async () => {
+      await startAt(6);
+      target.machine.restores.noteDroppedSessions();
+      logOut();
+      clusterId = 'other';
+    });
+
+    it('merges only with abandonDropped, which undoes no logout', async () => {
+      for (const options of [{}, { includeDeleted: true }, { includeUncertain: true }])
+        assert.deepEqual(await mergeWith(options), ['kept']);
+      assert.deepEqual(await mergeWith({ abandonDropped: true }), ['b', 'c', 'd', 'kept']);
+      assert.equal(target.machine.restores.salvageRevision, 0);
+    });
+
+    it('only warns of a replacement', async () => {
+      assert.deepEqual(await mergeWith({ mode: 'replace' }), ['b', 'c', 'd']);
+      assert.match(warnings.join(), /gives up the sessions that the salvage dropped/);
+    });
+
+    it('accepts the backup after that merge', async () => {
+      await execute({ type: 'restore-begin', restoreId: 'r', mode: 'merge', deletedAfter: 3 } as Command);
+      await execute({ type: 'restore-commit', restoreId: 'r', chunks: 0 } as Command);
+      assert.ok((await mergeWith()).includes('b'));
+    });
+
+    it('does not prolong the wait of seven days by declining', async () => {
+      for (const isWaiting of [true, false]) {
+        await mergeWith();
+        nowMs += 4 * 86_400_000;
+        target.store(nowMs, 'kept');
+        assert.equal(target.machine.restores.salvageRevision > 0, isWaiting);
+      }
+    });
+
+    it('works with a node that refuses the question', async () => {
+      refused = 'withSalvage';
+      assert.deepEqual(await mergeWith(), ['b', 'c', 'd', 'kept']);
+    });
   });
 
   it('keeps that logout if the cluster switches its version during the replay', async () => {

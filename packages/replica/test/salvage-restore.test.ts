@@ -1,9 +1,17 @@
 import assert from 'node:assert/strict';
 import { type Command, decodeValue, encodeValue } from '@holdfast/protocol';
+import type { SessionMachine } from '@holdfast/sessions';
 import { openAtVersion, store } from '../../sessions/test/harness.ts';
 import { backUp } from '../../sessions/test/restore-harness.ts';
 import { salvageSurvivor } from '../src/index.ts';
-import { directoryWith, overwriteText, record, recovered, useDirectories } from './stored-directories.ts';
+import {
+  directoryOfLog,
+  directoryWith,
+  overwriteText,
+  record,
+  recovered,
+  useDirectories,
+} from './stored-directories.ts';
 
 const write = (id: string, value: string): Command => store(id, { data: encodeValue(value), user: 'ann' });
 /** Fills a block, so that it can be lost alone. */
@@ -58,6 +66,21 @@ describe('salvaging a data directory during a restore', function () {
       const { values, losses } = await salvage([...old.slice(0, 1), restore.slice(0, 2)], [later], 'uploaded');
       assert.deepEqual(values, { old: 'live', both: 'live', later: 'live' });
       assert.deepEqual([losses.unfinishedRestore, losses.lostRestore], [true, false]);
+    });
+  }
+
+  for (const dropSessions of [false, true]) {
+    it(dropSessions ? 'awaits no merge after dropping all sessions on purpose' : 'awaits a merge', async () => {
+      const node = await openAtVersion(6);
+      for (const command of [...old.flat(), later]) node.done(1, command);
+      const { appliedIndex: index, revision } = node.machine;
+      const ports = await directoryOfLog(node.log.entries, [index], index - 1);
+      await overwriteText(ports, 'damaged');
+      const check = ({ restores }: SessionMachine) => {
+        assert.equal(restores.salvageRevision > revision, !dropSessions);
+        assert.equal(restores.isInDoubt({ revision, index }), dropSessions);
+      };
+      await recovered(ports, await salvageSurvivor(ports, record), check, dropSessions);
     });
   }
 

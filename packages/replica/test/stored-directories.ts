@@ -112,8 +112,9 @@ export async function recovered(
   ports: StorageBootPorts,
   survivor: Survivor,
   check: (machine: SessionMachine) => unknown,
+  dropSessions = false,
 ) {
-  await recover(ports, survivor, planRecovery(survivor, { wallMs: Date.UTC(2030, 0, 1), dropSessions: false }));
+  await recover(ports, survivor, planRecovery(survivor, { wallMs: Date.UTC(2030, 0, 1), dropSessions }));
   await settleRecovery(ports.disk, ports.directory.path);
   const current = (await readNodeRecord(ports.disk, ports.directory.path)) ?? assert.fail();
   const { machine, engine, log } = await openStorage(ports, current);

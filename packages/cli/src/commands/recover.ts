@@ -98,6 +98,14 @@ function printPlan(output: Output, report: Report, { until, salvage }: RecoverOp
     ['old files', text(report.oldFiles)],
   ]);
   if (salvage || until !== undefined) printLosses(output, report.dropped);
+  const { logProblem, entries } = report.dropped;
+  if (salvage && !report.dropSessions && report.retired.length === 0 && logProblem === null && entries === null) {
+    output.hint(`
+- The log of the only member was replayed to its end, so no logout or token revocation is undone.
+- That does not hold for an older copy of the directory, such as a volume snapshot: see --drop-sessions.
+`);
+    return;
+  }
   output.hint(`
 - Writes after the last entry are lost. Of several survivors, recover only the one with the highest term, then index.
 - ${report.dropSessions ? 'Every user is logged out.' : 'Sessions whose deletion was lost become valid again. To log out every user, add --drop-sessions.'}
@@ -117,9 +125,11 @@ async function askForConfirmation(io: Io, { json }: RecoverOptions): Promise<voi
 
 function printNextSteps(output: Output, { survivor, dropped, dropSessions }: Report): void {
   const hasLosses = !dropSessions && dropped.sessions.length + dropped.unidentifiedSessions > 0;
-  let merge = hasLosses ? '\n     Then bring back the dropped sessions: holdfast restore NEWEST_BACKUP --merge' : '';
+  let merge = hasLosses
+    ? '\n     Then merge the newest backup from before this salvage: holdfast restore BACKUP --merge'
+    : '';
   if (hasLosses && dropped.backupsInDoubt)
-    merge += '\n     If it declines, and you accept that logouts may be undone, add --include-uncertain';
+    merge += '\n     If it is in doubt, let those users log in again: --include-uncertain may undo logouts';
   output.hint(`Recovered. Next:
   1. Start this node as before. Running clients reconnect.${merge}
   2. Start new nodes with empty data directories and --join ${printable(survivor.address)}

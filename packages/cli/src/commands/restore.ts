@@ -25,9 +25,12 @@ interface RestoreOptions extends ClusterOptions, KeyOptions, PointOptions {
   readonly yes?: true;
   readonly includeDeleted?: true;
   readonly includeUncertain?: true;
+  readonly abandonDropped?: true;
   readonly salvage?: true;
   readonly resumeTtls?: true;
 }
+
+type Outcome = Awaited<ReturnType<typeof restoreBackup>>;
 
 const registered = 'registered with the cluster: sessions that are deleted from now on stay deleted';
 const exitCodeBySignal = { SIGINT: exitCodes.interrupted, SIGTERM: exitCodes.terminated, SIGHUP: exitCodes.hungUp };
@@ -45,6 +48,7 @@ export function restoreCommand(io: Io): Command {
     .option('--merge', 'keep existing sessions and add only the missing ones')
     .option('--include-deleted', 'also restore sessions that were deleted since the backup')
     .option('--include-uncertain', 'merge even if the cluster has lost the record of changes since the backup')
+    .option('--abandon-dropped', 'merge a backup from after a salvage, and give up the sessions that it dropped')
     .option('--salvage', 'restore what is intact of a damaged backup, and list what is left out')
     .option('--resume-ttls', 'after a wrong clock: give sessions the TTL that they had left; may undo later logouts')
     .option('--yes', 'confirm that existing sessions may be removed')
@@ -73,7 +77,7 @@ async function restore(io: Io, directory: string, options: RestoreOptions): Prom
     });
     printOutcome(output, restored, options);
     // The next step of a script may delete the backup.
-    if (restored.isInDoubt) throw new ExitWith(exitCodes.needsAttention);
+    if (restored.isInDoubt || restored.pendingSalvage) throw new ExitWith(exitCodes.needsAttention);
   });
 }
 
@@ -101,8 +105,9 @@ function printOutcome(
     isOtherCluster,
     isInDoubt = false,
     hasExpired = false,
+    pendingSalvage,
     loss,
-  }: Awaited<ReturnType<typeof restoreBackup>>,
+  }: Outcome,
   { replace, includeDeleted }: RestoreOptions,
 ): void {
   const backupTime = formatTime(backupTimeMs);
@@ -117,6 +122,7 @@ function printOutcome(
       backupRevision,
       backupTime,
       allExpired: hasExpired,
+      ...(pendingSalvage && { pendingSalvage }),
       ...loss,
     });
     return;
@@ -129,17 +135,14 @@ function printOutcome(
     ['from time', output.time(backupTimeMs)],
   ]);
   if (loss !== undefined) printLoss(output, loss);
+  if (isInDoubt || pendingSalvage) {
+    output.hint(`nothing was restored: ${whyDeclined(isInDoubt, isOtherCluster, pendingSalvage)}`);
+    return;
+  }
   if (isOtherCluster)
     output.hint(
       "the backup is from another cluster: restart that cluster's applications, or they will fail with WRONG_CLUSTER",
     );
-  if (isInDoubt) {
-    output.hint(
-      'nothing was restored: the cluster has lost the record of changes after this backup, so any missing session may be ' +
-        'logged out or outdated. Merge a newer backup, or accept that with --include-uncertain',
-    );
-    return;
-  }
   const others = skipped - skippedDeleted;
   if (others > 0)
     output.hint(`sessions skipped because they have expired${replace ? '' : ' or already exist'}: ${others}`);
@@ -151,6 +154,24 @@ function printOutcome(
   const when = isOtherCluster ? 'in this cluster' : `after revision ${backupRevision}`;
   const which = `sessions skipped because they were deleted ${when}: ${skippedDeleted}`;
   output.hint(`${which}; --include-deleted restores them, which undoes these logouts`);
+}
+
+function whyDeclined(isInDoubt: boolean, isOtherCluster: boolean, salvage: Outcome['pendingSalvage']): string {
+  const where = salvage?.backup
+    ? `among these chains, that is ${printable(salvage.backup)}`
+    : `holdfast backup inspect shows revisions below ${salvage?.revision} for it`;
+  const mergeEarlier = `Merge this cluster's newest backup from before the salvage (${where}).`;
+  if (!isInDoubt) {
+    return (
+      `a salvage awaits its merge, and this backup is from ${isOtherCluster ? 'another cluster' : 'after it'}. ` +
+      `${mergeEarlier} To give up the dropped sessions instead, add --abandon-dropped`
+    );
+  }
+  return (
+    'the cluster has lost the record of changes after this backup, so any missing session may be logged out or outdated. ' +
+    `${salvage ? mergeEarlier : 'Merge a newer backup of this cluster.'} ` +
+    'If there is no other, let these users log in again, or accept undone logouts with --include-uncertain'
+  );
 }
 
 function printLoss(output: Output, { dropped, problems, lostWrites }: BackupLoss): void {

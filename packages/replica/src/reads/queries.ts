@@ -271,7 +271,7 @@ export class Queries {
       case 'backup-end':
         return backups.end(query.backupId);
       case 'restore-status':
-        return machine().restores.outcome(query.restoreId, query.backup);
+        return machine().restores.outcome(query.restoreId, query.backup, query.withSalvage);
       case 'list':
         return this.#list(query, nowMs);
       case 'count': {

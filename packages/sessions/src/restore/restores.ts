@@ -17,6 +17,9 @@ import { isMoving } from './restore-state.ts';
 import { Tombstones } from './tombstones.ts';
 import { Version5Marks } from './version-5-marks.ts';
 
+/** Stands for a backup of another cluster, which knows none of this cluster's deletions and has no place in its log. */
+export const positionOfOtherCluster: BackupPosition = { revision: 0, index: Number.MAX_SAFE_INTEGER };
+
 /** Everything that tells a restore which sessions were deleted. */
 export function deletionRecords(
   store: TableStore,
@@ -90,9 +93,20 @@ export class Restores {
     return this.#ports.state.misses.recheckFrom !== null;
   }
 
-  /** Whether the cluster has lost the evidence of what was changed or deleted after a backup of its own. */
+  /** Whether the cluster has lost the evidence of what was changed or deleted after a backup. */
   isInDoubt(backup: BackupPosition): boolean {
+    const { version, misses } = this.#ports.state;
+    // A salvage whose merge is complete has lost no deletion, and only those concern another cluster's backup.
+    const isOtherCluster = backup.index === positionOfOtherCluster.index;
+    if (isOtherCluster && version >= sinceVersion.mergeRule && misses.mergedRevision !== null)
+      return misses.doubtedRevision > 0;
     return this.#record.isInDoubt(backup);
+  }
+
+  /** Not 0 while a salvage awaits its merge: only backups below this revision hold the dropped sessions. */
+  get salvageRevision(): number {
+    const { state, marks } = this.#ports;
+    return state.version >= sinceVersion.mergeRule ? state.misses.salvageRevision : marks.salvageRevision;
   }
 
   get #record(): MissedDeletions | Version5Marks {
@@ -101,9 +115,10 @@ export class Restores {
   }
 
   /** What became of a restore, by the id its client gave it. */
-  outcome(id: string, backup?: BackupPosition): RestoreOutcome {
+  outcome(id: string, backup?: BackupPosition, withSalvage = false): RestoreOutcome {
     const { restore } = this.#ports.state;
-    const doubt = backup && { isInDoubt: this.isInDoubt(backup) };
+    const salvage = withSalvage && { salvageRevision: this.salvageRevision };
+    const doubt = backup && { isInDoubt: this.isInDoubt(backup), ...salvage };
     if (restore?.id !== id)
       return { state: 'unknown', restored: 0, skipped: 0, skippedDeleted: 0, revision: 0, ...doubt };
     const { phase, restored, skipped, skippedDeleted, revision } = restore;

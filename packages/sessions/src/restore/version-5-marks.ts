@@ -92,6 +92,10 @@ export class Version5Marks {
     );
   }
 
+  get salvageRevision(): number {
+    return this.#isSalvageRecent ? (this.#salvage?.revision ?? 0) : 0;
+  }
+
   /** At the switch to version 6: a salvage that awaits its merge goes on recording, and doubts remain. */
   handOver(): void {
     const { misses, restore, appliedIndex } = this.#state;

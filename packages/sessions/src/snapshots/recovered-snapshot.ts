@@ -5,6 +5,7 @@ import type { HashBytes } from '../hash.ts';
 import { decodeState, encodeState, type MachineState } from '../machine-state.ts';
 import { MemberTable } from '../member-table.ts';
 import { ShardCounters } from '../records/shard-counters.ts';
+import type { MissState } from '../restore/miss-state.ts';
 import type { MemberRecord } from '../types.ts';
 import { sealedItems } from './sealed-items.ts';
 import { damagedSnapshot, type Item, itemKinds, toChunks } from './snapshot-items.ts';
@@ -69,6 +70,13 @@ function rewrite(state: MachineState, { meta, survivor, revision, dropSessions }
       members: [survivor],
     }),
     counters: dropSessions ? new ShardCounters(counters.shards) : counters,
+    misses: dropSessions ? withoutPendingSalvage(state.misses) : state.misses,
     holds: [],
   };
+}
+
+/** Sessions that were dropped on purpose await no merge. Their logouts go unrecorded, so earlier backups are in doubt. */
+function withoutPendingSalvage(misses: MissState): MissState {
+  if (misses.salvageRevision === 0) return misses;
+  return { ...misses, salvageRevision: 0, unrecordedRevision: misses.salvageRevision, mergedRevision: null };
 }

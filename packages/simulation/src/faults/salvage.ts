@@ -41,6 +41,7 @@ export async function checkSalvage(
 
   const { machine, losses, close } = await salvageSurvivor({ ...ports, report: () => {} }, record);
   const found = await sessionDigests(machine);
+  const awaitsBackup = backup.revision < machine.restores.salvageRevision || machine.restores.isInDoubt(backup);
   const merged = expectedAfterMerge && !machine.restores.isInDoubt(backup) ? await merge(machine, backup) : undefined;
   await close();
   const check = (invariant: string, ids: readonly string[], problem: string, countMax = 0) => {
@@ -51,6 +52,7 @@ export async function checkSalvage(
   check('a salvage keeps nothing outdated', outdated(found, expected), 'are stale or were deleted');
   check('a merge after a salvage undoes nothing', outdated(merged, expectedAfterMerge), 'are stale or were deleted');
   const named = new Set(losses.sessions.map(({ id }) => id));
+  if (!awaitsBackup) check('a salvage reports its losses', [...named], 'are dropped, but await no merge');
   const unnamed = [...expected.keys()].filter((id) => !found.has(id) && !named.has(id));
   // Nobody can count the sessions of a lost restore.
   if (!losses.lostRestore) check('a salvage reports its losses', unnamed, 'are missing', losses.unidentifiedSessions);

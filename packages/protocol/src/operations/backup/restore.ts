@@ -167,6 +167,8 @@ export interface RestoreStatusQuery {
   readonly restoreId: string;
   /** Asks for `isInDoubt`. Nodes before 0.4.0 refuse it with VALIDATION. */
   readonly backup?: BackupPosition;
+  /** Asks for `salvageRevision`, and requires `backup`. Nodes before 0.6.0 refuse it with VALIDATION. */
+  readonly withSalvage?: boolean;
 }
 /** What became of a restore. */
 export interface RestoreOutcome {
@@ -181,6 +183,8 @@ export interface RestoreOutcome {
   readonly revision: number;
   /** A salvage has lost the evidence of what was changed or deleted after the `backup` of the request. */
   readonly isInDoubt?: boolean;
+  /** Not 0 while a salvage awaits its merge: only backups below this revision hold the dropped sessions. */
+  readonly salvageRevision?: number;
 }
 
 export const restoreStatus = query({
@@ -191,6 +195,7 @@ export const restoreStatus = query({
   request: request<RestoreStatusQuery>('restore-status', {
     restoreId: text,
     backup: trailing(nested(members<BackupPosition>({ revision: integer, index: integer }))),
+    withSalvage: trailing(boolean),
   }),
   check: ({ restoreId }) => checkRestoreId(restoreId),
   answer: answer<RestoreOutcome>({
@@ -200,6 +205,7 @@ export const restoreStatus = query({
     skippedDeleted: integer,
     revision: integer,
     isInDoubt: trailing(boolean),
+    salvageRevision: trailing(integer),
   }),
   isLinearizable: () => true,
 });
