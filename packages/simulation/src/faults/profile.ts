@@ -105,9 +105,9 @@ const BUSY_SECONDS = [2, 3, 4];
 export const NODES_MAX = 7;
 export const PROXIES_MAX = 3;
 /** Of the default seeds whose focus has no proxies. */
-const PROXY_CHANCE = 0.45;
+const PROXY_CHANCE = 0.35;
 /** That a focus for three nodes runs on five. */
-const ENLARGED_CHANCE = 0.2;
+const ENLARGED_CHANCE = 0.1;
 const KIBIBYTE = 1_024;
 export const INPUT_BYTES_MAX = limits.valueBytesMax;
 
@@ -128,8 +128,9 @@ export function profileOf(seed: number, options: ProfileOptions = {}): Profile {
   const isAimed = options.workload !== undefined || options.faults !== undefined;
   const focus: Focus = isAimed ? { workload: options.workload ?? 'mix' } : focusOf(seed);
   const { workload } = focus;
-  // The other workloads cost too much on more nodes.
-  const isEnlarged = focus.nodes === 3 && isPreset(workload) && new Random(seed, 'size').chance(ENLARGED_CHANCE);
+  // Long runs and the other workloads cost too much on more nodes.
+  const mayGrow = focus.nodes === 3 && isPreset(workload) && focus.faults?.includes('idle') !== true;
+  const isEnlarged = mayGrow && new Random(seed, 'size').chance(ENLARGED_CHANCE);
   const nodes = options.nodes ?? (isEnlarged ? 5 : (focus.nodes ?? drawn));
   // Many other faults and thresholds would hide those of the focus.
   const breadth =
@@ -144,7 +145,7 @@ export function profileOf(seed: number, options: ProfileOptions = {}): Profile {
   const isDrawn = (kind: FaultKind) => {
     if (isOfProxies(kind)) return proxies > 0 && new Random(seed, kind).chance(0.5);
     if (kind === 'lost-quorum') return losesQuorum;
-    if (kind === 'lost-minority') return nodes >= 3 && new Random(seed, kind).chance(0.35);
+    if (kind === 'lost-minority') return nodes >= 3 && new Random(seed, kind).chance(0.25);
     // It costs as much as a whole seed, so only its focuses have it.
     if (kind === 'idle') return false;
     // Rare, because the newest features are disabled until the upgrade completes.
