@@ -11,7 +11,8 @@ export type WriteValidity = number | 'later' | 'never';
 
 /** The client of a write, if that client may abandon the write and go on through another node. */
 export interface WriteSender {
-  validity(nowMs: number): WriteValidity;
+  /** @param leaderSinceMs when this node learned of the leader that gets the proposal */
+  validity(nowMs: number, leaderSinceMs?: number): WriteValidity;
 }
 
 /** Where the answer to a request goes. One per connection; the number tells its requests apart. */

@@ -71,6 +71,26 @@ describe('a write whose client gives up', () => {
     });
   }
 
+  for (const [route, electedAtMs, lagMs] of [
+    ['through a proxy', 870, 0],
+    ['through a proxy', 800, 300],
+    ['through a proxy', 1_200, 300],
+    ['directly', 1_200, 300],
+  ] as const) {
+    it(`is not confused with one that waits ${electedAtMs} ms for a leader ${lagMs} ms away, ${route}`, async () => {
+      await start(2_000);
+      const next = cluster.followers[1] ?? assert.fail();
+      const server = route === 'directly' ? follower.machine : await proxyOf(follower);
+      cluster.holds = (_, to, { type }) => to === leader.nodeId && type === 'MsgProp';
+      void connectRedis(server).send('SET', 's', 'ann');
+      await cluster.run(electedAtMs);
+      cluster.world.network.link(follower.machine.name, next.machine.name).lagMs = () => lagMs;
+      void leader.replica.transferLeadership(next.nodeId);
+      await cluster.run(lagMs + 100);
+      assert.equal(await ask(next.machine, 'GET', 's'), 'ann');
+    });
+  }
+
   for (const role of ['leader', 'follower']) {
     it(`at a proxy of the ${role} is dropped after the leader's pause, while the others are applied once`, async () => {
       await start(2_000);

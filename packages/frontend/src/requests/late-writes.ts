@@ -13,8 +13,8 @@ const gaveUpMs = new Threshold('frontend.gaveUpMs', 850, [300, 800]);
 const lateMs = new Threshold('frontend.lateWriteMs', 3_000, [100, 1_000]);
 /** A request may have waited this long in its socket, during a pause that was too short to be detected. */
 const UNDETECTED_MS = 250;
-/** A proposal expires this long before a short timeout, because the client's timer started before the node read the write. */
-const EXPIRY_MARGIN_MS = 50;
+/** A proposal expires just before a short timeout, because the client's timer started before the node read the write. */
+const FIRST_VALIDITY_MS = shortTimeoutMs - 50;
 /** After a short timeout, a proposal is valid for at least this long. */
 const renewalMs = new Threshold('frontend.renewalMs', 250, [100, 200]);
 
@@ -92,18 +92,26 @@ export class Sender implements WriteSender {
     return this.#pauses.delayMs(nowMs) > 0 && nowMs - this.#sinceMs > gaveUpMs.value;
   }
 
-  /**
-   * No proposal is valid when a short timeout ends. A client that is still connected afterward may give up at any moment, so
-   * its proposals expire soon. They last longer as the wait goes on, so that one gets through even a slow network.
-   */
-  validity(nowMs: number): WriteValidity {
+  validity(nowMs: number, leaderSinceMs = Number.NEGATIVE_INFINITY): WriteValidity {
     if (this.isLate(nowMs)) return 'never';
-    const waitedMs = nowMs - this.#seenAtMs;
-    if (this.awaitsCatchUp(nowMs) || isNearTimeout(waitedMs)) return 'later';
-    if (waitedMs < shortTimeoutMs) return this.#seenAtMs + shortTimeoutMs - EXPIRY_MARGIN_MS;
-    const grownMs = waitedMs - shortTimeoutMs - renewalMs.value;
-    return nowMs + (renewalMs.isExceededBy(grownMs) ? grownMs : renewalMs.value);
+    if (this.awaitsCatchUp(nowMs)) return 'later';
+    const validity = proposalValidity(this.#seenAtMs, nowMs);
+    if (validity === 'later' || nowMs - this.#seenAtMs < shortTimeoutMs) return validity;
+    // A new leader must commit an entry before it executes anything, which can take longer than a renewal lasts.
+    return Math.max(validity, leaderSinceMs + FIRST_VALIDITY_MS);
   }
+}
+
+/**
+ * No proposal is valid when a short timeout ends. A client that is still connected afterward may give up at any moment, so
+ * its proposals expire soon. They last longer as the wait goes on, so that one gets through even a slow network.
+ */
+export function proposalValidity(sinceMs: number, nowMs: number): number | 'later' {
+  const waitedMs = nowMs - sinceMs;
+  if (isNearTimeout(waitedMs)) return 'later';
+  if (waitedMs < shortTimeoutMs) return sinceMs + FIRST_VALIDITY_MS;
+  const grownMs = waitedMs - shortTimeoutMs - renewalMs.value;
+  return nowMs + (renewalMs.isExceededBy(grownMs) ? grownMs : renewalMs.value);
 }
 
 /** Nothing was written. */

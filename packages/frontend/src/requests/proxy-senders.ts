@@ -1,6 +1,6 @@
 import { PassingMap } from '@holdfast/base';
 import type { WireRequest, WriteSender } from '@holdfast/protocol';
-import { Sender } from './late-writes.ts';
+import { proposalValidity, Sender } from './late-writes.ts';
 import type { PauseWatch } from './pause-watch.ts';
 
 /**
@@ -23,8 +23,11 @@ export class ProxySenders {
     this.#awaited.set(number, sender);
     this.#lowestUnanswered = Math.max(this.#lowestUnanswered, lowestUnanswered);
     return {
-      validity: (atMs) =>
-        this.#awaited.get(number) === sender && sequence >= this.#lowestUnanswered ? sender.validity(atMs) : 'never',
+      validity: (atMs, leaderSinceMs = nowMs) => {
+        if (this.#awaited.get(number) !== sender || sequence < this.#lowestUnanswered) return 'never';
+        // A new leader gets the write at once, as it would if the proxy sent it there.
+        return sender.awaitsCatchUp(atMs) ? 'later' : proposalValidity(Math.max(nowMs, leaderSinceMs), atMs);
+      },
     };
   }
 

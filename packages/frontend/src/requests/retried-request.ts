@@ -95,10 +95,10 @@ export class RetriedRequest implements ReplyTarget, WriteSender {
   }
 
   /** The strictest validity among the clients whose commands the request carries. */
-  validity(nowMs: number): WriteValidity {
-    let validity = this.#origin.sender?.validity(nowMs) ?? Number.POSITIVE_INFINITY;
+  validity(nowMs: number, leaderSinceMs?: number): WriteValidity {
+    let validity = this.#origin.sender?.validity(nowMs, leaderSinceMs) ?? Number.POSITIVE_INFINITY;
     for (const { sender } of this.#others) {
-      const other = sender?.validity(nowMs) ?? validity;
+      const other = sender?.validity(nowMs, leaderSinceMs) ?? validity;
       if (typeof validity === 'number' && typeof other === 'number') validity = Math.min(validity, other);
       else if (validity !== 'never' && typeof other !== 'number') validity = other;
     }

@@ -43,7 +43,12 @@ export interface Postponed {
  * Fails the commands that must never be proposed again, and returns the expiry of a copy with the others. A command that must
  * wait moves to `postponed` if the batch is new. A batch that was proposed before waits as a whole.
  */
-export function consultSenders(batch: Batch, nowMs: number, postponed: Postponed[]): number | 'later' {
+export function consultSenders(
+  batch: Batch,
+  nowMs: number,
+  leaderSinceMs: number,
+  postponed: Postponed[],
+): number | 'later' {
   const graceMs = transferMs(batch.sizeBytes);
   let expiresAtMs = Number.POSITIVE_INFINITY;
   let mustWait = false;
@@ -52,7 +57,7 @@ export function consultSenders(batch: Batch, nowMs: number, postponed: Postponed
     const waiter = batch.waiters[position];
     if (command === undefined || waiter === undefined) continue;
     const isExpired = waiter.expiresAtMs <= nowMs;
-    const validity = isExpired ? 'never' : (waiter.target.sender?.validity(nowMs) ?? waiter.expiresAtMs);
+    const validity = isExpired ? 'never' : (waiter.target.sender?.validity(nowMs, leaderSinceMs) ?? waiter.expiresAtMs);
     if (typeof validity === 'number') expiresAtMs = Math.min(expiresAtMs, waiter.expiresAtMs, validity + graceMs);
     else if (validity === 'later' && batch.proposedAtMs !== undefined) mustWait = true;
     else {

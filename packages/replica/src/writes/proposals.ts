@@ -83,6 +83,7 @@ export class Proposals {
   readonly #inFlight = new Map<number, Batch>();
   /** Commands that were taken out of a queued batch because their senders said `later`. Each tick queues them again. */
   readonly #postponed: Postponed[] = [];
+  #leaderSinceMs = Number.NEGATIVE_INFINITY;
   #nextNumber = 1;
   readonly #pending: PendingLimits;
   #isClosed = false;
@@ -233,6 +234,8 @@ export class Proposals {
 
   /** There is a new leader: what an old one did not get committed must be proposed to it. */
   onLeader(): void {
+    this.#leaderSinceMs = this.#ports.nowMs();
+    this.#enqueuePostponed();
     for (const batch of this.#inFlight.values()) this.#propose(batch);
     this.#ports.wake();
   }
@@ -281,7 +284,7 @@ export class Proposals {
     const { self } = this.#ports;
     // In this order, a pause between the two readings shortens the expiry.
     const [logTimeMs, nowMs] = [this.#ports.logTimeMs(), this.#ports.nowMs()];
-    const expiresAtMs = consultSenders(batch, nowMs, this.#postponed);
+    const expiresAtMs = consultSenders(batch, nowMs, this.#leaderSinceMs, this.#postponed);
     if (batch.proposedAtMs === undefined && batch.waiters.includes(undefined)) this.#removeAnswered(batch);
     if (expiresAtMs === 'later') {
       batch.resendAtMs = nowMs;

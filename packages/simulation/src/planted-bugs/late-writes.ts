@@ -57,7 +57,7 @@ export const lateWriteBugs: readonly PlantedBug[] = [
     patches: [
       {
         file: 'packages/replica/src/writes/batch.ts',
-        find: '(waiter.target.sender?.validity(nowMs) ?? waiter.expiresAtMs)',
+        find: '(waiter.target.sender?.validity(nowMs, leaderSinceMs) ?? waiter.expiresAtMs)',
         replace: 'waiter.expiresAtMs',
       },
     ],
