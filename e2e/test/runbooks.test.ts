@@ -58,6 +58,14 @@ describe('the runbook for an accidental FLUSHALL', function () {
     await timeBefore('flushdb');
   });
 
+  it('finds one line for a script that flushes in a loop', async () => {
+    using redis = redisOf(node);
+    await redis.eval("for i = 1, 50 do redis.call('FLUSHDB') end", 0);
+    await redis.flushall();
+    await timeBefore('flushall');
+    assert.equal(node.stderr.match(/audit: flushdb/g)?.length, 1);
+  });
+
   it('undoes a deletion by prefix', async () => {
     await sleep(1.5 * MARGIN_MS);
     await client.deleteMatching({ prefix: 's:' });

@@ -79,12 +79,23 @@ function randomkey(keyspace: Keyspace, call: Call): Reply {
   return keysOf(ids.splice(Math.floor(keyspace.environment.random() * ids.length), 1), call)[0] ?? null;
 }
 
+/** A script can flush in a loop, which must not flood the log. */
+const auditedFlushes = new WeakMap<Keyspace, Set<string>>();
+
+function isNewFlush(keyspace: Keyspace, { requester: { principal }, command, database }: Call): boolean {
+  const audited = auditedFlushes.get(keyspace) ?? new Set();
+  const record = `${command.name} ${database} ${principal.name} ${principal.address}`;
+  if (audited.has(record)) return false;
+  auditedFlushes.set(keyspace, audited.add(record));
+  return true;
+}
+
 function flush(keyspace: Keyspace, call: Call): Reply {
   const { requester, command, database } = call;
   checkFlush(call.args);
   const isAll = command.name === 'flushall' && requester.principal.scope === undefined;
   const ids = isAll ? keyspace.list({ name: 'all', prefixes: [''], matches: () => true }) : idsMatching(keyspace, call);
-  audit(requester, command.name, isAll ? undefined : `db=${database}`);
+  if (isNewFlush(keyspace, call)) audit(requester, command.name, isAll ? undefined : `db=${database}`);
   for (const id of ids) keyspace.delete(id, 'flush');
   keyspace.noteFlush(flushCommand(requester, isAll ? 'all' : database));
   return ok;
