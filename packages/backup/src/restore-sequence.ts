@@ -1,19 +1,13 @@
 /** The steps of a restore, in order: register, verify, replay, upload and commit. */
 import { formatTime, Threshold } from '@holdfast/base';
 import { invalid, isRequestError, type RestoreOutcome } from '@holdfast/protocol';
-import {
-  latestExpiryIn,
-  positionOfOtherCluster,
-  type RestoreChunk,
-  revisionOfOtherCluster,
-  tombstoneKeptMs,
-} from '@holdfast/sessions';
+import { latestExpiryIn, type RestoreChunk, revisionOfOtherCluster, tombstoneKeptMs } from '@holdfast/sessions';
 import { type BackupDirectory, type BackupLink, wallTimeOf } from '@holdfast/storage';
 import { type BackupLinks, bytesOf } from './backup-files.ts';
 import { type BackupClient, noProgress, type ProgressSink, type RestoreHost } from './ports.ts';
 import { type BackupLoss, type StateAtPoint, stateAt } from './replay-backup.ts';
 import { requireQuorum } from './require-quorum.ts';
-import { isInDoubt, salvageRevisionOf } from './restore-guards.ts';
+import { isInDoubt, isOtherClusterInDoubt, salvageRevisionOf } from './restore-guards.ts';
 import { type PointOptions, type RestorePoint, restorePoint } from './restore-point.ts';
 import { Registration } from './restore-registration.ts';
 import { restoreSessions, sweep } from './restore-sessions.ts';
@@ -187,7 +181,7 @@ async function upload(run: Run, state: StateAtPoint): Promise<RestoredBackup> {
     isOtherCluster,
     ...(state.loss && { loss: state.loss }),
   };
-  if (await isInDoubt(client, isOtherCluster ? positionOfOtherCluster : state)) {
+  if (await (isOtherCluster ? isOtherClusterInDoubt(client) : isInDoubt(client, state))) {
     if (mode !== 'replace' && !includeDeleted && options.includeUncertain !== true) {
       await registration.drop();
       return { ...declined(state.sessions), isInDoubt: true, ...source, ...(pendingSalvage && { pendingSalvage }) };

@@ -60,6 +60,9 @@ describe('the steps of a restore', () => {
     if (request.type === 'restore-status') {
       const { restoreId, backup, withSalvage } = request as RestoreStatusQuery;
       if (withSalvage && refused === 'withSalvage') throw invalid('the request has too many fields', 'upgrade');
+      // Such a node takes the position of another cluster's backup for one of its own.
+      if (backup && refused === 'withSalvage')
+        return restores.outcome(restoreId, { ...backup, index: backup.index - 1 });
       return restores.outcome(restoreId, backup, withSalvage);
     }
     if (request.type === refused) throw new RequestError({ code: 'NO_SPACE', problem: 'the disk is full' });
@@ -175,6 +178,16 @@ describe('the steps of a restore', () => {
     assert.deepEqual(await mergeWith({ includeUncertain: true }), everything);
   });
 
+  it('declines nothing after a salvage at version 5, where a restore does not end the recording', async () => {
+    await startAt(5);
+    target.machine.restores.noteDroppedSessions();
+    logOut();
+    clusterId = 'other';
+    assert.deepEqual(await mergeWith(), ['b', 'c', 'd', 'kept']);
+    assert.ok(target.machine.restores.recordsMisses);
+    assert.notEqual(target.machine.restores.salvageRevision, 0, 'the chain from before the salvage is kept');
+  });
+
   describe('while a salvage awaits the merge of another backup', () => {
     beforeEach(async () => {
       await startAt(6);
@@ -195,19 +208,22 @@ describe('the steps of a restore', () => {
       assert.match(warnings.join(), /gives up the sessions that the salvage dropped/);
     });
 
-    it('accepts the backup after that merge', async () => {
-      await execute({ type: 'restore-begin', restoreId: 'r', mode: 'merge', deletedAfter: 3 } as Command);
-      await execute({ type: 'restore-commit', restoreId: 'r', chunks: 0 } as Command);
-      assert.ok((await mergeWith()).includes('b'));
-    });
+    for (const refusal of [undefined, 'withSalvage'])
+      it(`accepts the backup after that merge${refusal ? ', on a node that refuses the question' : ''}`, async () => {
+        refused = refusal;
+        await execute({ type: 'restore-begin', restoreId: 'r', mode: 'merge', deletedAfter: 3 } as Command);
+        await execute({ type: 'restore-commit', restoreId: 'r', chunks: 0 } as Command);
+        assert.ok((await mergeWith()).includes('b'));
+      });
 
-    it('does not prolong the wait of seven days by declining', async () => {
+    it('accepts the backup after seven days, and does not prolong them by declining', async () => {
       for (const isWaiting of [true, false]) {
         await mergeWith();
         nowMs += 4 * 86_400_000;
         target.store(nowMs, 'kept');
-        assert.equal(target.machine.restores.salvageRevision > 0, isWaiting);
+        assert.equal(target.machine.restores.salvageRevision !== 0, isWaiting);
       }
+      assert.ok((await mergeWith()).includes('d'));
     });
 
     it('works with a node that refuses the question', async () => {

@@ -70,18 +70,22 @@ describe('salvaging a data directory during a restore', function () {
   }
 
   for (const dropSessions of [false, true]) {
-    it(dropSessions ? 'awaits no merge after dropping all sessions on purpose' : 'awaits a merge', async () => {
-      const node = await openAtVersion(6);
-      for (const command of [...old.flat(), later]) node.done(1, command);
-      const { appliedIndex: index, revision } = node.machine;
-      const ports = await directoryOfLog(node.log.entries, [index], index - 1);
-      await overwriteText(ports, 'damaged');
-      const check = ({ restores }: SessionMachine) => {
-        assert.equal(restores.salvageRevision > revision, !dropSessions);
-        assert.equal(restores.isInDoubt({ revision, index }), dropSessions);
-      };
-      await recovered(ports, await salvageSurvivor(ports, record), check, dropSessions);
-    });
+    it(
+      dropSessions ? 'allows a merge but awaits none after dropping all sessions on purpose' : 'awaits a merge',
+      async () => {
+        const node = await openAtVersion(6);
+        for (const command of [...old.flat(), later]) node.done(1, command);
+        const { appliedIndex: index, revision } = node.machine;
+        const ports = await directoryOfLog(node.log.entries, [index], index - 1);
+        await overwriteText(ports, 'damaged');
+        const check = ({ restores }: SessionMachine) => {
+          assert.equal((restores.salvageRevision ?? 0) > revision, !dropSessions);
+          assert.equal(restores.isInDoubt({ revision, index }), false);
+          assert.ok(restores.recordsMisses);
+        };
+        await recovered(ports, await salvageSurvivor(ports, record), check, dropSessions);
+      },
+    );
   }
 
   it('puts every earlier backup in doubt if tombstones are lost', async () => {

@@ -4,7 +4,7 @@ import { parts } from '@holdfast/protocol';
 export interface MissState {
   /** The size of the record's rows. */
   sizeBytes: number;
-  /** The revision at which the recording began. */
+  /** The revision at which the recording began, or `salvageRevision` once a recovery has dropped all sessions. */
   sinceRevision: number;
   /** The log time since which no restore has been open. Null until the next entry. */
   idleSinceMs: number | null;

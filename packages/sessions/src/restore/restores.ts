@@ -95,18 +95,20 @@ export class Restores {
 
   /** Whether the cluster has lost the evidence of what was changed or deleted after a backup. */
   isInDoubt(backup: BackupPosition): boolean {
-    const { version, misses } = this.#ports.state;
-    // A salvage whose merge is complete has lost no deletion, and only those concern another cluster's backup.
-    const isOtherCluster = backup.index === positionOfOtherCluster.index;
-    if (isOtherCluster && version >= sinceVersion.mergeRule && misses.mergedRevision !== null)
-      return misses.doubtedRevision > 0;
+    // Only lost deletions concern another cluster's backup. Sessions that a salvage has dropped do not.
+    if (backup.index === positionOfOtherCluster.index) return this.#ports.state.misses.doubtedRevision > 0;
     return this.#record.isInDoubt(backup);
   }
 
-  /** Not 0 while a salvage awaits its merge: only backups below this revision hold the dropped sessions. */
-  get salvageRevision(): number {
-    const { state, marks } = this.#ports;
-    return state.version >= sinceVersion.mergeRule ? state.misses.salvageRevision : marks.salvageRevision;
+  /**
+   * Not 0 while a salvage awaits its merge: only backups below this revision hold the dropped sessions.
+   * Undefined if that is unknown: before version 6, a merge leaves no trace, and does not end the recording.
+   */
+  get salvageRevision(): number | undefined {
+    const { version, misses } = this.#ports.state;
+    if (version < sinceVersion.mergeRule) return this.#ports.marks.isSalvageRecent ? undefined : 0;
+    // A recovery that drops all sessions on purpose restarts the recording after the salvage.
+    return misses.sinceRevision < misses.salvageRevision ? misses.salvageRevision : 0;
   }
 
   get #record(): MissedDeletions | Version5Marks {
@@ -117,7 +119,8 @@ export class Restores {
   /** What became of a restore, by the id its client gave it. */
   outcome(id: string, backup?: BackupPosition, withSalvage = false): RestoreOutcome {
     const { restore } = this.#ports.state;
-    const salvage = withSalvage && { salvageRevision: this.salvageRevision };
+    const salvageRevision = withSalvage ? this.salvageRevision : undefined;
+    const salvage = salvageRevision !== undefined && { salvageRevision };
     const doubt = backup && { isInDoubt: this.isInDoubt(backup), ...salvage };
     if (restore?.id !== id)
       return { state: 'unknown', restored: 0, skipped: 0, skippedDeleted: 0, revision: 0, ...doubt };

@@ -42,7 +42,7 @@ export class Version5Marks {
   get isRecording(): boolean {
     const { version, restore } = this.#state;
     if (version < sinceVersion.missedWrites || version >= sinceVersion.mergeRule) return false;
-    return isOpen(restore) || this.#isSalvageRecent;
+    return isOpen(restore) || this.isSalvageRecent;
   }
 
   add(ids: readonly string[], revocations: readonly Revocation[]): void {
@@ -86,14 +86,10 @@ export class Version5Marks {
 
   isInDoubt({ revision, index }: BackupPosition): boolean {
     return (
-      (!this.#isSalvageRecent && revision < (this.#salvage?.revision ?? 0)) ||
+      (!this.isSalvageRecent && revision < (this.#salvage?.revision ?? 0)) ||
       revision < this.#revisionOf(markIds.doubtedRevision) ||
       index < this.#revisionOf(markIds.doubtedIndex)
     );
-  }
-
-  get salvageRevision(): number {
-    return this.#isSalvageRecent ? (this.#salvage?.revision ?? 0) : 0;
   }
 
   /** At the switch to version 6: a salvage that awaits its merge goes on recording, and doubts remain. */
@@ -102,14 +98,14 @@ export class Version5Marks {
     const { revision = 0, deletedAt = Number.POSITIVE_INFINITY } = this.#salvage ?? {};
     misses.doubtedRevision = this.#revisionOf(markIds.doubtedRevision);
     misses.doubtedIndex = this.#revisionOf(markIds.doubtedIndex);
-    misses[this.#isSalvageRecent ? 'salvageRevision' : 'unrecordedRevision'] = revision;
+    misses[this.isSalvageRecent ? 'salvageRevision' : 'unrecordedRevision'] = revision;
     misses.idleSinceMs = Number.isFinite(deletedAt) && !isOpen(restore) ? deletedAt : null;
     misses.registeredIndex = appliedIndex + 1;
     // A revocation at version 5 leaves the staged sessions that their user's index does not list.
     if (restore?.generation && restore.chunks > 0) misses.recheckFrom = new Uint8Array(0);
   }
 
-  get #isSalvageRecent(): boolean {
+  get isSalvageRecent(): boolean {
     const salvage = this.#salvage;
     return salvage !== null && !tombstoneRetention.isReachedBy(Math.max(0, this.#state.logTimeMs - salvage.deletedAt));
   }

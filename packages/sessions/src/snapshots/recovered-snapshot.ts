@@ -75,8 +75,8 @@ function rewrite(state: MachineState, { meta, survivor, revision, dropSessions }
   };
 }
 
-/** Sessions that were dropped on purpose await no merge. Their logouts go unrecorded, so earlier backups are in doubt. */
+/** Sessions that were dropped on purpose await no merge. The recording goes on, in case one comes all the same. */
 function withoutPendingSalvage(misses: MissState): MissState {
   if (misses.salvageRevision === 0) return misses;
-  return { ...misses, salvageRevision: 0, unrecordedRevision: misses.salvageRevision, mergedRevision: null };
+  return { ...misses, sinceRevision: misses.salvageRevision };
 }

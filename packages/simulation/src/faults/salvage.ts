@@ -41,7 +41,8 @@ export async function checkSalvage(
 
   const { machine, losses, close } = await salvageSurvivor({ ...ports, report: () => {} }, record);
   const found = await sessionDigests(machine);
-  const awaitsBackup = backup.revision < machine.restores.salvageRevision || machine.restores.isInDoubt(backup);
+  const { salvageRevision = Number.POSITIVE_INFINITY } = machine.restores;
+  const awaitsBackup = backup.revision < salvageRevision || machine.restores.isInDoubt(backup);
   const merged = expectedAfterMerge && !machine.restores.isInDoubt(backup) ? await merge(machine, backup) : undefined;
   await close();
   const check = (invariant: string, ids: readonly string[], problem: string, countMax = 0) => {
