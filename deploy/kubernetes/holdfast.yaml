@@ -122,7 +122,7 @@ spec:
               app.kubernetes.io/name: holdfast
       containers:
         - name: holdfast
-          image: holdfast:0.5.0
+          image: holdfast:0.6.0
           imagePullPolicy: IfNotPresent
           securityContext:
             allowPrivilegeEscalation: false

@@ -289,7 +289,7 @@ spec:
           type: RuntimeDefault
       containers:
         - name: rollout
-          image: holdfast:0.5.0
+          image: holdfast:0.6.0
           imagePullPolicy: IfNotPresent
           securityContext:
             allowPrivilegeEscalation: false

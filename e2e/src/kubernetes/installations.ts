@@ -45,7 +45,7 @@ function move(commands: () => string): Installation {
     await load.progress();
     const before = await user.belongings('holdfast');
     await user.run(commands());
-    await user.assertRolledOut(3, '0.5.0');
+    await user.assertRolledOut(3, '0.6.0');
     assert.deepEqual(await user.belongings('holdfast'), before);
     return await load.check();
   };
@@ -53,11 +53,11 @@ function move(commands: () => string): Installation {
 
 /** Shows that the load and the stand-in notice the fault that the rollout avoids. */
 async function control(user: Workspace): Promise<string> {
-  await installOldManifest(user, '0.5.0');
+  await installOldManifest(user, '0.6.0');
   await using load = await user.startProxyLoad();
   using _ = await user.cluster.standIn.holdDown(user.namespace, 'holdfast-0');
   await load.check();
-  await applyOldManifest(user, '0.5.0-1');
+  await applyOldManifest(user, '0.6.0-1');
   const failure = await until('the load notices an outage', async () => load.failures[0], 120_000);
   return `as expected, the update caused an outage: ${failure}`;
 }
@@ -65,7 +65,7 @@ async function control(user: Workspace): Promise<string> {
 async function plainManifests(user: Workspace): Promise<string> {
   await user.run(block('Without Helm'));
   await user.run(block('Without Helm', 1));
-  await user.assertRolledOut(3, '0.5.0');
+  await user.assertRolledOut(3, '0.6.0');
   const before = await user.podIds();
   await user.run(block('Without Helm', 1));
   assert.deepEqual(await user.podIds(), before);
