@@ -91,7 +91,9 @@ describe('the health verdict', () => {
     const { findings } = verdictOf(clusterOf([{}, { clockOffsetMs: 5_000 }, { clockOffsetMs: 5_010 }]));
     assert.deepEqual(
       findings.map(({ text }) => text),
-      ['The clock on n1 is 5 s behind. Enable NTP while the cluster runs.'],
+      [
+        'The clock on n1 is 5 s behind. Enable NTP while the cluster runs, and keep it running for 15 s after the clock is set.',
+      ],
     );
   });
 
@@ -104,13 +106,21 @@ describe('the health verdict', () => {
     );
   });
 
+  it('advises an upgrade before a correction of the clocks, if a release would end sessions', () => {
+    const { findings } = verdictOf(clusterOf([{ version: '0.5.0' }, { clockOffsetMs: 5_000 }]));
+    assert.match(
+      String(findings.find(({ code }) => code === 'clock-off')?.text),
+      /Upgrade all nodes first.*Then enable NTP/,
+    );
+  });
+
   it('clocks of which no majority agrees', () => {
     const [slow, right] = [0, 300_000].map((clockErrorMs) => ({ facts: { clockErrorMs } }));
     const textOf = (third: object | undefined) =>
       verdictOf(clusterOf([{ ...slow }, { ...right }, { ...third }])).findings.find(
         ({ code }) => code === 'clocks-disagree',
       )?.text;
-    assert.match(String(textOf(down(9_000))), /5 min apart.*while the cluster runs, before you stop all nodes/);
+    assert.match(String(textOf(down(9_000))), /5 min apart.*before you stop all nodes.*while the cluster runs/);
     assert.equal(textOf(right), undefined);
   });
 

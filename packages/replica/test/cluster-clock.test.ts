@@ -248,6 +248,16 @@ describe('the cluster clock', () => {
     assert.equal(clock.nowMs(), 1_000_500);
   });
 
+  it('starts without the clocks of peers that have gone, if a quorum is left', () => {
+    const clocks = new TwoClocks(1_000_000 + year);
+    const clock = started(clocks, 900_000, [1, 2, 3, 4, 5]);
+    for (const nodeId of [4, 5]) clock.observePeerWall(nodeId, clocks.wall);
+    for (const nodeId of [4, 5]) clock.forgetPeer(nodeId);
+    for (const nodeId of [2, 3]) clock.observePeerWall(nodeId, 1_000_000);
+    clock.lead(1);
+    assert.equal(clock.nowMs(), 1_000_000);
+  });
+
   it('waits for another clock only while two disagree and a voter is missing, and for at most 5 s', () => {
     const awaits = (voters: number[], aheadMs: number, waitedMs = 0): boolean => {
       const clocks = new TwoClocks();

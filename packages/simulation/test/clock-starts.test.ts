@@ -89,7 +89,7 @@ describe('clocks that disagree', () => {
   for (const errorsMs of [
     [DAY_MS, 0, 0],
     [-DAY_MS, 0, 0],
-    [DAY_MS, 2 * DAY_MS, 0, 0, 0],
+    [-30_000, 0, 0, 0, 0],
     [-DAY_MS, DAY_MS, 0, 0, 0],
   ]) {
     it(`change no TTL if they are off by ${errorsMs} ms, and only a quorum starts`, async () => {
@@ -100,6 +100,16 @@ describe('clocks that disagree', () => {
       await assertTtl('old');
     });
   }
+
+  it('make a start wait for the last two of five, which outvote two fast ones', async () => {
+    await begin([0, 0, 0, 0, 0]);
+    await stopAll(MINUTE_MS);
+    jump([DAY_MS, 2 * DAY_MS]);
+    await cluster.boot(cluster.node(1), cluster.node(2), cluster.node(3));
+    await cluster.run(3_000);
+    await start(4, 5);
+    await assertTtl('old');
+  });
 
   describe('if one of two is slow and no third comes', () => {
     const slowMs = 5 * MINUTE_MS;

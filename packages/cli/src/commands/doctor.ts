@@ -32,7 +32,11 @@ export function doctorCommand(io: Io): Command {
     .action(async (options: DoctorOptions) => {
       await withClient(io, options, async (client, output) => {
         const status = await client.execute<'status'>({ type: 'status' });
-        const health = withClientClock(await healthOf(client, status, output.nowMs), io.nowMs() - output.nowMs);
+        const health = withClientClock(
+          await healthOf(client, status, output.nowMs),
+          io.nowMs() - output.nowMs,
+          status.nodes,
+        );
         if (output.json) output.document({ clusterId: status.clusterId, ...health });
         else print(output, health);
         const { verdict, checks } = health;

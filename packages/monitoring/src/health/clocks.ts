@@ -9,6 +9,8 @@ const CLOCK_OFF_MS = 1_000;
 const CLIENT_CLOCK_OFF_MS = 3_000;
 const enableNtp = 'timedatectl set-ntp true';
 
+export type Released = Pick<JudgedNode, 'version'>;
+
 export const clocks: Check = {
   name: 'clocks',
   covers: (node, cluster) => errorMsOf(node, cluster) !== undefined && !isIsolated(cluster),
@@ -26,7 +28,7 @@ export const clocks: Check = {
     const isClusterOff = isOff(commonMs) && agreeing.length > cluster.nodes.length / 2;
     const nodesOff = measured.flatMap(({ name, errorMs }) => {
       const offMs = isClusterOff ? errorMs - commonMs : errorMs;
-      const text = `The clock on ${name} is ${distance(offMs)}. Enable NTP while the cluster runs.`;
+      const text = `The clock on ${name} is ${distance(offMs)}. ${howToCorrect(cluster.nodes)}`;
       return isOff(offMs) ? [warning('clock-off', 'a clock is out of sync', text, enableNtp)] : [];
     });
     const clusterOff = isClusterOff ? [clusterTimeOff(-commonMs)] : [];
@@ -35,13 +37,20 @@ export const clocks: Check = {
 };
 
 /** For a client, which can notice what the members cannot: that all their clocks are wrong. */
-export function clientClockFinding(clientAheadMs: number): Found | undefined {
+export function clientClockFinding(clientAheadMs: number, nodes: readonly Released[]): Found | undefined {
   if (Math.abs(clientAheadMs) < CLIENT_CLOCK_OFF_MS) return undefined;
   const text =
     `The cluster's time is ${distance(-clientAheadMs)}, compared with this machine. Applications that set absolute ` +
-    'expiry times, as with PEXPIREAT, need the same time as the cluster. Enable NTP here, and on the members ' +
-    'while the cluster runs: a stopped cluster can take the correction for downtime, and end sessions early.';
+    'expiry times, as with PEXPIREAT, need the same time as the cluster. The wrong clock may be here or on ' +
+    `the members. ${howToCorrect(nodes)}`;
   return warning('client-clock-differs', "the cluster's time differs from this machine's", text, enableNtp);
+}
+
+/** A start takes a correction that the cluster has not recorded for downtime. */
+function howToCorrect(nodes: readonly Released[]): string {
+  const steps = 'NTP while the cluster runs, and keep it running for 15 s after the clock is set.';
+  if (!nodes.some(({ version }) => /^0\.[345]\./.test(version ?? ''))) return `Enable ${steps}`;
+  return `Upgrade all nodes first, because before release 0.6.0 a correction can end every session. Then enable ${steps}`;
 }
 
 function clusterTimeOff(aheadMs: number): Found {
@@ -60,8 +69,8 @@ function disagreement(cluster: JudgedCluster): Found[] {
   if (agrees || !isMajority(errorsMs)) return [];
   const text =
     `The voters' clocks are up to ${rounded(Math.max(...errorsMs) - Math.min(...errorsMs))} apart, and no majority agrees, so ` +
-    'any of them may be the wrong one. Correct them while the cluster runs, before you stop all nodes: the next start ' +
-    'could end sessions early by that much.';
+    'any of them may be the wrong one. Correct that before you stop all nodes, because the next start could end ' +
+    `sessions early by that much. ${howToCorrect(cluster.nodes)}`;
   return [warning('clocks-disagree', 'no majority of the clocks agrees', text, enableNtp)];
 }
 

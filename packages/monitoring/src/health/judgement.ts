@@ -3,7 +3,7 @@ import type { HealthCheck, Verdict } from '@holdfast/protocol';
 import { backups } from './backups.ts';
 import { certificates } from './certificates.ts';
 import type { Check, Found } from './check.ts';
-import { clientClockFinding, clocks } from './clocks.ts';
+import { clientClockFinding, clocks, type Released } from './clocks.ts';
 import { isUp, isVoter, type JudgedCluster, quorumOf } from './cluster.ts';
 import { connections } from './connections.ts';
 import { cpu } from './cpu.ts';
@@ -57,8 +57,12 @@ export function judge(cluster: JudgedCluster): Health {
 }
 
 /** Adds the comparison with the clock of the machine that asks. */
-export function withClientClock({ verdict, checks }: Health, clientAheadMs: number): Health {
-  const found = clientClockFinding(clientAheadMs);
+export function withClientClock(
+  { verdict, checks }: Health,
+  clientAheadMs: number,
+  nodes: readonly Released[],
+): Health {
+  const found = clientClockFinding(clientAheadMs, nodes);
   if (found === undefined) return { verdict, checks };
   const { title, ...rest } = found;
   const finding = { ...rest, level: 'warning' } as const;

@@ -202,21 +202,22 @@ export class ClusterClock {
     return peer.offsetMs - (this.#clock.wallMs() - monotonicMs);
   }
 
-  /** A start keeps every clock that it has heard, because a vote still counts after its voter has gone. */
   forgetPeer(nodeId: number): void {
-    if (this.#term !== 0) this.#peerClocks.delete(nodeId);
+    this.#peerClocks.get(nodeId)?.expire();
   }
 
   /**
-   * The start that this node would make now. An expiry cannot be undone, so it counts only the downtime that a quorum of
-   * the clocks shows. There are two exceptions. A clock that is behind the last entry gives way to the next one, up to the
-   * median. And after a recent step back, apparent downtime first counts as the correction of that step.
+   * The start that this node would make now, by the median of the clocks. An expiry cannot be undone, so of two middle
+   * clocks the earlier one counts. A clock that is behind the last entry is ignored. After a recent step back, apparent
+   * downtime first counts as the correction of that step.
    */
   #start(monotonicMs: number): ClusterStart {
     const { steps } = this.#members;
     const { stoppedAtMs } = steps;
-    const readings = this.#readingsMs(monotonicMs);
-    const candidates = readings.slice(Math.max(0, readings.length - this.#quorum), (readings.length >> 1) + 1);
+    const current = this.#readingsMs(monotonicMs);
+    // A vote still counts after its voter has gone, and so must that voter's clock.
+    const readings = current.length >= this.#quorum ? current : this.#readingsMs(monotonicMs, Number.POSITIVE_INFINITY);
+    const candidates = readings.slice((readings.length - 1) >> 1, (readings.length >> 1) + 1);
     const chosenMs = candidates.find((offsetMs) => monotonicMs + offsetMs >= stoppedAtMs - AGREEMENT_MS);
     const apparentMs = Math.max(0, (chosenMs ?? this.#offsetMs) - this.#offsetMs);
     const correctionMs = Math.min(apparentMs, steps.uncorrectedMs());
@@ -263,15 +264,13 @@ export class ClusterClock {
   }
 
   /** Log time minus monotonic time by the voters' wall clocks, in ascending order. A starting learner has only its own. */
-  #readingsMs(monotonicMs: number): number[] {
+  #readingsMs(monotonicMs: number, ageMsMax = PEER_CLOCK_MS): number[] {
     const { wallOffsetMs } = this;
     const voters = this.#members.voters();
-    const isStarting = this.#term === 0;
-    const hasOwn = isStarting || voters.includes(this.#members.nodeId);
+    const hasOwn = this.#term === 0 || voters.includes(this.#members.nodeId);
     const offsets = hasOwn ? [this.#clock.wallMs() - monotonicMs - wallOffsetMs] : [];
     for (const [nodeId, { offsetMs, heardAtMs }] of this.#peerClocks) {
-      const isCurrent = isStarting || monotonicMs - heardAtMs <= PEER_CLOCK_MS;
-      if (isCurrent && voters.includes(nodeId)) offsets.push(offsetMs - wallOffsetMs);
+      if (monotonicMs - heardAtMs <= ageMsMax && voters.includes(nodeId)) offsets.push(offsetMs - wallOffsetMs);
     }
     return offsets.sort((a, b) => a - b);
   }

@@ -27,6 +27,12 @@ export class PeerWallClock {
     return Math.max(this.#offsetMs, this.#offsetBeforeMs);
   }
 
+  /** The peer has gone, and may return with another clock. */
+  expire(): void {
+    this.#heardAtMs = Number.NEGATIVE_INFINITY;
+    this.#windowStartMs = Number.NEGATIVE_INFINITY;
+  }
+
   /** A frame told that wall clock. @param nowMs monotonic time here */
   observe(wallMs: number, nowMs: number): void {
     const offsetMs = wallMs - nowMs;

@@ -85,7 +85,7 @@ export class ClockSteps extends PeriodicTask {
   }
 
   #reportDisagreement(differenceMs: number): void {
-    const message = `no majority of the clocks agrees: they were ${rounded(differenceMs)} apart at this start. Correct the wrong clock while the cluster runs, because another stop of all nodes could end sessions early by that much`;
+    const message = `no majority of the clocks agrees: they were ${rounded(differenceMs)} apart at this start. Correct the wrong clock while the cluster runs, and wait 15 s: until then, another stop of all nodes could end sessions early by that much`;
     this.#ports.report('warn', message, { differenceMs });
   }
 

@@ -29,12 +29,20 @@ interface Process {
   readonly clock: MachineClock;
   readonly life: Life;
   readonly startedAtMs: number;
+  /** The processes that had ended by then. */
+  readonly ended: ReadonlySet<Life>;
   /** The latest term in which it has led or followed, or 0. */
   term: Term;
 }
 
-/** For each voter, the errors that its wall clock had while a stopped cluster elected its first leader. */
-type Start = readonly (readonly number[])[];
+/** A stopped cluster has elected its first leader. */
+interface Start {
+  /** When that leader's process began. */
+  readonly sinceMs: number;
+  readonly quorum: number;
+  /** For each voter that has run since then, the errors that its wall clock has had. */
+  readonly clocks: readonly (readonly number[])[];
+}
 
 interface Measurement {
   /** Log time minus true time. */
@@ -75,7 +83,8 @@ export class ClusterTime {
   }
 
   noteProcess(replica: Replica, clock: MachineClock, life: Life, realMs: number): void {
-    this.#processes.set(replica.raft.id, { clock, life, startedAtMs: realMs, term: 0 });
+    const ended = new Set([...this.#processes.values()].flatMap((other) => (other.life.isAlive ? [] : other.life)));
+    this.#processes.set(replica.raft.id, { clock, life, startedAtMs: realMs, ended, term: 0 });
     if (this.#last !== undefined) return;
     // The check begins anew after a recovery, but log time continues from the survivor's state.
     const { logTimeMs: entryMs, wallOffsetMs, stepBack } = replica.machine;
@@ -92,11 +101,13 @@ export class ClusterTime {
     if (own?.life !== life) return;
     if (raft.isLeader && own.term === 0) {
       const voters = machine.conf.voters.flatMap((id) => this.#processes.get(id) ?? []);
-      const running = voters.filter((voter) => voter.life.isAlive && voter.term >= Math.max(1, this.#electedTerm));
-      if (running.length < voters.length / 2 || machine.version < sinceVersion.timeTerm) {
-        const start = voters.map(({ clock }) => clock.wallErrorsSince(own.startedAtMs));
-        this.#last?.starts.push(start);
-        this.#isInDoubt ||= this.#history.length > 1 || start.flat().some((errorMs) => Math.abs(errorMs) > WRONG_MS);
+      const present = voters.filter((voter) => !own.ended.has(voter.life));
+      const running = present.filter((voter) => voter.life.isAlive && voter.term >= Math.max(1, this.#electedTerm));
+      const quorum = (voters.length >> 1) + 1;
+      if (present.length - running.length >= quorum || machine.version < sinceVersion.timeTerm) {
+        const clocks = present.map(({ clock }) => clock.wallErrorsSince(own.startedAtMs));
+        this.#last?.starts.push({ sinceMs: own.startedAtMs, quorum, clocks });
+        this.#isInDoubt ||= this.#history.length > 1 || clocks.flat().some((errorMs) => Math.abs(errorMs) > WRONG_MS);
       }
     }
     own.term = raft.term;
@@ -146,31 +157,26 @@ export class ClusterTime {
     const mayForgive = this.#hasRunVersion5 || entryMs - this.#steppedBackAtMs < recentMs;
     const highestMs = Math.max(...offsetsMs, ...(mayForgive ? this.#history.map(({ offsetMs }) => offsetMs) : []));
     let [leastMs, mostMs] = [aheadMs, aheadMs];
-    for (const start of starts) {
+    for (const { sinceMs, quorum, clocks } of starts) {
       // Clocks that only return to where they recently were end nothing.
       const recent = this.#history.slice(0, steps).filter(({ untilMs }, index) => {
         return trueMs + mostMs + WRONG_MS - untilMs < recentMs && (index === 0 || !this.#hasRunVersion5);
       });
       const returnMs = Math.max(...recent.map(({ offsetMs }) => offsetMs), Math.min(...offsetsMs));
-      // A majority limits the downtime, unless its clocks are ignored for being behind the last entry.
-      const counted = start.filter(
-        (errorsMs) => Math.min(...errorsMs) - Math.max(...offsetsMs) > mostMs - 0.9 * WRONG_MS,
-      );
-      const fastMs = ascending(counted.map((errorsMs) => Math.max(...errorsMs)))[start.length >> 1];
-      mostMs = Math.max(mostMs, (fastMs ?? Math.max(...start.flat())) - returnMs);
+      // The fastest quorum may decide by its median. That is the later of two if the earlier is behind the last entry.
+      const lastEntryMs = Math.min(this.#logTimeMs - WALL_START_MS - sinceMs, mostMs) + Math.max(...offsetsMs);
+      const mayIgnore = Math.min(...clocks.flat()) < lastEntryMs - 0.9 * WRONG_MS;
+      const fastestMs = clocks.map((errorsMs) => Math.max(...errorsMs)).sort((a, b) => b - a);
+      mostMs = Math.max(mostMs, (fastestMs[(mayIgnore ? quorum - 1 : quorum) >> 1] ?? 0) - returnMs);
       // Any slow clock may decide, except a single one that is behind the last entry.
-      const dead = start.find(
+      const dead = clocks.find(
         (errorsMs) => trueMs + Math.max(...errorsMs) - Math.min(...offsetsMs) < entryMs - WRONG_MS,
       );
-      const slowMs = Math.min(...start.filter((errorsMs) => errorsMs !== dead || start.length === 1).flat());
+      const slowMs = Math.min(...clocks.filter((errorsMs) => errorsMs !== dead || clocks.length === 1).flat());
       leastMs = Math.min(leastMs, Math.max(slowMs - highestMs, entryMs - trueMs));
     }
     return [leastMs, mostMs];
   }
-}
-
-function ascending(values: number[]): number[] {
-  return values.sort((a, b) => a - b);
 }
 
 /** Must come true after the faults: no majority of the voters has its clocks on one side of any node's cluster time. */
