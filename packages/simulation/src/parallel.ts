@@ -10,6 +10,8 @@ import { newCounts } from './world/counts.ts';
  * gets room to die in.
  */
 const WORKER_FLAGS = ['--single-threaded-gc', '--min-semi-space-size=16', '--max-semi-space-size=32'];
+/** Node.js keeps the waits that a simulated crash leaves unfinished, and with them a few MiB for each seed. */
+const SEEDS_PER_PROCESS = 200;
 
 /** Runs seeds in several processes, until none is left or the time is up. `onReport` gets them in the order in which they end. */
 export async function runSeeds(search: Search, onReport: (report: SeedReport) => void): Promise<void> {
@@ -18,13 +20,14 @@ export async function runSeeds(search: Search, onReport: (report: SeedReport) =>
   let next = seeds.from;
   const work = async (): Promise<void> => {
     let child: ChildProcess | undefined;
-    while (next <= seeds.to && performance.now() < endMs) {
+    for (let count = 1; next <= seeds.to && performance.now() < endMs; count += 1) {
       const task = { seed: next, options: profile };
       next += 1;
       child ??= fork(new URL(`./worker${extname(import.meta.url)}`, import.meta.url), {
         execArgv: [...process.execArgv, ...WORKER_FLAGS],
       });
       onReport(await runTask(child, task, seedTimeoutMs));
+      if (count % SEEDS_PER_PROCESS === 0) child.kill();
       if (child.killed || child.exitCode !== null || child.signalCode !== null) child = undefined;
     }
     child?.disconnect();
