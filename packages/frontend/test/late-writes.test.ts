@@ -151,6 +151,16 @@ describe('a write with a sender', () => {
     assert.deepEqual([await abandoned.code, attempts.length], ['UNREACHABLE', 1]);
   });
 
+  it('is late after a long second pause that began before the node had caught up with the first', async () => {
+    blocked.elapsedMs = 10_000;
+    await timers.pass(100);
+    blocked.elapsedMs += 20_000;
+    await timers.pass(100);
+    write().close();
+    await timers.pass(1_000);
+    assert.equal(attempts.length, 0);
+  });
+
   it('is not held for good by a flood of connections', async () => {
     service.pauses.waitFor(() => true);
     blocked.elapsedMs = 2_000;

@@ -128,7 +128,8 @@ export class PauseWatch {
     if (pauseMs.isReachedBy(pausedMs) && (this.#catchUp === undefined || isLong)) {
       this.#catchUp = {
         sinceMs: this.#catchUp?.sinceMs ?? this.#tickAtMs,
-        untilMs: this.#catchUp?.untilMs ?? nowMs + CATCH_UP_MS_MAX,
+        // A second pause must not use up the time in which its own input is read.
+        untilMs: this.#catchUp === undefined ? nowMs + CATCH_UP_MS_MAX : this.#catchUp.untilMs + pausedMs,
         tickMs: Math.min(TICK_MS, pausedMs * CATCH_UP_TICK_SHARE),
         isLong,
         quietTicks: 0,
