@@ -193,6 +193,7 @@ const focuses: readonly Focus[] = [
     thresholds: ['redis.changedMembers', 'redis.localNoticeMs', 'redis.scriptMs'],
     someThresholds: ['redis.openCommands', 'sessions.longOutputBytes', 'sessions.commandWorkBytes'],
   },
+  { ...alone, workload: 'reads', seconds: 15, faults: ['uptime-jump', 'sleep'], faultEveryMs: 3_000, fixed: quick(25) },
 ];
 
 export function focusOf(seed: number): Focus {
