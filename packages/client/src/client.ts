@@ -10,6 +10,8 @@ import {
   type Query,
   type Request,
   RequestError,
+  timeouts,
+  transferMs,
 } from '@holdfast/protocol';
 import type { Dialler } from '@holdfast/transport';
 import { createDialler } from '@holdfast/transport/dialler';
@@ -41,7 +43,7 @@ export class Client extends Operations implements AsyncDisposable {
   constructor(options: ClientOptions) {
     const settings = settingsOf(options);
     const closing = new AbortController();
-    super(settings.timeoutMs, closing.signal, settings.environment.clock);
+    super(closing.signal, settings.environment.clock);
     this.#settings = settings;
     this.#closing = closing;
     // The timer of the deadlines keeps the process alive while requests are pending.
@@ -81,6 +83,10 @@ export class Client extends Operations implements AsyncDisposable {
     return this.#dispatcher.known.nodes;
   }
 
+  protected get defaultTimeoutMs(): number {
+    return this.#settings.timeoutMs ?? this.#dispatcher.defaultTimeoutMs;
+  }
+
   protected submit(
     request: Request,
     options: RequestOptions,
@@ -90,6 +96,9 @@ export class Client extends Operations implements AsyncDisposable {
     let open: OpenRequest;
     try {
       open = this.#prepare(request, options, read, absentAsUndefined);
+      open.hasDefaultTimeout = (options.timeoutMs ?? this.#settings.timeoutMs) === undefined;
+      if (open.isWrite && (open.hasDefaultTimeout || this.#settings.proxy !== undefined))
+        open.attemptMsMax = timeouts.requestMs + transferMs(open.body.length);
       if (options.requestId !== undefined) return this.#repeat(open, options.requestId, options.signal);
     } catch (error) {
       return Promise.reject(error);
@@ -98,7 +107,7 @@ export class Client extends Operations implements AsyncDisposable {
   }
 
   #prepare(request: Request, options: RequestOptions, read: ReadAnswer, absentAsUndefined: boolean): OpenRequest {
-    const { timeoutMs = this.#settings.timeoutMs } = options;
+    const { timeoutMs = this.defaultTimeoutMs } = options;
     checkOptions(options);
     if (isWrite(request)) {
       checkCommand(request);

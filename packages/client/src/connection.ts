@@ -15,6 +15,7 @@ import {
   operationCodes,
   problemOf,
   requestHeadBytes,
+  timeouts,
   type Welcome,
   type WireReply,
   type WireRequest,
@@ -55,7 +56,6 @@ export interface ConnectionOptions {
   readonly extensions?: Extensions | undefined;
 }
 
-const answerSpareMs = 300;
 /** No request has this number. */
 const probeNumber = 0;
 /** The cheapest linearizable read. Every role may send it. */
@@ -227,7 +227,7 @@ export class Connection {
       wire.push({
         number: request.number,
         operationCode: request.operationCode,
-        timeoutMs: nodeTimeoutMs(request.deadlineMs - nowMs),
+        timeoutMs: nodeTimeoutMs(Math.min(request.deadlineMs - nowMs, request.attemptMsMax)),
         sequence: request.sequence,
         lowestUnanswered: request.lowestUnanswered,
         body: request.body,
@@ -357,6 +357,6 @@ export class Connection {
 
 /** The node gets a little less time than is left, so that its reason for failing arrives while somebody waits for it. */
 function nodeTimeoutMs(leftMs: number): number {
-  const spareMs = Math.min(answerSpareMs, leftMs / 5);
+  const spareMs = Math.min(timeouts.replyMarginMs, leftMs / 5);
   return Math.min(limits.timeoutMsMax, Math.max(1, Math.ceil(leftMs - spareMs)));
 }

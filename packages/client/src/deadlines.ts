@@ -1,4 +1,5 @@
 import type { Timer } from '@holdfast/base';
+import { timeouts, totalWaitMs, type Welcome } from '@holdfast/protocol';
 import type { ClientClock } from './environment.ts';
 import type { OpenRequest } from './open-request.ts';
 
@@ -19,6 +20,7 @@ export interface DeadlinesPorts {
 
 /** Ends requests in time: one timer serves them all. */
 export class Deadlines {
+  defaultTimeoutMs = timeouts.requestMs;
   readonly #ports: DeadlinesPorts;
   #timer: Timer | undefined;
   #nextCheckMs = Number.POSITIVE_INFINITY;
@@ -30,6 +32,19 @@ export class Deadlines {
   add(request: OpenRequest): void {
     request.deadlineMs = this.#ports.clock.monotonicMs() + request.timeoutMs;
     this.#checkAt(request.deadlineMs);
+  }
+
+  /** Requests that were made before the client knew the election timeout get the longer wait too. */
+  onWelcome({ extensions }: Welcome): void {
+    this.defaultTimeoutMs = totalWaitMs(
+      timeouts.requestMs,
+      Number(extensions?.electionTimeoutMs ?? timeouts.electionMs),
+    );
+    for (const request of this.#ports.open.values()) {
+      if (!request.hasDefaultTimeout || request.timeoutMs >= this.defaultTimeoutMs) continue;
+      request.deadlineMs += this.defaultTimeoutMs - request.timeoutMs;
+      request.timeoutMs = this.defaultTimeoutMs;
+    }
   }
 
   stop(): void {

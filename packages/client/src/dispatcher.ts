@@ -99,6 +99,10 @@ export class Dispatcher implements LinkEvents {
     return this.#open.size === 0;
   }
 
+  get defaultTimeoutMs(): number {
+    return this.#deadlines.defaultTimeoutMs;
+  }
+
   /** Every node known, and the cluster, once there is one. */
   get known(): { readonly nodes: readonly string[]; readonly clusterId: string | undefined } {
     return { nodes: this.#link.addresses, clusterId: this.#link.clusterId };
@@ -293,6 +297,7 @@ export class Dispatcher implements LinkEvents {
   }
 
   onReady(connection: Connection): void {
+    this.#deadlines.onWelcome(connection.welcome);
     this.#leader.hear(connection, connection);
     this.#scheduleFlush();
   }

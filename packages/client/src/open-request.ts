@@ -12,7 +12,11 @@ export class OpenRequest {
   readonly isWrite: boolean;
   /** The sessions it writes, or reads with all that this client wrote. */
   readonly ids: readonly string[];
-  readonly timeoutMs: number;
+  timeoutMs: number;
+  /** The caller chose no timeout, so it follows the cluster's election timeout. */
+  hasDefaultTimeout = false;
+  /** A copy of a write can enter the log for as long as its attempt lasts, even if the client has gone. */
+  attemptMsMax = Number.POSITIVE_INFINITY;
   /** On the monotonic clock; set when it is submitted. */
   deadlineMs = 0;
   /** How far its deadline was moved, which happens at most once. */

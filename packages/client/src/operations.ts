@@ -47,13 +47,12 @@ import { Watch, type WatchOptions, type WatchPorts } from './watch.ts';
 
 /** The operations as methods. A subclass delivers the requests: over the network, or to a node's own request service. */
 export abstract class Operations {
-  readonly #timeoutMs: number;
+  protected abstract readonly defaultTimeoutMs: number;
   readonly #closing: AbortSignal;
   readonly #clock: ClientClock;
 
   /** @param closing ends all watches */
-  constructor(timeoutMs: number, closing: AbortSignal, clock: ClientClock) {
-    this.#timeoutMs = timeoutMs;
+  constructor(closing: AbortSignal, clock: ClientClock) {
     this.#closing = closing;
     this.#clock = clock;
   }
@@ -119,7 +118,7 @@ export abstract class Operations {
     skipBelow: number,
     options: TouchOptions,
   ): Promise<SessionMetadata | undefined> {
-    const untilMs = this.#clock.monotonicMs() + (options.timeoutMs ?? this.#timeoutMs);
+    const untilMs = this.#clock.monotonicMs() + (options.timeoutMs ?? this.defaultTimeoutMs);
     const query = { type: 'touch-due', id, ttlMs, skipBelow } as const;
     const answer = (await this.submit(query, options, decodeAnswer, true)) as Answers['touch-due'] | undefined;
     if (answer?.isDue !== true) return answer?.metadata;
@@ -247,7 +246,7 @@ export abstract class Operations {
   /** Streams session events, starting now or at a given revision. See `Watch`. */
   watch<T = unknown>(options: WatchOptions = {}): Watch<T> {
     const ask: WatchPorts['ask'] = (query, each) => this.execute<'watch'>(query, each);
-    return new Watch({ ask, timeoutMs: this.#timeoutMs, closing: this.#closing, clock: this.#clock }, options);
+    return new Watch({ ask, timeoutMs: this.defaultTimeoutMs, closing: this.#closing, clock: this.#clock }, options);
   }
 
   async count(filter: ListFilter = {}, options: RequestOptions = {}): Promise<number> {

@@ -11,7 +11,7 @@ export interface ClientOptions {
    * are discovered automatically. The default port is 7400.
    */
   readonly nodes: string | readonly string[];
-  /** Default request timeout in milliseconds. Default 5,000. */
+  /** Default request timeout in milliseconds. Default 5,000, or more if the nodes have a longer `--election-timeout`. */
   readonly timeoutMs?: number;
   /**
    * A token or the root secret. In text, surrounding whitespace is ignored. To rotate it, give the old and the new one, or
@@ -60,7 +60,7 @@ export interface Settings {
   readonly proxy?: Extensions | undefined;
   readonly environment: Environment;
   readonly nodes: readonly string[];
-  readonly timeoutMs: number;
+  readonly timeoutMs: number | undefined;
   /** The credentials for the next connection. */
   readonly token: () => readonly Uint8Array[];
   readonly inFlightMax: number;
@@ -74,12 +74,12 @@ export interface Settings {
 export function settingsOf(options: ClientOptions): Settings {
   const given: Partial<ClientOptions> & { [environmentOption]?: Environment; [proxyOption]?: Extensions } =
     Object(options);
-  const { timeoutMs = 5_000, token, inFlightMax = 1_024, leaderWrites = true } = given;
+  const { timeoutMs, token, inFlightMax = 1_024, leaderWrites = true } = given;
   const nodes = nodeAddresses(given.nodes);
   if (!Number.isSafeInteger(inFlightMax) || inFlightMax < 1) {
     throw invalid(`inFlightMax is ${inFlightMax}`, 'use an integer of at least 1');
   }
-  checkTimeout(timeoutMs);
+  if (timeoutMs !== undefined) checkTimeout(timeoutMs);
   return {
     environment: given[environmentOption] ?? systemEnvironment(),
     proxy: given[proxyOption],

@@ -1,9 +1,4 @@
-import type { TokenRecord } from '@holdfast/protocol';
-
-/** While tokens are in use, the table is confirmed with the leader this often. */
-const REFRESH_MS = 2_000;
-/** How long an unconfirmed table is trusted. Longer than an election, so that a failover closes no connection. */
-const GRACE_MS = 10_000;
+import { type TokenRecord, timeouts } from '@holdfast/protocol';
 
 /** This node's copy of the replicated token table. */
 export interface TokenSource {
@@ -31,7 +26,7 @@ export class TokenView {
   }
 
   get isRecent(): boolean {
-    return this.#monotonicMs() - this.#confirmedAtMs < GRACE_MS;
+    return this.#monotonicMs() - this.#confirmedAtMs < timeouts.tokenGraceMs;
   }
 
   /** Age alone does not show it: the process may have been paused. */
@@ -57,6 +52,7 @@ export class TokenView {
 
   /** Confirms in the background, if that is due. A failure shows in `isCutOff`. */
   refresh(): void {
-    if (this.#pending === 0 && this.#monotonicMs() - this.#confirmedAtMs >= REFRESH_MS) this.confirm().catch(() => {});
+    if (this.#pending === 0 && this.#monotonicMs() - this.#confirmedAtMs >= timeouts.tokenRefreshMs)
+      this.confirm().catch(() => {});
   }
 }

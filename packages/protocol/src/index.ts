@@ -88,3 +88,4 @@ export type * from './overview/overview.ts';
 export type * from './overview/slow-log.ts';
 export * from './request-sink.ts';
 export * from './retry-policy.ts';
+export * from './timeouts.ts';

@@ -46,8 +46,6 @@ export const retryRules: { readonly [Code in FailureCode]: RetryRule } = {
   INTERNAL: { applied: 'maybe', retry: 'no' },
 };
 
-/** A node that has not answered a quick request for this long is passed over for another one. */
-export const failoverAfterMs = 2_000;
 /** A larger write may need all of its time on a healthy node. */
 export const quickWriteBytesMax = 16_384;
 

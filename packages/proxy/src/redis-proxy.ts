@@ -2,7 +2,7 @@ import type { Timer } from '@holdfast/base';
 import { pause } from '@holdfast/client/internal';
 import { RequestService, Resources } from '@holdfast/frontend';
 import { Meters } from '@holdfast/monitoring';
-import { describe, problemOf } from '@holdfast/protocol';
+import { describe, problemOf, timeouts } from '@holdfast/protocol';
 import {
   limitRedisMemory,
   type PortFacts,
@@ -16,7 +16,6 @@ import { ProxyAuthenticator } from './proxy-authenticator.ts';
 import { Relay } from './relay.ts';
 import { RemoteChanges } from './remote-changes.ts';
 import { RemoteMessages } from './remote-messages.ts';
-import { requestTimeoutMs } from './upstream.ts';
 import { Upstreams } from './upstreams.ts';
 
 const CONNECT_RETRY_MS = 1_000;
@@ -140,7 +139,7 @@ export class RedisProxy {
   /** Stops listening, lets the commands in progress finish, and closes each connection between two requests. */
   async stop(): Promise<void> {
     this.#isStopping = true;
-    await this.port.close(0, requestTimeoutMs);
+    await this.port.close(0, timeouts.requestMs);
     this.#requests.close();
     this.#requests.resources.memory.stop();
     this.#releaseCaches?.();

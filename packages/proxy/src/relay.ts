@@ -6,10 +6,11 @@ import {
   isWrite,
   type Request,
   RequestError,
+  timeouts,
   transferMs,
 } from '@holdfast/protocol';
 import type { ProxyContext } from './context.ts';
-import { requestTimeoutMs, type Upstream } from './upstream.ts';
+import type { Upstream } from './upstream.ts';
 import type { Upstreams } from './upstreams.ts';
 import { type OpenWrite, WriteFence } from './write-fence.ts';
 
@@ -17,8 +18,6 @@ const notFound: Failure = { code: 'NOT_FOUND', id: '' };
 const noReplica: Failure = { code: 'INTERNAL', problem: 'a proxy has no replica, and no rights of its own' };
 const deferred: Failure = { code: 'OVERLOADED', problem: 'the write was deferred repeatedly, and nothing was written' };
 const stuck: Failure = { code: 'NO_QUORUM', problem: 'the cluster has not completed an earlier write' };
-/** With less time than this left, a write would only end with an unknown outcome. */
-const ATTEMPT_MS_MIN = 500;
 const CATCH_UP_POLL_MS = 50;
 
 /** Sends the requests of the Redis front end to the cluster, each with the credential of its caller. */
@@ -40,7 +39,10 @@ export class Relay implements RequestRelay {
       return;
     }
     const request = publicFormOf(given);
-    const waitMs = Math.max(timeoutMs, requestTimeoutMs + ('units' in request ? transferMs(request.units.length) : 0));
+    const waitMs = Math.max(
+      timeoutMs,
+      upstream.timeoutMs + ('units' in request ? transferMs(request.units.length) : 0),
+    );
     const origins = [origin, ...others];
     const answer: Promise<object | undefined> = isWrite(request)
       ? this.#write(upstream, request, waitMs, origins)
@@ -66,7 +68,7 @@ export class Relay implements RequestRelay {
       // After a pause of the proxy, the close of a client that has given up may wait behind its write.
       while (origins.some(({ sender }) => sender?.awaitsCatchUp(clock.monotonicMs())))
         await new Promise<void>((resolve) => clock.after(CATCH_UP_POLL_MS, resolve));
-      if (deadlineMs - clock.monotonicMs() < ATTEMPT_MS_MIN) throw new RequestError(stuck);
+      if (deadlineMs - clock.monotonicMs() < timeouts.attemptMsMin) throw new RequestError(stuck);
       return await this.#apply(write, request, deadlineMs);
     } catch (error) {
       failure = failureOf(error);
@@ -78,7 +80,7 @@ export class Relay implements RequestRelay {
 
   async #apply({ upstream, origins, signal }: OpenWrite, request: Request, deadlineMs: number): Promise<object> {
     const { clock } = this.#context;
-    for (let nowMs = clock.monotonicMs(); deadlineMs - nowMs >= ATTEMPT_MS_MIN; nowMs = clock.monotonicMs()) {
+    for (let nowMs = clock.monotonicMs(); deadlineMs - nowMs >= timeouts.attemptMsMin; nowMs = clock.monotonicMs()) {
       if (origins.some((origin) => origin.isLate(nowMs))) throw new RequestError(lateWrite);
       const answer = await upstream.request(request, { timeoutMs: deadlineMs - nowMs, signal });
       // A deferral is the recorded result of that request ID and has written nothing, so the write needs a new ID.

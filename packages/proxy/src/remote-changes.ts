@@ -5,7 +5,7 @@ import { type ChangeCause, type EventPlace, failureOf, type KeyChange } from '@h
 import type { PortFacts } from '@holdfast/redis';
 import { type ChangeListener, type ChangeSource, changeLagMs, type Gap } from '@holdfast/redis/proxy';
 import type { ProxyContext } from './context.ts';
-import { requestTimeoutMs, type Upstream } from './upstream.ts';
+import type { Upstream } from './upstream.ts';
 import type { Upstreams } from './upstreams.ts';
 
 /** How long a node waits for a change. With client-side caches, each request also removes the expired keys. */
@@ -124,7 +124,7 @@ export class RemoteChanges implements ChangeSource {
     const removesExpired = [...this.#listeners].some(({ needsExpiries }) => needsExpiries === true);
     const waitMs = removesExpired ? WAIT_MS.forCaches : WAIT_MS.usual;
     const query = { type: 'redis-changes', from, waitMs, removesExpired } as const;
-    const { next, isCurrent, changes } = await upstream.request(query, { timeoutMs: waitMs + requestTimeoutMs });
+    const { next, isCurrent, changes } = await upstream.request(query, { timeoutMs: waitMs + upstream.timeoutMs });
     stream.place = next;
     for (let at = 0, end = 1; at < changes.length; end += 1) {
       if (changes[end]?.revision === changes[at]?.revision) continue;

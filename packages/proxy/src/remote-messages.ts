@@ -9,7 +9,7 @@ import { failureOf, type ProxyMessage, type ProxySubscription, transferMs } from
 import type { PortFacts, Publication } from '@holdfast/redis';
 import { Push, type Subscriber, type SubscriptionKind, subscriptionKinds } from '@holdfast/redis/proxy';
 import type { ProxyContext } from './context.ts';
-import { requestTimeoutMs, type Upstream } from './upstream.ts';
+import type { Upstream } from './upstream.ts';
 import type { Upstreams } from './upstreams.ts';
 
 /** How long a node waits for a message. */
@@ -55,9 +55,11 @@ export class RemoteMessages {
 
   async publish(requester: Requester, { channel, message, database, isSharded }: Publication): Promise<number> {
     const query = { type: 'redis-publish', database: database ?? 0, isSharded, channel, message } as const;
-    const timeoutMs = requestTimeoutMs + transferMs(message.length);
+    const upstream = this.#upstreams.of(requester.principal);
+    if (upstream === undefined) return 0;
+    const timeoutMs = upstream.timeoutMs + transferMs(message.length);
     try {
-      return (await this.#upstreams.of(requester.principal)?.request(query, { timeoutMs }))?.receivers ?? 0;
+      return (await upstream.request(query, { timeoutMs })).receivers;
     } catch (error) {
       this.#context.counters.unconfirmedMessages += 1;
       this.#warn('a published message may have been lost, because no node confirmed it', requester.principal.name);
@@ -197,7 +199,9 @@ class MessageFeed {
     const stream = this.#stream;
     if (stream === undefined) return false;
     const query = { type: 'redis-receive', stream: stream.id, waitMs: WAIT_MS } as const;
-    const page = await this.#upstream.request(query, { timeoutMs: WAIT_MS + requestTimeoutMs }).catch(() => undefined);
+    const page = await this.#upstream
+      .request(query, { timeoutMs: WAIT_MS + this.#upstream.timeoutMs })
+      .catch(() => undefined);
     // A newer stream may have the same messages.
     if (page === undefined || stream !== this.#stream) return page !== undefined;
     if (page.first === null) this.#restart('their node has failed or was left');

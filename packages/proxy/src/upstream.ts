@@ -12,14 +12,13 @@ import {
   type Request,
   RequestError,
   sinceVersion,
+  timeouts,
 } from '@holdfast/protocol';
 import type { Host } from '@holdfast/transport';
 import type { ProxyContext } from './context.ts';
 
-/** How long a request waits for the cluster. A failover takes less than a second, and an election a few. */
-export const requestTimeoutMs = 5_000;
 /** A credential is accepted for this long after a node has confirmed it. */
-const graceMs = new Threshold('proxy.tokenGraceMs', 10_000, [3_000, 6_000]);
+const graceMs = new Threshold('proxy.tokenGraceMs', timeouts.tokenGraceMs, [3_000, 6_000]);
 const TICK_MS = 500;
 const CONFIRM_EVERY_MS = 900;
 
@@ -46,6 +45,10 @@ export interface UpstreamOptions {
 }
 
 class NativeClient extends Client {
+  get timeoutMs(): number {
+    return this.defaultTimeoutMs;
+  }
+
   /** Like `execute`, but `get` resolves to undefined for a missing key, which saves an exception. */
   send(request: Request, options: RequestOptions): Promise<unknown> {
     return this.submit(request, options, decodeAnswer, request.type === 'get');
@@ -102,6 +105,11 @@ export class Upstream {
     return this.#client.knownNodes;
   }
 
+  /** How long a request waits for the cluster. */
+  get timeoutMs(): number {
+    return this.#client.timeoutMs;
+  }
+
   get isClusterTooOld(): boolean {
     return this.problem === tooOld;
   }
@@ -113,10 +121,7 @@ export class Upstream {
   }
 
   /** Sends a request, and retries it until its timeout. A write keeps its request ID. @throws {RequestError} */
-  async request<R extends Request>(
-    request: R,
-    options: RequestOptions = { timeoutMs: requestTimeoutMs },
-  ): Promise<Answers[R['type']]> {
+  async request<R extends Request>(request: R, options: RequestOptions = {}): Promise<Answers[R['type']]> {
     if (this.isClusterTooOld && request.type !== 'redis-status')
       throw new RequestError({ code: 'NOT_READY', problem: describe(tooOld) });
     try {

@@ -2,9 +2,9 @@ import { createHash } from 'node:crypto';
 import { Threshold } from '@holdfast/base';
 import { pause } from '@holdfast/client/internal';
 import type { Principal } from '@holdfast/frontend';
-import { describe, type Extensions, type Failure, RequestError } from '@holdfast/protocol';
+import { describe, type Extensions, type Failure, RequestError, timeouts } from '@holdfast/protocol';
 import type { ProxyContext } from './context.ts';
-import { requestTimeoutMs, Upstream } from './upstream.ts';
+import { Upstream } from './upstream.ts';
 
 /** Unknown credentials that are checked at once. Each takes a connection to every node. */
 const checksMax = new Threshold('proxy.credentialChecks', 4, [1, 2]);
@@ -99,7 +99,7 @@ export class Upstreams {
     await known?.confirm();
     const upstream = known ?? (await this.#checkOnce(key, secret));
     if (upstream.isConfirmed) return upstream;
-    throw new RequestError(upstream.problem ?? { code: 'TIMEOUT', timeoutMs: requestTimeoutMs });
+    throw new RequestError(upstream.problem ?? { code: 'TIMEOUT', timeoutMs: upstream.timeoutMs });
   }
 
   async close(): Promise<void> {
@@ -148,7 +148,7 @@ export class Upstreams {
 
   async #takeTurn(): Promise<void> {
     const { clock } = this.#context;
-    const untilMs = clock.monotonicMs() + requestTimeoutMs;
+    const untilMs = clock.monotonicMs() + timeouts.requestMs;
     if (!checksMax.isReachedBy(this.#turns)) this.#turns += 1;
     else if (this.#waiting.length >= WAITING_CHECKS_MAX) throw new RequestError(busy);
     else await new Promise<void>((resolve) => this.#waiting.push(resolve));

@@ -1,6 +1,7 @@
 /** The options of `start`. */
 
 import { logLevels } from '@holdfast/base';
+import { timeouts } from '@holdfast/protocol';
 import { type Command, Option } from 'commander';
 import { type CacheSettings, cacheOption } from '../cache-option.ts';
 import type { LogLevel } from '../io.ts';
@@ -243,7 +244,7 @@ const interval = durationOption('--cleanup-interval', 0);
 /** Below the default, the time limits of scripts would exceed it. After four seconds, a silent peer is disconnected anyway. */
 function electionTimeout(value: string): number {
   const timeoutMs = durationOption('--election-timeout', 1)(value);
-  if (timeoutMs >= 500 && timeoutMs <= 4_000) return timeoutMs;
+  if (timeoutMs >= timeouts.electionMs && timeoutMs <= timeouts.electionMsMax) return timeoutMs;
   throw usageError(`--election-timeout ${value} is out of range`, 'specify a duration from 500ms to 4s');
 }
 

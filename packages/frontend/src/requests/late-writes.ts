@@ -4,17 +4,13 @@
  * send. The difference is how long the client had been waiting when it closed.
  */
 import { Threshold } from '@holdfast/base';
-import { type Failure, isRequestError, type WriteSender, type WriteValidity } from '@holdfast/protocol';
-import { isNearTimeout, type PauseWatch, shortTimeoutMs } from './pause-watch.ts';
+import { type Failure, isRequestError, timeouts, type WriteSender, type WriteValidity } from '@holdfast/protocol';
+import { isNearTimeout, type PauseWatch } from './pause-watch.ts';
 
-/** A client that closes its connection after a longer wait has given up. */
-const gaveUpMs = new Threshold('frontend.gaveUpMs', 850, [300, 800]);
-/** A client that closed sooner is served until it has waited this long. */
-const lateMs = new Threshold('frontend.lateWriteMs', 3_000, [100, 1_000]);
+const gaveUpMs = new Threshold('frontend.gaveUpMs', timeouts.gaveUpMs, [300, 800]);
+const lateMs = new Threshold('frontend.lateWriteMs', timeouts.closedClientMs, [100, 1_000]);
 /** A request may have waited this long in its socket, during a pause that was too short to be detected. */
 const UNDETECTED_MS = 250;
-/** A proposal expires just before a short timeout, because the client's timer started before the node read the write. */
-const FIRST_VALIDITY_MS = shortTimeoutMs - 50;
 /** After a short timeout, a proposal is valid for at least this long. */
 const renewalMs = new Threshold('frontend.renewalMs', 250, [100, 200]);
 
@@ -96,9 +92,9 @@ export class Sender implements WriteSender {
     if (this.isLate(nowMs)) return 'never';
     if (this.awaitsCatchUp(nowMs)) return 'later';
     const validity = proposalValidity(this.#seenAtMs, nowMs);
-    if (validity === 'later' || nowMs - this.#seenAtMs < shortTimeoutMs) return validity;
+    if (validity === 'later' || nowMs - this.#seenAtMs < timeouts.shortClientMs) return validity;
     // A new leader must commit an entry before it executes anything, which can take longer than a renewal lasts.
-    return Math.max(validity, leaderSinceMs + FIRST_VALIDITY_MS);
+    return Math.max(validity, leaderSinceMs + timeouts.firstValidityMs);
   }
 }
 
@@ -109,8 +105,8 @@ export class Sender implements WriteSender {
 export function proposalValidity(sinceMs: number, nowMs: number): number | 'later' {
   const waitedMs = nowMs - sinceMs;
   if (isNearTimeout(waitedMs)) return 'later';
-  if (waitedMs < shortTimeoutMs) return sinceMs + FIRST_VALIDITY_MS;
-  const grownMs = waitedMs - shortTimeoutMs - renewalMs.value;
+  if (waitedMs < timeouts.shortClientMs) return sinceMs + timeouts.firstValidityMs;
+  const grownMs = waitedMs - timeouts.shortClientMs - renewalMs.value;
   return nowMs + (renewalMs.isExceededBy(grownMs) ? grownMs : renewalMs.value);
 }
 

@@ -1,7 +1,6 @@
 import { type Clock, Threshold, type Timer } from '@holdfast/base';
+import { timeouts } from '@holdfast/protocol';
 
-/** Clients whose timeout is at least this long are protected from late writes. */
-export const shortTimeoutMs = 1_000;
 /** The time between two ticks, without the time spent computing, from which the process counts as paused. */
 const pauseMs = new Threshold('frontend.pauseMs', 350, [150, 300]);
 const TICK_MS = 100;
@@ -20,7 +19,7 @@ const proxyBacklogBytes = new Threshold('frontend.proxyBacklogBytes', 65_536, [1
 
 /** Whether a client with a short timeout is about to close its connection after this wait, or has only just closed it. */
 export function isNearTimeout(waitedMs: number): boolean {
-  return Math.abs(waitedMs - shortTimeoutMs) < NEAR_TIMEOUT_MS;
+  return Math.abs(waitedMs - timeouts.shortClientMs) < NEAR_TIMEOUT_MS;
 }
 
 interface HeldWrite {
@@ -123,7 +122,7 @@ export class PauseWatch {
     const computedMs = Math.min(gapMs, (this.#clock.cpuMs?.() ?? 0) - this.#tickCpuMs);
     const pausedMs = gapMs - computedMs;
     this.computedMs += computedMs;
-    const isLong = pausedMs >= shortTimeoutMs - NEAR_TIMEOUT_MS;
+    const isLong = pausedMs >= timeouts.shortClientMs - NEAR_TIMEOUT_MS;
     // A starved node pauses briefly in every turn. If each of those pauses began a new catch-up, none would end.
     if (pauseMs.isReachedBy(pausedMs) && (this.#catchUp === undefined || isLong)) {
       this.#catchUp = {

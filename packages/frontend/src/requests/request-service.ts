@@ -29,6 +29,8 @@ import {
   type RequestIdentity,
   type RequestSink,
   sessionEffect,
+  timeouts,
+  totalWaitMs,
   type ViewQuery,
   type WireRequest,
   type WriteSender,
@@ -52,6 +54,7 @@ export interface RequestServicePorts extends RecorderPorts {
   readonly log: Logger;
   /** Default: no memory budget and no descriptor limit. */
   readonly resources?: Resources;
+  readonly electionTimeoutMs?: number;
 }
 
 /** Takes the requests of HTTP and Redis callers, whom a peer serves while the local replica cannot. */
@@ -134,6 +137,7 @@ export class RequestService {
   readonly #soon: RecorderPorts['soon'];
   readonly #closing = new AbortController();
   readonly #log: Logger;
+  readonly #electionTimeoutMs: number;
   #warnedOfLateAtMs = Number.NEGATIVE_INFINITY;
   #member = detached;
 
@@ -146,6 +150,7 @@ export class RequestService {
     this.pauses = new PauseWatch(clock);
     this.#soon = ports.soon;
     this.#log = log;
+    this.#electionTimeoutMs = ports.electionTimeoutMs ?? timeouts.electionMs;
     this.audit = new AuditLog(clock, log);
     this.recorder = new Recorder(ports);
     this.identities = new IdentityPools({ randomBytes, birthTimeMs: () => this.#member.birthTimeMs() });
@@ -162,6 +167,10 @@ export class RequestService {
 
   get failover(): Pick<FailoverSink, 'isForwarding' | 'failOver'> {
     return this.#member.failover;
+  }
+
+  totalWaitMs(defaultMs: number): number {
+    return totalWaitMs(defaultMs, this.#electionTimeoutMs);
   }
 
   /** The client has gone, so only the log can tell that its write was dropped. */

@@ -13,6 +13,7 @@ import {
   type ReplyTarget,
   type Request,
   RequestError,
+  timeouts,
   transferMs,
 } from '@holdfast/protocol';
 import { hasAccess, missingAccess, outsideScope } from '../authorization/rights.ts';
@@ -20,9 +21,6 @@ import type { Principal } from '../principal.ts';
 import type { Sender } from './late-writes.ts';
 import type { RequestService } from './request-service.ts';
 import { type ListenerRequest, payloadBytes, RetriedRequest } from './retried-request.ts';
-
-/** Lets the replica's own failure, which names the cause, arrive before a plain timeout. */
-const GRACE_MS = 300;
 
 /**
  * The request service, bound to one principal. It has the methods of a client, but no connection, so a listener
@@ -35,15 +33,20 @@ export class Requester extends Operations {
   readonly sender: Sender | undefined;
   /** See `ViewQuery.history`. */
   readonly history: { readBytes: number | undefined } = { readBytes: undefined };
-  readonly #timeoutMs: number;
+  protected readonly defaultTimeoutMs: number;
 
   /** @param timeoutMs the default for each request */
-  constructor(service: RequestService, principal: Principal, timeoutMs = 5_000, sender?: Sender) {
-    super(timeoutMs, service.closing, service.clock);
+  constructor(
+    service: RequestService,
+    principal: Principal,
+    timeoutMs = service.totalWaitMs(timeouts.requestMs),
+    sender?: Sender,
+  ) {
+    super(service.closing, service.clock);
     this.service = service;
     this.principal = principal;
     this.sender = sender;
-    this.#timeoutMs = timeoutMs;
+    this.defaultTimeoutMs = timeoutMs;
   }
 
   /** Its sender has gone, and no more of its writes may be proposed. */
@@ -75,7 +78,7 @@ export class Requester extends Operations {
    * @param others whose commands it carries too. It is late if any of them is.
    */
   send(request: ListenerRequest, target: ReplyTarget, others?: readonly Requester[]): void {
-    const timeoutMs = this.#timeoutMs + transferMs(payloadBytes(request));
+    const timeoutMs = this.defaultTimeoutMs + transferMs(payloadBytes(request));
     new RetriedRequest(this, request, timeoutMs, target, others).start();
   }
 
@@ -91,7 +94,7 @@ export class Requester extends Operations {
     absentAsUndefined: boolean,
   ): Promise<unknown> {
     const { service, principal } = this;
-    const { timeoutMs = this.#timeoutMs + transferMs(payloadBytes(request)), requestId, signal } = options;
+    const { timeoutMs = this.defaultTimeoutMs + transferMs(payloadBytes(request)), requestId, signal } = options;
     const answer = new Promise((resolve, reject) => {
       signal?.throwIfAborted();
       if (requestId !== undefined && !isWrite(request)) {
@@ -128,7 +131,7 @@ export class Requester extends Operations {
         reject(reason);
       };
       const onAbort = (): void => giveUp(signal?.reason);
-      const timer = this.service.clock.after(timeoutMs + GRACE_MS, () =>
+      const timer = this.service.clock.after(timeoutMs + timeouts.replyMarginMs, () =>
         giveUp(new RequestError({ code: 'TIMEOUT', timeoutMs })),
       );
       signal?.addEventListener('abort', onAbort);

@@ -6,7 +6,6 @@ import {
   type ClientCommand,
   type EffectsAnswer,
   type Failure,
-  failoverAfterMs,
   isWrite,
   keptBytesMaxOf,
   keptBytesOf,
@@ -18,6 +17,7 @@ import {
   type ReplyTarget,
   type Request,
   sessionEffect,
+  timeouts,
   transferMs,
   type ViewQuery,
   type WriteSender,
@@ -39,13 +39,9 @@ interface Origin {
   isLate(nowMs: number): boolean;
 }
 
-const hedgeAfterMs = new Threshold('frontend.hedgeAfterMs', failoverAfterMs, [1, 500]);
-/** However long the timeout, an attempt of a client's write ends after this time, and so do its proposals. */
-const ATTEMPT_MS_MAX = 3_000;
+const hedgeAfterMs = new Threshold('frontend.hedgeAfterMs', timeouts.failoverMs, [1, 500]);
 const noOthers: readonly Origin[] = [];
 const noEffects: Partial<EffectsAnswer> = {};
-/** How long a write that the leader defers is submitted anew. Redis clients wait no longer. */
-const DEFERRALS_MS = 5_000;
 const resumed: Failure = { code: 'NOT_READY', problem: 'the write waited while this node was paused' };
 const expired: Failure = { code: 'NOT_READY', problem: 'this node was paused or busy, and the write has timed out' };
 const deferred: Failure = { code: 'OVERLOADED', problem: 'the write was deferred repeatedly, and nothing was written' };
@@ -200,7 +196,7 @@ export class RetriedRequest implements ReplyTarget, WriteSender {
       return;
     }
     this.sinceMs = nowMs;
-    const attemptMs = ATTEMPT_MS_MAX + transferMs(payloadBytes(request));
+    const attemptMs = timeouts.attemptMsMax + transferMs(payloadBytes(request));
     const leftMs = Math.max(
       1,
       Math.min(this.#deadlineMs - nowMs, this.#origin.sender ? attemptMs : Number.POSITIVE_INFINITY),
@@ -258,7 +254,8 @@ export class RetriedRequest implements ReplyTarget, WriteSender {
   /** The deferral is the recorded result of this identity, so the write needs another. */
   #submitAnew(): void {
     const service = this.#service;
-    if (service.clock.monotonicMs() - this.#startedAtMs >= DEFERRALS_MS) this.#target.fail(0, deferred);
+    if (service.clock.monotonicMs() - this.#startedAtMs >= service.totalWaitMs(timeouts.deferralsMs))
+      this.#target.fail(0, deferred);
     else {
       const next = new RetriedRequest(this.#origin, this.#request, this.#timeoutMs, this.#target, this.#others);
       next.start(undefined, this.#startedAtMs);

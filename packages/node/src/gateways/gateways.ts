@@ -20,6 +20,7 @@ import {
   type Statistics,
   type Topology,
 } from '@holdfast/redis';
+import { electionTimeoutMs } from '@holdfast/replica';
 import { defaults, type NodeConfig } from '../config.ts';
 import type { Member } from '../member.ts';
 import type { Platform } from '../platform.ts';
@@ -59,6 +60,7 @@ export class Gateways {
     this.#releaseCaches = limitRedisMemory(resources.memory, this.#shared);
     resources.memory.start();
     this.requests = new RequestService({
+      electionTimeoutMs: electionTimeoutMs(config.tickMs),
       resources,
       clock,
       soon,

@@ -4,7 +4,6 @@ import {
   definitionOf,
   type Failure,
   type FailureCode,
-  failoverAfterMs,
   isQuick,
   type Operation,
   operationCodes,
@@ -13,13 +12,14 @@ import {
   type ReplyTarget,
   type RequestIdentity,
   type RequestSink,
+  timeouts,
   type ViewQuery,
   type WriteSender,
 } from '@holdfast/protocol';
 import { isUnavailable } from './forwarding-connection.ts';
 import { scopeIgnored } from './forwarding-protocol.ts';
 
-const localAttemptMs = new Threshold('node.localAttemptMs', failoverAfterMs, [5, 300]);
+const localAttemptMs = new Threshold('node.localAttemptMs', timeouts.failoverMs, [5, 300]);
 const PROBE_TIMEOUT_MS = 1_000;
 const PROBE_INTERVAL_MS = 200;
 const unknown: Failure = { code: 'OUTCOME_UNKNOWN', requestId: '' };

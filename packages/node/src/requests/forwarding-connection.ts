@@ -11,6 +11,7 @@ import {
   type RequestIdentity,
   type RequestSink,
   scopeOfQuery,
+  timeouts,
 } from '@holdfast/protocol';
 import type { Channel } from '@holdfast/transport';
 import {
@@ -21,8 +22,6 @@ import {
   forwardedBytesMax,
 } from './forwarding-protocol.ts';
 
-/** Lets the peer's own failure, which names the cause, arrive before a timeout. */
-const GRACE_MS = 300;
 const unknown: Failure = { code: 'OUTCOME_UNKNOWN', requestId: '' };
 const unconfirmed: Failure = { code: 'NOT_READY', problem: 'the write waited too long; nothing was written' };
 const unanswered: Failure = {
@@ -124,7 +123,7 @@ export class ForwardingConnection implements RequestSink, ReplyTarget {
     }
     const id = this.#nextId++;
     this.#channel.send(encodeRequest(this.#clusterId, id, request));
-    const timer = this.#clock.after(request.timeoutMs + GRACE_MS, () => this.fail(id, ifLost));
+    const timer = this.#clock.after(request.timeoutMs + timeouts.replyMarginMs, () => this.fail(id, ifLost));
     this.#pending.set(id, { target, number, ifLost, isScoped: request.scope !== undefined, timer });
   }
 

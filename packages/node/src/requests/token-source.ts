@@ -6,12 +6,11 @@ import {
   RequestError,
   type RequestSink,
   type TokenInfo,
+  timeouts,
 } from '@holdfast/protocol';
 import type { MemberContext } from '../member/context.ts';
 import type { Failover } from './failover.ts';
 
-/** Longer than an election, and shorter than a client waits for the handshake. */
-const SYNC_TIMEOUT_MS = 2_000;
 const lagging: Failure = { code: 'NOT_READY', problem: 'this node lags too far behind the leader to verify tokens' };
 
 /** The token table of a member's replica, confirmed by a linearizable read. A peer answers that while the replica lags. */
@@ -44,7 +43,7 @@ export function tokenSourceOf({ replica }: MemberContext, failover: Failover): T
 
 async function listIds(sink: RequestSink): Promise<Set<string>> {
   const { items } = await answerTo<Answers['list-tokens']>((target) =>
-    sink.submitQuery({ type: 'list-tokens' }, SYNC_TIMEOUT_MS, target, 0),
+    sink.submitQuery({ type: 'list-tokens' }, timeouts.tokenSyncMs, target, 0),
   );
   return new Set(items.map(idOf));
 }

@@ -1,8 +1,7 @@
 import { isLateWrite, localPrincipal, Requester, type RequestService } from '@holdfast/frontend';
-import { isRequestError, type SessionChange } from '@holdfast/protocol';
+import { isRequestError, type SessionChange, timeouts } from '@holdfast/protocol';
 import { executeOnLeader, runUnits } from '../execution/dispatcher.ts';
 import { replyErrorOf } from '../execution/problems.ts';
-import { timeoutMs } from '../execution/requests.ts';
 import type { ChangeListener, ChangeSource } from '../messages/change-feed.ts';
 import { EncodedReply, isError, type Reply } from '../protocol/reply.ts';
 import { KeyQueues } from './key-queues.ts';
@@ -29,6 +28,7 @@ export class Waiters implements ChangeListener {
   #isOverloaded = false;
 
   constructor(requests: RequestService, changes: ChangeSource) {
+    const timeoutMs = requests.totalWaitMs(timeouts.redisMs);
     this.#reader = new Requester(requests, { ...localPrincipal('blocking pops'), role: 'read' }, timeoutMs);
     this.#changes = changes;
   }

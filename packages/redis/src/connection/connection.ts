@@ -3,9 +3,9 @@
 import type { Socket } from 'node:net';
 import { isLoopback, Threshold } from '@holdfast/base';
 import { type BufferHolder, type ConnectionSlot, type Principal, Requester, Sender } from '@holdfast/frontend';
+import { timeouts } from '@holdfast/protocol';
 import type { Waiter } from '../blocking/waiter.ts';
 import type { WatchedKey } from '../execution/keyspace.ts';
-import { timeoutMs } from '../execution/requests.ts';
 import { subscriptionKinds } from '../messages/channels.ts';
 import { readAheadBytes, requestBytesMax } from '../protocol/limits.ts';
 import { isError, type Push, ReplyError } from '../protocol/reply.ts';
@@ -156,8 +156,10 @@ export class Connection implements ClientSession, BufferHolder {
   get requester(): Requester {
     const { principal } = this;
     if (principal === undefined) throw new ReplyError(noAuth);
-    if (this.#requester?.principal !== principal)
+    if (this.#requester?.principal !== principal) {
+      const timeoutMs = this.#ports.requests.totalWaitMs(timeouts.redisMs);
       this.#requester = new Requester(this.#ports.requests, principal, timeoutMs, this.sender);
+    }
     return this.#requester;
   }
 

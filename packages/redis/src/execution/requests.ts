@@ -3,9 +3,6 @@ import type { Requester } from '@holdfast/frontend';
 import type { Effects, StateView } from '@holdfast/protocol';
 import { isResultDropped } from './problems.ts';
 
-/** Of one request. Elections end within it. */
-export const timeoutMs = 3_000;
-
 const noOutput = new Uint8Array(0);
 
 export function readView<T extends object>(

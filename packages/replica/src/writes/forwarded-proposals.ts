@@ -1,8 +1,5 @@
-import { decodeBatchHeader, stampTime, transferMs } from '@holdfast/protocol';
+import { decodeBatchHeader, stampTime, timeouts, transferMs } from '@holdfast/protocol';
 import { decodeConfChange, type Entry, type Message } from '@holdfast/raft';
-
-/** For the batches of 0.3.0, which carry no expiry. Their proposer sends them again while somebody waits. */
-const DEFAULT_EXPIRY_MS = 3_000;
 
 /**
  * Makes the proposals that a follower forwarded ready for the sequencer of this node, the leader. False when there is one
@@ -12,8 +9,9 @@ const DEFAULT_EXPIRY_MS = 3_000;
 export function admitForwarded({ entries }: Message, activeVersion: number, sentAtMs: number): boolean {
   if (!entries.every((entry) => isKnown(entry, activeVersion))) return false;
   for (const { type, data } of entries) {
+    // The batches of 0.3.0 carry no expiry. Their proposer sends them again while somebody waits.
     if (type === 'EntryNormal' && data.length > 0 && decodeBatchHeader(data).timeMs === 0)
-      stampTime(data, Math.floor(sentAtMs) + DEFAULT_EXPIRY_MS + transferMs(data.length));
+      stampTime(data, Math.floor(sentAtMs) + timeouts.attemptMsMax + transferMs(data.length));
   }
   return true;
 }

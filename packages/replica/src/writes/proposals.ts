@@ -1,6 +1,5 @@
 import { Threshold } from '@holdfast/base';
 import type { WriteParts } from '@holdfast/monitoring';
-import type { ReplyTarget } from '@holdfast/protocol';
 import {
   type BatchCommand,
   type BatchHeader,
@@ -11,7 +10,9 @@ import {
   limits,
   type Operation,
   operationCodes,
+  type ReplyTarget,
   type RequestIdentity,
+  timeouts,
   transferMs,
 } from '@holdfast/protocol';
 import { deferral, firstVersion, type Reply, refuseAbove } from '@holdfast/sessions';
@@ -34,8 +35,6 @@ const BUSY_BATCHES_IN_FLIGHT_MAX = 4;
 /** With so many commands under way the next batch is let grow, but for no longer than this and a tick. */
 const COMMANDS_OF_LOAD = 4;
 const GROW_MAX_MS = 10;
-/** A proposal not applied for this long may have been lost on its way: it is proposed again. */
-const RESEND_AFTER_MS = 1_000;
 /** However short its timeout, a command has this long to reach the log, because it expires with its whole batch. */
 const EXPIRY_MS_MIN = 1_000;
 
@@ -398,5 +397,5 @@ function isWaiting(waiter: Waiter | undefined): waiter is Waiter {
 }
 
 function resendAfterMs(batch: Batch): number {
-  return RESEND_AFTER_MS + (isLarge(batch.sizeBytes) ? transferMs(batch.sizeBytes) : 0);
+  return timeouts.resendMs + (isLarge(batch.sizeBytes) ? transferMs(batch.sizeBytes) : 0);
 }
