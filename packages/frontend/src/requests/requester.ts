@@ -33,20 +33,19 @@ export class Requester extends Operations {
   readonly sender: Sender | undefined;
   /** See `ViewQuery.history`. */
   readonly history: { readBytes: number | undefined } = { readBytes: undefined };
-  protected readonly defaultTimeoutMs: number;
+  readonly #timeoutMs: number | undefined;
 
   /** @param timeoutMs the default for each request */
-  constructor(
-    service: RequestService,
-    principal: Principal,
-    timeoutMs = service.totalWaitMs(timeouts.requestMs),
-    sender?: Sender,
-  ) {
+  constructor(service: RequestService, principal: Principal, timeoutMs?: number, sender?: Sender) {
     super(service.closing, service.clock);
     this.service = service;
     this.principal = principal;
     this.sender = sender;
-    this.defaultTimeoutMs = timeoutMs;
+    this.#timeoutMs = timeoutMs;
+  }
+
+  protected get defaultTimeoutMs(): number {
+    return this.#timeoutMs ?? this.service.totalWaitMs(timeouts.requestMs);
   }
 
   /** Its sender has gone, and no more of its writes may be proposed. */
