@@ -200,4 +200,11 @@ describe('the sidecar of the Kubernetes page', () => {
       ['/livez', '/livez', undefined],
     );
   });
+
+  it("has the labels and the port that the page's PodMonitor selects", () => {
+    const { metadata, spec } = parse(block('The proxy as sidecar')).spec.template;
+    const { selector, podMetricsEndpoints } = parse(block('Metrics and alerts', 1)).spec;
+    assert.deepEqual(selector.matchLabels, metadata.labels);
+    assert.deepEqual(spec.initContainers[0].ports, [{ name: podMetricsEndpoints[0].port, containerPort: 8400 }]);
+  });
 });

@@ -8,7 +8,7 @@ import type { RedisProxy } from './redis-proxy.ts';
 
 const CONNECTIONS_MAX = 64;
 /** The metrics of a node that describe a proxy as well, by the start of their names. */
-const sharedMetrics = /^(process_|holdfast_(redis_|listener_|memory_(?!write)))/;
+const sharedMetrics = /^(process_|holdfast_(redis_|listener_|certificate_|memory_(?!write)))/;
 
 export interface Endpoints {
   readonly address: string;
@@ -21,6 +21,10 @@ export async function openEndpoints(
   proxy: RedisProxy,
   gauges: () => ProcessGauges,
 ): Promise<Endpoints> {
+  proxy.meters.facts.provide('redis-listener', () => ({
+    redisCertificateNotBeforeMs: proxy.port.certificate?.validity.notBeforeMs,
+    redisCertificateNotAfterMs: proxy.port.certificate?.validity.notAfterMs,
+  }));
   const page = new MetricsPage({ meters: proxy.meters, gauges: () => ({ process: gauges(), member: undefined }) }, [
     ...proxyMetrics(proxy),
     ...nodeMetrics.filter(({ name }) => sharedMetrics.test(name)),

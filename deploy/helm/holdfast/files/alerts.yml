@@ -1,12 +1,14 @@
 # Alerting rules for Holdfast. Name the scrape job `holdfast` or `holdfast-NAME`. The target labels `cluster`, `namespace`
 # and `job` identify a cluster; the first two are optional. The `finding` label is the code that `holdfast doctor` reports.
+# Proxies need a job of their own, named `holdfast-proxy` or `holdfast-proxy-NAME`.
 groups:
   - name: holdfast
     rules:
-      # Jobs that have such a name but serve other metrics, such as `holdfast-redis-exporter`.
+      # Jobs that have such a name but serve other metrics, such as `holdfast-proxy` and `holdfast-redis-exporter`.
       - record: job:holdfast_unrelated:group
         expr: |
-          group by (cluster, namespace, job) (max_over_time(up{job=~"holdfast(-.+)?"}[1d]) == 1)
+          group by (cluster, namespace, job) (
+            max_over_time(up{job=~"holdfast(-.+)?"}[1d]) == 1 or max_over_time(up{job=~"holdfast-proxy(-.+)?"}[1d]))
             unless on (cluster, namespace, job) last_over_time(holdfast_has_leader[1d])
 
       - alert: HoldfastNoMajority
@@ -26,7 +28,8 @@ groups:
           (group by (cluster, namespace, job) (last_over_time(up{job=~"holdfast(-.+)?"}[1d]))
             unless on (cluster, namespace, job) up
             unless on (cluster, namespace, job) job:holdfast_unrelated:group)
-            or absent_over_time(up{job=~"holdfast(-.+)?"}[1d])
+            or (absent_over_time(up{job=~"holdfast(-.+)?",job!~"holdfast-proxy(-.+)?"}[1d])
+              unless on () holdfast_has_leader{job=~"holdfast-proxy(-.+)?"})
         for: 2m
         labels: { severity: critical }
         annotations:
@@ -125,7 +128,7 @@ groups:
         for: 5m
         labels: { severity: warning, finding: memory-low }
         annotations:
-          summary: "{{ $labels.instance }} uses {{ $value | humanizePercentage }} of its memory limit. Delete sessions, or add memory and raise --max-memory."
+          summary: "{{ $labels.instance }} uses {{ $value | humanizePercentage }} of its memory limit. Add memory and raise --max-memory. On a node, deleting sessions helps too."
           command: holdfast doctor
 
       - alert: HoldfastCertificateInvalid
@@ -232,3 +235,48 @@ groups:
         annotations:
           summary: 'Prefix "{{ $labels.prefix }}" in database {{ $labels.db }} uses {{ $value | humanizePercentage }} of its quota of {{ $labels.resource }}.'
           command: holdfast quota list
+
+      # The alerts on memory, certificates, connections and disconnected clients above cover proxies too.
+      - alert: HoldfastProxyDown
+        expr: up{job=~"holdfast-proxy(-.+)?"} == 0 and on (cluster, namespace, job) job:holdfast_unrelated:group
+        for: 2m
+        labels: { severity: warning }
+        annotations:
+          summary: "The proxy {{ $labels.instance }} cannot be scraped. If it has stopped, its application has no sessions. Restart it, or check its --http and the network."
+          command: "curl http://{{ $labels.instance }}/livez"
+
+      - alert: HoldfastProxyNotServing
+        # A proxy that has never reached a node has no token to probe with, so only its error replies show the failure.
+        expr: |
+          holdfast_proxy_serving == 0
+            or (holdfast_proxy_tokens == 0 and increase(holdfast_redis_errors_total[2m]) > 0
+              unless increase(holdfast_proxy_refused_passwords_total[2m]) > 0)
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: "The proxy {{ $labels.instance }} cannot serve its clients. If the cluster is healthy, check the proxy's --node, DNS and firewalls, and that the application sends a token."
+          command: "curl http://{{ $labels.instance }}/readyz"
+
+      - alert: HoldfastProxyUnknownOutcomes
+        expr: sum by (cluster, namespace, job) (increase(holdfast_proxy_unknown_outcomes_total[5m])) > 0
+        labels: { severity: warning }
+        annotations:
+          summary: "Writes through {{ $labels.job }}{{ with $labels.namespace }} in {{ . }}{{ end }} have failed with an unknown outcome. Look for a loss of quorum, overload or a network failure."
+          command: holdfast doctor
+
+      - alert: HoldfastProxyWritesAbandoned
+        # One failover or one restart of an application does not last this long.
+        expr: sum by (cluster, namespace, job) (rate(holdfast_proxy_abandoned_writes_total[2m])) > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "Clients of {{ $labels.job }}{{ with $labels.namespace }} in {{ . }}{{ end }} keep disconnecting before their writes finish. Compare their timeouts with the write latency."
+          command: holdfast slowlog
+
+      - alert: HoldfastProxyPasswordsRefused
+        expr: rate(holdfast_proxy_refused_passwords_total[2m]) > 0
+        for: 3m
+        labels: { severity: warning }
+        annotations:
+          summary: "The proxy {{ $labels.instance }} keeps refusing passwords. Check whether its application has an expired or revoked token."
+          command: holdfast token list

@@ -64,6 +64,7 @@ const node = object({
   redis: maybe(text, 'Address of the Redis listener'),
   redisClients: maybe(integer, 'Open Redis connections'),
   redisCommandsPerSecond: maybe(number, 'Redis command throughput'),
+  proxies: maybe(integer, 'Connected proxies, each counted once'),
   busyShare: maybe(number, 'How much of the last ten seconds its main thread was busy, from 0 to 1'),
   eventLoopDelayP99Ms: maybe(number, 'p99 event loop delay'),
   errorsPerSecond: maybe(number, 'Failed requests, averaged over the last minute'),

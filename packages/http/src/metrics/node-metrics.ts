@@ -48,6 +48,11 @@ const requests: readonly Metric[] = [
   ),
   gauge('holdfast_requests_open', 'Requests in flight.', ({ openRequests }) => openRequests),
   gauge('holdfast_client_connections', 'Open native and Redis client connections.', ({ clients }) => clients),
+  nodeGauge(
+    'holdfast_connected_proxies',
+    'Proxies with at least one connection to this node. A proxy that writes is also connected to the leader.',
+    ({ meters }) => meters.facts.current.proxies?.length,
+  ),
   gauge(
     'holdfast_waiting_write_bytes',
     'Size of writes accepted by this node and not yet applied.',

@@ -166,6 +166,16 @@ describeInBrowser('the dashboard', function (browser: () => Browser) {
     await page.getByText('No node takes scheduled backups.').waitFor();
   });
 
+  it('shows the proxies of each node, and tells none from unknown', async () => {
+    port.overview = overviewOf({ nodes: [nodeOf('n1', { proxies: 12 }), nodeOf('n2', { proxies: 0 }), nodeOf('n3')] });
+    await open();
+    const table = page.getByRole('grid', { name: 'Nodes' });
+    await page.getByText('Redis clients connect through proxies.').waitFor();
+    const column = (await table.locator('thead th').allTextContents()).indexOf('Proxies') + 1;
+    const counts = await table.locator(`tbody tr > :nth-child(${column})`).allInnerTexts();
+    assert.match(counts.join(' '), /^12 0 \D+$/);
+  });
+
   it('leads from a token to its slow requests, and from a large key to a search by size', async () => {
     port.overview = overviewOf(trafficOf('web'));
     port.slowLog = [slowEntryOf('report')];

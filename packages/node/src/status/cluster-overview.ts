@@ -201,6 +201,7 @@ export class ClusterOverview {
       redis: facts?.redisAddress ?? null,
       redisClients: figures?.redisClients ?? null,
       redisCommandsPerSecond: figures?.redisCommandsPerSecond ?? null,
+      proxies: facts?.proxies?.length ?? null,
       busyShare: facts?.busyShare ?? null,
       eventLoopDelayP99Ms: rounded(facts?.eventLoopDelayP99Ms ?? null),
       errorsPerSecond: rounded(facts?.traffic?.reduce((sum, client) => sum + client.errorsPerSecond, 0) ?? null),

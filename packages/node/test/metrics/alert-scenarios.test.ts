@@ -34,6 +34,14 @@ function pods(namespace: string, count: number, changes: Changes = {}, minutes =
   ).flat();
 }
 
+/** By metric name: the values of one proxy, in promtool's notation. */
+function proxy(namespace: string, values: Readonly<Record<string, string>>): Series[] {
+  return Object.entries({ up: '1+0x10', ...values }).map(([name, values]) => ({
+    series: `${name}{job="holdfast-proxy",namespace="${namespace}",instance="web-0"}`,
+    values,
+  }));
+}
+
 function certificate(notBeforeDay: number, notAfterDay: number): Record<string, number> {
   return {
     holdfast_certificate_not_before_timestamp_seconds: notBeforeDay * DAY_S,
@@ -84,6 +92,39 @@ describe('alerts with service discovery', () => {
         job(exporter, 'healthy', '1+0x10'),
         job(exporter, 'failed', '1 1 0+0x8'),
         job(exporter, 'removed', '1 1 stale'),
+      ],
+      {},
+    );
+  });
+
+  it('fire for proxies, and never take them for a cluster', () => {
+    const failing = { holdfast_proxy_tokens: '0+0x10', holdfast_redis_errors_total: '0+5x10' };
+    const firing: Record<string, readonly [string, Record<string, string>]> = {
+      stopped: ['ProxyDown', { up: '1 1 0+0x8' }],
+      'never-up': ['ProxyDown', { up: '0+0x10' }],
+      'cut-off': ['ProxyNotServing', { holdfast_proxy_serving: '1+0x7 0 0 0' }],
+      'wrong-nodes': ['ProxyNotServing', failing],
+      'wrong-token': ['ProxyPasswordsRefused', { ...failing, holdfast_proxy_refused_passwords_total: '0+5x10' }],
+      unknown: ['ProxyUnknownOutcomes', { holdfast_proxy_unknown_outcomes_total: '0+0x8 1 1' }],
+      impatient: ['ProxyWritesAbandoned', { holdfast_proxy_abandoned_writes_total: '0+1x10' }],
+    };
+    const cases = Object.entries(firing);
+    assertFiring(
+      [pods('healthy', 3), ...cases.map(([name, [, values]]) => proxy(name, values))],
+      Object.fromEntries(cases.map(([name, [alert]]) => [name, alert])),
+    );
+    assertFiring([proxy('without-nodes', {})], { '': 'Absent' });
+  });
+
+  it('stay silent for proxies that are unused, are scaled away or have failed over', () => {
+    const once = '0+0x7 3 3 3';
+    assertFiring(
+      [
+        pods('healthy', 3),
+        proxy('unused', { holdfast_proxy_tokens: '0+0x10', holdfast_redis_errors_total: '0+0x10' }),
+        proxy('scaled-away', { up: '1 1 0 stale' }),
+        proxy('failed-over', { holdfast_proxy_serving: '1+0x9 0', holdfast_proxy_abandoned_writes_total: once }),
+        proxy('mistyped', { holdfast_proxy_refused_passwords_total: once }),
       ],
       {},
     );

@@ -25,7 +25,8 @@ describe('the Grafana dashboard', () => {
       const optional = /^# TYPE (holdfast_(?:redis_commands|memory|quota)_[a-z_]+) /gm;
       for (const [, name = ''] of page.matchAll(optional)) told.add(name);
       assert.ok(queries.length > 20);
-      for (const { title, expr } of queries) {
+      // The proxy's tests check the other queries.
+      for (const { title, expr } of queries.filter(({ expr }) => !expr.includes('$proxy_job'))) {
         const names = expr.match(/\b(holdfast|process)_[a-z_]+/g) ?? [];
         assert.ok(names.length > 0, title);
         for (const name of names) assert.ok(told.has(name), `${title}: there is no ${name}`);
@@ -39,7 +40,7 @@ describe('the Grafana dashboard', () => {
     if (!hasPromtool()) skip(this, 'requires promtool');
     const rules = queries.map(({ expr }, i) => ({
       record: `query_${i}`,
-      expr: expr.replaceAll('$__rate_interval', '1m').replaceAll(/\$(job|instance)/g, 'x'),
+      expr: expr.replaceAll('$__rate_interval', '1m').replaceAll(/\$\w+/g, 'x'),
     }));
     assert.equal(promtoolRules('check', { groups: [{ name: 'dashboard', rules }] }), undefined);
   });

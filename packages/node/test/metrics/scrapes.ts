@@ -18,13 +18,13 @@ export class Scrapes {
   }
 
   /** Each page is what a node answered; undefined: it did not. */
-  add(pages: Readonly<Record<string, string | undefined>>): void {
+  add(pages: Readonly<Record<string, string | undefined>>, jobOf = (_instance: string) => 'holdfast'): void {
     for (const [instance, page] of Object.entries(pages)) {
-      this.#note(`up{job="holdfast",instance="${instance}"}`, page === undefined ? '0' : '1');
+      this.#note(`up{job="${jobOf(instance)}",instance="${instance}"}`, page === undefined ? '0' : '1');
       for (const line of page?.split('\n') ?? []) {
         const [, name, labels = '', value] = /^([a-z_]+)(?:\{(.*)\})? (\S+)$/.exec(line) ?? [];
         if (name === undefined || value === undefined) continue;
-        this.#note(`${name}{job="holdfast",instance="${instance}"${labels && `,${labels}`}}`, value);
+        this.#note(`${name}{job="${jobOf(instance)}",instance="${instance}"${labels && `,${labels}`}}`, value);
       }
     }
     this.#count += 1;

@@ -117,6 +117,8 @@ export interface NodeOverview {
   readonly busyShare?: number | null;
   readonly eventLoopDelayP99Ms?: number | null;
   readonly errorsPerSecond?: number | null;
+  /** The proxies that are connected to it, each counted once. Absent before 0.6.0. */
+  readonly proxies?: number | null;
 }
 
 /** Ten minutes, as samples at equal distances. Null: nothing was measured then. */

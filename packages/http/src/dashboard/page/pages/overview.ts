@@ -60,6 +60,10 @@ function charts({ sessions, sessionBytes, nodes, history, atMs }: Overview): rea
     );
   const note = growth(history.sessions, everyMs);
   const redisClients = reported('redisClients');
+  const withoutListener =
+    sum(reported('proxies')) > 0
+      ? 'Redis clients connect through proxies. Their commands count as reads and writes.'
+      : 'No node reports a Redis listener. Enable one with --redis HOST:PORT.';
   return [
     panel(
       'Sessions',
@@ -69,7 +73,7 @@ function charts({ sessions, sessionBytes, nodes, history, atMs }: Overview): rea
     throughput('Writes per second', 'writesPerSecond', 'all nodes'),
     throughput('Reads per second', 'readsPerSecond', 'all nodes'),
     redisClients.length === 0
-      ? panel('Redis', piece('p', {}, 'No node reports a Redis listener. Enable one with --redis HOST:PORT.'))
+      ? panel('Redis', piece('p', {}, withoutListener))
       : throughput('Redis commands per second', 'redisCommandsPerSecond', many(sum(redisClients), 'connection')),
     latency('Write latency, p99', 'writeP99Ms'),
     latency('Read latency, p99', 'readP99Ms'),

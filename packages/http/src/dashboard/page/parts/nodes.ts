@@ -16,6 +16,7 @@ const columns: readonly Column[] = [
     'Writes/s',
     'Errors/s',
     'Clients',
+    'Proxies',
     'CPU',
     'Memory',
     'Disk free',
@@ -64,6 +65,7 @@ function rowOf(node: NodeOverview, isHere: boolean, nowMs: number): Row {
       flow(node.writesPerSecond, node.writeP99Ms),
       figure(node.errorsPerSecond ?? null, rate, (value) => `${value} per second over the last minute`),
       figure(node.clients, count, (value) => `${value} client connections`),
+      figure(node.proxies ?? null, count, () => 'Connected proxies. One that writes also connects to the leader'),
       {
         ...figure(node.busyShare ?? null, percent, () => 'How much of the last 10 s its main thread was busy'),
         below: typeof node.eventLoopDelayP99Ms === 'number' ? `delay ${millis(node.eventLoopDelayP99Ms)}` : undefined,

@@ -1,0 +1,83 @@
+import assert from 'node:assert/strict';
+import { readFile, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { freePort } from '../../../e2e/src/free-port.ts';
+import { skip } from '../../base/test/skip.ts';
+import { temporaryDirectory } from '../../base/test/temporary-directory.ts';
+import { ownCertificate } from '../../http/test/own-certificate.ts';
+import { hasPromtool } from '../../node/test/metrics/promtool.ts';
+import { numberIn, scrape } from '../../node/test/metrics/scraped-nodes.ts';
+import { rulesFile, Scrapes } from '../../node/test/metrics/scrapes.ts';
+import { type ProxyConfig, startProxy } from '../src/index.ts';
+import { until, useCluster } from './test-cluster.ts';
+
+const listen = '127.0.0.1:0';
+
+async function start(config: Pick<ProxyConfig, 'nodes'> & Partial<ProxyConfig>) {
+  const proxy = await startProxy({ redis: { listen }, http: listen, log: () => {}, memoryBytesMax: 0, ...config });
+  return { ...proxy, port: Number(proxy.redis.split(':')[1]), [Symbol.asyncDispose]: proxy.stop };
+}
+
+describe('the monitoring of proxies', () => {
+  const cluster = useCluster(1, ({ rootSecret }) => ({ token: Buffer.from(rootSecret), http: { listen } }));
+  const logIn = (port: number, password: string) => cluster.direct({ port }).auth(password).catch(String);
+
+  it('counts each proxy once at a node, however many tokens it uses, and only while it is connected', async () => {
+    const counts = async () => [
+      numberIn(await scrape(cluster.servers[0]?.node.http), 'holdfast_connected_proxies'),
+      (await cluster.root.execute<'overview'>({ type: 'overview' })).overview.nodes[0]?.proxies,
+    ];
+    const tokens = [await cluster.createToken('web'), await cluster.createToken('shop')];
+    {
+      await using first = await start({ nodes: cluster.addresses });
+      await using second = await start({ nodes: cluster.addresses });
+      for (const { port } of [first, second]) for (const token of tokens) assert.equal(await logIn(port, token), 'OK');
+      assert.deepEqual(await counts(), [2, 2]);
+    }
+    await until('none is counted', async () => (await counts()).every((count) => count === 0));
+  });
+
+  it('exports what the alerts and the Grafana panels use, and the expiry of its certificate', async () => {
+    await using scratch = await temporaryDirectory();
+    const files = { certificateFile: join(scratch.path, 'cert'), keyFile: join(scratch.path, 'key') };
+    const { cert, key } = ownCertificate('localhost', 1_700_000_000_000);
+    await Promise.all([writeFile(files.certificateFile, cert), writeFile(files.keyFile, key)]);
+    await using proxy = await start({ nodes: cluster.addresses, redis: { listen, ...files } });
+    const page = await scrape(proxy.http);
+    assert.equal(numberIn(page, 'holdfast_certificate_not_after_timestamp_seconds{listener="redis"}'), 1_700_003_600);
+    const panels = await readFile(new URL('../../../deploy/grafana/holdfast.json', import.meta.url), 'utf8');
+    const shown = panels.match(/(holdfast|process)_\w+(?=\{job=~\\"\$proxy_job)/g) ?? [];
+    const watched = (await readFile(rulesFile, 'utf8')).match(/holdfast_proxy_\w+/g) ?? [];
+    assert.ok(shown.length > 10 && watched.length > 3);
+    for (const name of [...shown, ...watched]) assert.ok(page.includes(`# TYPE ${name} `), name);
+  });
+
+  it('alerts for a proxy with wrong node addresses, and for one whose application has a wrong token', async function () {
+    if (!hasPromtool()) skip(this, 'requires promtool');
+    await using good = await start({ nodes: cluster.addresses });
+    await using refusing = await start({ nodes: cluster.addresses });
+    await using lost = await start({ nodes: [`127.0.0.1:${await freePort()}`] });
+    const scrapes = new Scrapes(30);
+    const pass = async () =>
+      scrapes.add(
+        {
+          node: 'holdfast_has_leader 1',
+          good: await scrape(good.http),
+          refusing: await scrape(refusing.http),
+          lost: await scrape(lost.http),
+        },
+        (instance) => (instance === 'node' ? 'holdfast' : 'holdfast-proxy'),
+      );
+    for (let seconds = 0; seconds <= 240; seconds += 30) {
+      assert.equal(await logIn(good.port, cluster.rootSecret), 'OK');
+      assert.match(await logIn(refusing.port, 'wrong'), /WRONGPASS/);
+      if (seconds === 180) assert.match(await logIn(lost.port, cluster.rootSecret), /LOADING/);
+      await pass();
+    }
+    const difference = scrapes.difference([
+      ['HoldfastProxyNotServing', { instance: 'lost' }],
+      ['HoldfastProxyPasswordsRefused', { instance: 'refusing' }],
+    ]);
+    assert.equal(difference, undefined);
+  });
+});
