@@ -11,6 +11,7 @@ import {
   SharedState,
   type Statistics,
 } from '@holdfast/redis';
+import { RemoteAccess } from '@holdfast/redis/proxy';
 import { type ProxyContext, ProxyCounters, type ProxyPlatform, type ProxySettings } from './context.ts';
 import { ProxyAuthenticator } from './proxy-authenticator.ts';
 import { Relay } from './relay.ts';
@@ -71,18 +72,13 @@ export class RedisProxy {
       requests,
       soon,
       random,
-      remote: {
-        changes,
-        announceSubscriptions: (requester) => messages.announceSubscriptions(requester),
-        publish: (requester, publication) => messages.publish(requester, publication),
-      },
+      cluster: new RemoteAccess(changes, messages),
       shared: new SharedState(noPeers, random, (kind, name) => messages.onSubscription(kind, name)),
       hasStarted: () => true,
       health: () => (this.#isStopping ? 'draining' : upstreams.problem === undefined ? 'ready' : 'no_quorum'),
       // A node closes connections when it is cut off, so that clients try another. The clients of a proxy have no other.
       isCutOff: () => false,
       otherPorts: async () => [],
-      publishElsewhere: () => {},
       get timeMs() {
         const upstream = upstreams.some;
         return Math.floor(upstream === undefined ? clock.wallMs() : clock.monotonicMs() + upstream.timeOffsetMs);

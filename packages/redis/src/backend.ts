@@ -1,7 +1,6 @@
-import type { Authentication, Backend, Requester } from '@holdfast/frontend';
+import type { Authentication, Backend } from '@holdfast/frontend';
+import type { ClusterAccess } from './access/cluster-access.ts';
 import type { SharedState } from './cluster/shared-state.ts';
-import type { ChangeSource } from './messages/change-feed.ts';
-import type { Publication } from './messages/channels.ts';
 
 /** The Redis port of another node. */
 export interface OtherPort {
@@ -17,28 +16,16 @@ export interface OtherPort {
  */
 export type Health = 'ready' | 'draining' | 'no_quorum' | 'not_ready';
 
-/** What a proxy gets from the nodes, where a node uses its own replica and its peers. */
-interface RemoteCluster {
-  readonly changes: ChangeSource;
-  /** Resolves when a node has the current subscriptions of the caller's token, or none could be reached. */
-  announceSubscriptions(requester: Requester): Promise<void>;
-  /** Sends a message at most once, and resolves to the number of its receivers. */
-  publish(requester: Requester, publication: Publication): Promise<number>;
-}
-
 /** The node behind the port. It can be asked at any time, also while the node starts or builds its engine again. */
 export interface RedisBackend extends Omit<Backend, 'authenticator'> {
   readonly authenticator: Authentication;
-  /** Set in a proxy. */
-  readonly remote?: RemoteCluster;
+  readonly cluster: ClusterAccess;
   readonly shared: SharedState;
   readonly health: () => Health;
   /** It has had no leader for longer than a request waits, and is connected to too few voters to elect one. */
   readonly isCutOff: () => boolean;
   /** Of the other nodes that serve now. It never fails. */
   readonly otherPorts: () => Promise<readonly OtherPort[]>;
-  /** Hands a message to the subscribers of the other nodes, at most once. */
-  readonly publishElsewhere: (publication: Publication) => void;
   /** Runs once all that is ready in this turn of the event loop has been read. */
   readonly soon: (run: () => void) => void;
   readonly random: () => number;

@@ -1,11 +1,9 @@
 import { randomBytes } from 'node:crypto';
-import { localPrincipal, Requester } from '@holdfast/frontend';
 import type { RedisBackend } from './backend.ts';
 import { infoText } from './commands/server-info.ts';
 import type { PortFacts } from './connection/client-session.ts';
 import type { ExecutionEnvironment } from './execution/keyspace.ts';
 import { valueBytesWithin } from './memory-limits.ts';
-import { ChangeFeed } from './messages/change-feed.ts';
 import { KeyEvents } from './messages/key-events.ts';
 import type { Statistics } from './statistics.ts';
 import { Tracking } from './tracking/tracking.ts';
@@ -17,12 +15,11 @@ export function portFacts(
   sessions: PortFacts['sessions'] = new Map(),
   tcpPort = (): number => 0,
 ): PortFacts {
-  const { shared, requests, report, remote } = backend;
+  const { shared, requests, report, cluster } = backend;
   const { channels } = shared;
-  const changes = remote?.changes ?? new ChangeFeed(requests);
-  const reader = { ...localPrincipal('keyspace notifications'), role: 'read' } as const;
-  const watcher = remote === undefined ? new Requester(requests, reader) : undefined;
+  const { changes, watcher } = cluster;
   return {
+    cluster,
     shared,
     channels,
     changes,

@@ -1,4 +1,5 @@
 /** What a proxy needs besides the Redis port: `@holdfast/redis/proxy`. Not a stable interface. */
+export { RemoteAccess } from './access/remote-access.ts';
 export { type ChangeListener, type ChangeSource, changeLagMs, type Gap } from './messages/change-feed.ts';
 export { type Subscriber, type SubscriptionKind, subscriptionKinds } from './messages/channels.ts';
 export { Push, ReplyError } from './protocol/reply.ts';

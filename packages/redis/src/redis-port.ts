@@ -68,8 +68,8 @@ export class RedisPort {
     this.#backend = backend;
     const tcpPort = (): number => (server.address() as AddressInfo | null)?.port ?? 0;
     this.facts = portFacts(backend, statistics, this.#connections, tcpPort);
-    this.#dispatcher = new Dispatcher(backend.soon, environmentOf(this.facts));
-    this.#waiters = new Waiters(backend.requests, this.facts.changes);
+    this.#dispatcher = new Dispatcher(backend.soon, environmentOf(this.facts), backend.cluster);
+    this.#waiters = new Waiters(backend.requests, backend.cluster);
   }
 
   /** @throws {RequestError} VALIDATION */

@@ -14,6 +14,7 @@ import type { Unit } from '../src/execution/unit.ts';
 import { writtenKeysMax } from '../src/protocol/limits.ts';
 import type { Reply } from '../src/protocol/reply.ts';
 import { encodeText } from '../src/values/text-value.ts';
+import { testAccess } from './test-dispatcher.ts';
 
 let nowMs = 0;
 const clock = Object.assign(new ManualClock(), { monotonicMs: () => nowMs });
@@ -99,7 +100,7 @@ describe('a Redis write that the leader does not answer', () => {
       request: () => Promise.reject(new RequestError(failure as Failure)),
       delete: async (ids) => ids.length,
     });
-    return executeOnLeader(call.requester, [unitOf(call)]);
+    return executeOnLeader(testAccess, call.requester, [unitOf(call)]);
   }
 
   it('uses the reserve for deletions if the queue is full and it is a DEL', async () => {

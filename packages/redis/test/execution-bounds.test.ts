@@ -9,13 +9,13 @@ import { testService } from '../../frontend/test/test-service.ts';
 import { ManualClock } from '../../replica/test/manual-clock.ts';
 import type { Call } from '../src/commands/call.ts';
 import { encodeOutput } from '../src/execution/codec.ts';
-import { Dispatcher } from '../src/execution/dispatcher.ts';
 import { WorkTimeExceeded } from '../src/execution/interruptions.ts';
 import { executeRun } from '../src/execution/run.ts';
 import type { Unit } from '../src/execution/unit.ts';
 import { writtenKeysMax } from '../src/protocol/limits.ts';
 import { EncodedReply, MapReply, type Reply } from '../src/protocol/reply.ts';
 import { useRedisNode } from './redis-node.ts';
+import { testDispatcher } from './test-dispatcher.ts';
 
 const large = Buffer.alloc(limits.valueBytesMax, 0xff);
 
@@ -70,7 +70,7 @@ describe('a run of Redis commands on the leader', () => {
       asked.type === 'view' ? asked.read({ nowMs: 0 } as QueryView) : fromLeader;
     const requester = { ...caller, request } as unknown as Requester;
     const outcomes = await new Promise((done) =>
-      new Dispatcher(setImmediate, context.environment).submit({ requester, units, sizeBytes: 0, done }),
+      testDispatcher(setImmediate, context.environment).submit({ requester, units, sizeBytes: 0, done }),
     );
     const reply = new EncodedReply(Buffer.from(':7\r\n'));
     assert.deepEqual(outcomes, [{ reply, publications: [], reads: undefined }]);

@@ -16,7 +16,6 @@ import { Call } from '../src/commands/call.ts';
 import { idsOfKeys } from '../src/commands/key-places.ts';
 import { executableOf } from '../src/commands/table.ts';
 import { decodeOutput, encodeInput, encodeOutput } from '../src/execution/codec.ts';
-import { Dispatcher } from '../src/execution/dispatcher.ts';
 import { Keyspace } from '../src/execution/keyspace.ts';
 import { redisExecutor } from '../src/execution/leader.ts';
 import { OutcomeUnknown, withoutRetry } from '../src/execution/problems.ts';
@@ -24,6 +23,7 @@ import type { Outcome, Unit } from '../src/execution/unit.ts';
 import { decodeArguments, encodeArguments } from '../src/lua/abi.ts';
 import { ok, ReplyError } from '../src/protocol/reply.ts';
 import { encodeValue } from '../src/values/value.ts';
+import { testDispatcher } from './test-dispatcher.ts';
 
 const environment = { random: () => 0, subscriberCount: () => 0, info: () => '' };
 /** Time stands still, and only timers without a delay fire. */
@@ -36,7 +36,7 @@ const clock: Clock = {
   },
 };
 const { meter, resources } = testService();
-const service = { clock, state: {}, meter, resources };
+const service = { clock, state: {}, meter, resources, totalWaitMs: (defaultMs: number) => defaultMs };
 const principal = { name: '', role: 'root', address: '' };
 
 const stub = { service, principal } as unknown as Requester;
@@ -64,7 +64,7 @@ describe('Redis writes that the cluster does not simply apply', () => {
     const requester = new Requester(replica, localPrincipal('test'));
     const units = unitsOf(requester, lines);
     return new Promise((done) =>
-      new Dispatcher(setImmediate, environment).submit({ requester, units, sizeBytes: 0, done }),
+      testDispatcher(setImmediate, environment).submit({ requester, units, sizeBytes: 0, done }),
     );
   }
 
@@ -89,7 +89,7 @@ describe('Redis writes that the cluster does not simply apply', () => {
       submitWrite: (_identity, _code, body, _timeoutMs, target) => void sent.push({ sizeBytes: body.length, target }),
     });
     const requester = new Requester(replica, localPrincipal('test'));
-    const [dispatcher, units] = [new Dispatcher(queueMicrotask, environment), unitsOf(requester, ['EVAL return 1'])];
+    const [dispatcher, units] = [testDispatcher(queueMicrotask, environment), unitsOf(requester, ['EVAL return 1'])];
     for (let run = 0; run < 5; run += 1) dispatcher.submit({ requester, units, sizeBytes: 0, done: () => {} });
     await new Promise(setImmediate);
     const output = encodeOutput([{ reply: 1 }], units, 60);
@@ -261,7 +261,7 @@ describe('large writes of many connections', () => {
       submitWrite: (_identity, _code, _body, _timeoutMs, target) => void sent.push(target),
     });
     const requester = new Requester(replica, localPrincipal('test'), 0);
-    const dispatcher = new Dispatcher(queueMicrotask, environment);
+    const dispatcher = testDispatcher(queueMicrotask, environment);
     for (const [i, sizeBytes] of [...Array(20).fill(1_048_576), 5_000].entries()) {
       const units = unitsOf(requester, [`SET k${i} v`]);
       dispatcher.submit({ requester, units, sizeBytes, done: ([outcome]) => done(i, String(outcome?.reply)) });
@@ -297,7 +297,7 @@ describe('large writes of many connections', () => {
       localPrincipal('test'),
       0,
     );
-    const dispatcher = new Dispatcher(queueMicrotask, environment);
+    const dispatcher = testDispatcher(queueMicrotask, environment);
     for (const unit of unitsOf(requester, [...Array(20).fill('EVAL return 1'), 'SET k v']))
       dispatcher.submit({ requester, units: [unit], sizeBytes: 1_048_576, done() {} });
     await new Promise(setImmediate);

@@ -3,7 +3,7 @@ import type { Backend } from '@holdfast/frontend';
 import type { HttpBackend } from '@holdfast/http';
 import type { Meters } from '@holdfast/monitoring';
 import { RequestError } from '@holdfast/protocol';
-import { type RedisBackend, SharedState } from '@holdfast/redis';
+import { LocalAccess, type RedisBackend, SharedState } from '@holdfast/redis';
 import type { Member } from '../member.ts';
 import type { Platform } from '../platform.ts';
 import type { ServingNode } from '../running-node.ts';
@@ -59,7 +59,9 @@ export function redisBackend(
     soon,
     random,
     otherPorts: async () => current.member?.redisPeers.otherPorts() ?? [],
-    publishElsewhere: (publication) => current.member?.redisPeers.publish(publication),
+    cluster: new LocalAccess(backend.requests, shared, (publication) =>
+      current.member?.redisPeers.publish(publication),
+    ),
     get timeMs() {
       return current.member?.wallTimeMs ?? clock.wallMs();
     },

@@ -1,10 +1,9 @@
 /** Reads how many elements the keys of waiters have. It writes nothing to the log, unless the node is forwarding. */
 import type { Requester } from '@holdfast/frontend';
-import { isRequestError, type StateView } from '@holdfast/protocol';
+import type { StateView } from '@holdfast/protocol';
 import { Call } from '../commands/call.ts';
 import { executableOf } from '../commands/table.ts';
-import { executeOnLeader, readRemotely } from '../execution/dispatcher.ts';
-import { readView } from '../execution/requests.ts';
+import type { Outcome, Unit } from '../execution/unit.ts';
 import { EncodedReply, isError, type Reply } from '../protocol/reply.ts';
 import { databaseOf, keyOf } from '../values/ids.ts';
 import type { WaitQueue } from './waiter.ts';
@@ -14,29 +13,10 @@ export const otherType = -1;
 
 const sizeCommands = { list: Buffer.from('llen'), zset: Buffer.from('zcard') };
 
-/** One linearizable read. */
-export async function readSizes(requester: Requester, queues: readonly WaitQueue[]): Promise<Map<WaitQueue, number>> {
-  const isForwarding = (): boolean => requester.service.failover.isForwarding;
-  if (!isForwarding()) {
-    try {
-      return await readView(requester, (view) => new Map(queues.map((queue) => [queue, sizeIn(view, queue)])));
-    } catch (error) {
-      if (!isForwarding()) throw error;
-    }
-  }
-  return new Map(await countWith(executeOnLeader, requester, queues));
-}
+type Execute = (requester: Requester, units: readonly Unit[]) => Promise<readonly Outcome[]>;
 
-/** A proxy has no rights of its own, so it reads each key with the token of its first waiter. */
-export function readSizesRemotely(queues: readonly WaitQueue[]): Promise<Map<WaitQueue, number>> {
-  return readByToken(queues).catch((error) => {
-    // The waiters of a revoked token have been disconnected by now, and the others must not fail with them.
-    if (isRequestError(error) && error.code === 'NOT_AUTHORISED') return readByToken(queues);
-    throw error;
-  });
-}
-
-async function readByToken(queues: readonly WaitQueue[]): Promise<Map<WaitQueue, number>> {
+/** Reads each key with the token of its first waiter. */
+export async function countByToken(execute: Execute, queues: readonly WaitQueue[]): Promise<Map<WaitQueue, number>> {
   const groups = new Map<string, { readonly requester: Requester; readonly queues: WaitQueue[] }>();
   for (const queue of queues) {
     const [waiter] = queue.waiters;
@@ -46,12 +26,12 @@ async function readByToken(queues: readonly WaitQueue[]): Promise<Map<WaitQueue,
     group.queues.push(queue);
     groups.set(requester.principal.name, group);
   }
-  const counting = Array.from(groups.values(), (group) => countWith(readRemotely, group.requester, group.queues));
+  const counting = Array.from(groups.values(), (group) => countWith(execute, group.requester, group.queues));
   return new Map((await Promise.all(counting)).flat());
 }
 
-async function countWith(
-  execute: typeof executeOnLeader,
+export async function countWith(
+  execute: Execute,
   requester: Requester,
   queues: readonly WaitQueue[],
 ): Promise<[WaitQueue, number][]> {
@@ -66,7 +46,7 @@ async function countWith(
   return queues.map((queue, at) => [queue, sizeOfReply(replies[at])]);
 }
 
-function sizeIn(view: StateView, { id, type }: WaitQueue): number {
+export function sizeIn(view: StateView, { id, type }: WaitQueue): number {
   const found = view.read(id, false);
   if (found === null) return 0;
   return found.collectionKind === type ? (view.read(id, true)?.collection?.size ?? 0) : otherType;

@@ -1,12 +1,12 @@
-import { isLateWrite, localPrincipal, Requester, type RequestService } from '@holdfast/frontend';
-import { isRequestError, type SessionChange, timeouts } from '@holdfast/protocol';
+import { isLateWrite, type RequestService } from '@holdfast/frontend';
+import { isRequestError, type SessionChange } from '@holdfast/protocol';
+import type { ClusterAccess } from '../access/cluster-access.ts';
 import { executeOnLeader, runUnits } from '../execution/dispatcher.ts';
 import { replyErrorOf } from '../execution/problems.ts';
-import type { ChangeListener, ChangeSource } from '../messages/change-feed.ts';
+import type { ChangeListener } from '../messages/change-feed.ts';
 import { EncodedReply, isError, type Reply } from '../protocol/reply.ts';
 import { KeyQueues } from './key-queues.ts';
 import { planPops } from './pop-plan.ts';
-import { readSizes, readSizesRemotely } from './queue-sizes.ts';
 import { type PopRequest, Waiter, type WaitQueue } from './waiter.ts';
 
 const overloadPauseMs = 100;
@@ -18,8 +18,8 @@ const overloadPauseMs = 100;
  * and sends pops for the elements found. A pop that loses to another node takes nothing, and its waiter keeps its position.
  */
 export class Waiters implements ChangeListener {
-  readonly #reader: Requester;
-  readonly #changes: ChangeSource;
+  readonly #service: RequestService;
+  readonly #cluster: ClusterAccess;
   readonly #queues = new KeyQueues<Waiter>();
   /** Not blocked yet, in the order of arrival. */
   readonly #newcomers = new Set<Waiter>();
@@ -27,23 +27,22 @@ export class Waiters implements ChangeListener {
   #isServing = false;
   #isOverloaded = false;
 
-  constructor(requests: RequestService, changes: ChangeSource) {
-    const timeoutMs = requests.totalWaitMs(timeouts.redisMs);
-    this.#reader = new Requester(requests, { ...localPrincipal('blocking pops'), role: 'read' }, timeoutMs);
-    this.#changes = changes;
+  constructor(requests: RequestService, cluster: ClusterAccess) {
+    this.#service = requests;
+    this.#cluster = cluster;
   }
 
   /** The request is never done before this returns. */
   add(request: PopRequest): Waiter {
-    if (this.#queues.isEmpty) this.#changes.subscribe(this);
+    if (this.#queues.isEmpty) this.#cluster.changes.subscribe(this);
     const onDone = (reply: Reply | undefined): void => {
       this.#newcomers.delete(waiter);
       this.#queues.leave(waiter, waiter.queues);
-      if (this.#queues.isEmpty) this.#changes.unsubscribe(this);
+      if (this.#queues.isEmpty) this.#cluster.changes.unsubscribe(this);
       request.onDone(reply);
     };
     const queues = this.#queues.of(request);
-    const waiter = new Waiter({ ...request, onDone }, this.#arrivals++, queues, this.#reader.service.clock);
+    const waiter = new Waiter({ ...request, onDone }, this.#arrivals++, queues, this.#service.clock);
     for (const { waiters } of queues) waiters.add(waiter);
     this.#newcomers.add(waiter);
     this.#wake();
@@ -74,8 +73,7 @@ export class Waiters implements ChangeListener {
     while (this.#hasWork) {
       this.#isOverloaded = false;
       await this.#runRound();
-      if (this.#isOverloaded)
-        await new Promise<void>((resolve) => this.#reader.service.clock.after(overloadPauseMs, resolve));
+      if (this.#isOverloaded) await new Promise<void>((resolve) => this.#service.clock.after(overloadPauseMs, resolve));
     }
     this.#isServing = false;
   }
@@ -104,10 +102,8 @@ export class Waiters implements ChangeListener {
   }
 
   #readSizes(newcomers: readonly Waiter[], queues: readonly WaitQueue[]): Promise<Map<WaitQueue, number>> {
-    const changes = this.#changes;
-    if (changes.follow === undefined) return readSizes(this.#reader, queues);
-    const followed = newcomers.map(({ request }) => changes.follow?.(request.call.requester));
-    return Promise.allSettled(followed).then(() => readSizesRemotely(queues));
+    const requesters = newcomers.map(({ request }) => request.call.requester);
+    return this.#cluster.queueSizes(queues, requesters);
   }
 
   /** Limits each kind of work, so that neither starves. All keys of a newcomer are read together. */
@@ -134,7 +130,7 @@ export class Waiters implements ChangeListener {
     const units = waiters.map(({ request: { call, version } }) => ({ calls: [call], watched: undefined, version }));
     for (const waiter of waiters) waiter.beginPop();
     try {
-      const outcomes = await executeOnLeader(requester, units);
+      const outcomes = await executeOnLeader(this.#cluster, requester, units);
       for (const [at, waiter] of waiters.entries()) {
         const reply = outcomes[at]?.reply;
         if (reply === undefined) continue;

@@ -137,16 +137,9 @@ function authenticate(session: ClientSession, user: string, password: Uint8Array
     if (readableKeys(session.principal) !== before) session.tracker?.invalidateAll();
     // During a rotation, two secrets have the name root.
     const name = session.principal?.name;
-    return name !== undefined && (name !== nameBefore || name === 'root') ? followAnew(session) : undefined;
+    const hasChanged = name !== undefined && (name !== nameBefore || name === 'root');
+    return hasChanged ? session.port.cluster.onTokenChange(session) : undefined;
   });
-}
-
-/** A proxy receives changes and messages for each token separately. */
-async function followAnew({ port, requester, tracker, subscriptions }: ClientSession): Promise<void> {
-  const { remote } = port.backend;
-  if (remote === undefined || (tracker === undefined && subscriptions === 0)) return;
-  await Promise.allSettled([remote.changes.follow?.(requester), remote.announceSubscriptions(requester)]);
-  tracker?.invalidateAll();
 }
 
 export const connection: readonly ConnectionCommand[] = [

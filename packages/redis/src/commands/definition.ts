@@ -1,5 +1,6 @@
 import type { Requester } from '@holdfast/frontend';
 import type { AccessLevel } from '@holdfast/protocol';
+import type { ClusterAccess } from '../access/cluster-access.ts';
 import type { ScanCursors } from '../cluster/scan-cursors.ts';
 import type { ClientSession } from '../connection/client-session.ts';
 import type { Transaction } from '../connection/transaction.ts';
@@ -44,6 +45,7 @@ export interface DatabaseCommand extends Named {
 export interface Database {
   readonly requester: Requester;
   readonly number: number;
+  readonly cluster: ClusterAccess;
   readonly cursors: ScanCursors;
 }
 

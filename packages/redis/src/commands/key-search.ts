@@ -4,10 +4,8 @@ import { readView } from '../execution/requests.ts';
 import { EncodedReply, ReplyError } from '../protocol/reply.ts';
 import { ReplyWriter } from '../protocol/reply-writer.ts';
 import { keyOf, prefixesOf } from '../values/ids.ts';
-import { typeOf } from '../values/value.ts';
 import type { Database } from './definition.ts';
 import { checkPattern, literalStart, MatchBudget } from './glob.ts';
-import { readTypesRemotely } from './on-node.ts';
 
 const pageSize = 1_000;
 
@@ -33,23 +31,10 @@ export function keysIn(items: readonly ListItem[], { number }: Database, { patte
 /** Listed data does not show the type of a tree: it may be omitted, and sets, lists and sorted sets are all arrays. */
 export async function ofType(
   items: readonly ListItem[],
-  { requester }: Database,
+  { requester, cluster }: Database,
   { type }: Search,
 ): Promise<readonly ListItem[]> {
-  if (type === undefined) return items;
-  if (requester.service.relay !== undefined) {
-    const types = await readTypesRemotely(requester, items);
-    return items.filter((_, at) => types[at] === type);
-  }
-  return readView(
-    requester,
-    (view) =>
-      items.filter(({ id, data }) => {
-        const found = view.read(id, false);
-        return found !== null && (found.collectionKind ?? (data && typeOf(data))) === type;
-      }),
-    { commands: 0 },
-  );
+  return type === undefined ? items : cluster.ofType(requester, items, type);
 }
 
 /** What ids may begin with whose keys match and are in the caller's scope. No key is longer than an id. */

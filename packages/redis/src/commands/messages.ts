@@ -1,7 +1,8 @@
 /** Publish and subscribe. */
 
 import type { Requester } from '@holdfast/frontend';
-import type { ClientSession, PortFacts } from '../connection/client-session.ts';
+import type { Caller } from '../access/cluster-access.ts';
+import type { ClientSession } from '../connection/client-session.ts';
 import type { Publication, SubscriptionKind } from '../messages/channels.ts';
 import { isAboutKeys } from '../messages/channels.ts';
 import { channelBytesMax, messageBytesMax } from '../protocol/limits.ts';
@@ -10,7 +11,6 @@ import { invalidationChannel } from '../tracking/tracker.ts';
 import type { ConnectionCommand } from './definition.ts';
 import { checkPattern, MatchBudget } from './glob.ts';
 import { helpFor } from './help.ts';
-import { callOnNode } from './on-node.ts';
 import { requireChannel } from './permissions.ts';
 
 const nothing = Buffer.alloc(0);
@@ -26,11 +26,6 @@ function confirmation(session: ClientSession, verb: string, kind: SubscriptionKi
   const shardCount = channels.shard.of(session).size;
   const count = kind === 'shard' ? shardCount : session.subscriptions - shardCount;
   return [verb, name === undefined ? null : Buffer.from(name, 'latin1'), count];
-}
-
-function announce(session: ClientSession): Promise<unknown> {
-  const { backend, shared } = session.port;
-  return backend.remote?.announceSubscriptions(session.requester) ?? shared.announceSubscriptions();
 }
 
 function subscribing(verb: string, kind: SubscriptionKind): ConnectionCommand {
@@ -51,9 +46,9 @@ function subscribing(verb: string, kind: SubscriptionKind): ConnectionCommand {
     // The connection may have ended while the watch began.
     const subscribe = (): Reply => (sessions.has(session.id) ? new Push(names.map(add)) : null);
     const wantsKeys = kind !== 'shard' && names.some(isAboutKeys);
-    if (wantsKeys && changes.follow !== undefined) await changes.follow(session.requester);
+    if (wantsKeys) await changes.follow?.(session.requester);
     const reply = wantsKeys ? await keyEvents.whenWatching(subscribe) : subscribe();
-    await announce(session);
+    await session.port.cluster.announceSubscriptions(session.requester);
     return reply;
   };
   return { kind: 'connection', name: verb, access: 'read', arity: -2, isForSubscribers: true, isAlone: true, run };
@@ -69,7 +64,7 @@ function unsubscribing(verb: string, kind: SubscriptionKind): ConnectionCommand 
       return confirmation(session, verb, kind, name);
     });
     keyEvents.endIfUnwanted();
-    await announce(session);
+    await session.port.cluster.announceSubscriptions(session.requester);
     return new Push(confirmations);
   };
   return { kind: 'connection', name: verb, access: 'monitor', arity: -1, isForSubscribers: true, isAlone: true, run };
@@ -87,25 +82,13 @@ export function publicationIn(requester: Requester, database: number, args: read
 }
 
 function publish({ port, requester, database }: ClientSession, args: readonly Buffer[]): Reply | Promise<Reply> {
-  const publication = publicationIn(requester, database, args);
-  return port.backend.remote?.publish(requester, publication) ?? publishOnNode(port, publication);
-}
-
-/** Returns the number of receivers. */
-export function publishOnNode(port: PortFacts, given: Publication): number {
-  // Copies: a message that waits would keep all the bytes that came with it.
-  const publication = { ...given, channel: Buffer.from(given.channel), message: Buffer.from(given.message) };
-  port.backend.publishElsewhere(publication);
-  const receivers = port.shared.counts.receivers(publication);
-  port.channels.deliver(publication);
-  return receivers;
+  return port.cluster.publish(requester, publicationIn(requester, database, args));
 }
 
 const usage = ['CHANNELS [<pattern>]', 'NUMPAT', 'NUMSUB', 'SHARDCHANNELS [<pattern>]', 'SHARDNUMSUB'];
 
-function pubsub(session: ClientSession, args: readonly Buffer[]): Reply | Promise<Reply> {
-  const { port, requester } = session;
-  if (port.backend.remote !== undefined) return callOnNode(session, args);
+/** PUBSUB on a node. */
+export function pubsub({ port, requester }: Caller, args: readonly Buffer[]): Reply {
   const { counts } = port.shared;
   const { principal } = requester;
   const subcommand = String(args[1]).toLowerCase();
@@ -131,5 +114,11 @@ export const messages: readonly ConnectionCommand[] = [
   // Whoever gets a message finds what was written before it.
   { kind: 'connection', name: 'publish', access: 'write', arity: 3, isAlone: true, run: publish },
   { kind: 'connection', name: 'spublish', access: 'write', arity: 3, isAlone: true, run: publish },
-  { kind: 'connection', name: 'pubsub', access: 'read', arity: -2, run: pubsub },
+  {
+    kind: 'connection',
+    name: 'pubsub',
+    access: 'read',
+    arity: -2,
+    run: (session, args) => session.port.cluster.pubsub(session, args),
+  },
 ];

@@ -1,6 +1,7 @@
 /** Scripts in Lua: run here over the same functions as other commands, so they never become part of the replicated state. */
 
 import { hasAccess, mayUseKey } from '@holdfast/frontend';
+import type { Caller } from '../access/cluster-access.ts';
 import type { ClientSession } from '../connection/client-session.ts';
 import type { Keyspace } from '../execution/keyspace.ts';
 import { afterPause, paced } from '../execution/pacing.ts';
@@ -13,7 +14,6 @@ import { type Call, type KeyCommand, wrongArity } from './call.ts';
 import type { Command } from './definition.ts';
 import { helpFor } from './help.ts';
 import { countedKeys, idsOfKeys } from './key-places.ts';
-import { callOnNode, linesOf } from './on-node.ts';
 import { audit, mayUseChannel } from './permissions.ts';
 import { scriptCaller } from './script-calls.ts';
 
@@ -59,24 +59,10 @@ export function bindSha(
   return cached === undefined ? scripts.fetch(sha).then(withText) : withText(cached);
 }
 
-/** SCRIPT in a proxy, whose own cache is only a part of that of the cluster. */
-async function scriptOnNode(session: ClientSession, args: readonly Buffer[]): Promise<Reply> {
-  const { scripts } = session.port.shared;
-  const subcommand = String(args[1]).toLowerCase();
-  const reply = await callOnNode(session, args);
-  if (subcommand === 'flush') scripts.clear();
-  else if (subcommand === 'load' && args[2] !== undefined) scripts.add(args[2], true);
-  if (subcommand !== 'exists') return reply;
-  const found = linesOf(reply).slice(1);
-  return args
-    .slice(2)
-    .map((sha, at) => Number(found[at] === ':1' || scripts.get(String(sha).toLowerCase()) !== undefined));
-}
-
 const usage = ['LOAD <script>', 'EXISTS <sha1>...', 'FLUSH', 'KILL'];
 
-async function script(session: ClientSession, args: readonly Buffer[]): Promise<Reply> {
-  if (session.port.backend.remote !== undefined) return scriptOnNode(session, args);
+/** SCRIPT on a node. */
+export async function script(session: Caller, args: readonly Buffer[]): Promise<Reply> {
   const { scripts } = session.port.shared;
   const subcommand = String(args[1]).toLowerCase();
   const first = args[2];
@@ -119,12 +105,12 @@ export function scriptsOver(commandOf: (name: Buffer) => Command | undefined): r
       arity: -2,
       isAlone: true,
       inTransaction: 'early',
-      run: script,
+      run: (session, args) => session.port.cluster.script(session, args),
     },
   ];
 }
 
-function compile(source: Buffer, { requester }: ClientSession): Promise<unknown> {
+function compile(source: Buffer, { requester }: Caller): Promise<unknown> {
   const { clock } = requester.service;
   return afterPause(clock, () => {
     check(source);

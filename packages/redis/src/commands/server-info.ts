@@ -5,20 +5,18 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { Requester } from '@holdfast/frontend';
 import type { Gauges } from '@holdfast/monitoring';
 import type { GroupTotals } from '@holdfast/protocol';
+import type { Caller } from '../access/cluster-access.ts';
 import type { ClientSession, PortFacts } from '../connection/client-session.ts';
 import type { SubscriptionKind } from '../messages/channels.ts';
 import { type Reply, VerbatimText } from '../protocol/reply.ts';
 import { redisVersion } from '../protocol/version.ts';
 import { databasesMax } from '../values/ids.ts';
-import { callOnNode, linesOf } from './on-node.ts';
 
 /**
  * A node counts its keys once after loading a state. Clients send a plain INFO when they connect, so that form omits
  * the keyspace section rather than wait longer than this.
  */
 const keyspaceWaitMs = 100;
-/** How long a proxy waits for the sections that describe the cluster. INFO must also work during an outage. */
-const nodeWaitMs = 1_000;
 
 type Fields = Readonly<Record<string, string | number>>;
 
@@ -148,7 +146,7 @@ function secondsSince(startedMs: number): number {
   return Math.floor((performance.now() - startedMs) / 1_000);
 }
 
-function isWanted(title: string, args: readonly Buffer[]): 'requested' | 'default' | undefined {
+export function isWanted(title: string, args: readonly Buffer[]): 'requested' | 'default' | undefined {
   const names = args.slice(1).map((name) => String(name).toLowerCase());
   if (['all', 'everything', title.toLowerCase()].some((name) => names.includes(name))) return 'requested';
   return (names.length === 0 || names.includes('default')) && title !== 'Commandstats' ? 'default' : undefined;
@@ -159,29 +157,20 @@ function wantsKeyspace({ principal }: Requester, args: readonly Buffer[]): Retur
   return principal.scope === undefined ? isWanted('Keyspace', args) : undefined;
 }
 
-export async function info({ port, requester }: ClientSession, args: readonly Buffer[]): Promise<Reply> {
-  if (port.backend.remote !== undefined) return new VerbatimText(await proxyInfoText(port, requester, args));
+export async function info(session: ClientSession, args: readonly Buffer[]): Promise<Reply> {
+  const { port, requester } = session;
+  return new VerbatimText(await port.cluster.info(session, args, () => infoText(port, requester, args)));
+}
+
+export async function infoOnNode(
+  { port, requester }: Caller,
+  args: readonly Buffer[],
+  ownText: () => string,
+): Promise<string> {
   const wanted = wantsKeyspace(requester, args);
   if (wanted === 'requested') await port.countKeys();
   else if (wanted === 'default') await Promise.race([port.countKeys(), sleep(keyspaceWaitMs)]);
-  return new VerbatimText(infoText(port, requester, args));
-}
-
-/** The sections Memory and Keyspace are those of a node. The others describe the proxy. */
-async function proxyInfoText(port: PortFacts, requester: Requester, args: readonly Buffer[]): Promise<string> {
-  const titles = ['Memory', 'Keyspace'].filter((title) => isWanted(title, args));
-  const ofNode = await new Promise<string | undefined>((resolve) => {
-    if (titles.length === 0) return resolve(undefined);
-    const timer = requester.service.clock.after(nodeWaitMs, () => resolve(undefined));
-    callOnNode({ requester, version: 2 }, ['info', ...titles])
-      .then((reply) => resolve(linesOf(reply).slice(1, -1).join('\r\n')))
-      .catch(() => resolve(undefined))
-      .finally(() => timer.cancel());
-  });
-  const own = infoText(port, requester, args);
-  if (ofNode === undefined) return own;
-  const others = own.split(/\r\n(?=# )/).filter((section) => !section.startsWith('# Memory'));
-  return [...others, ofNode].filter((part) => part !== '').join('\r\n');
+  return ownText();
 }
 
 /** Scripts use this too. They cannot wait, so they get the keyspace section once the keys have been counted. */

@@ -1,9 +1,7 @@
 /** Commands around transactions. What stands between MULTI and EXEC is queued by the connection. */
 
-import type { Requester } from '@holdfast/frontend';
 import type { Answers, StateView } from '@holdfast/protocol';
 import { Transaction } from '../connection/transaction.ts';
-import { readView } from '../execution/requests.ts';
 import { ok, ReplyError } from '../protocol/reply.ts';
 import { idOf } from '../values/ids.ts';
 import type { ConnectionCommand } from './definition.ts';
@@ -50,11 +48,6 @@ export function watchedIn(view: StateView, ids: readonly string[]): Answers['red
   return { revision: view.revision, expiries };
 }
 
-function readWatched(requester: Requester, ids: readonly string[]): Promise<Answers['redis-watch']> {
-  if (requester.service.relay !== undefined) return requester.request({ type: 'redis-watch', ids });
-  return readView(requester, (view) => watchedIn(view, ids));
-}
-
 const watch: ConnectionCommand['run'] = async (session, args) => {
   if (session.transaction !== undefined) throw new ReplyError('ERR WATCH inside MULTI is not allowed');
   const ids = [...new Set(args.slice(1).map((key) => idOf(session.database, key)))];
@@ -65,7 +58,7 @@ const watch: ConnectionCommand['run'] = async (session, args) => {
     watched.set(id, { id, ...unwatchable });
     throw new ReplyError(`ERR a connection can watch at most ${watchedKeysMax} keys: send UNWATCH, and watch fewer`);
   }
-  const { revision, expiries } = await readWatched(session.requester, ids).catch((error) => {
+  const { revision, expiries } = await session.port.cluster.watch(session.requester, ids).catch((error) => {
     // A client that has pipelined its EXEC must not get an unconditional transaction.
     for (const id of ids) watched.set(id, { id, ...unwatchable });
     throw error;

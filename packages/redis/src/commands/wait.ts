@@ -1,6 +1,6 @@
 /** WAIT. An acknowledged write is on a quorum already, so only a request for more replicas has to ask the leader. */
 import type { Requester } from '@holdfast/frontend';
-import type { ProxyStatus } from '@holdfast/protocol';
+import type { ClusterAccess } from '../access/cluster-access.ts';
 import type { ClientSession } from '../connection/client-session.ts';
 import { executeOnLeader } from '../execution/dispatcher.ts';
 import { EncodedReply, type Reply, ReplyError } from '../protocol/reply.ts';
@@ -21,10 +21,10 @@ export const replicasAt: KeyCommand = {
   run: ({ view }, call) => view.leader?.replicasAt(Number(call.integer(1))) ?? 0,
 };
 
-async function askLeader(requester: Requester, index: number): Promise<number> {
+async function askLeader(cluster: ClusterAccess, requester: Requester, index: number): Promise<number> {
   const call = new Call(requester, replicasAt, [Buffer.from(replicasAt.name), Buffer.from(String(index))], [], 0);
   // Without a leader the count stays as it is.
-  const outcomes = await executeOnLeader(requester, [{ calls: [call], watched: undefined, version: 2 }]).catch(
+  const outcomes = await executeOnLeader(cluster, requester, [{ calls: [call], watched: undefined, version: 2 }]).catch(
     () => [],
   );
   const reply = outcomes[0]?.reply;
@@ -35,15 +35,12 @@ async function run(session: ClientSession, args: readonly Buffer[]): Promise<Rep
   const wanted = requireInteger(args[1]);
   const timeoutMs = requireInteger(args[2], 'ERR timeout is not an integer or out of range');
   if (timeoutMs < 0n) throw new ReplyError('ERR timeout is negative');
-  const { requester } = session;
-  const { clock, state, relay } = requester.service;
+  const { requester, port } = session;
+  const { clock, state } = requester.service;
   const untilMs = timeoutMs === 0n ? Number.POSITIVE_INFINITY : clock.monotonicMs() + Number(timeoutMs);
   const leftMs = (): number => untilMs - clock.monotonicMs();
-  // A proxy knows no log index, and asks for one that includes the writes of this connection.
-  const mustAsk = relay !== undefined && state.committed().replicas < wanted;
-  let { index, replicas } = mustAsk
-    ? await requester.request<ProxyStatus>({ type: 'redis-status' })
-    : state.committed();
+  const known = state.committed();
+  let { index, replicas } = known.replicas < wanted ? await port.cluster.replication(requester) : known;
   for (
     let pollMs = pollMsMin;
     replicas < wanted && leftMs() > 0 && !session.isEnding;
@@ -51,7 +48,7 @@ async function run(session: ClientSession, args: readonly Buffer[]): Promise<Rep
   ) {
     await new Promise<void>((resolve) => {
       clock.after(Math.min(pollMs, leftMs()), resolve);
-      void askLeader(requester, index).then((count) => {
+      void askLeader(port.cluster, requester, index).then((count) => {
         replicas = Math.max(replicas, count);
         if (replicas >= wanted) resolve();
       });

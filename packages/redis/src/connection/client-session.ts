@@ -65,7 +65,7 @@ export interface ClientSession extends TrackedClient {
 }
 
 /** What commands are told of the port. */
-export interface PortFacts extends Pick<RedisBackend, 'shared'>, Statistics {
+export interface PortFacts extends Pick<RedisBackend, 'shared' | 'cluster'>, Statistics {
   readonly backend: RedisBackend;
   readonly channels: Channels;
   readonly changes: ChangeSource;

@@ -164,7 +164,10 @@ export class CommandRouter {
       else if (command.kind === 'connection') this.#ask(command, args);
       else {
         const { requester, database: number, port } = this.#session;
-        this.#alone(async () => command.run({ requester, number, cursors: port.shared.cursors }, args), []);
+        this.#alone(
+          async () => command.run({ requester, number, cluster: port.cluster, cursors: port.shared.cursors }, args),
+          [],
+        );
       }
     } catch (error) {
       this.#refuse(error, transaction);
@@ -327,15 +330,7 @@ export class CommandRouter {
       if (tracked !== undefined) tracked.outcome = outcome;
       done(reply);
       if (publications === undefined) return;
-      const { port } = this.#session;
-      for (const publication of publications) {
-        if (port.backend.remote === undefined) {
-          port.backend.publishElsewhere(publication);
-          port.channels.deliver(publication);
-        }
-        // The proxy counts a message that it could not send.
-        else port.backend.remote.publish(requester, publication).catch(() => {});
-      }
+      for (const publication of publications) this.#session.port.cluster.deliver(requester, publication);
     };
     this.#pipeline.add({
       requester,

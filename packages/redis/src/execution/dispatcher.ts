@@ -1,7 +1,6 @@
 import { PassingMap, Threshold } from '@holdfast/base';
 import type { Requester, SizedWrite } from '@holdfast/frontend';
 import {
-  type Answers,
   describe,
   type EffectsAnswer,
   isRequestError,
@@ -9,14 +8,13 @@ import {
   type RefreshAnswer,
   RequestError,
 } from '@holdfast/protocol';
+import type { ClusterAccess, ReadPorts } from '../access/cluster-access.ts';
 import { deleteMany } from '../commands/many-keys.ts';
 import { ok, ReplyError } from '../protocol/reply.ts';
-import { decodeOutput, encodeInput, encodeUnits } from './codec.ts';
+import { decodeOutput } from './codec.ts';
 import { Abort } from './interruptions.ts';
 import type { ExecutionEnvironment } from './keyspace.ts';
-import { readLocally } from './local-reads.ts';
 import { plainRefresh } from './plain-expiry.ts';
-import { forwardGet, LocalGets, mayReadMuch, plainGets } from './plain-gets.ts';
 import { plainStores } from './plain-strings.ts';
 import {
   isOwnFault,
@@ -27,23 +25,13 @@ import {
   replyErrorOf,
   Unavailable,
 } from './problems.ts';
-import { readView, writeEffects } from './requests.ts';
-import { hasScript, type RunHistory, SlowRuns, scriptOf } from './slow-runs.ts';
-import { isRead, type OnOutcomes, type Outcome, soleCall, type Unit } from './unit.ts';
+import { writeEffects } from './requests.ts';
+import { SlowRuns, scriptOf } from './slow-runs.ts';
+import { isRead, type OnOutcomes, type Outcome, type Run, soleCall, type Unit } from './unit.ts';
 
 /** One request has at most this many units and bytes, unless its first unit alone is larger. */
 export const runUnits = new Threshold('redis.runUnits', 1_024, [1, 4]);
 export const runBytes = new Threshold('redis.runBytes', 524_288, [16, 256]);
-
-/** Consecutive units of one connection. */
-export interface Run {
-  readonly requester: Requester;
-  readonly units: readonly Unit[];
-  readonly sizeBytes: number;
-  readonly done: OnOutcomes;
-  /** Of its connection. */
-  readonly history?: RunHistory | undefined;
-}
 
 const succeeded: Outcome = { reply: ok };
 const oneSucceeded = [succeeded];
@@ -53,27 +41,26 @@ export class Dispatcher {
   /** Units that wait in the pipelines of all connections. */
   openUnits = 0;
   readonly #slowRuns = new SlowRuns();
-  readonly #environment: ExecutionEnvironment;
+  readonly #cluster: ClusterAccess;
+  readonly #readPorts: ReadPorts;
   readonly #soon: (run: () => void) => void;
   /** The runs for the leader that have arrived in this turn. */
   readonly #groups = new PassingMap<string, Run[]>();
 
-  constructor(soon: (run: () => void) => void, environment: ExecutionEnvironment) {
-    this.#environment = environment;
+  constructor(soon: (run: () => void) => void, environment: ExecutionEnvironment, cluster: ClusterAccess) {
+    this.#cluster = cluster;
+    this.#readPorts = { environment, sendToLeader: (run) => this.#sendToLeader(run) };
     this.#soon = soon;
   }
 
   submit(run: Run): void {
-    const { requester, units } = run;
-    if (units.every(isRead)) {
-      const ids = plainGets(units);
-      if (requester.service.relay !== undefined) this.#readRemotely(run, ids);
-      else if (readsOnLeader(requester)) this.#forward(run, ids, ids && (() => this.#get(run, ids, false)));
-      else if (ids !== undefined) this.#get(run, ids);
-      else this.#read(run);
-    } else if (units.some(hasScript)) this.#sendToLeader(run, admit);
+    const { units } = run;
+    if (units.every(isRead)) this.#cluster.read(run, this.#readPorts);
+    else if (units.some(this.#hasScript)) this.#sendToLeader(run, admit);
     else admit(run, this.#write);
   }
+
+  readonly #hasScript = ({ calls }: Unit): boolean => calls.some(this.#cluster.mayRunScript);
 
   readonly #write = (run: Run): void => {
     const { requester, units, done } = run;
@@ -99,56 +86,13 @@ export class Dispatcher {
     else run.done(failed(run.units, error));
   }
 
-  #get(run: Run, ids: readonly string[], mayForward = true): void {
-    const { requester, units, done } = run;
-    const gets = new LocalGets(requester, ids, done, (_, failure) => {
-      if (mayForward && readsOnLeader(requester)) this.#forward(run, ids);
-      else done(failed(units, new RequestError(failure)));
-    });
-    requester.send(gets, gets);
-  }
-
-  /** @param ids of a run of GETs */
-  #forward(run: Run, ids: readonly string[] | undefined, fallBack?: () => void): void {
-    const { requester, done } = run;
-    if (ids !== undefined && (ids.length === 1 || mayReadMuch(requester))) forwardGet(requester, ids, done, fallBack);
-    else this.#sendToLeader(run);
-  }
-
-  /** @param ids of a run of GETs */
-  #readRemotely(run: Run, ids: readonly string[] | undefined): void {
-    const { requester, units, done } = run;
-    if (ids?.length === 1) forwardGet(requester, ids, done);
-    else {
-      readOnNode(requester, units).then(
-        (outcomes) => (outcomes === undefined ? this.#sendToLeader(run) : done(outcomes)),
-        (error) => done(failed(units, error)),
-      );
-    }
-  }
-
-  #read(run: Run): void {
-    const { requester, units, done } = run;
-    readLocally(units, {
-      clock: requester.service.clock,
-      environment: this.#environment,
-      readView: (read) => readView(requester, read, { commands: units.length }),
-    }).then(
-      (outcomes) => (outcomes === undefined ? this.#sendToLeader(run) : done(outcomes)),
-      (error) =>
-        isRequestError(error) && error.code === 'NOT_READY' && readsOnLeader(requester)
-          ? this.#sendToLeader(run)
-          : done(failed(units, error)),
-    );
-  }
-
   /** @param whenDue for scripts, which must not hold bytes in `Admission` while they wait for their turn */
   #sendToLeader(given: Run, whenDue: typeof admit = (run, send) => send(run)): void {
     const { units, history = { lastRunMs: undefined } } = given;
-    const script = scriptOf(units);
+    const script = scriptOf(units, this.#cluster.mayRunScript);
     const done: OnOutcomes = (outcomes) => {
       const tookMs = Math.round(outcomes.length * (outcomes[0]?.tookMs ?? 0));
-      const hasRunScript = script !== undefined && units.slice(0, outcomes.length).some(hasScript);
+      const hasRunScript = script !== undefined && units.slice(0, outcomes.length).some(this.#hasScript);
       // A run that was refused or timed out has no measurement, and must not count as fast.
       const reply = outcomes[0]?.reply;
       const isMeasured = !(reply instanceof ReplyError) || reply instanceof Abort;
@@ -158,7 +102,7 @@ export class Dispatcher {
     const run = { ...given, done };
     this.#slowRuns.add({
       costMs: () => this.#slowRuns.costMs(history, script),
-      start: () => executeRuns([run]),
+      start: () => executeRuns(this.#cluster, [run]),
       bypass: () => whenDue(run, (admitted) => this.#join(admitted)),
     });
   }
@@ -166,7 +110,7 @@ export class Dispatcher {
   /** Joins the runs of one token that begin with the same key, so that a hot key is decoded and logged once for all. */
   #join(run: Run): void {
     if (run.units.some(({ tracking }) => tracking === 'exclusive')) {
-      void executeRuns([run]);
+      void executeRuns(this.#cluster, [run]);
       return;
     }
     const { name, role, scope } = run.requester.principal;
@@ -180,7 +124,7 @@ export class Dispatcher {
     this.#groups.set(key, runs);
     this.#soon(() => {
       this.#groups.delete(key);
-      void executeRuns(runs);
+      void executeRuns(this.#cluster, runs);
     });
   }
 }
@@ -203,10 +147,10 @@ function admit(run: Run, send: (run: Run) => void): void {
 }
 
 /** A request may execute only its first units. The runs that it did not reach go into the next one. */
-async function executeRuns(runs: Run[]): Promise<void> {
+async function executeRuns(cluster: ClusterAccess, runs: Run[]): Promise<void> {
   for (let first = runs[0]; first !== undefined; first = runs[0]) {
     const units = firstUnits(runs);
-    const outcomes = await executeOnLeader(first.requester, units).catch((error) => failed(units, error));
+    const outcomes = await executeOnLeader(cluster, first.requester, units).catch((error) => failed(units, error));
     if (outcomes[0]?.reply instanceof LateWrite) {
       // The runs of the other connections are sent again.
       for (const run of runs.splice(0)) {
@@ -237,10 +181,13 @@ function firstUnits(runs: readonly Run[]): Unit[] {
 }
 
 /** Returns the outcomes of the first units, at least one. */
-export async function executeOnLeader(requester: Requester, units: readonly Unit[]): Promise<readonly Outcome[]> {
+export async function executeOnLeader(
+  cluster: ClusterAccess,
+  requester: Requester,
+  units: readonly Unit[],
+): Promise<readonly Outcome[]> {
   try {
-    // A node takes the principal of a proxy's request from its connection.
-    const input = requester.service.relay === undefined ? encodeInput(requester.principal, units) : encodeUnits(units);
+    const input = cluster.encode(requester.principal, units);
     const counts = { commands: units.length, reads: units.filter(isRead).length };
     const others = units.flatMap(({ calls: [call] }) => (call && call.requester !== requester ? call.requester : []));
     const { output } = await requester.request<EffectsAnswer>({ type: 'execute', ...counts, input }, others);
@@ -256,40 +203,14 @@ export async function executeOnLeader(requester: Requester, units: readonly Unit
       return [{ reply: await deleteMany(call) }];
     }
     if (error.code !== 'TOO_LARGE') throw error;
-    if (units.length > 1) return executeOnLeader(requester, units.slice(0, 1));
+    if (units.length > 1) return executeOnLeader(cluster, requester, units.slice(0, 1));
     const { failure } = error;
     const isPastBudget = failure.code === 'TOO_LARGE' && failure.sizeBytesMax !== limits.commandBytesMax;
     return [{ reply: isPastBudget ? new Abort(`ERR ${describe(failure)}, and nothing was written`) : pastByteLimit() }];
   }
 }
 
-/** For a proxy: executes the first units of a read-only run, at least one. */
-export async function readRemotely(requester: Requester, units: readonly Unit[]): Promise<readonly Outcome[]> {
-  return (await readOnNode(requester, units)) ?? executeOnLeader(requester, units);
-}
-
-/** Undefined: only the leader can execute the first unit. */
-async function readOnNode(requester: Requester, units: readonly Unit[]): Promise<readonly Outcome[] | undefined> {
-  try {
-    const { output } = await requester.request<Answers['redis-read']>({
-      type: 'redis-read',
-      units: encodeUnits(units),
-    });
-    return output === null ? undefined : decodeOutput(output);
-  } catch (error) {
-    // One reply that is too large must not fail the other commands of its pipeline.
-    if (!isRequestError(error) || error.code !== 'TOO_LARGE') throw error;
-    if (units.length > 1) return readOnNode(requester, units.slice(0, 1));
-    return [{ reply: new Abort(`ERR the reply exceeds the limit of a proxy: ${describe(error.failure)}`) }];
-  }
-}
-
-/** While the local replica is unavailable, reads are executed like writes. */
-function readsOnLeader({ service }: Requester): boolean {
-  return service.failover.isForwarding;
-}
-
-function failed(units: readonly Unit[], error: unknown): Outcome[] {
+export function failed(units: readonly Unit[], error: unknown): Outcome[] {
   const [ofRead, ofWrite] = [replyErrorOf(error, true), replyErrorOf(error, false)];
   return units.map((unit) => ({ reply: isRead(unit) ? ofRead : ofWrite }));
 }

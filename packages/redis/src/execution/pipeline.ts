@@ -1,10 +1,9 @@
 import type { Requester, RequestService, Share } from '@holdfast/frontend';
 import { ReplyError } from '../protocol/reply.ts';
-import { type Dispatcher, type Run, runBytes, runUnits } from './dispatcher.ts';
+import { type Dispatcher, runBytes, runUnits } from './dispatcher.ts';
 import { Abort } from './interruptions.ts';
 import { Overloaded } from './problems.ts';
-import type { RunHistory } from './slow-runs.ts';
-import type { Outcome, Unit } from './unit.ts';
+import type { Outcome, Run, RunHistory, Unit } from './unit.ts';
 
 const discarded: Outcome = {
   reply: new ReplyError(

@@ -3,20 +3,14 @@ import { Threshold } from '@holdfast/base';
 import { BoundedCache } from '../bounded-cache.ts';
 import type { Call } from '../commands/call.ts';
 import { shaOf } from '../lua/engine.ts';
-import { isScript, isScriptBySha } from './slow-units.ts';
-import type { Unit } from './unit.ts';
+import { isScript } from './slow-units.ts';
+import type { RunHistory, Unit } from './unit.ts';
 
 /** A run that takes this long on the leader is slow. */
 export const slowRunMs = new Threshold('redis.slowRunMs', 5, [1, 2]);
 /** The slow runs that one node has in flight are expected to take this long together, unless there is only one. */
 const budgetMs = new Threshold('redis.slowRunBudgetMs', 50, [1, 5]);
 const scriptsMax = 4_096;
-
-/** What is remembered of a connection. */
-export interface RunHistory {
-  /** How long its last run took on the leader: 0 if it was not slow, undefined before the first script or slow run. */
-  lastRunMs: number | undefined;
-}
 
 interface LeaderRun {
   /** The current estimate, from `SlowRuns.costMs`. It changes when another connection runs the same script. */
@@ -94,16 +88,7 @@ export class SlowRuns {
 }
 
 /** The SHA-1 of the first script in these units. */
-export function scriptOf(units: readonly Unit[]): string | undefined {
-  const call = units.find(hasScript)?.calls.find(mayRunScript);
+export function scriptOf(units: readonly Unit[], mayRunScript: (call: Call) => boolean): string | undefined {
+  const call = units.find(({ calls }) => calls.some(mayRunScript))?.calls.find(mayRunScript);
   return call && (isScript(call) ? shaOf(call.bytes(1)) : call.bytes(1).toString('latin1', 0, 40).toLowerCase());
-}
-
-export function hasScript({ calls }: Unit): boolean {
-  return calls.some(mayRunScript);
-}
-
-/** A node may have the script that a proxy lacks. */
-function mayRunScript(call: Call): boolean {
-  return isScript(call) || (isScriptBySha(call) && call.requester.service.relay !== undefined);
 }

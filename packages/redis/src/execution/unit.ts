@@ -1,3 +1,4 @@
+import type { Requester } from '@holdfast/frontend';
 import type { Call } from '../commands/call.ts';
 import type { Publication } from '../messages/channels.ts';
 import type { Reply } from '../protocol/reply.ts';
@@ -35,6 +36,22 @@ export interface Outcome {
 
 /** Receives the outcomes of the first units of a run, at least one. The others have not been executed. */
 export type OnOutcomes = (outcomes: readonly Outcome[]) => void;
+
+/** What is remembered of a connection. */
+export interface RunHistory {
+  /** How long its last run took on the leader: 0 if it was not slow, undefined before the first script or slow run. */
+  lastRunMs: number | undefined;
+}
+
+/** Consecutive units of one connection. */
+export interface Run {
+  readonly requester: Requester;
+  readonly units: readonly Unit[];
+  readonly sizeBytes: number;
+  readonly done: OnOutcomes;
+  /** Of its connection. */
+  readonly history?: RunHistory | undefined;
+}
 
 export function isRead({ calls }: Unit): boolean {
   return areReads(calls);

@@ -25,7 +25,7 @@ import {
 } from '@holdfast/protocol';
 import { Call, fitsArity, wrongArity } from '../commands/call.ts';
 import { flushCommand } from '../commands/databases.ts';
-import { publicationIn, publishOnNode } from '../commands/messages.ts';
+import { publicationIn } from '../commands/messages.ts';
 import { audit, requireDatabase } from '../commands/permissions.ts';
 import { bindSha } from '../commands/scripts.ts';
 import { commandOf, executableOf } from '../commands/table.ts';
@@ -124,7 +124,7 @@ export class ProxyService implements ProxyHandler {
           query.database,
           args.map((arg) => Buffer.from(arg)),
         );
-        return { receivers: publishOnNode(this.#port, publication) };
+        return { receivers: await this.#port.cluster.publish(requester, publication) };
       }
       case 'redis-call':
         return this.#call(requester, query, timeoutMs);

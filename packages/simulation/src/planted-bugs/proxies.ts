@@ -3,6 +3,7 @@ import { wrongReplies } from './settings.ts';
 
 const relay = 'packages/proxy/src/relay.ts';
 const checkedUnits = 'packages/redis/src/proxies/checked-units.ts';
+const remoteAccess = 'packages/redis/src/access/remote-access.ts';
 const service = 'packages/redis/src/proxies/proxy-service.ts';
 
 /** Bugs in the Redis proxy, and in the node's side of it. */
@@ -26,11 +27,8 @@ export const proxyBugs: readonly PlantedBug[] = [
     source: 'an internal request names its principal, which a client must not choose',
     breaks: 'a proxy that claims more rights for a token writes outside the scope of that token',
     patches: [
-      {
-        file: 'packages/redis/src/execution/dispatcher.ts',
-        find: 'encodeInput(requester.principal, units) : encodeUnits(units);',
-        replace: 'encodeInput(requester.principal, units) : encodeInput(requester.principal, units);',
-      },
+      { file: remoteAccess, find: 'decodeOutput, encodeUnits }', replace: 'decodeOutput, encodeInput, encodeUnits }' },
+      { file: remoteAccess, find: 'return encodeUnits(units);', replace: 'return encodeInput(_principal, units);' },
       { file: checkedUnits, find: 'import { decodeUnits }', replace: 'import { decodeInput, decodeUnits }' },
       {
         file: checkedUnits,

@@ -1,0 +1,69 @@
+import type { ClientApi } from '@holdfast/client';
+import type { Principal, Requester } from '@holdfast/frontend';
+import type { Answers, ListItem, ProxyStatus } from '@holdfast/protocol';
+import type { WaitQueue } from '../blocking/waiter.ts';
+import type { SharedState } from '../cluster/shared-state.ts';
+import type { Call } from '../commands/call.ts';
+import type { ExecutionEnvironment } from '../execution/keyspace.ts';
+import type { Run, Unit } from '../execution/unit.ts';
+import type { ChangeSource } from '../messages/change-feed.ts';
+import type { Publication } from '../messages/channels.ts';
+import type { Reply } from '../protocol/reply.ts';
+import type { ProtocolVersion } from '../protocol/reply-writer.ts';
+import type { Statistics } from '../statistics.ts';
+import type { TrackedClient } from '../tracking/tracker.ts';
+
+/** The connection that has sent a command. */
+export interface Caller extends Pick<TrackedClient, 'tracker'> {
+  readonly requester: Requester;
+  readonly version: ProtocolVersion;
+  readonly subscriptions: number;
+  readonly port: Statistics & { readonly shared: SharedState };
+}
+
+export interface ReadPorts {
+  readonly environment: ExecutionEnvironment;
+  /** Executes a run like a write. */
+  readonly sendToLeader: (run: Run) => void;
+}
+
+export type Replication = Pick<ProxyStatus, 'index' | 'replicas'>;
+
+/**
+ * Everything that the Redis front end does differently on a node and in a proxy. `LocalAccess` uses the node's replica and
+ * its peers, and `RemoteAccess` sends client operations to the nodes.
+ */
+export interface ClusterAccess {
+  readonly changes: ChangeSource;
+  /** The source of keyspace notifications. Undefined if `changes` delivers them itself. */
+  readonly watcher: Pick<ClientApi, 'watch'> | undefined;
+
+  /** Executes a read-only run. */
+  read(run: Run, ports: ReadPorts): void;
+  /** The input of an `execute` request. */
+  encode(principal: Principal, units: readonly Unit[]): Uint8Array;
+  readonly mayRunScript: (call: Call) => boolean;
+
+  /** What WATCH remembers of these keys. */
+  watch(requester: Requester, ids: readonly string[]): Promise<Answers['redis-watch']>;
+  /** The listed sessions for which TYPE replies with `type`. */
+  ofType(requester: Requester, items: readonly ListItem[], type: string): Promise<readonly ListItem[]>;
+  /** @param newcomers those who have begun to wait, and must learn of every later change */
+  queueSizes(queues: readonly WaitQueue[], newcomers: readonly Requester[]): Promise<Map<WaitQueue, number>>;
+  /** A log index that includes the caller's writes, and the number of replicas that are known to have it. */
+  replication(requester: Requester): Promise<Replication>;
+
+  /** @param ownText the sections as this process would report them */
+  info(session: Caller, args: readonly Buffer[], ownText: () => string): Promise<string>;
+  script(session: Caller, args: readonly Buffer[]): Promise<Reply>;
+  pubsub(session: Caller, args: readonly Buffer[]): Reply | Promise<Reply>;
+
+  /** Sends a message at most once, and returns the number of its receivers. */
+  publish(requester: Requester, publication: Publication): number | Promise<number>;
+  /** Sends a message of a script or transaction, for which nobody waits. */
+  deliver(requester: Requester, publication: Publication): void;
+  /** Resolves when the nodes that respond count the caller's current subscriptions. */
+  announceSubscriptions(requester: Requester): Promise<unknown>;
+  /** Resolves when a connection that has changed its token gets the changes and messages of the new one. */
+  onTokenChange(session: Caller): Promise<void>;
+}

@@ -1,0 +1,143 @@
+import { localPrincipal, Requester, type RequestService } from '@holdfast/frontend';
+import {
+  type Answers,
+  isRequestError,
+  type ListItem,
+  RequestError,
+  type StateView,
+  timeouts,
+} from '@holdfast/protocol';
+import { countWith, sizeIn } from '../blocking/queue-sizes.ts';
+import type { WaitQueue } from '../blocking/waiter.ts';
+import type { SharedState } from '../cluster/shared-state.ts';
+import { pubsub } from '../commands/messages.ts';
+import { script } from '../commands/scripts.ts';
+import { infoOnNode } from '../commands/server-info.ts';
+import { watchedIn } from '../commands/transactions.ts';
+import { encodeInput } from '../execution/codec.ts';
+import { executeOnLeader, failed } from '../execution/dispatcher.ts';
+import { readLocally } from '../execution/local-reads.ts';
+import { forwardGet, LocalGets, mayReadMuch, plainGets } from '../execution/plain-gets.ts';
+import { readView } from '../execution/requests.ts';
+import { isScript } from '../execution/slow-units.ts';
+import type { Run } from '../execution/unit.ts';
+import { ChangeFeed } from '../messages/change-feed.ts';
+import type { Publication } from '../messages/channels.ts';
+import { typeOf } from '../values/value.ts';
+import type { ClusterAccess, ReadPorts, Replication } from './cluster-access.ts';
+
+/** The cluster as a node reaches it: through its own replica, and its peers. */
+export class LocalAccess implements ClusterAccess {
+  readonly changes: ChangeFeed;
+  readonly watcher: Requester;
+  readonly encode = encodeInput;
+  readonly mayRunScript = isScript;
+  readonly info = infoOnNode;
+  readonly script = script;
+  readonly pubsub = pubsub;
+  readonly #queueReader: Requester;
+  readonly #shared: SharedState;
+  readonly #publishElsewhere: (publication: Publication) => void;
+
+  /** @param publishElsewhere hands a message to the subscribers of the other nodes, at most once */
+  constructor(requests: RequestService, shared: SharedState, publishElsewhere: (publication: Publication) => void) {
+    this.changes = new ChangeFeed(requests);
+    this.watcher = new Requester(requests, { ...localPrincipal('keyspace notifications'), role: 'read' });
+    const timeoutMs = requests.totalWaitMs(timeouts.redisMs);
+    this.#queueReader = new Requester(requests, { ...localPrincipal('blocking pops'), role: 'read' }, timeoutMs);
+    this.#shared = shared;
+    this.#publishElsewhere = publishElsewhere;
+  }
+
+  read(run: Run, ports: ReadPorts): void {
+    const ids = plainGets(run.units);
+    if (readsOnLeader(run.requester)) forward(run, ports, ids, ids && (() => get(run, ports, ids, false)));
+    else if (ids !== undefined) get(run, ports, ids);
+    else execute(run, ports);
+  }
+
+  watch(requester: Requester, ids: readonly string[]): Promise<Answers['redis-watch']> {
+    return readView(requester, (view) => watchedIn(view, ids));
+  }
+
+  ofType(requester: Requester, items: readonly ListItem[], type: string): Promise<readonly ListItem[]> {
+    const select = (view: StateView): ListItem[] =>
+      items.filter(({ id, data }) => {
+        const found = view.read(id, false);
+        return found !== null && (found.collectionKind ?? (data && typeOf(data))) === type;
+      });
+    return readView(requester, select, { commands: 0 });
+  }
+
+  async queueSizes(queues: readonly WaitQueue[]): Promise<Map<WaitQueue, number>> {
+    const reader = this.#queueReader;
+    if (!readsOnLeader(reader)) {
+      try {
+        return await readView(reader, (view) => new Map(queues.map((queue) => [queue, sizeIn(view, queue)])));
+      } catch (error) {
+        if (!readsOnLeader(reader)) throw error;
+      }
+    }
+    return new Map(await countWith((requester, units) => executeOnLeader(this, requester, units), reader, queues));
+  }
+
+  async replication({ service }: Requester): Promise<Replication> {
+    return service.state.committed();
+  }
+
+  publish(requester: Requester, given: Publication): number {
+    // Copies: a message that waits would keep all the bytes that came with it.
+    const publication = { ...given, channel: Buffer.from(given.channel), message: Buffer.from(given.message) };
+    const receivers = this.#shared.counts.receivers(publication);
+    this.deliver(requester, publication);
+    return receivers;
+  }
+
+  deliver(_requester: Requester, publication: Publication): void {
+    this.#publishElsewhere(publication);
+    this.#shared.channels.deliver(publication);
+  }
+
+  announceSubscriptions(): Promise<unknown> {
+    return this.#shared.announceSubscriptions();
+  }
+
+  /** A node sees the changes and messages of all tokens. */
+  async onTokenChange(): Promise<void> {}
+}
+
+function get(run: Run, ports: ReadPorts, ids: readonly string[], mayForward = true): void {
+  const { requester, units, done } = run;
+  const gets = new LocalGets(requester, ids, done, (_, failure) => {
+    if (mayForward && readsOnLeader(requester)) forward(run, ports, ids);
+    else done(failed(units, new RequestError(failure)));
+  });
+  requester.send(gets, gets);
+}
+
+/** @param ids of a run of GETs */
+function forward(run: Run, ports: ReadPorts, ids: readonly string[] | undefined, fallBack?: () => void): void {
+  const { requester, done } = run;
+  if (ids !== undefined && (ids.length === 1 || mayReadMuch(requester))) forwardGet(requester, ids, done, fallBack);
+  else ports.sendToLeader(run);
+}
+
+function execute(run: Run, { environment, sendToLeader }: ReadPorts): void {
+  const { requester, units, done } = run;
+  readLocally(units, {
+    clock: requester.service.clock,
+    environment,
+    readView: (read) => readView(requester, read, { commands: units.length }),
+  }).then(
+    (outcomes) => (outcomes === undefined ? sendToLeader(run) : done(outcomes)),
+    (error) =>
+      isRequestError(error) && error.code === 'NOT_READY' && readsOnLeader(requester)
+        ? sendToLeader(run)
+        : done(failed(units, error)),
+  );
+}
+
+/** While the local replica is unavailable, reads are executed like writes. */
+function readsOnLeader({ service }: Requester): boolean {
+  return service.failover.isForwarding;
+}

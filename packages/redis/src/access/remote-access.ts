@@ -1,0 +1,178 @@
+import type { Principal, Requester } from '@holdfast/frontend';
+import { type Answers, describe, isRequestError, type ListItem } from '@holdfast/protocol';
+import { countByToken } from '../blocking/queue-sizes.ts';
+import type { WaitQueue } from '../blocking/waiter.ts';
+import { Call } from '../commands/call.ts';
+import { isWanted } from '../commands/server-info.ts';
+import { executableOf } from '../commands/table.ts';
+import { decodeOutput, encodeUnits } from '../execution/codec.ts';
+import { executeOnLeader, failed } from '../execution/dispatcher.ts';
+import { Abort } from '../execution/interruptions.ts';
+import { forwardGet, plainGets } from '../execution/plain-gets.ts';
+import { isScript, isScriptBySha } from '../execution/slow-units.ts';
+import type { Outcome, Run, Unit } from '../execution/unit.ts';
+import type { ChangeSource } from '../messages/change-feed.ts';
+import type { Publication } from '../messages/channels.ts';
+import { EncodedReply, type Reply, ReplyError } from '../protocol/reply.ts';
+import { databaseOf, keyOf } from '../values/ids.ts';
+import type { Caller, ClusterAccess, ReadPorts, Replication } from './cluster-access.ts';
+
+/** How long a proxy waits for the sections that describe the cluster. INFO must also work during an outage. */
+const nodeWaitMs = 1_000;
+
+/** A proxy's streams of messages, of which each token has one. */
+interface MessageStreams {
+  announceSubscriptions(requester: Requester): Promise<void>;
+  publish(requester: Requester, publication: Publication): Promise<number>;
+}
+
+/** The cluster as a proxy reaches it. A proxy has no rights of its own, so every request has the token of a caller. */
+export class RemoteAccess implements ClusterAccess {
+  readonly changes: Required<ChangeSource>;
+  readonly watcher = undefined;
+  readonly pubsub = callOnNode;
+  readonly #messages: MessageStreams;
+
+  constructor(changes: Required<ChangeSource>, messages: MessageStreams) {
+    this.changes = changes;
+    this.#messages = messages;
+  }
+
+  read(run: Run, { sendToLeader }: ReadPorts): void {
+    const { requester, units, done } = run;
+    const ids = plainGets(units);
+    if (ids?.length === 1) forwardGet(requester, ids, done);
+    else {
+      readOnNode(requester, units).then(
+        (outcomes) => (outcomes === undefined ? sendToLeader(run) : done(outcomes)),
+        (error) => done(failed(units, error)),
+      );
+    }
+  }
+
+  /** A node takes the principal from the native connection. */
+  encode(_principal: Principal, units: readonly Unit[]): Uint8Array {
+    return encodeUnits(units);
+  }
+
+  /** A node may have the script that a proxy lacks. */
+  readonly mayRunScript = (call: Call): boolean => isScript(call) || isScriptBySha(call);
+
+  watch(requester: Requester, ids: readonly string[]): Promise<Answers['redis-watch']> {
+    return requester.request({ type: 'redis-watch', ids });
+  }
+
+  async ofType(requester: Requester, items: readonly ListItem[], type: string): Promise<readonly ListItem[]> {
+    const name = Buffer.from('type');
+    const keys = items.flatMap((item) => {
+      const database = databaseOf(item.id);
+      const key = keyOf(database, item.id);
+      if (key === undefined) return [];
+      return { item, call: new Call(requester, executableOf(name), [name, key], [item.id], database) };
+    });
+    const unit = { calls: keys.map(({ call }) => call), watched: [], version: 2 } as const;
+    const replies = (await this.#readUnits(requester, [unit]))[0]?.reply;
+    if (!Array.isArray(replies)) throw replies;
+    return keys.filter((_, at) => linesOf(replies[at])[0] === `+${type}`).map(({ item }) => item);
+  }
+
+  async queueSizes(queues: readonly WaitQueue[], newcomers: readonly Requester[]): Promise<Map<WaitQueue, number>> {
+    await Promise.allSettled(newcomers.map((requester) => this.changes.follow(requester)));
+    return countByToken(this.#readUnits, queues).catch((error) => {
+      // The waiters of a revoked token have been disconnected by now, and the others must not fail with them.
+      if (isRequestError(error) && error.code === 'NOT_AUTHORISED') return countByToken(this.#readUnits, queues);
+      throw error;
+    });
+  }
+
+  replication(requester: Requester): Promise<Replication> {
+    return requester.request({ type: 'redis-status' });
+  }
+
+  /** The sections Memory and Keyspace are those of a node. The others describe the proxy. */
+  async info({ requester }: Caller, args: readonly Buffer[], ownText: () => string): Promise<string> {
+    const titles = ['Memory', 'Keyspace'].filter((title) => isWanted(title, args));
+    const ofNode = await new Promise<string | undefined>((resolve) => {
+      if (titles.length === 0) return resolve(undefined);
+      const timer = requester.service.clock.after(nodeWaitMs, () => resolve(undefined));
+      callOnNode({ requester, version: 2 }, ['info', ...titles])
+        .then((reply) => resolve(linesOf(reply).slice(1, -1).join('\r\n')))
+        .catch(() => resolve(undefined))
+        .finally(() => timer.cancel());
+    });
+    const own = ownText();
+    if (ofNode === undefined) return own;
+    const others = own.split(/\r\n(?=# )/).filter((section) => !section.startsWith('# Memory'));
+    return [...others, ofNode].filter((part) => part !== '').join('\r\n');
+  }
+
+  /** The proxy's own cache of scripts is only a part of that of the cluster. */
+  async script(session: Caller, args: readonly Buffer[]): Promise<Reply> {
+    const { scripts } = session.port.shared;
+    const subcommand = String(args[1]).toLowerCase();
+    const reply = await callOnNode(session, args);
+    if (subcommand === 'flush') scripts.clear();
+    else if (subcommand === 'load' && args[2] !== undefined) scripts.add(args[2], true);
+    if (subcommand !== 'exists') return reply;
+    const found = linesOf(reply).slice(1);
+    return args
+      .slice(2)
+      .map((sha, at) => Number(found[at] === ':1' || scripts.get(String(sha).toLowerCase()) !== undefined));
+  }
+
+  publish(requester: Requester, publication: Publication): Promise<number> {
+    return this.#messages.publish(requester, publication);
+  }
+
+  deliver(requester: Requester, publication: Publication): void {
+    // The proxy counts a message that it could not send.
+    this.publish(requester, publication).catch(() => {});
+  }
+
+  announceSubscriptions(requester: Requester): Promise<void> {
+    return this.#messages.announceSubscriptions(requester);
+  }
+
+  async onTokenChange({ requester, tracker, subscriptions }: Caller): Promise<void> {
+    if (tracker === undefined && subscriptions === 0) return;
+    await Promise.allSettled([this.changes.follow(requester), this.announceSubscriptions(requester)]);
+    tracker?.invalidateAll();
+  }
+
+  /** Executes the first units of a read-only run, at least one. */
+  readonly #readUnits = async (requester: Requester, units: readonly Unit[]): Promise<readonly Outcome[]> =>
+    (await readOnNode(requester, units)) ?? executeOnLeader(this, requester, units);
+}
+
+/** Undefined: only the leader can execute the first unit. */
+async function readOnNode(requester: Requester, units: readonly Unit[]): Promise<readonly Outcome[] | undefined> {
+  try {
+    const { output } = await requester.request<Answers['redis-read']>({
+      type: 'redis-read',
+      units: encodeUnits(units),
+    });
+    return output === null ? undefined : decodeOutput(output);
+  } catch (error) {
+    // One reply that is too large must not fail the other commands of its pipeline.
+    if (!isRequestError(error) || error.code !== 'TOO_LARGE') throw error;
+    if (units.length > 1) return readOnNode(requester, units.slice(0, 1));
+    return [{ reply: new Abort(`ERR the reply exceeds the limit of a proxy: ${describe(error.failure)}`) }];
+  }
+}
+
+/** Runs INFO, PUBSUB or SCRIPT on a node. @throws {ReplyError} if that is the node's reply */
+async function callOnNode(
+  { requester, version }: Pick<Caller, 'requester' | 'version'>,
+  args: readonly (Buffer | string)[],
+): Promise<EncodedReply> {
+  const query = { type: 'redis-call', version, args: args.map((arg) => Buffer.from(arg)) } as const;
+  const { reply } = await requester.request<Answers['redis-call']>(query);
+  const bytes = Buffer.from(reply);
+  if (bytes[0] === '-'.charCodeAt(0)) throw new ReplyError(bytes.toString('utf8', 1, bytes.length - 2));
+  return new EncodedReply(bytes);
+}
+
+/** The lines of a reply, with their type signs. */
+function linesOf({ bytes }: EncodedReply): string[] {
+  return Buffer.from(bytes).toString().split('\r\n');
+}
