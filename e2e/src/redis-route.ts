@@ -12,7 +12,8 @@ export async function startProxies(nodes: readonly string[], isWanted = isThroug
   const proxies: ProxyProcess[] = [];
   const dispose = async (): Promise<void> => void (await Promise.all(proxies.map((proxy) => proxy.kill())));
   try {
-    for (const addresses of isWanted ? rotations(nodes) : []) proxies.push(await ProxyProcess.start(addresses));
+    for (const addresses of isWanted ? rotations(nodes) : [])
+      proxies.push(await ProxyProcess.start(addresses, ['--no-spread']));
   } catch (error) {
     await dispose();
     throw error;

@@ -12,7 +12,8 @@ export function behindProxy(nodes: System): System {
     async start(scene, program) {
       const running = await nodes.start(scene, program);
       const listen = `127.0.0.1:${await freePort()}`;
-      scene.proxy = new Program([program, command, 'proxy', '--node', running.addresses.join(), '--redis', listen]);
+      // One address, so that every run reads from the same node.
+      scene.proxy = new Program([program, command, 'proxy', '--node', running.addresses[0] ?? '', '--redis', listen]);
       await scene.proxy.printed(/^ready /m, READY_TIMEOUT_MS);
       return { ...running, redisAddresses: [listen] };
     },

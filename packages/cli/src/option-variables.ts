@@ -47,8 +47,8 @@ function parsed(option: Option, text: string): unknown {
 }
 
 /** Undefined, as for a flag that was not given, when it is off. */
-function switchOf(option: Option, text: string): true | undefined {
-  if (text === 'true' || text === '1') return true;
+function switchOf(option: Option, text: string): boolean | undefined {
+  if (text === 'true' || text === '1') return !option.negate;
   if (text === 'false' || text === '0') return undefined;
   throw usageError(`${variableOf(option)} ${text} is not valid`, 'use true or false');
 }

@@ -51,14 +51,9 @@ export class Client extends Operations implements AsyncDisposable {
     this.#dialler = options.host === undefined ? dialler : undefined;
     this.#dispatcher = new Dispatcher(this.#settings, options.clusterId, dialler);
     this.#earlier = new EarlierClients((id) => {
-      const { nodes, clusterId } = this.#dispatcher.known;
+      const { clusterId } = this.#dispatcher.known;
       // Few writes go there: a second connection, to the leader, would not pay.
-      return new Dispatcher(
-        { ...this.#settings, nodes, leaderWrites: false },
-        clusterId,
-        dialler,
-        new EarlierIdentity(id),
-      );
+      return new Dispatcher({ ...this.#settings, leaderWrites: false }, clusterId, dialler, new EarlierIdentity(id));
     });
   }
 
@@ -141,7 +136,7 @@ export class Client extends Operations implements AsyncDisposable {
   }
 
   async #close(): Promise<void> {
-    const { nodes } = this.#settings;
+    const { nodes } = this.#dispatcher.known;
     this.#closing.abort(new RequestError({ code: 'UNREACHABLE', addresses: nodes, problem: 'the client was closed' }));
     await Promise.all([this.#dispatcher.close(), this.#earlier.close()]);
     // Never fails: what is not gone then will be with the process.

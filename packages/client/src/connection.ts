@@ -1,5 +1,6 @@
 import { PassingMap } from '@holdfast/base';
 import {
+  decodeAdvice,
   decodeErrorFrame,
   decodeLeader,
   decodeReplyFrame,
@@ -24,7 +25,7 @@ import type { Channel, Dialler } from '@holdfast/transport';
 import type { ClientClock, Environment } from './environment.ts';
 import { handshake } from './handshake.ts';
 import type { Identity } from './identity.ts';
-import { Liveness } from './liveness.ts';
+import { isMovable, Liveness } from './liveness.ts';
 import type { OpenRequest } from './open-request.ts';
 
 const clientProtocol = '/holdfast/client/1';
@@ -41,8 +42,9 @@ export interface ConnectionEvents {
   onLost(connection: Connection, requests: readonly OpenRequest[], failure: Failure | undefined): void;
   /** It takes requests again. */
   onDrain(): void;
-  /** The node said that another one leads now. */
+  /** The node has reported another leader, or other members. */
   onLeader(connection: Connection): void;
+  onAdvice?(connection: Connection): void;
 }
 
 export interface ConnectionOptions {
@@ -85,6 +87,16 @@ export class Connection {
   leader: string | null;
   /** As the node last reported them. */
   memberAddresses: readonly string[];
+  /** Why the node would rather not be used: see `Advice`. Null if it is healthy, or too old to say. */
+  advice: string | null;
+  /** The client has shown no credential. */
+  readonly isAnonymous: boolean;
+  /** It has carried a request that any node could serve. */
+  hasMovableWork = false;
+  /** It has carried a subscription or a published message. */
+  hasMessages = false;
+  /** The backups that have begun here and not ended. They keep a draining connection open. */
+  backups = 0;
   readonly liveness: Liveness;
   /** When it was asked for its welcome, on the monotonic clock. */
   readonly openedAtMs: number;
@@ -111,6 +123,7 @@ export class Connection {
     const channel = await dialler.dial(address, clientProtocol, { signal: options.signal });
     try {
       const { environment, identity, clusterId, signal } = options;
+      const credentials = options.token();
       const { welcome, sentAtMs } = await handshake(channel, {
         environment,
         address,
@@ -118,17 +131,18 @@ export class Connection {
         bornMs: identity.bornMs ?? null,
         clusterId,
         clientPeerId: channel.selfId ?? dialler.peerId ?? '',
-        credentials: options.token(),
+        credentials,
         extensions: {
           ...options.extensions,
           memberUpdates: true,
           largeFrames: true,
           stallNotices: true,
+          adviceNotices: true,
           wallMs: environment.wallMs(),
         },
         signal,
       });
-      return new Connection(channel, address, welcome, sentAtMs, options);
+      return new Connection(channel, address, welcome, sentAtMs, { ...options, isAnonymous: credentials.length === 0 });
     } catch (error) {
       channel.abort(new Error('the handshake failed', { cause: error }));
       throw error;
@@ -140,7 +154,7 @@ export class Connection {
     address: string,
     welcome: Welcome,
     openedAtMs: number,
-    options: ConnectionOptions,
+    options: ConnectionOptions & { readonly isAnonymous: boolean },
   ) {
     this.#channel = channel;
     this.#clock = options.environment.clock;
@@ -151,6 +165,8 @@ export class Connection {
     this.openedAtMs = openedAtMs;
     this.leader = welcome.leader;
     this.memberAddresses = welcome.members.map((member) => member.address);
+    this.advice = welcome.extensions?.advice?.toString() ?? null;
+    this.isAnonymous = options.isAnonymous;
     this.identity = options.identity;
     this.#events = options.events;
     const { frameBytesMax, commandBytesMax } = welcome.extensions?.largeFrames === true ? limits : legacyLimits;
@@ -192,7 +208,7 @@ export class Connection {
 
   /** Whether more may be sent at the moment. */
   get isFree(): boolean {
-    return !this.draining && this.#channel.queuedBytes < queuedBytesMax;
+    return (!this.draining || this.backups > 0) && this.#channel.queuedBytes < queuedBytesMax;
   }
 
   /** Bytes of requests that may be sent now. One may go over. */
@@ -213,6 +229,7 @@ export class Connection {
         bytes = 0;
       }
       this.liveness.onSend(request, nowMs);
+      this.#noteUse(request);
       request.connection = this;
       request.sentAtMs = nowMs;
       request.number = this.#nextNumber();
@@ -265,7 +282,15 @@ export class Connection {
     this.#closeIfDrained();
   }
 
-  /** Sends nothing more, and closes after the last reply. */
+  /** Takes back the requests that another node could serve. Their replies are dropped. */
+  recall(): OpenRequest[] {
+    const requests = [...this.requests].filter(({ operation }) => isMovable(operation));
+    for (const request of requests) this.forget(request);
+    this.liveness.owedSinceMs = Number.POSITIVE_INFINITY;
+    return requests;
+  }
+
+  /** Begins nothing more, and closes when all that it has begun is finished. */
   drain(): void {
     this.draining = true;
     this.#closeIfDrained();
@@ -283,6 +308,12 @@ export class Connection {
     this.draining = true;
     this.#channel.abort(new Error(problem));
     this.#lose(undefined);
+  }
+
+  #noteUse({ operation }: OpenRequest): void {
+    this.hasMovableWork ||= isMovable(operation);
+    this.hasMessages ||= operation === 'redis-subscribe' || operation === 'redis-publish';
+    if (operation === 'backup-begin') this.backups++;
   }
 
   #nextNumber(): number {
@@ -304,6 +335,11 @@ export class Connection {
         this.#events.onLeader(this);
         return;
       }
+      if (kind === 'advice') {
+        this.advice = decodeAdvice(frame);
+        this.#events.onAdvice?.(this);
+        return;
+      }
       if (kind === 'stall') {
         liveness.stalledUntilMs = Math.max(liveness.stalledUntilMs, liveness.heardAtMs + decodeStall(frame));
         return;
@@ -323,7 +359,7 @@ export class Connection {
         const request = this.#underWay.get(reply.number);
         liveness.onReply(request, failure);
         if (request === undefined) continue;
-        this.#land(request);
+        this.#land(request, reply.ok);
         this.#events.onReply(this, request, reply);
       }
     } catch (error) {
@@ -333,15 +369,17 @@ export class Connection {
     this.#closeIfDrained();
   }
 
-  #land(request: OpenRequest): void {
+  #land(request: OpenRequest, hasSucceeded = false): void {
     if (!this.#underWay.delete(request.number)) return;
     this.#underWayBytes -= request.body.length;
     if (request.isWrite) this.writesUnderWay--;
     request.connection = undefined;
+    if (this.backups === 0) return;
+    if (request.operation === 'backup-end' || (request.operation === 'backup-begin' && !hasSucceeded)) this.backups--;
   }
 
   #closeIfDrained(): void {
-    if (this.draining && this.#underWay.size === 0) void this.#channel.close();
+    if (this.draining && this.#underWay.size === 0 && this.backups === 0) void this.#channel.close();
   }
 
   #lose(failure: Failure | undefined): void {

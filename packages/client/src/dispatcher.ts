@@ -19,6 +19,7 @@ import { FailureDetector } from './failure-detector.ts';
 import { ClientIdentity, type Identity } from './identity.ts';
 import { LeaderRoute } from './leader-route.ts';
 import { isFinal, Link, type LinkEvents } from './link.ts';
+import { isBackupStep } from './liveness.ts';
 import type { OpenRequest } from './open-request.ts';
 import type { Settings } from './options.ts';
 import {
@@ -89,8 +90,8 @@ export class Dispatcher implements LinkEvents {
     });
     this.#detector = new FailureDetector(clock, this.#link);
     this.#leader = new LeaderRoute({
-      clock,
-      dial: (address, signal) => this.#link.dial(address, signal),
+      environment,
+      link: this.#link,
       onReady: () => this.#scheduleFlush(),
     });
   }
@@ -184,9 +185,14 @@ export class Dispatcher implements LinkEvents {
     const forWrites = this.#leader.connection ?? main;
     if (main !== undefined) this.#detector.watch(main);
     if (forWrites !== undefined) this.#detector.watch(forWrites);
+    const { backupConnection } = this.#link;
+    if (backupConnection !== undefined) {
+      this.#detector.watch(backupConnection);
+      this.#readyReads.sendTo(backupConnection, inFlightMax, isBackupStep);
+    }
     if (main === undefined) {
       if (this.#open.size > 0) this.#link.want();
-    } else this.#readyReads.sendTo(main, inFlightMax, () => true);
+    } else this.#readyReads.sendTo(main, inFlightMax, (read) => backupConnection === undefined || !isBackupStep(read));
     if (forWrites === undefined || (this.#readyWrites.isEmpty && this.#readyLeaderReads.isEmpty)) return;
     if (leaderWrites) this.#leader.want();
     this.#readyLeaderReads.sendTo(forWrites, inFlightMax, () => true);

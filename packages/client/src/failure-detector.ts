@@ -69,7 +69,10 @@ export class FailureDetector {
     // After a pause of this process, replies may be waiting in its sockets. The event loop reads them between two checks.
     const readUntilMs = nowMs - this.#checkedAtMs > 2 * CHECK_MS ? this.#checkedAtMs : nowMs;
     this.#checkedAtMs = nowMs;
-    for (const connection of this.#watched.keys()) this.#check(connection, readUntilMs);
+    for (const connection of this.#watched.keys()) {
+      this.#link.choice.review(connection);
+      this.#check(connection, readUntilMs);
+    }
     this.#timer = this.#watched.size > 0 ? this.#clock.after(CHECK_MS, this.#checkAll) : undefined;
   };
 
@@ -92,7 +95,7 @@ export class FailureDetector {
     } else if (liveness.servedAtMs >= suspicion.probedAtMs || nowMs < liveness.stalledUntilMs) {
       suspicion.search?.abort();
       this.#watched.set(connection, undefined);
-    } else this.#pursue(connection, suspicion, nowMs - suspicion.transferMs);
+    } else this.#pursue(connection, suspicion, nowMs);
   }
 
   #pursue(connection: Connection, suspicion: Suspicion, nowMs: number): void {
@@ -100,8 +103,8 @@ export class FailureDetector {
     const isSole = connection === this.#link.connection && !this.#link.hasAlternatives;
     const silenceMs = Math.max(scaleOf(connection) * SILENCE_MS, isSole ? SOLE_SILENCE_MS : 0);
     const waitedMs = nowMs - suspicion.probedAtMs;
-    if (waitedMs >= silenceMs) {
-      if (nowMs - liveness.heardAtMs >= silenceMs) {
+    if (waitedMs >= silenceMs + suspicion.transferMs) {
+      if (nowMs - liveness.heardAtMs >= silenceMs + suspicion.transferMs) {
         connection.abandon(`${connection.address} stopped responding`);
         return;
       }
@@ -109,11 +112,13 @@ export class FailureDetector {
       liveness.owedSinceMs = Number.POSITIVE_INFINITY;
     }
     if (!connection.isProbing) void connection.probe();
-    if (suspicion.search !== undefined || waitedMs < patienceMsOf(connection)) return;
+    // Large requests excuse a leader only as long as it leads, which another node has to tell.
+    const excusedMs = connection.isLeader ? 0 : suspicion.transferMs;
+    if (suspicion.search !== undefined || waitedMs < patienceMsOf(connection) + excusedMs) return;
     patienceMs.hits += 1;
     const search = new AbortController();
     suspicion.search = search;
-    void this.#search(connection, suspicion.probedAtMs, search.signal).then(async () => {
+    void this.#search(connection, suspicion, search.signal).then(async () => {
       // Nodes that refuse connections are not dialled at every check.
       await pause(this.#clock, patienceMs.defaultValue, search.signal);
       suspicion.search = undefined;
@@ -121,24 +126,30 @@ export class FailureDetector {
   }
 
   /** The main connection is replaced by a new one. The requests of any other move to the main connection. */
-  async #search(suspect: Connection, sinceMs: number, signal: AbortSignal): Promise<void> {
+  async #search(suspect: Connection, suspicion: Suspicion, signal: AbortSignal): Promise<void> {
     const isBetter = (other: Connection, stopped: AbortSignal): Promise<boolean> =>
-      this.#isBetter(other, suspect, sinceMs, stopped);
-    const main = this.#link.connection;
-    if (suspect === main) await this.#link.replace(suspect, isBetter, signal);
-    else if (main !== undefined && (await isBetter(main, signal))) suspect.abandon(`${main.address} responds sooner`);
+      this.#isBetter(other, suspect, suspicion, stopped);
+    const link = this.#link;
+    const main = link.connection;
+    if (main === undefined) return;
+    // The suspect itself comes last, because only the connection to it may be dead.
+    const candidates = [...link.alternativesTo(suspect), suspect.address];
+    const isOutrun = suspect === main ? link.move(suspect, candidates, isBetter, signal) : isBetter(main, signal);
+    if (await isOutrun) link.giveUp(suspect);
   }
 
   /** Resolves when `other` has outrun `suspect`, or can no longer do so. */
-  async #isBetter(other: Connection, suspect: Connection, sinceMs: number, signal: AbortSignal): Promise<boolean> {
+  async #isBetter(other: Connection, suspect: Connection, suspicion: Suspicion, signal: AbortSignal): Promise<boolean> {
     const { liveness } = suspect;
+    const { probedAtMs: sinceMs } = suspicion;
     for (let successes = 0; !signal.aborted && !other.draining; ) {
       successes = (await other.probe()) ? successes + 1 : 0;
       const isExcused = liveness.servedAtMs >= sinceMs || this.#clock.monotonicMs() < liveness.stalledUntilMs;
       if (isExcused || signal.aborted) break;
       // When the whole cluster resumes, all nodes answer at about the same time, so one success is not enough.
       const isDeposed = suspect.isLeader && other.leader !== null && other.leader !== suspect.leader;
-      if (successes >= (isDeposed ? 1 : 2)) return true;
+      const isTransferred = this.#clock.monotonicMs() >= sinceMs + suspicion.transferMs;
+      if (isDeposed ? successes >= 1 : successes >= 2 && isTransferred) return true;
       await pause(this.#clock, scaleOf(suspect) * CHECK_MS, signal);
     }
     return false;

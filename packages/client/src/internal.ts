@@ -1,8 +1,10 @@
 /** What a node's request service and the simulator share with the client. Not a public API. */
 export { type Environment, environmentOption } from './environment.ts';
 export { ClientIdentity, EarlierIdentity, formatRequestId, type Identity, parseRequestId } from './identity.ts';
+export { isOnLoopback, nodeAddresses } from './node-addresses.ts';
+export { NodeList } from './node-list.ts';
 export type { ReadAnswer } from './open-request.ts';
 export { Operations } from './operations.ts';
-export { proxyOption } from './options.ts';
+export { nodeListOption, proxyOption } from './options.ts';
 export { GracefulAbort } from './signal-watch.ts';
 export { pause } from './waits.ts';

@@ -1,15 +1,14 @@
 import type { Connection } from './connection.ts';
-import type { ClientClock } from './environment.ts';
+import type { Environment } from './environment.ts';
+import type { Link } from './link.ts';
+import { Backoff } from './waits.ts';
 
 /** The first request goes to the main node: a program that makes only one need not dial twice. */
 const requestsBefore = 1;
-/** After a failure; doubled with each further one. */
-const retryMsMin = 1_000;
-const retryMsMax = 60_000;
 
 export interface LeaderRoutePorts {
-  readonly clock: ClientClock;
-  readonly dial: (address: string, signal: AbortSignal) => Promise<Connection>;
+  readonly environment: Environment;
+  readonly link: Link;
   /** Requests may go to the leader now. */
   readonly onReady: () => void;
 }
@@ -26,16 +25,16 @@ export class LeaderRoute {
   #connecting: AbortController | undefined;
   #requests = 0;
   #servesReads = false;
-  #failures = 0;
-  #notBeforeMs = 0;
+  readonly #backoff: Backoff;
   #closed = false;
 
   constructor(ports: LeaderRoutePorts) {
     this.#ports = ports;
+    this.#backoff = new Backoff(ports.environment);
   }
 
   get connection(): Connection | undefined {
-    return this.#connection;
+    return this.#connection?.draining === true ? undefined : this.#connection;
   }
 
   /** The cluster uses lease reads, so the leader serves a read sooner than a follower does. */
@@ -55,11 +54,10 @@ export class LeaderRoute {
       const address = connection.isLeader ? null : connection.leader;
       if (address === this.#address) return;
       // It may be gone without a word; what was under way is asked of the next, and applied once.
-      this.#connection?.abandon('the leader changed');
+      if (connection.leader !== this.#address) this.#connection?.abandon('the leader changed');
       this.drop();
       this.#address = address;
-      this.#failures = 0;
-      this.#notBeforeMs = 0;
+      this.#backoff.reset();
     }
   }
 
@@ -68,12 +66,12 @@ export class LeaderRoute {
     this.#requests += 1;
     const address = this.#address;
     if (this.#closed || address === null || this.#requests <= requestsBefore || this.#connection !== undefined) return;
-    if (this.#connecting !== undefined || this.#ports.clock.monotonicMs() < this.#notBeforeMs) return;
+    const { link } = this.#ports;
+    if (this.#connecting !== undefined || !this.#backoff.isOver || link.hasJustFailed(address)) return;
     const connecting = new AbortController();
     this.#connecting = connecting;
-    this.#ports.dial(address, connecting.signal).then(
-      // It may have been lost since its handshake, and would not report that again.
-      (connection) => (connection.draining ? this.#failed(connecting) : this.#dialled(connection, connecting)),
+    link.dial(address, connecting.signal).then(
+      (connection) => this.#dialled(connection, connecting),
       () => this.#failed(connecting),
     );
   }
@@ -90,7 +88,8 @@ export class LeaderRoute {
   lost(connection: Connection): void {
     if (connection !== this.#connection) return;
     this.drop();
-    this.#waitLonger();
+    this.#ports.link.avoid(connection);
+    this.#backoff.extend();
   }
 
   async close(): Promise<void> {
@@ -101,6 +100,10 @@ export class LeaderRoute {
   }
 
   #dialled(connection: Connection, connecting: AbortController): void {
+    const mainMs = this.#ports.link.connection?.liveness.roundTripMs ?? Number.POSITIVE_INFINITY;
+    // It may have been lost since its handshake, and would not report that again.
+    if (connection.draining || connection.advice === 'full' || connection.liveness.isOutrunBy(mainMs))
+      this.#failed(connecting);
     if (this.#connecting !== connecting) {
       void connection.close();
       return;
@@ -111,19 +114,12 @@ export class LeaderRoute {
       this.hear(connection, undefined);
       return;
     }
-    this.#failures = 0;
     this.#ports.onReady();
   }
 
   #failed(connecting: AbortController): void {
     if (this.#connecting !== connecting) return;
     this.#connecting = undefined;
-    this.#waitLonger();
-  }
-
-  #waitLonger(): void {
-    this.#notBeforeMs =
-      this.#ports.clock.monotonicMs() + Math.min(retryMsMax, retryMsMin * 2 ** Math.min(this.#failures, 10));
-    this.#failures += 1;
+    this.#backoff.extend();
   }
 }

@@ -1,16 +1,31 @@
-import { type Failure, isRequestError, isRetryable, mayBeApplied, problemOf, RequestError } from '@holdfast/protocol';
+import {
+  backoffMs,
+  type Failure,
+  isRequestError,
+  isRetryable,
+  mayBeApplied,
+  problemOf,
+  RequestError,
+} from '@holdfast/protocol';
 import type { Dialler } from '@holdfast/transport';
 import type { ClusterTime } from './cluster-time.ts';
 import { Connection, type ConnectionEvents } from './connection.ts';
 import type { Identity } from './identity.ts';
+import { NodeChoice } from './node-choice.ts';
+import type { NodeList } from './node-list.ts';
 import type { Settings } from './options.ts';
 import { race } from './race.ts';
-import { jitteredBackoffMs, pause, withAttemptTimeout } from './waits.ts';
+import { jittered, pause, withAttemptTimeout } from './waits.ts';
 
 /** A node that has not answered a dial by then no longer keeps the next one waiting. */
 const staggerMs = 250;
-/** Nodes learned from a cluster's welcome, beside those the caller named. */
-const addressesMax = 64;
+/** In a long outage, the pause between two rounds of dials grows by this much with each round, up to a limit. */
+const ROUND_STEP_MS = 10;
+const ROUND_PAUSE_MS_MAX = 1_000;
+/** A node at its connection limit pays for a whole handshake, so its refusal counts as this many failures. */
+const FULL_FAILURES = 25;
+/** For this long, an address that has failed is dialled only as a last resort. An election takes less. */
+const JUST_FAILED_MS = 2_000;
 
 export interface LinkEvents extends ConnectionEvents {
   /** There is a connection now. */
@@ -28,12 +43,14 @@ export interface LinkOptions extends Pick<Settings, 'environment' | 'nodes' | 't
   readonly events: LinkEvents;
 }
 
-/** Keeps one connection to a node of the cluster: the first that answers, and another when it fails. */
+/** Keeps one connection to a node of the cluster: the first that answers, and another when that fails or is left. */
 export class Link {
+  readonly nodes: NodeList;
+  readonly choice: NodeChoice;
   readonly #options: LinkOptions;
   readonly #events: ConnectionEvents;
-  /** Every node known, the one to try first in front. */
-  #addresses: string[];
+  /** The node in use. It is dialled first if the client needs a new connection for reasons of its own. */
+  #address: string | undefined;
   #clusterId: string | null;
   /** The highest recovery epoch seen in that cluster. */
   #epoch = 0;
@@ -45,17 +62,19 @@ export class Link {
   #isWanted = false;
   /** Rounds that brought nothing, and connections that broke before their first answer. */
   #failures = 0;
+  #failedAtMs = 0;
   #closed = false;
   lastFailure: Failure | undefined;
 
   constructor(options: LinkOptions) {
     this.#options = options;
-    this.#addresses = [...options.nodes];
+    this.nodes = options.nodes;
+    this.choice = new NodeChoice(options.environment, this);
     this.#clusterId = options.clusterId ?? null;
     const { events } = options;
     this.#events = {
       onReply: (connection, request, reply) => {
-        this.#failures = 0;
+        if (connection.advice !== 'full') this.#failures = 0;
         events.onReply(connection, request, reply);
       },
       onDrain: () => events.onDrain(),
@@ -63,12 +82,18 @@ export class Link {
         this.#learnMembers(connection);
         events.onLeader(connection);
       },
+      onAdvice: (connection) => {
+        this.#setAvoided(connection, connection.advice !== null);
+        if (connection !== this.#connection) return;
+        this.choice.restart();
+        this.choice.review(connection);
+      },
       onLost: (connection, requests, failure) => {
         this.#draining.delete(connection);
         if (connection === this.#connection) {
           this.#connection = undefined;
-          this.#failures++;
-          this.#putLast(connection.address);
+          this.#countFailures(connection.advice === 'full' ? FULL_FAILURES : 1);
+          this.avoid(connection);
         }
         events.onLost(connection, requests, failure);
       },
@@ -80,13 +105,34 @@ export class Link {
     return this.#connection;
   }
 
+  /** A connection that was left, but still serves a backup. */
+  get backupConnection(): Connection | undefined {
+    if (this.#draining.size === 0) return undefined;
+    return [...this.#draining].find(({ backups }) => backups > 0);
+  }
+
   get hasAlternatives(): boolean {
-    return this.#addresses.length > 1;
+    return this.nodes.size > 1;
   }
 
   /** Every address known, the one to try first in front. */
   get addresses(): readonly string[] {
-    return this.#addresses;
+    const { ranked } = this.nodes;
+    return this.#address === undefined ? ranked : [...new Set([this.#address, ...ranked])];
+  }
+
+  alternativesTo({ address, ownAddress }: Connection): string[] {
+    return this.nodes.ranked.filter((other) => other !== address && other !== ownAddress);
+  }
+
+  hasJustFailed(address: string): boolean {
+    return this.nodes.isAvoidedSince(address, this.#nowMs - JUST_FAILED_MS);
+  }
+
+  /** Puts the node of this connection last. */
+  avoid(connection: Connection): void {
+    if (this.#connection === undefined && connection.address === this.#address) this.#address = undefined;
+    this.#setAvoided(connection, true);
   }
 
   /** The only cluster to talk to, once it is known. */
@@ -108,7 +154,7 @@ export class Link {
           return;
         }
         // It may have been lost since its handshake, and would not report that again.
-        if (connection.draining) this.#failures++;
+        if (connection.draining) this.#countFailures(1);
         else if (!connecting.signal.aborted && epochOf(connection) >= this.#epoch) return this.#adopt(connection);
         void connection.close();
         if (this.#isWanted) this.want();
@@ -131,49 +177,71 @@ export class Link {
 
   /** Sends no new requests over `connection`. `tryOthers`: and goes to another node first. */
   leave(connection: Connection, tryOthers: boolean): void {
+    if (tryOthers) connection.backups = 0;
     if (connection !== this.#connection) return;
     this.#connection = undefined;
     this.#draining.add(connection);
-    if (tryOthers) this.#putLast(connection.address);
+    if (tryOthers) this.avoid(connection);
     connection.drain();
     this.want();
   }
 
   /**
-   * Dials the other nodes in turn, and moves to the first that proves better than the current one. The current node comes
-   * last, because only the connection to it may be dead. Meanwhile, requests still go to `current`.
+   * Dials the candidates in turn, and moves to the first that proves better. Until then, requests still go to `current`,
+   * and afterwards it finishes what it has begun. Resolves to whether the client has moved.
    */
-  async replace(
+  async move(
     current: Connection,
+    candidates: readonly string[],
     isBetter: (other: Connection, stopped: AbortSignal) => Promise<boolean>,
     signal: AbortSignal,
-  ): Promise<void> {
+  ): Promise<boolean> {
     const { clock } = this.#options.environment;
     const discard = (other: Connection): void => other.abandon('the connection is not needed');
+    const lastResorts = candidates.filter((address) => address === current.address || this.hasJustFailed(address));
+    let onTrial = 0;
     const attempt = async (address: string, stopped: AbortSignal): Promise<Connection> => {
+      // If another node answers but does not serve either, there is probably an election, which more dials would slow down.
+      if (onTrial > 0 && lastResorts.includes(address)) await pause(clock, JUST_FAILED_MS, stopped);
+      stopped.throwIfAborted();
       const other = await this.dial(address, stopped);
       const onStop = (): void => discard(other);
       stopped.addEventListener('abort', onStop);
-      const hasWon = await isBetter(other, stopped);
+      onTrial++;
+      const hasWon = other.advice !== 'full' && (await isBetter(other, stopped));
+      onTrial--;
       stopped.removeEventListener('abort', onStop);
       if (hasWon) return other;
       discard(other);
       throw new Error(`${address} is no better`);
     };
-    const others = this.#addresses.filter((address) => address !== current.address && address !== current.ownAddress);
-    const result = await race([...others, current.address], attempt, discard, { clock, staggerMs, signal });
-    if (!('winner' in result)) return;
+    const result = await race(candidates, attempt, discard, { clock, staggerMs, signal });
+    if (!('winner' in result)) return false;
     const { winner } = result;
     const isUsable = !winner.draining && winner.identity === current.identity && epochOf(winner) >= this.#epoch;
-    if (this.#connection !== current || !isUsable) return discard(winner);
-    this.#putLast(current.address);
+    if (this.#connection !== current || !isUsable) {
+      discard(winner);
+      return false;
+    }
+    if (current.liveness.isLagging) this.avoid(current);
+    this.#draining.add(current);
     this.#adopt(winner);
-    current.abandon(`${winner.address} responds sooner`);
+    current.drain();
+    return true;
+  }
+
+  /** Sends the requests of a connection again on the main one. A backup stays, unless it is what has stalled. */
+  giveUp(connection: Connection): void {
+    this.avoid(connection);
+    const requests = connection.backups > 0 ? connection.recall() : [];
+    if (requests.length > 0) this.#options.events.onLost(connection, requests, undefined);
+    else connection.abandon('another node responds sooner');
   }
 
   async close(): Promise<void> {
     this.#closed = true;
     this.rest();
+    this.choice.restart();
     this.#connecting?.abort();
     this.#connecting = undefined;
     const connections = [...this.#draining, ...(this.#connection === undefined ? [] : [this.#connection])];
@@ -187,10 +255,10 @@ export class Link {
       if (this.#failures > 0) await pause(clock, this.#backoffMs(), signal);
       if (!this.#isWanted) break;
       const result = await race(
-        this.#addresses,
+        this.addresses,
         (address, stopped) => this.dial(address, stopped),
         (late) => void late.close(),
-        { clock, staggerMs, signal },
+        { clock, staggerMs, signal, isDecided: this.#isWrongPassword },
       );
       if ('winner' in result) return result.winner;
       if (!signal.aborted) this.#refuse(result.errors);
@@ -198,15 +266,30 @@ export class Link {
     return undefined;
   }
 
+  /** A proxy checks few new passwords at a time, so a frozen node must not hold up the verdict of the others. */
+  readonly #isWrongPassword = (errors: readonly unknown[], silent: number): boolean => {
+    const { proxy, token } = this.#options;
+    if (proxy === undefined || this.#clusterId !== null || token().length === 0) return false;
+    return errors.filter(isNotAuthorised).length >= silent;
+  };
+
   /** One more connection of the same client, which is the caller's to close. */
   async dial(address: string, stopped: AbortSignal): Promise<Connection> {
     const { environment, dialler, identity, token } = this.#options;
     const options = { environment, identity: identity(), clusterId: this.#clusterId, token, events: this.#events };
-    const connection = await withAttemptTimeout(environment.clock, stopped, (signal) =>
-      Connection.open(dialler, address, { ...options, signal, extensions: this.#options.proxy }),
-    );
-    if (connection.welcome.clusterId === this.#clusterId) this.#checkEpoch(connection);
-    return connection;
+    const startedAtMs = this.#nowMs;
+    try {
+      const connection = await withAttemptTimeout(environment.clock, stopped, (signal) =>
+        Connection.open(dialler, address, { ...options, signal, extensions: this.#options.proxy }),
+      );
+      if (connection.welcome.clusterId === this.#clusterId) this.#checkEpoch(connection);
+      this.#setAvoided(connection, connection.advice !== null);
+      return connection;
+    } catch (error) {
+      const isNodeAtFault = stopped.aborted ? this.#nowMs - startedAtMs >= staggerMs : !isNotAuthorised(error);
+      if (isNodeAtFault) this.nodes.setAvoided(address, this.#nowMs);
+      throw error;
+    }
   }
 
   /** Members that a recovery retired can form a quorum again. Writes to them would be lost. */
@@ -232,26 +315,34 @@ export class Link {
     this.#clusterId ??= welcome.clusterId;
     this.#epoch = epochOf(connection);
     this.#connection = connection;
-    this.#addresses = [address, ...this.#addresses];
+    this.#address = address;
+    this.choice.restart();
     this.#learnMembers(connection);
     this.lastFailure = undefined;
     this.#options.events.onReady(connection);
   }
 
-  #learnMembers({ memberAddresses }: Connection): void {
-    const known = new Set([...this.#addresses, ...memberAddresses]);
-    this.#addresses = [...known].slice(0, Math.max(addressesMax, this.#options.nodes.length));
+  #learnMembers({ memberAddresses, leader }: Connection): void {
+    // A node without a leader may have missed changes, or have been removed itself.
+    if (leader !== null) this.nodes.keepMembers(memberAddresses, this.#nowMs);
+    this.nodes.addMembers(memberAddresses);
   }
 
   /** One address costs no waiting the first time: a single node that restarts is tried again soon. */
   #backoffMs(): number {
     if (this.#failures === 1 && this.hasAlternatives) return 0;
-    return jitteredBackoffMs(this.#options.environment, this.#failures);
+    const pauseMs = Math.max(backoffMs(this.#failures), Math.min(ROUND_PAUSE_MS_MAX, ROUND_STEP_MS * this.#failures));
+    return Math.max(0, jittered(this.#options.environment, pauseMs) - (this.#nowMs - this.#failedAtMs));
+  }
+
+  #countFailures(count: number): void {
+    this.#failures += count;
+    this.#failedAtMs = this.#nowMs;
   }
 
   #refuse(errors: readonly unknown[]): void {
-    this.#failures++;
-    const failures = errors.map((error) => failureOf(error, this.#addresses));
+    this.#countFailures(1);
+    const failures = errors.map((error) => failureOf(error, this.addresses));
     // What a node said tells more than that another was not there.
     const failure = failures.find(({ code }) => code !== 'UNREACHABLE') ?? failures[0];
     if (failure === undefined) return;
@@ -259,9 +350,17 @@ export class Link {
     this.#options.events.onRefused(failure, failures.every(isFinal));
   }
 
-  #putLast(address: string): void {
-    this.#addresses = [...this.#addresses.filter((other) => other !== address), address];
+  #setAvoided({ address, ownAddress }: Connection, isAvoided: boolean): void {
+    for (const alias of [address, ownAddress]) this.nodes.setAvoided(alias, isAvoided ? this.#nowMs : undefined);
   }
+
+  get #nowMs(): number {
+    return this.#options.environment.clock.monotonicMs();
+  }
+}
+
+function isNotAuthorised(error: unknown): boolean {
+  return isRequestError(error) && error.code === 'NOT_AUTHORISED';
 }
 
 /** Nodes of earlier releases report none. */

@@ -1,3 +1,4 @@
+import { Threshold } from '@holdfast/base';
 import { definitionOf, type Failure, type FailureCode, isQuick, type Operation } from '@holdfast/protocol';
 import type { OpenRequest } from './open-request.ts';
 
@@ -11,6 +12,11 @@ const clusterQueries: ReadonlySet<Operation> = new Set(['redis-call', 'stats', '
 const SAMPLE_WEIGHT = 1 / 8;
 /** A slow script or an election says little about the next request. */
 const SAMPLE_MS_MAX = 500;
+/** A connection lags when every reply has taken this long, for `LAG_PERIODS` times as long. */
+const lagMs = new Threshold('client.lagMs', 250, [2, 100]);
+const LAG_PERIODS = 4;
+/** It is then left for one that is this many times faster. */
+const LAG_FACTOR = 4;
 
 /** What the replies on one connection show about its node. Times are on the monotonic clock. */
 export class Liveness {
@@ -24,11 +30,28 @@ export class Liveness {
   stalledUntilMs = Number.NEGATIVE_INFINITY;
   /** The smoothed duration of quick requests. */
   roundTripMs: number;
+  /** The shortest exchange so far, which bounds the distance to the node. */
+  shortestMs: number;
+  /** The duration of the last probe. */
+  probeMs = 0;
+  /** Set while every reply is slow: the arrival of the first one, and the duration of the last. */
+  #lag: { readonly sinceMs: number; readonly tookMs: number } | undefined;
 
   /** @param handshakeMs the duration of the handshake's last exchange */
   constructor(nowMs: number, handshakeMs: number) {
     this.heardAtMs = nowMs;
     this.roundTripMs = Math.min(handshakeMs, SAMPLE_MS_MAX);
+    this.shortestMs = handshakeMs;
+    this.#noteDuration(handshakeMs);
+  }
+
+  get isLagging(): boolean {
+    return this.#lag !== undefined && this.servedAtMs - this.#lag.sinceMs >= LAG_PERIODS * lagMs.value;
+  }
+
+  /** Whether the last reply was slow, and took several times as long as one on another connection. */
+  isOutrunBy(otherMs: number): boolean {
+    return this.#lag !== undefined && this.#lag.tookMs > LAG_FACTOR * otherMs;
   }
 
   onSend({ operation }: OpenRequest, nowMs: number): void {
@@ -49,6 +72,7 @@ export class Liveness {
   onProbeReply(sentAtMs: number, failure: Failure | undefined): boolean {
     if (failure !== undefined && unavailable.has(failure.code)) return false;
     this.owedSinceMs = Number.POSITIVE_INFINITY;
+    this.probeMs = this.heardAtMs - sentAtMs;
     this.#served(sentAtMs);
     return failure?.code !== 'OVERLOADED';
   }
@@ -62,7 +86,19 @@ export class Liveness {
   #served(sentAtMs: number): void {
     this.servedAtMs = this.heardAtMs;
     this.roundTripMs += SAMPLE_WEIGHT * (Math.min(this.heardAtMs - sentAtMs, SAMPLE_MS_MAX) - this.roundTripMs);
+    // An announced stall is caused by a request, which would stall the next node too.
+    if (sentAtMs > this.stalledUntilMs) this.#noteDuration(this.heardAtMs - sentAtMs);
   }
+
+  #noteDuration(tookMs: number): void {
+    this.shortestMs = Math.min(this.shortestMs, tookMs);
+    this.#lag = lagMs.isReachedBy(tookMs) ? { sinceMs: this.#lag?.sinceMs ?? this.heardAtMs, tookMs } : undefined;
+  }
+}
+
+/** A backup is read from the node on which it began. */
+export function isBackupStep({ operation }: OpenRequest): boolean {
+  return operation === 'backup-begin' || operation === 'backup-read' || operation === 'backup-end';
 }
 
 /** Whether any node could serve the request instead. A status, a backup or an administrative step belongs to its node. */

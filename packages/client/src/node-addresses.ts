@@ -1,4 +1,5 @@
 /** Addresses of nodes, as people write them. */
+import { isLoopback, splitHostPort } from '@holdfast/base';
 import { excerpt, invalid, problemOf } from '@holdfast/protocol';
 import { parseHostPort } from '@holdfast/transport/host-port';
 
@@ -17,6 +18,12 @@ export function nodeAddresses(nodes: unknown): string[] {
   if (addresses.length === 0)
     throw invalid('no node address was specified', `pass at least one address, as in nodes: ['${example}']`);
   return [...new Set(addresses)];
+}
+
+export function isOnLoopback(address: string): boolean {
+  // In a multiaddr, the host is the second part.
+  if (address.startsWith('/')) return isLoopback(address.split('/')[2] ?? '');
+  return isLoopback(/:\d+$/.test(address) ? splitHostPort(address).host : address.replace(/^\[|\]$/g, ''));
 }
 
 const example = `127.0.0.1:${usualPort}`;

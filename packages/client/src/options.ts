@@ -2,6 +2,7 @@ import { credentialsMax, type Extensions, invalid } from '@holdfast/protocol';
 import type { Host } from '@holdfast/transport';
 import { type Environment, environmentOption, systemEnvironment } from './environment.ts';
 import { nodeAddresses } from './node-addresses.ts';
+import { NodeList } from './node-list.ts';
 
 type Credentials = string | Uint8Array | readonly (string | Uint8Array)[];
 
@@ -11,6 +12,11 @@ export interface ClientOptions {
    * are discovered automatically. The default port is 7400.
    */
   readonly nodes: string | readonly string[];
+  /**
+   * Pick one of `nodes` at random, and return to it after a fault, so that many clients spread their reads. Nodes on
+   * loopback come first, and much more distant ones are avoided. Default false: try `nodes` in the given order.
+   */
+  readonly spread?: boolean;
   /** Default request timeout in milliseconds. Default 5,000, or more if the nodes have a longer `--election-timeout`. */
   readonly timeoutMs?: number;
   /**
@@ -55,11 +61,14 @@ export interface RequestOptions {
  */
 export const proxyOption = Symbol('proxy');
 
+/** The key of the option that holds a `NodeList` shared with other clients. It is not part of the public API. */
+export const nodeListOption = Symbol('node list');
+
 /** Options with their defaults. */
 export interface Settings {
   readonly proxy?: Extensions | undefined;
   readonly environment: Environment;
-  readonly nodes: readonly string[];
+  readonly nodes: NodeList;
   readonly timeoutMs: number | undefined;
   /** The credentials for the next connection. */
   readonly token: () => readonly Uint8Array[];
@@ -72,18 +81,22 @@ export interface Settings {
 
 /** @throws {RequestError} VALIDATION */
 export function settingsOf(options: ClientOptions): Settings {
-  const given: Partial<ClientOptions> & { [environmentOption]?: Environment; [proxyOption]?: Extensions } =
-    Object(options);
+  const given: Partial<ClientOptions> & {
+    [environmentOption]?: Environment;
+    [proxyOption]?: Extensions;
+    [nodeListOption]?: NodeList;
+  } = Object(options);
   const { timeoutMs, token, inFlightMax = 1_024, leaderWrites = true } = given;
   const nodes = nodeAddresses(given.nodes);
   if (!Number.isSafeInteger(inFlightMax) || inFlightMax < 1) {
     throw invalid(`inFlightMax is ${inFlightMax}`, 'use an integer of at least 1');
   }
   if (timeoutMs !== undefined) checkTimeout(timeoutMs);
+  const environment = given[environmentOption] ?? systemEnvironment();
   return {
-    environment: given[environmentOption] ?? systemEnvironment(),
+    environment,
     proxy: given[proxyOption],
-    nodes,
+    nodes: given[nodeListOption] ?? new NodeList(nodes, given.spread === true ? environment.random : undefined),
     timeoutMs,
     token: credentialSource(token),
     inFlightMax,

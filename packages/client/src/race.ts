@@ -1,6 +1,14 @@
 import type { Timer } from '@holdfast/base';
 import type { ClientClock } from './environment.ts';
 
+interface RaceOptions {
+  readonly clock: ClientClock;
+  readonly staggerMs: number;
+  readonly signal: AbortSignal;
+  /** Whether these errors are reason enough not to wait for the candidates that have been silent for `staggerMs`. */
+  readonly isDecided?: (errors: readonly unknown[], silent: number) => boolean;
+}
+
 /**
  * Tries candidates in turn until one succeeds. The next one is tried as soon as one fails, and beside it when one has
  * not succeeded after `staggerMs`: a refused connection costs nothing, a silent host costs `staggerMs`.
@@ -12,7 +20,7 @@ export function race<C, T>(
   candidates: readonly C[],
   attempt: (candidate: C, signal: AbortSignal) => Promise<T>,
   discard: (late: T) => void,
-  options: { readonly clock: ClientClock; readonly staggerMs: number; readonly signal: AbortSignal },
+  options: RaceOptions,
 ): Promise<{ readonly winner: T } | { readonly errors: readonly unknown[] }> {
   return new Promise((resolve) => {
     // One for each attempt, because Node.js warns of a leak if more than ten listen to one signal.
@@ -32,8 +40,12 @@ export function race<C, T>(
     const start = (): void => {
       timer?.cancel();
       const candidate = candidates[next++];
-      if (candidate === undefined) return;
+      if (candidate === undefined) {
+        if (options.isDecided?.(errors, running) === true) finish({ errors });
+        return;
+      }
       running++;
+      const turn = next;
       const stop = new AbortController();
       stops.push(stop);
       attempt(candidate, stop.signal).then(
@@ -42,11 +54,11 @@ export function race<C, T>(
           running--;
           errors.push(error);
           if (stop.signal.aborted) return;
-          if (next < candidates.length) start();
-          else if (running === 0) finish({ errors });
+          if (running === 0 && next >= candidates.length) finish({ errors });
+          else if (next !== candidates.length || turn === next) start();
         },
       );
-      if (next < candidates.length) timer = options.clock.after(options.staggerMs, start);
+      timer = options.clock.after(options.staggerMs, start);
     };
 
     if (options.signal.aborted || candidates.length === 0) {

@@ -4,6 +4,8 @@ import type { ClientClock, Environment } from './environment.ts';
 
 const attemptStepMs = 100;
 const attemptSteps = 30;
+const REDIAL_MS_MIN = 1_000;
+const REDIAL_MS_MAX = 60_000;
 
 /** Waits, or less if the signal aborts. Never fails. */
 export function pause(clock: ClientClock, delayMs: number, signal: AbortSignal): Promise<void> {
@@ -19,9 +21,38 @@ export function pause(clock: ClientClock, delayMs: number, signal: AbortSignal):
   });
 }
 
-/** Clients that failed together must not retry together. */
-export function jitteredBackoffMs({ random }: Environment, failures: number): number {
-  return backoffMs(failures) * (0.5 + random() / 2);
+/** Between half of the time and all of it: clients that failed together must not retry together. */
+export function jittered({ random }: Environment, waitMs: number): number {
+  return waitMs * (0.5 + random() / 2);
+}
+
+export function jitteredBackoffMs(environment: Environment, failures: number): number {
+  return jittered(environment, backoffMs(failures));
+}
+
+/** Spaces the dials that no request waits for. The wait doubles, and starts anew after a quiet period. */
+export class Backoff {
+  readonly #environment: Environment;
+  #waitMs = 0;
+  #untilMs = Number.NEGATIVE_INFINITY;
+
+  constructor(environment: Environment) {
+    this.#environment = environment;
+  }
+
+  get isOver(): boolean {
+    return this.#environment.clock.monotonicMs() >= this.#untilMs;
+  }
+
+  extend(): void {
+    const nowMs = this.#environment.clock.monotonicMs();
+    this.#waitMs = nowMs - this.#untilMs > REDIAL_MS_MAX ? REDIAL_MS_MIN : Math.min(REDIAL_MS_MAX, 2 * this.#waitMs);
+    this.#untilMs = nowMs + jittered(this.#environment, this.#waitMs);
+  }
+
+  reset(): void {
+    this.#untilMs = Number.NEGATIVE_INFINITY;
+  }
 }
 
 /**

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import {
+  type Advice,
   type Answers,
   type ClientCommand,
   decodeCommandBody,
@@ -10,6 +11,7 @@ import {
   decodeProof,
   decodeQuery,
   decodeRequestFrame,
+  encodeAdvice,
   encodeAnswer,
   encodeErrorFrame,
   encodeLeader,
@@ -64,6 +66,8 @@ export class FakeNode {
   probes = 0;
   /** The channels on which it answers neither requests nor probes. */
   isDead: (channel: Channel) => boolean = () => false;
+  /** How long its replies take. */
+  delayMs = 0;
   probeFailure: Failure | undefined;
   /** How each request ends; default: with `answerFor`. */
   decide: (got: Got) => Outcome = ({ request }) => ({ answer: answerFor(request) });
@@ -152,7 +156,10 @@ export class FakeNode {
       if (outcome !== 'silence') replies.push(replyTo(got, outcome));
     }
     // In no particular order: replies are told apart by their numbers.
-    if (replies.length > 0) channel.send(...encodeReplyFrame(replies.reverse()));
+    const send = (): void => channel.send(...encodeReplyFrame(replies.reverse()));
+    if (replies.length === 0) return;
+    if (this.delayMs === 0) send();
+    else setTimeout(send, this.delayMs).unref();
   }
 
   /** Answers a request that was met with silence. */
@@ -164,6 +171,11 @@ export class FakeNode {
   tellLeader(address: string | null): void {
     this.leader = address;
     for (const channel of this.channels) channel.send(encodeLeader(address));
+  }
+
+  advise(advice: Advice | null): void {
+    this.extensions = advice === null ? {} : { advice };
+    for (const channel of this.channels) channel.send(encodeAdvice(advice));
   }
 
   /** Breaks every channel, as a crash would. */

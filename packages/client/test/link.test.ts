@@ -3,6 +3,7 @@ import { ClusterTime } from '../src/cluster-time.ts';
 import { Connection } from '../src/connection.ts';
 import { systemEnvironment } from '../src/environment.ts';
 import { Link, type LinkOptions } from '../src/link.ts';
+import { NodeList } from '../src/node-list.ts';
 
 describe('the link to a cluster', () => {
   const { open } = Connection;
@@ -19,7 +20,13 @@ describe('the link to a cluster', () => {
     };
     const adopted = await new Promise<Connection>((onReady) => {
       const [environment, time] = [systemEnvironment(), new ClusterTime(() => 0)];
-      const options = { environment, nodes: ['a:1'], identity: () => ({}), time, events: { onReady } };
+      const options = {
+        environment,
+        nodes: new NodeList(['a:1'], undefined),
+        identity: () => ({}),
+        time,
+        events: { onReady },
+      };
       new Link(options as unknown as LinkOptions).want();
     });
     assert.deepEqual([adopted.draining, dials], [false, 2]);

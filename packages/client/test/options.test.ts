@@ -15,7 +15,7 @@ describe('client options', () => {
     [['/ip4/127.0.0.1/tcp/7400'], ['/ip4/127.0.0.1/tcp/7400']],
   ] as const) {
     it(`nodes: ${JSON.stringify(nodes)} is taken as it is meant`, () => {
-      assert.deepEqual(settingsOf({ nodes }).nodes, addresses);
+      assert.deepEqual(settingsOf({ nodes }).nodes.ranked, addresses);
     });
   }
 

@@ -74,6 +74,7 @@ export class Member {
     this.#cluster = new ClusterServices(context, network, (forMs) => {
       this.sentinels.beforeDrain();
       this.observation.drain(forMs);
+      this.#clients.native.drain(forMs);
     });
     this.#clients = new ClientServices(context, network, this.#cluster, () => this.observation.overview());
     this.redisPeers = new RedisPeers(

@@ -19,6 +19,8 @@ export interface ProxyPlatform extends Pick<Environment, 'random' | 'randomBytes
 export interface ProxySettings {
   /** Native addresses of some members. The proxy learns those of the others. */
   readonly nodes: readonly string[];
+  /** False: try `nodes` in the given order, and never move for balance. Default true. */
+  readonly spread?: boolean | undefined;
   readonly log: Logger;
   /** Returns the current token for local callers that bring no password. */
   readonly localToken?: (() => Uint8Array) | undefined;

@@ -1,4 +1,4 @@
-import { isLoopback, splitHostPort } from '@holdfast/base';
+import { isOnLoopback } from '@holdfast/client/internal';
 import type { AuditLog, Authentication, Caller, Credential, Grant } from '@holdfast/frontend';
 import { describe, type Failure, failureOf, RequestError, type Verifier } from '@holdfast/protocol';
 import { ReplyError } from '@holdfast/redis/proxy';
@@ -97,10 +97,4 @@ export class ProxyAuthenticator implements Authentication {
 
 function unchecked(failure: Failure): ReplyError {
   return new ReplyError(`LOADING the proxy cannot authenticate this connection now: ${describe(failure)}`);
-}
-
-function isOnLoopback(address: string): boolean {
-  // In a multiaddr, the host is the second part.
-  if (address.startsWith('/')) return isLoopback(address.split('/')[2] ?? '');
-  return isLoopback(/:\d+$/.test(address) ? splitHostPort(address).host : address.replace(/^\[|\]$/g, ''));
 }

@@ -53,7 +53,7 @@ export class RedisProxy {
     const requests = new RequestService({ resources, clock, soon, randomBytes, meter: meters.requests, log });
     this.#requests = requests;
     const proxyId = Buffer.from(randomBytes(4)).toString('hex');
-    const upstreams = new Upstreams(context, settings.nodes, { proxy: platform.gauges().version, proxyId });
+    const upstreams = new Upstreams(context, settings, { proxy: platform.gauges().version, proxyId });
     this.upstreams = upstreams;
     this.#authenticator = new ProxyAuthenticator(context, settings, upstreams, requests.audit);
     const facts = (): PortFacts => this.port.facts;

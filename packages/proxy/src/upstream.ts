@@ -1,6 +1,6 @@
 import { Threshold, type Timer } from '@holdfast/base';
 import { Client, type ClientOptions, type RequestOptions } from '@holdfast/client';
-import { environmentOption, proxyOption } from '@holdfast/client/internal';
+import { environmentOption, type NodeList, nodeListOption, proxyOption } from '@holdfast/client/internal';
 import {
   type Answers,
   decodeAnswer,
@@ -35,7 +35,7 @@ export const needsNoPassword: Failure = { code: 'NOT_AUTHORISED', problem: 'the 
 export interface UpstreamOptions {
   /** Undefined: the nodes are asked to trust the proxy as a program on their own host. */
   readonly secret: Uint8Array | undefined;
-  readonly nodes: readonly string[];
+  readonly nodes: NodeList;
   /** What the proxy tells nodes about itself. */
   readonly extensions: Extensions;
   /** Called twice a second. */
@@ -86,7 +86,8 @@ export class Upstream {
     this.hasSecret = secret !== undefined;
     const [steadyMs, wallMs] = [() => clock.monotonicMs(), () => clock.wallMs()];
     this.#client = new NativeClient({
-      nodes,
+      nodes: nodes.ranked,
+      [nodeListOption]: nodes,
       ...(secret !== undefined && { token: secret }),
       // A client only dials with its host.
       host: dialler as Host,
@@ -99,10 +100,6 @@ export class Upstream {
   /** Aborts when the nodes have refused the credential, or the proxy no longer needs it. */
   get ended(): AbortSignal {
     return this.#ended.signal;
-  }
-
-  get knownNodes(): readonly string[] {
-    return this.#client.knownNodes;
   }
 
   /** How long a request waits for the cluster. */

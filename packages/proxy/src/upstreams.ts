@@ -1,22 +1,21 @@
 import { createHash } from 'node:crypto';
 import { Threshold } from '@holdfast/base';
-import { pause } from '@holdfast/client/internal';
+import { NodeList, nodeAddresses, pause } from '@holdfast/client/internal';
 import type { Principal } from '@holdfast/frontend';
 import { describe, type Extensions, type Failure, RequestError, timeouts } from '@holdfast/protocol';
-import type { ProxyContext } from './context.ts';
+import type { ProxyContext, ProxySettings } from './context.ts';
 import { Upstream } from './upstream.ts';
 
 /** Unknown credentials that are checked at once. Each takes a connection to every node. */
 const checksMax = new Threshold('proxy.credentialChecks', 4, [1, 2]);
 const WAITING_CHECKS_MAX = 256;
-/** A check that fails keeps its turn for this long, which limits the handshakes that wrong passwords cost the nodes. */
+/** A check that fails takes at least this long, which limits the handshakes that wrong passwords cost the nodes. */
 const FAILED_CHECK_MS = 100;
 /** A refusal is remembered for this long. */
 const REFUSAL_MS = 1_000;
 const REFUSALS_MAX = 1_024;
 /** An upstream without Redis connections is kept for this long, because PHP opens one for each request. */
 const idleMs = new Threshold('proxy.idleUpstreamMs', 300_000, [1_000, 5_000]);
-const NODES_MAX = 64;
 
 const busy: Failure = { code: 'OVERLOADED', problem: 'too many passwords are waiting to be checked' };
 const stopping: Failure = { code: 'NOT_READY', problem: 'the proxy is stopping' };
@@ -30,10 +29,9 @@ type Secret = Uint8Array | undefined;
 export class Upstreams {
   /** By the hash of the credential. */
   readonly accepted = new Map<string, Upstream>();
-  /** The configured addresses, and then those of the members that any upstream has learned. */
-  nodes: readonly string[];
   readonly #context: ProxyContext;
-  readonly #configured: readonly string[];
+  /** Shared, so that all credentials prefer the same node, and a new one avoids the nodes that have failed. */
+  readonly #nodes: NodeList;
   readonly #extensions: Extensions;
   readonly #byPrincipal = new WeakMap<Principal, Upstream>();
   readonly #usedAtMs = new WeakMap<Upstream, number>();
@@ -47,11 +45,15 @@ export class Upstreams {
   /** The kind of problem that was logged last, while it lasts. */
   #reported: string | undefined;
 
-  constructor(context: ProxyContext, nodes: readonly string[], extensions: Extensions) {
+  constructor(context: ProxyContext, { nodes, spread = true }: ProxySettings, extensions: Extensions) {
     this.#context = context;
-    this.#configured = nodes;
-    this.nodes = nodes;
+    this.#nodes = new NodeList(nodeAddresses(nodes), spread ? context.platform.random : undefined);
     this.#extensions = extensions;
+  }
+
+  /** The configured addresses, and those of the members that any upstream has learned. */
+  get nodes(): readonly string[] {
+    return this.#nodes.ranked;
   }
 
   /** Why no credential can be served now. Undefined if one can, or if there is none. */
@@ -119,10 +121,11 @@ export class Upstreams {
   async #check(key: string, secret: Secret): Promise<Upstream> {
     const { clock } = this.#context;
     await this.#takeTurn();
+    const turnEndsAtMs = clock.monotonicMs() + FAILED_CHECK_MS;
     const upstream: Upstream = new Upstream(this.#context, {
       // A copy, because the original is a part of all that its connection has received.
       secret: secret && new Uint8Array(secret),
-      nodes: this.nodes,
+      nodes: this.#nodes,
       extensions: this.#extensions,
       onTick: () => this.#endIfIdle(upstream),
       onChecked: () => this.#onChecked(upstream),
@@ -138,7 +141,8 @@ export class Upstreams {
       this.#accept(key, upstream);
       return upstream;
     }
-    void Promise.all([upstream.end(failure), pause(clock, FAILED_CHECK_MS, this.#closing.signal)]).then(this.#passTurn);
+    const leftMs = Math.max(0, turnEndsAtMs - clock.monotonicMs());
+    void Promise.all([upstream.end(failure), pause(clock, leftMs, this.#closing.signal)]).then(this.#passTurn);
     if (failure.code === 'NOT_AUTHORISED') {
       if (this.#refusals.size >= REFUSALS_MAX) this.#refusals.clear();
       this.#refusals.set(key, { failure, untilMs: clock.monotonicMs() + REFUSAL_MS });
@@ -174,7 +178,6 @@ export class Upstreams {
     if (this.#unchecked.has(upstream) || upstream.ended.aborted) return;
     this.#report(this.problem);
     if (upstream.problem !== undefined) return;
-    this.nodes = [...new Set([...this.#configured, ...upstream.knownNodes, ...this.nodes])].slice(0, NODES_MAX);
     // The front end joins the commands of callers with the same token name, so a revoked token must not outlive its name.
     for (const other of this.accepted.values()) {
       if (other === upstream) break;

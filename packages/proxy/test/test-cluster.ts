@@ -129,7 +129,7 @@ export class TestCluster implements AsyncDisposable {
         dialler: network,
         gauges: processGauges,
       },
-      { nodes: this.addresses.slice(-1), log: (_, message) => warnings.push(message), ...settings },
+      { nodes: this.addresses.slice(-1), spread: false, log: (_, message) => warnings.push(message), ...settings },
       (backend, statistics) => RedisPort.open({ listen: '127.0.0.1:0' }, backend, statistics),
     );
     const accept = proxy.port.accept.bind(proxy.port);

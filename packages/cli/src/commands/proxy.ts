@@ -18,6 +18,7 @@ const tokenCheckMs = 2_000;
 
 interface ProxyOptions {
   readonly node?: string;
+  readonly spread?: boolean;
   readonly redis?: string;
   readonly redisCert?: string;
   readonly redisKey?: string;
@@ -39,6 +40,7 @@ export function proxyCommand(io: Io): Command {
       '--node <addr,...>',
       `nodes to connect to, as HOST:PORT; the others are discovered (default ${defaultNode})`,
     )
+    .option('--no-spread', 'try the nodes in the given order (default: pick one at random, so that proxies spread)')
     .option(
       '--redis <address>',
       `listen address for Redis clients: HOST:PORT, or the path of a Unix socket (default ${defaultRedis})`,
@@ -84,6 +86,7 @@ async function runProxy(io: Io, options: ProxyOptions): Promise<void> {
   const { startProxy } = await import('@holdfast/proxy');
   const proxy = await startProxy({
     nodes,
+    spread: options.spread,
     log,
     localToken,
     redis: { listen, ...definedOf({ certificateFile, keyFile }) },

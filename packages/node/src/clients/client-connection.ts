@@ -12,6 +12,7 @@ import {
 import {
   decodeCancel,
   decodeRequestFrame,
+  encodeAdvice,
   encodeErrorFrame,
   encodeLeader,
   encodeReplyFrame,
@@ -180,6 +181,11 @@ export class ClientConnection implements ReplyTarget, BufferHolder {
   sendMembers(leader: string | null, addresses: readonly string[]): void {
     if (this.#state !== 'open' || this.#client?.extensions.memberUpdates !== true) return;
     this.#channel.send(encodeLeader(leader, addresses));
+  }
+
+  sendAdvice(): void {
+    if (this.#state === 'open' && this.#client?.extensions.adviceNotices === true)
+      this.#channel.send(encodeAdvice(this.#ports.advice()));
   }
 
   announceStall(durationMs: number): void {

@@ -1,6 +1,7 @@
 /** Serves `/holdfast/client/1`: lets clients in and bounds how many there are. */
+import type { Timer } from '@holdfast/base';
 import type { ListenerSlots } from '@holdfast/frontend';
-import { definitionOfCode, type Failure, isProxyRequest } from '@holdfast/protocol';
+import { type Advice, definitionOfCode, type Failure, isProxyRequest } from '@holdfast/protocol';
 import type { Channel, Host } from '@holdfast/transport';
 import { ClientConnection, type ClientConnectionPorts } from './client-connection.ts';
 import { type ClientDoor, turnAway } from './client-door.ts';
@@ -8,6 +9,7 @@ import { type ClientDoor, turnAway } from './client-door.ts';
 const connectionsMax = 1_000;
 /** The memory of an idle connection, most of it for TLS. */
 const connectionBytes = 65_536;
+const TIMER_MS_MAX = 2 ** 31 - 1;
 const stopping: Failure = { code: 'NOT_READY', problem: 'this node is stopping' };
 
 /** Whether a connection beyond the limit may use the operation: it may use those that need no access to sessions. */
@@ -18,7 +20,8 @@ function isForOperators(operationCode: number): boolean {
   return access === 'admin' || access === 'monitor' || keys === 'none' || keys === 'token';
 }
 
-export interface ClientHandlerOptions extends Omit<ClientConnectionPorts, 'onClose' | 'selfPeerId' | 'restriction'> {
+export interface ClientHandlerOptions
+  extends Omit<ClientConnectionPorts, 'onClose' | 'selfPeerId' | 'restriction' | 'advice'> {
   readonly host: Pick<Host, 'peerId'>;
   readonly door: ClientDoor;
 }
@@ -36,6 +39,10 @@ export class ClientHandler {
   readonly #options: ClientHandlerOptions;
   readonly #connections = new Set<ClientConnection>();
   readonly #slots: ListenerSlots;
+  #isSlow = false;
+  /** Set while the node is drained. */
+  #drainTimer: Timer | undefined;
+  #advice: Advice | null = null;
   #isClosed = false;
 
   constructor(options: ClientHandlerOptions) {
@@ -81,6 +88,27 @@ export class ClientHandler {
     for (const connection of this.#connections) connection.announceStall(durationMs);
   }
 
+  /** Advises clients to use another node while this one is much slower than its peers. Those that stay are served. */
+  setSlow(isSlow: boolean): void {
+    this.#isSlow = isSlow;
+    this.#updateAdvice();
+  }
+
+  /** Advises clients to use another node, because this one is about to be stopped. @param forMs 0 ends the drain */
+  drain(forMs: number): void {
+    this.#drainTimer?.cancel();
+    const waitMs = this.#isClosed ? 0 : Math.min(forMs, TIMER_MS_MAX);
+    this.#drainTimer = waitMs === 0 ? undefined : this.#options.clock.after(waitMs, () => this.drain(forMs - waitMs));
+    this.#updateAdvice();
+  }
+
+  #updateAdvice(): void {
+    const advice = this.#drainTimer !== undefined ? 'draining' : this.#isSlow ? 'slow' : null;
+    if (advice === this.#advice) return;
+    this.#advice = advice;
+    for (const connection of this.#connections) connection.sendAdvice();
+  }
+
   /** Lets clients fail over to members that joined after they connected. */
   membersChanged(): void {
     const { leader, members } = this.#options.welcome();
@@ -91,6 +119,7 @@ export class ClientHandler {
   /** Tells all clients that the node stops, so that they go to another one. */
   close(): void {
     this.#isClosed = true;
+    this.#drainTimer?.cancel();
     for (const connection of this.#connections) {
       connection.refuse(stopping);
     }
@@ -107,6 +136,7 @@ export class ClientHandler {
     const connection: ClientConnection = new ClientConnection(channel, {
       ...this.#options,
       selfPeerId: this.#options.host.peerId,
+      advice: () => (slot.isReserved ? 'full' : this.#advice),
       restriction: slot.isReserved ? { allows: isForOperators, slot, refusal } : undefined,
       onClose: () => {
         slot.release();

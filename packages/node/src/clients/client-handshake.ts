@@ -9,6 +9,7 @@ import {
   passwordCredential,
 } from '@holdfast/frontend';
 import {
+  type Advice,
   decodeAuthenticate,
   decodeHello,
   decodeProof,
@@ -35,6 +36,7 @@ export interface HandshakePorts {
   readonly clusterId: string;
   readonly authenticator: Authenticator;
   readonly randomBytes: (size: number) => Uint8Array;
+  readonly advice: () => Advice | null;
   /** The current state of this node and the cluster, for a new client. */
   readonly welcome: (
     clientWallMs?: number,
@@ -118,7 +120,8 @@ export class ClientHandshake {
         const { wallMs } = extensions;
         const welcome = this.#ports.welcome(Number.isFinite(wallMs) ? Math.floor(Number(wallMs)) : undefined);
         const offered = { largeFrames: true, ...(extensions.proxy !== undefined && { cancelFrames: true }) };
-        const about = { ...welcome, extensions: { ...welcome.extensions, ...offered } };
+        const advice = extensions.adviceNotices === true ? this.#ports.advice() : null;
+        const about = { ...welcome, extensions: { ...welcome.extensions, ...offered, ...(advice && { advice }) } };
         this.#channel.send(encodeWelcome({ protocolVersion, clusterId, ...about, nonce, tokenRequired: false, proof }));
         this.#events.onAccepted({ ...identityOf(hello, about.logTimeMs), principal, extensions });
       });

@@ -23,6 +23,7 @@ export const frameKinds = {
   authenticate: 9,
   stall: 10,
   cancel: 11,
+  advice: 12,
 } as const;
 export type FrameKind = keyof typeof frameKinds;
 const kindsByCode = new Map<number | undefined, string>(Object.entries(frameKinds).map(([name, code]) => [code, name]));

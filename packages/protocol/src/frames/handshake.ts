@@ -165,6 +165,22 @@ export function decodeStall(bytes: Uint8Array): number {
   return durationMs;
 }
 
+/** Why a node asks its clients to prefer another. `full` means that the connection has a slot reserved for operators. */
+export type Advice = 'slow' | 'draining' | 'full';
+
+/** Null withdraws the advice. Only for a client that sent the extension `adviceNotices`. */
+export function encodeAdvice(advice: Advice | null): Uint8Array {
+  return frame('advice', encodeArray([advice]));
+}
+
+/**
+ * Accepts reasons and fields that later versions add.
+ * @throws {RequestError} UPGRADE_REQUIRED, VALIDATION
+ */
+export function decodeAdvice(bytes: Uint8Array): string | null {
+  return open(bytes, 'advice').textOrNull('advice');
+}
+
 /** Asks a node not to propose the write with this request number. Only for a node that sent the extension `cancelFrames`. */
 export function encodeCancel(number: number): Uint8Array {
   return frame('cancel', encodeArray([number]));

@@ -1,0 +1,155 @@
+/**
+ * Decides when a client leaves a node that still serves. The first reason that applies counts:
+ *
+ * | Reason   | Applies when                             | The other node must                         |
+ * | -------- | ---------------------------------------- | ------------------------------------------- |
+ * | advice   | the node says that it is slow or drained | serve                                       |
+ * | lag      | every reply has been slow for a second   | serve several times faster                  |
+ * | distance | spreading has picked a distant node      | be much nearer                              |
+ * | balance  | spreading prefers another node           | be that node, and not be much further away  |
+ *
+ * Candidates are tried in the order of `NodeList`, and one that advises against itself is never taken. Every move is
+ * made by `Link.move`, which `FailureDetector` also uses for a node that no longer serves.
+ */
+import { Threshold } from '@holdfast/base';
+import type { Connection } from './connection.ts';
+import type { Environment } from './environment.ts';
+import { isOnLoopback } from './node-addresses.ts';
+import type { NodeList } from './node-list.ts';
+import { Backoff, jittered, withAttemptTimeout } from './waits.ts';
+
+/** The longest time between two attempts to return to the preferred node. */
+const balanceMs = new Threshold('client.balanceMs', 50_000, [500, 5_000]);
+/** The first node was picked without knowing its distance, so the first review comes after this share of that time. */
+const FIRST_REVIEW_SHARE = 1 / 20;
+/** Zones of one region are nearer than this. */
+const NEAR_MS = 5;
+const DISTANCE_FACTOR = 1.5;
+const PROBES = 3;
+
+interface Move {
+  readonly candidates: readonly string[];
+  readonly isBetter: (other: Connection) => Promise<boolean>;
+}
+
+/** What the choice needs of `Link`. */
+interface Mover {
+  readonly nodes: NodeList;
+  readonly connection: Connection | undefined;
+  alternativesTo(connection: Connection): string[];
+  move(from: Connection, to: Move['candidates'], isBetter: Move['isBetter'], signal: AbortSignal): Promise<boolean>;
+}
+
+export class NodeChoice {
+  readonly #environment: Environment;
+  readonly #link: Mover;
+  /** Spaces the searches for advice and lag, which find nothing while all nodes are alike. */
+  readonly #backoff: Backoff;
+  /** Connections whose distance has been compared with that of the other nodes. */
+  readonly #compared = new WeakSet<Connection>();
+  #balanceAtMs: number | undefined;
+  #search: AbortController | undefined;
+
+  constructor(environment: Environment, link: Mover) {
+    this.#environment = environment;
+    this.#link = link;
+    this.#backoff = new Backoff(environment);
+  }
+
+  /** The main connection or its advice has changed, or the client closes. A search in progress is outdated. */
+  restart(): void {
+    this.#search?.abort();
+    this.#search = undefined;
+    if (this.#link.connection?.advice != null) this.#backoff.reset();
+  }
+
+  /** Called regularly while a connection is in use, so an idle client needs no timer. */
+  review(connection: Connection): void {
+    // A client that only asks for a status or a backup means this very node.
+    if (this.#search !== undefined || connection.draining || !connection.hasMovableWork) return;
+    const mustLeave = connection.liveness.isLagging || this.#isAdvisedToLeave(connection);
+    if (mustLeave ? !this.#backoff.isOver : !this.#isBalanceDue(connection)) return;
+    const search = new AbortController();
+    this.#search = search;
+    if (mustLeave) this.#backoff.extend();
+    void this.#run(connection, search.signal).finally(() => {
+      if (this.#search === search) this.#search = undefined;
+    });
+  }
+
+  async #run(current: Connection, signal: AbortSignal): Promise<void> {
+    const link = this.#link;
+    const move = await this.#moveFor(current);
+    const main = link.connection;
+    if (move === undefined || main === undefined || signal.aborted) return;
+    const isBetter = async (other: Connection): Promise<boolean> =>
+      other.advice === null && (await move.isBetter(other)) && other.advice === null;
+    if (current === main) {
+      const needsLoopback = current.isAnonymous && isOnLoopback(current.address);
+      const candidates = move.candidates.filter((address) => !needsLoopback || isOnLoopback(address));
+      await link.move(current, candidates, isBetter, signal);
+    } else if (await isBetter(main)) current.drain();
+  }
+
+  async #moveFor(current: Connection): Promise<Move | undefined> {
+    const { liveness } = current;
+    const others = this.#link.alternativesTo(current);
+    if (this.#isAdvisedToLeave(current))
+      return { candidates: others, isBetter: async (other) => Number.isFinite(await this.#readMs(other, 1)) };
+    if (!liveness.isLagging) return this.#spreadingMove(current, others);
+    // If only the requests are slow, as scripts can be, the reply to a probe ends the lag.
+    await this.#readMs(current, 1);
+    if (!liveness.isLagging) return undefined;
+    return { candidates: others, isBetter: async (other) => liveness.isOutrunBy(await this.#readMs(other, PROBES)) };
+  }
+
+  #spreadingMove(current: Connection, others: readonly string[]): Move {
+    const { nodes } = this.#link;
+    const preferred = nodes.preferredTo(current.address);
+    const mayBeDistant = current.liveness.shortestMs > NEAR_MS && !this.#compared.has(current);
+    this.#compared.add(current);
+    const equals = others.filter((address) => nodes.isConfigured(address) === nodes.isConfigured(current.address));
+    return {
+      candidates: [...new Set([...preferred, ...(mayBeDistant ? equals : [])])],
+      isBetter: async (other) => {
+        const [ownMs, otherMs] = await Promise.all([this.#readMs(current, PROBES), this.#readMs(other, PROBES)]);
+        if (current.hasMessages || !Number.isFinite(ownMs + otherMs)) return false;
+        return preferred.includes(other.address) ? !isMuchLonger(otherMs, ownMs) : isMuchLonger(ownMs, otherMs);
+      },
+    };
+  }
+
+  /** Writes pass through the leader on any route, so its advice does not concern the connection for writes. */
+  #isAdvisedToLeave(connection: Connection): boolean {
+    return connection.advice !== null && connection === this.#link.connection;
+  }
+
+  /** A move can lose or reorder published messages, which balance is not worth. */
+  #isBalanceDue(connection: Connection): boolean {
+    if (!this.#link.nodes.spreads || connection !== this.#link.connection || connection.hasMessages) return false;
+    const nowMs = this.#environment.clock.monotonicMs();
+    this.#balanceAtMs ??= nowMs + jittered(this.#environment, FIRST_REVIEW_SHARE * balanceMs.value);
+    if (nowMs < this.#balanceAtMs) return false;
+    balanceMs.hits += 1;
+    this.#balanceAtMs = nowMs + jittered(this.#environment, balanceMs.value);
+    return true;
+  }
+
+  /** The shortest of several linearizable reads. Infinity if one fails, or if they take as long as a dial may. */
+  #readMs(connection: Connection, count: number): Promise<number> {
+    const { clock } = this.#environment;
+    return withAttemptTimeout(clock, this.#search?.signal ?? AbortSignal.abort(), async (signal) => {
+      const stopped = new Promise<false>((resolve) => signal.addEventListener('abort', () => resolve(false)));
+      let shortestMs = Number.POSITIVE_INFINITY;
+      for (let probe = 0; probe < count; probe++) {
+        if (signal.aborted || !(await Promise.race([connection.probe(), stopped]))) return Number.POSITIVE_INFINITY;
+        shortestMs = Math.min(shortestMs, connection.liveness.probeMs);
+      }
+      return shortestMs;
+    });
+  }
+}
+
+function isMuchLonger(durationMs: number, otherMs: number): boolean {
+  return durationMs > DISTANCE_FACTOR * otherMs + NEAR_MS;
+}

@@ -1,0 +1,95 @@
+import { isOnLoopback } from './node-addresses.ts';
+
+/** Members that are learned from the cluster, besides the configured addresses. */
+const MEMBERS_MAX = 64;
+
+interface KnownNode {
+  readonly address: string;
+  readonly isConfigured: boolean;
+  /** Only set when spreading. */
+  readonly isLocal: boolean;
+  /** A random number when spreading. Otherwise it is 0, and nodes keep the order in which they were given. */
+  readonly lot: number;
+  /** When it last failed or was left for cause. Undefined if it has been found healthy since. */
+  avoidedAtMs: number | undefined;
+}
+
+/** The order among healthy nodes. It never changes, so a fleet returns to the same distribution after every fault. */
+function byPreference(a: KnownNode, b: KnownNode): number {
+  return Number(b.isConfigured) - Number(a.isConfigured) || Number(b.isLocal) - Number(a.isLocal) || a.lot - b.lot;
+}
+
+/** Healthy nodes come first, and the one that has failed most recently comes last. */
+function byHealth(a: KnownNode, b: KnownNode): number {
+  return (a.avoidedAtMs ?? Number.MIN_SAFE_INTEGER) - (b.avoidedAtMs ?? Number.MIN_SAFE_INTEGER);
+}
+
+/** The addresses of a cluster, and the order in which to try them. The clients of one proxy share a list. */
+export class NodeList {
+  readonly #random: (() => number) | undefined;
+  /** In the order of preference. */
+  #nodes: KnownNode[] = [];
+  #members: readonly string[] = [];
+
+  /** @param random undefined: do not spread */
+  constructor(configured: readonly string[], random: (() => number) | undefined) {
+    this.#random = random;
+    for (const address of configured) this.#add(address, true);
+  }
+
+  get spreads(): boolean {
+    return this.#random !== undefined;
+  }
+
+  get size(): number {
+    return this.#nodes.length;
+  }
+
+  /** Every address, with the one to try first in front. */
+  get ranked(): string[] {
+    return this.#nodes.toSorted(byHealth).map(({ address }) => address);
+  }
+
+  /** The addresses that rank above this one when all are healthy. */
+  preferredTo(address: string): string[] {
+    const addresses = this.#nodes.map((node) => node.address);
+    return addresses.includes(address) ? addresses.slice(0, addresses.indexOf(address)) : addresses;
+  }
+
+  isConfigured(address: string): boolean {
+    return this.#find(address)?.isConfigured === true;
+  }
+
+  isAvoidedSince(address: string, sinceMs: number): boolean {
+    return (this.#find(address)?.avoidedAtMs ?? Number.NEGATIVE_INFINITY) >= sinceMs;
+  }
+
+  /** @param atMs undefined: the node is healthy */
+  setAvoided(address: string, atMs: number | undefined): void {
+    const node = this.#find(address);
+    if (node !== undefined) node.avoidedAtMs = atMs;
+  }
+
+  addMembers(members: readonly string[]): void {
+    this.#members = [...new Set([...this.#members, ...members])].slice(0, MEMBERS_MAX);
+    for (const address of this.#members) this.#add(address, false);
+  }
+
+  /** Forgets all other members. A configured address only goes last, because a new node may take it. */
+  keepMembers(members: readonly string[], nowMs: number): void {
+    for (const address of this.#members) if (!members.includes(address)) this.setAvoided(address, nowMs);
+    this.#members = this.#members.filter((address) => members.includes(address));
+    this.#nodes = this.#nodes.filter(({ address, isConfigured }) => isConfigured || members.includes(address));
+  }
+
+  #find(address: string): KnownNode | undefined {
+    return this.#nodes.find((node) => node.address === address);
+  }
+
+  #add(address: string, isConfigured: boolean): void {
+    if (this.#find(address) !== undefined) return;
+    const isLocal = this.spreads && isOnLoopback(address);
+    this.#nodes.push({ address, isConfigured, isLocal, lot: this.#random?.() ?? 0, avoidedAtMs: undefined });
+    this.#nodes.sort(byPreference);
+  }
+}

@@ -1,0 +1,34 @@
+import assert from 'node:assert/strict';
+import { NodeList } from '../src/node-list.ts';
+
+describe('the order of nodes', () => {
+  const descending = (): (() => number) => {
+    let lot = 1;
+    return () => {
+      lot /= 2;
+      return lot;
+    };
+  };
+
+  it('is the given one, followed by the members', () => {
+    const nodes = new NodeList(['b:1', '127.0.0.1:1', 'a:1'], undefined);
+    nodes.addMembers(['c:1', 'a:1']);
+    assert.deepEqual(nodes.ranked, ['b:1', '127.0.0.1:1', 'a:1', 'c:1']);
+  });
+
+  it('is drawn by lot when spreading, with healthy nodes on loopback first', () => {
+    const nodes = new NodeList(['127.0.0.1:1', '[::1]:2', 'a:1', 'b:1'], descending());
+    nodes.addMembers(['c:1']);
+    assert.deepEqual(nodes.ranked, ['[::1]:2', '127.0.0.1:1', 'b:1', 'a:1', 'c:1']);
+    nodes.setAvoided('[::1]:2', 5);
+    assert.deepEqual(nodes.ranked, ['127.0.0.1:1', 'b:1', 'a:1', 'c:1', '[::1]:2']);
+    assert.deepEqual(nodes.preferredTo('b:1'), ['[::1]:2', '127.0.0.1:1']);
+  });
+
+  it('ends with the address that has failed last', () => {
+    const nodes = new NodeList(['a:1', 'b:1', 'c:1'], undefined);
+    nodes.setAvoided('b:1', 0);
+    nodes.setAvoided('a:1', 1);
+    assert.deepEqual(nodes.ranked, ['c:1', 'b:1', 'a:1']);
+  });
+});
