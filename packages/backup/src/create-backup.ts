@@ -1,4 +1,4 @@
-import { invalid, isRequestError } from '@holdfast/protocol';
+import { failureOf, invalid, reasonOf } from '@holdfast/protocol';
 import type { BackupDirectory } from '@holdfast/storage';
 import { type BackupLinks, type KeyOptions, linksOf, lockBackup, openBackup } from './backup-files.ts';
 import { type BackupClient, noProgress, type ProgressSink } from './ports.ts';
@@ -60,6 +60,5 @@ export async function createBackup(
 
 /** A backup belongs to one node, but the client leaves a node that is slow or down. */
 function hasChangedNode(error: unknown): boolean {
-  const failure = isRequestError(error) ? error.failure : undefined;
-  return failure?.code === 'VALIDATION' && failure.problem === 'this backup is not in progress on this node';
+  return reasonOf(failureOf(error)) === 'backup-not-open';
 }

@@ -22,11 +22,13 @@ export class NodeFailed extends Error {
   readonly code: string;
   readonly hint: string;
   readonly exitCode: number;
-  constructor(message: string, code: string, hint: string, exitCode: number) {
+  readonly reason: string | undefined;
+  constructor(message: string, code: string, hint: string, exitCode: number, reason?: string) {
     super(message);
     this.code = code;
     this.hint = hint;
     this.exitCode = exitCode;
+    this.reason = reason;
   }
 }
 
@@ -124,7 +126,7 @@ export class LocalCluster {
     try {
       await this.#spawn(node, first);
     } catch (error) {
-      if (!(error instanceof NodeFailed && error.hint.includes('--redis HOST:PORT'))) throw error;
+      if (!(error instanceof NodeFailed && error.reason === 'redis-port-unavailable')) throw error;
       this.#io.stderr.write(
         `warning: ${node.redis} is not available, so ${node.name} uses another Redis port; see --redis-port\n`,
       );
@@ -171,7 +173,8 @@ export class LocalCluster {
             const exitCode = code === null || code === 0 ? exitCodes.unexpected : code;
             // What `start` calls --listen is --port here.
             const hint = (failure?.hint ?? '').replace('--listen HOST:PORT', '--port PORT');
-            reject(new NodeFailed(`${name} exited (${how})${why}`, failure?.code ?? 'INTERNAL', hint, exitCode));
+            const message = `${name} exited (${how})${why}`;
+            reject(new NodeFailed(message, failure?.code ?? 'INTERNAL', hint, exitCode, failure?.reason));
           } else if (!this.#stopping) {
             this.#io.stderr.write(
               `${name} exited (${how})${printable(why)}; ${this.#running} of ${this.nodes.length} nodes ` +
@@ -188,6 +191,7 @@ interface ReportedError {
   readonly code: string;
   readonly message: string;
   readonly hint: string;
+  readonly reason: string;
 }
 
 /** A line that a node wrote to stderr: its last error, or something to show. */
@@ -197,7 +201,7 @@ function readErrorLine(line: string): ReportedError | { readonly log: string } {
   const error: unknown = document.error;
   if (typeof error === 'object' && error !== null) {
     const field = (name: string): string => String(Reflect.get(error, name) ?? '');
-    return { code: field('code'), message: field('message'), hint: field('hint') };
+    return { code: field('code'), message: field('message'), hint: field('hint'), reason: field('reason') };
   }
   const { time: _, level, message, ...fields } = document;
   const details = Object.entries(fields).map(([name, value]) => ` ${name}=${value}`);

@@ -1,10 +1,12 @@
 /** What `token` and `quota` share. */
 import { formatBytes, formatDuration } from '@holdfast/base';
 import {
+  failureOf,
   isRequestError,
   type QuotaInfo,
   type QuotaLimits,
   RequestError,
+  reasonOf,
   type Scope,
   type TokenInfo,
 } from '@holdfast/protocol';
@@ -77,7 +79,7 @@ export async function sendQuota(client: SessionClient, limits: QuotaLimits): Pro
     return (await client.execute<'set-quota'>({ type: 'set-quota', ...limits })).existed;
   } catch (error) {
     // A node of an earlier release names only the operation code.
-    if (!isRequestError(error) || error.code !== 'NOT_SUPPORTED' || error.message.includes('upgrade')) throw error;
+    if (reasonOf(failureOf(error)) !== 'unknown-operation') throw error;
     const problem = 'quotas need release 0.3.0 or later: upgrade every member first';
     throw new RequestError({ code: 'NOT_SUPPORTED', problem }, { cause: error });
   }

@@ -1,5 +1,5 @@
 /** Says what went wrong and what to do next: two lines on stderr, or one JSON document. */
-import { describe, type Failure, hintFor, isRequestError, isRetryable, problemOf } from '@holdfast/protocol';
+import { describe, type Failure, hintFor, isRequestError, isRetryable, problemOf, reasonOf } from '@holdfast/protocol';
 import { CommanderError } from 'commander';
 import { commandLike, commandTable } from './command-table.ts';
 import { exitCodeByFailure, exitCodes } from './exit-codes.ts';
@@ -13,6 +13,7 @@ interface Report {
   readonly hint: string;
   readonly retryable: boolean;
   readonly exitCode: number;
+  readonly reason?: string | undefined;
   /** Of OUTCOME_UNKNOWN. */
   readonly requestId?: string;
 }
@@ -51,6 +52,7 @@ function ofFailure(failure: Failure, command: string | undefined): Report {
     hint,
     retryable: isRetryable(failure),
     exitCode: exitCodeByFailure[failure.code],
+    reason: reasonOf(failure),
     ...(failure.code === 'OUTCOME_UNKNOWN' ? { requestId: failure.requestId } : {}),
   };
 }

@@ -3,6 +3,7 @@ export {
   type EventFilter,
   type Failure,
   type FailureCode,
+  type FailureReason,
   hintFor,
   isRequestError,
   isRetryable,

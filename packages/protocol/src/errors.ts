@@ -1,7 +1,7 @@
 /** The ways in which a request can fail. `code` is stable; messages may change between releases. */
 export type Failure =
   /** The request is invalid. `hint` describes how to correct it. */
-  | { readonly code: 'VALIDATION'; readonly problem: string; readonly hint: string }
+  | { readonly code: 'VALIDATION'; readonly problem: string; readonly hint: string; readonly reason?: FailureReason }
   /** The request exceeds a size limit. */
   | { readonly code: 'TOO_LARGE'; readonly what: string; readonly sizeBytes: number; readonly sizeBytesMax: number }
   /** The session does not exist or has expired. */
@@ -26,7 +26,12 @@ export type Failure =
   | { readonly code: 'OVERLOADED'; readonly problem: string; readonly isShed?: true }
   /** Too few nodes have free disk space. Nothing was written; reads, deletions and expiry still work. */
   | { readonly code: 'NO_SPACE'; readonly problem: string }
-  | { readonly code: 'NOT_AUTHORISED'; readonly problem: string; readonly hint: string }
+  | {
+      readonly code: 'NOT_AUTHORISED';
+      readonly problem: string;
+      readonly hint: string;
+      readonly reason?: FailureReason;
+    }
   /** Refused: the token is valid, but its role or scope does not allow the request. `problem` names the missing right. */
   | { readonly code: 'FORBIDDEN'; readonly problem: string; readonly hint: string }
   /** A read timed out or, with a `problem`, an operation in several steps failed partway. It is safe to retry. */
@@ -48,10 +53,21 @@ export type Failure =
   | { readonly code: 'UPGRADE_REQUIRED'; readonly problem: string }
   /** Stored bytes are damaged. */
   | { readonly code: 'CORRUPT'; readonly problem: string; readonly hint: string }
-  | { readonly code: 'NOT_SUPPORTED'; readonly problem: string }
+  | { readonly code: 'NOT_SUPPORTED'; readonly problem: string; readonly reason?: FailureReason }
   | { readonly code: 'INTERNAL'; readonly problem: string };
 
 export type FailureCode = Failure['code'];
+
+/** The state machine must not use these, because its failures are stored. */
+export const failureReasons = [
+  'backup-not-open',
+  'redis-port-unavailable',
+  'unknown-member',
+  'unknown-operation',
+] as const;
+
+/** Tells failures with the same code apart. Like the code, it is stable. Later releases may add reasons. */
+export type FailureReason = (typeof failureReasons)[number];
 
 /** A failed request. `failure` holds the error code and details. */
 export class RequestError extends Error {
@@ -66,8 +82,8 @@ export class RequestError extends Error {
   }
 }
 
-export function invalid(problem: string, hint: string): RequestError {
-  return new RequestError({ code: 'VALIDATION', problem, hint });
+export function invalid(problem: string, hint: string, reason?: FailureReason): RequestError {
+  return new RequestError({ code: 'VALIDATION', problem, hint, ...(reason && { reason }) });
 }
 
 export function tooLarge(what: string, sizeBytes: number, sizeBytesMax: number): RequestError {

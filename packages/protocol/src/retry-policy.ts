@@ -1,6 +1,7 @@
 /** What each error says about a write, and what to do next. The native client and the HTTP and Redis listeners follow it. */
-import { bornTooLateMs } from './client-birth.ts';
+
 import type { Failure, FailureCode } from './errors.ts';
+import { bornTooLateMs, isShed } from './failure-reasons.ts';
 
 export interface RetryRule {
   /**
@@ -51,18 +52,6 @@ export const quickWriteBytesMax = 16_384;
 
 const BACKOFF_MS_MIN = 10;
 const BACKOFF_MS_MAX = 200;
-
-/** Release 0.3.0 has no `isShed` field. It marks and recognizes a shed request by this prefix. */
-const NOT_EXECUTED = 'not executed: ';
-
-/** The refusal of a request that was shed. Retrying it at once would only add to the overload. */
-export function notExecuted(reason: string): Failure {
-  return { code: 'OVERLOADED', problem: NOT_EXECUTED + reason, isShed: true };
-}
-
-export function isShed(failure: Failure): boolean {
-  return failure.code === 'OVERLOADED' && (failure.isShed ?? failure.problem.startsWith(NOT_EXECUTED));
-}
 
 /** What is known about the attempts of one write. */
 export interface Attempts {

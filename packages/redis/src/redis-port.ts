@@ -5,7 +5,7 @@ import { type AddressInfo, createServer, type Server, type Socket } from 'node:n
 import { createServer as createTlsServer, type Server as TlsServer } from 'node:tls';
 import { tcpKeepAlive } from '@holdfast/base';
 import { listenAt, OpenSockets, ServedCertificate } from '@holdfast/frontend';
-import { problemOf, RequestError } from '@holdfast/protocol';
+import { invalid, problemOf } from '@holdfast/protocol';
 import type { RedisBackend } from './backend.ts';
 import { Waiters } from './blocking/waiters.ts';
 import type { PortFacts } from './connection/client-session.ts';
@@ -89,7 +89,7 @@ export class RedisPort {
       port.address = await listenAt(server, settings.listen);
     } catch (error) {
       const problem = `the Redis port cannot listen on ${settings.listen}: ${problemOf(error)}`;
-      throw new RequestError({ code: 'VALIDATION', problem, hint: 'choose another --redis HOST:PORT' });
+      throw invalid(problem, 'choose another --redis HOST:PORT', 'redis-port-unavailable');
     }
     certificate?.renewOn(server as TlsServer, settings.certificateCheckMs);
     return port;

@@ -261,6 +261,7 @@ export class RequestService {
         submission.fail(number, {
           code: 'NOT_SUPPORTED',
           problem: `operation ${operationCode} is not available to clients`,
+          reason: 'unknown-operation',
         });
       }
     } catch (error) {

@@ -1,5 +1,5 @@
 import type { Clock } from '@holdfast/base';
-import { isRequestError, RequestError } from '@holdfast/protocol';
+import { failureOf, RequestError, reasonOf } from '@holdfast/protocol';
 import { PeerError } from '@holdfast/replica';
 import type { Channel, Host, Remote } from '@holdfast/transport';
 import type { Member, MemberDirectory } from '../membership/member-directory.ts';
@@ -8,8 +8,6 @@ import { RpcStream } from './stream.ts';
 
 /** No request of a caller that is not a known member needs more. */
 const UNKNOWN_CALLER_FRAME_BYTES_MAX = 65_536;
-/** Only this text tells that refusal from others, so every release must send the same. */
-const UNKNOWN_CALLER = 'is not a known member';
 
 export interface ServerPorts<Request, C extends Callers> {
   readonly host: Host;
@@ -31,8 +29,7 @@ export function memberOf(directory: MemberDirectory | undefined, peerId: string)
 
 /** Whether a peer has refused a request because the node that sent it is not a member. */
 export function isUnknownCaller(error: unknown): boolean {
-  const failure = isRequestError(error) ? error.failure : undefined;
-  return failure?.code === 'NOT_AUTHORISED' && failure.problem.endsWith(UNKNOWN_CALLER);
+  return reasonOf(failureOf(error)) === 'unknown-member';
 }
 
 /** @throws {RequestError} NOT_AUTHORISED */
@@ -40,7 +37,9 @@ function requireMember(directory: MemberDirectory | undefined, peerId: string): 
   const member = memberOf(directory, peerId);
   if (member !== undefined) return member;
   const hint = 'this request is restricted to cluster members';
-  throw new RequestError({ code: 'NOT_AUTHORISED', problem: `${peerId} ${UNKNOWN_CALLER}`, hint });
+  // Releases before 0.6.0 recognize this text.
+  const problem = `${peerId} is not a known member`;
+  throw new RequestError({ code: 'NOT_AUTHORISED', problem, hint, reason: 'unknown-member' });
 }
 
 /** Serves one protocol: enforces its limits and its callers, and reports errors. */

@@ -2,8 +2,8 @@
 
 import { Fields } from '../bytes/fields.ts';
 import { decodeArray, encodeArray, type Packed } from '../bytes/pack.ts';
-import { type Failure, type FailureCode, hintFor } from '../errors.ts';
-import { isShed } from '../retry-policy.ts';
+import { type Failure, type FailureCode, failureReasons, hintFor } from '../errors.ts';
+import { isShed } from '../failure-reasons.ts';
 
 type FieldKind = 'text' | 'integer' | 'integerOrNull' | 'texts';
 
@@ -47,6 +47,7 @@ export function encodeFailure(failure: Failure): Uint8Array {
     values.push(typeof value === 'string' ? value.toWellFormed() : value);
   }
   if (isShed(failure)) values.push(true);
+  if ('reason' in failure) values.push(failure.reason);
   return encodeArray(values);
 }
 
@@ -67,6 +68,8 @@ export function decodeFailure(body: Uint8Array): Failure {
   const read: [string, unknown][] = [['code', code]];
   // Values after the known ones come from a newer version and are left out: a failure must arrive in any case.
   for (const [name, kind] of Object.entries(failureFields[code])) read.push([name, fields[kind](name)]);
+  const reason = failureReasons.find((known) => known === values[read.length]);
+  if (reason !== undefined) read.push(['reason', reason]);
   const failure = Object.fromEntries(read) as unknown as Failure;
   return failure.code === 'OVERLOADED' && (values[2] === true || isShed(failure))
     ? { ...failure, isShed: true }

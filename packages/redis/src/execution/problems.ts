@@ -1,6 +1,6 @@
 /** Failures of the cluster as errors of Redis, by whose first word clients decide what to do. */
 import { isLateWrite } from '@holdfast/frontend';
-import { describe, type Failure, isRequestError, limits, problemOf } from '@holdfast/protocol';
+import { describe, type Failure, isRequestError, isValueTooLarge, limits, problemOf } from '@holdfast/protocol';
 import { changedMembers, writtenKeys } from '../protocol/limits.ts';
 import { type Reply, ReplyError } from '../protocol/reply.ts';
 import { Abort } from './interruptions.ts';
@@ -95,7 +95,7 @@ function messageOf(failure: Failure): string {
     case 'QUOTA_EXCEEDED':
       return `OOM ${problem}`;
     case 'TOO_LARGE':
-      return failure.what === 'the session data' ? tooLong : `ERR ${problem}, and nothing was written`;
+      return isValueTooLarge(failure) ? tooLong : `ERR ${problem}, and nothing was written`;
     case 'OUTCOME_UNKNOWN':
       return 'LOADING no answer in time';
     default:

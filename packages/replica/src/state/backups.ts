@@ -1,5 +1,5 @@
 import { Threshold } from '@holdfast/base';
-import { type Answers, type BackupPlace, invalid, limits, RequestError } from '@holdfast/protocol';
+import { type Answers, type BackupPlace, type FailureReason, invalid, limits, RequestError } from '@holdfast/protocol';
 import { type LogEntry, logRangeChunks, type SessionMachine, type StateFacts } from '@holdfast/sessions';
 import { awaitedLater } from '@holdfast/storage';
 import type { Clock, Timer } from '../time/clock.ts';
@@ -127,7 +127,7 @@ export class Backups {
   /** @throws {RequestError} VALIDATION for a backup that is not open here, or a chunk outside the window */
   async read(backupId: string, number: number): Promise<Answers['backup-read']> {
     const backup = this.#open.get(backupId);
-    if (backup === undefined) throw refused('this backup is not in progress on this node');
+    if (backup === undefined) throw refused('this backup is not in progress on this node', 'backup-not-open');
     backup.timer.cancel();
     backup.timer = this.#closeLater(backupId);
     const { chunks, recent } = backup;
@@ -181,6 +181,6 @@ export class Backups {
   }
 }
 
-function refused(problem: string): RequestError {
-  return invalid(problem, 'restart the backup');
+function refused(problem: string, reason?: FailureReason): RequestError {
+  return invalid(problem, 'restart the backup', reason);
 }

@@ -1,0 +1,49 @@
+/**
+ * The only place that recognizes a failure by its text. Two sources cannot send a `reason`: nodes of earlier releases, and the
+ * state machine, whose failures are stored and must have the same bytes in every release. Earlier releases recognize these
+ * texts too, so they must not change.
+ */
+import { describe, type Failure, type FailureCode, type FailureReason } from './errors.ts';
+
+const textsBeforeReasons: readonly (readonly [FailureCode, RegExp, FailureReason])[] = [
+  ['VALIDATION', /^this backup is not in progress on this node$/, 'backup-not-open'],
+  ['NOT_AUTHORISED', /is not a known member$/, 'unknown-member'],
+  ['NOT_SUPPORTED', /is not available to clients$|^clients cannot ask for operation/, 'unknown-operation'],
+];
+
+/** Release 0.3.0 has no `isShed` field. */
+const NOT_EXECUTED = 'not executed: ';
+
+export function reasonOf(failure: Failure): FailureReason | undefined {
+  if ('reason' in failure) return failure.reason;
+  return textsBeforeReasons.find(([code, text]) => code === failure.code && text.test(describe(failure)))?.[2];
+}
+
+/** The refusal of a request that was shed. Retrying it at once would only add to the overload. */
+export function notExecuted(problem: string): Failure {
+  return { code: 'OVERLOADED', problem: NOT_EXECUTED + problem, isShed: true };
+}
+
+export function isShed(failure: Failure): boolean {
+  return failure.code === 'OVERLOADED' && (failure.isShed ?? failure.problem.startsWith(NOT_EXECUTED));
+}
+
+export function isValueTooLarge(failure: Failure): boolean {
+  return failure.code === 'TOO_LARGE' && failure.what === 'the session data';
+}
+
+/** The state machine refuses a client ID from the future, which a node with a wrong clock may issue just after its start. */
+export function bornTooLate(aheadMs: number): Failure {
+  return {
+    code: 'VALIDATION',
+    problem: `the client id was made ${aheadMs} ms after the cluster's time`,
+    hint: 'take the birth of a client id from the welcome of a node',
+  };
+}
+
+/** How far it was born ahead; undefined for any other failure. */
+export function bornTooLateMs(failure: Failure): number | undefined {
+  const problem = failure.code === 'VALIDATION' ? failure.problem : '';
+  const digits = /^the client id was made (\d+) ms after the cluster's time$/.exec(problem)?.[1];
+  return digits === undefined ? undefined : Number(digits);
+}
