@@ -7,6 +7,7 @@ import {
   decodeStall,
   type Extensions,
   encodeCancel,
+  encodeIdentify,
   encodeQuery,
   encodeRequestFrame,
   type Failure,
@@ -79,7 +80,7 @@ interface Probe {
 /** One channel to one node, from its welcome on. */
 export class Connection {
   readonly address: string;
-  readonly identity: Identity;
+  identity: Identity;
   readonly welcome: Welcome;
   /** A node of an earlier release closes the channel on a large frame. */
   readonly commandBytesMax: number;
@@ -268,6 +269,16 @@ export class Connection {
     this.#probe = { sentAtMs: this.#clock.monotonicMs(), result, resolve };
     this.#channel.send(...encodeRequestFrame([probeRequest]));
     return result;
+  }
+
+  /** Sends later writes under this identity. False if that takes a new connection. */
+  identify(identity: Identity): boolean {
+    if (identity === this.identity) return true;
+    const { clientId, bornMs } = identity;
+    if (bornMs === undefined || this.welcome.extensions?.identifyFrames !== true) return false;
+    this.identity = identity;
+    this.#channel.send(encodeIdentify({ clientId, bornMs }));
+    return true;
   }
 
   /** Asks the node not to propose a write, or not again. It still replies. */

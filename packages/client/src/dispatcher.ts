@@ -17,6 +17,7 @@ import type { Connection } from './connection.ts';
 import { Deadlines } from './deadlines.ts';
 import { FailureDetector } from './failure-detector.ts';
 import { ClientIdentity, type Identity } from './identity.ts';
+import { IdentityRenewal } from './identity-renewal.ts';
 import { LeaderRoute } from './leader-route.ts';
 import { isFinal, Link, type LinkEvents } from './link.ts';
 import { isBackupStep } from './liveness.ts';
@@ -53,6 +54,8 @@ export class Dispatcher implements LinkEvents {
   readonly #signals = new SignalWatch((request) => this.#giveUp(request));
   readonly time: ClusterTime;
   #identity: Identity;
+  /** Undefined for the identity of an earlier client. */
+  readonly #renewal: IdentityRenewal | undefined;
   readonly #open = new PassingMap<OpenRequest, OpenRequest>();
   readonly #deadlines: Deadlines;
   #openBytes = 0;
@@ -70,6 +73,7 @@ export class Dispatcher implements LinkEvents {
     this.#settings = settings;
     this.#abandoned = new AbandonedWrites(settings.proxy !== undefined);
     this.#identity = identity ?? this.#newIdentity(undefined);
+    this.#renewal = identity === undefined ? new IdentityRenewal(environment.steadyMs) : undefined;
     this.time = new ClusterTime(environment.steadyMs);
     const newQueue = () => new ReadyQueue(clock, (request, error) => this.#reject(request, error));
     [this.#readyWrites, this.#readyReads, this.#readyLeaderReads] = [newQueue(), newQueue(), newQueue()];
@@ -180,6 +184,8 @@ export class Dispatcher implements LinkEvents {
 
   readonly #flush = (): void => {
     this.#flushScheduled = false;
+    this.#renewIfQuiet();
+    this.#announceIdentity(false);
     const { inFlightMax, leaderWrites } = this.#settings;
     const main = this.#link.connection;
     const forWrites = this.#leader.connection ?? main;
@@ -241,6 +247,7 @@ export class Dispatcher implements LinkEvents {
       return;
     }
     connection.refusals = 0;
+    if (request.isWrite && !request.isRepeat) this.#renewal?.onUsed();
     // Where only the answer tells: its body is little longer than what counts.
     this.#settle(request, { keptBytes: request.keptBytesMax ?? reply.body.length });
     try {
@@ -289,16 +296,27 @@ export class Dispatcher implements LinkEvents {
     dropIdentity(request);
     const isAgain = request.renewals++ > 0;
     request.lastFailure = isAgain ? clockBehind : undefined;
-    // Both connections may have said hello with the identity that is forgotten.
-    const main = this.#link.connection;
-    if (main !== undefined && main.identity !== this.#identity) this.#link.leave(main, isAgain);
-    this.#leader.drop();
+    this.#announceIdentity(isAgain);
     if (isAgain) this.#retries.add(request);
     else this.#makeReady(request);
   }
 
+  #renewIfQuiet(): void {
+    if (this.#readyWrites.isEmpty || this.#renewal?.isDue(this.#open) !== true) return;
+    if (this.#identity.bornMs === undefined) this.#renewal.onUsed();
+    else this.#identity = this.#newIdentity(this.time.nowMs());
+  }
+
+  /** Connections stay open if they can, because subscriptions belong to them. */
+  #announceIdentity(tryOthers: boolean): void {
+    const main = this.#link.connection;
+    if (main?.identify(this.#identity) === false) this.#link.leave(main, tryOthers);
+    if (this.#leader.connection?.identify(this.#identity) === false) this.#leader.drop();
+  }
+
   /** @param bornMs undefined: the time in the next welcome */
   #newIdentity(bornMs: number | undefined): Identity {
+    this.#renewal?.onUsed();
     return new ClientIdentity(this.#settings.environment.randomBytes(clientIdBytes), bornMs);
   }
 
@@ -376,6 +394,7 @@ export class Dispatcher implements LinkEvents {
       if (isUnknown) {
         request.identity?.abandon(request.sequence);
         this.#abandoned.add(request);
+        this.#renewal?.onAbandoned(request);
       } else if (request.sequence > 0) request.identity?.answered(request.sequence, keptBytes);
       // There may be room for one that waited for it.
       if (!this.#readyWrites.isEmpty) this.#scheduleFlush();

@@ -218,7 +218,7 @@ export class Link {
     const result = await race(candidates, attempt, discard, { clock, staggerMs, signal });
     if (!('winner' in result)) return false;
     const { winner } = result;
-    const isUsable = !winner.draining && winner.identity === current.identity && epochOf(winner) >= this.#epoch;
+    const isUsable = !winner.draining && winner.identify(current.identity) && epochOf(winner) >= this.#epoch;
     if (this.#connection !== current || !isUsable) {
       discard(winner);
       return false;

@@ -38,6 +38,9 @@ export const timeouts = {
   /** A client that closed sooner is served until it has waited this long. */
   closedClientMs: 3_000,
 
+  /** A client ID that has not written for this long is replaced before its next write. */
+  quietClientMs: 240_000,
+
   /** How long a node or a proxy trusts a token that the leader has not confirmed. */
   tokenGraceMs: 10_000,
   /** While tokens are in use, a node confirms them this often, and waits this long for the confirmation. */
@@ -67,6 +70,7 @@ for (const electionMs of [timeouts.electionMs, timeouts.electionMsMax]) {
     ELECTION_TIMEOUTS_PER_FAILOVER * electionMs + timeouts.attemptMsMin,
     totalWaitMs(timeouts.redisMs, electionMs),
     totalWaitMs(timeouts.requestMs, electionMs),
+    timeouts.quietClientMs,
     limits.clientIdleMs / 2,
   );
 }

@@ -1,8 +1,10 @@
+import { Threshold } from '@holdfast/base';
 import { ClientIdentity, EarlierIdentity, type Identity, parseRequestId } from '@holdfast/client/internal';
-import { clientIdBytes, limits } from '@holdfast/protocol';
+import { clientIdBytes, limits, timeouts } from '@holdfast/protocol';
 
 /** Each has a window of 1,024 writes. Together they fill a node's proposal queue. */
 const IDENTITIES_MAX = 8;
+const quietMs = new Threshold('frontend.quietMs', timeouts.quietClientMs, [50, 5_000]);
 
 interface PoolPorts {
   readonly randomBytes: (size: number) => Uint8Array;
@@ -15,10 +17,14 @@ export interface Ticket {
   readonly sequence: number;
 }
 
+class PooledIdentity extends ClientIdentity {
+  usedAtMs: number | undefined;
+}
+
 /** Each token has its own pool: a request id reveals its client id to the caller. */
 export class IdentityPools {
   readonly #ports: PoolPorts;
-  readonly #pools = new Map<string, { identities: Identity[]; usedAtMs: number }>();
+  readonly #pools = new Map<string, { identities: PooledIdentity[]; usedAtMs: number }>();
 
   constructor(ports: PoolPorts) {
     this.#ports = ports;
@@ -29,7 +35,11 @@ export class IdentityPools {
     const pool = this.#pools.get(token) ?? this.#create(token, nowMs);
     pool.usedAtMs = nowMs;
     for (let i = 0; i < IDENTITIES_MAX; i += 1) {
-      const identity = pool.identities[i] ?? this.#newIdentity();
+      let identity = pool.identities[i];
+      // The cluster may have forgotten a quiet one, which would leave the outcome of a repeated attempt unknown.
+      if (identity === undefined || quietMs.isReachedBy(nowMs - (identity.usedAtMs ?? nowMs)))
+        identity = this.#newIdentity();
+      identity.usedAtMs = nowMs;
       pool.identities[i] = identity;
       const sequence = identity.begin(keptBytesMax);
       if (sequence !== undefined) return { identity, sequence };
@@ -57,22 +67,22 @@ export class IdentityPools {
    * @param bornMs the cluster's time, if a refusal revealed it. Otherwise the successor is created when it is needed.
    */
   retire(token: string, identity: Identity, bornMs: number | undefined): void {
-    const identities = this.#pools.get(token)?.identities ?? [];
+    const identities: Identity[] = this.#pools.get(token)?.identities ?? [];
     const at = identities.indexOf(identity);
     if (at < 0) return;
     if (bornMs === undefined) identities.splice(at, 1);
     else identities[at] = this.#newIdentity(bornMs);
   }
 
-  #newIdentity(bornMs = this.#ports.birthTimeMs()): Identity {
-    return new ClientIdentity(this.#ports.randomBytes(clientIdBytes), bornMs);
+  #newIdentity(bornMs = this.#ports.birthTimeMs()): PooledIdentity {
+    return new PooledIdentity(this.#ports.randomBytes(clientIdBytes), bornMs);
   }
 
   /** Also drops idle pools, such as those of revoked tokens. */
   #create(token: string, nowMs: number) {
     for (const [name, { usedAtMs }] of this.#pools)
       if (nowMs - usedAtMs > limits.clientIdleMs) this.#pools.delete(name);
-    const pool = { identities: [] as Identity[], usedAtMs: nowMs };
+    const pool = { identities: [] as PooledIdentity[], usedAtMs: nowMs };
     this.#pools.set(token, pool);
     return pool;
   }

@@ -36,7 +36,9 @@ export class ProxySenders {
     this.#awaited.delete(number);
   }
 
+  /** The connection has closed, or has a new client ID, whose writes are numbered from 1. */
   clear(): void {
+    this.#lowestUnanswered = 0;
     this.#awaited.clear();
   }
 }

@@ -8,6 +8,7 @@ import {
   type ReplyTarget,
   retryRules,
   sampleMs,
+  timeouts,
   type WriteSender,
 } from '@holdfast/protocol';
 import type { Admission, Share } from './admission.ts';
@@ -19,7 +20,7 @@ const OVERHEAD_BYTES = 512;
 /** A write that had to wait starts only with this many samples left, or half its timeout, since latency varies under load. */
 const MARGIN_SAMPLES = 5;
 /** A client sends the time that is left, so writes with the default timeout arrive with any time up to it. */
-const defaultTimeoutMs = new Threshold('frontend.defaultTimeoutMs', 5_000, [20, 200]);
+const defaultTimeoutMs = new Threshold('frontend.defaultTimeoutMs', timeouts.requestMs, [20, 200]);
 
 const full: Failure = { code: 'OVERLOADED', problem: 'this node has too many waiting writes' };
 const closed: Failure = { code: 'UNREACHABLE', addresses: [], problem: 'the client has disconnected' };

@@ -11,6 +11,7 @@ import {
 } from '@holdfast/frontend';
 import {
   decodeCancel,
+  decodeIdentify,
   decodeRequestFrame,
   encodeAdvice,
   encodeErrorFrame,
@@ -209,6 +210,7 @@ export class ClientConnection implements ReplyTarget, BufferHolder {
       if (this.#state === 'closed') return;
       this.#partialBytes = 0;
       if (this.#senders !== undefined && frame[0] === frameKinds.cancel) this.#senders.remove(decodeCancel(frame));
+      else if (this.#client !== undefined && frame[0] === frameKinds.identify) this.#identify(this.#client, frame);
       else if (this.#client !== undefined && frame[0] !== frameKinds.proof) this.#receiveRequests(this.#client, frame);
       else this.#handshake.receive(frame);
     } catch (error) {
@@ -227,6 +229,11 @@ export class ClientConnection implements ReplyTarget, BufferHolder {
     const { clock, restriction } = this.#ports;
     this.#timer =
       restriction === undefined ? undefined : clock.after(restrictedMs, () => this.refuse(restriction.refusal));
+  }
+
+  #identify(client: AcceptedClient, frame: Uint8Array): void {
+    Object.assign(client, decodeIdentify(frame));
+    this.#senders?.clear();
   }
 
   #receiveRequests(client: AcceptedClient, frame: Uint8Array): void {

@@ -45,8 +45,9 @@ export interface HandshakePorts {
 
 /** The result of a successful handshake. */
 export interface AcceptedClient {
-  readonly clientId: Uint8Array;
-  readonly bornMs: number;
+  /** An `identify` frame replaces these two. */
+  clientId: Uint8Array;
+  bornMs: number;
   readonly principal: Principal;
   /** Empty after a basic handshake. */
   readonly extensions: Extensions;
@@ -119,7 +120,11 @@ export class ClientHandshake {
         const proof = verifier === undefined ? null : nodeProof(verifier, transcript);
         const { wallMs } = extensions;
         const welcome = this.#ports.welcome(Number.isFinite(wallMs) ? Math.floor(Number(wallMs)) : undefined);
-        const offered = { largeFrames: true, ...(extensions.proxy !== undefined && { cancelFrames: true }) };
+        const offered = {
+          largeFrames: true,
+          identifyFrames: true,
+          ...(extensions.proxy !== undefined && { cancelFrames: true }),
+        };
         const advice = extensions.adviceNotices === true ? this.#ports.advice() : null;
         const about = { ...welcome, extensions: { ...welcome.extensions, ...offered, ...(advice && { advice }) } };
         this.#channel.send(encodeWelcome({ protocolVersion, clusterId, ...about, nonce, tokenRequired: false, proof }));

@@ -24,6 +24,7 @@ export const frameKinds = {
   stall: 10,
   cancel: 11,
   advice: 12,
+  identify: 13,
 } as const;
 export type FrameKind = keyof typeof frameKinds;
 const kindsByCode = new Map<number | undefined, string>(Object.entries(frameKinds).map(([name, code]) => [code, name]));

@@ -7,7 +7,7 @@ import { type Failure, unsupportedFormat } from '../errors.ts';
 import { decodeFailure, encodeFailure } from './failure-codec.ts';
 import { type FrameKind, frameKind, frameKinds, frameVersion } from './frames.ts';
 import { isTokenName } from './token-format.ts';
-import type { Authenticate, Challenge, Extensions, Hello, Welcome } from './wire.ts';
+import type { Authenticate, Challenge, Extensions, Hello, RequestIdentity, Welcome } from './wire.ts';
 
 /** What both ends speak; a far end with another number is answered with UPGRADE_REQUIRED. */
 export const protocolVersion = 1;
@@ -35,11 +35,12 @@ export function offersExtended(nonce: Uint8Array): boolean {
 }
 
 const versionPart = parts.single((from, name) => checkVersion(from.integer(name)));
+const clientIdPart = exactly(clientIdBytes, 'the client id');
 const noncePart = exactly(nonceBytes, 'the nonce');
 
 const helloPart = parts.members<Hello>({
   protocolVersion: versionPart,
-  clientId: exactly(clientIdBytes, 'the client id'),
+  clientId: clientIdPart,
   bornMs: parts.integerOrNull,
   clusterId: parts.textOrNull,
   nonce: noncePart,
@@ -192,6 +193,21 @@ export function decodeCancel(bytes: Uint8Array): number {
   const number = fields.integer('number');
   fields.end();
   return number;
+}
+
+type ClientId = Pick<RequestIdentity, 'clientId' | 'bornMs'>;
+const identifyPart = parts.members<ClientId>({ clientId: clientIdPart, bornMs: parts.integer });
+
+/** Replaces the client ID of the hello for all later writes. Only for a node that sent the extension `identifyFrames`. */
+export function encodeIdentify(id: ClientId): Uint8Array {
+  return frame('identify', encodeArray(parts.valuesOf(identifyPart, id)));
+}
+
+/** @throws {RequestError} UPGRADE_REQUIRED, VALIDATION */
+export function decodeIdentify(bytes: Uint8Array): ClientId {
+  const { clientId, bornMs } = decode(bytes, 'identify', identifyPart);
+  // A view would keep the whole chunk that the frame arrived in.
+  return { clientId: new Uint8Array(clientId), bornMs };
 }
 
 /** Why this end closes the channel: the last frame on it. */

@@ -28,7 +28,7 @@ import { ClientProcess, chooseMachine, type Outcome, outcomeOf } from '../worklo
 import { beginWindow, type Caller, type CallerPorts } from './caller.ts';
 import { type SessionOperation, sessionRequests } from './session-requests.ts';
 
-const TIMEOUTS_MS = [10, 30, 100, 300, 1_000, 3_000];
+const TIMEOUTS_MS = [10, 30, 100, 300, 1_000, 3_000, null];
 /** Failures that state what the session was like. */
 const verdicts = ['NOT_FOUND', 'CONFLICT', 'USER_LIMIT'];
 /** The cluster has forgotten something. */
@@ -51,7 +51,8 @@ export class SessionCaller implements Caller {
   readonly #operations: readonly SessionOperation[];
   readonly #isHttp: boolean;
   readonly #choosesIds: boolean;
-  readonly #timeoutsMs: readonly number[];
+  /** Null stands for the default, which grows with the election timeout. */
+  readonly #timeoutsMs: readonly (number | null)[];
   /** Stores whose outcome is unknown. */
   readonly #abandoned: Call[] = [];
   /** The writes with IDs of its own that have succeeded. */
@@ -176,12 +177,12 @@ export class SessionCaller implements Caller {
 
   #send(request: Request, requestId?: string): Promise<Outcome> {
     const { world, machines, inputs, principal, token } = this.#ports;
-    const timeoutMs = inputs.random.pick(this.#timeoutsMs);
+    const timeoutMs = inputs.random.pick(this.#timeoutsMs) ?? undefined;
     if (!this.#isHttp) {
       this.#process ??= new ClientProcess(world, machines, token);
       return this.#process.call(request, timeoutMs, requestId);
     }
-    const options = { timeoutMs, ...(requestId && { requestId }) };
+    const options = { ...(timeoutMs !== undefined && { timeoutMs }), ...(requestId && { requestId }) };
     const machine = chooseMachine(machines, inputs.random);
     return outcomeOf(
       withRequester(machine, ({ service }) => new Requester(service, principal).execute(request, options)),

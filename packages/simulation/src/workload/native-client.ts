@@ -1,6 +1,7 @@
 import { Client as NativeClient } from '@holdfast/client';
 import { type Environment, environmentOption } from '@holdfast/client/internal';
-import { type Answers, type Failure, isRequestError, type Request } from '@holdfast/protocol';
+import { type Answers, type Failure, isRequestError, type Request, timeouts, totalWaitMs } from '@holdfast/protocol';
+import { electionTimeoutMs } from '@holdfast/replica';
 import { type Host, TransportError } from '@holdfast/transport';
 import { Life } from '../cluster/life.ts';
 import type { Machine } from '../cluster/machine.ts';
@@ -89,13 +90,15 @@ export class ClientProcess {
   /** @throws {Violation} if the call outlasts its timeout */
   async call<R extends Request>(
     request: R,
-    timeoutMs: number,
+    timeoutMs?: number,
     requestId?: string,
   ): Promise<Outcome<Answers[R['type']]>> {
     const { scheduler, profile } = this.#world;
-    const deadlineMs = scheduler.nowMs + timeoutMs;
+    const deadlineMs =
+      scheduler.nowMs + (timeoutMs ?? totalWaitMs(timeouts.requestMs, electionTimeoutMs(profile.tickMs)));
     this.#openCalls += 1;
-    const outcome = await outcomeOf(this.#client.execute(request, { timeoutMs, ...(requestId && { requestId }) }));
+    const options = { ...(timeoutMs !== undefined && { timeoutMs }), ...(requestId && { requestId }) };
+    const outcome = await outcomeOf(this.#client.execute(request, options));
     this.#openCalls -= 1;
     if (!this.#life.isAlive && this.isIdle) this.close();
     // A stall delays every process, because they share one virtual CPU.
