@@ -92,6 +92,14 @@ groups:
           summary: "Fsync latency on {{ $labels.instance }} is {{ $value | humanizeDuration }}. Check for competing I/O, or use a faster disk."
           command: iostat -x 5
 
+      - alert: HoldfastNodeSlow
+        expr: holdfast_node_slow == 1
+        for: 5m
+        labels: { severity: warning, finding: node-slow }
+        annotations:
+          summary: "{{ $labels.instance }} is much slower than its peers because of its {{ $labels.cause }}. Repair or replace it before the quorum needs it."
+          command: holdfast doctor
+
       - alert: HoldfastBackupFailed
         expr: holdfast_backup_failed == 1 or holdfast_backup_stalled == 1
         for: 5m

@@ -38,6 +38,14 @@ const factTypes = {
   /** The names of the members that have left service for that reason, as far as this node knows. */
   outOfService: 'strings',
 
+  /** For a minute after this node was much slower than its peers: a `SlowCause`, and how long they waited for it. */
+  slowCause: 'string',
+  slowWaitMs: 'number',
+  /** It has not recovered yet. */
+  slowNow: 'boolean',
+  /** Its policy lets leadership and clients move away. */
+  slowAvoided: 'boolean',
+
   /** The state machine version in use, and the newest that this node supports. */
   machineVersion: 'number',
   machineVersionMax: 'number',

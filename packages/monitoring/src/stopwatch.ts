@@ -7,6 +7,8 @@ import type { EventLoopMeter } from './event-loop-meter.ts';
  */
 export class Stopwatch {
   readonly durations = new Durations();
+  /** Receives each duration. */
+  onStop: (tookMs: number) => void = () => {};
   readonly #nowMs: () => number;
   readonly #eventLoop: EventLoopMeter;
   #startedAtMs: number | undefined;
@@ -26,7 +28,9 @@ export class Stopwatch {
   /** Without a start before, nothing is timed. */
   stop(): void {
     if (this.#startedAtMs === undefined) return;
-    this.durations.add(this.runningMs);
+    const tookMs = this.runningMs;
+    this.durations.add(tookMs);
+    this.onStop(tookMs);
     this.#waitedMs = this.waitedMs(this.#eventLoop.idleMs());
     this.#startedAtMs = undefined;
   }

@@ -99,6 +99,11 @@ export interface NodeConfig {
    */
   readonly leaseReads?: boolean;
   /**
+   * What this node does while it is much slower than its peers. With `avoid`, the default, it transfers leadership and
+   * advises its clients to move. With `report`, it only appears in the health checks and metrics.
+   */
+  readonly slowNodePolicy?: 'avoid' | 'report';
+  /**
    * Limit on writes accepted by the leader but not yet applied; further writes fail with OVERLOADED. Default 32 MiB.
    */
   readonly uncommittedBytesMax?: number;
@@ -171,6 +176,9 @@ export function checkConfig(config: NodeConfig): void {
   for (const option of ['tickMs', 'backupEveryMs'] as const) {
     const durationMs = config[option] ?? 0;
     if (!(durationMs >= 0)) throw invalid(`invalid ${option}: ${durationMs}`, 'specify a number of milliseconds');
+  }
+  if (!['avoid', 'report', undefined].includes(config.slowNodePolicy)) {
+    throw invalid(`invalid --slow-node-policy: ${config.slowNodePolicy}`, 'specify avoid or report');
   }
   if (name !== undefined && !/^[A-Za-z0-9][A-Za-z0-9._-]{0,62}$/.test(name)) {
     throw invalid(`"${name}" is not a valid node name`, 'use 1 to 63 letters, digits, dots, dashes or underscores');

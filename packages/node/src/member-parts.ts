@@ -35,5 +35,6 @@ export interface MemberParts extends Pick<ReplicaParts, 'environment' | 'stored'
   readonly backupStatus: () => BackupStatus | null;
   /** Bytes a second of states handed out to other members; 0 for no limit. */
   readonly snapshotBytesPerSecond: number;
+  readonly slowNodePolicy?: 'avoid' | 'report' | undefined;
   readonly instruments?: Instruments | undefined;
 }

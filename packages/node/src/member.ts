@@ -10,6 +10,7 @@ import { ClusterServices } from './member/cluster-services.ts';
 import type { MemberContext } from './member/context.ts';
 import { PeerNetwork } from './member/peer-network.ts';
 import type { MemberParts } from './member-parts.ts';
+import { SlowNode } from './slowness/slow-node.ts';
 import { commitFirst } from './start/first-commit.ts';
 import type { DataLoss } from './start/replacement.ts';
 import { untilServing } from './start/serving.ts';
@@ -27,6 +28,7 @@ export class Member {
   readonly #cluster: ClusterServices;
   readonly #clients: ClientServices;
   readonly #packetLoss: PacketLoss;
+  readonly #slowNode: SlowNode;
   readonly observation: Observation;
   readonly redisPeers: RedisPeers;
   readonly sentinels: SentinelGroup;
@@ -66,11 +68,23 @@ export class Member {
       log,
       isServing: () => this.#isServing,
       notReady: () => this.#notReady(),
+      canLead: (nodeId) => this.#slowNode.canLead(nodeId),
     };
     const network = new PeerNetwork(context);
     this.#network = network;
     const { directory, queries } = network;
     this.#packetLoss = new PacketLoss({ ...environment, log, self: identity, directory, queries });
+    this.#slowNode = new SlowNode({
+      ...environment,
+      ...context,
+      host: parts.host,
+      directory,
+      queries,
+      peers: () => network.connectedPeers(),
+      isAvoided: parts.slowNodePolicy !== 'report',
+      isReady: () => this.observation.readiness.health === 'ready',
+      adviseClients: (cause) => this.#clients.setSlow(cause),
+    });
     this.#cluster = new ClusterServices(context, network, (forMs) => {
       this.sentinels.beforeDrain();
       this.observation.drain(forMs);
@@ -100,6 +114,7 @@ export class Member {
       view: this.#cluster.view,
       happenings: this.#cluster.happenings,
       clients: this.#clients.native,
+      roundTripMs: this.#slowNode.roundTripMs,
       hasQuorum: () => this.#cluster.majority.hasQuorum,
     });
     const views = { observation: this.observation, status: () => this.status(), isLinkUp: network.isLinkUp };
@@ -132,6 +147,7 @@ export class Member {
     this.#clients.start();
     this.#replica.start();
     this.sentinels.start();
+    this.#slowNode.start();
     const { identity, environment } = this.#parts;
     const { clock } = environment;
     const ports = {
@@ -177,6 +193,7 @@ export class Member {
     this.#packetLoss.close();
     this.#cluster.joins.close();
     if (!abandon && this.#isServing) await this.#handOver();
+    this.#slowNode.close();
     this.#clients.close();
     this.#cluster.close();
     this.sentinels.close();
@@ -188,7 +205,7 @@ export class Member {
   /** A leader that leaves lets another voter lead first, so that writes hardly pause. That needs a quorum. */
   async #handOver(): Promise<void> {
     const over = new AbortController();
-    const target = bestHeir(this.#replica.raft.status(), this.#network.isLinkUp);
+    const target = bestHeir(this.#replica.raft.status(), this.#network.isLinkUp, this.#slowNode.canLead);
     let poll: Timer | undefined;
     const quorumLost = new Promise<void>((resolve) => {
       const check = (): void => {

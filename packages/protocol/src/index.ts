@@ -84,7 +84,7 @@ export { metadata as metadataPart, type Session, type SessionMetadata } from './
 export type * from './operations/table.ts';
 export type { Kind, Shape } from './operations/txn-part.ts';
 export { txnShapes } from './operations/txn-parts.ts';
-export type * from './overview/overview.ts';
+export * from './overview/overview.ts';
 export type * from './overview/slow-log.ts';
 export * from './request-sink.ts';
 export * from './retry-policy.ts';

@@ -24,6 +24,7 @@ export interface StartOptions {
   readonly expect?: number;
   readonly replaceLost?: true;
   readonly holdUpgrade?: true;
+  readonly slowNodePolicy?: 'avoid' | 'report';
   readonly tokenFile?: string;
   readonly auth?: 'remote' | 'always';
   readonly http?: string;
@@ -146,6 +147,12 @@ function addOptions(command: Command): Command {
         cacheOption,
       )
       .option('--hold-upgrade', 'postpone the switch to new data formats and features, so that you can still downgrade')
+      .addOption(
+        new Option(
+          '--slow-node-policy <policy>',
+          'whether leadership and clients move away while this node is much slower than its peers (default avoid)',
+        ).choices(['avoid', 'report']),
+      )
       .option('--name <name>', 'name of the node')
       .option('--backend <backend>', 'storage engine: memory, disk, or a path or package (default disk)')
       .option(

@@ -28,6 +28,7 @@ export async function settingsOf(io: Io, options: StartOptions, signal: AbortSig
       advertise: options.advertise,
       expect: options.expect,
       holdUpgrade: options.holdUpgrade,
+      slowNodePolicy: options.slowNodePolicy,
       name: options.name,
       backend: options.backend,
       compression: options.compression,

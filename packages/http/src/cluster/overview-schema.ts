@@ -65,6 +65,7 @@ const node = object({
   redisClients: maybe(integer, 'Open Redis connections'),
   redisCommandsPerSecond: maybe(number, 'Redis command throughput'),
   proxies: maybe(integer, 'Connected proxies, each counted once'),
+  slow: oneOf('Why it was much slower than its peers within the last minute', 'disk', 'cpu', 'network', null),
   busyShare: maybe(number, 'How much of the last ten seconds its main thread was busy, from 0 to 1'),
   eventLoopDelayP99Ms: maybe(number, 'p99 event loop delay'),
   errorsPerSecond: maybe(number, 'Failed requests, averaged over the last minute'),

@@ -1,4 +1,5 @@
 /** Inputs of the health rules that alerts need too. */
+import { slowCauses } from '@holdfast/protocol';
 import { counter, gauge, type Metric, nodeGauge, sample } from './metric.ts';
 
 export const healthMetrics: readonly Metric[] = [
@@ -38,6 +39,14 @@ export const healthMetrics: readonly Metric[] = [
       const { reachableAddresses = [], unreachableAddresses = [] } = meters.facts.current;
       const addresses = new Set([...reachableAddresses, ...unreachableAddresses]);
       return [...addresses].flatMap((address) => sample(reachableAddresses.includes(address), { address }));
+    },
+  ),
+  nodeGauge(
+    'holdfast_node_slow',
+    '1 if this node was much slower than its peers within the last minute, by cause: disk, cpu or network.',
+    ({ meters }) => {
+      const { slowCause } = meters.facts.current;
+      return slowCauses.flatMap((cause) => sample(cause === slowCause, { cause }));
     },
   ),
   nodeGauge(

@@ -1,6 +1,7 @@
 import type { NodeFacts } from '../facts.ts';
 import { type Check, type Found, notice, warning } from './check.ts';
 import type { JudgedCluster, JudgedNode } from './cluster.ts';
+import { slowNodes } from './slow-nodes.ts';
 import { milliseconds, percent } from './wording.ts';
 
 const BUSY_SHARE = 0.9;
@@ -23,7 +24,7 @@ export const cpu: Check = {
   findings: (cluster) =>
     cluster.nodes.flatMap((node) => {
       const culprits = [...abortedScripts(node), ...slowCommands(node)];
-      return culprits.length > 0 ? culprits : saturation(node, cluster);
+      return [...slowNodes([node], 'cpu'), ...(culprits.length > 0 ? culprits : saturation(node, cluster))];
     }),
 };
 

@@ -1,5 +1,6 @@
 import { type Check, type Found, warning } from './check.ts';
 import { isUp, type JudgedCluster, type JudgedNode } from './cluster.ts';
+import { slowNodes } from './slow-nodes.ts';
 import { milliseconds, names } from './wording.ts';
 
 export const network: Check = {
@@ -10,7 +11,7 @@ export const network: Check = {
     if (roundTripsMs.length === 0) return 'no round trip to a peer measured';
     return `round trip up to ${milliseconds(Math.max(...roundTripsMs))}`;
   },
-  findings: ({ nodes }) => [...packetLoss(nodes), ...unreachableAddresses(nodes)],
+  findings: ({ nodes }) => [...packetLoss(nodes), ...unreachableAddresses(nodes), ...slowNodes(nodes, 'network')],
 };
 
 function packetLoss(nodes: readonly JudgedNode[]): Found[] {

@@ -1,7 +1,9 @@
 /** Disk space and fsync latency. */
+
 import { formatBytes } from '@holdfast/base';
 import { bad, type Check, type Found, notice, warning } from './check.ts';
 import { isUp, isVoter, type JudgedCluster, type JudgedNode, quorumOf } from './cluster.ts';
+import { slowNodes } from './slow-nodes.ts';
 import { duration, milliseconds, names } from './wording.ts';
 
 const DISK_HEADROOM_BYTES_MIN = 2 ** 30;
@@ -49,8 +51,8 @@ export const fsync: Check = {
     if (latenciesMs.length === 0) return 'no writes in the last minute';
     return `p99 latency up to ${milliseconds(Math.max(...latenciesMs))}`;
   },
-  findings: ({ atMs, nodes }) =>
-    nodes.flatMap(({ name, fsyncP99Ms, diskSlowSinceMs, facts }) => {
+  findings: ({ atMs, nodes }) => [
+    ...nodes.flatMap(({ name, fsyncP99Ms, diskSlowSinceMs, facts }) => {
       const { fsyncRunningMs = 0 } = facts ?? {};
       if (fsyncRunningMs >= FSYNC_STALLED_MS) {
         const text = `An fsync on ${name} has not returned for ${duration(fsyncRunningMs)}. Check the disk.`;
@@ -61,4 +63,6 @@ export const fsync: Check = {
       const isSustained = diskSlowSinceMs !== null && atMs - diskSlowSinceMs >= DISK_SLOW_AFTER_MS;
       return [isSustained ? warning('disk-slow', 'a disk is slow', text, 'iostat -x 5') : notice('fsync-high', text)];
     }),
+    ...slowNodes(nodes, 'disk'),
+  ],
 };

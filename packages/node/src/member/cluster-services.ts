@@ -21,7 +21,11 @@ export class ClusterServices {
   readonly administration: Administration;
 
   /** @param drainHere takes this node out of load balancing */
-  constructor({ parts, replica, log }: MemberContext, network: PeerNetwork, drainHere: (forMs: number) => void) {
+  constructor(
+    { parts, replica, log, canLead }: MemberContext,
+    network: PeerNetwork,
+    drainHere: (forMs: number) => void,
+  ) {
     const { identity, host, authenticator } = parts;
     const { clock, randomBytes } = parts.environment;
     const { nodeId: selfNodeId, clusterId } = identity;
@@ -75,6 +79,7 @@ export class ClusterServices {
     this.administration = new Administration({
       replica,
       isReachable: isLinkUp,
+      canLead,
       members: () => this.view.members(),
       happenings,
       queries,

@@ -1,5 +1,6 @@
 import type { Logger } from '@holdfast/base';
 import type { Failure } from '@holdfast/protocol';
+import type { NodeId } from '@holdfast/raft';
 import type { Replica } from '@holdfast/replica';
 import type { MemberParts } from '../member-parts.ts';
 
@@ -13,4 +14,6 @@ export interface MemberContext {
   readonly isServing: () => boolean;
   /** Why this node refuses requests; undefined when it accepts them. */
   readonly notReady: () => Failure | undefined;
+  /** See `SlowNode.canLead`. */
+  readonly canLead: (nodeId: NodeId) => boolean;
 }

@@ -10,6 +10,7 @@ const TIMEOUT_MS = 4_000;
 export interface AdministrationPorts {
   readonly replica: Pick<Replica, 'raft' | 'membership' | 'machine' | 'transferLeadership'>;
   readonly isReachable: (nodeId: NodeId) => boolean;
+  readonly canLead?: (nodeId: NodeId) => boolean;
   readonly members: () => Answers['members'];
   readonly happenings: Pick<Happenings, 'tell'>;
   readonly queries: Pick<PeerQueries, 'ask'>;
@@ -77,7 +78,7 @@ export class Administration {
   }
 
   async #stepDown(wanted: NodeId | null): Promise<Answers['step-down']> {
-    const { replica, isReachable } = this.#ports;
+    const { replica, isReachable, canLead } = this.#ports;
     const { raft, machine } = replica;
     // Asked again after it is done, perhaps of the new leader.
     if (wanted !== null && raft.lead === wanted) return { leader: this.#nameOf(wanted) };
@@ -85,7 +86,7 @@ export class Administration {
     if (wanted !== null && !machine.conf.voters.includes(wanted)) {
       throw invalid(`${this.#nameOf(wanted)} is not a voter`, 'choose a voter shown by holdfast status');
     }
-    const to = wanted ?? bestHeir(raft.status(), isReachable);
+    const to = wanted ?? bestHeir(raft.status(), isReachable, canLead);
     if (to === undefined)
       throw invalid('no other voter is available to become leader', 'start or add a voter; see holdfast status');
     const outcome = await replica.transferLeadership(to);

@@ -38,12 +38,13 @@ export interface FailoverPorts {
 
 /**
  * Directs the requests of HTTP and Redis callers to a peer while the local replica cannot serve them: it lags, installs a
- * snapshot, has a hung disk or cannot reach the leader. Native clients change nodes themselves.
+ * snapshot, has a slow disk or cannot reach the leader. Native clients change nodes themselves.
  * It only routes: `RetriedRequest` repeats a request that fails here.
  */
 export class Failover implements FailoverSink {
   readonly #ports: FailoverPorts;
   #isSuspect = false;
+  #prefersPeer = false;
   #timer: Timer | undefined;
 
   constructor(ports: FailoverPorts) {
@@ -112,8 +113,14 @@ export class Failover implements FailoverSink {
     await remote.connect();
   }
 
+  /** Uses a peer although the local replica answers. Repeating the call replaces a lost connection. */
+  preferPeer(isPreferred: boolean): void {
+    this.#prefersPeer = isPreferred;
+    if (isPreferred && this.#ports.isEnabled()) void this.#ports.remote.connect();
+  }
+
   #remote(): RequestSink | undefined {
-    return this.#isSuspect && this.#ports.isEnabled() ? this.#ports.remote.sink : undefined;
+    return (this.#isSuspect || this.#prefersPeer) && this.#ports.isEnabled() ? this.#ports.remote.sink : undefined;
   }
 
   /** The failure is passed on after the connection attempt, so that the retry can use it. */

@@ -60,6 +60,7 @@ export function createMember(
     },
     authenticator: gateways.authenticator,
     snapshotBytesPerSecond: config.snapshotBytesPerSecond ?? defaults.snapshotBytesPerSecond,
+    slowNodePolicy: config.slowNodePolicy,
     backupStatus: config.backupStatus ?? (() => null),
     redis: gateways.redisForPeers(address),
     process: {

@@ -1,6 +1,6 @@
 import type { Logger } from '@holdfast/base';
 import { type Health, type JudgedNode, judge, LoadSampler, mergeTraffic } from '@holdfast/monitoring';
-import { describe, type NodeOverview, type Overview, type Verdict } from '@holdfast/protocol';
+import { describe, type NodeOverview, type Overview, slowCauses, type Verdict } from '@holdfast/protocol';
 import type { NodeId } from '@holdfast/raft';
 import type { Replica, Timer } from '@holdfast/replica';
 import type { Gossip } from '@holdfast/transport';
@@ -202,6 +202,7 @@ export class ClusterOverview {
       redisClients: figures?.redisClients ?? null,
       redisCommandsPerSecond: figures?.redisCommandsPerSecond ?? null,
       proxies: facts?.proxies?.length ?? null,
+      slow: slowCauses.find((cause) => cause === facts?.slowCause) ?? null,
       busyShare: facts?.busyShare ?? null,
       eventLoopDelayP99Ms: rounded(facts?.eventLoopDelayP99Ms ?? null),
       errorsPerSecond: rounded(facts?.traffic?.reduce((sum, client) => sum + client.errorsPerSecond, 0) ?? null),

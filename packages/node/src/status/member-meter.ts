@@ -3,12 +3,10 @@ import type { BackupStatus, MemberInfo } from '@holdfast/protocol';
 import { NONE, type NodeId } from '@holdfast/raft';
 import type { Clock, Replica, Timer } from '@holdfast/replica';
 import type { ClientHandler } from '../clients/client-handler.ts';
-import type { PeerQueries } from '../rpc/peer-query.ts';
 import type { ClusterView } from './cluster-view.ts';
-import { RoundTrips } from './round-trips.ts';
 import { tokenLifetimes } from './token-lifetimes.ts';
 
-const TURN_EVERY_MS = 10_000;
+const TURN_EVERY_SECONDS = 10;
 
 export interface MemberMeterPorts {
   readonly self: { readonly nodeId: NodeId; readonly name: string; readonly clusterId: string };
@@ -16,7 +14,8 @@ export interface MemberMeterPorts {
   readonly meters: Meters;
   readonly replica: Pick<Replica, 'gauges' | 'clusterClock' | 'raft' | 'machine' | 'storeRefusal'>;
   readonly view: ClusterView;
-  readonly queries: PeerQueries;
+  /** Infinite if it is not known. */
+  readonly roundTripMs: (nodeId: NodeId) => number;
   readonly isLinkUp: (nodeId: NodeId) => boolean;
   readonly clients: Pick<ClientHandler, 'connections' | 'proxies' | 'openRequests' | 'waitingReplyBytes'>;
   readonly backupStatus: () => BackupStatus | null;
@@ -27,35 +26,24 @@ export interface MemberMeterPorts {
 /** Measures what nothing else that a member does would show, and tells how the member stands. */
 export class MemberMeter {
   readonly #ports: MemberMeterPorts;
-  readonly #roundTrips: RoundTrips;
   #probeTimer: Timer | undefined;
   #timer: Timer | undefined;
 
   constructor(ports: MemberMeterPorts) {
     this.#ports = ports;
-    const { clock, meters, queries, isLinkUp } = ports;
+    const { meters } = ports;
     meters.facts.provide('clock', () => ({ clockErrorMs: this.#clockErrorMs() }));
     meters.facts.provide('proxies', () => ({ proxies: ports.clients.proxies }));
-    this.#roundTrips = new RoundTrips({
-      clock,
-      queries,
-      peers: () => this.#others.map(({ nodeId }) => nodeId).filter(isLinkUp),
-      onMeasured: () => {
-        meters.writeParts.roundTripMs = this.#majorityRoundTripMs();
-      },
-    });
   }
 
   start(): void {
     this.#probeEventLoop();
-    this.#roundTrips.start();
     this.#turnLater();
   }
 
   close(): void {
     this.#probeTimer?.cancel();
     this.#ports.meters.eventLoop.cancelProbe();
-    this.#roundTrips.close();
     this.#timer?.cancel();
   }
 
@@ -110,8 +98,9 @@ export class MemberMeter {
   /** How far another member is from this one, and its clock from the one here. */
   distance(nodeId: NodeId): Pick<PeerGauges, 'roundTripMs' | 'clockOffsetMs'> {
     const { replica } = this.#ports;
+    const roundTripMs = this.#ports.roundTripMs(nodeId);
     return {
-      roundTripMs: this.#roundTrips.shortestMs(nodeId) ?? null,
+      roundTripMs: Number.isFinite(roundTripMs) ? roundTripMs : null,
       clockOffsetMs: replica.clusterClock.peerOffsetMs(nodeId) ?? null,
     };
   }
@@ -120,7 +109,7 @@ export class MemberMeter {
   #majorityRoundTripMs(): number {
     const others = this.#others.filter(({ role }) => role === 'voter');
     const needed = Math.ceil(others.length / 2);
-    const roundTripsMs = others.map(({ nodeId }) => this.#roundTrips.shortestMs(nodeId) ?? Number.POSITIVE_INFINITY);
+    const roundTripsMs = others.map(({ nodeId }) => this.#ports.roundTripMs(nodeId));
     const slowestMs = roundTripsMs.sort((a, b) => a - b)[needed - 1] ?? 0;
     return Number.isFinite(slowestMs) ? slowestMs : 0;
   }
@@ -135,10 +124,12 @@ export class MemberMeter {
     });
   }
 
-  #turnLater(): void {
-    this.#timer = this.#ports.clock.after(TURN_EVERY_MS, () => {
-      this.#ports.meters.turn();
-      this.#turnLater();
+  #turnLater(second = 1): void {
+    const { clock, meters } = this.#ports;
+    this.#timer = clock.after(1_000, () => {
+      meters.writeParts.roundTripMs = this.#majorityRoundTripMs();
+      if (second % TURN_EVERY_SECONDS === 0) meters.turn();
+      this.#turnLater(second + 1);
     });
   }
 }

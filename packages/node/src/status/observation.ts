@@ -19,6 +19,7 @@ export interface ObservationPorts extends MemberContext {
   readonly queries: PeerQueries;
   readonly clients: ClientHandler;
   readonly isLinkUp: (nodeId: NodeId) => boolean;
+  readonly roundTripMs: (nodeId: NodeId) => number;
   readonly hasQuorum: () => boolean;
 }
 

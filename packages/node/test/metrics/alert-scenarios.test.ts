@@ -180,6 +180,7 @@ describe('alerts with service discovery', () => {
       token: ['TokenExpiring', token(0, 3_600)],
       refusing: ['StoresRefused', { holdfast_stores_refused: 1 }],
       overloaded: ['Overloaded', { 'holdfast_requests_total{outcome="OVERLOADED"': '0+60' }],
+      lossy: ['NodeSlow', { 'holdfast_node_slow{cause="network"': 1 }],
       busy: ['CpuBusy', { holdfast_event_loop_idle_seconds_total: '0+3' }],
       slow: ['SlowCommands', { holdfast_slow_execution_seconds_total: '0+20' }],
       aborting: ['ScriptsAborted', { holdfast_scripts_aborted_total: '0+1' }],

@@ -24,6 +24,7 @@ describe('how a member stands', () => {
       },
       view: { members: () => ({ items }) },
       isLinkUp: (nodeId: number) => nodeId === 4,
+      roundTripMs: () => 1,
       clients: {},
       backupStatus: () => null,
       isServing: () => true,

@@ -80,6 +80,10 @@ export interface CheckFinding extends Omit<Finding, 'level'> {
   readonly level: 'notice' | Finding['level'];
 }
 
+export const slowCauses = ['disk', 'cpu', 'network'] as const;
+/** Why a node is much slower than its peers. */
+export type SlowCause = (typeof slowCauses)[number];
+
 export interface NodeOverview {
   readonly name: string;
   readonly address: string;
@@ -119,6 +123,8 @@ export interface NodeOverview {
   readonly errorsPerSecond?: number | null;
   /** The proxies that are connected to it, each counted once. Absent before 0.6.0. */
   readonly proxies?: number | null;
+  /** Set if it was much slower than its peers within the last minute. Absent before 0.6.0. */
+  readonly slow?: SlowCause | null;
 }
 
 /** Ten minutes, as samples at equal distances. Null: nothing was measured then. */

@@ -23,6 +23,7 @@ export class RunningNode {
   readonly stored: MemberInternals['stored'];
   readonly authenticator: MemberInternals['authenticator'];
   readonly requests: MemberInternals['requests'];
+  readonly observation: MemberInternals['observation'];
   readonly isLinkUp: MemberInternals['isLinkUp'];
   readonly isServing: MemberInternals['isServing'];
   readonly #world: World;
@@ -41,6 +42,7 @@ export class RunningNode {
   ) {
     ({ identity: this.member, replica: this.replica, stored: this.stored, requests: this.requests } = internals);
     ({ authenticator: this.authenticator, isLinkUp: this.isLinkUp, isServing: this.isServing } = internals);
+    this.observation = internals.observation;
     this.#world = world;
     this.#life = life;
     this.#fire = (kind) => life.isAlive && world.triggers.fire(kind, machine.name);

@@ -35,10 +35,11 @@ export function nodes({ nodes: all, toldBy }: Overview, nowMs: number): Child {
 }
 
 function rowOf(node: NodeOverview, isHere: boolean, nowMs: number): Row {
-  const { name, address, http, state, role, downSinceMs, startedAtMs, disk, version } = node;
+  const { name, address, http, state, role, downSinceMs, startedAtMs, disk, slow, version } = node;
   const isDown = state === 'down';
   const url = dashboardUrl(node);
   const since = isDown ? downSinceMs : startedAtMs;
+  const age = since === null ? undefined : `${isDown ? 'for' : 'up'} ${duration(nowMs - since)}`;
   return {
     key: address,
     ...(isDown && { state: 'down' }),
@@ -55,7 +56,7 @@ function rowOf(node: NodeOverview, isHere: boolean, nowMs: number): Row {
       },
       {
         shown: piece('span', { class: role === 'leader' ? 'badge' : undefined }, isDown ? 'down' : (role ?? unknown)),
-        below: since === null ? undefined : `${isDown ? 'for' : 'up'} ${duration(nowMs - since)}`,
+        below: slow ? piece('strong', { class: 'alarm' }, `slow ${slow === 'cpu' ? 'CPU' : slow}`) : age,
         hint: since === null ? undefined : `since ${exactTime(since)}`,
       },
       figure(node.behind, count, (value) => `${value} entries behind the commit index`),

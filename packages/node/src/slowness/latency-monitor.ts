@@ -1,0 +1,114 @@
+import type { Timer } from '@holdfast/base';
+import type { Meters } from '@holdfast/monitoring';
+import type { NodeId } from '@holdfast/raft';
+import { Pinger, type PingPorts, type PingReport, pingServer } from './pings.ts';
+import { RecentWaits } from './recent-waits.ts';
+import { type OwnWaits, slowWaitMs } from './slow-rule.ts';
+
+/** Pings cost CPU, so they are frequent only while some member has seen a delay. */
+const INTERVALS_MS = { idle: 1_000, serving: 250, delayed: 100 } as const;
+/** If the process used this much of a core meanwhile, a timer was late because of its own work. */
+const BUSY_SHARE = 0.25;
+const TIMER_RESOLUTION_MS = 1;
+
+export interface LatencyMonitorPorts extends PingPorts {
+  readonly random: () => number;
+  readonly meters: Pick<Meters, 'logSyncs' | 'requests'>;
+  /** The other members that are connected. */
+  readonly peers: () => readonly NodeId[];
+  readonly leadership: () => Pick<PingReport, 'canLead' | 'handOversAtMs'>;
+  /** Called every second. */
+  readonly onMeasured: (own: Pick<OwnWaits, 'diskMs' | 'lagMs' | 'busyLagMs'>) => void;
+}
+
+/** Measures how long this node waits for its disk, its CPU and each peer, and exchanges that with the peers. */
+export class LatencyMonitor {
+  readonly pingers = new Map<NodeId, Pinger>();
+  readonly #ports: LatencyMonitorPorts;
+  readonly #server: ReturnType<typeof pingServer>;
+  readonly #syncs = new RecentWaits();
+  readonly #lag = new RecentWaits();
+  readonly #busyLag = new RecentWaits();
+  #report: PingReport = { diskMs: 0, delays: [], canLead: false, intervalMs: INTERVALS_MS.idle, handOversAtMs: [] };
+  #requestCount = 0;
+  #pingTimer: Timer | undefined;
+  #secondTimer: Timer | undefined;
+
+  constructor(ports: LatencyMonitorPorts) {
+    this.#ports = ports;
+    this.#server = pingServer(ports, () => this.#report);
+    ports.meters.logSyncs.onStop = (tookMs) => this.#syncs.add(tookMs);
+  }
+
+  start(): void {
+    this.#server.start();
+    this.#endSecond();
+    this.#ping();
+  }
+
+  close(): void {
+    this.#pingTimer?.cancel();
+    this.#secondTimer?.cancel();
+    this.#server.close();
+    for (const pinger of this.pingers.values()) pinger.close();
+  }
+
+  #ping(): void {
+    const { clock, random } = this.#ports;
+    let { intervalMs } = this.#report;
+    for (const pinger of this.pingers.values()) {
+      pinger.send();
+      intervalMs = Math.min(intervalMs, pinger.report?.intervalMs ?? intervalMs);
+    }
+    // A fixed interval could keep step with the period of a CPU quota.
+    const waitMs = Math.round(intervalMs * (0.5 + random()));
+    const [startMs, startCpuMs] = [clock.monotonicMs(), clock.cpuMs?.() ?? 0];
+    this.#pingTimer = clock.after(waitMs, () => {
+      const tookMs = clock.monotonicMs() - startMs;
+      const isBusy = (clock.cpuMs?.() ?? 0) - startCpuMs >= BUSY_SHARE * tookMs;
+      const lagMs = tookMs - waitMs - TIMER_RESOLUTION_MS;
+      this.#lag.add(lagMs);
+      this.#busyLag.add(isBusy ? lagMs : 0);
+      this.#ping();
+    });
+  }
+
+  #endSecond(): void {
+    const { clock, meters, onMeasured, leadership } = this.#ports;
+    this.#secondTimer = clock.after(1_000, () => this.#endSecond());
+    this.#followPeers();
+    for (const waits of [this.#syncs, this.#lag, this.#busyLag, ...this.pingers.values()]) waits.endSecond();
+    // Reports are a second old. When all disks slow down or recover together, no node may find itself the only slow
+    // one, so it judges its own disk by the lower figure, and reports the higher.
+    const { isFresh, medianMs, latestMs } = this.#syncs;
+    const diskMs = isFresh ? Math.min(medianMs, latestMs) : 0;
+    onMeasured({ diskMs, lagMs: this.#lag.meanMs, busyLagMs: this.#busyLag.meanMs });
+    const responding = [...this.pingers].filter(([, { report }]) => report !== undefined);
+    this.#report = {
+      ...leadership(),
+      diskMs: Math.round(Math.max(medianMs, latestMs, meters.logSyncs.runningMs)),
+      delays: responding.map(([nodeId, { delays }]) => ({ nodeId, delayMs: Math.round(delays.medianMs) })),
+      intervalMs: this.#wantedIntervalMs(responding.map(([, pinger]) => pinger)),
+    };
+  }
+
+  #wantedIntervalMs(pingers: readonly Pinger[]): number {
+    const { reads, writes } = this.#ports.meters.requests;
+    const before = this.#requestCount;
+    this.#requestCount = reads.count + writes.count;
+    if (pingers.some(({ delays }) => slowWaitMs.isReachedBy(delays.highestMs))) return INTERVALS_MS.delayed;
+    return this.#requestCount > before ? INTERVALS_MS.serving : INTERVALS_MS.idle;
+  }
+
+  #followPeers(): void {
+    const peers = this.#ports.peers();
+    for (const [nodeId, pinger] of this.pingers) {
+      if (peers.includes(nodeId)) continue;
+      pinger.close();
+      this.pingers.delete(nodeId);
+    }
+    for (const nodeId of peers) {
+      if (!this.pingers.has(nodeId)) this.pingers.set(nodeId, new Pinger(this.#ports, nodeId));
+    }
+  }
+}

@@ -1,0 +1,142 @@
+/** Members ping each other on the connection that Raft uses. The response is the peer's own measurements. */
+import type { Clock } from '@holdfast/base';
+import type { NodeId } from '@holdfast/raft';
+import type { Host } from '@holdfast/transport';
+import type { MemberDirectory } from '../membership/member-directory.ts';
+import { isUnsupported, withStream } from '../rpc/client.ts';
+import type { PeerQueries } from '../rpc/peer-query.ts';
+import type { Protocol } from '../rpc/protocol.ts';
+import { boolean, each, integer, list, members, message, nested } from '../rpc/schema.ts';
+import { RpcServer } from '../rpc/server.ts';
+import type { RpcStream } from '../rpc/stream.ts';
+import { RecentWaits } from './recent-waits.ts';
+
+const SILENCE_MS = 4_000;
+/** A delay that every ping has had for this long is distance. */
+const DISTANCE_SECONDS = 60;
+/** The round trip to a distant member varies more. */
+const JITTER_FACTOR = 1.5;
+const UNSUPPORTED_RETRY_MS = 10_000;
+
+export interface PingReport {
+  /** The sender's fsync latency. */
+  readonly diskMs: number;
+  /** How long the sender's pings take beyond the distance. */
+  readonly delays: readonly { readonly nodeId: NodeId; readonly delayMs: number }[];
+  readonly canLead: boolean;
+  /** How often the sender wants all members to ping. */
+  readonly intervalMs: number;
+  /** When slow leaders last handed over, in cluster time, newest first. */
+  readonly handOversAtMs: readonly number[];
+}
+
+const ping = message('the ping', 1_024, members<Record<never, never>>({}));
+const response = message(
+  'the response to a ping',
+  16_384,
+  members<PingReport>({
+    diskMs: integer,
+    delays: list(members({ nodeId: integer, delayMs: integer })),
+    canLead: boolean,
+    intervalMs: integer,
+    handOversAtMs: nested(each(integer)),
+  }),
+);
+const protocol: Protocol<object, 'members'> = {
+  id: '/holdfast/ping/1',
+  callers: 'members',
+  request: ping,
+  dialTimeoutMs: SILENCE_MS,
+  requestTimeoutMs: SILENCE_MS,
+  streamsMax: 64,
+  refuse: () => undefined,
+};
+
+export interface PingPorts {
+  readonly host: Host;
+  readonly clock: Clock;
+  readonly directory: MemberDirectory;
+  readonly queries: Pick<PeerQueries, 'roundTripMs'>;
+}
+
+export function pingServer(ports: PingPorts, report: () => PingReport): RpcServer<object, 'members'> {
+  return new RpcServer(protocol, {
+    ...ports,
+    async handle(_first, stream, { nodeId }) {
+      do stream.send(response, report());
+      while ((await stream.receive(ping, SILENCE_MS)) && !ports.directory.isRemoved(nodeId));
+    },
+  });
+}
+
+/** Pings one peer for as long as it is connected. */
+export class Pinger {
+  /** Undefined while the peer is silent, or if its release has no pings. */
+  report: PingReport | undefined;
+  readonly delays = new RecentWaits();
+  readonly #ports: PingPorts;
+  readonly #nodeId: NodeId;
+  readonly #closing = new AbortController();
+  /** The shortest round trip of each second, newest first. */
+  #shortestMs: number[] = [];
+  #sentAtMs: number[] = [];
+  #stream: RpcStream | undefined;
+  #dialAtMs = Number.NEGATIVE_INFINITY;
+
+  constructor(ports: PingPorts, nodeId: NodeId) {
+    this.#ports = ports;
+    this.#nodeId = nodeId;
+  }
+
+  /** The shortest of the last minute; infinite without any. */
+  get roundTripMs(): number {
+    return Math.min(...this.#shortestMs);
+  }
+
+  send(): void {
+    if (this.#stream === undefined) return;
+    this.#sentAtMs.push(this.#ports.clock.monotonicMs());
+    this.#stream.send(ping, {});
+  }
+
+  /** Also opens the stream if there is none. */
+  endSecond(): void {
+    this.delays.endSecond();
+    this.#shortestMs = [Number.POSITIVE_INFINITY, ...this.#shortestMs].slice(0, DISTANCE_SECONDS);
+    if (this.#ports.clock.monotonicMs() >= this.#dialAtMs) void this.#connect();
+  }
+
+  close(): void {
+    this.#closing.abort();
+  }
+
+  async #connect(): Promise<void> {
+    const { host, clock, directory, queries } = this.#ports;
+    const peer = directory.get(this.#nodeId);
+    if (peer === undefined) return;
+    this.#dialAtMs = Number.POSITIVE_INFINITY;
+    const ports = { host, clock, signal: this.#closing.signal };
+    const isOldRelease = await withStream(ports, protocol, peer, (stream) => this.#read(stream)).catch(isUnsupported);
+    this.#stream = undefined;
+    this.report = undefined;
+    this.#dialAtMs = clock.monotonicMs() + (isOldRelease ? UNSUPPORTED_RETRY_MS : 0);
+    if (isOldRelease) this.#noteRoundTrip(await queries.roundTripMs(peer.nodeId).catch(() => Number.POSITIVE_INFINITY));
+  }
+
+  async #read(stream: RpcStream): Promise<never> {
+    this.#stream = stream;
+    this.#sentAtMs = [];
+    this.send();
+    for (;;) {
+      this.report = await stream.receive(response, SILENCE_MS);
+      const nowMs = this.#ports.clock.monotonicMs();
+      const tookMs = nowMs - (this.#sentAtMs.shift() ?? nowMs);
+      this.#noteRoundTrip(tookMs);
+      this.delays.add(tookMs - JITTER_FACTOR * this.roundTripMs);
+    }
+  }
+
+  #noteRoundTrip(tookMs: number): void {
+    this.#shortestMs[0] = Math.min(this.#shortestMs[0] ?? tookMs, tookMs);
+  }
+}

@@ -1,0 +1,104 @@
+/**
+ * Gets this node out of the way while it is much slower than its peers: it hands over leadership, and advises its clients to
+ * move. It refuses nothing, and votes and campaigns as before, so a wrong verdict costs one hand-over.
+ */
+import { type Logger, Threshold } from '@holdfast/base';
+import type { Meters } from '@holdfast/monitoring';
+import type { SlowCause } from '@holdfast/protocol';
+import type { NodeId } from '@holdfast/raft';
+import { bestHeir, type Replica } from '@holdfast/replica';
+import { HandOverLimit } from './hand-over-limit.ts';
+import { LatencyMonitor, type LatencyMonitorPorts } from './latency-monitor.ts';
+import { type OwnWaits, type Slowness, slownessOf } from './slow-rule.ts';
+
+/** A node that has lost its clients shows its fault less often, so it does not take them back at once. */
+const recoveredAfterMs = new Threshold('node.slowRecoveredAfterMs', 20_000, [3_000, 10_000]);
+const REPORTED_FOR_MS = 60_000;
+/** Members whose round trips differ by less are equally near. */
+const NEAR_MS = 5;
+
+export interface SlowNodePorts extends Omit<LatencyMonitorPorts, 'leadership' | 'onMeasured'> {
+  readonly log: Logger;
+  readonly meters: Meters;
+  readonly replica: Replica;
+  /** False: a slow node is only reported. */
+  readonly isAvoided: boolean;
+  readonly isServing: () => boolean;
+  /** It serves, and is not drained. */
+  readonly isReady: () => boolean;
+  /** Called every second, without a cause while clients may stay. */
+  readonly adviseClients: (cause: SlowCause | undefined) => void;
+}
+
+export class SlowNode {
+  readonly #ports: SlowNodePorts;
+  readonly #monitor: LatencyMonitor;
+  readonly #limit = new HandOverLimit();
+  #last: (Slowness & { readonly atMs: number }) | undefined;
+  #isSlow = false;
+
+  constructor(ports: SlowNodePorts) {
+    this.#ports = ports;
+    const { clock, meters, replica, isReady, isAvoided } = ports;
+    this.#monitor = new LatencyMonitor({
+      ...ports,
+      leadership: () => ({
+        // A leader without disk space would hand leadership back.
+        canLead: !this.#isSlow && isReady() && replica.diskRoom === 'ok',
+        handOversAtMs: this.#limit.timesMs,
+      }),
+      onMeasured: (own) => this.#judge(own),
+    });
+    meters.facts.provide('slow-node', () => {
+      const last = this.#last;
+      if (last === undefined || clock.monotonicMs() - last.atMs > REPORTED_FOR_MS) return {};
+      return { slowCause: last.cause, slowWaitMs: last.waitMs, slowNow: this.#isSlow, slowAvoided: isAvoided };
+    });
+  }
+
+  start(): void {
+    this.#monitor.start();
+  }
+
+  close(): void {
+    this.#monitor.close();
+  }
+
+  /** The shortest of the last minute; infinite if it is not known. */
+  readonly roundTripMs = (nodeId: NodeId): number =>
+    this.#monitor.pingers.get(nodeId)?.roundTripMs ?? Number.POSITIVE_INFINITY;
+
+  /** False if that peer has reported that it is slow, drained or out of disk space. */
+  readonly canLead = (nodeId: NodeId): boolean => this.#monitor.pingers.get(nodeId)?.report?.canLead !== false;
+
+  #judge(own: Omit<OwnWaits, 'nodeId' | 'wasSlow'>): void {
+    const { clock, replica, log, isServing, isAvoided, adviseClients } = this.#ports;
+    const { pingers } = this.#monitor;
+    for (const { report } of pingers.values()) this.#limit.merge(report?.handOversAtMs ?? []);
+    const [atMs, wasSlow] = [clock.monotonicMs(), this.#isSlow];
+    const self = { ...own, nodeId: replica.raft.id, wasSlow };
+    const found = isServing() && slownessOf(self, replica.machine.conf.voters, (id) => pingers.get(id)?.report);
+    if (found) {
+      this.#last = { ...found, atMs };
+      this.#isSlow = true;
+      const fields = { event: 'slow', cause: found.cause, waitMs: found.waitMs };
+      if (!wasSlow) log('warn', 'this node is much slower than its peers', fields);
+    } else if (wasSlow && recoveredAfterMs.isReachedBy(atMs - (this.#last?.atMs ?? 0))) {
+      this.#isSlow = false;
+      log('info', 'this node is no longer slower than its peers', { event: 'slow' });
+    }
+    if (!isAvoided) return;
+    if (found && replica.raft.isLeader) this.#handOver(found.faster.filter(this.canLead));
+    adviseClients(this.#isSlow ? this.#last?.cause : undefined);
+  }
+
+  /** Prefers a member nearby, since a distant leader would add its round trip to every write. */
+  #handOver(candidates: readonly NodeId[]): void {
+    const { replica, log, directory } = this.#ports;
+    const nearMs = Math.min(...candidates.map(this.roundTripMs)) + NEAR_MS;
+    const target = bestHeir(replica.raft.status(), (id) => candidates.includes(id) && this.roundTripMs(id) <= nearMs);
+    if (target === undefined || !this.#limit.take(replica.clusterClock.nowMs())) return;
+    log('warn', 'transferring leadership because this node is slow', { to: directory.get(target)?.name ?? target });
+    void replica.transferLeadership(target);
+  }
+}

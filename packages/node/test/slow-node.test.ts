@@ -1,0 +1,76 @@
+import assert from 'node:assert/strict';
+import type { Overview } from '@holdfast/protocol';
+import type { Machine } from '../../simulation/src/cluster/machine.ts';
+import { VirtualCluster } from '../../simulation/src/cluster/virtual-cluster.ts';
+import { machineIn, startCluster } from '../../simulation/test/recovery-trial.ts';
+
+function overviewAt({ node }: Machine): Overview {
+  return node?.observation.overview() ?? assert.fail();
+}
+
+function findingAt(machine: Machine): string {
+  return overviewAt(machine).verdict.findings.find(({ code }) => code === 'node-slow')?.text ?? '';
+}
+
+/** Writes as the node's HTTP listener does. @returns how long the last write took */
+async function writeFor(cluster: VirtualCluster, machine: Machine, seconds: number): Promise<number> {
+  const { scheduler } = cluster.world;
+  let tookMs = 0;
+  for (const untilMs = scheduler.nowMs + 1_000 * seconds; scheduler.nowMs < untilMs; await cluster.run(300)) {
+    const startMs = scheduler.nowMs;
+    await cluster.complete(cluster.requester(machine).store('key', 1));
+    tookMs = scheduler.nowMs - startMs;
+  }
+  return tookMs;
+}
+
+describe('a slow node', function () {
+  this.timeout(60_000);
+
+  it('hands over, forwards its own requests, is reported for a minute, and returns by itself', async () => {
+    const cluster = await VirtualCluster.start();
+    const [slow, other] = [machineIn(cluster, 'leader'), machineIn(cluster, 'follower')];
+    slow.trouble.slowMs = 300;
+    assert.ok((await writeFor(cluster, slow, 12)) < 50);
+    assert.notEqual(machineIn(cluster, 'leader'), slow);
+    assert.match(findingAt(other), new RegExp(`^${slow.name} is much slower .* its disk.* advised to use other nodes`));
+    assert.deepEqual(
+      overviewAt(other).nodes.flatMap((node) => (node.slow ? [node.name, node.slow] : [])),
+      [slow.name, 'disk'],
+    );
+    slow.trouble.slowMs = 0;
+    await writeFor(cluster, slow, 30);
+    assert.match(findingAt(other), /was much slower/);
+    await cluster.run(40_000);
+    assert.equal(findingAt(other), '');
+  });
+
+  it('is only reported with the policy `report`', async () => {
+    const cluster = new VirtualCluster();
+    for (const { config } of cluster.machines) Object.assign(config, { slowNodePolicy: 'report' });
+    cluster.operator.bootstrap();
+    await cluster.settle();
+    const slow = machineIn(cluster, 'leader');
+    slow.trouble.slowMs = 300;
+    await writeFor(cluster, slow, 12);
+    assert.equal(machineIn(cluster, 'leader'), slow);
+    assert.match(findingAt(slow), /--slow-node-policy report/);
+  });
+
+  it('is measured against the shortest round trip of the last minute', async () => {
+    const cluster = await startCluster({ roundTripMs: 20 });
+    const leader = machineIn(cluster, 'leader');
+    const roundTripsMs = () => overviewAt(leader).nodes.flatMap(({ roundTripMs }) => roundTripMs ?? []);
+    await cluster.run(65_000);
+    const { network } = cluster.world;
+    network.weather = { ...network.weather, delayMsMin: 20, delayMsMax: 20 };
+    for (const expectedMs of [20, 40]) {
+      await cluster.run(35_000);
+      assert.deepEqual(
+        roundTripsMs().map((tookMs) => 10 * Math.round(tookMs / 10)),
+        [expectedMs, expectedMs],
+      );
+      assert.equal(findingAt(leader), '');
+    }
+  });
+});
