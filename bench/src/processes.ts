@@ -4,8 +4,8 @@ import { tmpdir } from 'node:os';
 import { delimiter, join } from 'node:path';
 import type { NodeProcess } from '../../e2e/src/cluster-process.ts';
 import { Program } from '../../e2e/src/program.ts';
+import { type Relay, startRelay } from '../../e2e/src/relay.ts';
 import { until } from '../../e2e/src/waiting.ts';
-import { type Relay, startRelay } from './relay.ts';
 
 /** Where the program is on PATH (or in the places of system programs); undefined when it is not installed. */
 export function findProgram(name: string): string | undefined {

@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { type AddressInfo, createServer, type Server } from 'node:net';
+import { startRelay } from '../../e2e/src/relay.ts';
 import { Choice } from '../../e2e/src/workload.ts';
 import { UsageError } from '../src/arguments.ts';
 import { readCommands } from '../src/floor/commands.ts';
 import { summarise } from '../src/measure.ts';
 import type { Measurement, SystemName } from '../src/model.ts';
-import { startRelay } from '../src/relay.ts';
 import { TrafficClient } from '../src/traffic/client.ts';
 import { parseOptions } from '../src/traffic/options.ts';
 import { encodeCommand, RedisConnection } from '../src/traffic/redis-connection.ts';

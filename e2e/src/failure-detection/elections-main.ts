@@ -3,13 +3,13 @@ import assert from 'node:assert/strict';
 import { join, resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { Client } from '@holdfast/client';
-import { type Relay, startRelay } from '../../../bench/src/relay.ts';
 import { ClusterProcess, command, commandIn, rotations } from '../cluster-process.ts';
 import { freePort } from '../free-port.ts';
 import { markdownTable } from '../markdown-table.ts';
 import { assertSpeed } from '../proofs/criteria.ts';
 import { chosen, integerOptions } from '../proofs/options.ts';
 import { print } from '../proofs/telling.ts';
+import { type Relay, startRelay } from '../relay.ts';
 import { settled } from './settled.ts';
 
 interface Build {

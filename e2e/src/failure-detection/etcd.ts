@@ -26,15 +26,7 @@ export async function etcdWaitsMs(program: string, rounds: number): Promise<numb
   await using directory = await temporaryDirectory();
   const urls = (await freePorts(6)).map((port) => `http://127.0.0.1:${port}`);
   const [clients, peers] = [urls.slice(0, 3), urls.slice(3)];
-  const members = clients.map((client, at) => {
-    const peer = peers[at] ?? '';
-    return new Program([
-      ...[program, '--name', `e${at}`, '--data-dir', join(directory.path, `e${at}`), '--log-level', 'error'],
-      ...['--listen-client-urls', client, '--advertise-client-urls', client],
-      ...['--listen-peer-urls', peer, '--initial-advertise-peer-urls', peer],
-      ...['--initial-cluster', peers.map((url, index) => `e${index}=${url}`).join()],
-    ]);
-  });
+  const members = clients.map((_, at) => startMember([program], join(directory.path, `e${at}`), at, clients, peers));
   try {
     const waitsMs: number[] = [];
     while (waitsMs.length < rounds) {
@@ -55,8 +47,25 @@ export async function etcdWaitsMs(program: string, rounds: number): Promise<numb
   }
 }
 
+/** Starts the member whose URLs have the index `at`. */
+export function startMember(
+  command: readonly string[],
+  directory: string,
+  at: number,
+  clients: readonly string[],
+  peers: readonly string[],
+): Program {
+  const [client = '', peer = ''] = [clients[at], peers[at]];
+  return new Program([
+    ...[...command, '--name', `e${at}`, '--data-dir', directory, '--log-level', 'error'],
+    ...['--listen-client-urls', client, '--advertise-client-urls', client],
+    ...['--listen-peer-urls', peer, '--initial-advertise-peer-urls', peer],
+    ...['--initial-cluster', peers.map((url, index) => `e${index}=${url}`).join()],
+  ]);
+}
+
 /** The index of the member that all of them call their leader. */
-async function leaderOf(urls: readonly string[]): Promise<number | undefined> {
+export async function leaderOf(urls: readonly string[]): Promise<number | undefined> {
   const statuses = await Promise.all(urls.map((url) => call(url, 'maintenance/status', {}, 2_000)));
   const at = statuses.findIndex((own) => own && statuses.every((other) => other?.leader === own.header.member_id));
   return at < 0 ? undefined : at;
@@ -68,7 +77,12 @@ interface EtcdResponse {
 }
 
 /** Uses the JSON gateway. Undefined for any failure. */
-async function call(url: string, path: string, body: object, timeoutMs: number): Promise<EtcdResponse | undefined> {
+export async function call(
+  url: string,
+  path: string,
+  body: object,
+  timeoutMs: number,
+): Promise<EtcdResponse | undefined> {
   try {
     const signal = AbortSignal.timeout(timeoutMs);
     const response = await fetch(`${url}/v3/${path}`, { method: 'POST', body: JSON.stringify(body), signal });

@@ -90,7 +90,7 @@ export class Site implements AsyncDisposable {
   }
 
   /** Replaces the nftables rules for the packets that `hosts` receive. Without rules, all packets pass. */
-  async filter(hosts: readonly SiteHost[], ...rules: readonly string[]): Promise<void> {
+  async filter(hosts: readonly Pick<SiteHost, 'inside'>[], ...rules: readonly string[]): Promise<void> {
     const chain = `chain input {\ntype filter hook input priority 0\n${rules.join('\n')}\n}`;
     const ruleset = `flush ruleset\ntable inet test {\n${chain}\n}\n`;
     await Promise.all(hosts.map(({ inside }) => run([...inside, 'nft', '-f', '-'], ruleset)));

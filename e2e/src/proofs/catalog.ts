@@ -1,6 +1,7 @@
 /** The stress tests that `npm run prove` runs: scenarios too long for `npm test`. */
 import type { ProgramProof, SizedProof } from './proof.ts';
 import { releaseProofs } from './release-proofs.ts';
+import { slowNodeProofs } from './slow-node-proofs.ts';
 
 export const catalog: Readonly<Record<string, SizedProof | ProgramProof>> = {
   failover: {
@@ -34,6 +35,7 @@ export const catalog: Readonly<Record<string, SizedProof | ProgramProof>> = {
     smoke: '--seconds 1',
     program: 'e2e/src/failure-detection/elections-main.ts',
   },
+  ...slowNodeProofs,
   'wrong-clocks': {
     does: 'Gives each of one and three nodes its own wrong clock or uptime, restarts them, and corrects the clocks while they run. An argument selects cases by name.',
     passesIf: 'no session or token is lost, absolute times are right within a minute, and real downtime still counts',

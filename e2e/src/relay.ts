@@ -1,15 +1,26 @@
 /** A TCP relay that delays both directions, in place of a network between the members. */
 import { once } from 'node:events';
 import { connect, createServer, type Socket } from 'node:net';
-import { freePort } from '../../e2e/src/free-port.ts';
+import { freePort } from './free-port.ts';
 
 export interface Relay extends Disposable {
   readonly address: string;
   roundTripMs: number;
 }
 
+export interface RelayOptions {
+  /** Where it listens. */
+  readonly host: string;
+  /** Whether connections from this IP address are delayed. */
+  readonly delays: (from: string) => boolean;
+}
+
 /** @param target `host:port`. A request through the relay and its response take `roundTripMs` longer. */
-export async function startRelay(target: string, roundTripMs: number): Promise<Relay> {
+export async function startRelay(
+  target: string,
+  roundTripMs: number,
+  options: RelayOptions = { host: '127.0.0.1', delays: () => true },
+): Promise<Relay> {
   const [host = '', targetPort = ''] = target.split(':');
   const sockets = new Set<Socket>();
   const forward = (from: Socket, to: Socket, round: (delayMs: number) => number): void => {
@@ -32,13 +43,14 @@ export async function startRelay(target: string, roundTripMs: number): Promise<R
   };
   const server = createServer({ noDelay: true }, (inbound) => {
     const outbound = connect({ host, port: Number(targetPort), noDelay: true });
-    forward(inbound, outbound, Math.ceil);
-    forward(outbound, inbound, Math.floor);
+    const isDelayed = options.delays(inbound.remoteAddress ?? '');
+    forward(inbound, outbound, isDelayed ? Math.ceil : () => 0);
+    forward(outbound, inbound, isDelayed ? Math.floor : () => 0);
   });
   const port = await freePort();
-  await once(server.listen(port, '127.0.0.1'), 'listening');
+  await once(server.listen(port, options.host), 'listening');
   const relay: Relay = {
-    address: `127.0.0.1:${port}`,
+    address: `${options.host}:${port}`,
     roundTripMs,
     [Symbol.dispose]() {
       server.close();

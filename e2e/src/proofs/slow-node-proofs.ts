@@ -1,0 +1,20 @@
+/** The stress tests in which nodes are slow without failing. */
+import type { ProgramProof } from './proof.ts';
+
+export const slowNodeProofs: Readonly<Record<string, ProgramProof>> = {
+  'slow-nodes': {
+    does: 'Slows the disk, CPU or network of the node that a proxy and a native client use for 200 requests a second. Options: --only, --seconds, and --beside DIR for another built clone and etcd. Needs root.',
+    passesIf:
+      'no request fails; after 10 s the median is within twice the normal one plus 2 ms, and the p99 under 100 ms; with a slow disk or CPU none takes over 1.5 s; status, doctor and the metric name node and cause',
+    minutes: 6,
+    smoke: '--only leader-fsync-300 --seconds 1',
+    program: 'e2e/src/slow-nodes/main.ts',
+  },
+  'hand-overs': {
+    does: 'Runs full load, large values, a join, a backup, equally slow disks and a distant member; then slows each new leader. Options: --only, --seconds. Needs root.',
+    passesIf: 'the leader never changes, and at most three times in five minutes when the slowness follows it',
+    minutes: 13,
+    smoke: '--only equal-disks --seconds 1',
+    program: 'e2e/src/slow-nodes/controls-main.ts',
+  },
+};

@@ -1,0 +1,78 @@
+/** The nodes of a `Site`, as operators and applications see them. */
+import assert from 'node:assert/strict';
+import { join } from 'node:path';
+import { pathToFileURL } from 'node:url';
+import type { Client } from '@holdfast/client';
+import type { Overview } from '../../../packages/protocol/src/index.ts';
+import { RespClient } from '../../../packages/redis/test/resp-client.ts';
+import { commandIn } from '../cluster-process.ts';
+import { freePort } from '../free-port.ts';
+import type { Site, SiteHost } from '../networks/site.ts';
+import { Program } from '../program.ts';
+import { until } from '../waiting.ts';
+import type { Route } from './scheduled-load.ts';
+
+export function addressOf({ ip }: SiteHost): string {
+  return `${ip[4]}:7400`;
+}
+
+/** Waits until there is a leader. */
+export async function overviewOf(site: Site): Promise<Overview> {
+  await using client = site.client(site.hosts, 30_000);
+  return await until('there is a leader', async () => {
+    const { overview } = await client.execute<'overview'>({ type: 'overview' });
+    return overview.leader !== null && overview;
+  });
+}
+
+export async function leaderOf(site: Site): Promise<SiteHost> {
+  return site.host((await overviewOf(site)).leader ?? '');
+}
+
+/** The native client of a built clone. It is given one address, so it starts there, and learns the others. */
+export async function nativeRoute(clone: string, host: SiteHost, token: string): Promise<Route> {
+  const library: { Client: typeof Client } = await import(
+    pathToFileURL(join(clone, 'packages/client/src/index.ts')).href
+  );
+  const client = new library.Client({ nodes: addressOf(host), token });
+  await client.get('first');
+  return {
+    name: 'native',
+    write: (key, value) => client.store(key, value),
+    read: (key) => client.get(key),
+    [Symbol.asyncDispose]: () => client.close(),
+  };
+}
+
+/** The proxy of a built clone, behind a pool that has one command in flight on each connection. */
+export async function proxyRoute(clone: string, host: SiteHost, token: string): Promise<Route> {
+  const port = await freePort();
+  const words = [
+    process.execPath,
+    commandIn(clone),
+    'proxy',
+    '--node',
+    addressOf(host),
+    '--redis',
+    `127.0.0.1:${port}`,
+  ];
+  const proxy = new Program(words);
+  await proxy.printed(/^ready proxy/m);
+  const idle: RespClient[] = [];
+  const send = async (...command: readonly string[]): Promise<void> => {
+    const commands = idle.length > 0 ? [command] : [['AUTH', token], command];
+    const connection = idle.pop() ?? new RespClient(port);
+    for (const reply of await connection.send(commands)) assert.doesNotMatch(String(reply), /^-/);
+    idle.push(connection);
+  };
+  await send('GET', 'first');
+  return {
+    name: 'proxy',
+    write: (key, value) => send('SET', key, value),
+    read: (key) => send('GET', key),
+    [Symbol.asyncDispose]() {
+      for (const connection of idle) connection[Symbol.dispose]();
+      return proxy.kill();
+    },
+  };
+}
