@@ -4,7 +4,7 @@ import { Cluster } from './cluster/cluster.ts';
 import type { Machine } from './cluster/machine.ts';
 import { Operator } from './cluster/operator.ts';
 import { bootstrapUnderFaults } from './faults/bootstrap-faults.ts';
-import { isPreset } from './faults/kinds.ts';
+import { isPreset, timedFaultKinds } from './faults/kinds.ts';
 import { loseMinority, unsettlingFaults } from './faults/lost-minority.ts';
 import { destroyQuorum, recoverCluster } from './faults/lost-quorum.ts';
 import { Nemesis } from './faults/nemesis.ts';
@@ -15,6 +15,7 @@ import { checkDurableEnd } from './invariants/durable-end.ts';
 import { checkSnapshots, readSnapshot, type Snapshot } from './invariants/final-state.ts';
 import { asViolation, Violation } from './invariants/violation.ts';
 import { startProxies, writeThroughProxies } from './proxies/proxies.ts';
+import { slowPhases } from './slow-nodes/slow-phases.ts';
 import { Workload } from './workload/workload.ts';
 import type { Counts } from './world/counts.ts';
 import type { TraceLine } from './world/trace.ts';
@@ -122,6 +123,7 @@ export class Simulation {
     if (!world.trace.isRead) Error.stackTraceLimit = 0;
     try {
       await this.#grow();
+      await this.#runTimedPhases();
       startProxies(world, this.cluster);
       this.#workload.start();
       if (world.profile.faults.has('idle')) await this.#sufferAndIdle();
@@ -154,6 +156,16 @@ export class Simulation {
       withinMs,
       'the version is switched',
     );
+  }
+
+  /** They come first, because other faults may use up the hand-overs that the cluster allows itself. */
+  async #runTimedPhases(): Promise<void> {
+    const { world, cluster } = this;
+    const { faults, nodes } = world.profile;
+    for (const kind of timedFaultKinds) {
+      if (!faults.has(kind) || nodes < 3) continue;
+      await world.complete(slowPhases[kind]({ world, cluster, operator: this.#operator }), 10 * LIVENESS_MS, kind);
+    }
   }
 
   /** Ends what faults have left behind, and starts every node. */

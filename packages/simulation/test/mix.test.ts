@@ -76,7 +76,7 @@ describe('the requests that the mix draws', () => {
 
 describe('consecutive default seeds', () => {
   it('focus on every workload and every kind of fault', () => {
-    const focuses = Array.from({ length: 70 }, (_, i) => focusOf(i + 1));
+    const focuses = Array.from({ length: 200 }, (_, i) => focusOf(i + 1));
     const used = new Set<string>(focuses.flatMap(({ workload, faults = [] }) => [workload, ...faults]));
     assert.deepEqual(
       [...workloadKinds, ...faultKinds].filter((name) => !used.has(name)),

@@ -7,6 +7,8 @@ import type { Scheduler } from '../world/scheduler.ts';
  * dead does nothing any more.
  */
 export class Life {
+  /** How long faults have kept it computing. */
+  cpuMs = 0;
   readonly #scheduler: Scheduler;
   readonly #onEntered: () => void;
   readonly #onCrashPoint: () => void;

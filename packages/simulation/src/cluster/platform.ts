@@ -62,7 +62,9 @@ export function platformOf(world: World, hardware: Hardware, life: Life, hooks: 
   const { network, profile, random } = world;
   const storage = storagePorts(world, hardware, life, hooks.report);
   const { disk, randomBytes, yieldTurn } = storage;
-  const clock = world.host.slowDown(hardware.clock.of(life));
+  // Without a CPU clock, the stalls of a busy host count against the time limits of scripts, as the other seeds need.
+  const cpuClock = profile.faults.has('even-slowness') && { cpuMs: () => life.cpuMs };
+  const clock = world.host.slowDown({ ...hardware.clock.of(life), ...cpuClock });
   const peerIdOf = (key: Uint8Array): string => `peer-${Buffer.from(key).toString('hex')}`;
   const ballast = new Ballast(disk, DATA_DIRECTORY, profile.logSegmentBytes);
   const { directory: _, ...storageOverrides } = storage;

@@ -23,6 +23,8 @@ export class DiskTrouble {
   slowMs = 0;
   /** Only paths with this prefix are slow, as on a volume of their own. */
   slowPath = '';
+  /** How long the next fsync takes, on every path. */
+  syncMs: (() => number) | undefined;
   /** The next fsync fails, once. */
   failsNextSync = false;
   /** It has refused something since the process that runs now was started. */
@@ -66,6 +68,7 @@ export class DiskTrouble {
     this.isLow = false;
     this.isFull = false;
     this.slowMs = 0;
+    this.syncMs = undefined;
     this.failsNextSync = false;
     this.letGo();
   }
@@ -118,6 +121,7 @@ export class DiskTrouble {
   }
 
   #durationMs(operation: DiskOperation, path: string): number {
+    if (this.syncMs !== undefined && (operation === 'sync' || operation === 'syncDirectory')) return this.syncMs();
     if (this.slowMs > 0 && path.startsWith(this.slowPath)) return this.#random.between(0, this.slowMs);
     return operation === 'sync' || operation === 'syncDirectory' || operation === 'allocate'
       ? this.#random.between(SYNC_MS_MIN, SYNC_MS_MAX)

@@ -2,7 +2,7 @@
  * Most bugs need a certain workload together with certain faults, which independent draws seldom combine. So each default
  * seed starts from such a combination, and adds faults and thresholds of its own.
  */
-import type { FaultKind, WorkloadKind } from './kinds.ts';
+import { type FaultKind, slowFaultKinds, type WorkloadKind } from './kinds.ts';
 
 type Size =
   | 'entries'
@@ -64,6 +64,10 @@ const long = {
   faultEveryMs: 6_000,
   fixed: { ...small(100), tickMs: 200, cleanupIntervalMs: 10_000, inputBytesMax: 3_000 },
 } as const;
+/** Long enough for two nodes in turn to be found slow, and to lose their clients. */
+const slow = { nodes: 3, seconds: 20, faults: slowFaultKinds, faultEveryMs: 3_000, fixed: quick(80) } as const;
+/** The timed phase is most of the run. */
+const timed = { workload: 'counters', nodes: 3, seconds: 1, fixed: quick(10) } as const;
 
 /** Consecutive seeds take turns, so that a short search has them all. */
 const focuses: readonly Focus[] = [
@@ -194,6 +198,13 @@ const focuses: readonly Focus[] = [
     someThresholds: ['redis.openCommands', 'sessions.longOutputBytes', 'sessions.commandWorkBytes'],
   },
   { ...alone, workload: 'reads', seconds: 15, faults: ['uptime-jump', 'sleep'], faultEveryMs: 3_000, fixed: quick(25) },
+  { ...timed, faults: ['slow-node'] },
+  { ...slow, workload: 'counters', proxies: 2, someThresholds: ['node.slowWaitMs', 'node.slowRecoveredAfterMs'] },
+  { ...timed, faults: ['even-slowness'] },
+  { ...slow, workload: 'reads', fixed: { ...quick(50), leaseReads: true } },
+  { ...timed, faults: ['slow-leaders'] },
+  { ...slow, workload: 'late-writes', proxies: 2, faults: ['throttled-disk', 'starved-cpu'], fixed: quick(1) },
+  { ...timed, nodes: 5, faults: ['slow-node'] },
 ];
 
 export function focusOf(seed: number): Focus {

@@ -1,6 +1,13 @@
 /** Only seeds with proxies draw these. */
 export const proxyFaultKinds = ['proxy-crash', 'proxy-pause', 'proxy-partition'] as const;
 
+/** One machine stays slow for seconds, among the other faults. */
+export const slowFaultKinds = ['throttled-disk', 'starved-cpu', 'slow-links', 'bandwidth'] as const;
+
+/** Phases before the other faults, which check latencies and terms. They need three nodes or more. */
+export const timedFaultKinds = ['even-slowness', 'slow-node', 'slow-leaders'] as const;
+export type TimedFaultKind = (typeof timedFaultKinds)[number];
+
 /** Every kind of fault. A seed uses some of them: what one fault hides, another seed without it shows (swarm testing). */
 export const faultKinds = [
   'loss',
@@ -57,6 +64,8 @@ export const faultKinds = [
   'crash-after-step',
   'forwarding',
   ...proxyFaultKinds,
+  ...slowFaultKinds,
+  ...timedFaultKinds,
 ] as const;
 export type FaultKind = (typeof faultKinds)[number];
 

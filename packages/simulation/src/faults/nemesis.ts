@@ -5,17 +5,18 @@ import { copyFaults } from './copy-faults.ts';
 import { diskFaults } from './disk-faults.ts';
 import { electionFaults } from './election-faults.ts';
 import type { Fault, Target } from './fault.ts';
-import type { FaultKind } from './kinds.ts';
+import type { FaultKind, TimedFaultKind } from './kinds.ts';
 import { leaseFaults } from './lease-faults.ts';
 import { networkFaults } from './network-faults.ts';
 import { operationFaults } from './operation-faults.ts';
 import { processFaults } from './process-faults.ts';
 import type { Profile } from './profile.ts';
 import { proxyFaults } from './proxy-faults.ts';
+import { slowFaults } from './slow-faults.ts';
 import { timeoutFaults } from './timeout-faults.ts';
 
 /** The others are phases of a run. */
-type RecurringKind = Exclude<FaultKind, 'lost-quorum' | 'lost-minority' | 'idle' | 'bootstrap'>;
+type RecurringKind = Exclude<FaultKind, 'lost-quorum' | 'lost-minority' | 'idle' | 'bootstrap' | TimedFaultKind>;
 
 const faults: Readonly<Record<RecurringKind, Fault>> = {
   ...networkFaults,
@@ -28,6 +29,7 @@ const faults: Readonly<Record<RecurringKind, Fault>> = {
   ...copyFaults,
   ...operationFaults,
   ...proxyFaults,
+  ...slowFaults,
 };
 
 /** Between a trigger and its fault: within the step, within its fsync, or within its round trips. */
@@ -104,6 +106,7 @@ function isRecurring(kind: FaultKind): kind is RecurringKind {
 
 /** Most faults are short, so that clients get answers between them. Some outlast several election timeouts. */
 function lengthMs(kind: FaultKind, random: Random, { faultMs: runMs, hasLastingFaults }: Profile): number {
+  if (kind in slowFaults) return random.between(0.2, 0.6) * runMs;
   if (kind === 'sleep') return random.between(0.1, 0.7) * runMs;
   if (kind === 'forwarding' || kind === 'lag') return random.between(300, 2_500);
   if (hasLastingFaults) return random.between(100, random.pick([1_000, 3_000, runMs]));

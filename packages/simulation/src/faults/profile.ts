@@ -2,7 +2,7 @@ import { limits, machineVersionMax } from '@holdfast/protocol';
 import { Random } from '../world/random.ts';
 import { type TriggerKind, triggerKinds } from '../world/triggers.ts';
 import { type Focus, focusOf } from './focuses.ts';
-import { type FaultKind, faultKinds, isPreset, proxyFaultKinds, type WorkloadKind } from './kinds.ts';
+import { type FaultKind, faultKinds, isPreset, proxyFaultKinds, timedFaultKinds, type WorkloadKind } from './kinds.ts';
 import { drawThresholds, type ThresholdNumbers } from './thresholds.ts';
 
 /** What one seed is like. */
@@ -121,6 +121,17 @@ const OVERLOAD_THRESHOLDS: readonly string[] = [
   'replica.batchesInFlight',
 ];
 
+/** Latency is promised for healthy hosts, on which a write seldom waits for a new segment or a checkpoint. */
+const PRODUCTION_TIMING: Partial<Profile> = {
+  tickMs: 50,
+  turnMsMax: 0,
+  stallMsMax: 0,
+  yieldMsMax: 0,
+  logSegmentBytes: 256 * KIBIBYTE,
+  logKeepBytes: 256 * KIBIBYTE,
+  checkpointBytes: 64 * KIBIBYTE,
+};
+
 /** Draws the profile of a seed; `options` fix what they name. */
 export function profileOf(seed: number, options: ProfileOptions = {}): Profile {
   const random = new Random(seed, 'profile');
@@ -146,8 +157,8 @@ export function profileOf(seed: number, options: ProfileOptions = {}): Profile {
     if (isOfProxies(kind)) return proxies > 0 && new Random(seed, kind).chance(0.5);
     if (kind === 'lost-quorum') return losesQuorum;
     if (kind === 'lost-minority') return nodes >= 3 && new Random(seed, kind).chance(0.25);
-    // It costs as much as a whole seed, so only its focuses have it.
-    if (kind === 'idle') return false;
+    // Each costs as much as a whole seed, so only their focuses have them.
+    if (kind === 'idle' || timedFaultKinds.some((other) => other === kind)) return false;
     // Rare, because the newest features are disabled until the upgrade completes.
     if (kind === 'upgrade') return random.chance(0.2 * breadth);
     // It costs little, and happens only once in a run.
@@ -156,6 +167,7 @@ export function profileOf(seed: number, options: ProfileOptions = {}): Profile {
     return new Random(seed, kind).chance(kind === 'forwarding' ? 0.5 * breadth : share);
   };
   const faults = new Set(options.faults ?? [...faultKinds.filter(isDrawn), ...(focus.faults ?? [])]);
+  const isTimed = timedFaultKinds.some((kind) => faults.has(kind));
   // A few kibibytes of log make trimming and whole states common; a lot makes them rare.
   const logSegmentBytes = random.pick([4, 4, 8, 32, 256]) * KIBIBYTE;
   const edges = random.stream('edges');
@@ -210,9 +222,10 @@ export function profileOf(seed: number, options: ProfileOptions = {}): Profile {
     thresholds: {
       ...(workload === 'overload' && drawThresholds(seed, OVERLOAD_THRESHOLDS)),
       ...drawThresholds(seed, options.thresholds ?? [...(focus.thresholds ?? []), ...someThresholds]),
-      ...(options.thresholds === undefined && drawThresholds(seed, undefined, breadth)),
+      ...(options.thresholds === undefined && !isTimed && drawThresholds(seed, undefined, breadth)),
     },
     inputBytesMax: edges.chance(0.03) ? INPUT_BYTES_MAX : edges.pick([300, 3_000, 3_000, 200_000]),
+    ...(isTimed && PRODUCTION_TIMING),
     ...focus.fixed,
     ...(options.inputBytes !== undefined && { inputBytesMax: options.inputBytes }),
   };

@@ -85,7 +85,7 @@ export class SimulatedChannel implements Channel {
     this.#connection.send(() => {
       // An abort drops the frames of its own turn, which have not been written yet.
       if (sentAtMs !== this.#abortedAtMs) this.far.#receive(frame);
-    });
+    }, frame.length);
   }
 
   pause(): void {

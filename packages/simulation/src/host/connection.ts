@@ -2,6 +2,9 @@ import type { Life } from '../cluster/life.ts';
 import type { Scheduler } from '../world/scheduler.ts';
 import type { Link } from './link.ts';
 
+/** A packet that waits for bandwidth notices within this time that the limit has ended. */
+const QUEUE_POLL_MS = 50;
+
 /** One process on the network. */
 export interface Endpoint {
   /** Of its machine. Links are between these names. */
@@ -21,6 +24,8 @@ export interface Medium {
 interface Burst {
   readonly sentAtMs: number;
   readonly arrivesAtMs: number;
+  /** With limited bandwidth, it arrives no earlier. */
+  readonly transmittedAtMs: number;
   readonly packets: (() => void)[];
 }
 
@@ -53,8 +58,8 @@ export class Connection {
     return () => this.#closeListeners.delete(listener);
   }
 
-  send(packet: () => void): void {
-    if (this.#isOpen) this.#enqueue(packet);
+  send(packet: () => void, sizeBytes = 0): void {
+    if (this.#isOpen) this.#enqueue(packet, sizeBytes);
   }
 
   /** Closes this end now, and the far end after what was sent before. */
@@ -71,13 +76,14 @@ export class Connection {
     if (this.endpoint.life.isAlive) for (const listener of [...this.#closeListeners]) listener();
   }
 
-  #enqueue(packet: () => void): void {
+  #enqueue(packet: () => void, sizeBytes = 0): void {
     const { nowMs } = this.#medium.scheduler;
     const last = this.#bursts.at(-1);
-    if (last?.sentAtMs === nowMs) last.packets.push(packet);
+    if (last?.sentAtMs === nowMs && !this.#link.hasLimitedBandwidth) last.packets.push(packet);
     else {
-      const arrivesAtMs = nowMs + this.#medium.latencyMs() + (this.#link.lagMs?.() ?? 0);
-      this.#bursts.push({ sentAtMs: nowMs, arrivesAtMs, packets: [packet] });
+      const arrivesAtMs = nowMs + this.#medium.latencyMs() + this.#link.delayMs();
+      const transmittedAtMs = this.#link.transmit(nowMs, sizeBytes);
+      this.#bursts.push({ sentAtMs: nowMs, arrivesAtMs, transmittedAtMs, packets: [packet] });
     }
     if (!this.#isDelivering) this.#scheduleNext();
   }
@@ -90,7 +96,10 @@ export class Connection {
   };
 
   readonly #arrive = (): void => {
-    if (this.#link.isBlocked) this.#link.whenUnblocked(this.#scheduleNext);
+    const { scheduler } = this.#medium;
+    const leftMs = this.#link.hasLimitedBandwidth ? (this.#bursts[0]?.transmittedAtMs ?? 0) - scheduler.nowMs : 0;
+    if (leftMs > 0) scheduler.after(Math.min(leftMs, QUEUE_POLL_MS), this.#arrive);
+    else if (this.#link.isBlocked) this.#link.whenUnblocked(this.#scheduleNext);
     else if (this.far.isOpen) this.far.endpoint.life.enter(this.#deliver);
   };
 

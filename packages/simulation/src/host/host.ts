@@ -252,7 +252,7 @@ export class SimulatedHost implements Host {
       const { connection, peer } = session;
       if (!peer.#topics.has(topic) || session !== this.#sessionWith(peer.peerId)) continue;
       if (!this.#gossipPeers.includes(peer.peerId) || !peer.#gossipPeers.includes(this.peerId)) continue;
-      connection.send(() => peer.#topics.get(topic)?.(message, this.peerId));
+      connection.send(() => peer.#topics.get(topic)?.(message, this.peerId), message.length);
     }
   }
 }

@@ -1,3 +1,5 @@
+import type { NetworkCard } from './network-card.ts';
+
 /**
  * - `stalled`: packets wait, as TCP retransmits them, and nobody is told.
  * - `broken`: connections are reset and dials fail, as behind a firewall that rejects.
@@ -11,6 +13,27 @@ export class Link {
   lagMs: (() => number) | undefined;
   #state: LinkState = 'open';
   #waiting: (() => void)[] = [];
+  readonly #from: NetworkCard;
+  readonly #to: NetworkCard;
+
+  constructor(from: NetworkCard, to: NetworkCard) {
+    this.#from = from;
+    this.#to = to;
+  }
+
+  /** What faults add to the latency of a packet that is sent now. */
+  delayMs(): number {
+    return (this.lagMs?.() ?? 0) + (this.#from.delayMs?.() ?? 0) + (this.#to.delayMs?.() ?? 0);
+  }
+
+  get hasLimitedBandwidth(): boolean {
+    return this.#from.outbound !== undefined || this.#to.inbound !== undefined;
+  }
+
+  /** @returns when the packet has passed the queues at both ends */
+  transmit(nowMs: number, sizeBytes: number): number {
+    return Math.max(this.#from.outbound?.add(nowMs, sizeBytes) ?? 0, this.#to.inbound?.add(nowMs, sizeBytes) ?? 0);
+  }
 
   get state(): LinkState {
     return this.#state;

@@ -12,6 +12,7 @@ import type { ChannelPorts } from './channel.ts';
 import type { Endpoint } from './connection.ts';
 import { type Fabric, type HostIdentity, SimulatedHost } from './host.ts';
 import { Link, type LinkState } from './link.ts';
+import type { NetworkCard } from './network-card.ts';
 
 /** A peer that vanishes without a reset is noticed by a keepalive within this range. */
 const KEEPALIVE_MS = [500, 15_000] as const;
@@ -72,6 +73,7 @@ export class Network implements Fabric {
   readonly #world: Surroundings;
   readonly #hosts = new Set<SimulatedHost>();
   readonly #links = new Map<string, Link>();
+  readonly #cards = new Map<string, NetworkCard>();
 
   constructor(world: Surroundings) {
     this.scheduler = world.scheduler;
@@ -151,12 +153,19 @@ export class Network implements Fabric {
     return false;
   }
 
+  /** Of a machine, by name. */
+  card(name: string): NetworkCard {
+    const card = this.#cards.get(name) ?? {};
+    this.#cards.set(name, card);
+    return card;
+  }
+
   /** Between two machines, by name. */
   link(from: string, to: string): Link {
     const key = `${from}>${to}`;
     let link = this.#links.get(key);
     if (link === undefined) {
-      link = new Link();
+      link = new Link(this.card(from), this.card(to));
       this.#links.set(key, link);
     }
     return link;

@@ -98,13 +98,14 @@ export class Overwrites {
     return reply;
   }
 
-  /** No process is paused, and the network delays nothing. */
+  /** No process is paused or slow, and the network delays nothing. */
   #isHealthy(): boolean {
-    const { network, proxies } = this.#world;
+    const { network, proxies, slowMachines } = this.#world;
     const { delayMsMax, reorderMsMax, straggling, streamResets } = network.weather;
     const servers = [...this.#machines, ...proxies.honest].filter(({ life }) => life !== undefined);
     const links = servers.flatMap((from) => servers.map((to) => network.link(from.name, to.name)));
     return (
+      slowMachines.size === 0 &&
       delayMsMax <= 1 &&
       reorderMsMax + straggling + streamResets === 0 &&
       network.interceptor === undefined &&

@@ -44,18 +44,18 @@ export class ClientProcess {
   readonly #client: NativeClient;
   #openCalls = 0;
 
-  /** @param machines where it may connect. With only one, a firewall keeps it from the other members. */
+  /** @param isPinned a firewall keeps it from all members but its first */
   constructor(
     world: World,
     machines: readonly Machine[],
     token: Uint8Array | string = ROOT_SECRET,
     inFlightMax = 1_024,
+    isPinned = machines.length === 1,
   ) {
     const { scheduler, counts } = world;
     const random = world.random.clients;
     const first = chooseMachine(machines, random);
     const nodes = [first, ...machines.filter((other) => other !== first)].map(({ hostAddress }) => hostAddress);
-    const isPinned = machines.length === 1;
     this.#life = new Life(scheduler);
     const host = world.clientHost('client', this.#life);
     const dial: Host['dial'] = async (address, protocol, options) => {

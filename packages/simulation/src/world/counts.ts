@@ -88,6 +88,11 @@ export function newCounts() {
     cacheShrinks: 0,
     clientsDisconnectedForMemory: 0,
     lostMinorities: 0,
+    /** Nodes that found themselves slow, and leaders that handed over for that reason. */
+    slowNodes: 0,
+    slowHandOvers: 0,
+    /** Clients were fast again while their first node stayed slow. */
+    latencyRecoveries: 0,
     membershipChanges: 0,
     concurrentRemovals: 0,
     /** From a survivor with every committed entry, and from one without. */
@@ -123,6 +128,8 @@ export type Counts = ReturnType<typeof newCounts>;
 /** Events that only the node's log shows. */
 const logged = new Map<string, keyof Counts>([
   ['the local replica is unavailable; trying a peer for HTTP and Redis requests', 'failovers'],
+  ['this node is much slower than its peers', 'slowNodes'],
+  ['transferring leadership because this node is slow', 'slowHandOvers'],
   ['resuming a snapshot transfer', 'resumedSnapshots'],
   ['this node has lost its state; requesting a snapshot from the other members', 'lostStates'],
   ['this node has lost its data; requesting to rejoin the cluster', 'lostLogs'],

@@ -45,6 +45,8 @@ export class World {
   >;
   /** Machines that something happened in since the end of the last event. */
   readonly touched = new Set<{ readonly node: { look(): void } | undefined }>();
+  /** The names of those that have a lasting slowness now. */
+  readonly slowMachines = new Set<string>();
   readonly counts: Counts = newCounts();
   /** Nobody but wall clocks could tell the time at some moment, and one was wrong: sessions may have ended at any time. */
   isTimeInDoubt = false;

@@ -1,0 +1,106 @@
+import { incrementCommand, type Request } from '@holdfast/protocol';
+import type { Machine } from '../cluster/machine.ts';
+import { asViolation, Violation } from '../invariants/violation.ts';
+import { ProxyMachine } from '../proxies/proxy-machine.ts';
+import type { RespClient } from '../redis/resp-client.ts';
+import { connectRedis } from '../redis/simulated-socket.ts';
+import { ClientProcess } from '../workload/native-client.ts';
+import type { World } from '../world/world.ts';
+
+const TIMEOUT_MS = 5_000;
+const [NATIVE_KEY, REDIS_KEY] = ['timed natively', 'timed through a proxy'];
+
+export const requestKinds = ['native write', 'native read', 'proxied write', 'proxied read'] as const;
+type RequestKind = (typeof requestKinds)[number];
+
+export interface Timing {
+  readonly kind: RequestKind;
+  readonly sentAtMs: number;
+  readonly tookMs: number;
+}
+
+/** A native client and a proxy, which send on schedule, whether or not their earlier requests have ended. None may fail. */
+export class TimedClients {
+  readonly #world: World;
+  readonly #native: ClientProcess;
+  readonly #proxy: ProxyMachine;
+  /** A pool, so that no command waits behind another. */
+  readonly #idle: RespClient[] = [];
+  #increments = 0;
+
+  /** @param first the only node that they know at first */
+  constructor(world: World, first: Machine) {
+    this.#world = world;
+    this.#native = new ClientProcess(world, [first], undefined, undefined, false);
+    this.#proxy = new ProxyMachine(world, 'p0', [first.hostAddress]);
+    this.#proxy.start();
+  }
+
+  /** Where the native client connected last. */
+  get address(): string {
+    return this.#native.address;
+  }
+
+  /** Resolves when all requests have ended. */
+  async run(durationMs: number, perSecond: number): Promise<Timing[]> {
+    const { scheduler, random } = this.#world;
+    const endMs = scheduler.nowMs + durationMs;
+    const timings: Promise<Timing>[] = [];
+    while (scheduler.nowMs < endMs) {
+      for (const kind of requestKinds) {
+        await scheduler.sleep(random.clients.between(500, 1_500) / perSecond);
+        timings.push(this.#time(kind));
+      }
+    }
+    return Promise.all(timings);
+  }
+
+  /** Also checks that no move has lost or repeated a write. */
+  async close(): Promise<void> {
+    const count = Number(await this.#send('GETDEL', REDIS_KEY));
+    if (count !== this.#increments)
+      throw new Violation('commands once', `${this.#increments} increments through a proxy count ${count}`);
+    this.#native.close();
+    await this.#proxy.stop();
+  }
+
+  async #time(kind: RequestKind): Promise<Timing> {
+    const { scheduler, trace } = this.#world;
+    const sentAtMs = scheduler.nowMs;
+    await this.#request(kind).catch((error) => this.#world.fail(asViolation(error)));
+    const tookMs = scheduler.nowMs - sentAtMs;
+    trace.line('timed', () => `a ${kind} took ${tookMs.toFixed(1)} ms`);
+    return { kind, sentAtMs, tookMs };
+  }
+
+  #request(kind: RequestKind): Promise<unknown> {
+    switch (kind) {
+      case 'native write':
+        return this.#call(incrementCommand(NATIVE_KEY, 'count', { create: true }));
+      case 'native read':
+        return this.#call({ type: 'meta', id: NATIVE_KEY, stale: false });
+      case 'proxied write':
+        this.#increments += 1;
+        return this.#send('INCR', REDIS_KEY);
+      case 'proxied read':
+        return this.#send('GET', REDIS_KEY);
+    }
+  }
+
+  async #call(request: Request): Promise<void> {
+    const outcome = await this.#native.call(request, TIMEOUT_MS);
+    if (!outcome.ok) throw failed(request.type, JSON.stringify(outcome.failure));
+  }
+
+  async #send(name: string, key: string): Promise<unknown> {
+    const redis = this.#idle.pop() ?? connectRedis(this.#proxy);
+    const reply = await redis.send(name, key);
+    if (reply === undefined || reply instanceof Error) throw failed(name, reply?.message ?? 'a closed connection');
+    this.#idle.push(redis);
+    return reply;
+  }
+}
+
+function failed(request: string, problem: string): Violation {
+  return new Violation('slowness fails no request', `${request} ends with ${problem}`);
+}
