@@ -26,12 +26,16 @@ const STEPPED_BACK: ProfileOptions = {
   faultEveryMs: 3_000,
 };
 const PROXIED_TOKENS: ProfileOptions = { workload: 'tokens', nodes: 1, seconds: 10, faults: ['proxy-partition'] };
+const SLOW_LEADERS: ProfileOptions = { workload: 'counters', seconds: 1, faults: ['slow-leaders'] };
 /** Thresholds that need one particular workload or fault. */
 const RARE: Readonly<Record<string, ProfileOptions>> = {
   'replica.clockIdleMs': STEPPED_BACK,
   'replica.clockStartWaitMs': { ...STEPPED_BACK, workload: 'reads', nodes: 3, faults: ['skewed-start'] },
   'sessions.recentStepMs': STEPPED_BACK,
   'replica.clockStepPolls': STEPPED_BACK,
+  'node.slowRecoveredAfterMs': SLOW_LEADERS,
+  'node.slowHandOversMax': SLOW_LEADERS,
+  'node.slowWaitMs': { workload: 'reads', faults: ['slow-links'] },
   'replica.readRetryMs': { workload: 'reads', faults: ['delay'] },
   'redis.scriptMs': { workload: 'strings', nodes: 1 },
   'redis.localNoticeMs': { workload: 'strings', nodes: 1 },

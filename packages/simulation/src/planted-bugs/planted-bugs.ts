@@ -20,6 +20,7 @@ import { replicationBugs } from './replication.ts';
 import { requestBugs } from './requests.ts';
 import { restoreBugs } from './restores.ts';
 import { sessionBugs } from './sessions.ts';
+import { slowNodeBugs } from './slow-nodes.ts';
 import { storageBugs } from './storage.ts';
 import { timeBugs } from './time.ts';
 import { unaimedBugs } from './unaimed.ts';
@@ -44,6 +45,7 @@ export const plantedBugs: readonly PlantedBug[] = [
   ...overloadBugs,
   ...lateWriteBugs,
   ...proxyBugs,
+  ...slowNodeBugs,
   ...collectionBugs,
   ...blockingPopBugs,
   ...quotaBugs,
