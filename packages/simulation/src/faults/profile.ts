@@ -207,7 +207,8 @@ export function profileOf(seed: number, options: ProfileOptions = {}): Profile {
     leaseReads: random.chance(0.3) || options.leaseReads === true,
     leaselessMachines: leases.pick([[], [], [], ['m2'], ['m1', 'm3']]),
     leasePromiseMs: leases.pick([20, 80, 80, 300]),
-    firstVersion: faults.has('upgrade') ? machineVersionMax - 1 - random.below(3) : machineVersionMax,
+    // The proxy of a timed phase would have to wait for the upgrade.
+    firstVersion: faults.has('upgrade') && !isTimed ? machineVersionMax - 1 - random.below(3) : machineVersionMax,
     pageBytes: random.pick([128, 128, 256]),
     hasDiskEngine: random.chance(0.75),
     blockBytes: random.pick([256, 512, 2_048]),
