@@ -33,6 +33,9 @@ export const timeouts = {
   shortClientMs: 1_000,
   /** A first proposal expires just before that, because the client's timer started before the node read the write. */
   firstValidityMs: 950,
+  /** Other usual timeouts of clients. A proposal from before one of them outlasts it only by `overrunMs`. */
+  usualClientMs: [2_000, 3_000],
+  overrunMs: 100,
   /** A client that closes its connection after a longer wait has given up. */
   gaveUpMs: 850,
   /** A client that closed sooner is served until it has waited this long. */
@@ -86,6 +89,7 @@ assertAscending(
   timeouts.gaveUpMs,
   timeouts.firstValidityMs,
   timeouts.shortClientMs,
+  ...timeouts.usualClientMs,
   timeouts.closedClientMs,
 );
 assertAscending(

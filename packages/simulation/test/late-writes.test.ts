@@ -59,6 +59,17 @@ describe('a write whose client gives up', () => {
       });
     }
 
+    for (const timeoutMs of [2_000, 3_000]) {
+      it(`after ${timeoutMs} ms is dropped by a leader that resumes 0.15 s later, ${route}`, async () => {
+        await start(4_000);
+        const server = route === 'directly' ? follower.machine : await proxyOf(follower);
+        leader.machine.life?.pause();
+        await abandon(server, timeoutMs, 'SET', 's', 'ann');
+        await resumeLeader(150);
+        assert.equal(await ask(leader.machine, 'EXISTS', 's'), 0);
+      });
+    }
+
     it(`is not confused with one whose client waits for a distant follower, ${route}`, async () => {
       // A proxy waits longer than a node, so a proposal that is sent again still arrives in time.
       const lagMs = route === 'directly' ? 800 : 1_000;
@@ -107,6 +118,25 @@ describe('a write whose client gives up', () => {
       assert.equal(await ask(proxy, 'GET', 's'), null);
     });
   }
+
+  it('undoes no logout if its proxy has moved meanwhile, and the old node proposes it late', async () => {
+    await start(4_000);
+    const proxy = await proxyOf(follower);
+    cluster.holds = (from, _, { type }) => from === follower.nodeId && type === 'MsgProp';
+    const client = connectRedis(proxy);
+    void client.send('SET', 's', 'ann');
+    await cluster.run(5);
+    await cluster.complete(cluster.requester(follower.machine).execute({ type: 'drain', nodeId: follower.nodeId, forMs: 60_000 }));
+    await cluster.run(600);
+    assert.equal(await cluster.complete(connectRedis(proxy).send('SET', 'moved', '1'), 50), 'OK');
+    client.end();
+    await cluster.run(5);
+    assert.equal(await ask(proxy, 'DEL', 's'), 0);
+    // Its first proposal is still valid, so only the fence, which has taken the new connection, can stop it.
+    cluster.release();
+    await cluster.run(6_000);
+    assert.equal(await ask(leader.machine, 'EXISTS', 's'), 0);
+  });
 
   it('is dropped if its proxy has died during the pause', async () => {
     await start(2_000);
