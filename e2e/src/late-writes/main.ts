@@ -11,7 +11,11 @@ import { type Pause, randomPauses, runPauses } from './pauses.ts';
 import { Servers } from './servers.ts';
 import { type UserPlan, Users } from './users.ts';
 
-const plan: UserPlan = { routes: ['redis', 'http', 'proxy'], timeoutsMs: [1_000, 2_000, 3_000], users: isSmoke ? 1 : 4 };
+const plan: UserPlan = {
+  routes: ['redis', 'http', 'proxy'],
+  timeoutsMs: [1_000, 2_000, 3_000],
+  users: isSmoke ? 1 : 4,
+};
 const SETTLE_MS = 1_500;
 /**
  * The users send their saves in the first 0.4 s of these, so each ends just after the time for which the manual lets an
@@ -64,10 +68,14 @@ async function slowNode(servers: Servers, flags: readonly string[], role: 'leade
   );
   await sleep(Math.max(...plan.timeoutsMs));
   await Promise.all(shared.map((other) => other[Symbol.asyncDispose]()));
-  await until(`${victim.name} counts as slow, and serves no proxy`, async () => {
-    const state = await stateOfVictim();
-    return state.slow === 'disk' && state.proxies === 0;
-  }, 60_000);
+  await until(
+    `${victim.name} counts as slow, and serves no proxy`,
+    async () => {
+      const state = await stateOfVictim();
+      return state.slow === 'disk' && state.proxies === 0;
+    },
+    60_000,
+  );
   await fault?.[Symbol.asyncDispose]();
   await users.check(`${proxies} of 3 proxies used the slow ${role} (${victim.name}), and have left it`, 2 * SETTLE_MS);
   users.assertNoLogoutUndone();

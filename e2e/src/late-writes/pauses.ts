@@ -18,7 +18,12 @@ export function randomPauses(count: number, msMin: number, msMax: number): Pause
   ]);
 }
 
-export async function runPauses(servers: Servers, users: Users, pauses: readonly Pause[], settleMs: number): Promise<void> {
+export async function runPauses(
+  servers: Servers,
+  users: Users,
+  pauses: readonly Pause[],
+  settleMs: number,
+): Promise<void> {
   for (const [target, durationMs] of pauses) {
     const nodes = (await servers.byRole()).filter((_, at) => targets[target].includes(at));
     for (const node of nodes) node.freeze();

@@ -1,5 +1,4 @@
 import assert from 'node:assert/strict';
-import { until } from '../waiting.ts';
 import { once } from 'node:events';
 import { request } from 'node:http';
 import { connect } from 'node:net';
@@ -9,6 +8,7 @@ import { Random } from '../../../packages/base/test/random.ts';
 import { assertSpeed } from '../proofs/criteria.ts';
 import { print } from '../proofs/telling.ts';
 import type { RedisNode } from '../redis-node.ts';
+import { until } from '../waiting.ts';
 import type { Servers } from './servers.ts';
 
 const NODES = 3;
@@ -76,7 +76,9 @@ export class Users implements AsyncDisposable {
     for await (const { id, metadata } of this.#reader.listAll()) {
       if (!before.has(id) || this.#returned.has(id)) continue;
       this.#returned.add(id);
-      print(`  ${id}: ${this.#histories.get(id)}fault until ${endMs} ms; back at ${metadata.createdAt - this.#startMs} ms`);
+      print(
+        `  ${id}: ${this.#histories.get(id)}fault until ${endMs} ms; back at ${metadata.createdAt - this.#startMs} ms`,
+      );
     }
     print(`${fault}; ${this.#returned.size} sessions have returned`);
   }

@@ -126,7 +126,9 @@ describe('a write whose client gives up', () => {
     const client = connectRedis(proxy);
     void client.send('SET', 's', 'ann');
     await cluster.run(5);
-    await cluster.complete(cluster.requester(follower.machine).execute({ type: 'drain', nodeId: follower.nodeId, forMs: 60_000 }));
+    await cluster.complete(
+      cluster.requester(follower.machine).execute({ type: 'drain', nodeId: follower.nodeId, forMs: 60_000 }),
+    );
     await cluster.run(600);
     assert.equal(await cluster.complete(connectRedis(proxy).send('SET', 'moved', '1'), 50), 'OK');
     client.end();

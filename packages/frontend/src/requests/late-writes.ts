@@ -111,7 +111,9 @@ export function proposalValidity(sinceMs: number, nowMs: number): number | 'late
   const grownMs = waitedMs - timeouts.shortClientMs - renewalMs.value;
   const untilMs = waitedMs + (renewalMs.isExceededBy(grownMs) ? grownMs : renewalMs.value);
   // An expiry just before a usual timeout moves behind it too, because the next copy would race with the client's close.
-  const usualMs = timeouts.usualClientMs.find((ms) => waitedMs < ms - EARLY_TIMER_MS && untilMs > ms - timeouts.overrunMs);
+  const usualMs = timeouts.usualClientMs.find(
+    (ms) => waitedMs < ms - EARLY_TIMER_MS && untilMs > ms - timeouts.overrunMs,
+  );
   return sinceMs + (usualMs === undefined ? untilMs : usualMs + timeouts.overrunMs);
 }
 
