@@ -77,7 +77,7 @@ function limitsInCode(): Record<string, string> {
     'Data in the events of one write': size(limits.eventDataBytesPerCommandMax),
     'Work of one log entry': size(limits.entryWorkBytesMax),
     'Connections per node': [
-      `${count(constant('node/clients/client-handler', 'connectionsMax'))} native`,
+      `${count(2 ** 30 / 8 / constant('frontend/resources/connection-limits', 'NATIVE_BYTES'))} native per GiB`,
       `${count(constant('http/http-port', 'CONNECTIONS_MAX'))} HTTP`,
       `${count(constant('redis/redis-port', 'connectionsMax'))} Redis`,
     ].join(', '),

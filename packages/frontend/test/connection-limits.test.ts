@@ -3,8 +3,14 @@ import { ConnectionMeter } from '@holdfast/monitoring';
 import { ManualClock } from '../../replica/test/manual-clock.ts';
 import { ConnectionLimits, type ListenerSlots } from '../src/resources/connection-limits.ts';
 
+const GIBIBYTE = 2 ** 30;
+let logged = '';
+
 function limitsOf(descriptorsMax: number | undefined, memoryLimitBytes = Number.POSITIVE_INFINITY): ConnectionLimits {
-  const ports = { clock: new ManualClock(), log: () => {}, meter: new ConnectionMeter() };
+  const log = (_level: string, message: string): void => {
+    logged = message;
+  };
+  const ports = { clock: new ManualClock(), log, meter: new ConnectionMeter() };
   return new ConnectionLimits({ ...ports, descriptorsMax, memoryLimitBytes });
 }
 
@@ -33,6 +39,20 @@ describe('connection limits', () => {
     assert.equal(limitsOf(1_024).listener('redis', 10_000, 8_192).max, 424);
     assert.equal(limitsOf(undefined, 256 * 1_048_576).listener('redis', 10_000, 8_192).max, 4_096);
   });
+
+  for (const [descriptorsMax, memoryLimitBytes, max, remedy] of [
+    [20_000, 3 * GIBIBYTE, 6_144, 'raise --max-memory'],
+    [4_096, 3 * GIBIBYTE, 2_236, 'raise ulimit -n'],
+    [20_000, Number.POSITIVE_INFINITY, 1_000, 'set --max-memory'],
+  ] as const) {
+    it(`allow ${max} native connections, and then advise to ${remedy}`, () => {
+      const limits = limitsOf(descriptorsMax, memoryLimitBytes);
+      const slots = limits.nativeListener();
+      assert.ok(flood(slots, 7_000) < limits.linksMax);
+      assert.equal(slots.open, max);
+      assert.ok(logged.endsWith(`, or ${remedy}`), logged);
+    });
+  }
 
   it('never displace an administrator for an idle connection, and reuse a released slot once', () => {
     const slots = limitsOf(undefined).listener('native', 1, 1);

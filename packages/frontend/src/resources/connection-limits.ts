@@ -19,6 +19,12 @@ const LISTENERS = 4;
 /** The most that one listener takes of the descriptors for clients, and its idle connections of the memory budget. */
 const LISTENER_SHARE = 0.8;
 const MEMORY_SHARE = 1 / 8;
+/** The memory of an idle native connection, most of it for TLS. */
+const NATIVE_BYTES = 65_536;
+/** A node without a memory budget cannot tell how many native connections it can afford. */
+const UNBUDGETED_NATIVE_MAX = 1_000;
+/** Beyond the native limit: for reserved slots, and for connections that are being refused. */
+const SPARE_LINKS = 64;
 const LOG_INTERVAL_MS = 60_000;
 
 export interface ConnectionLimitsPorts {
@@ -38,6 +44,12 @@ export interface ConnectionSlot {
   release(): void;
 }
 
+/** One of the bounds on a listener's connections, and how an operator lifts it. */
+interface Bound {
+  readonly max: number;
+  readonly remedy: string;
+}
+
 export class ConnectionLimits {
   /** Connections to the port of members and native clients that have not finished their handshake. */
   readonly handshakesMax: number;
@@ -53,9 +65,15 @@ export class ConnectionLimits {
     meter.descriptorsMax = descriptorsMax;
     const affordable = Math.min(HANDSHAKE_SHARE * descriptorsMax, memoryLimitBytes / 1_048_576);
     this.handshakesMax = Math.min(2_048, Math.max(GUARANTEED_SLOTS, Math.floor(affordable)));
-    this.linksMax = Math.min(4_096, Math.floor(LINK_SHARE * descriptorsMax));
     const keptBack = FIXED_DESCRIPTORS + this.handshakesMax + LISTENERS * (GUARANTEED_SLOTS + RESERVED_SLOTS);
     this.#sharedMax = Math.floor((1 - TABLE_SHARE) * descriptorsMax) - keptBack;
+    const nativeMax = this.#lowestBound(this.#nativeBound, NATIVE_BYTES, 0).max;
+    this.linksMax = Math.max(nativeMax + SPARE_LINKS, Math.min(4_096, Math.floor(LINK_SHARE * descriptorsMax)));
+  }
+
+  /** The leader needs a connection for every client that writes, so only memory and descriptors limit these. */
+  nativeListener(): ListenerSlots {
+    return this.#listener('native', this.#nativeBound, NATIVE_BYTES);
   }
 
   /**
@@ -63,15 +81,31 @@ export class ConnectionLimits {
    * @param connectionBytes the memory that an idle connection takes
    */
   listener(name: ListenerName, connectionsMax: number, connectionBytes: number): ListenerSlots {
-    const { meter, memoryLimitBytes } = this.#ports;
-    const { listeners } = meter;
-    const ownMax = Math.min(LISTENER_SHARE * this.#sharedMax, (MEMORY_SHARE * memoryLimitBytes) / connectionBytes);
-    const max = (): number => {
-      let left = this.#sharedMax;
-      for (const [other, { open }] of listeners) if (other !== name) left -= open;
-      return Math.min(connectionsMax, Math.max(GUARANTEED_SLOTS, Math.floor(Math.min(ownMax, left))));
+    return this.#listener(name, { max: connectionsMax, remedy: 'use fewer connections' }, connectionBytes);
+  }
+
+  get #nativeBound(): Bound {
+    const hasBudget = Number.isFinite(this.#ports.memoryLimitBytes);
+    return { max: hasBudget ? Number.POSITIVE_INFINITY : UNBUDGETED_NATIVE_MAX, remedy: 'set --max-memory' };
+  }
+
+  /** @param openElsewhere the connections of the other listeners */
+  #lowestBound(fixed: Bound, connectionBytes: number, openElsewhere: number): Bound {
+    const byDescriptors = Math.min(LISTENER_SHARE * this.#sharedMax, this.#sharedMax - openElsewhere);
+    const byMemory = (MEMORY_SHARE * this.#ports.memoryLimitBytes) / connectionBytes;
+    const max = Math.max(GUARANTEED_SLOTS, Math.floor(Math.min(byDescriptors, byMemory)));
+    if (fixed.max <= max) return fixed;
+    return { max, remedy: byDescriptors < byMemory ? 'raise ulimit -n' : 'raise --max-memory' };
+  }
+
+  #listener(name: ListenerName, fixed: Bound, connectionBytes: number): ListenerSlots {
+    const { listeners } = this.#ports.meter;
+    const bound = (): Bound => {
+      let openElsewhere = 0;
+      for (const [other, { open }] of listeners) if (other !== name) openElsewhere += open;
+      return this.#lowestBound(fixed, connectionBytes, openElsewhere);
     };
-    const slots = new ListenerSlots(name, max, this.#ports);
+    const slots = new ListenerSlots(name, bound, this.#ports);
     slots.rejected = listeners.get(name)?.rejected ?? 0;
     listeners.set(name, slots);
     return slots;
@@ -87,20 +121,20 @@ export class ListenerSlots implements ListenerCounts {
   open = 0;
   rejected = 0;
   readonly #name: ListenerName;
-  readonly #max: () => number;
+  readonly #bound: () => Bound;
   readonly #ports: ConnectionLimitsPorts;
   /** Oldest first. */
   readonly #reserved = new Set<Reservation>();
   #loggedAtMs = Number.NEGATIVE_INFINITY;
 
-  constructor(name: ListenerName, max: () => number, ports: ConnectionLimitsPorts) {
+  constructor(name: ListenerName, bound: () => Bound, ports: ConnectionLimitsPorts) {
     this.#name = name;
-    this.#max = max;
+    this.#bound = bound;
     this.#ports = ports;
   }
 
   get max(): number {
-    return this.#max();
+    return this.#bound().max;
   }
 
   /**
@@ -140,7 +174,7 @@ export class ListenerSlots implements ListenerCounts {
     if (clock.monotonicMs() - this.#loggedAtMs < LOG_INTERVAL_MS) return;
     this.#loggedAtMs = clock.monotonicMs();
     const { open, max, rejected } = this;
-    log('warn', 'the connection limit is reached; look for a connection leak, or raise ulimit -n and --max-memory', {
+    log('warn', `the connection limit is reached; look for a connection leak, or ${this.#bound().remedy}`, {
       event: 'connections',
       listener: this.#name,
       open,

@@ -6,9 +6,6 @@ import type { Channel, Host } from '@holdfast/transport';
 import { ClientConnection, type ClientConnectionPorts } from './client-connection.ts';
 import { type ClientDoor, turnAway } from './client-door.ts';
 
-const connectionsMax = 1_000;
-/** The memory of an idle connection, most of it for TLS. */
-const connectionBytes = 65_536;
 const TIMER_MS_MAX = 2 ** 31 - 1;
 const stopping: Failure = { code: 'NOT_READY', problem: 'this node is stopping' };
 
@@ -47,7 +44,7 @@ export class ClientHandler {
 
   constructor(options: ClientHandlerOptions) {
     this.#options = options;
-    this.#slots = options.requests.resources.connections.listener('native', connectionsMax, connectionBytes);
+    this.#slots = options.requests.resources.connections.nativeListener();
   }
 
   start(): void {
