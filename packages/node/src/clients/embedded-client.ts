@@ -53,7 +53,8 @@ export class EmbeddedClients {
     const clusterId = this.#clusterId;
     const host = this.#host(nodeHost, address);
     const settings = { ...options, nodes: [address], clusterId, host, ...(token !== undefined && { token }) };
-    const client = new EmbeddedClient(settings, () => this.#clients.delete(client));
+    // With one address, spreading only makes the client return to its own node after it had to leave.
+    const client = new EmbeddedClient({ spread: true, ...settings }, () => this.#clients.delete(client));
     this.#clients.add(client);
     return client;
   }
