@@ -143,6 +143,11 @@ describe('simulated clients', function () {
     await checkUntil({ workload: 'counters', nodes: 3, faults }, wanted);
   });
 
+  it('move away from a drained node, with exact counters', async () => {
+    const drains = { faults: ['drain'], faultEveryMs: 300, thresholds: [] } as const;
+    await checkUntil({ workload: 'counters', nodes: 3, seconds: 2, ...drains }, { clientMoves: 3 });
+  });
+
   it('are refused under overload, and their refused writes have no effect', async () => {
     await checkUntil({ workload: 'overload', nodes: 3, seconds: 2, faults: [] }, { shedNative: 1 });
   });

@@ -1,5 +1,5 @@
 import { Requester, rootPrincipal } from '@holdfast/frontend';
-import { type MembersQuery, problemOf } from '@holdfast/protocol';
+import { type DrainQuery, type MembersQuery, problemOf } from '@holdfast/protocol';
 import type { ConfState, NodeId } from '@holdfast/raft';
 import type { World } from '../world/world.ts';
 import type { Cluster } from './cluster.ts';
@@ -79,7 +79,7 @@ export class Operator {
   }
 
   /** Sends a request to the node of a machine. Never rejects, and never settles if the node dies. */
-  request({ node, life }: Machine, query: MembersQuery): Promise<void> {
+  request({ node, life }: Machine, query: MembersQuery | DrainQuery): Promise<void> {
     const { trace } = this.#world;
     trace.line('operator', () => JSON.stringify(query));
     return new Promise((resolve) => {

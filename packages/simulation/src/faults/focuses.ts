@@ -40,6 +40,12 @@ const small = (entries: number): Fixed => ({
   ...{ hasDiskEngine: true, blockBytes: 256, checkpointBytes: 4_096, logSegmentBytes: 4_096, logKeepBytes: 4_096 },
 });
 const raft = { workload: 'reads', nodes: 3, seconds: 6, faultEveryMs: 700, fixed: quick(40) } as const;
+const moves = {
+  faults: ['drain', 'delay'],
+  faultEveryMs: 700,
+  thresholds: ['client.balanceMs'],
+  someThresholds: ['client.lagMs'],
+} as const;
 const alone = { nodes: 1, seconds: 3, faults: [], fixed: quick(80) } as const;
 /** One node checks three times as many requests in the same time. */
 const busy = {
@@ -130,7 +136,7 @@ const focuses: readonly Focus[] = [
   { ...three, workload: 'overload', seconds: 1, faults: ['stream-reset'], faultEveryMs: 300, fixed: quick(1) },
   { ...raft, seconds: 8, faults: ['membership', 'stalled-change', 'clock-jump'], fixed: quick(1) },
   { ...raft, faults: ['isolation', 'one-way', 'kill', 'hung-disk'], faultEveryMs: 1_500 },
-  { ...three, workload: 'counters', faults: ['transfer', 'isolation', 'slow-disk'] },
+  { ...three, workload: 'counters', faults: ['transfer', 'isolation', 'slow-disk', 'drain'] },
   { ...three, workload: 'queues', faults: ['isolation', 'partition'], fixed: small(30) },
   { ...three, ...caching, seconds: 10, faults: ['delay', 'isolation', 'forwarding'], fixed: quick(1) },
   { ...alone, workload: 'boundaries', fixed: { entries: 80, inputBytesMax: 200_000 } },
@@ -144,7 +150,13 @@ const focuses: readonly Focus[] = [
   { workload: 'restores' },
   { ...busy, workload: 'mix' },
   { workload: 'crowd' },
-  { ...three, workload: 'restores', seconds: 6, faults: ['kill', 'transfer', 'stream-reset'], faultEveryMs: 3_000 },
+  {
+    ...three,
+    workload: 'restores',
+    seconds: 6,
+    faults: ['kill', 'transfer', 'stream-reset', 'drain'],
+    faultEveryMs: 3_000,
+  },
   { ...busy, workload: 'population' },
   { ...three, workload: 'mix', faults: ['upgrade', 'restart', 'move', 'crash-in-start', 'loss'] },
   { ...three, workload: 'strings', faults: ['memory-pressure', 'disk-full', 'engine-damage', 'unnoticed'] },
@@ -156,8 +168,8 @@ const focuses: readonly Focus[] = [
   { ...busy, proxies: 1, workload: 'strings', faults: ['stream-reset', 'proxy-crash'], fixed: quick(200) },
   { ...proxied, workload: 'tokens', faults: ['proxy-partition'], thresholds: credentials, fixed: quick(1) },
   { ...proxied, ...caching, faults: [...outages, 'proxy-pause'], fixed: quick(1) },
-  { ...proxied, workload: 'queues', faults: outages, fixed: quick(20) },
-  { ...proxied, workload: 'notifications', faults: [...outages, 'isolation'], fixed: quick(1) },
+  { ...proxied, workload: 'queues', faults: [...outages, 'drain'], fixed: quick(20) },
+  { ...proxied, workload: 'notifications', faults: [...outages, 'isolation', 'drain'], fixed: quick(1) },
   // Clusters of any size, with any faults, thresholds and inputs.
   ...(['boundaries', 'collections', 'quotas', 'callers', 'sessions', 'tokens', 'caching', 'reads'] as const).map(
     (workload) => ({ workload }),
@@ -205,6 +217,7 @@ const focuses: readonly Focus[] = [
   { ...timed, faults: ['slow-leaders'] },
   { ...slow, workload: 'late-writes', proxies: 2, faults: ['throttled-disk', 'starved-cpu'], fixed: quick(1) },
   { ...timed, nodes: 5, faults: ['slow-node'] },
+  { ...proxied, ...moves, workload: 'counters', fixed: quick(100) },
 ];
 
 export function focusOf(seed: number): Focus {

@@ -53,6 +53,7 @@ export const faultKinds = [
   'crash-in-start',
   'stream-reset',
   'restart',
+  'drain',
   'move',
   'engine-damage',
   'memory-pressure',

@@ -1,6 +1,9 @@
 import { machineVersionMax } from '@holdfast/protocol';
+import type { World } from '../world/world.ts';
 import { type Fault, victim } from './fault.ts';
 import { NODES_MAX } from './profile.ts';
+
+const drainedUntilMs = new WeakMap<World, number>();
 
 /** What an operator may do at any time, and what goes wrong then. */
 export const operationFaults = {
@@ -8,6 +11,20 @@ export const operationFaults = {
     if (leader === undefined) return undefined;
     const to = world.random.nemesis.pick(machines.flatMap(({ member }) => member?.nodeId ?? []));
     void operator.request(leader.machine, { type: 'step-down', to });
+    return undefined;
+  },
+
+  /** The node advises its clients to move, and returns by itself. */
+  drain: (target) => {
+    const machine = victim(target);
+    if (machine?.member === undefined) return undefined;
+    const { world } = target;
+    const { nowMs } = world.scheduler;
+    // Mostly one at a time, so that clients have a node to move to.
+    if (nowMs < (drainedUntilMs.get(world) ?? 0) && world.random.nemesis.chance(0.9)) return undefined;
+    const forMs = world.random.nemesis.pick([20, 300, 1_000]);
+    drainedUntilMs.set(world, nowMs + forMs);
+    void target.operator.request(machine, { type: 'drain', nodeId: machine.member.nodeId, forMs });
     return undefined;
   },
 

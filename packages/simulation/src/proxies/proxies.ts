@@ -16,10 +16,7 @@ export function startProxies(world: World, cluster: Cluster): void {
   if (profile.proxies === 0) return;
   const addresses = cluster.machines.map(({ hostAddress }) => hostAddress);
   for (let number = 1; number <= profile.proxies + 1; number += 1) {
-    // A proxy tries its nodes in order.
-    const first = random.proxies.below(profile.nodes);
-    const ordered = [...addresses.slice(first), ...addresses.slice(0, first)];
-    const machine = new ProxyMachine(world, `p${number}`, ordered, number > profile.proxies);
+    const machine = new ProxyMachine(world, `p${number}`, addresses, number > profile.proxies);
     machine.clock.jump(random.proxies.pick([0, 0, 0, -HOUR_MS, HOUR_MS]));
     cluster.proxies.push(machine);
     world.proxies.machines.push(machine);

@@ -107,7 +107,9 @@ export class Client {
   #call<R extends Request>(request: R, requestId?: string): Promise<Outcome<Answers[R['type']]>> {
     const { counts, random } = this.#world;
     counts[requestId === undefined ? 'operations' : 'repeatedRequests'] += 1;
-    if (this.#machines.length > 1 && this.#process?.isIdle && random.clients.chance(RESTART_CHANCE)) this.close();
+    // Drains send a client to other nodes too, if it lives long enough.
+    const restartChance = RESTART_CHANCE / (this.#world.profile.faults.has('drain') ? 10 : 1);
+    if (this.#machines.length > 1 && this.#process?.isIdle && random.clients.chance(restartChance)) this.close();
     this.#process ??= new ClientProcess(this.#world, this.#machines);
     return this.#process.call(request, random.clients.pick(TIMEOUTS_MS), requestId);
   }

@@ -43,6 +43,8 @@ export class ClientProcess {
   readonly #host: Host;
   readonly #client: NativeClient;
   #openCalls = 0;
+  /** The node that it used after its last successful call. */
+  #node: string | undefined;
 
   /** @param isPinned a firewall keeps it from all members but its first */
   constructor(
@@ -79,7 +81,7 @@ export class ClientProcess {
     const options = { nodes, token, leaderWrites, host: { dial } as Host, [environmentOption]: environment };
     this.#world = world;
     this.#host = host;
-    this.#client = new NativeClient({ ...options, inFlightMax });
+    this.#client = new NativeClient({ ...options, inFlightMax, spread: machines.length > 1 && random.chance(0.3) });
     counts.clients += 1;
   }
 
@@ -100,12 +102,19 @@ export class ClientProcess {
     const options = { ...(timeoutMs !== undefined && { timeoutMs }), ...(requestId && { requestId }) };
     const outcome = await outcomeOf(this.#client.execute(request, options));
     this.#openCalls -= 1;
+    if (outcome.ok) this.#countMove();
     if (!this.#life.isAlive && this.isIdle) this.close();
     // A stall delays every process, because they share one virtual CPU.
     if (profile.stallMsMax === 0 && scheduler.nowMs > deadlineMs + 1) {
       throw new Violation('calls end in time', `${request.type} ends ${scheduler.nowMs - deadlineMs} ms late`);
     }
     return outcome as Outcome<Answers[R['type']]>;
+  }
+
+  #countMove(): void {
+    const [node] = this.#client.knownNodes;
+    if (node !== (this.#node ?? node)) this.#world.counts.clientMoves += 1;
+    this.#node = node;
   }
 
   /** The cluster hears nothing of it any more. Its open calls time out, which tells the model what may have been sent. */

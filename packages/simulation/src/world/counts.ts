@@ -7,6 +7,7 @@ export function newCounts() {
     clients: 0,
     /** Connections of native clients after their first. */
     clientReconnections: 0,
+    clientMoves: 0,
     /** Callers that gave up in the middle of a burst, and those of them that never returned. */
     abandonedBursts: 0,
     departedCallers: 0,
