@@ -28,6 +28,15 @@ export const catalog: Readonly<Record<string, SizedProof | ProgramProof>> = {
     size: 30,
     load: async () => (await import('../failure-detection/proxy-failover.ts')).proveProxyFailover,
   },
+  fleet: {
+    does: 'Runs SIZE proxies with one token and one list of nodes through two kills and a rolling restart. Then opens six times as many native connections to a node with 3 GiB.',
+    passesIf:
+      'no node serves the reads of more than half; a kill costs at most four dials per proxy, and fails no request of a proxy in its own process; every connection is served',
+    minutes: 4,
+    smoke: '6',
+    size: 500,
+    load: async () => (await import('../failure-detection/fleet.ts')).proveFleet,
+  },
   elections: {
     does: 'Counts elections at full load, and with members 100 ms apart. Options: --minutes or --seconds for each, --only, and --beside DIR for another built clone.',
     passesIf: 'there is no election, or no more than with the other build',

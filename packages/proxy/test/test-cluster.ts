@@ -27,7 +27,7 @@ class Network implements Dialler {
   dials = 0;
   readonly channels = new Set<Channel>();
   /** Decides about each frame that the proxy sends. One that it keeps can be delivered later. */
-  intercept: ((frame: Buffer, deliver: () => void) => void) | undefined;
+  intercept: ((frame: Buffer, deliver: () => void, address?: string) => void) | undefined;
   readonly #dialler = createDialler();
 
   readonly dial: Dialler['dial'] = async (...args) => {
@@ -36,7 +36,9 @@ class Network implements Dialler {
     const channel = await this.#dialler.dial(...args);
     const send = channel.send.bind(channel);
     channel.send = (...parts) =>
-      this.intercept === undefined ? send(...parts) : this.intercept(Buffer.concat(parts), () => send(...parts));
+      this.intercept === undefined
+        ? send(...parts)
+        : this.intercept(Buffer.concat(parts), () => send(...parts), args[0]);
     this.channels.add(channel);
     return channel;
   };
