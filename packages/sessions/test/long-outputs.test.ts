@@ -39,12 +39,19 @@ describe('the cache of long Redis replies', () => {
     assert.deepEqual(lengths, [MEBIBYTE, undefined, MEBIBYTE]);
   });
 
-  it('drops the oldest outputs beyond 16 MiB, and keeps none over 4 MiB', () => {
+  it('drops the oldest outputs beyond 16 MiB, and keeps none over 9 MiB', () => {
     const sequences = Array.from({ length: 20 }, (_, at) => at + 1);
     for (const sequence of sequences) outputs.add('a', sequence, applied(new Uint8Array(MEBIBYTE)), 0);
-    outputs.add('a', 21, applied(new Uint8Array(4 * MEBIBYTE + 1)), 0);
+    outputs.add('a', 21, applied(new Uint8Array(9 * MEBIBYTE + 1)), 0);
     const kept = [...sequences, 21].filter((sequence) => outputOf('a', sequence) !== null);
     assert.deepEqual(kept, sequences.slice(5));
+  });
+
+  it('keeps the longest value, at the expense of other large outputs', () => {
+    const sizes = [600, 8 * MEBIBYTE + 32, 8 * MEBIBYTE + 32];
+    for (const [at, size] of sizes.entries()) outputs.add('a', at + 1, applied(new Uint8Array(size)), 0);
+    const lengths = sizes.map((_, at) => outputOf('a', at + 1)?.length);
+    assert.deepEqual(lengths, [600, undefined, sizes[2]]);
   });
 
   it('drops an output after 30 seconds', () => {

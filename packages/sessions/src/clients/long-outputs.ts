@@ -1,10 +1,12 @@
 import { Threshold } from '@holdfast/base';
-import { type EffectsAnswer, keptOutputBytesMax } from '@holdfast/protocol';
+import { type EffectsAnswer, keptOutputBytesMax, limits } from '@holdfast/protocol';
 import type { Reply } from '../types.ts';
 
 const bytesMax = new Threshold('sessions.longOutputBytes', 16 * 1_048_576, [512, 16_384]);
-/** A single reply must not displace all others. */
-const OUTPUT_BYTES_MAX = 4 * 1_048_576;
+/** The longest value, with room for the other replies of its request. */
+const OUTPUT_BYTES_MAX = limits.valueBytesMax + 1_048_576;
+/** Outputs above this share of the cache displace each other first, so that two of them do not displace all others. */
+const LARGE_SHARE = 1 / 4;
 /** What the objects of an output take in memory besides its bytes. */
 const OVERHEAD_BYTES = 256;
 /** Longer than any listener or proxy retries a request. */
@@ -38,7 +40,12 @@ export class LongOutputs {
     this.#all.add(kept);
     this.#byClient.set(client, (this.#byClient.get(client) ?? new Map<number, LongOutput>()).set(sequence, kept));
     this.#sizeBytes += output.length + OVERHEAD_BYTES;
-    for (const oldest of this.#all) {
+    if (isLarge(kept)) this.#evict([...this.#all].filter((other) => other !== kept && isLarge(other)));
+    this.#evict(this.#all);
+  }
+
+  #evict(candidates: Iterable<LongOutput>): void {
+    for (const oldest of candidates) {
       if (!bytesMax.isExceededBy(this.#sizeBytes)) break;
       this.#remove(oldest);
     }
@@ -75,6 +82,10 @@ export class LongOutputs {
     this.#all.delete(kept);
     this.#sizeBytes -= kept.bytes.length + OVERHEAD_BYTES;
   }
+}
+
+function isLarge({ bytes }: LongOutput): boolean {
+  return bytes.length > LARGE_SHARE * bytesMax.value;
 }
 
 function appliedEffects(reply: Reply): EffectsAnswer | undefined {
