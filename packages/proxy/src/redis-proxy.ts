@@ -73,7 +73,7 @@ export class RedisProxy {
       soon,
       random,
       cluster: new RemoteAccess(changes, messages),
-      shared: new SharedState(noPeers, random, (kind, name) => messages.onSubscription(kind, name)),
+      shared: new SharedState({ ...noPeers, clock }, random, (kind, name) => messages.onSubscription(kind, name)),
       hasStarted: () => true,
       health: () => (this.#isStopping ? 'draining' : upstreams.problem === undefined ? 'ready' : 'no_quorum'),
       // A node closes connections when it is cut off, so that clients try another. The clients of a proxy have no other.

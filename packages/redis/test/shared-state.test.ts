@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { setImmediate } from 'node:timers/promises';
 import type { Clock } from '@holdfast/base';
 import { localPrincipal, type Principal } from '@holdfast/frontend';
+import { ManualClock } from '../../replica/test/manual-clock.ts';
 import { SharedState } from '../src/cluster/shared-state.ts';
 import { afterPause, paced } from '../src/execution/pacing.ts';
 import { shaOf } from '../src/lua/engine.ts';
@@ -12,7 +13,10 @@ const channel = Buffer.from('t:news');
 
 describe('the script cache', () => {
   it('keeps loaded scripts during a flood of EVALs', async () => {
-    const { scripts } = new SharedState({ reachable: () => [], request: () => assert.fail() }, Math.random);
+    const { scripts } = new SharedState(
+      { clock: stoppedClock, reachable: () => [], request: () => assert.fail() },
+      Math.random,
+    );
     const loaded = Buffer.from('return 1');
     await scripts.addEverywhere(loaded);
     for (let i = 0; i < 100; i += 1) scripts.add(Buffer.alloc(262_144, i));
@@ -28,6 +32,7 @@ describe('subscriber counts of peers', () => {
   const create = (peer: () => SharedState): SharedState =>
     new SharedState(
       {
+        clock: stoppedClock,
         reachable: () => (link === 'down' ? [] : [1]),
         request: async (_, body) => (link === 'up' ? peer().answer(1, body) : assert.fail('lost')),
       },
@@ -78,6 +83,88 @@ describe('subscriber counts of peers', () => {
   it('arrive whole when they take several updates', async () => {
     await Promise.all(Array.from({ length: 40 }, (_, i) => subscribe(root, String(i).padEnd(30_000))));
     assert.equal(receiver.counts.names('named', root).length, 41);
+  });
+});
+
+describe('a node with a frozen peer', () => {
+  const script = Buffer.from('return 1');
+  const unknown = '0'.repeat(40);
+  let clock: ManualClock;
+  let nodes: Record<'own' | 'healthy' | 'frozen', SharedState>;
+  let delayMs: number;
+  /** The requests in the socket of the frozen peer; undefined after it has resumed. */
+  let unread: (() => void)[] | undefined;
+
+  beforeEach(() => {
+    [clock, delayMs, unread] = [new ManualClock(), 10, []];
+    const request = (nodeId: number, body: Uint8Array): Promise<Uint8Array> =>
+      new Promise((resolve, reject) => {
+        const respond = (): void => resolve(nodes[nodeId === 2 ? 'healthy' : 'frozen'].answer(1, body));
+        clock.after(1_000, () => reject(new Error('timeout')));
+        if (nodeId === 3 && unread !== undefined) unread.push(respond);
+        else clock.after(delayMs, respond);
+      });
+    const create = (...peers: number[]) => new SharedState({ clock, reachable: () => peers, request }, Math.random);
+    nodes = { own: create(2, 3), healthy: create(1), frozen: create(1) };
+  });
+
+  async function within<T>(limitMs: number, work: Promise<T>): Promise<T> {
+    const late = clock.pass(limitMs).then(() => setImmediate('late'));
+    assert.notEqual(await Promise.race([work, late]), 'late');
+    await late;
+    return work;
+  }
+
+  function subscribe(): Promise<unknown> {
+    nodes.own.channels.named.add({ principal: root, push() {}, destroy() {} }, String(channel));
+    return nodes.own.announceSubscriptions();
+  }
+
+  it('takes scripts and cursors from the first peer that has them', async () => {
+    const { own, healthy } = nodes;
+    const position = { prefix: 0, cursor: 'a' };
+    healthy.scripts.add(script);
+    assert.deepEqual(await within(20, own.scripts.existAnywhere([shaOf(script)])), [true]);
+    assert.deepEqual(await within(20, own.scripts.fetch(shaOf(script))), script);
+    assert.deepEqual(await within(20, own.cursors.find(healthy.cursors.issue(position, false))), position);
+  });
+
+  it('waits for it once and briefly, and still waits for the others', async () => {
+    const { own, healthy } = nodes;
+    await within(320, Promise.all([subscribe(), ...Array.from({ length: 20 }, () => own.scripts.fetch(unknown))]));
+    await clock.pass(5_000);
+    await within(20, own.scripts.fetch(unknown));
+    await within(20, own.scripts.clearEverywhere());
+    const loaded = own.scripts.addEverywhere(script).then(() => healthy.scripts.get(shaOf(script)));
+    assert.deepEqual(await within(20, loaded), script);
+    const counted = subscribe().then(() => healthy.counts.subscribers('named', channel, root));
+    assert.equal(await within(20, counted), 2);
+  });
+
+  it('gives a slow peer more time', async () => {
+    delayMs = 250;
+    await within(320, nodes.own.scripts.fetch(unknown));
+    delayMs = 500;
+    nodes.healthy.scripts.add(script);
+    assert.deepEqual(await within(520, nodes.own.scripts.fetch(shaOf(script))), script);
+  });
+
+  it('updates it and uses it again when it resumes', async () => {
+    const { own, frozen } = nodes;
+    own.start(clock);
+    await within(320, subscribe());
+    await within(20, own.scripts.addEverywhere(script));
+    await clock.pass(3_200);
+    for (const respond of unread ?? []) respond();
+    unread = undefined;
+    await clock.pass(50);
+    assert.deepEqual(
+      [frozen.scripts.get(shaOf(script)), frozen.counts.subscribers('named', channel, root)],
+      [script, 1],
+    );
+    const other = Buffer.from('return 2');
+    frozen.scripts.add(other);
+    assert.deepEqual(await within(20, own.scripts.fetch(shaOf(other))), other);
   });
 });
 

@@ -33,9 +33,10 @@ export function httpBackend(platform: Platform, backend: Backend, current: Curre
   };
 }
 
-export function sharedRedisState({ random }: Platform, current: CurrentNode): SharedState {
+export function sharedRedisState({ clock, random }: Platform, current: CurrentNode): SharedState {
   return new SharedState(
     {
+      clock,
       reachable: () => current.member?.redisPeers.linked() ?? [],
       request: (nodeId, body) =>
         current.member?.redisPeers.askState(nodeId, body) ?? Promise.reject(new Error(starting)),

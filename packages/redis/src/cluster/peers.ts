@@ -1,7 +1,10 @@
+import type { Clock } from '@holdfast/base';
 import { decodeArray, encodeArray, Fields, type Packed } from '@holdfast/protocol';
+import { Peer } from './peer.ts';
 
 /** Carries requests to the `SharedState` of other nodes. */
 export interface PeerTransport {
+  readonly clock: Clock;
   /** The connected members. */
   readonly reachable: () => readonly number[];
   /** Rejects after a short timeout. */
@@ -19,18 +22,15 @@ export const requestKinds = [
 export type RequestKind = (typeof requestKinds)[number];
 export type Request = readonly [RequestKind, ...Packed[]];
 
-/** Clients must not exhaust the streams that members need for other queries. */
-const broadcastsMax = 4;
-
 export function fieldsOf(body: Uint8Array): Fields {
   const what = 'a Redis message of a peer';
   return new Fields(decodeArray(body, what), what);
 }
 
+/** Sends requests to the other nodes. No client waits for one that is silent. */
 export class Peers {
   readonly #transport: PeerTransport;
-  readonly #waiting: (() => void)[] = [];
-  #broadcasts = 0;
+  readonly #peers = new Map<number, Peer>();
 
   constructor(transport: PeerTransport) {
     this.#transport = transport;
@@ -40,23 +40,39 @@ export class Peers {
     return this.#transport.reachable();
   }
 
+  of(nodeId: number): Peer {
+    const transport = this.#transport;
+    const peer = this.#peers.get(nodeId) ?? new Peer(transport.clock, (body) => transport.request(nodeId, body));
+    this.#peers.set(nodeId, peer);
+    return peer;
+  }
+
+  forget(nodeId: number): void {
+    this.#peers.delete(nodeId);
+  }
+
   /** Undefined if the peer did not answer. */
   ask(nodeId: number, request: Request): Promise<Fields | undefined> {
-    return this.#transport
-      .request(nodeId, encodeArray(request))
+    return this.of(nodeId)
+      .request(encodeArray(request))
       .then(fieldsOf)
       .catch(() => undefined);
   }
 
-  /** The answers that are not empty. */
-  async askAll(request: Request): Promise<Fields[]> {
-    if (this.#broadcasts++ >= broadcastsMax) await new Promise<void>((resolve) => this.#waiting.push(resolve));
-    try {
-      const answers = await Promise.all(this.reachable.map((nodeId) => this.ask(nodeId, request)));
-      return answers.flatMap((answer) => (answer?.left ? [answer] : []));
-    } finally {
-      this.#broadcasts -= 1;
-      this.#waiting.shift()?.();
-    }
+  /** Resolves to the first answer that is not empty and suffices, or to undefined if no peer gives one. */
+  find(request: Request, suffices = (_answer: Fields): boolean => true): Promise<Fields | undefined> {
+    return new Promise((resolve, reject) => {
+      const search = async (nodeId: number): Promise<void> => {
+        const peer = this.of(nodeId);
+        const answer = peer.isSilent ? undefined : await peer.unlessSilent(this.ask(nodeId, request));
+        if (answer?.left && suffices(answer)) resolve(answer);
+      };
+      Promise.all(this.reachable.map(search)).then(() => resolve(undefined), reject);
+    });
+  }
+
+  /** A silent peer gets the request too, because it may only be busy. */
+  async broadcast(request: Request): Promise<void> {
+    await Promise.all(this.reachable.map((nodeId) => this.of(nodeId).unlessSilent(this.ask(nodeId, request))));
   }
 }

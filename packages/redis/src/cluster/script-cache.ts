@@ -44,7 +44,7 @@ export class ScriptCache {
 
   async fetch(sha: string): Promise<Buffer | undefined> {
     const flushes = this.#flushes;
-    const [answer] = isSha(sha) ? await this.#peers.askAll(['get-script', sha]) : [];
+    const answer = isSha(sha) ? await this.#peers.find(['get-script', sha]) : undefined;
     if (answer !== undefined && flushes === this.#flushes) this.add(answer.bytes('script'));
     return this.get(sha);
   }
@@ -53,8 +53,11 @@ export class ScriptCache {
     const found = new Set(shas.filter((sha) => this.get(sha)));
     const missing = shas.filter((sha) => !found.has(sha) && isSha(sha));
     while (missing.length > 0) {
-      const answers = await this.#peers.askAll(['has-scripts', missing.splice(-shasPerRequest)]);
-      for (const sha of answers.flatMap((answer) => answer.texts('shas'))) found.add(sha);
+      const wanted = missing.splice(-shasPerRequest);
+      await this.#peers.find(['has-scripts', wanted], (answer) => {
+        for (const sha of answer.texts('shas')) found.add(sha);
+        return wanted.every((sha) => found.has(sha));
+      });
     }
     return shas.map((sha) => found.has(sha));
   }
@@ -62,11 +65,11 @@ export class ScriptCache {
   /** So that the script outlives this node. */
   async addEverywhere(source: Buffer): Promise<void> {
     this.add(source, true);
-    await this.#peers.askAll(['load-script', source]);
+    await this.#peers.broadcast(['load-script', source]);
   }
 
   async clearEverywhere(): Promise<void> {
     this.clear();
-    await this.#peers.askAll(['flush-scripts']);
+    await this.#peers.broadcast(['flush-scripts']);
   }
 }

@@ -44,11 +44,12 @@ export class SharedState {
     this.cursors = new ScanCursors(this.#peers, random());
   }
 
-  /** Periodically updates peers that have joined, restarted or failed. */
+  /** Periodically updates peers that have joined, restarted or failed. A silent peer answers that when it recovers. */
   start(clock: Clock): void {
     this.#timer = clock.after(repairIntervalMs, () => this.start(clock));
     this.counts.forgetUnreachable();
-    for (const feed of this.#currentFeeds()) if (this.#hadSubscribers || !feed.hasStarted) void feed.send();
+    for (const [nodeId, feed] of this.#currentFeeds())
+      if (this.#hadSubscribers || !feed.hasStarted || this.#peers.of(nodeId).isSilent) void feed.send();
   }
 
   stop(): void {
@@ -59,7 +60,11 @@ export class SharedState {
   announceSubscriptions(): Promise<unknown> {
     this.#announcement ??= Promise.resolve().then(() => {
       this.#announcement = undefined;
-      return Promise.all(this.#currentFeeds().map((feed) => feed.isFailing || feed.send()));
+      return Promise.all(
+        this.#currentFeeds().map(
+          ([nodeId, feed]) => feed.isFailing || this.#peers.of(nodeId).unlessSilent(feed.send()),
+        ),
+      );
     });
     return this.#announcement;
   }
@@ -93,9 +98,13 @@ export class SharedState {
     }
   }
 
-  #currentFeeds(): SubscriptionFeed[] {
+  #currentFeeds(): [nodeId: number, feed: SubscriptionFeed][] {
     const { reachable } = this.#peers;
-    for (const nodeId of this.#feeds.keys()) if (!reachable.includes(nodeId)) this.#feeds.delete(nodeId);
+    for (const nodeId of this.#feeds.keys()) {
+      if (reachable.includes(nodeId)) continue;
+      this.#feeds.delete(nodeId);
+      this.#peers.forget(nodeId);
+    }
     for (const nodeId of reachable) {
       if (this.#feeds.has(nodeId)) continue;
       this.#feeds.set(
@@ -103,6 +112,6 @@ export class SharedState {
         new SubscriptionFeed(this.channels, (request) => this.#peers.ask(nodeId, request), this.#random),
       );
     }
-    return [...this.#feeds.values()];
+    return [...this.#feeds];
   }
 }

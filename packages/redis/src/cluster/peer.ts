@@ -1,0 +1,67 @@
+import { type Clock, Threshold, type Timer } from '@holdfast/base';
+
+/** A peer that owes a response for this long is silent. A distant or slow one gets up to twice as long. */
+const silenceMs = new Threshold('redis.peerSilenceMs', 300, [1, 100]);
+/** The time is counted in steps, so that a pause of this process, during which it reads no response, is only one. */
+const STEPS = 6;
+/** Clients must not exhaust the streams that members need for other queries. */
+const IN_FLIGHT_MAX = 4;
+
+/** The requests to the `SharedState` of one other node, and whether that node responds. */
+export class Peer {
+  /** It is frozen, cut off or very busy. Its next response ends this. */
+  isSilent = false;
+  readonly #clock: Clock;
+  readonly #send: (body: Uint8Array) => Promise<Uint8Array>;
+  readonly #queue: { readonly start: () => void; readonly fail: (error: unknown) => void }[] = [];
+  readonly #onSilence = new Set<(result: undefined) => void>();
+  #inFlight = 0;
+  #responseMs = 0;
+  #timer: Timer | undefined;
+
+  constructor(clock: Clock, send: (body: Uint8Array) => Promise<Uint8Array>) {
+    this.#clock = clock;
+    this.#send = send;
+  }
+
+  async request(body: Uint8Array): Promise<Uint8Array> {
+    if (this.#inFlight >= IN_FLIGHT_MAX) await new Promise<void>((start, fail) => this.#queue.push({ start, fail }));
+    else if (this.#inFlight++ === 0) this.#watch(0);
+    const sentAtMs = this.#clock.monotonicMs();
+    try {
+      const response = await this.#send(body);
+      this.#responseMs = Math.min(this.#clock.monotonicMs() - sentAtMs, silenceMs.value);
+      this.isSilent = false;
+      this.#watch(0);
+      return response;
+    } catch (error) {
+      // Nobody waits for these requests, so they would pile up.
+      if (this.isSilent) for (const { fail } of this.#queue.splice(0)) fail(error);
+      throw error;
+    } finally {
+      const next = this.#queue.shift();
+      if (next !== undefined) next.start();
+      else if (--this.#inFlight === 0) this.#timer?.cancel();
+    }
+  }
+
+  /** Waits for `work`, which never rejects, for as long as the peer is not silent. */
+  unlessSilent<T>(work: Promise<T>): Promise<T | undefined> {
+    if (this.isSilent) return Promise.resolve(undefined);
+    return new Promise((resolve) => {
+      this.#onSilence.add(resolve);
+      void work.then(resolve).finally(() => this.#onSilence.delete(resolve));
+    });
+  }
+
+  #watch(silentMs: number): void {
+    this.#timer?.cancel();
+    if (silenceMs.isReachedBy(silentMs - this.#responseMs)) {
+      this.isSilent = true;
+      for (const resolve of this.#onSilence) resolve(undefined);
+    } else {
+      const stepMs = Math.ceil(silenceMs.value / STEPS);
+      this.#timer = this.#clock.after(stepMs, () => this.#watch(silentMs + stepMs));
+    }
+  }
+}
