@@ -7,11 +7,14 @@ export * from './credential.ts';
 export { isSocketPath, listenAt } from './listen.ts';
 export { OpenSockets } from './open-sockets.ts';
 export * from './principal.ts';
-export { type Admission, type Share, type SizedWrite, writeCost } from './requests/admission.ts';
+export { type Admission, isSmallWrite, type Share, type SizedWrite, writeCost } from './requests/admission.ts';
 export type { AuditLog } from './requests/audit-log.ts';
+export { FairQueue, type QueueItem } from './requests/fair-queue.ts';
 export { isLateWrite, lateWrite, Sender } from './requests/late-writes.ts';
 export type { PauseWatch } from './requests/pause-watch.ts';
 export type {
+  ProxiedCommand,
+  ProxiedWrite,
   ProxyConnection,
   ProxyHandler,
   RedisCommand,

@@ -23,6 +23,11 @@ const CONNECT_RETRY_MS = 1_000;
 /** See `Meters.turn`. */
 const METER_TURN_MS = 10_000;
 const PROBE_MS = 1_000;
+/**
+ * Large writes may wait at the node, where they fill the 12 MiB that a native connection has in flight. With 3 MiB of them
+ * and the longest value, small requests still pass.
+ */
+const BYTES_SHARE = 3 / 8;
 const noPeers = { reachable: () => [], request: () => Promise.reject(new Error('a proxy has no peers')) };
 
 /** Creates the Redis listener. The simulator uses `RedisPort.unbound`, and passes its connections to `accept`. */
@@ -50,7 +55,15 @@ export class RedisProxy {
     const meters = new Meters(() => clock.monotonicMs(), clock.idleMs?.bind(clock));
     this.meters = meters;
     const resources = new Resources({ clock, log, meters, memoryLimit, descriptorsMax, isProxy: true });
-    const requests = new RequestService({ resources, clock, soon, randomBytes, meter: meters.requests, log });
+    const requests = new RequestService({
+      resources,
+      clock,
+      soon,
+      randomBytes,
+      meter: meters.requests,
+      log,
+      bytesShare: BYTES_SHARE,
+    });
     this.#requests = requests;
     const proxyId = Buffer.from(randomBytes(4)).toString('hex');
     const upstreams = new Upstreams(context, settings, { proxy: platform.gauges().version, proxyId });

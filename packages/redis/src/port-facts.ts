@@ -3,6 +3,7 @@ import type { RedisBackend } from './backend.ts';
 import { infoText } from './commands/server-info.ts';
 import type { PortFacts } from './connection/client-session.ts';
 import type { ExecutionEnvironment } from './execution/keyspace.ts';
+import { SlowRuns } from './execution/slow-runs.ts';
 import { valueBytesWithin } from './memory-limits.ts';
 import { KeyEvents } from './messages/key-events.ts';
 import type { Statistics } from './statistics.ts';
@@ -25,6 +26,7 @@ export function portFacts(
     changes,
     keyEvents: new KeyEvents(channels, watcher, report, (id, revision) => requests.state.causeOf(id, revision)),
     tracking: new Tracking(changes, requests, report),
+    slowRuns: new SlowRuns(),
     backend,
     sessions,
     runId: randomBytes(20).toString('hex'),

@@ -68,7 +68,7 @@ export class RedisPort {
     this.#backend = backend;
     const tcpPort = (): number => (server.address() as AddressInfo | null)?.port ?? 0;
     this.facts = portFacts(backend, statistics, this.#connections, tcpPort);
-    this.#dispatcher = new Dispatcher(backend.soon, environmentOf(this.facts), backend.cluster);
+    this.#dispatcher = new Dispatcher(backend.soon, environmentOf(this.facts), backend.cluster, this.facts.slowRuns);
     this.#waiters = new Waiters(backend.requests, backend.cluster);
   }
 

@@ -3,10 +3,11 @@ import { LocalAccess } from '../src/access/local-access.ts';
 import type { SharedState } from '../src/cluster/shared-state.ts';
 import { Dispatcher } from '../src/execution/dispatcher.ts';
 import type { ExecutionEnvironment } from '../src/execution/keyspace.ts';
+import { SlowRuns } from '../src/execution/slow-runs.ts';
 
 /** Of a node without peers. Each run brings its own request service. */
 export const testAccess = new LocalAccess(testService(), {} as SharedState, () => {});
 
 export function testDispatcher(soon: (run: () => void) => void, environment: ExecutionEnvironment): Dispatcher {
-  return new Dispatcher(soon, environment, testAccess);
+  return new Dispatcher(soon, environment, testAccess, new SlowRuns());
 }

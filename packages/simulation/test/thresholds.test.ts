@@ -42,6 +42,12 @@ const RARE: Readonly<Record<string, ProfileOptions>> = {
   'sessions.longOutputBytes': { workload: 'boundaries', nodes: 1 },
   'redis.slowRunMs': { workload: 'strings' },
   'redis.slowRunBudgetMs': { workload: 'strings', thresholds: ['redis.slowRunMs', 'redis.slowRunBudgetMs'] },
+  'redis.proxyHoldMs': {
+    workload: 'strings',
+    proxies: 2,
+    thresholds: ['redis.proxyHoldMs', 'frontend.admissionBytes'],
+  },
+  'redis.peerSilenceMs': { workload: 'strings', faults: ['delay'] },
   'frontend.defaultTimeoutMs': { workload: 'overload' },
   'redis.changeLagMs': { workload: 'caching', faults: ['isolation'], faultEveryMs: 1_000 },
   'redis.trackedKeys': { workload: 'caching' },

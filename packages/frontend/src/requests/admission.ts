@@ -1,6 +1,7 @@
 /** Limits the writes that a node has in progress, and divides that window fairly among its connections. */
 import { type Clock, Threshold } from '@holdfast/base';
 import { MovingAverage, sampleMs } from '@holdfast/protocol';
+import { FairQueue, type QueueItem } from './fair-queue.ts';
 
 /** The window is what this node completes in one sample, less what followers forward to it, but at least this. */
 const windowMin = new Threshold('frontend.admissionWindow', 1_024, [1, 8]);
@@ -16,7 +17,7 @@ const bytesMax = new Threshold('frontend.admissionBytes', 8 * 1_048_576, [64, 4_
 const SMALL_SHARE = 1 / 2_048;
 
 /** A write that cannot be split to fit a share of the window. */
-export interface SizedWrite {
+export interface SizedWrite extends QueueItem {
   readonly sizeBytes: number;
   /** Must lead to one call of `Admission.leave`. */
   start(): void;
@@ -27,7 +28,7 @@ export function writeCost(sizeBytes: number): number {
   return 1 + Math.floor(sizeBytes / COST_BYTES);
 }
 
-function isSmall(sizeBytes: number): boolean {
+export function isSmallWrite(sizeBytes: number): boolean {
   return sizeBytes <= SMALL_SHARE * bytesMax.value;
 }
 
@@ -52,9 +53,8 @@ export class Admission {
   /** 0 unless it was measured under load. */
   readonly #servedPerMs = new MovingAverage();
   readonly #forwardedPerMs = new MovingAverage();
-  /** Ordered by finish tag, as in self-clocked fair queueing: smaller writes pass larger ones, but not forever. */
-  readonly #queue: { readonly tag: number; readonly write: SizedWrite }[] = [];
-  #virtualBytes = 0;
+  readonly #queue = new FairQueue<SizedWrite>();
+  readonly #bytesShare: number;
   #sizedWrites = 0;
   #sizedBytes = 0;
   #isStarting = false;
@@ -64,7 +64,9 @@ export class Admission {
   #waitingShares = 0;
   #sampledAtMs = Number.NEGATIVE_INFINITY;
 
-  constructor(clock: Clock) {
+  /** @param bytesShare the part of the limit on bytes that applies to this process */
+  constructor(clock: Clock, bytesShare = 1) {
+    this.#bytesShare = bytesShare;
     this.#clock = clock;
   }
 
@@ -117,20 +119,25 @@ export class Admission {
    */
   enter(write: SizedWrite): void {
     const { sizeBytes } = write;
-    const part = bytesMax.value * Math.max(SMALL_SHARE, 1 / (this.#sizedWrites + this.#queue.length + 1));
+    const part =
+      bytesMax.value * Math.max(SMALL_SHARE, this.#bytesShare / (this.#sizedWrites + this.#queue.length + 1));
     if (sizeBytes <= part) this.#startSized(write);
     else {
-      const tag = this.#virtualBytes + sizeBytes;
-      this.#queue.splice(this.#queue.findLastIndex((other) => other.tag <= tag) + 1, 0, { tag, write });
+      this.#queue.add(write, sizeBytes);
       this.#startQueued();
     }
+  }
+
+  /** For a write that has not started. */
+  withdraw(write: SizedWrite): void {
+    this.#queue.remove((other) => other === write);
   }
 
   /** @param outage the error of a write that found no quorum. The queued writes share it, or each would time out in turn. */
   leave({ sizeBytes }: SizedWrite, outage?: unknown): void {
     this.#countSized(sizeBytes, -1);
-    if (outage !== undefined && !isSmall(sizeBytes))
-      for (const { write } of this.#queue.splice(0)) write.refuse(outage);
+    if (outage !== undefined && !isSmallWrite(sizeBytes))
+      for (const write of this.#queue.remove(() => true)) write.refuse(outage);
     this.#startQueued();
   }
 
@@ -139,10 +146,10 @@ export class Admission {
     if (this.#isStarting) return;
     this.#isStarting = true;
     try {
-      for (let next = this.#queue[0]; next && !bytesMax.isReachedBy(this.#sizedBytes); next = this.#queue[0]) {
+      for (let next = this.#queue.first; next !== undefined; next = this.#queue.first) {
+        if (bytesMax.isReachedBy(this.#sizedBytes / this.#bytesShare)) break;
         this.#queue.shift();
-        this.#virtualBytes = next.tag;
-        this.#startSized(next.write);
+        this.#startSized(next);
       }
     } finally {
       this.#isStarting = false;
@@ -156,7 +163,7 @@ export class Admission {
 
   /** Small writes do not count, so that no number of them keeps a large one out. */
   #countSized(sizeBytes: number, sign: 1 | -1): void {
-    if (isSmall(sizeBytes)) return;
+    if (isSmallWrite(sizeBytes)) return;
     this.#sizedWrites += sign;
     this.#sizedBytes += sign * sizeBytes;
   }

@@ -3,7 +3,9 @@ import type {
   ClientCommand,
   EffectsCommand,
   ExecuteCommand,
+  Failure,
   FlushCommand,
+  Operation,
   ProxyQuery,
   ProxyWrite,
   Query,
@@ -41,19 +43,48 @@ export interface ProxyConnection {
   readonly principal: Principal;
 }
 
+/** What predicts the time that a run takes on the leader: the name of its first command, and the SHA-1 of its first script. */
+interface RunKind {
+  readonly name: string;
+  readonly script: string | undefined;
+}
+
+export type ProxiedCommand = RedisCommand & { readonly runKind?: RunKind | undefined };
+
+/** A write of a proxy that has been authorized. */
+export interface ProxiedWrite {
+  readonly operation: string;
+  readonly runKind: RunKind | undefined;
+  readonly sequence: number;
+  readonly sizeBytes: number;
+  readonly timeoutMs: number;
+  /** @param onEnd gets the answer, or nothing if the write fails */
+  start(onEnd?: (answer?: object) => void): void;
+  /** Refuses it without counting an error, because the proxy sends it again. */
+  handBack(failure: Failure): void;
+}
+
 /** Handles the requests of proxies after the request service has authorized them as a whole. */
 export interface ProxyHandler {
   /** The command to propose in place of a write. @throws {RequestError} VALIDATION, FORBIDDEN */
-  commandOf(principal: Principal, write: ProxyWrite): RedisCommand | Promise<RedisCommand>;
+  commandOf(principal: Principal, write: ProxyWrite): ProxiedCommand | Promise<ProxiedCommand>;
+  /** Starts a write when it has its turn, or hands it back. */
+  schedule(connection: ProxyConnection, write: ProxiedWrite): void;
   answer(connection: ProxyConnection, query: ProxyQuery, timeoutMs: number): Promise<object>;
   onClose(connection: ProxyConnection): void;
 }
 
 /** Passes on the answer to an internal command as that of the write which it stands for. */
-export function answeringAs({ type }: ProxyWrite, target: ReplyTarget): ReplyTarget {
+export function answeringAs(type: Operation, target: ReplyTarget, onEnd?: (answer?: object) => void): ReplyTarget {
   return {
     sinceMs: target.sinceMs,
-    reply: (number, _operation, answer) => target.reply(number, type, answer),
-    fail: (number, failure) => target.fail(number, failure),
+    reply(number, _operation, answer) {
+      target.reply(number, type, answer);
+      onEnd?.(answer);
+    },
+    fail(number, failure) {
+      target.fail(number, failure);
+      onEnd?.();
+    },
   };
 }

@@ -44,7 +44,13 @@ import { Admission, writeCost } from './admission.ts';
 import { AuditLog } from './audit-log.ts';
 import { IdentityPools } from './identity-pool.ts';
 import { PauseWatch } from './pause-watch.ts';
-import { answeringAs, type ProxyHandler, type RequestRelay } from './proxy-ports.ts';
+import {
+  answeringAs,
+  type ProxiedCommand,
+  type ProxiedWrite,
+  type ProxyHandler,
+  type RequestRelay,
+} from './proxy-ports.ts';
 import { Recorder, type RecorderPorts } from './recorder.ts';
 import { Submission } from './submission.ts';
 import { WriteQueue } from './write-queue.ts';
@@ -54,6 +60,8 @@ export interface RequestServicePorts extends RecorderPorts {
   readonly log: Logger;
   /** Default: no memory budget and no descriptor limit. */
   readonly resources?: Resources;
+  /** See `Admission`. */
+  readonly bytesShare?: number;
   readonly electionTimeoutMs?: number;
 }
 
@@ -146,7 +154,7 @@ export class RequestService {
     this.clock = clock;
     this.meter = meter;
     this.resources = ports.resources ?? new Resources({ clock, log });
-    this.admission = new Admission(clock);
+    this.admission = new Admission(clock, ports.bytesShare);
     this.pauses = new PauseWatch(clock);
     this.#soon = ports.soon;
     this.#log = log;
@@ -238,21 +246,34 @@ export class RequestService {
         }
         if (this.pauses.delayMs(submission.startedAtMs) >= timeoutMs) throw new RequestError(paused);
         const identity = { clientId: client.clientId, bornMs: client.bornMs, sequence, lowestUnanswered };
-        const enqueue = (replacement: ListenerWrite | undefined): void => {
+        const enqueue = (replacement: ProxiedCommand | undefined): void => {
           const proposed = replacement === undefined ? body : encodeCommandBody(replacement);
           const write = prepare(client.principal, identity, replacement ?? command, proposed, number);
           if (replacement !== undefined) countCommands(submission, replacement);
-          writes.add({
-            operation: command.type,
-            sizeBytes: body.length,
-            cost: writeCost(body.length),
-            timeoutMs,
-            deadlineMs: submission.startedAtMs + timeoutMs,
-            target: isProxyRequest(command) ? answeringAs(command, submission) : submission,
-            number,
-            sender,
-            start: (leftMs, started) => propose(this.#member.local, write, leftMs, started),
-          });
+          const start: ProxiedWrite['start'] = (onEnd) =>
+            writes.add({
+              operation: command.type,
+              sizeBytes: body.length,
+              cost: writeCost(body.length),
+              timeoutMs,
+              deadlineMs: submission.startedAtMs + timeoutMs,
+              target: replacement || onEnd ? answeringAs(command.type, submission, onEnd) : submission,
+              number,
+              sender,
+              start: (leftMs, started) => propose(this.#member.local, write, leftMs, started),
+            });
+          if (sender === undefined || this.proxies === undefined) start();
+          else {
+            this.proxies.schedule(client, {
+              operation: command.type,
+              runKind: replacement?.runKind,
+              sequence,
+              sizeBytes: body.length,
+              timeoutMs,
+              start,
+              handBack: (failure) => target.fail(number, failure),
+            });
+          }
         };
         const given = isProxyRequest(command) ? this.#proxies.commandOf(client.principal, command) : undefined;
         if (given instanceof Promise) given.then(enqueue).catch((error) => submission.fail(number, failureOf(error)));

@@ -1,6 +1,6 @@
 /** MSET and DEL run in steps if they have more keys than one atomic write holds. */
 
-import { checkCommand, IdMap, isRequestError, limits, storeCommand } from '@holdfast/protocol';
+import { checkCommand, IdMap, isRequestError, isShed, limits, storeCommand } from '@holdfast/protocol';
 import { isResultDropped } from '../execution/problems.ts';
 import { writeEffects } from '../execution/requests.ts';
 import { ok, type Reply, ReplyError } from '../protocol/reply.ts';
@@ -31,7 +31,11 @@ export async function setMany(call: Call): Promise<Reply> {
   // A value that is too long must not leave the command half done.
   for (const [id, bytes] of values)
     if (bytes.length > stepBytesMax) checkCommand(storeCommand(id, encodeText(bytes), {}));
-  const write = () => writeEffects(call.requester, step).catch(failAfter(written));
+  // A node hands the step of a proxy back if it has waited too long for its turn.
+  const write = (): Promise<void> =>
+    writeEffects(call.requester, step).catch((error) =>
+      isRequestError(error) && isShed(error.failure) ? write() : failAfter(written)(error),
+    );
   for (const [id, bytes] of values) {
     if (step.length === limits.idsPerCommandMax || (step.length > 0 && stepBytes + bytes.length > stepBytesMax)) {
       await write();

@@ -2,6 +2,7 @@ import type { Principal, Requester, Sender } from '@holdfast/frontend';
 import type { RedisBackend } from '../backend.ts';
 import type { Waiter } from '../blocking/waiter.ts';
 import type { WatchedKey } from '../execution/keyspace.ts';
+import type { SlowRuns } from '../execution/slow-runs.ts';
 import type { ChangeSource } from '../messages/change-feed.ts';
 import type { Channels } from '../messages/channels.ts';
 import type { KeyEvents } from '../messages/key-events.ts';
@@ -70,6 +71,7 @@ export interface PortFacts extends Pick<RedisBackend, 'shared' | 'cluster'>, Sta
   readonly channels: Channels;
   readonly changes: ChangeSource;
   readonly keyEvents: KeyEvents;
+  readonly slowRuns: SlowRuns;
   readonly tracking: Tracking;
   readonly sessions: ReadonlyMap<number, ClientSession>;
   /** Random, of 40 hexadecimal digits: it changes with each start. */

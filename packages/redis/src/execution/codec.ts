@@ -16,6 +16,8 @@ const packLimits = { depthMax: 5, itemsMax: Number.MAX_SAFE_INTEGER };
 const clientPackLimits = { ...packLimits, itemsMax: 1.5 * argumentsMax };
 /** Arguments of this size are numbered, and sent as their number when they recur, as the text of a script does. */
 const numberedBytesMin = 256;
+/** The MessagePack header of an output that has nothing but outcomes. */
+const arrayOfOne = 0x91;
 const writer = new ReplyWriter();
 
 /** Finds the command of these arguments. It is called before their keys are decoded, and may refuse them. */
@@ -126,6 +128,14 @@ export function decodeOutput(output: Uint8Array): Outcome[] {
     publications: sharded === undefined ? outcome.publications : interleave(outcome.publications, sharded),
     tookMs,
   }));
+}
+
+/** The `tookMs` of an output. That of a fast run is not decoded. */
+export function tookMsOf(output: Uint8Array): number {
+  if (output[0] === arrayOfOne) return 0;
+  const fields = open(output, 'the replies to Redis commands');
+  fields.any();
+  return fields.integer('tookMs');
 }
 
 /** Reads the sharded messages of one unit, and puts them back between its plain ones. */

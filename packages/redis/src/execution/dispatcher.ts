@@ -26,7 +26,7 @@ import {
   Unavailable,
 } from './problems.ts';
 import { writeEffects } from './requests.ts';
-import { SlowRuns, scriptOf } from './slow-runs.ts';
+import { type SlowRuns, scriptOf } from './slow-runs.ts';
 import { isRead, type OnOutcomes, type Outcome, type Run, soleCall, type Unit } from './unit.ts';
 
 /** One request has at most this many units and bytes, unless its first unit alone is larger. */
@@ -40,14 +40,20 @@ const oneSucceeded = [succeeded];
 export class Dispatcher {
   /** Units that wait in the pipelines of all connections. */
   openUnits = 0;
-  readonly #slowRuns = new SlowRuns();
+  readonly #slowRuns: SlowRuns;
   readonly #cluster: ClusterAccess;
   readonly #readPorts: ReadPorts;
   readonly #soon: (run: () => void) => void;
   /** The runs for the leader that have arrived in this turn. */
   readonly #groups = new PassingMap<string, Run[]>();
 
-  constructor(soon: (run: () => void) => void, environment: ExecutionEnvironment, cluster: ClusterAccess) {
+  constructor(
+    soon: (run: () => void) => void,
+    environment: ExecutionEnvironment,
+    cluster: ClusterAccess,
+    slowRuns: SlowRuns,
+  ) {
+    this.#slowRuns = slowRuns;
     this.#cluster = cluster;
     this.#readPorts = { environment, sendToLeader: (run) => this.#sendToLeader(run) };
     this.#soon = soon;

@@ -106,10 +106,17 @@ export class Pipeline implements Share, RunHistory {
   /** Redis under overload is slow and refuses nothing, and applications are written for that. */
   readonly #onOutcomes = (outcomes: readonly Outcome[]): void => {
     const { clock, closing } = this.#service;
-    const mustWait = outcomes.every(isOverloaded) && !this.#isAbandoned && !closing.aborted;
+    const mustWait = outcomes.every(isOverloaded) && this.#isWanted && !closing.aborted;
     if (mustWait) clock.after(retryAfterMs, () => this.#dispatcher.submit(this.#run as Run));
     else this.#done(outcomes);
   };
+
+  /** The writes of a client that has gone take effect unless they are late. */
+  get #isWanted(): boolean {
+    const { sender } = (this.#run as Run).requester;
+    const mayWrite = sender?.hasClosed === true && !sender.isLate(this.#service.clock.monotonicMs());
+    return !this.#isAbandoned || (this.inFlight > 0 && mayWrite);
+  }
 
   #setWaiting(isWaiting: boolean): void {
     if (isWaiting !== this.isWaiting) this.#service.admission.setWaiting(this, isWaiting);

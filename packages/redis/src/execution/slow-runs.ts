@@ -1,5 +1,6 @@
 /** Keeps the connections whose commands are slow on the leader from delaying all others. */
 import { Threshold } from '@holdfast/base';
+import { FairQueue, type QueueItem } from '@holdfast/frontend';
 import { BoundedCache } from '../bounded-cache.ts';
 import type { Call } from '../commands/call.ts';
 import { shaOf } from '../lua/engine.ts';
@@ -12,7 +13,7 @@ export const slowRunMs = new Threshold('redis.slowRunMs', 5, [1, 2]);
 const budgetMs = new Threshold('redis.slowRunBudgetMs', 50, [1, 5]);
 const scriptsMax = 4_096;
 
-interface LeaderRun {
+export interface LeaderRun extends QueueItem {
   /** The current estimate, from `SlowRuns.costMs`. It changes when another connection runs the same script. */
   readonly costMs: () => number | undefined;
   readonly start: () => Promise<unknown>;
@@ -20,27 +21,25 @@ interface LeaderRun {
   readonly bypass: () => void;
 }
 
-interface WaitingRun {
-  /** Its finish time in fair queueing: the lowest starts first. */
-  readonly tag: number;
-  readonly run: LeaderRun;
-}
-
 /**
  * The leader executes runs one at a time, in order of arrival. So a node sends it only a few slow runs at once, and the
  * others wait here, where connections take turns, and shorter runs get more of them (self-clocked fair queueing). Runs that
  * are not slow go straight to the leader. A run is judged by the last one of its connection, and of its script.
+ * A node has one such queue, for its own connections and for all proxies.
  */
 export class SlowRuns {
   readonly #scriptsMs = new BoundedCache<string, number>(scriptsMax, () => 1);
-  #waiting: WaitingRun[] = [];
+  readonly #waiting = new FairQueue<LeaderRun>();
   #inFlightMs = 0;
-  #virtualMs = 0;
 
   /** 0 unless the run is expected to be slow, and undefined for a new script on a new connection. */
   costMs({ lastRunMs }: RunHistory, script: string | undefined): number | undefined {
     const scriptMs = script === undefined ? 0 : this.#scriptsMs.get(script);
     return scriptMs === undefined ? lastRunMs : Math.max(scriptMs, lastRunMs ?? 0);
+  }
+
+  hasMeasured(script: string): boolean {
+    return this.#scriptsMs.get(script) !== undefined;
   }
 
   record(history: RunHistory, script: string | undefined, tookMs: number): void {
@@ -57,19 +56,20 @@ export class SlowRuns {
       return;
     }
     // One measurement that a pause has lengthened must not cost a connection several turns.
-    const tag = this.#virtualMs + Math.min(costMs ?? 0, budgetMs.value);
-    const at = this.#waiting.findLastIndex((other) => other.tag <= tag) + 1;
-    this.#waiting.splice(at, 0, { run, tag });
+    this.#waiting.add(run, Math.min(costMs ?? 0, budgetMs.value));
     this.#advance();
   }
 
+  /** For a run that has not started. */
+  withdraw(run: LeaderRun): void {
+    this.#waiting.remove((other) => other === run);
+  }
+
   #advance(): void {
-    for (let next = this.#waiting[0]; next !== undefined; next = this.#waiting[0]) {
-      const { tag, run } = next;
+    for (let run = this.#waiting.first; run !== undefined; run = this.#waiting.first) {
       const costMs = run.costMs() ?? budgetMs.value;
       if (this.#inFlightMs > 0 && budgetMs.isExceededBy(this.#inFlightMs + costMs)) return;
       this.#waiting.shift();
-      this.#virtualMs = tag;
       this.#inFlightMs += costMs;
       void run.start().then(() => this.#finish(costMs));
     }
@@ -77,11 +77,7 @@ export class SlowRuns {
 
   #finish(costMs: number): void {
     this.#inFlightMs -= costMs;
-    const fast: LeaderRun[] = [];
-    for (const waiting of this.#waiting.splice(0)) {
-      if (waiting.run.costMs() === 0) fast.push(waiting.run);
-      else this.#waiting.push(waiting);
-    }
+    const fast = this.#waiting.remove((run) => run.costMs() === 0);
     this.#advance();
     for (const run of fast) run.bypass();
   }

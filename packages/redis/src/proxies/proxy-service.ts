@@ -3,9 +3,10 @@ import {
   localPrincipal,
   mayUseKey,
   type Principal,
+  type ProxiedCommand,
+  type ProxiedWrite,
   type ProxyConnection,
   type ProxyHandler,
-  type RedisCommand,
   Requester,
   type RequestService,
 } from '@holdfast/frontend';
@@ -35,7 +36,8 @@ import { authorize } from '../connection/refusal.ts';
 import { encodeInput, encodeOutput } from '../execution/codec.ts';
 import type { ExecutionEnvironment } from '../execution/keyspace.ts';
 import { readLocally } from '../execution/local-reads.ts';
-import { isScriptBySha } from '../execution/slow-units.ts';
+import { scriptOf } from '../execution/slow-runs.ts';
+import { isScript, isScriptBySha } from '../execution/slow-units.ts';
 import { afterNotice, isSlowToDecode } from '../execution/stalls.ts';
 import { isRead, type Unit } from '../execution/unit.ts';
 import { environmentOf } from '../port-facts.ts';
@@ -43,6 +45,7 @@ import { type Reply, ReplyError } from '../protocol/reply.ts';
 import { ReplyWriter } from '../protocol/reply-writer.ts';
 import { checkDatabase, checkedUnits } from './checked-units.ts';
 import { MessageStream } from './message-stream.ts';
+import { WriteScheduler } from './write-scheduler.ts';
 
 /** The commands of `redis-call`. They use nothing of a connection but its port, its requester and its version. */
 const callable: ReadonlySet<string> = new Set(['info', 'pubsub', 'script']);
@@ -57,6 +60,7 @@ export class ProxyService implements ProxyHandler {
   readonly #requests: RequestService;
   readonly #environment: ExecutionEnvironment;
   readonly #streams = new Map<ProxyConnection, MessageStream>();
+  readonly #schedulers = new WeakMap<ProxyConnection, WriteScheduler>();
 
   constructor(port: PortFacts) {
     this.#port = port;
@@ -64,7 +68,7 @@ export class ProxyService implements ProxyHandler {
     this.#environment = environmentOf(port);
   }
 
-  commandOf(principal: Principal, write: ProxyWrite): RedisCommand | Promise<RedisCommand> {
+  commandOf(principal: Principal, write: ProxyWrite): ProxiedCommand | Promise<ProxiedCommand> {
     // The refusal is retryable, because this node may only be behind the others.
     if (this.#requests.state.committed().version < sinceVersion.proxies) throw new RequestError(notUpgraded);
     const effects = { type: 'effects', revision: null, causes: [], output: noOutput } as const;
@@ -85,10 +89,19 @@ export class ProxyService implements ProxyHandler {
     }
   }
 
-  #execution(requester: Requester, encoded: Uint8Array): RedisCommand | Promise<RedisCommand> {
+  #execution(requester: Requester, encoded: Uint8Array): ProxiedCommand | Promise<ProxiedCommand> {
     const units = checkedUnits(encoded, requester);
     if (!units.some(({ calls }) => calls.some(isScriptBySha))) return executing(requester.principal, units);
     return this.#withScripts(units).then((bound) => executing(requester.principal, bound));
+  }
+
+  schedule(connection: ProxyConnection, write: ProxiedWrite): void {
+    let scheduler = this.#schedulers.get(connection);
+    if (scheduler === undefined) {
+      scheduler = new WriteScheduler(this.#requests, this.#port.slowRuns);
+      this.#schedulers.set(connection, scheduler);
+    }
+    scheduler.add(write);
   }
 
   answer(connection: ProxyConnection, query: ProxyQuery, timeoutMs: number): Promise<object> {
@@ -248,12 +261,16 @@ export class ProxyService implements ProxyHandler {
   }
 }
 
-function executing(principal: Principal, units: readonly Unit[]): RedisCommand {
+function executing(principal: Principal, units: readonly Unit[]): ProxiedCommand {
   const input = encodeInput(principal, units);
-  return { type: 'execute', commands: units.length, reads: units.filter(isRead).length, input };
+  const first = units[0]?.calls[0]?.command;
+  // As on a node's own connections, the pops of blocked clients take no turns.
+  const isPop = first?.blocking !== undefined && units[0]?.watched === undefined;
+  const runKind = first === undefined || isPop ? undefined : { name: first.name, script: scriptOf(units, isScript) };
+  return { type: 'execute', commands: units.length, reads: units.filter(isRead).length, input, runKind };
 }
 
-function beginFlush(requester: Requester, database: number | null): RedisCommand {
+function beginFlush(requester: Requester, database: number | null): ProxiedCommand {
   if (database === null) audit(requester, 'flushall');
   else {
     checkDatabase(database);

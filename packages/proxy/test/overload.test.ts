@@ -1,0 +1,32 @@
+import assert from 'node:assert/strict';
+import { withThresholds } from '@holdfast/base';
+import { useCluster } from './test-cluster.ts';
+
+describe('proxies that send more than a node admits', () => {
+  const cluster = useCluster(1);
+  const connect = (count: number) =>
+    Promise.all(Array.from({ length: count }, async () => (await cluster.addProxy()).connect()));
+
+  it('have other commands pass their slow scripts', async () => {
+    const script = "for i = 1, 300000 do end return redis.call('incr', KEYS[1])";
+    const [clients, direct] = [await connect(12), cluster.direct()];
+    await Promise.all([direct, ...clients].map((client) => client.del('jobs')));
+    await withThresholds({ 'redis.slowRunMs': 1, 'redis.slowRunBudgetMs': 1, 'redis.proxyHoldMs': 5 }, async () => {
+      const jobs = clients.map((client) => client.eval(script, 1, 'jobs'));
+      await Promise.race(jobs);
+      const ahead = await direct.incrby('jobs', 0);
+      assert.equal(new Set(await Promise.all(jobs)).size, 12);
+      assert.equal(await direct.get('jobs'), '12');
+      assert.ok(ahead <= 8, `${ahead} scripts ran first`);
+    });
+  });
+
+  it('apply each large write once, however often it is handed back', async () => {
+    const clients = await connect(6);
+    const pairs = Array.from({ length: 40 }, (_, at) => [`part:${at}`, 'value']).flat();
+    await withThresholds({ 'frontend.admissionBytes': 64, 'redis.proxyHoldMs': 1, 'redis.writtenKeys': 8 }, () =>
+      Promise.all(clients.flatMap((client) => [client.append('text', 'x'.repeat(500)), client.mset(pairs)])),
+    );
+    assert.equal(await clients[0]?.strlen('text'), 3_000);
+  });
+});

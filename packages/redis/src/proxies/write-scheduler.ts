@@ -1,0 +1,128 @@
+/**
+ * Puts the slow and the large writes of a proxy into the node's `SlowRuns` and `Admission`, where they take turns with those
+ * of other proxies and of the node's own Redis connections.
+ *
+ * A proxy's write cannot wait there for as long as it takes: it would time out with an unknown outcome, and the proxy can
+ * number only a window of writes beyond it. So the node hands it back as not executed. Proxies of all releases send such a
+ * write again, and it then returns to its position in the queue.
+ */
+import { Threshold, type Timer } from '@holdfast/base';
+import {
+  isSmallWrite,
+  type ProxiedWrite,
+  type QueueItem,
+  type RequestService,
+  type SizedWrite,
+} from '@holdfast/frontend';
+import { type EffectsAnswer, type Failure, limits, notExecuted } from '@holdfast/protocol';
+import { BoundedCache } from '../bounded-cache.ts';
+import { tookMsOf } from '../execution/codec.ts';
+import type { LeaderRun, SlowRuns } from '../execution/slow-runs.ts';
+import type { RunHistory } from '../execution/unit.ts';
+
+/** How long a small write waits. Other writes of its proxy may depend on it, as they do when its client has gone. */
+const holdMs = new Threshold('redis.proxyHoldMs', 250, [1, 10]);
+/** Sending a large write again is expensive, so it waits that long again for each this many bytes. */
+const HOLD_BYTES = 16_384;
+const HISTORIES_MAX = 64;
+
+/** The operations that carry values. */
+const sized: ReadonlySet<string> = new Set(['store', 'redis-set', 'redis-write']);
+const notItsTurn = notExecuted('the write is waiting for other slow or large writes');
+const outage: Failure = { code: 'NO_QUORUM', problem: 'the cluster has not completed an earlier write' };
+
+interface Held {
+  readonly handBack: () => void;
+  readonly timer: Timer;
+}
+
+/** The writes of one connection of a proxy. */
+export class WriteScheduler {
+  readonly #requests: Pick<RequestService, 'clock' | 'admission'>;
+  readonly #slowRuns: SlowRuns;
+  /** A node cannot tell a proxy's clients apart, so each script or command stands for a connection. */
+  readonly #histories = new BoundedCache<string, RunHistory>(HISTORIES_MAX, () => 1);
+  /** Oldest first. */
+  readonly #held = new Map<ProxiedWrite, Held>();
+  /** A write comes back under a new request ID, so it is recognized by its script or command, or by its size. */
+  readonly #handedBack: (QueueItem & { readonly key: string | number })[] = [];
+
+  constructor(requests: Pick<RequestService, 'clock' | 'admission'>, slowRuns: SlowRuns) {
+    this.#requests = requests;
+    this.#slowRuns = slowRuns;
+  }
+
+  add(write: ProxiedWrite): void {
+    for (const [{ sequence }, { handBack }] of this.#held) {
+      if (write.sequence - sequence < limits.clientWindow / 2) break;
+      handBack();
+    }
+    if (write.runKind === undefined) this.#admit(write);
+    else this.#addRun(write, write.runKind.name, write.runKind.script);
+  }
+
+  #addRun(write: ProxiedWrite, name: string, script: string | undefined): void {
+    const runs = this.#slowRuns;
+    // New scripts share a history, for the sake of clients that generate a script for each call.
+    const key = script === undefined ? name : runs.hasMeasured(script) ? script : 'eval';
+    const history = this.#histories.get(key) ?? { lastRunMs: undefined };
+    const record = (answer: Partial<EffectsAnswer> = {}): void => {
+      // A run that was refused or timed out has no measurement, and must not count as fast.
+      if (!answer.output) return;
+      runs.record(history, script, tookMsOf(answer.output));
+      if (history.lastRunMs !== undefined) this.#histories.set(key, history);
+    };
+    if (runs.costMs(history, script) === 0) {
+      this.#admit(write, record);
+      return;
+    }
+    const run: LeaderRun = {
+      costMs: () => runs.costMs(history, script),
+      start: () => new Promise<void>((resolve) => this.#release(write).start((answer) => resolve(record(answer)))),
+      bypass: () => this.#admit(this.#release(write), record),
+    };
+    this.#hold(write, script ?? name, run, () => runs.withdraw(run));
+    runs.add(run);
+  }
+
+  #admit(write: ProxiedWrite, onEnd?: (answer?: object) => void): void {
+    const { sizeBytes, operation } = write;
+    if (isSmallWrite(sizeBytes) || !sized.has(operation)) {
+      write.start(onEnd);
+      return;
+    }
+    const { admission } = this.#requests;
+    const end = (answer?: object): void => {
+      onEnd?.(answer);
+      admission.leave(large);
+    };
+    const large: SizedWrite = {
+      sizeBytes,
+      start: () => this.#release(write).start(end),
+      refuse: () => this.#release(write).handBack(outage),
+    };
+    this.#hold(write, sizeBytes, large, () => admission.withdraw(large));
+    admission.enter(large);
+  }
+
+  /** Prepares a write for a queue, in which `item` stands for it. */
+  #hold(write: ProxiedWrite, key: string | number, item: QueueItem, withdraw: () => void): void {
+    const at = this.#handedBack.findIndex((earlier) => earlier.key === key);
+    if (at >= 0) item.position = this.#handedBack.splice(at, 1)[0]?.position;
+    const handBack = (): void => {
+      holdMs.hits += 1;
+      withdraw();
+      if (this.#handedBack.push({ key, position: item.position }) > limits.clientWindow) this.#handedBack.shift();
+      this.#release(write).handBack(notItsTurn);
+    };
+    // A write may wait in both queues, and must then still have the time to complete.
+    const waitMs = Math.min(holdMs.value * (1 + write.sizeBytes / HOLD_BYTES), write.timeoutMs / 3);
+    this.#held.set(write, { handBack, timer: this.#requests.clock.after(waitMs, handBack) });
+  }
+
+  #release(write: ProxiedWrite): ProxiedWrite {
+    this.#held.get(write)?.timer.cancel();
+    this.#held.delete(write);
+    return write;
+  }
+}
