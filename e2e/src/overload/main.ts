@@ -38,6 +38,7 @@ const nodes = members.toSorted((a, b) => Number(a === leader) - Number(b === lea
 const setup: Setup = {
   addresses: nodes.map(({ address }) => address),
   redisPorts: nodes.map(({ redisPort }) => redisPort),
+  processIds: nodes.flatMap(({ pid }) => pid ?? []),
   seconds,
   doctor: () => findingsOf(nodes[0] ?? members[0]),
 };

@@ -2,11 +2,13 @@
 import { once } from 'node:events';
 import { Worker } from 'node:worker_threads';
 import { Client } from '../../../packages/client/src/index.ts';
+import { cpuUsOf } from '../cpu.ts';
 import { isSmoke } from '../proofs/criteria.ts';
 import { seconds as inSeconds, print } from '../proofs/telling.ts';
 import { sleep } from '../waiting.ts';
 import { closedLoop, openLoop, Tally } from './load.ts';
 import type { LogoutTimes } from './logouts-worker.ts';
+import { compareRoutes, largeValues, type Noise } from './proxies.ts';
 import {
   counterTarget,
   encodeCommand,
@@ -22,6 +24,7 @@ export interface Setup {
   /** The followers come first. */
   readonly addresses: readonly string[];
   readonly redisPorts: readonly number[];
+  readonly processIds: readonly number[];
   /** Of an overload. */
   readonly seconds: number;
   /** The codes of the findings of `holdfast doctor`. */
@@ -35,8 +38,8 @@ const normalLoad = 0.25;
 const recoverySeconds = 2;
 /** Enough for full batches on every node. */
 const saturatingRequests = isSmoke ? 8 : 3_072;
-/** Nodes are slow while they compile a new kind of request, and again after their first checkpoint. */
-const warmUpSeconds = isSmoke ? { first: 0, later: 0 } : { first: 45, later: 15 };
+/** Long enough for queues to fill and to shed load for some time. */
+const phaseSeconds = 10;
 let isWarm = false;
 const redisConnections = 96;
 const runLength = 8;
@@ -44,43 +47,106 @@ const scriptMs = 60;
 /** The limit for the p99 latency of a client beside others that saturate the cluster. */
 const fairMs = 1_000;
 
+/** Nodes are slow while they compile a new kind of request, and again after their first checkpoint. */
+async function warmUp(target: Target, seconds: number): Promise<void> {
+  await closedLoop(target, saturatingRequests, isSmoke ? 0 : Math.min(seconds, 30) * (isWarm ? 0.5 : 1.5));
+  isWarm = true;
+}
+
 /** The writes per second that a closed loop sustains for as long as the overload will last, with its checkpoints. */
 async function capacityOf(target: Target, seconds: number): Promise<number> {
-  await closedLoop(target, saturatingRequests, isWarm ? warmUpSeconds.later : warmUpSeconds.first);
-  isWarm = true;
   const startMs = performance.now();
   const tally = await closedLoop(target, saturatingRequests, seconds);
   print(`  closed loop: ${tally}`);
   return Math.round((1_000 * tally.ok) / (performance.now() - startMs));
 }
 
-async function overload(given: Target, { seconds, doctor }: Setup): Promise<boolean> {
-  await using target = given;
-  const capacity = await capacityOf(target, seconds);
-  const before = await openLoop(target, normalLoad * capacity, 2);
-  const findings = sleep(600 * seconds).then(doctor);
-  const during = await openLoop(target, overloadFactor * capacity, seconds);
-  const recovery = await openLoop(target, normalLoad * capacity, recoverySeconds);
-  const after = await openLoop(target, normalLoad * capacity, 2);
-  for (const tally of [after, during, recovery]) await tally.settled(5_000);
-  const goodput = during.prompt.reduce((sum, count) => sum + count, 0) / (capacity * seconds);
-  const bySecond = Array.from(during.prompt, (count = 0) => Math.round((100 * count) / capacity));
-  print(`  capacity ${capacity} writes/s; ${Math.round(100 * goodput)}% of it completed within a second`);
-  print(`  in each second, %: ${bySecond.join(' ')}`);
-  print(`  the generator was up to ${Math.round(during.lateMs)} ms late`);
-  print(`  before: ${before}\n  during: ${during}\n  ${recoverySeconds} s after: ${after}`);
-  print(`  doctor: ${(await findings).join('; ')}`);
+/** A time of load, until its last request has ended. */
+interface Phase {
+  readonly tally: Tally;
+  readonly seconds: number;
+  readonly nodesCpuUs: number;
+  readonly ownCpuUs: number;
+}
+
+async function measure({ processIds }: Setup, load: () => Promise<Tally>): Promise<Phase> {
+  const cpuUs = (ids: readonly number[]): number => cpuUsOf(ids) ?? Number.NaN;
+  const [startMs, nodesUs, ownUs] = [performance.now(), cpuUs(processIds), cpuUs([process.pid])];
+  const tally = await load();
+  const seconds = (performance.now() - startMs) / 1_000;
+  return { tally, seconds, nodesCpuUs: cpuUs(processIds) - nodesUs, ownCpuUs: cpuUs([process.pid]) - ownUs };
+}
+
+function perSecond(phases: readonly Phase[]): number {
+  return sumOf(phases.map(({ tally }) => tally.ok)) / sumOf(phases.map(({ seconds }) => seconds));
+}
+
+function sumOf(amounts: readonly number[]): number {
+  return amounts.reduce((sum, amount) => sum + amount, 0);
+}
+
+function summaryOf(phase: Phase): string {
+  const { tally, seconds, nodesCpuUs, ownCpuUs } = phase;
+  const [nodes, own] = [nodesCpuUs, ownCpuUs].map((cpuUs) => Math.round(cpuUs / seconds / 10_000));
+  const cpu = `nodes ${nodes}% of a core and ${Math.round(nodesCpuUs / tally.ok)} µs per write, generator ${own}%`;
+  return `${Math.round(perSecond([phase]))} writes/s; ${cpu}\n    ${tally}`;
+}
+
+/**
+ * The speed of a shared machine drifts, so each phase of overload is compared with closed loops just before and after it.
+ * Those have clients of their own, which have never shed load.
+ */
+async function overload(newTarget: () => Target, setup: Setup): Promise<boolean> {
+  await using target = newTarget();
+  await using reference = newTarget();
+  const count = Math.ceil(setup.seconds / phaseSeconds);
+  const seconds = setup.seconds / count;
+  const saturate = async (): Promise<Phase> => {
+    const phase = await measure(setup, () => closedLoop(reference, saturatingRequests, seconds / 2));
+    print(`  closed loop: ${summaryOf(phase)}`);
+    return phase;
+  };
+  await warmUp(reference, setup.seconds);
+  const capacities = [await saturate()];
+  const normalRate = normalLoad * perSecond(capacities);
+  const before = await openLoop(target, normalRate, 2);
+  const overloads: Phase[] = [];
+  const exceed = (): Promise<Tally> => openLoop(target, overloadFactor * perSecond(capacities.slice(-2)), seconds);
+  while (overloads.length < count - 1) {
+    overloads.push(await measure(setup, async () => (await exceed()).settled(5_000)));
+    capacities.push(await saturate());
+  }
+  overloads.push(await measure(setup, exceed));
+  const recovery = await openLoop(target, normalRate, recoverySeconds);
+  const after = await openLoop(target, normalRate, 2);
+  const during = overloads.map(({ tally }) => tally);
+  for (const tally of [after, ...during, recovery]) await tally.settled(5_000);
+  capacities.push(await saturate());
+  const shares = overloads.map((phase, at) => {
+    const capacity = perSecond(capacities.slice(at, at + 2));
+    const { prompt, lateMs } = phase.tally;
+    const bySecond = Array.from(prompt, (count = 0) => Math.round((100 * count) / capacity));
+    print(`  overload: ${summaryOf(phase)}`);
+    print(`    in each second, %: ${bySecond.join(' ')}; the generator was up to ${Math.round(lateMs)} ms late`);
+    return sumOf(prompt) / phase.seconds / capacity;
+  });
+  const goodput = sumOf(shares) / count;
+  print(`  ${Math.round(100 * goodput)}% of the capacity completed within a second`);
+  print(`  before: ${before}\n  ${recoverySeconds} s after: ${after}`);
+  // Not during the overload, because the command would take the generator's core.
+  print(`  doctor: ${(await setup.doctor()).join('; ')}`);
   // The p99 of two seconds is one checkpoint or collection, so it gets a wider margin.
   const isNormal =
     after.ok === after.sent &&
     after.percentileMs(0.5) <= 2 * before.percentileMs(0.5) + 10 &&
     after.percentileMs(0.99) <= 2 * before.percentileMs(0.99) + 200;
-  return goodput >= goodputMin && isNormal && [during, recovery].every(({ unknown, open }) => unknown + open === 0);
+  return goodput >= goodputMin && isNormal && [...during, recovery].every(({ unknown, open }) => unknown + open === 0);
 }
 
 /** Redis clients get backpressure, so the backlog takes about twice as long again. */
 async function redisOverload({ redisPorts, seconds }: Setup): Promise<boolean> {
   await using target = await counterTarget(redisPorts, redisConnections, runLength);
+  await warmUp(target, seconds);
   const capacity = await capacityOf(target, seconds);
   const workerData = { ports: redisPorts, seconds: 2 * seconds };
   const timed = once(new Worker(new URL('logouts-worker.ts', import.meta.url), { workerData }), 'message');
@@ -161,6 +227,14 @@ async function slowScripts(setup: Setup, ports: readonly number[]): Promise<bool
   return isFair && failed === 0 && Math.max(...counts) <= 2 * Math.min(...counts);
 }
 
+/** @param scriptShare of the noisy applications; the others send large values */
+async function noisyProxies({ addresses, redisPorts, seconds }: Setup, scriptShare: number): Promise<boolean> {
+  const leaderPort = redisPorts.at(-1) ?? 0;
+  const scriptOf = await slowScript(leaderPort);
+  const noise: Noise = (at) => ((at % 4) / 4 < scriptShare ? [scriptOf(at)] : largeValues(at));
+  return compareRoutes(noise, addresses, leaderPort, Math.min(seconds, 10));
+}
+
 async function greedyClients(setup: Setup): Promise<boolean> {
   const seconds = Math.min(setup.seconds, 8);
   await using native = nativeTarget(pinnedClients(setup.addresses.slice(0, 1), 12));
@@ -207,12 +281,15 @@ async function redisBulk(port: number, connections: number): Promise<boolean> {
 }
 
 export const scenarios: Readonly<Record<string, (setup: Setup) => Promise<boolean>>> = {
-  native: (setup) => overload(nativeTarget([new Client({ nodes: setup.addresses })]), setup),
-  'native-followers': (setup) => overload(nativeTarget(pinnedClients(setup.addresses, 12), runLength), setup),
-  'native-crowd': (setup) => overload(nativeTarget(pinnedClients(setup.addresses, 48), runLength), setup),
+  native: (setup) => overload(() => nativeTarget([new Client({ nodes: setup.addresses })]), setup),
+  'native-followers': (setup) => overload(() => nativeTarget(pinnedClients(setup.addresses, 12), runLength), setup),
+  'native-crowd': (setup) => overload(() => nativeTarget(pinnedClients(setup.addresses, 48), runLength), setup),
   redis: redisOverload,
   scripts: (setup) => slowScripts(setup, setup.redisPorts.slice(0, 1)),
   'scripts-everywhere': (setup) => slowScripts(setup, setup.redisPorts),
+  'proxy-scripts': (setup) => noisyProxies(setup, 1),
+  'proxy-values': (setup) => noisyProxies(setup, 0),
+  'proxy-mixed': (setup) => noisyProxies(setup, 0.5),
   greedy: greedyClients,
   'native-bulk': nativeBulk,
   'redis-bulk': ({ redisPorts }) => redisBulk(redisPorts[0] ?? 0, 1),

@@ -83,7 +83,8 @@ export class RedisConnection {
 
   send(command: string, done: Done): void {
     if (this.#socket.destroyed) {
-      setImmediate(done, 'unknown');
+      // A closed loop must not spin.
+      setTimeout(done, 100, 'unknown');
       return;
     }
     if (this.#unsent === '') process.nextTick(this.#flush);

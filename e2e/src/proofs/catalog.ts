@@ -68,11 +68,11 @@ export const catalog: Readonly<Record<string, SizedProof | ProgramProof>> = {
     program: 'e2e/src/memory-limits/main.ts',
   },
   overload: {
-    does: 'Sends three times the capacity, natively and over Redis; then slow scripts, greedy clients and bulk loads. Options: --seconds, --only.',
+    does: 'Sends three times the capacity, natively and over Redis; then slow scripts, fifty proxies with slow scripts and large values, greedy clients and bulk loads. Options: --seconds, --only.',
     passesIf:
-      'natively, 70% of the capacity completes within 1 s and latency is normal 2 s later; over Redis, every counter is exact; no outcome is unknown, other clients wait at most 1 s, and bulk loads succeed',
+      'natively, 70% of the capacity completes within 1 s and latency is normal 2 s later; over Redis, every counter is exact; no outcome is unknown, other clients wait at most 1 s, logouts through proxies take about as long as direct ones, and bulk loads succeed',
     minutes: 10,
-    smoke: '--seconds 1 --only native,redis,scripts',
+    smoke: '--seconds 1 --only native,redis,scripts,proxy-mixed',
     program: 'e2e/src/overload/main.ts',
   },
   soak: {

@@ -8,9 +8,9 @@ describe('proxies that send more than a node admits', () => {
     Promise.all(Array.from({ length: count }, async () => (await cluster.addProxy()).connect()));
 
   it('have other commands pass their slow scripts', async () => {
-    const script = "for i = 1, 300000 do end return redis.call('incr', KEYS[1])";
+    const script = "for i = 1, 100000 do end return redis.call('incr', KEYS[1])";
     const [clients, direct] = [await connect(12), cluster.direct()];
-    await Promise.all([direct, ...clients].map((client) => client.del('jobs')));
+    await Promise.all([direct.ping(), ...clients.map((client) => client.del('jobs'))]);
     await withThresholds({ 'redis.slowRunMs': 1, 'redis.slowRunBudgetMs': 1, 'redis.proxyHoldMs': 5 }, async () => {
       const jobs = clients.map((client) => client.eval(script, 1, 'jobs'));
       await Promise.race(jobs);

@@ -1,0 +1,68 @@
+/** Compares logouts beside the same load, on direct connections and through fifty proxies. */
+import { fork } from 'node:child_process';
+import { once } from 'node:events';
+import { isSmoke } from '../proofs/criteria.ts';
+import { print } from '../proofs/telling.ts';
+import { closedLoop, openLoop, type Tally } from './load.ts';
+import { encodeCommand, logoutTarget, redisTarget } from './targets.ts';
+
+const proxies = isSmoke ? 5 : 50;
+/** Logouts go through these too, and through the others. */
+const noisyProxies = 0.8 * proxies;
+const logoutsPerSecond = 10;
+
+/** The commands that one application repeats, each on a connection of its own. */
+export type Noise = (application: number) => readonly string[];
+
+/** Together, the applications have five times as many bytes in flight as a node admits. */
+export function largeValues(application: number): string[] {
+  return [0, 1].map((at) => encodeCommand('SET', `large:${application}:${at}`, 'v'.repeat(524_288)));
+}
+
+/** Returns the logouts, or undefined if any command has failed. */
+async function logoutsBeside(noise: Noise, ports: readonly number[], seconds: number): Promise<Tally | undefined> {
+  const opening = Array.from({ length: noisyProxies }, (_, at) =>
+    noise(at).map((command) => redisTarget([ports[at % ports.length] ?? 0], 1, () => command)),
+  );
+  const targets = await Promise.all(opening.flat());
+  const load = Promise.all(targets.map((target) => closedLoop(target, 1, seconds)));
+  const logouts = await (await openLoop(logoutTarget(ports), logoutsPerSecond, seconds)).settled(10_000);
+  const tallies = await load;
+  await Promise.all(targets.map((target) => target[Symbol.asyncDispose]()));
+  const counts = tallies.map(({ ok }) => ok);
+  const failed = tallies.reduce((sum, { sent, ok }) => sum + sent - ok, 0);
+  const total = counts.reduce((sum, count) => sum + count, 0);
+  print(
+    `    load: ${total} commands, ${Math.min(...counts)} to ${Math.max(...counts)} per connection; ${failed} failed`,
+  );
+  print(`    logouts: ${logouts}`);
+  return failed === 0 && logouts.ok === logouts.sent ? logouts : undefined;
+}
+
+/** @param leaderPort proxies send their writes to the leader, so the direct connections go there too */
+export async function compareRoutes(
+  noise: Noise,
+  nodes: readonly string[],
+  leaderPort: number,
+  seconds: number,
+): Promise<boolean> {
+  const child = fork(new URL('proxies-main.ts', import.meta.url), [String(proxies), ...nodes]);
+  try {
+    const ended = once(child, 'exit').then(() => Promise.reject(new Error('the proxies did not start')));
+    const ports: number[] = (await Promise.race([once(child, 'message'), ended]))[0];
+    // A proxy connects to the leader with its first write.
+    await (await openLoop(logoutTarget(ports), 50, proxies / 25)).settled(10_000);
+    print('  directly');
+    const direct = await logoutsBeside(noise, [leaderPort], seconds);
+    print(`  through ${proxies} proxies`);
+    const proxied = await logoutsBeside(noise, ports, seconds);
+    if (direct === undefined || proxied === undefined) return false;
+    // The p99 of so few logouts is one checkpoint or collection, so it gets a wider margin.
+    return (
+      proxied.percentileMs(0.5) <= 1.5 * direct.percentileMs(0.5) + 50 &&
+      proxied.percentileMs(0.99) <= Math.max(1_000, 2 * direct.percentileMs(0.99))
+    );
+  } finally {
+    child.kill();
+  }
+}
