@@ -17,7 +17,7 @@ import { inParallel, sleep, until } from '../waiting.ts';
 import type { ProxyReport } from './fleet-main.ts';
 import { settled } from './settled.ts';
 
-const PROXIES_PER_PROCESS = 250;
+const PROXIES_PER_PROCESS = 125;
 const CONNECTIONS_PER_PROXY = 6;
 const DIALS_MAX = 4;
 const REBALANCE_MS = 120_000;

@@ -70,6 +70,7 @@ export class FailureDetector {
     const readUntilMs = nowMs - this.#checkedAtMs > 2 * CHECK_MS ? this.#checkedAtMs : nowMs;
     this.#checkedAtMs = nowMs;
     for (const connection of this.#watched.keys()) {
+      if (readUntilMs < nowMs) connection.liveness.onOwnPause();
       this.#link.choice.review(connection);
       this.#check(connection, readUntilMs);
     }

@@ -70,8 +70,9 @@ export class LeaderRoute {
     if (this.#connecting !== undefined || !this.#backoff.isOver || link.hasJustFailed(address)) return;
     const connecting = new AbortController();
     this.#connecting = connecting;
+    const wasAvoided = link.nodes.isAvoidedSince(address, Number.MIN_SAFE_INTEGER);
     link.dial(address, connecting.signal).then(
-      (connection) => this.#dialled(connection, connecting),
+      (connection) => this.#dialled(connection, connecting, wasAvoided),
       () => this.#failed(connecting),
     );
   }
@@ -99,11 +100,14 @@ export class LeaderRoute {
     await connection?.close();
   }
 
-  #dialled(connection: Connection, connecting: AbortController): void {
-    const mainMs = this.#ports.link.connection?.liveness.roundTripMs ?? Number.POSITIVE_INFINITY;
+  #dialled(connection: Connection, connecting: AbortController, wasAvoided: boolean): void {
+    const { link } = this.#ports;
+    const mainMs = link.connection?.liveness.roundTripMs ?? Number.POSITIVE_INFINITY;
+    // One slow handshake says little by itself, because a whole fleet dials a new leader at once.
+    const isStillSlow = wasAvoided && connection.liveness.isOutrunBy(mainMs);
+    if (isStillSlow) link.avoid(connection);
     // It may have been lost since its handshake, and would not report that again.
-    if (connection.draining || connection.advice === 'full' || connection.liveness.isOutrunBy(mainMs))
-      this.#failed(connecting);
+    if (connection.draining || connection.advice === 'full' || isStillSlow) this.#failed(connecting);
     if (this.#connecting !== connecting) {
       void connection.close();
       return;

@@ -77,6 +77,11 @@ export class Liveness {
     return failure?.code !== 'OVERLOADED';
   }
 
+  /** In a starved process every node seems slow, and dials would starve it further. */
+  onOwnPause(): void {
+    this.#lag = undefined;
+  }
+
   /** Nothing can overtake a reply that is still arriving. */
   onPartialFrame(nowMs: number): void {
     this.heardAtMs = nowMs;

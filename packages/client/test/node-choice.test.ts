@@ -38,6 +38,10 @@ describe('the choice of a node', () => {
 
   /** Lets time pass, with a request at each step. */
   async function sendFor(durationMs: number, stepMs: number, send: () => Promise<unknown>): Promise<void> {
+    // A node creates its certificate for its first client, which can outlast all of the steps.
+    const dialler = createDialler();
+    await dialler.dial(two.address, '/holdfast/client/1', {});
+    await dialler.close();
     using time = new ManualTime();
     for (let passedMs = 0; passedMs < durationMs; passedMs += stepMs) {
       await send();
@@ -90,6 +94,20 @@ describe('the choice of a node', () => {
       one.delayMs = 120;
       await readUntilAt(clientOf([one, two]), two);
     }));
+
+  it('dials no other node if replies are slow because its own process is starved', async () => {
+    const client = clientOf([one, two]);
+    await client.get('a');
+    using time = new ManualTime();
+    for (let turn = 0; turn < 12; turn++) {
+      const read = client.get('a');
+      await new Promise(setImmediate);
+      time.block(400);
+      await read;
+      await time.advance(1);
+    }
+    assert.equal(two.hellos.length, 0);
+  });
 
   it('sends writes through its own node when the path to the leader is slow', () =>
     withThresholds({ 'client.lagMs': 20, 'client.probeAfterMs': 60_000 }, async () => {
