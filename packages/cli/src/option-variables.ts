@@ -59,7 +59,7 @@ function namingVariables(error: unknown, taken: readonly Option[]): unknown {
   const rename = (text: string) =>
     taken.reduce((done, option) => done.replaceAll(flagPattern(option), variableOf(option)), text);
   const { problem, hint } = error.failure;
-  return new RequestError({ code: 'VALIDATION', problem: rename(problem), hint: rename(hint) }, { cause: error });
+  return new RequestError({ ...error.failure, problem: rename(problem), hint: rename(hint) }, { cause: error });
 }
 
 /** `--backup` is no part of `--backup-dir`. */
