@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { type QueryView, StallNoticeNeeded } from '@holdfast/protocol';
-import type { VirtualCluster } from '../src/cluster/virtual-cluster.ts';
+import { VirtualCluster } from '../src/cluster/virtual-cluster.ts';
 
 import { clientOn, faults, inject, longestWaitMs, machineIn, startCluster } from './recovery-trial.ts';
 
@@ -79,8 +79,12 @@ describe('a slow cluster, in virtual time', () => {
     await cluster.run(300);
   }
 
-  it('keeps its leader and its clients through repeated pauses of 400 ms', async () => {
-    const cluster = await startCluster({});
+  it('keeps its leader and its clients through repeated pauses of 400 ms, if slow nodes are only reported', async () => {
+    const cluster = new VirtualCluster();
+    // Otherwise a leader that pauses this often hands over, and that term could not be told from an election.
+    for (const machine of cluster.machines) machine.config = { slowNodePolicy: 'report' };
+    cluster.operator.bootstrap();
+    await cluster.settle();
     const term = termOf(cluster);
     const moves = await countMoves(cluster, async () => {
       for (let round = 0; round < 5; round += 1) await pauseLeader(cluster, 400);
