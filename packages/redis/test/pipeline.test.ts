@@ -1,11 +1,14 @@
 import assert from 'node:assert/strict';
 import { Requester, rootPrincipal } from '@holdfast/frontend';
+import { notExecuted, RequestError } from '@holdfast/protocol';
 import { testService } from '../../frontend/test/test-service.ts';
+import { ManualClock } from '../../replica/test/manual-clock.ts';
 import { Call } from '../src/commands/call.ts';
 import { idsOfKeys } from '../src/commands/key-places.ts';
 import { executableOf } from '../src/commands/table.ts';
 import type { Dispatcher } from '../src/execution/dispatcher.ts';
 import { Pipeline } from '../src/execution/pipeline.ts';
+import { replyErrorOf } from '../src/execution/problems.ts';
 
 describe('the pipeline of a client that has gone', () => {
   it('skips its reads, and keeps what others can observe', () => {
@@ -35,5 +38,33 @@ describe('the pipeline of a client that has gone', () => {
     pipeline.advance();
     assert.deepEqual(settled, ['GET a', 'MGET a b']);
     assert.deepEqual([submitted, dispatcher.openUnits], [['SET', 'PUBLISH', 'EVAL_RO', 'GETDEL'], 4]);
+  });
+});
+
+describe('a run that a node hands back', () => {
+  it('is sent again, and later if it is large', async () => {
+    const clock = new ManualClock();
+    const requester = new Requester(testService(undefined, { clock }), rootPrincipal('test'));
+    const reply = replyErrorOf(new RequestError(notExecuted('waiting')), false);
+    const sentAtMs: number[] = [];
+    const submit: Dispatcher['submit'] = ({ done }) => {
+      if (clock.monotonicMs() === 0) done([{ reply }]);
+      else sentAtMs.push(clock.monotonicMs());
+    };
+    for (const sizeBytes of [128, 128_000, 8_000_000]) {
+      const pipeline = new Pipeline({ openUnits: 0, submit } as unknown as Dispatcher, requester.service);
+      pipeline.add({
+        requester,
+        calls: [],
+        watched: undefined,
+        version: 2,
+        sizeBytes,
+        cost: 1,
+        settle: () => assert.fail(),
+      });
+      pipeline.advance();
+    }
+    await clock.pass(5_000);
+    assert.deepEqual(sentAtMs, [51, 1_050, 4_000]);
   });
 });

@@ -2,7 +2,7 @@ import type { Requester, RequestService, Share } from '@holdfast/frontend';
 import { ReplyError } from '../protocol/reply.ts';
 import { type Dispatcher, runBytes, runUnits } from './dispatcher.ts';
 import { Abort } from './interruptions.ts';
-import { Overloaded } from './problems.ts';
+import { HandedBack, Overloaded } from './problems.ts';
 import type { Outcome, Run, RunHistory, Unit } from './unit.ts';
 
 const discarded: Outcome = {
@@ -12,6 +12,9 @@ const discarded: Outcome = {
 };
 
 const retryAfterMs = 50;
+/** A run that is handed back waits by its size, or the node would spend its time on receiving the same values again. */
+const resentBytesPerMs = 128;
+const resendAfterMsMax = 4_000;
 
 const skipped: Outcome = { reply: null };
 
@@ -107,9 +110,14 @@ export class Pipeline implements Share, RunHistory {
   readonly #onOutcomes = (outcomes: readonly Outcome[]): void => {
     const { clock, closing } = this.#service;
     const mustWait = outcomes.every(isOverloaded) && this.#isWanted && !closing.aborted;
-    if (mustWait) clock.after(retryAfterMs, () => this.#dispatcher.submit(this.#run as Run));
+    if (mustWait) clock.after(this.#backoffMs(outcomes), () => this.#dispatcher.submit(this.#run as Run));
     else this.#done(outcomes);
   };
+
+  #backoffMs([first]: readonly Outcome[]): number {
+    if (!(first?.reply instanceof HandedBack) || this.#isAbandoned) return retryAfterMs;
+    return Math.min(retryAfterMs + (this.#run as Run).sizeBytes / resentBytesPerMs, resendAfterMsMax);
+  }
 
   /** The writes of a client that has gone take effect unless they are late. */
   get #isWanted(): boolean {

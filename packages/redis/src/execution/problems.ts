@@ -1,6 +1,6 @@
 /** Failures of the cluster as errors of Redis, by whose first word clients decide what to do. */
 import { isLateWrite } from '@holdfast/frontend';
-import { describe, type Failure, isRequestError, isValueTooLarge, limits, problemOf } from '@holdfast/protocol';
+import { describe, type Failure, isRequestError, isShed, isValueTooLarge, limits, problemOf } from '@holdfast/protocol';
 import { changedMembers, writtenKeys } from '../protocol/limits.ts';
 import { type Reply, ReplyError } from '../protocol/reply.ts';
 import { Abort } from './interruptions.ts';
@@ -21,6 +21,9 @@ export class LateWrite extends ReplyError {
 
 /** A queue was full, and nothing was written. */
 export class Overloaded extends ReplyError {}
+
+/** The write of a proxy has waited too long for its turn on the node. */
+export class HandedBack extends Overloaded {}
 
 /** The cluster did not take the request in time, and nothing was written. */
 export class Unavailable extends ReplyError {}
@@ -61,6 +64,7 @@ export function replyErrorOf(error: unknown, isRead: boolean): ReplyError {
   if (error instanceof ReplyError) return error;
   if (!isRequestError(error)) return new ReplyError(`ERR internal error: ${problemOf(error)}`);
   if (isLateWrite(error)) return new LateWrite();
+  if (isShed(error.failure)) return new HandedBack(messageOf(error.failure));
   if (error.code === 'OVERLOADED') return new Overloaded(messageOf(error.failure));
   if (error.code === 'NO_QUORUM' || error.code === 'NOT_READY') return new Unavailable(messageOf(error.failure));
   const isUnknown = !isRead && (error.code === 'OUTCOME_UNKNOWN' || isResultDropped(error));
