@@ -34,8 +34,10 @@ describe('a simulated cluster under all faults', function () {
     const thresholds = ['frontend.clientBytesMin', 'frontend.memoryCheckBytes'];
     await checkUntil(
       { faults: ['memory-pressure'], thresholds, workload: 'strings', nodes: 1, seconds: 5 },
-      { cacheShrinks: 1, clientsDisconnectedForMemory: 1, noSpace: 1 },
+      { cacheShrinks: 1, clientsDisconnectedForMemory: 1 },
     );
+    // With those thresholds, clients are usually disconnected before a write can be refused.
+    await checkUntil({ faults: ['memory-pressure'], workload: 'sessions', nodes: 1, seconds: 15 }, { noSpace: 1 });
   });
 
   it('crashes nodes, sends states and loses answers in its runs', async () => {
