@@ -54,7 +54,7 @@ async function succeed(site: Site, host: SiteHost, ...args: readonly string[]): 
 async function joinAndBackUp({ site, directory }: Scene): Promise<void> {
   await sleep(shortMs);
   await site.host('n4').node.restart();
-  await succeed(site, await leaderOf(site), 'backup', join(directory, 'under-load.backup'));
+  await succeed(site, await leaderOf(site), 'backup', 'create', join(directory, 'under-load.backup'));
   await sleep(shortMs / 4);
 }
 

@@ -12,7 +12,7 @@ const SLOW_FACTOR = 4;
 /** Each voter of the majority must see this much of the limit, so that one bad path makes neither end slow. */
 const LIMIT_SHARE_MIN = 0.4;
 /** A ping waits for several turns of a busy event loop, and a timer for half of one. */
-const BUSY_FACTOR = 6;
+const BUSY_FACTOR = 4;
 
 export interface OwnWaits {
   readonly nodeId: NodeId;
