@@ -147,6 +147,7 @@ await isolated(undefined, async (place) => {
     const counts = await count(place, disks, control);
     rows.push([name, ...counts.map(String)]);
     print(`${name}: ${counts.join(' ')}`);
+    assertSpeed(control.handOversMax === undefined || counts[0] !== 0, `${name}: no leader has handed over`);
     if (Math.max(...counts.slice(0, 2)) > (control.handOversMax ?? 0)) missed.push(name);
   }
   print(markdownTable(rows, 1));
