@@ -34,7 +34,7 @@ describe('a member whose disk went back to an older state', () => {
       await cluster.until(() => cluster.failures.length > 0, 'it stops', 1_000);
       assert.deepEqual(stopped(), [`${nodeId} CORRUPT`]);
       const voters = [1, 2, 3, 4].filter((id) => id !== nodeId);
-      await cluster.until(() => cluster.needLeader().replica.machine.conf.voters.join() === voters.join(), 'replaced');
+      await cluster.until(() => cluster.leader?.node.replica.machine.conf.voters.join() === voters.join(), 'replaced');
       for (let i = 0; i < 5; i += 1) {
         assert.equal(await client.read(node, `s${i}`), `s${i}`);
       }
