@@ -103,8 +103,9 @@ export class NodeChoice {
     return { candidates: others, isBetter: async (other) => liveness.isOutrunBy(await this.#readMs(other, PROBES)) };
   }
 
-  #spreadingMove(current: Connection, others: readonly string[]): Move {
+  async #spreadingMove(current: Connection, others: readonly string[]): Promise<Move> {
     const { nodes } = this.#link;
+    if (current.liveness.shortestMs > NEAR_MS && !this.#compared.has(current)) await this.#readMs(current, PROBES);
     const preferred = nodes.preferredTo(current.address);
     const mayBeDistant = current.liveness.shortestMs > NEAR_MS && !this.#compared.has(current);
     this.#compared.add(current);
@@ -114,7 +115,8 @@ export class NodeChoice {
       isBetter: async (other) => {
         const [ownMs, otherMs] = await Promise.all([this.#readMs(current, PROBES), this.#readMs(other, PROBES)]);
         if (current.hasMessages || !Number.isFinite(ownMs + otherMs)) return false;
-        return preferred.includes(other.address) ? !isMuchLonger(otherMs, ownMs) : isMuchLonger(ownMs, otherMs);
+        if (!preferred.includes(other.address)) return isMuchFurther(current, otherMs);
+        return !isMuchFurther(other, ownMs) && !other.liveness.isOutrunBy(ownMs);
       },
     };
   }
@@ -150,6 +152,7 @@ export class NodeChoice {
   }
 }
 
-function isMuchLonger(durationMs: number, otherMs: number): boolean {
-  return durationMs > DISTANCE_FACTOR * otherMs + NEAR_MS;
+/** Under load, the leader serves reads sooner than a follower. Comparing reads with reads would send a whole fleet there. */
+function isMuchFurther({ liveness }: Connection, otherReadMs: number): boolean {
+  return liveness.shortestMs > DISTANCE_FACTOR * otherReadMs + NEAR_MS;
 }

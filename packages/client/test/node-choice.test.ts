@@ -188,13 +188,25 @@ describe('the choice of a node', () => {
       assert.ok(one.got.every(({ request }) => 'id' in request && request.id !== 'stays'));
     }));
 
+  /** A host whose frames reach the node this much later. */
+  function hostAwayFrom(node: FakeNode, delayMs: number): Host & AsyncDisposable {
+    const dialler = createDialler();
+    const dial: Dialler['dial'] = async (address, ...rest) => {
+      const channel = await dialler.dial(address, ...rest);
+      const send = channel.send.bind(channel);
+      if (address === node.address) channel.send = (...parts) => void setTimeout(send, delayMs, Buffer.concat(parts));
+      return channel;
+    };
+    return { dial, [Symbol.asyncDispose]: () => dialler.close() } as Host & AsyncDisposable;
+  }
+
   it('does not return to a preferred node that is much further away', () =>
     withThresholds({ 'client.balanceMs': 50 }, async () => {
       one.refusal = { code: 'NOT_READY', problem: 'starting' };
-      const client = clientOf([one, two], spreading);
+      await using host = hostAwayFrom(one, 100);
+      const client = clientOf([one, two], { ...spreading, host });
       await client.get('a');
       one.refusal = undefined;
-      one.delayMs = 100;
       await sendUntil(
         (id) => client.get(id),
         () => one.probes > 3,
@@ -202,16 +214,19 @@ describe('the choice of a node', () => {
       assert.equal(one.got.length, 0);
     }));
 
+  it('returns to a preferred node whose reads take longer, as those of a follower do under load', () =>
+    withThresholds({ 'client.balanceMs': 50 }, async () => {
+      one.refusal = { code: 'NOT_READY', problem: 'starting' };
+      const client = clientOf([one, two], spreading);
+      await client.get('a');
+      one.refusal = undefined;
+      [one.delayMs, two.delayMs] = [60, 20];
+      await readUntilAt(client, one);
+    }));
+
   it('leaves a distant node that spreading has picked', () =>
     withThresholds({ 'client.balanceMs': 50 }, async () => {
-      const dialler = createDialler();
-      const dial: Dialler['dial'] = async (address, ...rest) => {
-        const channel = await dialler.dial(address, ...rest);
-        const send = channel.send.bind(channel);
-        if (address === one.address) channel.send = (...parts) => void setTimeout(send, 80, Buffer.concat(parts));
-        return channel;
-      };
-      await readUntilAt(clientOf([one, two], { ...spreading, host: { dial } as Host }), two);
-      await dialler.close();
+      await using host = hostAwayFrom(one, 80);
+      await readUntilAt(clientOf([one, two], { ...spreading, host }), two);
     }));
 });
