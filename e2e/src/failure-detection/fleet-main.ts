@@ -8,6 +8,7 @@ import { processGauges, systemClock } from '../../../packages/node/src/process.t
 import { RedisProxy } from '../../../packages/proxy/src/index.ts';
 import { RedisPort } from '../../../packages/redis/src/index.ts';
 import { RespClient } from '../../../packages/redis/test/resp-client.ts';
+import { isSmoke } from '../proofs/criteria.ts';
 import { inParallel, sleep } from '../waiting.ts';
 
 export interface ProxyReport {
@@ -19,7 +20,8 @@ export interface ProxyReport {
   failed: number;
 }
 
-const PAUSE_MS = 2_000;
+/** 500 proxies then send 200 requests a second, which leaves a small machine the time for their handshakes. */
+const PAUSE_MS = isSmoke ? 2_000 : 5_000;
 const READ_KEY = 'the key that the fleet reads';
 const [count = '', nodes = '', token = ''] = process.argv.slice(2);
 const dialler = createDialler();

@@ -22,6 +22,8 @@ const keys = 20_011;
 const nativeValue = 'session data '.repeat(150);
 const value = 'session data '.repeat(70);
 
+const printedErrors = new Set<string>();
+
 /** @param runLength so many consecutive writes go to one client, which saves system calls */
 export function nativeTarget(clients: readonly Client[], runLength = 1): Target {
   let sent = 0;
@@ -106,7 +108,10 @@ export class RedisConnection {
     this.#partialLine = lines.pop() ?? '';
     for (const line of lines) {
       this.line = line;
-      if (line[0] === '-' && !line.startsWith('-LOADING')) print(`  unexpected reply: ${line}`);
+      if (line[0] === '-' && !printedErrors.has(line)) {
+        printedErrors.add(line);
+        print(`  first such reply: ${line}`);
+      }
       this.#waiting[this.#answered++]?.(line[0] !== '-' ? 'ok' : line.startsWith('-LOADING') ? 'refused' : 'unknown');
     }
     if (2 * this.#answered < this.#waiting.length) return;

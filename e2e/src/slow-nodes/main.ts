@@ -35,7 +35,8 @@ interface Case extends Fault {
 
 interface Result {
   readonly route: string;
-  readonly before: Latencies;
+  /** Before the fault or after it, whichever is faster, because the nodes are still compiling at first. */
+  readonly healthy: Latencies;
   readonly after: Latencies;
   /** From the start of the fault. */
   readonly longestMs: number;
@@ -61,8 +62,12 @@ const [WARM_UP_MS, BASELINE_MS, REACTION_MS] = isSmoke ? [0, 500, 0] : [8_000, 3
 
 const options = integerOptions({ seconds: 10 }, ['only', 'beside']);
 const selected = chosen('only', options.only, cases);
-const rows = [['case', 'system', 'route', 'before', 'median', 'p99', 'longest', 'failed']];
+const rows = [['case', 'system', 'route', 'no fault', 'median', 'p99', 'longest', 'failed']];
 const misses: string[] = [];
+
+function faster(a: Latencies, b: Latencies): Latencies {
+  return a.writeMedianMs <= b.writeMedianMs ? a : b;
+}
 
 /** @param whileSlow runs after the measurement, with the fault and the load still on */
 async function measure(
@@ -72,14 +77,18 @@ async function measure(
 ): Promise<Result[]> {
   await sleep(WARM_UP_MS + BASELINE_MS);
   const faultAtMs = performance.now();
-  await using _ = await inject();
-  await sleep(REACTION_MS + 1_000 * options.seconds);
-  const endMs = performance.now();
-  await whileSlow?.();
+  const endMs = faultAtMs + REACTION_MS + 1_000 * options.seconds;
+  {
+    await using _ = await inject();
+    await sleep(endMs - performance.now());
+    await whileSlow?.();
+  }
+  const repairedAtMs = performance.now();
+  await sleep(BASELINE_MS);
   await Promise.all(loads.map((load) => load.stop()));
   return loads.map((load) => ({
     route: load.route.name,
-    before: load.between(faultAtMs - BASELINE_MS, faultAtMs),
+    healthy: faster(load.between(faultAtMs - BASELINE_MS, faultAtMs), load.between(repairedAtMs)),
     after: load.between(faultAtMs + REACTION_MS, endMs),
     longestMs: load.between(faultAtMs).longestMs,
     failures: load.failures,
@@ -137,18 +146,18 @@ async function measureEtcd(place: Isolated, program: string, { inject }: Fault):
 function record(name: string, system: string, results: readonly Result[]): void {
   const medians = ({ writeMedianMs, readMedianMs }: Latencies) =>
     `${writeMedianMs.toFixed(1)}, ${readMedianMs.toFixed(1)}`;
-  for (const { route, before, after, longestMs, failures } of results) {
+  for (const { route, healthy, after, longestMs, failures } of results) {
     const figures = [after.p99Ms, longestMs, failures.length].map((figure) => figure.toFixed(0));
-    const row = [name, system, route, medians(before), medians(after), ...figures];
+    const row = [name, system, route, medians(healthy), medians(after), ...figures];
     rows.push(row);
     print(row.join(' | '));
   }
 }
 
-function missesOf({ cause }: Case, { before, after, longestMs, failures }: Result): string[] {
+function missesOf({ cause }: Case, { healthy, after, longestMs, failures }: Result): string[] {
   const criteria = {
-    'the median write': after.writeMedianMs <= 2 * before.writeMedianMs + 2,
-    'the median read': after.readMedianMs <= 2 * before.readMedianMs + 2,
+    'the median write': after.writeMedianMs <= 2 * healthy.writeMedianMs + 2,
+    'the median read': after.readMedianMs <= 2 * healthy.readMedianMs + 2,
     'the p99': after.p99Ms < 100,
     'the longest request': cause === 'network' || longestMs <= 1_500,
   };
