@@ -115,7 +115,7 @@ export class FailureDetector {
     if (!connection.isProbing) void connection.probe();
     // Large requests excuse a leader only as long as it leads, which another node has to tell.
     const excusedMs = connection.isLeader ? 0 : suspicion.transferMs;
-    if (suspicion.search !== undefined || waitedMs < patienceMsOf(connection) + excusedMs) return;
+    if (suspicion.search !== undefined || waitedMs < patienceMsOf(connection, suspicion) + excusedMs) return;
     patienceMs.hits += 1;
     const search = new AbortController();
     suspicion.search = search;
@@ -178,7 +178,7 @@ function probeDueAtMs(connection: Connection): number {
   return dueAtMs;
 }
 
-function patienceMsOf(connection: Connection): number {
+function patienceMsOf(connection: Connection, { probedAtMs }: Suspicion): number {
   let attempts = 1;
   for (const request of connection.requests) {
     if (!isQuick(request.operation)) continue;
@@ -186,7 +186,7 @@ function patienceMsOf(connection: Connection): number {
     break;
   }
   const waitMs = Math.min(PATIENCE_MS_MAX, patienceMs.value * PATIENCE_FACTOR ** (attempts - 1));
-  return scaleOf(connection) * waitMs + connection.liveness.roundTripMs;
+  return scaleOf(connection) * waitMs + connection.liveness.expectedMs(probedAtMs);
 }
 
 /** Nodes of earlier releases do not report their election timeout. */

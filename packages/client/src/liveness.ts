@@ -17,6 +17,8 @@ const lagMs = new Threshold('client.lagMs', 250, [2, 100]);
 const LAG_PERIODS = 4;
 /** It is then left for one that is this many times faster. */
 const LAG_FACTOR = 4;
+const BUSY_MEMORY_MS = 3_000;
+const BUSY_MS_MAX = 1_500;
 
 /** What the replies on one connection show about its node. Times are on the monotonic clock. */
 export class Liveness {
@@ -34,6 +36,8 @@ export class Liveness {
   shortestMs: number;
   /** The duration of the last probe. */
   probeMs = 0;
+  /** The same, until a request takes less. */
+  #busyMs = 0;
   /** Set while every reply is slow: the arrival of the first one, and the duration of the last. */
   #lag: { readonly sinceMs: number; readonly tookMs: number } | undefined;
 
@@ -49,9 +53,21 @@ export class Liveness {
     return this.#lag !== undefined && this.servedAtMs - this.#lag.sinceMs >= LAG_PERIODS * lagMs.value;
   }
 
-  /** Whether the last reply was slow, and took several times as long as one on another connection. */
-  isOutrunBy(otherMs: number): boolean {
-    return this.#lag !== undefined && this.#lag.tookMs > LAG_FACTOR * otherMs;
+  /**
+   * Whether the last reply was slow, and took several times as long as one on another connection.
+   * @param probeMs must be as slow, since a write may only have waited for its turn
+   */
+  isOutrunBy(otherMs: number, probeMs = Number.POSITIVE_INFINITY): boolean {
+    return this.#lag !== undefined && Math.min(this.#lag.tookMs, probeMs) > LAG_FACTOR * otherMs;
+  }
+
+  /**
+   * How long a probe may take. A node that has just answered one late, and nothing sooner since, is only busy. If a fleet
+   * suspected it anew with each request, the handshakes would take the capacity that the cluster has left.
+   */
+  expectedMs(nowMs: number): number {
+    const busyMs = nowMs - this.servedAtMs < BUSY_MEMORY_MS ? Math.min(2 * this.#busyMs, BUSY_MS_MAX) : 0;
+    return Math.max(this.roundTripMs, busyMs);
   }
 
   onSend({ operation }: OpenRequest, nowMs: number): void {
@@ -73,6 +89,7 @@ export class Liveness {
     if (failure !== undefined && unavailable.has(failure.code)) return false;
     this.owedSinceMs = Number.POSITIVE_INFINITY;
     this.probeMs = this.heardAtMs - sentAtMs;
+    this.#busyMs = this.probeMs;
     this.#served(sentAtMs);
     return failure?.code !== 'OVERLOADED';
   }
@@ -90,6 +107,7 @@ export class Liveness {
 
   #served(sentAtMs: number): void {
     this.servedAtMs = this.heardAtMs;
+    this.#busyMs = Math.min(this.#busyMs, this.heardAtMs - sentAtMs);
     this.roundTripMs += SAMPLE_WEIGHT * (Math.min(this.heardAtMs - sentAtMs, SAMPLE_MS_MAX) - this.roundTripMs);
     // An announced stall is caused by a request, which would stall the next node too.
     if (sentAtMs > this.stalledUntilMs) this.#noteDuration(this.heardAtMs - sentAtMs);

@@ -98,9 +98,12 @@ export class NodeChoice {
       return { candidates: others, isBetter: async (other) => Number.isFinite(await this.#readMs(other, 1)) };
     if (!liveness.isLagging) return this.#spreadingMove(current, others);
     // If only the requests are slow, as scripts can be, the reply to a probe ends the lag.
-    await this.#readMs(current, 1);
+    const probeMs = await this.#readMs(current, 1);
     if (!liveness.isLagging) return undefined;
-    return { candidates: others, isBetter: async (other) => liveness.isOutrunBy(await this.#readMs(other, PROBES)) };
+    return {
+      candidates: others,
+      isBetter: async (other) => liveness.isOutrunBy(await this.#readMs(other, PROBES), probeMs),
+    };
   }
 
   async #spreadingMove(current: Connection, others: readonly string[]): Promise<Move> {
