@@ -3,6 +3,7 @@ import { fork } from 'node:child_process';
 import { once } from 'node:events';
 import { isSmoke } from '../proofs/criteria.ts';
 import { print } from '../proofs/telling.ts';
+import { sleep } from '../waiting.ts';
 import { closedLoop, openLoop, type Tally } from './load.ts';
 import { encodeCommand, logoutTarget, redisTarget } from './targets.ts';
 
@@ -10,11 +11,13 @@ const proxies = isSmoke ? 5 : 50;
 /** Logouts go through these too, and through the others. */
 const noisyProxies = 0.8 * proxies;
 const logoutsPerSecond = 10;
+/** The applications begin during this share of the time. Nodes that share a core cannot read from all of them at once. */
+const RAMP_SHARE = 0.3;
 
 /** The commands that one application repeats, each on a connection of its own. */
 export type Noise = (application: number) => readonly string[];
 
-/** Together, the applications have five times as many bytes in flight as a node admits. */
+/** Together, the applications have ten times as many bytes in flight as a node admits. */
 export function largeValues(application: number): string[] {
   return [0, 1].map((at) => encodeCommand('SET', `large:${application}:${at}`, 'v'.repeat(524_288)));
 }
@@ -25,7 +28,13 @@ async function logoutsBeside(noise: Noise, ports: readonly number[], seconds: nu
     noise(at).map((command) => redisTarget([ports[at % ports.length] ?? 0], 1, () => command)),
   );
   const targets = await Promise.all(opening.flat());
-  const load = Promise.all(targets.map((target) => closedLoop(target, 1, seconds)));
+  const load = Promise.all(
+    targets.map(async (target, at) => {
+      const delaySeconds = (RAMP_SHARE * seconds * at) / targets.length;
+      await sleep(1_000 * delaySeconds);
+      return closedLoop(target, 1, seconds - delaySeconds);
+    }),
+  );
   const logouts = await (await openLoop(logoutTarget(ports), logoutsPerSecond, seconds)).settled(10_000);
   const tallies = await load;
   await Promise.all(targets.map((target) => target[Symbol.asyncDispose]()));

@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
 import type { ProxiedWrite } from '@holdfast/frontend';
-import { isShed } from '@holdfast/protocol';
+import { isShed, operationCodes } from '@holdfast/protocol';
 import { testService } from '../../frontend/test/test-service.ts';
+import { PendingLimits } from '../../replica/src/writes/pending-limits.ts';
 import { ManualClock } from '../../replica/test/manual-clock.ts';
 import { encodeOutput } from '../src/execution/codec.ts';
 import { SlowRuns } from '../src/execution/slow-runs.ts';
@@ -10,6 +11,7 @@ import { WriteScheduler } from '../src/proxies/write-scheduler.ts';
 const slowScript = { runKind: { name: 'eval', script: 'job' }, tookMs: 60 };
 const largeValue = { operation: 'store', sizeBytes: 1_048_576 };
 const logout = { runKind: { name: 'del', script: undefined } };
+const identity = { clientId: new Uint8Array(16), bornMs: 0, sequence: 1, lowestUnanswered: 1 };
 
 /** A node on which every write takes a second, and proxies that send a write again when it is handed back. */
 function newNode() {
@@ -51,7 +53,7 @@ function newNode() {
 describe('the writes of many proxies on one node', () => {
   for (const [name, write, limit] of [
     ['slow scripts', slowScript, 1],
-    ['large values', largeValue, 8],
+    ['large values', largeValue, 4],
   ] as const) {
     it(`share one limit on ${name}, and keep their order when they are handed back`, async () => {
       const node = newNode();
@@ -65,6 +67,18 @@ describe('the writes of many proxies on one node', () => {
       assert.ok(node.handedBack.length > 0);
     });
   }
+
+  it('start no more than the replica accepts, which would refuse each of them in turn', () => {
+    for (const sizeBytes of [100_000, 524_288, 1_900_000, 8_000_000]) {
+      const [node, pending] = [newNode(), new PendingLimits()];
+      for (let at = 0; at < 200; at += 1) node.newProxy()(at, { ...largeValue, sizeBytes });
+      const command = { identity, operationCode: operationCodes.store, body: new Uint8Array(sizeBytes) };
+      for (const _ of node.started) {
+        assert.equal(pending.refusal(command), undefined);
+        pending.add(command);
+      }
+    }
+  });
 
   it('let logouts and short scripts pass the slow commands of their own proxy', async () => {
     const node = newNode();

@@ -11,10 +11,13 @@ const COST_BYTES = 1_024;
 const LATENCY_MAX = 2.5;
 const SAMPLE_LENGTH_MAX = 5;
 
-/** The bytes of Redis writes that a node has in progress, beyond which only those within an equal part of it start. */
-const bytesMax = new Threshold('frontend.admissionBytes', 8 * 1_048_576, [64, 4_096]);
+/**
+ * The bytes of Redis writes that a node has in progress, beyond which only those within an equal part of it start. It is
+ * half of what the replica accepts. Without that margin, the replica would refuse each waiting write as it gets its turn.
+ */
+const bytesMax = new Threshold('frontend.admissionBytes', 4 * 1_048_576, [64, 4_096]);
 /** A write below this share of `bytesMax`, which is 4 KiB, always starts. */
-const SMALL_SHARE = 1 / 2_048;
+const SMALL_SHARE = 1 / 1_024;
 
 /** A write that cannot be split to fit a share of the window. */
 export interface SizedWrite extends QueueItem {
