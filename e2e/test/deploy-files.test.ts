@@ -27,6 +27,12 @@ describe('the files in deploy', () => {
       const words = ['security', '--offline=true', `--threshold=${EXPOSURE_MAX}`, unit];
       await promisify(execFile)('systemd-analyze', words).catch(({ stdout }) => assert.fail(stdout));
     }
+    const socket = join(scratch.path, 'holdfast-proxy.socket');
+    const onTcp = await readFile(join(deploy, 'holdfast-proxy.socket'), 'utf8');
+    for (const text of [onTcp, onTcp.replace(/^ListenStream.*/m, '').replaceAll(/^#(?=\w)/gm, '')]) {
+      await writeFile(socket, text);
+      assert.equal((await promisify(execFile)('systemd-analyze', ['verify', socket])).stderr, '');
+    }
   });
 
   it('start a node after the clock is set', async () => {

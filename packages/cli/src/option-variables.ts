@@ -37,10 +37,12 @@ function variableOf(option: Option): string {
 }
 
 function parsed(option: Option, text: string): unknown {
-  if (words(option) === 0) return switchOf(option, text);
+  if (words(option) === 0) return switchOf(option, text.trim());
   try {
     return option.parseArg === undefined ? text : option.parseArg(text, undefined);
   } catch (error) {
+    // Environment files keep spaces that nobody sees. They count only where they are valid, as in a path.
+    if (text !== text.trim()) return parsed(option, text.trim());
     if (!(error instanceof InvalidArgumentError)) throw error;
     throw usageError(`${variableOf(option)} ${text} is not valid`, error.message);
   }

@@ -13,7 +13,7 @@ const tokenBytesMax = 4_096;
  * @param warn hears of a file that others can read
  * @throws {RequestError} VALIDATION: unreadable, open to changes by others, not UTF-8, empty, or too long
  */
-async function readToken(path: string, warn: (warning: string) => void): Promise<Uint8Array> {
+async function readToken(path: string, warn: (warning: string) => void, hint: string): Promise<Uint8Array> {
   try {
     await using file = await open(path);
     const stats = await file.stat();
@@ -37,17 +37,22 @@ export type Secrets = readonly [current: Uint8Array] | readonly [current: Uint8A
 
 /**
  * Reads a token file and, if it exists, `FILE.next`. That is not a second line, because one secret may span several.
+ * @param hint how to get what the file should contain
  * @throws {RequestError} VALIDATION
  */
-export async function readSecrets(path: string, warn: (warning: string) => void): Promise<Secrets> {
+export async function readSecrets(
+  path: string,
+  warn: (warning: string) => void,
+  hint: string = secretHint,
+): Promise<Secrets> {
   const nextPath = `${path}.next`;
   // In this order, renaming one to the other cannot hide the new secret.
-  const next = await readToken(nextPath, warn).catch(async (error: unknown) => {
+  const next = await readToken(nextPath, warn, hint).catch(async (error: unknown) => {
     const stats = await stat(nextPath).catch(() => undefined);
     if (stats !== undefined && stats.size > 0) throw error;
     return undefined;
   });
-  const current = await readToken(path, warn);
+  const current = await readToken(path, warn, hint);
   return next === undefined || isSameProof(current, next) ? [current] : [current, next];
 }
 
@@ -59,7 +64,7 @@ export async function readRootSecrets(path: string, warn: (warning: string) => v
   throw usageError(`${path}${at > 0 ? '.next' : ''} contains a client token`, "a node needs the cluster's root secret");
 }
 
-const hint = 'the file must contain the secret on one line; generate one with: openssl rand -hex 32';
+const secretHint = 'the file must contain the secret on one line; generate one with: openssl rand -hex 32';
 
 function isDenied(error: unknown): boolean {
   return error instanceof Error && 'code' in error && error.code === 'EACCES';

@@ -24,8 +24,6 @@ export interface ProxySettings {
   readonly log: Logger;
   /** Returns the current token for local callers that bring no password. */
   readonly localToken?: (() => Uint8Array) | undefined;
-  /** All callers come through a Unix socket. They are local, but not on loopback. */
-  readonly isOnUnixSocket?: boolean;
 }
 
 /** Totals since the start. */

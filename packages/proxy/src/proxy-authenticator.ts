@@ -17,6 +17,8 @@ const verifiedByNodes: Verifier = { storedKey: new Uint8Array(0), serverKey: new
  */
 export class ProxyAuthenticator implements Authentication {
   readonly clock: Authentication['clock'];
+  /** All callers come through a Unix socket. They are local, but not on loopback. */
+  isOnUnixSocket = false;
   readonly #context: ProxyContext;
   readonly #settings: ProxySettings;
   readonly #upstreams: Upstreams;
@@ -35,8 +37,8 @@ export class ProxyAuthenticator implements Authentication {
 
   readonly anonymousCheck = {
     appliesTo: ({ isLocal }: Caller): boolean => {
-      const { localToken, isOnUnixSocket = false } = this.#settings;
-      return localToken === undefined ? isLocal && this.#hasLocalNode : isLocal || isOnUnixSocket;
+      const { localToken } = this.#settings;
+      return localToken === undefined ? isLocal && this.#hasLocalNode : isLocal || this.isOnUnixSocket;
     },
     run: async (): Promise<void> => {
       const secret = this.#settings.localToken?.();

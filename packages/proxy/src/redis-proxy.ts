@@ -1,6 +1,6 @@
 import type { Timer } from '@holdfast/base';
 import { pause } from '@holdfast/client/internal';
-import { RequestService, Resources } from '@holdfast/frontend';
+import { isSocketPath, RequestService, Resources } from '@holdfast/frontend';
 import { Meters } from '@holdfast/monitoring';
 import { describe, problemOf, timeouts } from '@holdfast/protocol';
 import {
@@ -110,6 +110,7 @@ export class RedisProxy {
       countKeys: async () => {},
       keyspace: () => undefined,
     });
+    proxy.#authenticator.isOnUnixSocket = isSocketPath(proxy.port.address);
     const { resources, pauses } = proxy.#requests;
     proxy.#releaseCaches = limitRedisMemory(resources.memory, proxy.#backend.shared);
     resources.memory.start();
@@ -148,7 +149,7 @@ export class RedisProxy {
   /** Stops listening, lets the commands in progress finish, and closes each connection between two requests. */
   async stop(): Promise<void> {
     this.#isStopping = true;
-    await this.port.close(0, timeouts.requestMs);
+    await this.port.closeQuickly(timeouts.requestMs);
     this.#requests.close();
     this.#requests.resources.memory.stop();
     this.#releaseCaches?.();

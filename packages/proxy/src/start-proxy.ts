@@ -1,7 +1,7 @@
 /** A proxy with the clock, the sockets and the memory of this process. */
 import { randomBytes } from 'node:crypto';
 import { chmod, lstat, unlink } from 'node:fs/promises';
-import { connect } from 'node:net';
+import { connect, type Server } from 'node:net';
 import { isLoopback, splitHostPort } from '@holdfast/base';
 import { isSocketPath } from '@holdfast/frontend';
 import {
@@ -16,14 +16,17 @@ import { RedisPort, type RedisSettings } from '@holdfast/redis';
 import { createDialler } from '@holdfast/transport/dialler';
 import { atTurnEnd } from '@holdfast/transport/turn';
 import type { ProxyPlatform, ProxySettings } from './context.ts';
+import { listenOnInherited } from './inherited-listener.ts';
 import { RedisProxy } from './redis-proxy.ts';
 
 /** Enough for 8,000 connections. A proxy shares its host with the application, so it does not take all that there is. */
 const MEMORY_BYTES = 512 * 1_048_576;
 
-export interface ProxyConfig extends Omit<ProxySettings, 'isOnUnixSocket'> {
+export interface ProxyConfig extends ProxySettings {
   /** `listen` is `host:port`, or the absolute path of a Unix socket. */
   readonly redis: Pick<RedisSettings, 'listen' | 'certificateFile' | 'keyFile'>;
+  /** A listener to use instead of `redis.listen`. It is refused if it is not at the `expected` address. */
+  readonly inherited?: { readonly fd: number; readonly expected: string | undefined } | undefined;
   /** The permissions of a Unix socket. Default 0o660. */
   readonly socketMode?: number | undefined;
   /** `host:port` for probes and metrics. Default: disabled. */
@@ -45,25 +48,27 @@ export interface RunningProxy {
  * @throws {RequestError} VALIDATION
  */
 export async function startProxy(config: ProxyConfig): Promise<RunningProxy> {
-  const { redis, log, memoryBytesMax = Math.min(MEMORY_BYTES, machineMemoryBytes()) } = config;
-  const isOnUnixSocket = isSocketPath(redis.listen);
-  if (isOnUnixSocket && redis.certificateFile !== undefined)
-    throw invalid('TLS is not available on a Unix socket', 'omit --redis-cert and --redis-key, or use HOST:PORT');
-  if (isOnUnixSocket) await removeStaleSocket(redis.listen);
-  else if (redis.certificateFile === undefined && !isLoopback(splitHostPort(redis.listen).host))
-    log('warn', 'Redis clients send tokens and data unencrypted; use --redis-cert and --redis-key');
+  const { redis, inherited, log, memoryBytesMax = Math.min(MEMORY_BYTES, machineMemoryBytes()) } = config;
+  const createsSocket = inherited === undefined && isSocketPath(redis.listen);
+  if (createsSocket) await removeStaleSocket(redis.listen);
+  const listen = inherited && ((server: Server) => listenOnInherited(server, inherited.fd, inherited.expected));
   const platform = systemPlatform(memoryBytesMax);
-  const proxy = await RedisProxy.start(platform, { ...config, isOnUnixSocket }, (backend, statistics) =>
-    RedisPort.open(redis, backend, statistics),
+  const proxy = await RedisProxy.start(platform, config, (backend, statistics) =>
+    RedisPort.open(redis, backend, statistics, listen),
   );
   const stopRedis = (): Promise<void> => proxy.stop().finally(() => platform.dialler.close());
   try {
-    if (isOnUnixSocket) await chmod(redis.listen, config.socketMode ?? 0o660);
+    const { address, certificate } = proxy.port;
+    if (isSocketPath(address) && certificate !== undefined)
+      throw invalid('TLS is not available on a Unix socket', 'omit --redis-cert and --redis-key, or use HOST:PORT');
+    if (!isSocketPath(address) && certificate === undefined && !isLoopback(splitHostPort(address).host))
+      log('warn', 'Redis clients send tokens and data unencrypted; use --redis-cert and --redis-key');
+    if (createsSocket) await chmod(redis.listen, config.socketMode ?? 0o660);
     const http =
       config.http === undefined
         ? undefined
         : await (await import('./endpoints.ts')).openEndpoints(config.http, proxy, platform.gauges);
-    return { redis: proxy.port.address, http: http?.address, stop: () => stopRedis().finally(() => http?.close()) };
+    return { redis: address, http: http?.address, stop: () => stopRedis().finally(() => http?.close()) };
   } catch (error) {
     await stopRedis();
     throw error;

@@ -11,6 +11,7 @@ import { Waiters } from './blocking/waiters.ts';
 import type { PortFacts } from './connection/client-session.ts';
 import { Connection } from './connection/connection.ts';
 import { movingPush, movingSeconds } from './connection/moving.ts';
+import { closeInPauses } from './connection/quick-close.ts';
 import { tooManyClients } from './connection/reserved-commands.ts';
 import { Dispatcher } from './execution/dispatcher.ts';
 import { environmentOf, portFacts } from './port-facts.ts';
@@ -35,10 +36,14 @@ const pausePolls = 4;
 /** The rest of `movingSeconds` is for clients that never pause, so that they are not cut off within a pipeline. */
 const pauseWaitMs = 1_500;
 
-/** No client can take a transaction along. */
-function isAtRest({ inputBytes, transaction, watched }: Connection): boolean {
-  return inputBytes === 0 && transaction === undefined && watched.size === 0;
-}
+/** Makes the server listen, and resolves to its address. @throws {RequestError} VALIDATION */
+type Listen = (server: Server, address: string) => Promise<string>;
+
+const bind: Listen = (server, address) =>
+  listenAt(server, address).catch((error) => {
+    const problem = `the Redis port cannot listen on ${address}: ${problemOf(error)}`;
+    throw invalid(problem, 'choose another --redis HOST:PORT', 'redis-port-unavailable');
+  });
 
 export class RedisPort {
   readonly #server: Server;
@@ -73,7 +78,12 @@ export class RedisPort {
   }
 
   /** @throws {RequestError} VALIDATION */
-  static async open(settings: RedisSettings, backend: RedisBackend, statistics: Statistics): Promise<RedisPort> {
+  static async open(
+    settings: RedisSettings,
+    backend: RedisBackend,
+    statistics: Statistics,
+    listen: Listen = bind,
+  ): Promise<RedisPort> {
     const certificate = await ServedCertificate.read(settings, 'redis', backend.report);
     // Who sends its last request and closes its half still gets the replies.
     const options = { allowHalfOpen: true, noDelay: true, ...tcpKeepAlive };
@@ -85,12 +95,7 @@ export class RedisPort {
     port.certificate = certificate;
     port.#idBase = randomInt(1, 1e6) * 1e9;
     server.on(certificate === undefined ? 'connection' : 'secureConnection', (socket: Socket) => port.accept(socket));
-    try {
-      port.address = await listenAt(server, settings.listen);
-    } catch (error) {
-      const problem = `the Redis port cannot listen on ${settings.listen}: ${problemOf(error)}`;
-      throw invalid(problem, 'choose another --redis HOST:PORT', 'redis-port-unavailable');
-    }
+    port.address = await listen(server, settings.listen);
     certificate?.renewOn(server as TlsServer, settings.certificateCheckMs);
     return port;
   }
@@ -127,9 +132,9 @@ export class RedisPort {
       for (const connection of open()) {
         // Clients move only once they have all replies. Those behind a load balancer can simply reconnect.
         if (this.#moving.has(connection) && connection.moving?.wantsAddress) connection.waiter?.unblock(nullList);
-        const polls = isAtRest(connection) && connection.idleMs >= pollMs ? (restingPolls.get(connection) ?? 0) + 1 : 0;
+        const polls = connection.isAtRest && connection.idleMs >= pollMs ? (restingPolls.get(connection) ?? 0) + 1 : 0;
         restingPolls.set(connection, polls);
-        const mayClose = elapsedMs < pauseWaitMs ? polls >= pausePolls : isAtRest(connection);
+        const mayClose = elapsedMs < pauseWaitMs ? polls >= pausePolls : connection.isAtRest;
         if (!this.#moving.has(connection) && (graceMs === undefined || mayClose)) connection.close();
       }
       return open().every(({ isEnding }) => isEnding);
@@ -144,16 +149,23 @@ export class RedisPort {
       await new Promise<void>((resolve) => clock.after(pollMs, resolve));
   }
 
-  /**
-   * Replies that are ready leave still.
-   * @param graceMs see `sendClientsAway`
-   */
-  async close(graceMs?: number, withinMs = closeWithinMs): Promise<void> {
+  /** Replies that are ready leave still. */
+  async close(): Promise<void> {
     const closed = new Promise<void>((resolve) => this.#server.close(() => resolve()));
-    await this.sendClientsAway(graceMs);
-    const timer = setTimeout(() => this.#sockets.destroy(), withinMs);
+    await this.sendClientsAway();
+    const timer = setTimeout(() => this.#sockets.destroy(), closeWithinMs);
     await closed;
     clearTimeout(timer);
+  }
+
+  /** Closes the port of a proxy. Commands in progress get `timeoutMs`. */
+  async closeQuickly(timeoutMs: number): Promise<void> {
+    let hasSockets = this.#server.listening;
+    this.#server.close(() => {
+      hasSockets = false;
+    });
+    await closeInPauses(this.#connections, () => hasSockets, this.#backend.requests.clock, timeoutMs);
+    this.#sockets.destroy();
   }
 
   #hasBacklog(): boolean {

@@ -26,6 +26,7 @@ const STEPPED_BACK: ProfileOptions = {
   faultEveryMs: 3_000,
 };
 const PROXIED_TOKENS: ProfileOptions = { workload: 'tokens', nodes: 1, seconds: 10, faults: ['proxy-partition'] };
+const PROXY_STOPS: ProfileOptions = { workload: 'strings', nodes: 1, faults: ['proxy-crash'], faultEveryMs: 300 };
 const SLOW_LEADERS: ProfileOptions = { workload: 'counters', seconds: 1, faults: ['slow-leaders'] };
 /** Thresholds that need one particular workload or fault. */
 const RARE: Readonly<Record<string, ProfileOptions>> = {
@@ -53,6 +54,8 @@ const RARE: Readonly<Record<string, ProfileOptions>> = {
   'overload.sampleMs': { workload: 'overload' },
   'overload.failingSamples': { workload: 'overload' },
   'redis.changeLagMs': { workload: 'caching', faults: ['isolation'], faultEveryMs: 1_000 },
+  'redis.stopPauseMs': PROXY_STOPS,
+  'redis.stopCutOffMs': PROXY_STOPS,
   'redis.trackedKeys': { workload: 'caching' },
   'redis.entryInvalidations': { workload: 'caching' },
   'frontend.clientBytesMin': { workload: 'strings', faults: ['memory-pressure'] },

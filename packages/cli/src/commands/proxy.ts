@@ -1,5 +1,6 @@
 /** `proxy`: runs a Redis proxy until it is asked to stop. */
 import { resolve } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { logLevels } from '@holdfast/base';
 import { problemOf, tokenNameOf } from '@holdfast/protocol';
 import type { ProxyConfig } from '@holdfast/proxy';
@@ -9,12 +10,14 @@ import { exitAfter } from '../exit-codes.ts';
 import type { Io, LogLevel, StopReason } from '../io.ts';
 import { nodeLogger } from '../node-log.ts';
 import { withVariables } from '../option-variables.ts';
-import { addressList, definedOf, listenAddress, pathOption, sizeOption, usageError } from '../parse.ts';
+import { addressList, definedOf, durationOption, listenAddress, pathOption, sizeOption, usageError } from '../parse.ts';
 import { readSecrets } from '../token-file.ts';
 
 const defaultNode = `127.0.0.1:${defaultPort}`;
 const defaultRedis = '127.0.0.1:6379';
 const tokenCheckMs = 2_000;
+const timerMsMax = 2 ** 31 - 1;
+const tokenHint = 'create a token with: holdfast token create NAME --role app';
 
 interface ProxyOptions {
   readonly node?: string;
@@ -26,6 +29,7 @@ interface ProxyOptions {
   readonly localTokenFile?: string;
   readonly http?: string;
   readonly maxMemory?: number;
+  readonly shutdownDelay?: number;
   readonly logLevel: LogLevel;
   readonly json?: true;
 }
@@ -44,7 +48,7 @@ export function proxyCommand(io: Io): Command {
     .option(
       '--redis <address>',
       `listen address for Redis clients: HOST:PORT, or the path of a Unix socket (default ${defaultRedis})`,
-      (value) => (/^\.{0,2}\//.test(value) ? resolve(value) : listenAddress('--redis')(value)),
+      (value) => (/^\.{0,2}\//.test(value) ? resolve(value.trimEnd()) : listenAddress('--redis')(value)),
     )
     .option('--redis-cert <file>', 'TLS certificate chain for the Redis listener (PEM)', pathOption('--redis-cert'))
     .option('--redis-key <file>', 'private key of that certificate (PEM)', pathOption('--redis-key'))
@@ -60,6 +64,11 @@ export function proxyCommand(io: Io): Command {
       'memory limit of the proxy; 0 disables it (default 512MiB)',
       sizeOption('--max-memory'),
     )
+    .option(
+      '--shutdown-delay <duration>',
+      'keep serving for this long after SIGTERM, for an application that stops at the same time (default 0s)',
+      durationOption('--shutdown-delay', 0),
+    )
     .addOption(
       new Option('--log-level <level>', 'minimum level of messages logged to stderr')
         .choices(logLevels)
@@ -70,7 +79,8 @@ export function proxyCommand(io: Io): Command {
       'after',
       '\n' +
         'Every option can also be set by an environment variable, such as HOLDFAST_NODE for\n' +
-        '--node. Flags take precedence. The proxy never reads HOLDFAST_TOKEN_FILE.',
+        '--node. Flags take precedence. The proxy never reads HOLDFAST_TOKEN_FILE.\n' +
+        'With systemd socket activation, it uses the inherited listener.',
     )
     .action(withVariables(io, (options: ProxyOptions) => runProxy(io, options)));
 }
@@ -80,6 +90,12 @@ async function runProxy(io: Io, options: ProxyOptions): Promise<void> {
   const nodes = addressList('--node', options.node ?? defaultNode);
   const log = nodeLogger(io, options.logLevel, options.json === true);
   const { redis: listen = defaultRedis, redisCert: certificateFile, redisKey: keyFile, localTokenFile } = options;
+  const fd = inheritedDescriptor(io.env);
+  if (options.socketMode !== undefined && fd !== undefined)
+    throw usageError(
+      '--socket-mode does not apply to an inherited listener',
+      'omit it, and set SocketMode= in the socket unit',
+    );
   if (options.socketMode !== undefined && !listen.startsWith('/'))
     throw usageError('--socket-mode applies only to a Unix socket', 'omit it, or specify --redis PATH');
   const localToken = localTokenFile === undefined ? undefined : await followLocalToken(localTokenFile, log);
@@ -90,6 +106,7 @@ async function runProxy(io: Io, options: ProxyOptions): Promise<void> {
     log,
     localToken,
     redis: { listen, ...definedOf({ certificateFile, keyFile }) },
+    inherited: fd === undefined ? undefined : { fd, expected: options.redis },
     socketMode: options.socketMode,
     http: options.http,
     memoryBytesMax: options.maxMemory,
@@ -98,8 +115,22 @@ async function runProxy(io: Io, options: ProxyOptions): Promise<void> {
   if (options.json === true) io.stdout.write(`${JSON.stringify({ event: 'ready', redis, http, nodes })}\n`);
   else io.stdout.write(`ready proxy ${redis} nodes ${nodes.join(',')}${http === undefined ? '' : ` http ${http}`}\n`);
   const reason = await stopAsked;
+  if (reason === 'SIGTERM' && options.shutdownDelay) {
+    log('info', 'the proxy stops after its shutdown delay', { delayMs: options.shutdownDelay });
+    await sleep(Math.min(options.shutdownDelay, timerMsMax));
+  }
   await proxy.stop();
   exitAfter(reason);
+}
+
+/** As in sd_listen_fds(3). Variables that were meant for a parent process do not count. */
+function inheritedDescriptor({ LISTEN_PID: pid, LISTEN_FDS: count = '0' }: Io['env']): number | undefined {
+  if (pid !== String(process.pid) || count === '0') return undefined;
+  if (count === '1') return 3;
+  throw usageError(
+    `the proxy takes one listener, but LISTEN_FDS is ${count}`,
+    'keep one ListenStream= in the socket unit',
+  );
 }
 
 function socketMode(value: string): number {
@@ -126,10 +157,7 @@ async function followLocalToken(path: string, log: ProxyConfig['log']): Promise<
 }
 
 async function readLocalToken(path: string, warn: (warning: string) => void): Promise<Uint8Array> {
-  const [token] = await readSecrets(path, warn);
+  const [token] = await readSecrets(path, warn, tokenHint);
   if (tokenNameOf(token) !== null) return token;
-  throw usageError(
-    `${path} contains no token; a root secret would give every local program all rights`,
-    'create a token with: holdfast token create NAME --role app',
-  );
+  throw usageError(`${path} contains no token; a root secret would give every local program all rights`, tokenHint);
 }

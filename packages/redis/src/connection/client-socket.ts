@@ -22,6 +22,7 @@ export class ClientSocket {
   hasEnded = false;
   isClosed = false;
   readonly #socket: Socket;
+  readonly #clock: Clock;
   #isStalled = false;
   #isReading = false;
   #mayBeCongested = false;
@@ -29,6 +30,7 @@ export class ClientSocket {
   /** @param onChange it has ended or closed, or can take more replies */
   constructor(socket: Socket, sender: Sender, clock: Clock, onData: (sizeBytes: number) => void, onChange: () => void) {
     this.#socket = socket;
+    this.#clock = clock;
     this.address = joinHostPort(withoutIPv4Mapping(socket.remoteAddress), socket.remotePort ?? 0);
     this.localAddress = joinHostPort(withoutIPv4Mapping(socket.localAddress), socket.localPort ?? 0);
     socket.on('data', (bytes: Buffer) => {
@@ -84,9 +86,15 @@ export class ClientSocket {
     this.#isStalled = isStalled;
   }
 
-  /** Closes it after the replies are sent. */
-  end(): void {
-    if (!this.#socket.writableEnded && !this.#socket.destroyed) this.#socket.destroySoon();
+  /**
+   * Closes it after the replies are sent.
+   * @param lingerMs how long it still takes input. A closed socket answers that with a reset, at which a client drops the
+   * replies that it has not read, and may send their commands again.
+   */
+  end(lingerMs = 0): void {
+    if (this.#socket.writableEnded || this.#socket.destroyed) return;
+    if (lingerMs === 0) this.#socket.destroySoon();
+    else this.#socket.end(() => this.#clock.after(lingerMs, () => this.#socket.destroy()));
   }
 
   destroy(): void {

@@ -85,6 +85,7 @@ export class Connection implements ClientSession, BufferHolder {
   #backlogBytes = 0;
   #isYielding = false;
   #isEnding = false;
+  #lingerMs = 0;
   #isClosed = false;
 
   constructor(id: number, socket: Socket, ports: ConnectionPorts) {
@@ -127,6 +128,13 @@ export class Connection implements ClientSession, BufferHolder {
 
   get waiter(): Waiter | undefined {
     return this.#router.waiter;
+  }
+
+  /** It is between two requests, and has no transaction, which no client can take along to another connection. */
+  get isAtRest(): boolean {
+    return (
+      this.inputBytes === 0 && !this.#router.isBlocked && this.transaction === undefined && this.watched.size === 0
+    );
   }
 
   get idleMs(): number {
@@ -200,7 +208,9 @@ export class Connection implements ClientSession, BufferHolder {
     this.port.keyEvents.endIfUnwanted();
   }
 
-  close(): void {
+  /** @param lingerMs see `ClientSocket.end` */
+  close(lingerMs: number = this.#lingerMs): void {
+    this.#lingerMs = lingerMs;
     this.#isEnding = true;
     this.#ports.flushSoon(this);
   }
@@ -227,7 +237,7 @@ export class Connection implements ClientSession, BufferHolder {
     this.#readOn();
     if (!this.#router.isIdle || !(this.#isEnding || (this.#socket.hasEnded && this.#mayRead()))) return;
     if (this.#socket.isClosed) this.#closed();
-    else this.#socket.end();
+    else this.#socket.end(this.#lingerMs);
   }
 
   #drain(writer: ReplyWriter): void {

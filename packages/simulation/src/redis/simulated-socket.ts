@@ -46,6 +46,7 @@ export function connectRedis(machine: RedisServer): RespClient {
     pause: () => {},
     resume: () => {},
     destroy: () => close(false),
+    end: () => close(true),
     destroySoon: () => close(true),
   });
   if (redisPort === undefined) client.onClose();

@@ -1,0 +1,91 @@
+import assert from 'node:assert/strict';
+import { spawnSync } from 'node:child_process';
+import { stat, writeFile } from 'node:fs/promises';
+import { connect } from 'node:net';
+import { join } from 'node:path';
+import { text } from 'node:stream/consumers';
+import { skip } from '../../packages/base/test/skip.ts';
+import { useTemporaryDirectory } from '../../packages/base/test/temporary-directory.ts';
+import { FakeIo } from '../../packages/cli/test/fake-io.ts';
+import { useCluster } from '../../packages/proxy/test/test-cluster.ts';
+import { command } from '../src/cluster-process.ts';
+import { freePort } from '../src/free-port.ts';
+import { Program } from '../src/program.ts';
+
+/** Sends one command on a new connection. */
+function send(address: string, line: string): Promise<string> {
+  const socket = address.startsWith('/') ? connect(address) : connect(Number(address.split(':')[1]), '127.0.0.1');
+  socket.write(`${line}\r\nquit\r\n`);
+  return text(socket).catch(String);
+}
+
+describe('the listener of holdfast proxy', function () {
+  this.timeout(120_000);
+  const cluster = useCluster(1);
+  const directory = useTemporaryDirectory('test');
+  const words = (): string[] => [process.execPath, command, 'proxy', '--node', cluster.addresses.join()];
+
+  it('keeps accepting during --shutdown-delay, and ignores stray spaces and the listeners of a parent', async () => {
+    const env = { HOLDFAST_REDIS: '127.0.0.1:0 ', HOLDFAST_SHUTDOWN_DELAY: '1h ', LISTEN_PID: '1', LISTEN_FDS: '1' };
+    await using proxy = new Program([...words(), '--log-level', 'info'], { env });
+    const [, address = ''] = await proxy.printed(/^ready proxy (\S+) /m);
+    proxy.child.kill('SIGTERM');
+    await proxy.printed(/shutdown delay/);
+    assert.match(await send(address, 'incr delayed'), /^:1/);
+  });
+
+  it('is not opened with an empty --local-token-file, and the advice makes a token', async () => {
+    const file = join(directory, 'empty');
+    await writeFile(file, '', { mode: 0o600 });
+    const { stderr } = await new FakeIo().run(`proxy --redis 127.0.0.1:0 --local-token-file ${file}`);
+    assert.match(stderr, /is empty.*holdfast token create/s);
+  });
+
+  describe('with socket activation', () => {
+    beforeEach(function () {
+      if (spawnSync('systemd-socket-activate', ['--version']).status !== 0) skip(this, 'requires systemd');
+    });
+
+    /** The first connection starts the proxy. */
+    async function activated(addresses: readonly string[], ...flags: string[]): Promise<Program> {
+      const listen = addresses.map((address) => `--listen=${address}`);
+      const proxy = new Program(['systemd-socket-activate', ...listen, ...words(), ...flags]);
+      await proxy.printed(/^Listening on/m);
+      return proxy;
+    }
+
+    it('serves the TCP connection that has started it', async () => {
+      const address = `127.0.0.1:${await freePort()}`;
+      await using proxy = await activated([address], '--shutdown-delay', '10ms');
+      assert.match(await send(address, 'incr tcp'), /^:1/);
+      await proxy.printed(new RegExp(`^ready proxy ${address} `, 'm'));
+      await proxy.stop();
+      await proxy.succeeded();
+      assert.doesNotMatch(proxy.stderr, /warn/i);
+    });
+
+    it('gives the local token to callers of a Unix socket, and leaves that socket as it is', async () => {
+      const [path, file] = [join(directory, 'redis.sock'), join(directory, 'token')];
+      await writeFile(file, await cluster.createToken('web'), { mode: 0o600 });
+      await using proxy = await activated([path], '--local-token-file', file, '--redis', path);
+      const { mode } = await stat(path);
+      assert.match(await send(path, 'incr unix'), /^:1/);
+      await proxy.stop();
+      assert.equal((await stat(path)).mode, mode);
+    });
+
+    it('refuses an address of another kind, and a second listener', async () => {
+      const path = join(directory, 'other.sock');
+      for (const [more, flags, problem] of [
+        [[], ['--redis', path], /conflicts with the inherited listener on 127/],
+        [[path], [], /takes one listener/],
+      ] as const) {
+        const address = `127.0.0.1:${await freePort()}`;
+        await using proxy = await activated([address, ...more], ...flags);
+        assert.doesNotMatch(await send(address, 'ping'), /PONG/);
+        assert.equal(await proxy.ended(), 'exit 2');
+        assert.match(proxy.stderr, problem);
+      }
+    });
+  });
+});
