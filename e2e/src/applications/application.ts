@@ -23,7 +23,7 @@ export class Application extends Program {
     const code = replaced(recipe(stack.blocks, route), { ...stack.replacements, ...setting.replacements });
     await writeFile(join(directory, stack.file), stack.file.endsWith('.php') ? `<?php\n${code}` : code);
     await symlink(join(cache, 'node_modules'), join(directory, 'node_modules'));
-    await stack.prepare?.(directory);
+    await stack.prepare?.(directory, route);
     const application = new Application(stack, directory, port ?? (await freePort()), heldUrl);
     await application.until(() => application.site.read(new CookieJar()).catch(() => undefined), 300_000, 500);
     return application;

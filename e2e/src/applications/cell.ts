@@ -1,6 +1,7 @@
 import { once } from 'node:events';
 import { createServer } from 'node:http';
 import { freePort } from '../free-port.ts';
+import { seconds } from '../proofs/telling.ts';
 import { sleep, until } from '../waiting.ts';
 import { Application } from './application.ts';
 import { Counter } from './counter.ts';
@@ -53,6 +54,13 @@ export class Cell {
     return visitorsEach + (this.stack.hasLock ? contendersEach : 0) + Number(this.hasCounter) + Number(this.hasEvents);
   }
 
+  get summary(): string {
+    const { faults, failures, served, logouts, events, slowestMs } = this.findings;
+    const counted = [...new Set(faults)].map((fault) => `${fault} ×${faults.filter((one) => one === fault).length}`);
+    const requests = `${served} served, ${logouts} logouts, ${this.hasEvents ? `${events} events, ` : ''}${failures.length} failed, slowest ${seconds(slowestMs)}`;
+    return `${this.name}, ${this.route}: ${counted.join(', ').toUpperCase() || 'ok'}; ${requests} ${failures[0]?.split('\n')[0] ?? ''}`;
+  }
+
   /** Starts the application, or replaces one that has stopped serving. */
   async start(deployment: Deployment): Promise<void> {
     await this.application?.kill();
@@ -80,10 +88,10 @@ export class Cell {
     return new Counter(async () => Number.parseInt((await new CookieJar().fetch(url)).body, 10), this.findings);
   }
 
-  /** Logs users in. The function that it returns has them browse until the signal. */
-  async prepare(): Promise<(signal: AbortSignal, pauseMs: number) => Promise<void>> {
+  /** Logs in `factor` times the usual users. The function that it returns has them browse until the signal. */
+  async prepare(factor = 1): Promise<(signal: AbortSignal, pauseMs: number) => Promise<void>> {
     this.findings = new Findings();
-    const visitors = await Promise.all(Array.from({ length: visitorsEach }, () => this.logIn()));
+    const visitors = await Promise.all(Array.from({ length: factor * visitorsEach }, () => this.logIn()));
     const request = await this.#lockRequest();
     const lock = () => this.findings.attempt(request);
     const [counter, events] = [this.newCounter(), new SessionEvents(this.application, this.findings)];

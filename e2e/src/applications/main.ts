@@ -2,9 +2,10 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
-import { print, seconds } from '../proofs/telling.ts';
+import { print } from '../proofs/telling.ts';
 import { sleep, until } from '../waiting.ts';
 import { Cell, heldMs } from './cell.ts';
+import { chosen } from './chosen.ts';
 import type { Deployment } from './deployment.ts';
 import { type EventName, events, sizes } from './events.ts';
 import { HoldfastDeployment } from './holdfast-deployment.ts';
@@ -26,14 +27,6 @@ const failoverMsMax = 40_000;
 /** A lock that is lost in a failover shows only if its holder outlasts that. */
 const longHoldMs = 2_000;
 const exited = 'application exited';
-
-/** For each of an option's comma-separated words, the member of `all` that equals it, or those that begin with it. */
-function chosen<T extends string>(option: string | undefined, all: readonly T[]): readonly T[] {
-  const find = (word: string): T[] =>
-    all.filter((one) => (all.includes(word as T) ? one === word : one.startsWith(word)));
-  for (const word of option?.split(',') ?? []) assert.ok(find(word).length > 0, `"${word}" is not one of ${all}`);
-  return option?.split(',').flatMap(find) ?? all;
-}
 
 const text = { type: 'string' } as const;
 const { values } = parseArgs({ options: { only: text, routes: text, events: text, store: text, size: text } });
@@ -109,12 +102,8 @@ async function undergo(name: EventName, deployment: Deployment): Promise<void> {
 function report(title: string): void {
   print(title);
   for (const cell of cells) {
-    const { faults, failures, served, logouts, slowestMs } = cell.findings;
-    const counted = [...new Set(faults)].map((fault) => `${fault} ×${faults.filter((one) => one === fault).length}`);
-    const requests = `${served} served, ${logouts} logouts, ${cell.hasEvents ? `${cell.findings.events} events, ` : ''}${failures.length} failed, slowest ${seconds(slowestMs)}`;
-    print(
-      `  ${cell.name}, ${cell.route}: ${counted.join(', ').toUpperCase() || 'ok'}; ${requests} ${failures[0]?.split('\n')[0] ?? ''}`,
-    );
+    const { faults } = cell.findings;
+    print(`  ${cell.summary}`);
     for (const fault of new Set(faults)) failed.get(cell)?.push({ step: title, fault });
     if (cell.application.hasEnded || faults.includes('never recovers')) print(cell.application.output.slice(-2_000));
   }

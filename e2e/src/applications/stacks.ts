@@ -1,5 +1,5 @@
 /** Applications that know nothing of Holdfast, and how each is started from its recipe. */
-import { appendFile, copyFile, cp, mkdir, readFile } from 'node:fs/promises';
+import { appendFile, copyFile, cp, mkdir, readFile, writeFile } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { Program } from '../program.ts';
@@ -27,7 +27,7 @@ export interface Stack {
   readonly replacements?: Replacements;
   /** Its routes beside `proxy`, unless they are `haproxy`, `sentinel` and `defaults`. */
   readonly routes?: readonly Route[];
-  readonly prepare?: (directory: string) => Promise<void>;
+  readonly prepare?: (directory: string, route: Route) => Promise<void>;
   /** Runs beside `file`, with `PORT`, `LIFETIME_S` and `HELD_URL` in its environment. */
   readonly command: (port: number) => readonly string[];
   readonly site?: (origin: string) => Site;
@@ -39,6 +39,8 @@ export interface Stack {
   readonly hasEvents?: boolean;
   /** What the manual says that its plain configuration suffers without a quorum, or while the proxy restarts. */
   readonly inOutage?: readonly string[];
+  /** It waits only this long for a reply, and takes a longer pause for an outage. */
+  readonly timeoutMs?: number;
   /** Its workarounds for HAProxy also hide the loss of a node from users. */
   readonly isSeamless?: boolean;
   readonly limitation?: Limitation;
@@ -176,7 +178,9 @@ export const stacks = {
   Symfony: {
     blocks: ['symfony'],
     file: 'framework.yaml',
-    routes: ['defaults'],
+    routes: ['wrapped', 'defaults'],
+    prepare: (directory, route) =>
+      writeFile(join(directory, 'front.php'), `<?php\n${recipe(['symfony-front'], route)}`),
     command: phpServer('symfony.php'),
     inOutage: ['logged out'],
   },
@@ -204,12 +208,17 @@ export const stacks = {
       `MW_CONFIG_FILE=$PWD/LocalSettings.php exec php -S 127.0.0.1:${port} -t ${mediaWikiRoot}`,
     ],
     site: mediaWikiSite,
+    timeoutMs: 1_000,
     inOutage: ['logged out', 'logout undone'],
     isSeamless: true,
   },
   Rack: { blocks: ['rack-options', 'rack'], file: 'recipe.ru', command: rackup('config.ru'), hasCounter: true },
   Rails: rails('rails'),
-  'Rails on its cache store': { ...rails('rails-cache'), inOutage: ['logged out', 'change lost', 'logout undone'] },
+  'Rails on its cache store': {
+    ...rails('rails-cache'),
+    timeoutMs: 1_000,
+    inOutage: ['logged out', 'change lost', 'logout undone'],
+  },
   'Express on node-redis 6': express(11, 'redis6'),
   'Express on node-redis 5': express(9, 'redis5'),
   'Express on node-redis 4': { ...express(7, 'redis4'), routes: ['haproxy', 'defaults'] },

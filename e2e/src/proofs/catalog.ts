@@ -1,4 +1,5 @@
 /** The stress tests that `npm run prove` runs: scenarios too long for `npm test`. */
+import { applicationProofs } from './application-proofs.ts';
 import type { ProgramProof, SizedProof } from './proof.ts';
 import { releaseProofs } from './release-proofs.ts';
 import { slowNodeProofs } from './slow-node-proofs.ts';
@@ -106,13 +107,7 @@ export const catalog: Readonly<Record<string, SizedProof | ProgramProof>> = {
     size: 1_000_000,
     load: async () => (await import('./short-lived-clients.ts')).proveShortLivedClients,
   },
-  applications: {
-    does: 'Runs the recipes of six languages through the proxy, HAProxy and Sentinel, under every event. Needs root, and installs its programs. Options: --only, --routes, --events, --store, --size.',
-    passesIf:
-      'no user is logged out, no change lost, no logout undone and no lock held twice; a drain fails no request, nor does any single failure behind the proxy',
-    minutes: 22,
-    program: 'e2e/src/applications/main.ts',
-  },
+  ...applicationProofs,
   'library-overload': {
     does: 'Sends three times the capacity from redis-py, go-redis and Lettuce, and then to Valkey. Needs root, and installs its programs.',
     passesIf: 'counters are exact with long timeouts; HAProxy marks no node down, and logouts take at most 1 s',

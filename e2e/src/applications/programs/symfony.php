@@ -1,6 +1,7 @@
 <?php
 // Symfony, with the recipe's framework.yaml in the working directory. Serves every path: php -S HOST:PORT symfony.php
 require 'Symfony/Bundle/FrameworkBundle/autoload.php';
+require getcwd() . '/front.php';
 
 use Symfony\Bundle\FrameworkBundle\Kernel\MicroKernelTrait;
 use Symfony\Component\DependencyInjection\Loader\Configurator\ContainerConfigurator;

@@ -1,0 +1,156 @@
+// npm run prove -- proxy-restarts [--only Django,Spring] [--cases remote,busy,matrix,crowd] [--restarts 10]
+import assert from 'node:assert/strict';
+import { writeFile } from 'node:fs/promises';
+import { connect } from 'node:net';
+import { networkInterfaces } from 'node:os';
+import { join } from 'node:path';
+import { text } from 'node:stream/consumers';
+import { parseArgs } from 'node:util';
+import { Redis } from 'ioredis';
+import { runProgram } from '../program.ts';
+import { print, seconds } from '../proofs/telling.ts';
+import { inParallel, sleep } from '../waiting.ts';
+import { Cell } from './cell.ts';
+import { chosen } from './chosen.ts';
+import { HeldProxyDeployment } from './held-proxy.ts';
+import { onHosts } from './hosts.ts';
+import { startIdentityProvider } from './identity-provider.ts';
+import { PATH } from './install.ts';
+import { stacks } from './stacks.ts';
+import { isDocumentedInRestart } from './verdict.ts';
+
+const pauseMsMax = 1_500;
+const calmMs = 2_500;
+/** All cells share one rate of requests, so that they fit on two cores. */
+const pauseMsPerCell = 80;
+const crowdFactor = 8;
+
+const option = { type: 'string' } as const;
+const { values } = parseArgs({ options: { only: option, cases: option, restarts: option } });
+const restarts = Number(values.restarts ?? 10);
+assert.ok(restarts >= 1, '--restarts must be at least 1');
+const names = chosen(values.only, Object.keys(stacks) as (keyof typeof stacks)[]);
+
+const tokenOf = ({ replacements }: HeldProxyDeployment): string => replacements.TOKEN ?? assert.fail();
+
+/** Restarts the proxy beside a blocked pop, while new connections measure the pause. Resolves to the longest one. */
+async function restartRepeatedly(deployment: HeldProxyDeployment): Promise<number> {
+  const password = tokenOf(deployment);
+  const worker = new Redis({ password });
+  const popped = worker.brpop('jobs', 0);
+  const probe = async (): Promise<number> => {
+    const [socket, startMs] = [connect(6379, '127.0.0.1'), performance.now()];
+    socket.write(`auth ${password}\r\nset probe 1\r\nquit\r\n`);
+    assert.match(await text(socket), /^(\+OK\r\n)*$/);
+    return performance.now() - startMs;
+  };
+  const stopsMs: number[] = [];
+  const pausesMs: number[] = [];
+  for (let count = 0; count < restarts; count += 1) {
+    await sleep(calmMs);
+    const probes: Promise<number>[] = [];
+    const timer = setInterval(() => probes.push(probe()), 25);
+    stopsMs.push(await deployment.proxy.restart());
+    clearInterval(timer);
+    pausesMs.push(Math.max(...(await Promise.all(probes))));
+  }
+  await sleep(calmMs);
+  await deployment.call('127.0.0.1:6379', 'LPUSH', 'jobs', 'job');
+  assert.deepEqual(await popped, ['jobs', 'job']);
+  worker.disconnect();
+  print(`  ${restarts} restarts, no connection refused; pause: ${summary(pausesMs)}; stop: ${summary(stopsMs)}`);
+  return Math.max(...pausesMs);
+}
+
+function summary(timesMs: readonly number[]): string {
+  const medianMs = timesMs.toSorted((a, b) => a - b)[timesMs.length >> 1] ?? 0;
+  return `median ${seconds(medianMs)}, longest ${seconds(Math.max(...timesMs))}`;
+}
+
+/** Resolves to the longest pause. The cells then have their findings. */
+async function browse(deployment: HeldProxyDeployment, cells: readonly Cell[], factor = 1): Promise<number> {
+  await inParallel(cells.length, 3, (at) => cells[at]?.start(deployment));
+  const end = new AbortController();
+  const visits = await Promise.all(cells.map((cell) => cell.prepare(factor)));
+  const browsing = Promise.all(visits.map((visit) => visit(end.signal, pauseMsPerCell * cells.length)));
+  // The first requests load and compile the applications' code.
+  await sleep(400 * cells.length);
+  const pauseMs = await restartRepeatedly(deployment);
+  end.abort();
+  await browsing;
+  for (const cell of cells) {
+    const { findings, application } = cell;
+    if (findings.failures.length > 0) findings.faults.push('requests fail');
+    if (findings.logouts === 0) findings.faults.push('no logout');
+    if (application.hasEnded) findings.faults.push('application exited');
+    print(`  ${cell.summary}`);
+    await application.kill();
+  }
+  return pauseMs;
+}
+
+/** Each resolves to whether it holds. */
+const cases = {
+  async remote(deployment) {
+    const file = join(deployment.directory, 'local-token');
+    await writeFile(file, tokenOf(deployment), { mode: 0o600 });
+    await using proxy = await deployment.startProxy('0.0.0.0', 6380, '--local-token-file', file);
+    const addresses = Object.values(networkInterfaces()).flat();
+    const own = addresses.find((one) => one?.family === 'IPv4' && !one.internal)?.address ?? assert.fail();
+    const set = async (host: string, ...through: string[]): Promise<string> => {
+      const words = [...through, 'valkey-cli', '-h', host, '-p', '6380', 'set', 'probe', '1'];
+      return (await runProgram(words, { env: { PATH } })).stdout.trim();
+    };
+    const local = await set('127.0.0.1');
+    const remote = await set(own, 'ip', 'netns', 'exec', deployment.hosts[0]?.namespace ?? assert.fail());
+    print(`  without a password, a local caller gets ${local}, and a remote one ${remote}`);
+    return local === 'OK' && remote.startsWith('NOAUTH') && proxy.stderr.includes('unencrypted');
+  },
+
+  /** One connection that never pauses, and whose library sends unanswered commands again. */
+  async busy(deployment) {
+    const redis = new Redis({ password: tokenOf(deployment) }).on('error', () => {});
+    const replies: Promise<number>[] = [];
+    const timer = setInterval(() => replies.push(redis.incr('busy')), 2);
+    const pauseMs = await restartRepeatedly(deployment);
+    clearInterval(timer);
+    const count = (await Promise.all(replies)).at(-1);
+    redis.disconnect();
+    print(`  ${replies.length} increments have made ${count}`);
+    return count === replies.length && pauseMs < pauseMsMax;
+  },
+
+  async matrix(deployment) {
+    const cells = names.map((name) => new Cell(name, stacks[name], 'proxy'));
+    const pauseMs = await browse(deployment, cells);
+    const failed = cells.filter(
+      (cell) => !cell.findings.faults.every((one) => isDocumentedInRestart(cell, one, pauseMs)),
+    );
+    for (const { name, application } of failed) print(`${name} FAILS\n${application.output.slice(-1_000)}`);
+    return failed.length === 0 && pauseMs < pauseMsMax;
+  },
+
+  /** Django's pool does not repeat a command that crosses the close. That is counted, but nothing may be lost or doubled. */
+  async crowd(deployment) {
+    const cell = new Cell(`Django with ${crowdFactor} times the users`, stacks.Django, 'proxy');
+    const pauseMs = await browse(deployment, [cell], crowdFactor);
+    return pauseMs < pauseMsMax && cell.findings.faults.every((one) => ['requests fail', 'logged out'].includes(one));
+  },
+} satisfies Record<string, (deployment: HeldProxyDeployment) => Promise<boolean>>;
+
+const chosenCases = chosen(values.cases, Object.keys(cases) as (keyof typeof cases)[]);
+
+await onHosts(async (hosts) => {
+  using _ = await startIdentityProvider();
+  await using deployment = new HeldProxyDeployment(hosts);
+  await deployment.open();
+  let holds = true;
+  for (const name of chosenCases) {
+    print(name);
+    const passes = await cases[name](deployment);
+    print(`${name} ${passes ? 'passes' : 'FAILS'}`);
+    holds &&= passes;
+  }
+  for (const warning of deployment.proxy.warnings) print(warning);
+  return holds;
+});

@@ -1,0 +1,25 @@
+/** The stress tests that run real applications and their libraries. */
+import type { ProgramProof } from './proof.ts';
+
+export const applicationProofs: Readonly<Record<string, ProgramProof>> = {
+  applications: {
+    does: 'Runs the recipes of six languages through the proxy, HAProxy and Sentinel, under every event. Needs root, and installs its programs. Options: --only, --routes, --events, --store, --size.',
+    passesIf:
+      'no user is logged out, no change lost, no logout undone and no lock held twice; a drain fails no request, nor does any single failure behind the proxy',
+    minutes: 22,
+    program: 'e2e/src/applications/main.ts',
+  },
+  'proxy-restarts': {
+    does: 'Restarts a proxy ten times behind a held socket, beside a blocked BRPOP: under a client that never pauses, under all recipes, and under Django with eight times the users. Needs root, and installs its programs. Options: --only, --cases, --restarts.',
+    passesIf:
+      'no connection is refused, the pause is under 1.5 s, and applications suffer only what the manual names; a remote caller gets NOAUTH',
+    minutes: 5,
+    program: 'e2e/src/applications/restarts-main.ts',
+  },
+  'shared-url': {
+    does: 'Runs Celery, Sidekiq, Django Channels, Bull and a rate limiter on two proxies, through twelve drained restarts and twelve kills of nodes. Needs root, and installs its programs. Options: --only, --events, --rounds.',
+    passesIf: 'no job is lost or run twice, and no call fails or hangs; a kill may only lose pub/sub messages',
+    minutes: 4,
+    program: 'e2e/src/applications/libraries-main.ts',
+  },
+};
