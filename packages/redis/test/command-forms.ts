@@ -20,6 +20,17 @@ export const keyForms = forms(`
   RPUSH k v v|LPOP k|LRANGE k 0 -1|ZADD k i v|ZPOPMIN k|MOVE k 1|MOVE k i|COPY k k DB 1|COPY k k REPLACE DB 0|COPY k k DB v
 `);
 
+/** A field that may FAIL follows one that changes: Redis hides from WATCH that a failed field has extended the string. */
+export const bitForms = forms(`
+  SETBIT k offset bit|SETBIT k offset bit|SETBIT k i i|SETBIT k 4294967296 1|GETBIT k offset|GETBIT k v|GET k|GET k
+  BITCOUNT k|BITCOUNT k i i|BITCOUNT k r r unit|BITPOS k bit|BITPOS k i|BITPOS k bit i|BITPOS k bit i i|BITPOS k bit r r unit
+  BITOP operator k k|BITOP operator k k k|BITOP operator k k k k|BITOP v k k|BITFIELD k|BITFIELD k GET int|BITFIELD k GET v 0
+  BITFIELD k GET int position|BITFIELD k SET int position operand|BITFIELD k incrby int position operand GET int position
+  BITFIELD k OVERFLOW SAT SET int position operand|BITFIELD k OVERFLOW sat INCRBY int position operand|BITFIELD k OVERFLOW v
+  BITFIELD k INCRBY u2 0 1 OVERFLOW FAIL INCRBY int #2 operand SET int #3 operand|BITFIELD k SET u8 i v
+  BITFIELD_RO k GET int position GET int position|BITFIELD_RO k SET u8 0 1|SET k v|SET k \xff\xff|DEL k|EXPIRE k t|TTL k
+`);
+
 /** Chosen more often than the others, most of which shrink a collection. */
 export const growingForms = forms('HSET h fields|SADD s members|RPUSH l members|ZADD z scored');
 

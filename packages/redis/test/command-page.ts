@@ -39,6 +39,15 @@ const collections = `## Collections
 - \`MOVE\` emits \`rename_from\` and \`rename_to\`. \`OBJECT\` supports \`ENCODING\`, which is approximate, and \`REFCOUNT\`.
 `;
 
+const bitmaps = `## Bitmaps
+
+A bitmap is a string, so it holds at most 8 MiB, and the highest offset that can be set is 67,108,863. Every change
+replicates the whole string. Split a bitmap that changes often into keys of a few KiB.
+
+\`BITOP\` supports \`AND\`, \`OR\`, \`XOR\` and \`NOT\`, on sources of up to 64 MiB in all. It and \`BITFIELD\` have the same time
+limit as commands on collections. During an upgrade, a node or proxy whose release lacks the bit commands refuses them.
+`;
+
 const permissions = ['none', 'monitor', 'read', 'write', 'admin'] as const;
 type Entry = readonly [name: string, permission: (typeof permissions)[number]];
 
@@ -51,7 +60,7 @@ export function renderCommandPage(): string {
     });
     return `## ${title}\n\n${items.join('')}`;
   });
-  return [introduction, ...sections, collections].join('\n');
+  return [introduction, ...sections, collections, bitmaps].join('\n');
 }
 
 /** A command, and its subcommands that need a different permission. */

@@ -163,6 +163,21 @@ describe('a command of Redis', () => {
     assert.match(await say('DELEX lock IFEQ', 'DELEX lock NX a', 'DELEX lock'), /^(-ERR [^-]*){2} :1$/);
   });
 
+  it('on bits keeps to the limits on size and work', async () => {
+    const bits = 8 * 8 * 1_048_576;
+    for (const write of [`SETBIT bits ${bits} 1`, `BITFIELD bits SET u8 0 1 SET u2 ${bits - 1} 1`])
+      assert.match(await say(write, 'EXISTS bits'), /^-ERR string exceeds .* :0$/);
+    assert.equal(await say(`SETBIT bits ${bits - 1} 1`, 'BITCOUNT bits', 'BITPOS bits 1'), `:0 :1 :${bits - 1}`);
+    assert.match(await say(`BITOP OR all${' bits'.repeat(9)}`, 'DEL all bits'), /nothing was written.* :1$/);
+  }).timeout(20_000);
+
+  it('on bits checks its range, and changes no copy or earlier reply', async () => {
+    assert.equal(await say('BITCOUNT b 0 1 WORD', 'BITPOS b 1 0 1 BIT 1'), '-ERR syntax error -ERR syntax error');
+    const replies = await say('SET b a', 'MULTI', 'COPY b b2', 'GET b', 'SETBIT b 6 1', 'MGET b b2', 'EXEC');
+    assert.match(replies, /:1 \$1 a :0 \*2 \$1 c \$1 a$/);
+    assert.equal(await say('BITFIELD_RO b GET u8 4294967295'), '*1 :0');
+  });
+
   it('MSETEX sets all keys with one TTL, or none', async () => {
     assert.equal(await say('MSETEX 2 m:a 1 m:b 2 XX', 'MSETEX 2 m:a 1 m:b 2 EX 100 NX', 'TTL m:b'), ':0 :1 :100');
     assert.equal(await say('MSETEX 2 m:a 3 m:c 3 NX', 'MSETEX 2 m:a 3 m:c 3 XX', 'EXISTS m:c'), ':0 :0 :0');

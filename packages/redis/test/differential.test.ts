@@ -30,7 +30,7 @@ describe('the replies of the Redis port of a follower', function () {
 
   for (const seed of process.env.HOLDFAST_SEEDS?.split(',').map(Number) ?? [1, 2, 3, 4]) {
     const version = 2 + (seed % 2);
-    for (const subject of ['keys', 'collections'] as const) {
+    for (const subject of ['keys', 'bits', 'collections'] as const) {
       it(`are those of redis-server for ${subject} in RESP${version}, seed ${seed}`, async () => {
         using ours = new RespClient(follower.port);
         using theirs = new RespClient(reference.port);

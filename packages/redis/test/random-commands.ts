@@ -1,5 +1,12 @@
 /** Seeded random commands, scripts and transactions. */
-import { collectionForms, exactCollectionForms, growingForms, keyForms, redis72Forms } from './command-forms.ts';
+import {
+  bitForms,
+  collectionForms,
+  exactCollectionForms,
+  growingForms,
+  keyForms,
+  redis72Forms,
+} from './command-forms.ts';
 
 export interface Command {
   readonly args: readonly string[];
@@ -10,7 +17,7 @@ export interface Command {
 interface Workload {
   readonly seed: number;
   readonly count: number;
-  readonly subject: 'keys' | 'collections';
+  readonly subject: 'keys' | 'bits' | 'collections';
   readonly isBefore72: boolean;
   /** For one of several clients of a server. Its commands use only its own keys, and do not watch them. */
   readonly own?: OwnInputs;
@@ -110,6 +117,13 @@ function placeholders(random: Random, own: OwnInputs | undefined): Readonly<Reco
     side: () => pick(random, ['LEFT', 'right']),
     flag: () => pick(random, ['NX', 'XX', 'GT', 'lt', 'CH']),
     how: () => pick(random, ['SUM', 'MIN', 'max']),
+    bit: () => String(random(2)),
+    offset: () => String(random(100)),
+    unit: () => pick(random, ['BIT', 'bit', 'BYTE']),
+    operator: () => pick(random, ['AND', 'or', 'XOR', 'NOT']),
+    int: () => pick(random, ['i', 'u']) + pick(random, [1, 4, 8, 16, 33, 63, 64]),
+    position: () => pick(random, [`#${random(4)}`, String(random(40))]),
+    operand: () => String(pick(random, [1n, -1n]) * (2n ** pick(random, [0n, 3n, 7n, 16n, 62n]) - BigInt(random(2)))),
     members: many(member),
     fields: many(() => [member(), member()]),
     scored: many(() => [score(), member()]),
@@ -118,7 +132,8 @@ function placeholders(random: Random, own: OwnInputs | undefined): Readonly<Reco
 }
 
 function randomForm(random: Random, { subject, isBefore72, own }: Workload): readonly string[] {
-  if (subject === 'keys') return pick(random, keyForms);
+  if (subject === 'bits') return pick(random, bitForms);
+  if (subject === 'keys') return pick(random, random(8) === 0 ? bitForms : keyForms);
   if (random(6) === 0) return pick(random, growingForms);
   if (random(5) === 0) return pick(random, exactCollectionForms);
   const form = pick(random, !isBefore72 && random(50) === 0 ? redis72Forms : collectionForms);
@@ -153,7 +168,7 @@ export function commandsBy(workload: Workload): readonly Command[] {
   const commands: Command[] = [];
   while (commands.length < workload.count) {
     if (workload.own === undefined && random(20) === 0)
-      commands.push(fill(['WATCH', workload.subject === 'keys' ? 'k' : 'c']));
+      commands.push(fill(['WATCH', workload.subject === 'collections' ? 'c' : 'k']));
     else if (random(8) > 0) commands.push(one());
     else {
       const parts = Array.from({ length: random(6) }, one);

@@ -3,6 +3,7 @@
 import { textAt } from '@holdfast/protocol';
 import { ReplyError } from '../protocol/reply.ts';
 import { atomicCommands } from './atomic-commands.ts';
+import { bitmaps } from './bitmaps.ts';
 import type { KeyCommand } from './call.ts';
 import { clients } from './clients.ts';
 import { blockingListPops, blockingSortedSetPops } from './collections/blocking-pops.ts';
@@ -34,7 +35,7 @@ const commands = new Map<string, Command>();
 
 /** By heading in the manual. After a change, run `scripts/redis-commands.mjs`. */
 export const commandGroups: Readonly<Record<string, readonly Command[]>> = {
-  Strings: [...strings, ...counters],
+  Strings: [...strings, ...counters, ...bitmaps],
   Hashes: hashes,
   Lists: [...lists, ...listSearch, ...blockingListPops],
   Sets: [...sets, ...setAlgebra],

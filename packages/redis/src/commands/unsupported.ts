@@ -8,7 +8,6 @@ const families: readonly (readonly [names: RegExp, hint: string])[] = [
     'streams: keep them in Redis',
   ],
   [/^geo(add|dist|hash|pos|radius|search)/, 'geospatial indexes: keep them in Redis'],
-  [/^([gs]etbit|bit(count|field|field_ro|op|pos))$/, 'bitmaps: use a set, or keep them in Redis'],
   [/^pf(add|count|merge)$/, 'HyperLogLogs: use a set, or keep them in Redis'],
   [/^h(p?expire(at|time)?|p?ttl|persist|[gs]etex)$/, 'hash field expiry: use a separate key for each TTL'],
   [/^digest$/, digests],
