@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { type Health, type JudgedCluster, judge } from '@holdfast/monitoring';
 import { overviewOf } from '../../http/test/dashboard/documents.ts';
-import { backup, clusterOf, down } from '../../monitoring/test/clusters.ts';
+import { backup, clusterOf, down, node } from '../../monitoring/test/clusters.ts';
 import { FakeIo } from './fake-io.ts';
 
 function ioFor(cluster: JudgedCluster): FakeIo {
@@ -15,6 +15,7 @@ describe('doctor', () => {
   it('exits by severity; notices fail only with --strict', async () => {
     const cases = [
       [clusterOf([{ backup }]), 0, 0],
+      [clusterOf([{ backup, facts: { ...node('n1').facts, unsupportedCommands: ['XADD'] } }]), 0, 0],
       [clusterOf([]), 0, 10],
       [clusterOf([{}, down(9_000)]), 10, 10],
       [clusterOf([{}, down(9_000), down(9_000)], null), 6, 6],

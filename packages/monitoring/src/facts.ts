@@ -93,10 +93,13 @@ const factTypes = {
   /** Over the last minute. */
   eventLoopDelayP99Ms: 'number',
   abortedScripts: 'number',
-  lastAbortedScript: 'string',
   disconnectedClients: 'number',
   connectionsRejected: 'number',
   traffic: 'traffic',
+
+  /** Over the last hour. */
+  lastAbortedScript: 'string',
+  unsupportedCommands: 'strings',
 } as const;
 
 interface Types {

@@ -8,6 +8,7 @@ import { type SlowRecord, subjectOf } from './slow-log.ts';
 /** In samples, which are a second apart. */
 const SHORT_WINDOW = 10;
 const LONG_WINDOW = 60;
+const HOUR_MS = 3_600_000;
 const LOG_EVERY_MS = 10_000;
 /** Adding up the traffic takes time in proportion to the connections. */
 const TRAFFIC_EVERY_MS = 2_000;
@@ -73,6 +74,7 @@ export class LoadSampler {
     const shareOf = (amountMs: number): number =>
       Math.round((100 * Math.max(0, amountMs)) / Math.max(elapsedMs, SHORT_WINDOW * 1_000)) / 100;
     const abortedScripts = now.abortedScripts - minuteAgo.abortedScripts;
+    const hasAborted = abortedScripts > 0 || now.atMs - this.#logged.atMs < HOUR_MS;
     const costliest = costliestOf(slowLog.entries('execution'), this.#clock.wallMs() - elapsedMs);
     const isTrafficDue = now.atMs >= this.#trafficDueAtMs;
     if (isTrafficDue) this.#trafficDueAtMs = now.atMs + TRAFFIC_EVERY_MS;
@@ -83,8 +85,8 @@ export class LoadSampler {
       slowExecutionShare: shareOf(now.slowExecutionMs - before.slowExecutionMs),
       costliestCommand: costliest && subjectOf(costliest),
       abortedScripts,
-      lastAbortedScript:
-        abortedScripts > 0 && slowLog.lastAbortedScript ? subjectOf(slowLog.lastAbortedScript) : undefined,
+      lastAbortedScript: hasAborted && slowLog.lastAbortedScript ? subjectOf(slowLog.lastAbortedScript) : undefined,
+      unsupportedCommands: requests.unsupported.reportedAfter(now.atMs - HOUR_MS),
       fsyncRunningMs: logSyncs.runningMs,
       writesDone: now.writesDone - before.writesDone,
       writesRefused: now.writesRefused - before.writesRefused,

@@ -11,6 +11,7 @@ import { Durations } from './durations.ts';
 import { SlowLog } from './slow-log.ts';
 import type { Timeline } from './timeline.ts';
 import type { Traffic } from './traffic.ts';
+import { UnsupportedCommands } from './unsupported-commands.ts';
 
 /** A code is one byte on the wire. */
 const CODES = 256;
@@ -44,6 +45,7 @@ export class RequestMeter {
   readonly timeline: Timeline;
   readonly traffic: Traffic;
   readonly slowLog: SlowLog;
+  readonly unsupported = new UnsupportedCommands();
   /** Keys that Redis commands on this node read and found, or did not find. */
   keyspaceHits = 0;
   keyspaceMisses = 0;

@@ -29,6 +29,7 @@ export function node(name: string, more: Partial<JudgedNode> = {}): JudgedNode {
       memoryLimitBytes: 2 ** 30,
       busyShare: 0.1,
       writesDone: 0,
+      unsupportedCommands: [],
       connectionsMax: 1_000,
     },
     ...more,

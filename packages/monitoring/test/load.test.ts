@@ -52,7 +52,28 @@ describe('a node under load', () => {
       { ...fields, count: 10 },
     ]);
     repeat(60, () => node.idle(1_000));
+    assert.match(
+      findings()
+        .map(({ level, text }) => `${level} ${text}`)
+        .join('\n'),
+      /^notice .*script f00d.*$/,
+    );
+    repeat(1, () => node.idle(3_600_000));
     assert.deepEqual(findings(), []);
+  });
+
+  it('names an unsupported command for an hour, reports it once a minute, and bounds the labels', () => {
+    const { unsupported } = node.meters.requests;
+    assert.deepEqual(
+      [0, 59_000, 60_000].map((nowMs) => unsupported.add('xadd', 1, nowMs)),
+      [true, false, true],
+    );
+    repeat(1, () => node.idle(3_600_000));
+    assert.match(findings()[0]?.text ?? '', /sent XADD,/);
+    repeat(1, () => node.idle(60_000));
+    assert.deepEqual(findings(), []);
+    for (let i = 0; i < 1_000; i += 1) unsupported.add(`json.${i}`, 1, node.nowMs);
+    assert.deepEqual([unsupported.calls.size, unsupported.calls.get('other')], [128, 874]);
   });
 
   it('blames a slow disk, also while short requests keep the thread busy', () => {

@@ -37,6 +37,32 @@ describe('the monitoring of proxies', () => {
     await until('none is counted', async () => (await counts()).every((count) => count === 0));
   });
 
+  it('names unsupported commands in the log, the metrics and the health checks, but not probes', async () => {
+    const logged: unknown[] = [];
+    await using proxy = await start({
+      nodes: cluster.addresses,
+      log: (_level, _message, fields) => void (fields?.command && logged.push([fields.command, fields.token])),
+    });
+    const redis = cluster.direct({ port: proxy.port, password: await cluster.createToken('jobs') });
+    for (const line of ['XADD s', 'xadd s', 'MODULE LIST', 'WAITAOF 0 0 0', 'SENTINEL MASTERS', 'CLUSTER SLOTS'])
+      await assert.rejects(redis.call(...(line.split(' ') as [string])));
+    await assert.rejects(redis.eval("redis.call('PFADD', 'p')", 0));
+    assert.equal(await redis.eval("redis.pcall('HEXPIRE', 'h') return 1", 0), 1);
+    await assert.rejects(cluster.direct({ password: cluster.rootSecret }).call('GEOADD', 'g'));
+    assert.deepEqual(logged, [['XADD', 'jobs']]);
+    await until('the check names them', async () => {
+      const { checks } = (await cluster.root.execute<'overview'>({ type: 'overview' })).overview;
+      return JSON.stringify(checks ?? []).includes('sent GEOADD, HEXPIRE, PFADD and XADD,');
+    });
+    const countsAt = async (address: string | undefined, ...names: string[]) => {
+      const page = await scrape(address);
+      return names.map((name) => numberIn(page, `holdfast_redis_unsupported_commands_total{command="${name}"}`));
+    };
+    assert.deepEqual(await countsAt(proxy.http, 'xadd', 'other'), [2, 3]);
+    assert.deepEqual(await countsAt(cluster.servers[0]?.node.http, 'xadd', 'geoadd', 'hexpire'), [0, 1, 1]);
+    redis.disconnect();
+  });
+
   it('exports what the alerts and the Grafana panels use, and the expiry of its certificate', async () => {
     await using scratch = await temporaryDirectory();
     const files = { certificateFile: join(scratch.path, 'cert'), keyFile: join(scratch.path, 'key') };

@@ -25,7 +25,7 @@ const LABEL_WIDTH = 9;
 export function doctorCommand(io: Io): Command {
   return clusterCommand(io, 'doctor')
     .description(
-      'Checks quorum, network, disks, CPU, memory, writes, quotas, connections, certificates, tokens, backups, clocks, versions, security and settings, and suggests fixes. ' +
+      'Checks quorum, network, disks, CPU, memory, writes, quotas, connections, certificates, tokens, backups, clocks, versions, security, settings and Redis commands, and suggests fixes. ' +
         'Works without a quorum and changes nothing. Exits with 0 if healthy, 10 on warnings, and 6 if requests fail.',
     )
     .option('--strict', 'also exit with 10 on notices and on checks that lack data')
@@ -41,7 +41,9 @@ export function doctorCommand(io: Io): Command {
         else print(output, health);
         const { verdict, checks } = health;
         if (verdict.level === 'bad') throw new ExitWith(exitCodes.notReady);
-        const failsStrict = options.strict === true && checks.some(({ level }) => level !== 'good');
+        // One mistaken command of any client must not fail a deployment's checks for an hour.
+        const failsStrict =
+          options.strict === true && checks.some(({ name, level }) => level !== 'good' && name !== 'commands');
         if (verdict.level === 'warning' || failsStrict) throw new ExitWith(exitCodes.needsAttention);
       });
     });

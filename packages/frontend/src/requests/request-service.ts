@@ -131,6 +131,7 @@ const detached: AttachedMember = { local: refusing, failover: refusing, state: n
 export class RequestService {
   readonly clock: Clock;
   readonly meter: RequestMeter;
+  readonly log: Logger;
   readonly audit: AuditLog;
   readonly resources: Resources;
   readonly admission: Admission;
@@ -144,7 +145,6 @@ export class RequestService {
   relay: RequestRelay | undefined;
   readonly #soon: RecorderPorts['soon'];
   readonly #closing = new AbortController();
-  readonly #log: Logger;
   readonly #electionTimeoutMs: number;
   #warnedOfLateAtMs = Number.NEGATIVE_INFINITY;
   #member = detached;
@@ -157,7 +157,7 @@ export class RequestService {
     this.admission = new Admission(clock, ports.bytesShare);
     this.pauses = new PauseWatch(clock);
     this.#soon = ports.soon;
-    this.#log = log;
+    this.log = log;
     this.#electionTimeoutMs = ports.electionTimeoutMs ?? timeouts.electionMs;
     this.audit = new AuditLog(clock, log);
     this.recorder = new Recorder(ports);
@@ -185,7 +185,7 @@ export class RequestService {
   noteLateWrite(nowMs: number): void {
     if (nowMs - this.#warnedOfLateAtMs < LATE_WARNING_EVERY_MS) return;
     this.#warnedOfLateAtMs = nowMs;
-    this.#log('warn', 'dropped writes that waited too long, because their clients have closed their connections');
+    this.log('warn', 'dropped writes that waited too long, because their clients have closed their connections');
   }
 
   attach(member: AttachedMember): void {

@@ -20,6 +20,11 @@ export const redisMetrics: readonly Metric[] = [
     [...meters.redis.commands].flatMap(([command, { calls }]) => sample(calls, { command })),
   ),
   counter(
+    'holdfast_redis_unsupported_commands_total',
+    'Redis commands refused as unknown, also in scripts, by command. Probes and misspelled names count as other.',
+    ({ requests }) => [...requests.unsupported.calls].flatMap(([command, calls]) => sample(calls, { command })),
+  ),
+  counter(
     'holdfast_redis_errors_total',
     'Error replies to Redis clients, including unknown commands and failed authentication.',
     ({ redis }) => redis.errorReplies,

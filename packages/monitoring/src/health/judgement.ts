@@ -5,6 +5,7 @@ import { certificates } from './certificates.ts';
 import type { Check, Found } from './check.ts';
 import { clientClockFinding, clocks, type Released } from './clocks.ts';
 import { isUp, isVoter, type JudgedCluster, quorumOf } from './cluster.ts';
+import { commands } from './commands.ts';
 import { connections } from './connections.ts';
 import { cpu } from './cpu.ts';
 import { members } from './members.ts';
@@ -39,6 +40,7 @@ const allChecks: readonly Check[] = [
   versions,
   security,
   settings,
+  commands,
 ];
 
 const severity = { bad: 0, warning: 1, notice: 2 } as const;

@@ -5,7 +5,7 @@ import { Call, fitsArity } from './call.ts';
 import { databaseIn } from './connection.ts';
 import type { Command } from './definition.ts';
 import { idsOfKeys } from './key-places.ts';
-import { withUnsupportedHint } from './unsupported.ts';
+import { reportUnsupported, withUnsupportedHint } from './unsupported.ts';
 
 /**
  * `redis.call` for one execution of a script. A script may catch the `ReplyError`s that it throws, except for `Abort`.
@@ -21,8 +21,10 @@ export function scriptCaller(
   return (args) => {
     if (args[0] === undefined) throw new ReplyError('ERR Please specify at least one argument for this redis.call()');
     const named = commandOf(args[0]);
-    if (named === undefined)
+    if (named === undefined) {
+      reportUnsupported(requester, args[0]);
       throw new ReplyError(withUnsupportedHint('ERR Unknown Redis command called from script', args[0]));
+    }
     const { arity, name } = named;
     if (!fitsArity(arity, args)) throw new ReplyError('ERR Wrong number of args calling Redis command from script');
     if (name === 'select') {

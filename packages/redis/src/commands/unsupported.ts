@@ -1,25 +1,75 @@
-/** Explains why a command of Redis is unknown here. */
+/**
+ * The features of Redis that applications use and Holdfast lacks. Commands of operators, and those with which libraries
+ * probe a server, are not among them.
+ */
+import type { Requester } from '@holdfast/frontend';
 
-const digests = 'digests: compare the value itself, with IFEQ or IFNE';
+export interface MissingFeature {
+  readonly name: string;
+  readonly commands: RegExp;
+  readonly advice: string;
+}
 
-const families: readonly (readonly [names: RegExp, hint: string])[] = [
-  [
-    /^x(ack|ackdel|add|autoclaim|claim|del|delex|group|info|len|pending|range|read|readgroup|revrange|setid|trim)$/,
-    'streams: keep them in Redis',
-  ],
-  [/^geo(add|dist|hash|pos|radius|search)/, 'geospatial indexes: keep them in Redis'],
-  [/^pf(add|count|merge)$/, 'HyperLogLogs: use a set, or keep them in Redis'],
-  [/^h(p?expire(at|time)?|p?ttl|persist|[gs]etex)$/, 'hash field expiry: use a separate key for each TTL'],
-  [/^digest$/, digests],
-  [/^(module$|(bf|cf|cms|ft|json|tdigest|topk|ts)\.)/, 'modules: keep their data in Redis'],
-];
+const digests = { name: 'digests', commands: /^digest$/, advice: 'compare the value itself, with IFEQ or IFNE' };
 
-const explained = (hint: string): string => `(Holdfast does not support ${hint})`;
-export const unsupportedDigests = explained(digests);
+export const missingFeatures = {
+  stream: {
+    name: 'streams',
+    commands:
+      /^x(ack|ackdel|add|autoclaim|claim|del|delex|group|info|len|pending|range|read|readgroup|revrange|setid|trim)$/,
+    advice: 'keep them in Redis, and with them job queues that use them, such as RQ and BullMQ',
+  },
+  geo: {
+    name: 'geospatial indexes',
+    commands: /^geo(add|dist|hash|pos|radius(bymember)?(_ro)?|search(store)?)$/,
+    advice: 'keep them in Redis',
+  },
+  hyperLogLog: { name: 'HyperLogLogs', commands: /^pf(add|count|merge)$/, advice: 'use a set, or keep them in Redis' },
+  fieldExpiry: {
+    name: 'hash field expiry',
+    commands: /^h(p?expire(at|time)?|p?ttl|persist|[gs]etex)$/,
+    advice: 'use a separate key for each TTL',
+  },
+  digests,
+  functions: { name: 'functions', commands: /^fcall(_ro)?$/, advice: 'send the code with EVAL' },
+  module: {
+    name: 'modules',
+    commands: /^((bf|cf|cl|cms|ft|graph|json|tdigest|topk|ts)\.[a-z]{1,20}|v(add|card|emb|rem|sim))$/,
+    advice: 'keep their data in Redis',
+  },
+  rare: {
+    name: 'some rare commands',
+    commands: /^(hgetdel|himport|increx|lcs|lmovem|sdiffcard|stralgo|sunioncard)$/,
+    advice: 'do the same in a transaction or script',
+  },
+} satisfies Record<string, MissingFeature>;
+
+const explained = ({ name, advice }: MissingFeature): string => `Holdfast does not support ${name}: ${advice}`;
+const nameOf = (name: Buffer | undefined): string => name?.toString('latin1', 0, 32).toLowerCase() ?? '';
+export const unsupportedDigests = `(${explained(digests)})`;
+
+export function missingFeatureOf(command: string): MissingFeature | undefined {
+  return Object.values(missingFeatures).find(({ commands }) => commands.test(command));
+}
 
 /** Appends the explanation, if there is one. Libraries recognize the start of Redis's own message. */
 export function withUnsupportedHint(message: string, name: Buffer | undefined): string {
-  const command = name?.toString('latin1', 0, 32).toLowerCase() ?? '';
-  const hint = families.find(([names]) => names.test(command))?.[1];
-  return hint === undefined ? message : `${message.trimEnd()} ${explained(hint)}`;
+  const feature = nameOf(name) === 'module' ? missingFeatures.module : missingFeatureOf(nameOf(name));
+  return feature === undefined ? message : `${message.trimEnd()} (${explained(feature)})`;
+}
+
+/**
+ * Makes an unknown command visible to operators, because applications often swallow the error. Any name that belongs to no
+ * missing feature is only counted: it may be a probe, or a password that was typed in the wrong place.
+ * @param calls 0 if a proxy has counted them
+ * @returns whether it was logged, which happens once a minute for each command
+ */
+export function reportUnsupported({ service, principal }: Requester, name: Buffer | undefined, calls = 1): boolean {
+  const command = nameOf(name);
+  const feature = missingFeatureOf(command);
+  const isDue = service.meter.unsupported.add(feature && command, calls, service.clock.monotonicMs());
+  if (!isDue || feature === undefined) return false;
+  const fields = { command: command.toUpperCase(), token: principal.name, address: principal.address };
+  service.log('warn', `refused a Redis command, because ${explained(feature)}`, fields);
+  return true;
 }

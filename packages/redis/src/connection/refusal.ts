@@ -1,9 +1,10 @@
 /** The one place that decides whether a connection may ask for a command. */
 
+import type { Requester } from '@holdfast/frontend';
 import { fitsArity, wrongArity } from '../commands/call.ts';
 import type { Command } from '../commands/definition.ts';
 import { requireAccess, requireDatabase } from '../commands/permissions.ts';
-import { withUnsupportedHint } from '../commands/unsupported.ts';
+import { reportUnsupported, withUnsupportedHint } from '../commands/unsupported.ts';
 import type { ClientSession } from './client-session.ts';
 
 export const noAuth = 'NOAUTH Authentication required.';
@@ -17,7 +18,7 @@ export function whyNot(
 ): string | undefined {
   const own = command?.kind === 'connection' ? command : undefined;
   if (session.principal === undefined && own?.isForAnyone !== true) return noAuth;
-  if (command === undefined) return withUnsupportedHint(unknownCommand(args), args[0]);
+  if (command === undefined) return refuseUnknown(args, session.requester);
   const { arity, name } = command;
   if (!fitsArity(arity, args)) return wrongArity(name).message;
   if (isOnlyListening(session) && own?.isForSubscribers !== true) {
@@ -58,6 +59,16 @@ export function needsQuorum({ kind, name }: Command): boolean {
 /** In RESP2 a subscriber could not tell replies from messages. */
 export function isOnlyListening({ subscriptions, version }: ClientSession): boolean {
   return subscriptions > 0 && version === 2;
+}
+
+/** A proxy passes the name on to a node whenever it logs it, because `doctor` asks only nodes. */
+function refuseUnknown(args: readonly Buffer[], requester: Requester): string {
+  if (reportUnsupported(requester, args[0]) && requester.service.relay !== undefined) {
+    const query = { type: 'redis-call', version: 2, args: [Buffer.from(String(args[0]))] } as const;
+    // The node refuses it too.
+    requester.request(query).catch(() => {});
+  }
+  return withUnsupportedHint(unknownCommand(args), args[0]);
 }
 
 /** The same words as in Redis: some libraries look for them, and do without the command. */

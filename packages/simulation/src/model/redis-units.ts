@@ -29,7 +29,7 @@ return replies`;
 /** As much of a node as commands on keys use. */
 export const service = {
   clock: { monotonicMs: () => 0 },
-  meter: { countLookup: () => {} },
+  meter: { countLookup: () => {}, unsupported: { add: () => false } },
   audit: { action: () => {} },
   refuse: () => ({ message: '' }),
 } as unknown as RequestService;

@@ -1,0 +1,33 @@
+/** What applications have sent in the last hour that can never succeed. The cluster itself is not at fault. */
+import { type Check, type Found, notice } from './check.ts';
+import type { JudgedCluster, JudgedNode } from './cluster.ts';
+import { listed, names } from './wording.ts';
+
+export const commands: Check = {
+  name: 'commands',
+  covers: ({ facts }) => facts?.unsupportedCommands !== undefined,
+  summary: (cluster) => `unsupported Redis commands in the last hour: ${namesIn(cluster).length || 'none'}`,
+  findings: (cluster) => [...unsupported(cluster), ...cluster.nodes.flatMap(abortedScript)],
+};
+
+function namesIn({ nodes }: JudgedCluster): string[] {
+  return [...new Set(nodes.flatMap(({ facts }) => facts?.unsupportedCommands ?? []))].sort();
+}
+
+function unsupported(cluster: JudgedCluster): Found[] {
+  const where = cluster.nodes.filter(({ facts }) => facts?.unsupportedCommands?.length);
+  if (where.length === 0) return [];
+  const text =
+    `Clients sent ${listed(namesIn(cluster))}, which Holdfast does not support. A job queue that needs such a command can ` +
+    `lose or repeat jobs. Find the client in the log of ${names(where)}, and give that library a Redis of its own.`;
+  return [notice('commands-unsupported', text)];
+}
+
+/** In the first minute, the CPU check reports it. */
+function abortedScript({ name, facts }: JudgedNode): Found[] {
+  if (facts?.lastAbortedScript === undefined || facts.abortedScripts) return [];
+  const text =
+    `In the last hour, ${name} aborted ${facts.lastAbortedScript} for exceeding a limit. It wrote nothing, so a cache ` +
+    'that it should have cleared is stale. Make it do less in one call.';
+  return [notice('script-aborted-earlier', text, 'holdfast slowlog')];
+}

@@ -1,0 +1,24 @@
+/** The commands of modules have no fixed list of names. */
+const NAMES_MAX = 128;
+const REPORT_EVERY_MS = 60_000;
+
+/** The Redis commands that were refused as unknown. */
+export class UnsupportedCommands {
+  /** Since the start, by metric label. */
+  readonly calls = new Map<string, number>([['other', 0]]);
+  readonly #reportedAtMs = new Map<string, number>();
+
+  /** Returns whether to report the command now. @param name undefined for one that is never reported */
+  add(name: string | undefined, calls: number, nowMs: number): boolean {
+    const label = name !== undefined && (this.calls.has(name) || this.calls.size < NAMES_MAX) ? name : 'other';
+    this.calls.set(label, (this.calls.get(label) ?? 0) + calls);
+    const sinceMs = nowMs - (this.#reportedAtMs.get(label) ?? Number.NEGATIVE_INFINITY);
+    if (name === undefined || sinceMs < REPORT_EVERY_MS) return false;
+    this.#reportedAtMs.set(label, nowMs);
+    return true;
+  }
+
+  reportedAfter(timeMs: number): string[] {
+    return [...this.#reportedAtMs].flatMap(([name, atMs]) => (atMs > timeMs ? name.toUpperCase() : []));
+  }
+}
