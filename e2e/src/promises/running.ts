@@ -123,7 +123,8 @@ export async function addRunning(offer: Offer, clone: string): Promise<void> {
     programs.push(server);
     await server.printed(/Ready to accept/);
     for (const verb of ['export', 'import']) await run(`${verb} redis://${other}`, `${verb} URL`);
-  } else for (const verb of ['export', 'import']) offer.cannotObserve(`json ${verb} URL:`);
+    await run(`import --check redis://${other}`, 'import --check URL');
+  } else for (const verb of ['export', 'import', 'import --check']) offer.cannotObserve(`json ${verb} URL:`);
 
   for (const line of ['drain n3', 'promote n2', 'step-down']) await run(line);
   await n3.stop();

@@ -312,6 +312,13 @@ export const catalog: Readonly<Record<string, SizedProof | ProgramProof>> = {
     size: 1_000_000,
     load: async () => (await import('../redis-migration/round-trip.ts')).proveRedisRoundTrip,
   },
+  'import-check': {
+    does: 'Runs import --check against Valkey after jobs of RQ and BullMQ, also with CONFIG and INFO denied; after sessions with a replica and an exporter; and on SIZE keys. Installs these programs.',
+    passesIf: 'it names the streams, finds nothing after sessions, and takes under 10 s with no command of 50 ms',
+    minutes: 2,
+    size: 1_000_000,
+    load: async () => (await import('../redis-migration/import-check.ts')).proveImportCheck,
+  },
   'redis-scripts': {
     does: 'Sends a leader SIZE rounds of concurrent Lua scripts that exhaust time or memory.',
     passesIf: 'they are aborted and write nothing, bulk writes of keys and members succeed, and no election occurs',

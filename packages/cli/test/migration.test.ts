@@ -1,7 +1,10 @@
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
+import { writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
 import { Client } from '@holdfast/client';
 import { formatToken, verifierOf } from '@holdfast/protocol';
+import { useTemporaryDirectory } from '../../base/test/temporary-directory.ts';
 import { startRedisNode } from '../../redis/test/redis-node.ts';
 import { Fixture } from '../../redis-import/test/fixture.ts';
 import { FakeIo } from './fake-io.ts';
@@ -10,6 +13,9 @@ describe('the arguments of import and export', () => {
   for (const [line, message] of [
     ['import http://:secret@cache', /invalid Redis URL\n {2}hint: write it as redis:\/\//],
     ['import backups/dump.rdb', /not from a file\n {2}hint: load the file into a Redis/],
+    ['import sessions.jsonl', /backup create and holdfast restore/],
+    ['import old.aof', /--appendonly yes/],
+    ['import redis://127.0.0.1:1 --check --follow', /cannot follow/],
     ['export', /needs a Redis URL or --json/],
     ['export sessions.jsonl', /--json > FILE/],
     ['export --json --follow', /holdfast watch/],
@@ -22,12 +28,38 @@ describe('the arguments of import and export', () => {
       assert.deepEqual([exitCode, stderr.includes('secret'), io.connections], [2, false, []]);
     });
   }
+
+  const directory = useTemporaryDirectory('suite');
+  it('gives the advice that fits the contents of a file', async () => {
+    const path = join(directory, 'dump');
+    for (const [head, advice] of Object.entries({
+      VALKEY080: /valkey-server/,
+      REDIS0012: /not a Valkey/,
+      '{"id"': /restore/,
+    })) {
+      await writeFile(path, `${head}more`);
+      assert.match((await new FakeIo().run(`import ${path}`)).stderr, advice);
+    }
+  });
 });
 
 describe('import and export against a node', () => {
   const t = new Fixture();
   const connected = () => Object.assign(new FakeIo(), { connect: async () => t.node.node.client() });
   const url = () => `redis://127.0.0.1:${t.server.port}`;
+
+  it('checks a source without a cluster, and exits with 10 if something will not work', async () => {
+    const io = new FakeIo();
+    await t.source.multi().set('k', '1').publish('chat', '').exec();
+    assert.deepEqual([(await io.run(`import ${url()} --check`)).exitCode, io.connections], [0, []]);
+    const strict = await new FakeIo().run(`import ${url()} --check --strict --json`);
+    assert.deepEqual([strict.exitCode, JSON.parse(strict.stdout).verdict], [10, 'warning']);
+    await t.source.xadd('\x1b[2J', '*', 'f', 'v');
+    const { exitCode, stdout } = await new FakeIo().run(`import ${url()} --check`);
+    assert.match(`${exitCode} ${stdout}`, /^10 .*\nPROBLEM .*streams.*XADD.*\\u001b\[2J.*RQ and BullMQ/s);
+    const imported = await connected().run(`import ${url()} --strict --prefix k`);
+    assert.match(`${imported.exitCode} ${imported.stderr}`, /^0 .*warning: Holdfast does not support streams/s);
+  });
 
   it('exits with 10 under --strict if a key is skipped', async () => {
     await t.source.multi().set('k', '1').xadd('stream', '*', 'f', 'v').exec();

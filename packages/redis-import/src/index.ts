@@ -1,4 +1,5 @@
 /** Copies a running Redis into a cluster, and back. */
+export { checkSource, type SourceCheck } from './check/check-source.ts';
 export type { ClusterClient } from './cluster-client.ts';
 export type { ExportOptions, ExportReport } from './export/options.ts';
 export { runExport } from './export/redis-export.ts';

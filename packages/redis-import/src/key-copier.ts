@@ -2,7 +2,7 @@
 
 import { isRequestError } from '@holdfast/protocol';
 import { batches } from './batches.ts';
-import { ignoring } from './cluster-client.ts';
+import { ignoring, readSession } from './cluster-client.ts';
 import type { ImportContext } from './context.ts';
 import { pageSize } from './migration.ts';
 import { scanKeys } from './redis/scan.ts';
@@ -97,6 +97,17 @@ export class KeyCopier {
     }
     skipped.set(database, key, result === 'foreign' ? 'already imported from another source' : skipReason);
     if (result !== 'foreign' && result !== 'absent') outcomes[result] += 1;
+    if (result === 'kept' && !isPresent(found)) await this.#reportIfUndeleted(database, key, id);
+  }
+
+  async #reportIfUndeleted(database: number, key: Buffer, id: string): Promise<void> {
+    const { client, undeleted, warn } = this.#context;
+    if ((await readSession(client, 'meta', id)) === undefined) return;
+    undeleted.set(database, key, 'gone from Redis but still in use in Holdfast');
+    warn(
+      'a key was deleted or has expired in Redis, but stays in Holdfast, where an application has written it: ' +
+        'a logout may be lost; the final report lists such keys',
+    );
   }
 
   /** Until the cluster upgrade is complete, a hash or set can be stored only as one value. */

@@ -1,5 +1,6 @@
 /** Runs an import: connects, synchronizes until it is stopped, and reconnects after temporary failures. */
-import { invalid } from '@holdfast/protocol';
+import { invalid, problemOf } from '@holdfast/protocol';
+import { checkSource } from './check/check-source.ts';
 import { type ClusterClient, currentPosition } from './cluster-client.ts';
 import type { ImportContext } from './context.ts';
 import { KeyNotes } from './key-notes.ts';
@@ -22,20 +23,21 @@ const untrackedPollMs = 5_000;
 /** @throws {RequestError | RedisUnavailable | LockExpired} keys copied so far are kept, and the next run resumes */
 export async function runImport(client: ClusterClient, options: ImportOptions): Promise<ImportReport> {
   const scope = scopeOf(options.source.database, options.prefix);
-  if (options.sourceName !== undefined && !/^[\w.:[\]-]{1,300}$/.test(options.sourceName)) {
-    throw invalid('invalid source name', 'use up to 300 letters, digits and . : _ - [ ]');
+  if (options.sourceName !== undefined && !/^[\w.:/[\]-]{1,300}$/.test(options.sourceName)) {
+    throw invalid('invalid source name', 'use up to 300 letters, digits and . : / _ - [ ]');
   }
   const tls = await loadTls(options.source.isEncrypted, options);
   const { warnings, warn } = collectWarnings(options);
   // Fails within the client's own timeout if the cluster is unreachable, and gives the client the cluster's time.
   await client.execute<'stats'>({ type: 'stats' });
   const applicationWrites = new ApplicationWrites(client, scope, warn, await currentPosition(client));
-  const [lock, skipped] = [new ImportLock(client), new KeyNotes()];
+  const [lock, skipped, undeleted] = [new ImportLock(client), new KeyNotes(), new KeyNotes()];
   const outcomes = { created: 0, updated: 0, deleted: 0, unchanged: 0, kept: 0 };
   try {
-    const context = { client, options, scope, tls, lock, applicationWrites, outcomes, skipped, warn };
+    const context = { client, options, scope, tls, lock, applicationWrites, outcomes, skipped, undeleted, warn };
     const result = await syncWithRetries(context);
-    return { ...result, outcomes, skipped: skipped.list(), change: applicationWrites.change, warnings: [...warnings] };
+    const notes = [...skipped.list(), ...undeleted.list()];
+    return { ...result, outcomes, skipped: notes, change: applicationWrites.change, warnings: [...warnings] };
   } finally {
     await lock.release();
   }
@@ -53,6 +55,7 @@ function syncWithRetries(context: ImportContext): Promise<SyncResult> {
       if (options.sourceName === undefined) ownership.refuseFormerPrimary(source.server);
       await lock.acquire(ownership.name, scope, (holder) => options.onWait(`the import lock is held by ${holder}`));
       if (sourceName === undefined && options.again !== true) await applicationWrites.refuseAfterCutover(checkpoints);
+      if (sourceName === undefined) await warnOfFindings(context);
       sourceName = ownership.name;
       return await syncUntilStopped(context, source, ownership);
     } finally {
@@ -60,6 +63,17 @@ function syncWithRetries(context: ImportContext): Promise<SyncResult> {
     }
   };
   return withRetries(options, () => sourceName !== undefined, attempt);
+}
+
+/** The check has its own connection, because some services disconnect a client that sends CONFIG. */
+async function warnOfFindings({ options, warn }: ImportContext): Promise<void> {
+  try {
+    // The import sees all keys, and knows better whether there are none.
+    for (const { code, text, advice } of (await checkSource(options)).findings)
+      if (code !== 'no-keys') warn(`${text} ${advice}`);
+  } catch (error) {
+    warn(`cannot check what else uses this Redis: ${problemOf(error)}`);
+  }
 }
 
 async function syncUntilStopped(context: ImportContext, source: Source, ownership: Ownership): Promise<SyncResult> {

@@ -212,4 +212,18 @@ describe('import: ownership of keys', () => {
     await t.follow(() => (recovery = t.target.del('k')), { client });
     assert.equal(await t.target.get('k'), '1');
   });
+
+  it('warns at once of a logout that it cannot apply, and still reports it after a full sync', async () => {
+    await t.source.mset('touched', 1, 'saved', 1, 'ended', 1);
+    const warnings: string[] = [];
+    const switchOnePod = async () => {
+      await t.target.multi().expire('touched', 600).set('saved', 2).del('ended').exec();
+      await until(async () => /already writes/.test(warnings.join()));
+      await t.source.del('touched', 'saved', 'ended');
+      await until(async () => /logout may be lost/.test(warnings.join()));
+      await t.source.swapdb(7, 8);
+    };
+    const { skipped } = await t.follow(switchOnePod, { onWarning: (text) => warnings.push(text) });
+    assert.deepEqual(skipped.flatMap(({ keys }) => keys).sort(), ['saved', 'touched']);
+  });
 });

@@ -1,14 +1,14 @@
 /** `import URL`: copies a running Redis into the cluster. */
 import { formatTime } from '@holdfast/base';
-import { type ImportReport, parseRedisUrl, runImport } from '@holdfast/redis-import';
+import { checkSource, type ImportReport, parseRedisUrl, runImport } from '@holdfast/redis-import';
 import type { Command } from 'commander';
 import { clusterCommand, withClient } from '../command.ts';
 import { printable } from '../format.ts';
 import type { Io } from '../io.ts';
+import { adviceForFile } from '../migration/file-advice.ts';
 import {
   countOf,
   followHelp,
-  isFileName,
   Migration,
   type MigrationFlags,
   printNotes,
@@ -16,10 +16,12 @@ import {
   urlOf,
   withTlsOptions,
 } from '../migration/migration-command.ts';
-import { type Output, text } from '../output.ts';
+import { reportCheck } from '../migration/source-check.ts';
+import { Output, text } from '../output.ts';
 import { usageError } from '../parse.ts';
 
 interface ImportFlags extends MigrationFlags {
+  readonly check?: true;
   readonly again?: true;
   readonly source?: string;
   readonly allowMassDelete?: true;
@@ -32,6 +34,7 @@ export function importCommand(io: Io): Command {
         'or use --follow until the cutover. Keys written by an application or imported from another source are never overwritten.',
     )
     .argument('<url>', urlHelp)
+    .option('--check', 'only report whether Holdfast fits this Redis, and exit with 10 if not; needs no cluster')
     .option('--prefix <prefix>', 'import only keys with this literal prefix')
     .option('--follow', followHelp)
     .option(
@@ -40,20 +43,22 @@ export function importCommand(io: Io): Command {
     )
     .option('--again', 'import even though an application already uses the keys in the cluster')
     .option('--allow-mass-delete', 'delete imported keys even if Redis has lost most of them')
-    .option('--strict', 'exit with 10 if a key is skipped');
+    .option('--strict', 'exit with 10 if a key or a deletion is skipped; with --check, on any finding');
   return withTlsOptions(command).action((url: string, flags: ImportFlags) => importRedis(io, url, flags));
 }
 
 async function importRedis(io: Io, url: string, flags: ImportFlags): Promise<void> {
-  if (isFileName(url)) {
-    throw usageError(
-      'import reads from a running Redis, not from a file',
-      'load the file into a Redis (redis-server --port 6390 --dir DIRECTORY --dbfilename dump.rdb), then import redis://127.0.0.1:6390',
-    );
-  }
+  const advice = await adviceForFile(url);
+  if (advice !== undefined) throw usageError('import reads from a running Redis, not from a file', advice);
   const source = parseRedisUrl(urlOf(io, url));
   const { source: sourceName, again, allowMassDelete } = flags;
   const migration = new Migration(io, flags);
+  if (flags.check === true) {
+    if (flags.follow === true)
+      throw usageError('--check copies nothing, so it cannot follow', 'omit one of the two options');
+    const check = await migration.run((options) => checkSource({ ...options, source }));
+    return reportCheck(new Output(io, flags.json === true), check, flags.strict === true);
+  }
   if (flags.follow === true) migration.handleSignals();
   await withClient(io, flags, async (client, output) => {
     const report = await migration.run((options) =>

@@ -19,7 +19,7 @@ export interface MigrationFlags extends ClusterOptions {
 }
 
 export const urlHelp =
-  'redis://HOST:PORT, redis://:PASSWORD@HOST:PORT/DATABASE or rediss://… (or - for HOLDFAST_REDIS_URL)';
+  'redis://HOST:PORT, redis://:PASSWORD@HOST:PORT/DATABASE, rediss://…, valkey[s]://… or unix:///PATH (or - for HOLDFAST_REDIS_URL)';
 export const followHelp = 'keep copying changes; Ctrl-C copies the remaining ones and exits';
 
 /** Keys listed per reason. */

@@ -4,6 +4,8 @@ import { invalid } from '@holdfast/protocol';
 export interface RedisAddress {
   readonly host: string;
   readonly port: number;
+  /** Of a Unix socket, which replaces the host and the port. */
+  readonly path?: string;
   readonly isEncrypted: boolean;
   readonly user: string | undefined;
   readonly password: string | undefined;
@@ -12,10 +14,20 @@ export interface RedisAddress {
 }
 
 const defaultPort = 6_379;
-const example = 'write it as redis://HOST:PORT, redis://:PASSWORD@HOST:PORT/DATABASE or rediss://…';
+const example =
+  'write it as redis://HOST:PORT, redis://:PASSWORD@HOST:PORT/DATABASE, rediss://… or unix:///PATH?db=DATABASE';
 
 /** @throws {RequestError} VALIDATION; it does not repeat the URL, which may hold a password */
 export function parseRedisUrl(text: string): RedisAddress {
+  const [, login = '', socket, query] = /^(?:(?:redis|valkey)\+)?unix:\/\/([^/]*@)?(\/[^?]+)(.*)$/i.exec(text) ?? [];
+  if (socket === undefined) return parseTcpUrl(text.replace(/^valkey/i, 'redis'));
+  const parameters = new URLSearchParams(query);
+  const address = parseTcpUrl(`redis://${login}localhost/${parameters.get('db') ?? ''}${query}`);
+  const user = parameters.get('username') ?? address.user;
+  return { ...address, path: decode(socket), user, password: parameters.get('password') ?? address.password };
+}
+
+function parseTcpUrl(text: string): RedisAddress {
   const url = URL.canParse(text) ? new URL(text) : undefined;
   if (url === undefined || !/^rediss?:$/.test(url.protocol) || url.hostname === '') {
     throw invalid('invalid Redis URL', example);
@@ -44,6 +56,6 @@ function decode(part: string): string {
   try {
     return decodeURIComponent(part);
   } catch {
-    throw invalid('a % in the user or the password is not followed by two hexadecimal digits', 'write % itself as %25');
+    throw invalid('a % in the Redis URL is not followed by two hexadecimal digits', 'write % itself as %25');
   }
 }

@@ -62,7 +62,7 @@ export class RedisConnection {
 
   static async open(server: RedisAddress, options: ConnectionOptions): Promise<RedisConnection> {
     const { host, port, user, password } = server;
-    const address = `${host.includes(':') ? `[${host}]` : host}:${port}`;
+    const address = server.path ?? `${host.includes(':') ? `[${host}]` : host}:${port}`;
     const connection = new RedisConnection(await dial(server, address, options.tls), address, options);
     try {
       const login = password === undefined ? ['PING'] : ['AUTH', ...(user === undefined ? [] : [user]), password];
@@ -172,7 +172,7 @@ export class RedisConnection {
 }
 
 async function dial(
-  { host, port, isEncrypted }: RedisAddress,
+  { host, port, path, isEncrypted }: RedisAddress,
   address: string,
   tls: SecureContext | undefined,
 ): Promise<Socket> {
@@ -185,7 +185,7 @@ async function dial(
         ...context,
         ...(/^[\d.]+$|:/.test(host) ? {} : { servername: host }),
       })
-    : connect({ host, port, ...names.connectOptions, noDelay: true });
+    : connect(path === undefined ? { host, port, ...names.connectOptions, noDelay: true } : { path });
   const signal = AbortSignal.timeout(connectTimeoutMs);
   try {
     await once(socket, isEncrypted ? 'secureConnect' : 'connect', { signal });

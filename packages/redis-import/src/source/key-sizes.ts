@@ -25,7 +25,11 @@ export function isCollection(entry: SizedKey): entry is SizedKey & { readonly ty
   return Object.hasOwn(countCommands, entry.type);
 }
 
-export async function measureKeys(connection: RedisConnection, keys: readonly Buffer[]): Promise<SizedKey[]> {
+export async function measureKeys(
+  connection: RedisConnection,
+  keys: readonly Buffer[],
+  samples = samplesMax,
+): Promise<SizedKey[]> {
   const lengths = await connection.callAll(keys.map((key) => ['STRLEN', key]));
   const sized = keys.map((key, i): SizedKey => {
     const bytes = Number(lengths[i]) || 0;
@@ -44,9 +48,7 @@ export async function measureKeys(connection: RedisConnection, keys: readonly Bu
   }
 
   const candidates = collections.filter(({ isTooLarge }) => !isTooLarge);
-  const usages = await connection.pipeline(
-    candidates.map(({ key }) => ['MEMORY', 'USAGE', key, 'SAMPLES', samplesMax]),
-  );
+  const usages = await connection.pipeline(candidates.map(({ key }) => ['MEMORY', 'USAGE', key, 'SAMPLES', samples]));
   for (const [i, entry] of candidates.entries()) {
     const usage = usages[i];
     entry.bytes = typeof usage === 'number' ? usage : Number.POSITIVE_INFINITY;

@@ -29,14 +29,7 @@ export async function openSource(
   };
   try {
     const server = await inspectServer(connection);
-    if (!(await connection.select(address.database ?? 0))) {
-      throw invalid(
-        `Redis at ${server.address} has no database ${address.database}`,
-        'correct the number in the URL, or omit it',
-      );
-    }
-    // From Redis 7.2 on, this keeps the import's reads from changing the eviction order.
-    await connection.tryCall(['CLIENT', 'NO-TOUCH', 'ON']);
+    await selectSource(connection, address.database);
     const tracker = new ChangeTracker();
     tracking = await RedisConnection.open(address, { tls, onPush: tracker.onPush });
     await tracker.start(tracking, prefix);
@@ -45,4 +38,16 @@ export async function openSource(
     close();
     throw error;
   }
+}
+
+/** Prepares a connection for reading keys. @throws {RequestError} VALIDATION */
+export async function selectSource(connection: RedisConnection, database: number | undefined): Promise<void> {
+  if (!(await connection.select(database ?? 0))) {
+    throw invalid(
+      `Redis at ${connection.address} has no database ${database}`,
+      'correct the number in the URL, or omit it',
+    );
+  }
+  // From Redis 7.2 on, this keeps the import's reads from changing the eviction order.
+  await connection.tryCall(['CLIENT', 'NO-TOUCH', 'ON']);
 }

@@ -19,6 +19,9 @@ import { deletionTag, hasImportedExpiry, isUnmodified, isUnmodifiedCollection, m
 const writtenMax = 100_000;
 const historyLost =
   "the cluster's event history is incomplete: keys that an application deleted there may be imported again";
+const usedOnBothSides =
+  'an application already writes these keys in Holdfast, so later changes to them in Redis, logouts included, are not ' +
+  'copied: stop the instances that still use Redis';
 
 interface Replay {
   readonly end: EventPlace;
@@ -51,6 +54,7 @@ export class ApplicationWrites {
   async poll(): Promise<void> {
     const { end, lost } = await this.#replay(this.position, (event) => {
       this.change ??= describe(event);
+      this.#warn(usedOnBothSides);
       this.#written.add(event.id);
       if (this.#written.size > writtenMax) throw alreadyInUse(this.change);
     });

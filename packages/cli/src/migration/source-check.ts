@@ -1,0 +1,32 @@
+/** The report and the exit code of `import --check`. */
+import { formatBytes } from '@holdfast/base';
+import type { SourceCheck } from '@holdfast/redis-import';
+import { ExitWith, exitCodes } from '../exit-codes.ts';
+import { formatRelative, printable } from '../format.ts';
+import type { Output } from '../output.ts';
+
+const verdicts = {
+  problem: 'Some of what uses this server will not work with Holdfast.',
+  unknown: 'No problem was found, but the check could not see everything.',
+  warning: 'No problem was found, but read the warnings before you switch.',
+  good: 'No problem was found.',
+};
+
+export function reportCheck(output: Output, check: SourceCheck, isStrict: boolean): void {
+  const levels = check.findings.map(({ level }) => level);
+  const verdict = (['problem', 'unknown', 'warning'] as const).find((level) => levels.includes(level)) ?? 'good';
+  if (output.json) output.document({ verdict, ...check });
+  else for (const line of [...linesOf(check), '', verdicts[verdict]]) output.line(printable(line));
+  if (verdict === 'problem' || (isStrict && verdict !== 'good')) throw new ExitWith(exitCodes.needsAttention);
+}
+
+function* linesOf({ address, uptimeMs, sampledKeys, size, findings }: SourceCheck): Generator<string> {
+  const age = uptimeMs === null ? '' : `, started ${formatRelative(0, uptimeMs)}; earlier commands are not seen`;
+  yield `server   ${address}${age}`;
+  if (size !== null) {
+    const sampled = sampledKeys < size.keys ? `${sampledKeys} examined, so a rare key can be missed` : 'all examined';
+    yield `keys     ${size.keys} with about ${formatBytes(size.dataBytes)}; ${sampled}`;
+    yield `provide  ${formatBytes(size.memoryBytes)} of memory and ${formatBytes(size.diskBytes)} of disk on each node`;
+  }
+  for (const { level, text, advice } of findings) yield* ['', `${level.toUpperCase()}  ${text}`, `         ${advice}`];
+}

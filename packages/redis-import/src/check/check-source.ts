@@ -1,0 +1,118 @@
+/** Tells whether Holdfast can replace a Redis, from its statistics, its settings and a sample of its keys. It only reads. */
+import { invalid, isRequestError } from '@holdfast/protocol';
+import { databasesMax } from '@holdfast/redis/values';
+import type { ImportOptions } from '../options.ts';
+import { RedisConnection } from '../redis/connection.ts';
+import { callsOf, countKeys, inspectServer, readInfo } from '../redis/server.ts';
+import { loadTls, type TlsFiles } from '../redis/tls.ts';
+import { isEverything, type Scope, scopeOf } from '../scope.ts';
+import { selectSource } from '../source/source.ts';
+import { finding, findingsOf, type SourceFinding } from './findings.ts';
+import { KeySample } from './key-sample.ts';
+
+export interface SourceCheck {
+  readonly address: string;
+  /** The statistics cover at most this time. */
+  readonly uptimeMs: number | null;
+  readonly sampledKeys: number;
+  /** Estimates for the selected keys, and what each node needs for them. Null if the keys cannot be read. */
+  readonly size: Readonly<Record<'keys' | 'dataBytes' | 'memoryBytes' | 'diskBytes', number>> | null;
+  /** The most severe first. */
+  readonly findings: readonly SourceFinding[];
+}
+
+const GiB = 2 ** 30;
+const levels = ['problem', 'warning', 'unknown'];
+const cluster = finding(
+  'problem',
+  'cluster',
+  'This is one node of a Redis Cluster, which cannot be imported. The other nodes were not checked.',
+  'Copy the keys into a standalone Redis first, and turn off cluster mode in your clients.',
+);
+const replica = finding(
+  'unknown',
+  'replica',
+  'This is a replica, so its statistics lack the reads, scripts and evictions of the primary.',
+  'Check the primary.',
+);
+const guessedSizes = finding(
+  'unknown',
+  'sizes',
+  'The server denies MEMORY USAGE, so the sizes of collections are guessed.',
+  'Grant the user +memory|usage.',
+);
+
+/** @throws {RequestError | RedisUnavailable} */
+export async function checkSource(options: Pick<ImportOptions, 'source' | 'prefix'> & TlsFiles): Promise<SourceCheck> {
+  const { source, prefix } = options;
+  const scope = scopeOf(source.database, prefix);
+  const connection = await RedisConnection.open(source, { tls: await loadTls(source.isEncrypted, options) });
+  return examine(connection, scope).finally(() => connection.close());
+}
+
+async function examine(connection: RedisConnection, scope: Scope): Promise<SourceCheck> {
+  const sections = ['server', 'memory', 'stats', 'commandstats', 'keyspace'];
+  const info = (await readInfo(connection, ...sections)) ?? new Map<string, string>();
+  const findings: SourceFinding[] = [];
+  if ((info.get('redis_mode') ?? info.get('server_mode')) === 'cluster') findings.push(cluster);
+  else if ((await inspectServer(connection)).isReplica) findings.push(replica);
+  await selectSource(connection, scope.database);
+
+  const sample = new KeySample(connection, scope.prefix);
+  const databases: number[] = [];
+  let size: SourceCheck['size'] = null;
+  try {
+    const counts = await countKeys(connection, scope.database);
+    databases.push(...[...counts.keys()].filter((database) => database === (scope.database ?? database)));
+    const sampled = databases.filter((database) => database < databasesMax);
+    for (const database of sampled) {
+      if (!(await connection.select(database))) throw invalid(`database ${database} is refused`, 'allow SELECT');
+      await sample.add(database, counts.get(database) ?? 0, sampled.length);
+    }
+    size = sizeOf(sample, Number(info.get('used_memory_dataset')) || undefined, scope);
+  } catch (error) {
+    if (!isRequestError(error) || error.failure.code !== 'VALIDATION') throw error;
+    const { problem, hint } = error.failure;
+    findings.push(finding('unknown', 'keys', `The keys cannot be read: ${problem}.`, `To import them, ${hint}.`));
+  }
+  if (sample.hasGuessedSizes) findings.push(guessedSizes);
+  if (size?.keys === 0)
+    findings.push(finding('unknown', 'no-keys', 'No key was found.', 'Check the URL, and --prefix, which is literal.'));
+
+  const [policy, keyEvents, sentinels, slowLog] = await connection.pipeline([
+    ['CONFIG', 'GET', 'maxmemory-policy'],
+    ['CONFIG', 'GET', 'notify-keyspace-events'],
+    ['PUBSUB', 'NUMSUB', '__sentinel__:hello'],
+    ['SLOWLOG', 'GET', 128],
+  ]);
+  const valueIn = (pair: unknown): string | undefined => (Array.isArray(pair) ? pair[1]?.toString() : undefined);
+  const scriptMs = ([, , micros, args]: unknown[]): number =>
+    /^eval/i.test(String(args)) ? Number(micros) / 1_000 : 0;
+  const observations = {
+    info,
+    calls: callsOf(info),
+    isScoped: !isEverything(scope),
+    databases,
+    notes: sample.notes.list(),
+    hasSentinels: Number(valueIn(sentinels)) > 0,
+    policy: info.get('maxmemory_policy') ?? valueIn(policy),
+    keyEvents: valueIn(keyEvents),
+    slowestScriptMs: Array.isArray(slowLog) ? Math.round(Math.max(0, ...slowLog.map(scriptMs))) : undefined,
+  };
+  findings.push(...findingsOf(observations));
+  findings.sort((left, right) => levels.indexOf(left.level) - levels.indexOf(right.level));
+  const uptimeMs = info.has('uptime_in_seconds') ? Number(info.get('uptime_in_seconds')) * 1_000 : null;
+  return { address: connection.address, uptimeMs, sampledKeys: sample.measuredKeys, size, findings };
+}
+
+/** Follows the recommendations in the manual's page on sizing. @param serverBytes of all data, as Redis counts it */
+function sizeOf(sample: KeySample, serverBytes: number | undefined, scope: Scope): SourceCheck['size'] {
+  let { keys, sizeBytes: dataBytes } = sample;
+  // A sample misses a few huge keys, or multiplies them.
+  if (serverBytes !== undefined && (!sample.isComplete || sample.hasGuessedSizes))
+    dataBytes = isEverything(scope) ? serverBytes : Math.min(dataBytes, serverBytes);
+  const cacheBytes = Math.min(2 * GiB, 1.125 * (dataBytes + 124 * keys));
+  const roundUp = (bytes: number, stepBytes: number): number => Math.ceil(bytes / stepBytes) * stepBytes;
+  const memoryBytes = roundUp(1.25 * GiB + 1.7 * (cacheBytes + 85 * keys), GiB / 2);
+  return { keys, dataBytes, memoryBytes, diskBytes: roundUp(3 * GiB + 3 * dataBytes, GiB) };
+}

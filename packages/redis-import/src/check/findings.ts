@@ -1,0 +1,132 @@
+/** The rules of `import --check`. */
+import { commandOf, missingFeatureOf, missingFeatures } from '@holdfast/redis/commands';
+import { databasesMax } from '@holdfast/redis/values';
+import type { NotedKeys } from '../key-notes.ts';
+
+export interface SourceFinding {
+  /** `problem`: it will not work. `warning`: it works differently, or may not work. `unknown`: the server hides it. */
+  readonly level: 'problem' | 'warning' | 'unknown';
+  readonly code: string;
+  readonly text: string;
+  readonly advice: string;
+}
+
+export interface Observations {
+  /** The fields of INFO. */
+  readonly info: ReadonlyMap<string, string>;
+  readonly calls: ReadonlyMap<string, number>;
+  /** Only some of the server's keys are selected. */
+  readonly isScoped: boolean;
+  /** The selected ones that have keys. */
+  readonly databases: readonly number[];
+  readonly notes: readonly NotedKeys[];
+  readonly hasSentinels: boolean;
+  /** These are undefined if the server hides them. */
+  readonly policy: string | undefined;
+  readonly keyEvents: string | undefined;
+  readonly slowestScriptMs: number | undefined;
+}
+
+/** Sent by operators, replicas and libraries' probes. The last line is how exporters, browsers and the import inspect keys. */
+const harmless = new Set(
+  `acl asking bgrewriteaof bgsave commandlog debug dump failover hotkeys lastsave latency lolwut migrate module monitor
+  pfdebug pfselftest psync replconf replicaof restore restore-asking save sentinel shutdown slaveof sync waitaof host: post
+  ft._list ft.config ft.info hpttl httl pfcount xinfo xlen`.split(/\s+/),
+);
+const missingSubcommands = ['client|reply', 'function|load'];
+/** A script takes many times as long in Holdfast. */
+const slowScriptMs = 20;
+
+export function finding(level: SourceFinding['level'], code: string, text: string, advice: string): SourceFinding {
+  return { level, code, text, advice };
+}
+
+export function findingsOf(seen: Observations): SourceFinding[] {
+  return [features, sizes, eviction, messages, scripts].flatMap((rule) => [...rule(seen)]);
+}
+
+function* features({ info, calls, notes, databases, isScoped }: Observations): Generator<SourceFinding> {
+  const baseOf = (name: string): string => name.replace(/\|.*/, '');
+  const isFine = (name: string): boolean => harmless.has(name) || commandOf(Buffer.from(name)) !== undefined;
+  const used = [...calls].filter(
+    ([name, count]) => count > 0 && (!isFine(baseOf(name)) || missingSubcommands.includes(name)),
+  );
+  const callsTo = (feature: unknown): string => {
+    const own = used.filter(([name]) => missingFeatureOf(baseOf(name)) === feature).sort((a, b) => b[1] - a[1]);
+    const list = own.map(([name, count]) => `${name.replace('|', ' ').toUpperCase()} (${count})`).join(', ');
+    return list && ` Calls${isScoped ? ' on the whole server, perhaps for other keys' : ''}: ${list}.`;
+  };
+  const expiring = databases.filter((n) => /(subexpiry|volatile_items)=[1-9]/.test(info.get(`db${n}`) ?? ''));
+  for (const [id, feature] of Object.entries(missingFeatures)) {
+    const hashes = id === 'fieldExpiry' && expiring.length > 0 ? ` Databases with it: ${expiring.join(', ')}.` : '';
+    const evidence = callsTo(feature) + keysWith(notes, id) + hashes;
+    const advice = `${feature.advice.replace(/^./, (first) => first.toUpperCase())}.`;
+    if (evidence !== '')
+      yield finding('problem', 'unsupported', `Holdfast does not support ${feature.name}.${evidence}`, advice);
+  }
+  if (callsTo(undefined) !== '') {
+    const text = `Holdfast lacks other commands that this server has run.${callsTo(undefined)}`;
+    const advice = 'If an application sends them, and not an operator or your provider, keep that part of it on Redis.';
+    yield finding('warning', 'other-commands', text, advice);
+  }
+  if (calls.size === 0) {
+    const text = 'The server hides INFO commandstats, so unsupported commands and pub/sub may be in use.';
+    const advice = 'Grant the user +info, or try the application on a test cluster and run holdfast doctor.';
+    yield finding('unknown', 'commands', text, advice);
+  }
+}
+
+function* sizes({ notes, databases }: Observations): Generator<SourceFinding> {
+  const limits =
+    'a limit: 8 MiB for a value or member, 32 KiB for a name, 1 GiB or 10 million members for a collection';
+  const advice = 'The import skips such keys, and writing them fails. Split them, or keep them in Redis.';
+  const [large, doubtful] = [keysWith(notes, 'too-large'), keysWith(notes, 'maybe-too-large')];
+  if (large !== '') yield finding('problem', 'too-large', `Some keys exceed ${limits}.${large}`, advice);
+  if (doubtful !== '') yield finding('warning', 'too-large', `Some keys may exceed ${limits}.${doubtful}`, advice);
+  const beyond = databases.filter((database) => database >= databasesMax);
+  if (beyond.length === 0) return;
+  const text = `Holdfast has databases 0 to ${databasesMax - 1}, but there are keys in ${beyond.join(', ')}.`;
+  yield finding('problem', 'databases', text, 'Move them to a lower database, or keep them in Redis.');
+}
+
+function* eviction({ info, policy }: Observations): Generator<SourceFinding> {
+  if (policy === 'noeviction') return;
+  const advice =
+    'By default, a full Holdfast refuses writes instead of evicting. Give each cache a database other than 0, and start ' +
+    'the nodes with --redis-cache DB:SIZE.';
+  const evicted = info.get('evicted_keys');
+  const effect = evicted === undefined ? 'may evict' : `has evicted ${evicted}`;
+  const text = `The eviction policy is ${policy ?? 'hidden'}, and the server ${effect} keys.`;
+  yield finding(Number(evicted) > 0 ? 'problem' : policy ? 'warning' : 'unknown', 'eviction', text, advice);
+}
+
+function* messages({ info, calls, hasSentinels, keyEvents }: Observations): Generator<SourceFinding> {
+  const subscribed = ['pubsub_channels', 'pubsub_patterns'].reduce((sum, name) => sum + Number(info.get(name) ?? 0), 0);
+  // Sentinels publish on one channel of their own.
+  if (hasSentinels ? subscribed > 1 : subscribed > 0 || calls.get('publish') || calls.get('spublish')) {
+    const text =
+      'Pub/sub is in use. It works, but if a node fails, subscribers can miss messages without a disconnect.';
+    const advice = 'Switch publishers and subscribers together, and set a timeout wherever a caller awaits a message.';
+    yield finding('warning', 'pub-sub', text, advice);
+  }
+  if (keyEvents === '') return;
+  const advice = 'If you subscribe to them: Holdfast sends expired and del, but reports every kind of write as set.';
+  yield keyEvents === undefined
+    ? finding('unknown', 'notifications', 'The server denies CONFIG GET, so keyspace notifications may be on.', advice)
+    : finding('warning', 'notifications', `Keyspace notifications are on (${keyEvents}).`, advice);
+}
+
+function* scripts({ calls, slowestScriptMs }: Observations): Generator<SourceFinding> {
+  const advice = 'Scripts are slower in Holdfast, which aborts them after 250 to 1,500 ms. Try your longest one there.';
+  if (slowestScriptMs === undefined && (calls.get('eval') || calls.get('evalsha')))
+    yield finding('unknown', 'scripts', 'The server denies SLOWLOG, so its Lua scripts may be slow.', advice);
+  if (slowestScriptMs !== undefined && slowestScriptMs >= slowScriptMs)
+    yield finding('warning', 'scripts', `The slow log has a Lua script that took ${slowestScriptMs} ms.`, advice);
+}
+
+function keysWith(notes: readonly NotedKeys[], reason: string): string {
+  const note = notes.find((each) => each.reason === reason);
+  if (note === undefined) return '';
+  const names = note.keys.slice(0, 3).map((key) => (key.length > 80 ? `${key.slice(0, 80)}…` : key));
+  return ` Keys found: ${note.count} (${names.join(', ')}${note.count > names.length ? ', …' : ''}).`;
+}

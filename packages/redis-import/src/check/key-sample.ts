@@ -1,0 +1,80 @@
+/** Measures some keys of each database. SCAN returns keys in the order of their hashes, so the first are a fair sample. */
+import { limits } from '@holdfast/protocol';
+import { KeyNotes } from '../key-notes.ts';
+import type { RedisConnection } from '../redis/connection.ts';
+import { scanKeys } from '../redis/scan.ts';
+import { tryIdOf } from '../scope.ts';
+import { isCollection, measureKeys, type SizedKey } from '../source/key-sizes.ts';
+
+const keysMax = 20_000;
+const durationMsMax = 2_000;
+/** Of each collection. Redis executes hundreds of pipelined commands before it serves another client. */
+const measuredMembers = 16;
+/** Assumed if MEMORY USAGE is denied. */
+const memberBytes = 64;
+/** A HyperLogLog is a string that begins with this, and with a byte for its encoding. */
+const hyperLogLogHeads = ['HYLL\x00', 'HYLL\x01'];
+
+export class KeySample {
+  /** The reasons are `too-large`, `maybe-too-large`, and the keys of `missingFeatures`. */
+  readonly notes = new KeyNotes();
+  measuredKeys = 0;
+  /** Extrapolated to all keys with the prefix. */
+  keys = 0;
+  sizeBytes = 0;
+  isComplete = true;
+  hasGuessedSizes = false;
+  readonly #connection: RedisConnection;
+  readonly #prefix: Buffer;
+
+  constructor(connection: RedisConnection, prefix: Buffer) {
+    this.#connection = connection;
+    this.#prefix = prefix;
+  }
+
+  /** Samples the selected database. @param databases how many share the limits */
+  async add(database: number, totalKeys: number, databases: number): Promise<void> {
+    const deadlineMs = performance.now() + durationMsMax / databases;
+    let [scanned, measured, sizeBytes, scale] = [0, 0, 0, 1];
+    // With MATCH, the share of the keys that have the prefix would be unknown.
+    for await (const page of scanKeys(this.#connection, Buffer.alloc(0))) {
+      const keys = page.filter((key) => key.subarray(0, this.#prefix.length).equals(this.#prefix));
+      sizeBytes += await this.#measure(database, keys);
+      scanned += page.length;
+      measured += keys.length;
+      if (scanned >= totalKeys || (measured < keysMax / databases && performance.now() < deadlineMs)) continue;
+      this.isComplete = false;
+      scale = totalKeys / Math.max(1, scanned);
+      break;
+    }
+    this.measuredKeys += measured;
+    this.keys += Math.round(measured * scale);
+    this.sizeBytes += Math.round(sizeBytes * scale);
+  }
+
+  async #measure(database: number, keys: readonly Buffer[]): Promise<number> {
+    const sized = await measureKeys(this.#connection, keys, measuredMembers);
+    let sizeBytes = 0;
+    for (const entry of sized) {
+      this.hasGuessedSizes ||= !Number.isFinite(entry.bytes);
+      if (!Number.isFinite(entry.bytes)) entry.bytes = entry.elements * memberBytes;
+      this.notes.set(database, entry.key, reasonOf(entry));
+      if (!entry.isTooLarge) sizeBytes += entry.key.length + entry.bytes;
+    }
+    const strings = sized.filter(({ type }) => type === 'string');
+    const heads = await this.#connection.callAll(strings.map(({ key }) => ['GETRANGE', key, 0, 4]));
+    for (const [i, { key }] of strings.entries())
+      if (hyperLogLogHeads.includes(String(heads[i]))) this.notes.set(database, key, 'hyperLogLog');
+    return sizeBytes;
+  }
+}
+
+function reasonOf(entry: SizedKey): string | undefined {
+  const { key, type, bytes, elements, isTooLarge } = entry;
+  if (isTooLarge || tryIdOf(0, key) === undefined) return 'too-large';
+  if (type === 'string' || type === 'none') return undefined;
+  if (!isCollection(entry)) return type === 'stream' ? 'stream' : 'module';
+  // The memory that Redis uses for a collection is more than its size.
+  const bytesMax = Math.min(limits.collectionBytesMax, Math.max(1, elements) * limits.valueBytesMax);
+  return bytes > bytesMax ? 'maybe-too-large' : undefined;
+}
