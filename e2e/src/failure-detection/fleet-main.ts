@@ -1,6 +1,7 @@
 /** Many proxies in one process. Each has one application, which writes and reads every few seconds. */
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
+import { constants, setPriority } from 'node:os';
 import type { Dialler } from '@holdfast/transport';
 import { createDialler } from '@holdfast/transport/dialler';
 import { atTurnEnd } from '@holdfast/transport/turn';
@@ -60,6 +61,8 @@ async function runApplication(port: number, report: ProxyReport, onServed: () =>
   }
 }
 
+// These proxies stand for other hosts, which would not take the nodes' CPU.
+if (!isSmoke) setPriority(constants.priority.PRIORITY_LOW);
 await inParallel(Number(count), 8, async () => {
   const report: ProxyReport = { readsFrom: '', dials: 0, served: 0, failed: 0 };
   reports.push(report);

@@ -103,6 +103,8 @@ export class Connection {
   readonly openedAtMs: number;
   /** No new requests are sent here; it closes when the last one under way has its answer. */
   draining = false;
+  /** It has ended although neither side meant to close it. */
+  hasBroken = false;
   /** Failures in a row that another node might not have. */
   refusals = 0;
   writesUnderWay = 0;
@@ -396,6 +398,7 @@ export class Connection {
   #lose(failure: Failure | undefined): void {
     if (this.#lost) return;
     this.#lost = true;
+    this.hasBroken = !this.draining && failure === undefined;
     this.draining = true;
     this.#probe?.resolve(false);
     const requests = [...this.#underWay.values()];

@@ -113,6 +113,7 @@ export class FailureDetector {
       liveness.owedSinceMs = Number.POSITIVE_INFINITY;
     }
     if (!connection.isProbing) void connection.probe();
+    if (this.#link.awaitsElection) return;
     // Large requests excuse a leader only as long as it leads, which another node has to tell.
     const excusedMs = connection.isLeader ? 0 : suspicion.transferMs;
     if (suspicion.search !== undefined || waitedMs < patienceMsOf(connection, suspicion) + excusedMs) return;

@@ -6,6 +6,7 @@ import {
   mayBeApplied,
   problemOf,
   RequestError,
+  timeouts,
 } from '@holdfast/protocol';
 import type { Dialler } from '@holdfast/transport';
 import type { ClusterTime } from './cluster-time.ts';
@@ -63,6 +64,7 @@ export class Link {
   /** Rounds that brought nothing, and connections that broke before their first answer. */
   #failures = 0;
   #failedAtMs = 0;
+  #leaderLostAtMs = Number.NEGATIVE_INFINITY;
   #closed = false;
   lastFailure: Failure | undefined;
 
@@ -90,6 +92,7 @@ export class Link {
       },
       onLost: (connection, requests, failure) => {
         this.#draining.delete(connection);
+        if (connection.isLeader && connection.hasBroken) this.#leaderLostAtMs = this.#nowMs;
         if (connection === this.#connection) {
           this.#connection = undefined;
           this.#countFailures(connection.advice === 'full' ? FULL_FAILURES : 1);
@@ -109,6 +112,11 @@ export class Link {
   get backupConnection(): Connection | undefined {
     if (this.#draining.size === 0) return undefined;
     return [...this.#draining].find(({ backups }) => backups > 0);
+  }
+
+  /** The leader's process has just ended, so no node serves, and the dials of a fleet would only slow the election down. */
+  get awaitsElection(): boolean {
+    return this.#nowMs - this.#leaderLostAtMs < 2 * timeouts.electionMs;
   }
 
   get hasAlternatives(): boolean {

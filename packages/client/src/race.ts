@@ -1,5 +1,8 @@
 import type { Timer } from '@holdfast/base';
 import type { ClientClock } from './environment.ts';
+import { afterSteps } from './waits.ts';
+
+const STAGGER_STEPS = 10;
 
 interface RaceOptions {
   readonly clock: ClientClock;
@@ -58,7 +61,7 @@ export function race<C, T>(
           else if (next !== candidates.length || turn === next) start();
         },
       );
-      timer = options.clock.after(options.staggerMs, start);
+      timer = afterSteps(options.clock, options.staggerMs, STAGGER_STEPS, start);
     };
 
     if (options.signal.aborted || candidates.length === 0) {

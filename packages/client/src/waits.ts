@@ -2,8 +2,8 @@ import type { Timer } from '@holdfast/base';
 import { backoffMs } from '@holdfast/protocol';
 import type { ClientClock, Environment } from './environment.ts';
 
-const attemptStepMs = 100;
-const attemptSteps = 30;
+const ATTEMPT_MS = 3_000;
+const ATTEMPT_STEPS = 30;
 const REDIAL_MS_MIN = 1_000;
 const REDIAL_MS_MAX = 60_000;
 
@@ -56,9 +56,19 @@ export class Backoff {
 }
 
 /**
- * Runs a dial and handshake, and aborts it with `signal` or after 3 s. The time is counted in steps of at most one per turn
- * of the event loop: a handshake takes about ten turns, and must also succeed in a process whose turns are slow.
+ * A timer that takes at most one step per turn of the event loop. A handshake takes up to ten turns, and must not count as
+ * slow in a process whose turns are.
  */
+export function afterSteps(clock: ClientClock, delayMs: number, steps: number, run: () => void): Timer {
+  let timer: Timer | undefined;
+  const wait = (stepsLeft: number): void => {
+    timer = clock.after(delayMs / steps, stepsLeft === 1 ? run : () => wait(stepsLeft - 1));
+  };
+  wait(steps);
+  return { cancel: () => timer?.cancel() };
+}
+
+/** Runs a dial and handshake, and aborts it with `signal` or after 3 s. */
 export async function withAttemptTimeout<T>(
   clock: ClientClock,
   signal: AbortSignal,
@@ -66,18 +76,15 @@ export async function withAttemptTimeout<T>(
 ): Promise<T> {
   const attempt = new AbortController();
   const onAbort = (): void => attempt.abort(signal.reason);
-  let timer: Timer | undefined;
-  const wait = (stepsLeft: number): void => {
-    if (signal.aborted) onAbort();
-    else if (stepsLeft > 0) timer = clock.after(attemptStepMs, () => wait(stepsLeft - 1));
-    else attempt.abort(new DOMException('The operation was aborted due to timeout', 'TimeoutError'));
-  };
+  const timer = afterSteps(clock, ATTEMPT_MS, ATTEMPT_STEPS, () =>
+    attempt.abort(new DOMException('The operation was aborted due to timeout', 'TimeoutError')),
+  );
   signal.addEventListener('abort', onAbort);
-  wait(attemptSteps);
+  if (signal.aborted) onAbort();
   try {
     return await connect(attempt.signal);
   } finally {
-    timer?.cancel();
+    timer.cancel();
     signal.removeEventListener('abort', onAbort);
   }
 }

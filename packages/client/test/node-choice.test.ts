@@ -134,6 +134,23 @@ describe('the choice of a node', () => {
     assert.ok(two.hellos.length >= 1 && two.hellos.length <= 6, `${two.hellos.length} dials`);
   });
 
+  it('dials no other node during the election that follows a killed leader', async () => {
+    for (const node of [one, two]) node.leader = two.address;
+    const client = clientOf([one, three], { timeoutMs: 60_000 });
+    using time = new ManualTime();
+    while (two.got.length === 0) await client.store('a', 1);
+    one.isDead = () => true;
+    two.decide = () => 'silence';
+    const [before, write] = [one.got.length, client.store('b', 1)];
+    await two.received(two.got.length + 1);
+    two.breakAll();
+    await one.received(before + 1);
+    for (let step = 0; step < 18; step++) await Promise.all([time.advance(50), sleep(10)]);
+    assert.equal(three.hellos.length, 0);
+    while (three.got.length === 0) await Promise.all([time.advance(50), sleep(10)]);
+    await write;
+  });
+
   it('leaves a deposed leader at once, although large requests are in flight', async () => {
     one.leader = one.address;
     two.leader = two.address;

@@ -57,6 +57,19 @@ describe('a slow node', function () {
     assert.match(findingAt(slow), /--slow-node-policy report/);
   });
 
+  it('is passed over when the leader steps down', async () => {
+    const cluster = await VirtualCluster.start();
+    const slow = machineIn(cluster, 'follower');
+    slow.trouble.slowMs = 100;
+    await writeFor(cluster, slow, 12);
+    for (let round = 0; round < 4; round += 1) {
+      const leader = machineIn(cluster, 'leader');
+      await cluster.complete(cluster.requester(leader).request({ type: 'step-down', to: null }));
+      await cluster.run(1_000);
+      assert.ok(![leader, slow].includes(machineIn(cluster, 'leader')));
+    }
+  });
+
   it('is measured against the shortest round trip of the last minute', async () => {
     const cluster = await startCluster({ roundTripMs: 20 });
     const leader = machineIn(cluster, 'leader');
