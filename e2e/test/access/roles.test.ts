@@ -21,9 +21,9 @@ const rightsOfRoles = {
 /** All others need admin access. */
 const operationRights: Partial<Record<AccessLevel, string>> = {
   monitor: 'status members overview stats check keys slowlog list-quotas time redis-status redis-read redis-call',
-  read: 'get meta read-members list count watch redis-write redis-watch redis-changes redis-subscribe redis-receive',
+  read: 'get meta read-members list count watch redis-write redis-watch redis-changes redis-subscribe redis-receive redis-stream-update redis-stream-read',
   write:
-    'store touch touch-due persist patch save increment regenerate take delete delete-by-user delete-unchanged revoke-sessions txn load-members cleanup redis-set redis-expire redis-flush redis-begin-flush redis-publish',
+    'store touch touch-due persist patch save increment regenerate take delete delete-by-user delete-unchanged revoke-sessions txn load-members cleanup redis-set redis-expire redis-flush redis-begin-flush redis-publish redis-publish-batch',
 };
 const monitorRoutes = ['/v1/cluster', '/v1/cluster/stream', '/v1/stats', '/v1/slowlog', '/v1/openapi.json'];
 const adminCommands = [
@@ -85,6 +85,14 @@ function sampleRequests(): readonly Request[] {
     { type: 'redis-changes', from: null, waitMs: 0, removesExpired: false },
     { type: 'redis-subscribe', stream: 1, changes: [] },
     { type: 'redis-receive', stream: 1, waitMs: 0 },
+    { type: 'redis-stream-update', stream: 1, waitsForPeers: false, changes: [] },
+    { type: 'redis-stream-read', stream: 1, waitMs: 0, from: null },
+    {
+      type: 'redis-publish-batch',
+      publisher: key,
+      first: 1,
+      messages: [{ database: 0, isSharded: false, channel: key, message: key }],
+    },
     { type: 'redis-publish', database: 0, isSharded: false, channel: key, message: key },
     { type: 'restore-begin', restoreId: 'r', mode: 'merge', deletedAfter: null },
     { type: 'restore-drop', restoreId: 'r' },
@@ -199,6 +207,8 @@ describe('roles', function () {
       'redis-read',
       'redis-receive',
       'redis-status',
+      'redis-stream-read',
+      'redis-stream-update',
       'redis-subscribe',
       'redis-write',
       'revoke-sessions',

@@ -13,3 +13,4 @@ export * from './passing-map.ts';
 export * from './path-problem.ts';
 export * from './threshold.ts';
 export * from './units.ts';
+export { waitAtMost } from './wait-at-most.ts';

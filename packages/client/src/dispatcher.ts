@@ -271,6 +271,9 @@ export class Dispatcher implements LinkEvents {
     else if (step === 'retry') this.#retry(connection, request, failure);
     else if (step === 'renew') this.#renew(request, bornTooLateMs(failure));
     else if (step === 'unknown') this.#fail(request, outcomeUnknown(request, this.#way));
+    // After a definite refusal, the proxy or its client would publish the messages again.
+    else if (request.operation === 'redis-publish-batch')
+      this.#fail(request, unlessUnknown(failure, request, this.#way));
     else if (failure.code === 'NOT_FOUND' && request.absentAsUndefined) {
       this.#settle(request);
       request.resolve(undefined);

@@ -129,7 +129,7 @@ export class NodeChoice {
     return connection.advice !== null && connection === this.#link.connection;
   }
 
-  /** A move can lose or reorder published messages, which balance is not worth. */
+  /** Leaving a node of 0.5.0 can lose or reorder published messages, which balance is not worth. */
   #isBalanceDue(connection: Connection): boolean {
     if (!this.#link.nodes.spreads || connection !== this.#link.connection || connection.hasMessages) return false;
     const nowMs = this.#environment.clock.monotonicMs();

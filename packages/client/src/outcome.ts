@@ -17,7 +17,7 @@ export interface Way {
 const membershipChanges: readonly Operation[] = ['remove-member', 'replace-member', 'promote-member'];
 
 export function changesState({ isWrite, operation }: OpenRequest): boolean {
-  return isWrite || membershipChanges.includes(operation);
+  return isWrite || membershipChanges.includes(operation) || operation === 'redis-publish-batch';
 }
 
 /** Whether a request that ends now may still be carried out, or has been. */

@@ -187,7 +187,7 @@ describe('the choice of a node', () => {
     await refused;
   });
 
-  it('returns to its preferred node only if it spreads, and does not publish', () =>
+  it('returns to its preferred node only if it spreads, and does not publish without numbers', () =>
     withThresholds({ 'client.balanceMs': 50 }, async () => {
       one.refusal = { code: 'NOT_READY', problem: 'starting' };
       const [plain, publisher] = [clientOf([one, three]), clientOf([one, three], spreading)];

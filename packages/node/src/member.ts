@@ -92,8 +92,7 @@ export class Member {
     });
     this.#clients = new ClientServices(context, network, this.#cluster, () => this.observation.overview());
     this.redisPeers = new RedisPeers(
-      network.queries,
-      () => network.connectedPeers(),
+      { clock: environment.clock, queries, isLinkUp: network.isLinkUp, peers: () => network.peers() },
       parts.redis,
       parts.environment.memory?.queueScale,
     );
@@ -141,7 +140,10 @@ export class Member {
     for (const member of knownMembers) this.#network.directory.addProvisional(member, knownAtIndex);
     this.#network.directory.subscribe(() => this.#noteMembers());
     this.#membersChanged();
-    this.#network.start((nodeId) => this.#cluster.descriptors.linkDown(nodeId));
+    this.#network.start((nodeId) => {
+      this.#cluster.descriptors.linkDown(nodeId);
+      this.redisPeers.onLinkDown(nodeId);
+    });
     this.#cluster.start();
     this.observation.start();
     this.#clients.start();
@@ -198,6 +200,7 @@ export class Member {
     this.#cluster.close();
     this.sentinels.close();
     this.observation.close();
+    if (!abandon) await this.redisPeers.close();
     await this.#network.close();
     await this.#replica.stop({ abandon });
   }

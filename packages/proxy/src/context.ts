@@ -33,7 +33,7 @@ export class ProxyCounters {
   unknownOutcomes = 0;
   /** Times at which subscribers may have missed messages. */
   messageGaps = 0;
-  /** Messages whose node failed before it confirmed them. They are not sent again. */
+  /** Messages that no node has confirmed in time. */
   unconfirmedMessages = 0;
   /** Times at which the proxy missed changes of keys, or could not tell whether it had. */
   changeGaps = 0;

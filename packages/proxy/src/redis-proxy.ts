@@ -41,6 +41,7 @@ export class RedisProxy {
   readonly #context: ProxyContext;
   readonly #requests: RequestService;
   readonly #authenticator: ProxyAuthenticator;
+  readonly #messages: RemoteMessages;
   readonly #backend: RedisBackend;
   #port: RedisPort | undefined;
   #releaseCaches: (() => void) | undefined;
@@ -72,7 +73,8 @@ export class RedisProxy {
     const facts = (): PortFacts => this.port.facts;
     const changes = new RemoteChanges(context, upstreams, facts);
     const messages = new RemoteMessages(context, upstreams, facts);
-    requests.useRelay(new Relay(context, upstreams), {
+    this.#messages = messages;
+    requests.useRelay(new Relay(context, upstreams, messages), {
       causeOf: (id) => changes.causeOf(id),
       committed() {
         const { index = 0, machineVersion: version = 0, replicas = 0 } = upstreams.some?.status ?? {};
@@ -154,6 +156,7 @@ export class RedisProxy {
     this.#requests.resources.memory.stop();
     this.#releaseCaches?.();
     this.#meterTimer?.cancel();
+    await this.#messages.flush();
     await this.upstreams.close();
     this.#requests.audit.flush();
   }

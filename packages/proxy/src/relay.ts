@@ -10,6 +10,7 @@ import {
   transferMs,
 } from '@holdfast/protocol';
 import type { ProxyContext } from './context.ts';
+import type { RemoteMessages } from './remote-messages.ts';
 import type { Upstream } from './upstream.ts';
 import type { Upstreams } from './upstreams.ts';
 import { type OpenWrite, WriteFence } from './write-fence.ts';
@@ -24,11 +25,13 @@ const CATCH_UP_POLL_MS = 50;
 export class Relay implements RequestRelay {
   readonly #context: ProxyContext;
   readonly #upstreams: Upstreams;
+  readonly #messages: RemoteMessages;
   readonly #fence: WriteFence;
 
-  constructor(context: ProxyContext, upstreams: Upstreams) {
+  constructor(context: ProxyContext, upstreams: Upstreams, messages: RemoteMessages) {
     this.#context = context;
     this.#upstreams = upstreams;
+    this.#messages = messages;
     this.#fence = new WriteFence(context);
   }
 
@@ -65,6 +68,8 @@ export class Relay implements RequestRelay {
     let failure: Failure | undefined;
     try {
       if (earlier !== undefined) await earlier;
+      const subscribing = this.#messages.subscribing(upstream);
+      if (subscribing !== undefined) await subscribing;
       // After a pause of the proxy, the close of a client that has given up may wait behind its write.
       while (origins.some(({ sender }) => sender?.awaitsCatchUp(clock.monotonicMs())))
         await new Promise<void>((resolve) => clock.after(CATCH_UP_POLL_MS, resolve));

@@ -200,6 +200,9 @@ describe('a node that gets the requests of a proxy', () => {
     const message = { type: 'redis-publish', isSharded: false, channel: bytes('c'), message: bytes('m') } as const;
     assert.equal(await codeOf(cluster.root, { ...message, database: 16 }), 'VALIDATION');
     assert.equal(await codeOf(scoped, { ...message, database: 1 }), 'FORBIDDEN');
+    const batch = { type: 'redis-publish-batch', publisher: bytes('p'), first: 1 } as const;
+    assert.equal(await codeOf(cluster.root, { ...batch, messages: [{ ...message, database: 16 }] }), 'VALIDATION');
+    assert.equal(await codeOf(scoped, { ...batch, messages: [{ ...message, database: 1 }] }), 'FORBIDDEN');
   });
 
   it('checks watched keys', async () => {
@@ -236,7 +239,10 @@ describe('a node that gets the requests of a proxy', () => {
     const { facts } = (await cluster.addProxy()).proxy.port;
     const commandAt = (version: number): unknown => {
       const requests = { resources: facts.backend.requests.resources, state: { committed: () => ({ version }) } };
-      const service = new ProxyService({ ...facts, backend: { ...facts.backend, requests: requests as never } });
+      const service = new ProxyService(
+        { ...facts, backend: { ...facts.backend, requests: requests as never } },
+        {} as never,
+      );
       return service.commandOf(localPrincipal(''), { type: 'redis-expire', id: 'a', ttlMs: 1 });
     };
     assert.throws(() => commandAt(5), { code: 'NOT_READY' });
@@ -268,6 +274,20 @@ describe('a node that gets the requests of a proxy', () => {
     assert.deepEqual(
       messages.map(({ channel }) => Buffer.from(channel).toString()),
       ['own:2'],
+    );
+  });
+
+  it('replays only the messages in the scope', async () => {
+    await cluster.direct().publish('own:kept', 'hidden');
+    for (const channel of ['other:kept', 'own:kept']) await cluster.direct({ db: 1 }).publish(channel, channel);
+    const changes = [{ kind: 'patterns', name: bytes('*:kept'), count: 1 }] as const;
+    const update = { type: 'redis-stream-update', stream: null, waitsForPeers: false, changes } as const;
+    const stream = (await scoped.execute<typeof update.type>(update)).stream ?? 0;
+    const read = { type: 'redis-stream-read', stream, waitMs: 0, from: { ageMs: 0, offsets: [] } } as const;
+    const { messages } = await scoped.execute<typeof read.type>(read);
+    assert.deepEqual(
+      messages.map(({ message }) => String(Buffer.from(message ?? []))),
+      ['own:kept'],
     );
   });
 

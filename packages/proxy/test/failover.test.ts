@@ -108,25 +108,26 @@ describe('a proxy whose connections to the nodes fail', () => {
     assert.deepEqual([first, second, pattern, shard], [expected, expected, expected, ['to the shard']]);
   });
 
-  it('keeps a subscriber, subscribes again, and counts and logs the gap', async () => {
+  it('keeps a subscriber, and delivers the messages that came meanwhile', async () => {
     const messages = await subscriber('subscribe', 'news');
-    await whileCutOff(() => until('the nodes have noticed', async () => (await direct.publish('news', 'lost')) === 0));
-    await until('it has subscribed again', async () => (await direct.publish('news', 'later')) === 1);
-    await until('the message has come', () => messages.includes('later'));
-    assert.equal(proxy.proxy.counters.messageGaps, 1);
-    assert.match(proxy.warnings.join(), /may have missed messages/);
+    await direct.publish('news', 'before');
+    await whileCutOff(() => direct.publish('news', 'meanwhile'));
+    await direct.publish('news', 'later');
+    await until('the last has come', () => messages.includes('later'));
+    assert.deepEqual(messages, ['before', 'meanwhile', 'later']);
+    assert.equal(proxy.proxy.counters.messageGaps, 0);
   });
 
-  it('does not publish a message again whose reply is lost', async () => {
+  it('delivers a message once if its first reply is lost', async () => {
     const messages: string[] = [];
     const listener = cluster.direct().on('message', (_, message) => messages.push(message));
     await listener.subscribe('once');
     proxy.network.loseReplyTo('first', async () => messages.length > 0);
-    assert.equal(await redis.publish('once', 'first'), 0);
+    assert.equal(await redis.publish('once', 'first'), 1);
     await redis.publish('once', 'second');
     await until('the second has come', () => messages.includes('second'));
     assert.deepEqual(messages, ['first', 'second']);
-    assert.equal(proxy.proxy.counters.unconfirmedMessages, 1);
+    assert.equal(proxy.proxy.counters.unconfirmedMessages, 0);
   });
 
   describe('with a client-side cache', () => {

@@ -10,6 +10,7 @@ export type { ExecutionEnvironment } from './execution/keyspace.ts';
 export { redisExecutor } from './execution/leader.ts';
 export { limitRedisMemory } from './memory-limits.ts';
 export type { Publication } from './messages/channels.ts';
+export type { NumberedPublication } from './messages/message-backlog.ts';
 export { portFacts } from './port-facts.ts';
 export { ProxyService } from './proxies/proxy-service.ts';
 export { RedisPort } from './redis-port.ts';

@@ -20,6 +20,7 @@ export function valueBytesWithin(memory: MemoryBudget): ValueLimits {
 /** @returns a function that takes the caches out of the budget again */
 export function limitRedisMemory(memory: MemoryBudget, shared: SharedState): () => void {
   limitLuaMemory(memory.share(1 / 8, 32 * mebibyte, Number.POSITIVE_INFINITY));
+  shared.backlog.bytesMax = memory.share(1 / 64, mebibyte, Number.POSITIVE_INFINITY);
   const removals = [lua.images, shared.cursors.cache, ...shared.scripts.caches].map((cache) =>
     memory.addCache(cache, memory.share(cache.fullSize / (2_048 * mebibyte), mebibyte, cache.fullSize)),
   );

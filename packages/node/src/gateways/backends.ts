@@ -46,12 +46,12 @@ export function sharedRedisState({ clock, random }: Platform, current: CurrentNo
 }
 
 export function redisBackend(
-  { clock, soon, random }: Platform,
+  { clock, soon, random, randomBytes }: Platform,
   backend: Backend,
   current: CurrentNode,
   shared: SharedState,
   health: RedisBackend['health'],
-): RedisBackend {
+): RedisBackend & { readonly cluster: LocalAccess } {
   return {
     ...backend,
     shared,
@@ -60,9 +60,11 @@ export function redisBackend(
     soon,
     random,
     otherPorts: async () => current.member?.redisPeers.otherPorts() ?? [],
-    cluster: new LocalAccess(backend.requests, shared, (publication) =>
-      current.member?.redisPeers.publish(publication),
-    ),
+    cluster: new LocalAccess(backend.requests, shared, {
+      newPublisher: () => Buffer.from(randomBytes(12)).toString('base64'),
+      forward: (publication, isRepeat) => current.member?.redisPeers.forward(publication, isRepeat),
+      flushOthers: async () => current.member?.redisPeers.flushOthers(),
+    }),
     get timeMs() {
       return current.member?.wallTimeMs ?? clock.wallMs();
     },

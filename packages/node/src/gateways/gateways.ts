@@ -115,12 +115,12 @@ export class Gateways {
     };
     if (redis === undefined) {
       this.#redisFacts = portFacts(subject, statistics);
-      this.requests.proxies = new ProxyService(this.#redisFacts);
+      this.requests.proxies = new ProxyService(this.#redisFacts, subject.cluster);
       return;
     }
     const port = await this.#platform.openRedisPort(redis, subject, statistics);
     this.#redisFacts = port.facts;
-    this.requests.proxies = new ProxyService(port.facts);
+    this.requests.proxies = new ProxyService(port.facts, subject.cluster);
     this.#redis = port;
     this.meters.facts.provide('redis-listener', () => ({
       redisAddress: redis.advertise ?? reachedAt(port.address, advertised ?? nodeListen),

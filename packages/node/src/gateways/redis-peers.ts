@@ -1,16 +1,16 @@
 /** What the Redis ports of a cluster tell each other: where they are, and what is published. Nothing of it is stored. */
 
+import { waitAtMost } from '@holdfast/base';
 import type { NodeId } from '@holdfast/raft';
-import type { ExecutionEnvironment, OtherPort, Publication, SharedState } from '@holdfast/redis';
+import type { ExecutionEnvironment, NumberedPublication, OtherPort, SharedState } from '@holdfast/redis';
 import type { PeerQueries } from '../rpc/peer-query.ts';
-import type { Published } from '../rpc/queries.ts';
+import { MessageOutbox, type OutboxPorts } from './message-outbox.ts';
 import type { OwnListeners } from './sentinel-group.ts';
 
 /** What waits for one member. Beyond it, messages are lost to that member. */
 const WAITING_BYTES_MAX = 32 * 1_048_576;
-/** With the longest message on top, it still fits into one question. */
-const BATCH_BYTES = 262_144;
-const OVERHEAD_BYTES = 64;
+/** A member that takes longer to accept the messages that wait for it may lose them. */
+const FLUSH_MS = 2_000;
 
 /** The Redis port of this node. */
 export interface OwnRedisPort extends OwnListeners, Pick<ExecutionEnvironment, 'info'> {
@@ -21,34 +21,48 @@ export interface OwnRedisPort extends OwnListeners, Pick<ExecutionEnvironment, '
 
 const publishKinds = ['publish-in-database', 'publish-to-shard'] as const;
 
-interface Batch {
-  readonly kind: (typeof publishKinds)[number];
-  readonly messages: Published[];
-  sizeBytes: number;
+interface RedisPeersPorts extends OutboxPorts {
+  /** The other members. */
+  readonly peers: () => readonly NodeId[];
 }
 
 export class RedisPeers {
   readonly #waitingBytesMax: number;
+  readonly #ports: RedisPeersPorts;
   readonly #queries: PeerQueries;
-  readonly linked: () => readonly NodeId[];
-  /** Of members to which a batch is on its way. */
-  readonly #waiting = new Map<NodeId, Batch[]>();
+  readonly #own: OwnRedisPort | undefined;
+  readonly #outboxes = new Map<NodeId, MessageOutbox>();
+  /** The members that have forwarded messages, and have not said that those were their last. */
+  readonly #senders = new Set<NodeId>();
 
-  /** @param linked the other members that can be reached now */
-  constructor(queries: PeerQueries, linked: () => readonly NodeId[], own: OwnRedisPort | undefined, queueScale = 1) {
+  constructor(ports: RedisPeersPorts, own: OwnRedisPort | undefined, queueScale = 1) {
+    const { queries } = ports;
     this.#waitingBytesMax = queueScale * WAITING_BYTES_MAX;
+    this.#ports = ports;
     this.#queries = queries;
-    this.linked = linked;
+    this.#own = own;
     if (own !== undefined) queries.handle('redis-state', ({ body }, from) => own.shared.answer(from, body));
     queries.handle('redis-port', () => own?.offer() ?? null);
+    queries.handle('flush-messages', () => this.#flush().then(() => ({})));
+    queries.handle('publish-numbered', ({ messages }, from) => {
+      if (messages.length === 0) this.#senders.delete(from);
+      else this.#senders.add(from);
+      for (const message of messages) own?.shared.backlog.add(message, message);
+      return {};
+    });
     for (const kind of publishKinds) {
       const isSharded = kind === 'publish-to-shard';
       queries.handle(kind, ({ messages }) => {
         for (const [channel, message, database] of messages)
-          own?.shared.channels.deliver({ channel: Buffer.from(channel), message, database, isSharded });
+          own?.shared.backlog.addUnnumbered({ channel: Buffer.from(channel), message, database, isSharded });
         return {};
       });
     }
+  }
+
+  /** The other members that can be reached now. */
+  linked(): readonly NodeId[] {
+    return this.#ports.peers().filter(this.#ports.isLinkUp);
   }
 
   askState(nodeId: NodeId, body: Uint8Array): Promise<Uint8Array> {
@@ -61,28 +75,30 @@ export class RedisPeers {
     return ports.filter((port) => port !== null);
   }
 
-  publish({ channel, message, database, isSharded }: Publication): void {
-    const kind = isSharded ? 'publish-to-shard' : 'publish-in-database';
-    for (const nodeId of this.linked()) {
-      const batches = this.#waiting.get(nodeId) ?? [];
-      if (batches.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0) > this.#waitingBytesMax) continue;
-      let batch = batches.at(-1);
-      if (batch?.kind !== kind || batch.sizeBytes > BATCH_BYTES) {
-        batch = { kind, messages: [], sizeBytes: 0 };
-        batches.push(batch);
-      }
-      batch.messages.push([channel, message, database]);
-      batch.sizeBytes += OVERHEAD_BYTES + channel.length + message.length;
-      if (!this.#waiting.has(nodeId)) void this.#send(nodeId, batches);
+  forward(publication: NumberedPublication, isRepeat: boolean): void {
+    for (const nodeId of this.#ports.peers()) {
+      const outbox = this.#outboxes.get(nodeId) ?? new MessageOutbox(nodeId, this.#ports, this.#waitingBytesMax);
+      this.#outboxes.set(nodeId, outbox);
+      outbox.add(publication, isRepeat);
     }
   }
 
-  /** One batch after the other keeps the order. None is sent again, since it may have arrived. */
-  async #send(nodeId: NodeId, batches: Batch[]): Promise<void> {
-    this.#waiting.set(nodeId, batches);
-    for (let batch = batches.shift(); batch !== undefined && this.linked().includes(nodeId); batch = batches.shift()) {
-      await this.#queries.ask(nodeId, { kind: batch.kind, messages: batch.messages }).catch(() => {});
-    }
-    this.#waiting.delete(nodeId);
+  async flushOthers(): Promise<void> {
+    await Promise.allSettled(this.linked().map((nodeId) => this.#queries.ask(nodeId, { kind: 'flush-messages' })));
+  }
+
+  onLinkDown(nodeId: NodeId): void {
+    if (this.#senders.delete(nodeId)) this.#own?.shared.backlog.noteGap();
+  }
+
+  /** Forwards the last messages. Call it when no client can publish any more. */
+  async close(): Promise<void> {
+    for (const outbox of this.#outboxes.values()) outbox.close();
+    if (this.#outboxes.size > 0) await this.#flush();
+  }
+
+  #flush(): Promise<void> {
+    const flushed = [...this.#outboxes.values()].map((outbox) => outbox.flush());
+    return waitAtMost(this.#ports.clock, FLUSH_MS, Promise.all(flushed));
   }
 }

@@ -70,10 +70,15 @@ export class PeerNetwork {
     }));
   }
 
-  /** The other members that this node has a connection to. */
-  connectedPeers(): NodeId[] {
+  /** The other members. */
+  peers(): NodeId[] {
     const self = this.#context.parts.identity.nodeId;
-    return this.directory.members().flatMap(({ nodeId }) => (nodeId !== self && this.isLinkUp(nodeId) ? [nodeId] : []));
+    return this.directory.members().flatMap(({ nodeId }) => (nodeId === self ? [] : [nodeId]));
+  }
+
+  /** Those that this node has a connection to. */
+  connectedPeers(): NodeId[] {
+    return this.peers().filter(this.isLinkUp);
   }
 
   start(onLinkDown: (nodeId: NodeId) => void): void {

@@ -1,7 +1,7 @@
 /** The queries between members. To add one, define it here and call `PeerQueries.handle`. */
 import { parts } from '@holdfast/protocol';
 import type { LogIndex, NodeId } from '@holdfast/raft';
-import type { OtherPort } from '@holdfast/redis';
+import type { NumberedPublication, OtherPort } from '@holdfast/redis';
 import { joinReply, joinRequest, member } from '../membership/join-protocol.ts';
 import type { Member } from '../membership/member-directory.ts';
 import { added, boolean, bytes, each, integer, list, mapped, members, nested, type Part, text } from './schema.ts';
@@ -17,7 +17,7 @@ function query<Q, R>(timeoutMs: number, request: Part<Q>, response: Part<R>): Qu
   return { request, response, timeoutMs };
 }
 
-export type Published = readonly [channel: Uint8Array, message: Uint8Array, database: number | null];
+type Published = readonly [channel: Uint8Array, message: Uint8Array, database: number | null];
 
 /** The node that Sentinels name. */
 export interface MasterChoice {
@@ -60,6 +60,18 @@ const published: Part<Published> = {
   write: (value, to) => void to.push(...value),
   read: (from) => [from.bytes('channel'), from.bytes('message'), from.integerOrNull('database')],
 };
+const numbered = members<NumberedPublication>({
+  publisher: text,
+  number: integer,
+  database: parts.integerOrNull,
+  isSharded: boolean,
+  channel: mapped(
+    bytes,
+    (channel: Buffer) => channel,
+    (wire) => Buffer.from(wire),
+  ),
+  message: bytes,
+});
 const confirmed = members({ configurationIndex: integer, member: nested(member) });
 const confirmation: Part<{ readonly configurationIndex: LogIndex; readonly member: Member } | null> = {
   write(value, to) {
@@ -96,7 +108,11 @@ export const queries = {
   'redis-port': query(1_000, empty, otherPort),
   /** Exchanges Redis and Sentinel addresses, and the choice of the master. */
   'redis-endpoints': query(1_000, sentinelReport, sentinelReport),
-  /** Messages for the peer's Redis subscribers. These two queries alone must not be retried. */
+  /** Messages for the peer's Redis subscribers. None: the sender stops, and has forwarded all. */
+  'publish-numbered': query(3_000, members({ messages: each(numbered) }), empty),
+  /** The peer responds when it has forwarded the messages that it has accepted so far. */
+  'flush-messages': query(2_000, empty, empty),
+  /** Messages to and from members of 0.5.0. These two queries alone must not be retried. */
   'publish-in-database': query(3_000, members({ messages: each(published) }), empty),
   'publish-to-shard': query(3_000, members({ messages: each(published) }), empty),
   /** A request to the peer's `SharedState`. */

@@ -3,6 +3,7 @@ import {
   type Answers,
   isRequestError,
   type ListItem,
+  type MessageId,
   RequestError,
   type StateView,
   timeouts,
@@ -23,8 +24,19 @@ import { isScript } from '../execution/slow-units.ts';
 import type { Run } from '../execution/unit.ts';
 import { ChangeFeed } from '../messages/change-feed.ts';
 import type { Publication } from '../messages/channels.ts';
+import type { NumberedPublication } from '../messages/message-backlog.ts';
 import { typeOf } from '../values/value.ts';
 import type { ClusterAccess, ReadPorts, Replication } from './cluster-access.ts';
+
+/** How messages reach the other nodes. */
+interface MessagePeers {
+  /** Returns a name that no other publisher has. */
+  newPublisher(): string;
+  /** @param isRepeat this node has had it before */
+  forward(publication: NumberedPublication, isRepeat: boolean): void;
+  /** Waits, for a bounded time, until the other nodes have forwarded the messages that they have accepted. */
+  flushOthers(): Promise<void>;
+}
 
 /** The cluster as a node reaches it: through its own replica, and its peers. */
 export class LocalAccess implements ClusterAccess {
@@ -37,16 +49,18 @@ export class LocalAccess implements ClusterAccess {
   readonly pubsub = pubsub;
   readonly #queueReader: Requester;
   readonly #shared: SharedState;
-  readonly #publishElsewhere: (publication: Publication) => void;
+  readonly #peers: MessagePeers;
+  /** Names the messages of this node's own clients, until it stops. */
+  #publisher: string | undefined;
+  #published = 0;
 
-  /** @param publishElsewhere hands a message to the subscribers of the other nodes, at most once */
-  constructor(requests: RequestService, shared: SharedState, publishElsewhere: (publication: Publication) => void) {
+  constructor(requests: RequestService, shared: SharedState, peers: MessagePeers) {
     this.changes = new ChangeFeed(requests);
     this.watcher = new Requester(requests, { ...localPrincipal('keyspace notifications'), role: 'read' });
     const timeoutMs = requests.totalWaitMs(timeouts.redisMs);
     this.#queueReader = new Requester(requests, { ...localPrincipal('blocking pops'), role: 'read' }, timeoutMs);
     this.#shared = shared;
-    this.#publishElsewhere = publishElsewhere;
+    this.#peers = peers;
   }
 
   read(run: Run, ports: ReadPorts): void {
@@ -85,17 +99,27 @@ export class LocalAccess implements ClusterAccess {
     return service.state.committed();
   }
 
-  publish(requester: Requester, given: Publication): number {
-    // Copies: a message that waits would keep all the bytes that came with it.
-    const publication = { ...given, channel: Buffer.from(given.channel), message: Buffer.from(given.message) };
+  /** @param id default: the next one of this node */
+  publish(requester: Requester, publication: Publication, id?: MessageId): number {
     const receivers = this.#shared.counts.receivers(publication);
-    this.deliver(requester, publication);
+    this.deliver(requester, publication, id);
     return receivers;
   }
 
-  deliver(_requester: Requester, publication: Publication): void {
-    this.#publishElsewhere(publication);
-    this.#shared.channels.deliver(publication);
+  deliver(_requester: Requester, publication: Publication, id = this.#nextId()): void {
+    const added = this.#shared.backlog.add(id, publication);
+    // The node that took a duplicate first may have failed before it reached all others.
+    this.#peers.forward(added ?? { ...publication, ...id }, added === undefined);
+  }
+
+  flushOthers(): Promise<void> {
+    return this.#peers.flushOthers();
+  }
+
+  #nextId(): MessageId {
+    this.#publisher ??= this.#peers.newPublisher();
+    this.#published += 1;
+    return { publisher: this.#publisher, number: this.#published };
   }
 
   announceSubscriptions(): Promise<unknown> {

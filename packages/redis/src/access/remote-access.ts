@@ -23,7 +23,7 @@ const nodeWaitMs = 1_000;
 /** A proxy's streams of messages, of which each token has one. */
 interface MessageStreams {
   announceSubscriptions(requester: Requester): Promise<void>;
-  publish(requester: Requester, publication: Publication): Promise<number>;
+  publish(requester: Requester, publication: Publication, isAwaited: boolean): Promise<number>;
 }
 
 /** The cluster as a proxy reaches it. A proxy has no rights of its own, so every request has the token of a caller. */
@@ -121,12 +121,12 @@ export class RemoteAccess implements ClusterAccess {
   }
 
   publish(requester: Requester, publication: Publication): Promise<number> {
-    return this.#messages.publish(requester, publication);
+    return this.#messages.publish(requester, publication, true);
   }
 
   deliver(requester: Requester, publication: Publication): void {
     // The proxy counts a message that it could not send.
-    this.publish(requester, publication).catch(() => {});
+    this.#messages.publish(requester, publication, false).catch(() => {});
   }
 
   announceSubscriptions(requester: Requester): Promise<void> {

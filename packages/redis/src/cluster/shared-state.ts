@@ -1,6 +1,7 @@
 import type { Clock, Timer } from '@holdfast/base';
 import { encodeArray, type Fields, type Packed } from '@holdfast/protocol';
 import { Channels, type SubscriptionKind } from '../messages/channels.ts';
+import { MessageBacklog } from '../messages/message-backlog.ts';
 import { fieldsOf, Peers, type PeerTransport, type RequestKind, requestKinds } from './peers.ts';
 import { ScanCursors } from './scan-cursors.ts';
 import { ScriptCache } from './script-cache.ts';
@@ -10,11 +11,12 @@ import { SubscriptionFeed } from './subscription-feed.ts';
 const repairIntervalMs = 1_000;
 
 /**
- * What makes the nodes look like one Redis server, besides the keys: scripts, SCAN cursors and subscriber counts.
+ * What makes the nodes look like one Redis server, besides the keys: scripts, SCAN cursors, messages and subscriber counts.
  * It is volatile, as in Redis, and bypasses the log. A node without a Redis listener has it too, since it may lead.
  */
 export class SharedState {
   readonly channels: Channels;
+  readonly backlog: MessageBacklog;
   readonly counts: SubscriberCounts;
   readonly scripts: ScriptCache;
   readonly cursors: ScanCursors;
@@ -39,6 +41,7 @@ export class SharedState {
       for (const feed of this.#feeds.values()) feed.note(kind, name);
       void this.announceSubscriptions();
     });
+    this.backlog = new MessageBacklog(this.channels, transport.clock);
     this.counts = new SubscriberCounts(this.channels, this.#peers);
     this.scripts = new ScriptCache(this.#peers);
     this.cursors = new ScanCursors(this.#peers, random());
@@ -47,6 +50,7 @@ export class SharedState {
   /** Periodically updates peers that have joined, restarted or failed. A silent peer answers that when it recovers. */
   start(clock: Clock): void {
     this.#timer = clock.after(repairIntervalMs, () => this.start(clock));
+    this.backlog.trim(clock.monotonicMs());
     this.counts.forgetUnreachable();
     for (const [nodeId, feed] of this.#currentFeeds())
       if (this.#hadSubscribers || !feed.hasStarted || this.#peers.of(nodeId).isSilent) void feed.send();

@@ -7,6 +7,8 @@ import type { Transaction } from '../connection/transaction.ts';
 import type { Reply } from '../protocol/reply.ts';
 import type { KeyCommand, Named } from './call.ts';
 
+export type CommandGroup = 'messages' | 'subscriptions';
+
 /** About the connection itself, or the node. */
 export interface ConnectionCommand extends Named {
   readonly kind: 'connection';
@@ -20,6 +22,8 @@ export interface ConnectionCommand extends Named {
   readonly isForSubscribers?: boolean;
   /** It waits for what was asked before, and what is asked after waits for it. */
   readonly isAlone?: boolean;
+  /** Consecutive calls of one group take effect in order without waiting for each other's replies, despite `isAlone`. */
+  readonly group?: (args: readonly Buffer[]) => CommandGroup | undefined;
   /** Whether this call only affects later requests, so that it need not wait for earlier ones. */
   readonly isImmediate?: (args: readonly Buffer[]) => boolean;
   /**

@@ -14,6 +14,7 @@ import { helpFor } from './help.ts';
 import { requireChannel } from './permissions.ts';
 
 const nothing = Buffer.alloc(0);
+const ofSubscribers = { kind: 'connection', isForSubscribers: true, isAlone: true } as const;
 
 function nameOf(bytes: Buffer): string {
   if (bytes.length <= channelBytesMax) return bytes.toString('latin1');
@@ -51,7 +52,10 @@ function subscribing(verb: string, kind: SubscriptionKind): ConnectionCommand {
     await session.port.cluster.announceSubscriptions(session.requester);
     return reply;
   };
-  return { kind: 'connection', name: verb, access: 'read', arity: -2, isForSubscribers: true, isAlone: true, run };
+  // A subscription to keyspace notifications takes effect only after a wait.
+  const group: ConnectionCommand['group'] = (args) =>
+    args.some((name) => isAboutKeys(name.toString('latin1', 0, channelBytesMax))) ? undefined : 'subscriptions';
+  return { ...ofSubscribers, name: verb, access: 'read', arity: -2, group, run };
 }
 
 function unsubscribing(verb: string, kind: SubscriptionKind): ConnectionCommand {
@@ -67,7 +71,7 @@ function unsubscribing(verb: string, kind: SubscriptionKind): ConnectionCommand 
     await session.port.cluster.announceSubscriptions(session.requester);
     return new Push(confirmations);
   };
-  return { kind: 'connection', name: verb, access: 'monitor', arity: -1, isForSubscribers: true, isAlone: true, run };
+  return { ...ofSubscribers, name: verb, access: 'monitor', arity: -1, group: () => 'subscriptions', run };
 }
 
 /** The arguments of PUBLISH or SPUBLISH. @throws {ReplyError} */
@@ -112,8 +116,24 @@ export const messages: readonly ConnectionCommand[] = [
   unsubscribing('punsubscribe', 'patterns'),
   unsubscribing('sunsubscribe', 'shard'),
   // Whoever gets a message finds what was written before it.
-  { kind: 'connection', name: 'publish', access: 'write', arity: 3, isAlone: true, run: publish },
-  { kind: 'connection', name: 'spublish', access: 'write', arity: 3, isAlone: true, run: publish },
+  {
+    kind: 'connection',
+    name: 'publish',
+    access: 'write',
+    arity: 3,
+    isAlone: true,
+    group: () => 'messages',
+    run: publish,
+  },
+  {
+    kind: 'connection',
+    name: 'spublish',
+    access: 'write',
+    arity: 3,
+    isAlone: true,
+    group: () => 'messages',
+    run: publish,
+  },
   {
     kind: 'connection',
     name: 'pubsub',

@@ -2,7 +2,7 @@ import { type RequestService, writeCost } from '@holdfast/frontend';
 import type { Waiter } from '../blocking/waiter.ts';
 import type { Waiters } from '../blocking/waiters.ts';
 import { type BlockingPop, Call } from '../commands/call.ts';
-import type { Command, ConnectionCommand } from '../commands/definition.ts';
+import type { Command, CommandGroup, ConnectionCommand } from '../commands/definition.ts';
 import { idsOfKeys } from '../commands/key-places.ts';
 import { commandOf, executableOf } from '../commands/table.ts';
 import type { Dispatcher } from '../execution/dispatcher.ts';
@@ -47,6 +47,9 @@ export class CommandRouter {
   /** The next command waits until all before have their replies. */
   #next: (() => void) | undefined;
   #pauses = 0;
+  #unanswered = 0;
+  /** Set while the unanswered commands belong to a group. Any other command waits for them. */
+  #group: CommandGroup | undefined;
   /** Its last INFO came while the node was cut off. */
   #knowsOutage = false;
 
@@ -129,6 +132,11 @@ export class CommandRouter {
   #take(args: readonly Buffer[]): void {
     const name = args[0] ?? Buffer.alloc(0);
     const command = commandOf(name);
+    // A subscriber's health check must not hold up its next subscription.
+    if (this.#group !== undefined && command?.name !== 'ping' && groupOf(command, args) !== this.#group) {
+      this.#next = () => this.#take(args);
+      return;
+    }
     this.#session.tracker?.onRequest(command?.name);
     this.#meter.received(command?.name, this.#reader.requestBytes);
     if (this.#reader.isCut) {
@@ -269,6 +277,16 @@ export class CommandRouter {
   }
 
   #ask(command: ConnectionCommand, args: readonly Buffer[]): void {
+    const group = groupOf(command, args);
+    if (group !== undefined) {
+      const start = (): void => {
+        this.#group = group;
+        this.#await(async () => command.run(this.#session, args), undefined, true);
+      };
+      if (this.#unanswered === 0 || this.#group === group) start();
+      else this.#next = start;
+      return;
+    }
     // The commands that shape transactions only affect how later requests are read, so they need not wait.
     const waits = command.inTransaction === undefined && !this.#pipeline.isIdle && command.isImmediate?.(args) !== true;
     if (command.isAlone === true || waits) {
@@ -309,6 +327,7 @@ export class CommandRouter {
     const run = (): Reply => command.run(this.#session, args);
     const early = command.inTransaction === 'early' ? replyOrError(run) : undefined;
     if (early instanceof Promise) this.#pauseFor(early);
+    if (groupOf(command, args) === 'messages') transaction.messages.add(run);
     transaction.add(early === undefined ? run : () => early, this.#reader.requestBytes);
     this.#answer(queued);
   }
@@ -363,7 +382,10 @@ export class CommandRouter {
   #open(command: MeteredCommand, isAlone = false): (reply: Reply) => void {
     const slot = this.#replies.open(this.#session.version, command.queuedBytes + command.receivedBytes);
     const writes = this.#repeats.opened();
+    this.#unanswered += 1;
     return (reply) => {
+      this.#unanswered -= 1;
+      if (this.#unanswered === 0) this.#group = undefined;
       this.#repeats.settled(writes, reply);
       // A command that runs alone may take long without completing a request, as a search of all keys does.
       if (isAlone && !(reply instanceof ReplyError))
@@ -380,4 +402,8 @@ export class CommandRouter {
   #answer(reply: Reply): void {
     this.#replies.add(reply, this.#session.version, this.#meter.replied(reply));
   }
+}
+
+function groupOf(command: Command | undefined, args: readonly Buffer[]): CommandGroup | undefined {
+  return command?.kind === 'connection' ? command.group?.(args) : undefined;
 }

@@ -17,6 +17,8 @@ type Deferred = () => Reply | Promise<Reply>;
 
 /** The commands between MULTI and EXEC. */
 export class Transaction {
+  /** The deferred commands that publish. Consecutive ones do not wait for each other's replies. */
+  readonly messages = new Set<Deferred>();
   /** A command was refused: nothing will be executed. */
   isBroken = false;
   /** The client sent one of its commands before it had all earlier replies. */
@@ -80,7 +82,8 @@ export class Transaction {
 
   /** Runs the deferred commands, and merges their replies with those of the calls. */
   async finish(results: readonly Reply[], clock: Clock): Promise<Reply> {
-    const replies: Reply[] = [];
+    const replies: (Reply | Promise<Reply>)[] = [];
+    let publishing: Promise<Reply> | undefined;
     let sizeBytes = 0;
     let untilMs = clock.monotonicMs() + sliceMs;
     let refusal: ReplyError | undefined;
@@ -93,15 +96,21 @@ export class Transaction {
         );
         replies.push(refusal);
       } else {
-        const reply = await replyOfDeferred(run);
-        replies.push(reply);
-        sizeBytes += replyBytes(reply);
+        if (this.messages.has(run)) {
+          publishing = replyOfDeferred(run);
+          replies.push(publishing);
+        } else {
+          await publishing;
+          const reply = await replyOfDeferred(run);
+          replies.push(reply);
+          sizeBytes += replyBytes(reply);
+        }
         if (clock.monotonicMs() < untilMs) continue;
         await new Promise<void>((resolve) => clock.after(0, resolve));
         untilMs = clock.monotonicMs() + sliceMs;
       }
     }
-    return replies;
+    return Promise.all(replies);
   }
 }
 

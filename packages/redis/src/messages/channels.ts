@@ -57,7 +57,7 @@ class Audience {
   }
 }
 
-/** In a proxy, selects the subscribers of one token. */
+/** Selects the subscribers of one token in a proxy, or of one stream on a node. */
 export type PrincipalFilter = (principal: Principal) => boolean;
 const everyone: PrincipalFilter = () => true;
 
@@ -149,8 +149,9 @@ export class Channels {
     }
   }
 
-  deliver({ channel, message, database, isSharded }: Publication): void {
-    this.#send(channel, message, isSharded ? 'shard' : 'plain', (principal) => receives(principal, channel, database));
+  deliver({ channel, message, database, isSharded }: Publication, isFor: PrincipalFilter = everyone): void {
+    const isReceiver: PrincipalFilter = (principal) => isFor(principal) && receives(principal, channel, database);
+    this.#send(channel, message, isSharded ? 'shard' : 'plain', isReceiver);
   }
 
   /** Delivers a keyspace notification to the subscribers that may read the key. */

@@ -1,7 +1,18 @@
 import type { BufferHolder, Principal, RequestService } from '@holdfast/frontend';
-import { invalid, type MessagePage, type ProxyMessage, type ProxySubscription } from '@holdfast/protocol';
+import {
+  invalid,
+  type MessageId,
+  type MessagePage,
+  type ProxyMessage,
+  type ProxySubscription,
+  type StreamPage,
+  type StreamPosition,
+} from '@holdfast/protocol';
+import type { SharedState } from '../cluster/shared-state.ts';
 import { checkPattern } from '../commands/glob.ts';
 import type { Channels, Subscriber, SubscriptionKind } from '../messages/channels.ts';
+import type { BacklogReader, MessageBacklog } from '../messages/message-backlog.ts';
+import { Offsets } from '../messages/offsets.ts';
 import { channelBytesMax } from '../protocol/limits.ts';
 import type { Push } from '../protocol/reply.ts';
 
@@ -12,45 +23,64 @@ const subscriptionBytesMax = 64 * 1_048_576;
 const pageBytes = 1_048_576;
 /** What a message or a subscription takes in memory besides its bytes, about. */
 const overheadBytes = 512;
+const offsetBytes = 128;
 /** A proxy has no more connections than this. */
 const countMax = 10_000;
+
+export const noPage: StreamPage = { number: null, hasGap: false, offsets: [], messages: [], incomplete: 0 };
+
+interface WaitingMessage extends ProxyMessage {
+  readonly id: MessageId | undefined;
+}
 
 interface ProxiedSubscriber extends Subscriber {
   proxied: number;
 }
 
 /**
- * The subscriptions that a proxy has on one native connection, and the messages that wait for its next request. Messages
- * are numbered, so that the proxy notices those that it has missed. `Channels` authorizes each message as it does for any
- * subscriber.
+ * The subscriptions that a proxy has on one native connection, and the messages that wait for its next request.
+ * `Channels` authorizes each message as it does for any subscriber.
  */
-export class MessageStream implements BufferHolder {
+export class MessageStream implements BufferHolder, BacklogReader {
   readonly listener = 'native';
   readonly id: number;
   readonly address: string;
   isClosed = false;
   readonly #principal: Principal;
   readonly #channels: Channels;
+  readonly #backlog: MessageBacklog;
   readonly #requests: RequestService;
   readonly #subscribers = new Map<string, ProxiedSubscriber>();
   #subscriptionBytes = 0;
-  #waiting: ProxyMessage[] = [];
+  #waiting: WaitingMessage[] = [];
   #waitingBytes = 0;
   /** The number of the first waiting message. */
   #first = 0;
+  #pages = 0;
+  #offsets: Offsets;
+  /** The offsets that have advanced since the proxy last had all messages. */
+  #unreported = new Offsets();
+  #hasGap = false;
+  /** Of the message that is being delivered. */
+  #currentId: MessageId | undefined;
+  #isDuplicate = false;
   #wake: (() => void) | undefined;
 
-  constructor(id: number, principal: Principal, channels: Channels, requests: RequestService) {
+  constructor(id: number, principal: Principal, { channels, backlog }: SharedState, requests: RequestService) {
     this.id = id;
     this.address = principal.address;
-    this.#principal = principal;
+    // A copy, by which `#resume` selects this stream's subscribers.
+    this.#principal = { ...principal };
     this.#channels = channels;
     this.#requests = requests;
+    this.#backlog = backlog;
+    this.#offsets = new Offsets(backlog.offsets.ids);
+    backlog.readers.add(this);
     requests.resources.memory.addClient(this);
   }
 
   get bufferBytes(): number {
-    return this.#subscriptionBytes + this.#waitingBytes;
+    return this.#subscriptionBytes + this.#waitingBytes + offsetBytes * this.#offsets.size;
   }
 
   /** @throws {RequestError} VALIDATION @throws {ReplyError} for a pattern that is too costly */
@@ -79,29 +109,87 @@ export class MessageStream implements BufferHolder {
     this.#channels[kind].add(subscriber, name);
   }
 
-  /** Resolves with the next messages, or without any after `waitMs`. A second call ends the wait of the first. */
+  onMessage(id: MessageId | undefined): void {
+    this.#currentId = id;
+    this.#isDuplicate = id !== undefined && !this.#advance(id, 1);
+  }
+
+  onGap(): void {
+    this.#hasGap = true;
+  }
+
+  /** Resolves with the next messages, or without any after `waitMs`. */
+  async read(waitMs: number, from: StreamPosition | null): Promise<StreamPage> {
+    if (from !== null) this.#resume(from);
+    await this.#wait(waitMs);
+    if (this.isClosed) return noPage;
+    const messages = this.#take(pageBytes);
+    const next = this.#waiting[0];
+    const complete = next?.id === undefined ? messages : messages.filter(({ id }) => id !== next.id);
+    const passed = next === undefined ? this.#unreported : new Offsets(complete.flatMap(({ id }) => id ?? []));
+    if (next === undefined) this.#unreported = new Offsets();
+    const hasGap = this.#hasGap;
+    this.#hasGap = false;
+    return {
+      number: this.#pages++,
+      hasGap,
+      offsets: passed.ids,
+      messages,
+      incomplete: messages.length - complete.length,
+    };
+  }
+
+  /** As `read`, for a proxy of 0.5.0. */
   async receive(waitMs: number): Promise<MessagePage> {
-    this.#wake?.();
-    if (this.#waiting.length === 0) {
-      await new Promise<void>((resolve) => {
-        const timer = this.#requests.clock.after(waitMs, resolve);
-        this.#wake = () => {
-          this.#wake = undefined;
-          timer.cancel();
-          resolve();
-        };
-      });
-    }
+    await this.#wait(waitMs);
     return { first: this.isClosed ? null : this.#first, messages: this.#take(pageBytes) };
   }
 
   destroy(): void {
     this.isClosed = true;
+    this.#backlog.readers.delete(this);
     this.#requests.resources.memory.removeClient(this);
     for (const subscriber of this.#subscribers.values()) this.#channels.leave(subscriber);
     this.#subscribers.clear();
     this.#waiting = [];
     this.#wake?.();
+  }
+
+  /** Replaces the waiting messages with those that follow the position. This node may be ahead of it, or behind. */
+  #resume({ offsets, ageMs }: StreamPosition): void {
+    const backlog = this.#backlog;
+    for (const message of this.#take(this.#waitingBytes)) if (message.id === undefined) this.#add(message);
+    this.#offsets = new Offsets(offsets);
+    this.#pages = 0;
+    this.#hasGap = ageMs > backlog.coveredMs;
+    for (const publication of backlog) {
+      this.onMessage(publication);
+      if (!this.#isDuplicate) this.#channels.deliver(publication, (principal) => principal === this.#principal);
+    }
+    for (const id of backlog.offsets.ids) this.#advance(id, 0);
+  }
+
+  /** Returns false for a message that has passed. @param count of the messages that are delivered with this step */
+  #advance(id: MessageId, count: number): boolean {
+    const last = this.#offsets.of(id.publisher);
+    if (!this.#offsets.advance(id)) return false;
+    this.#hasGap ||= last > 0 && id.number > last + count;
+    this.#unreported.advance(id);
+    return true;
+  }
+
+  /** A second call ends the wait of the first. */
+  async #wait(waitMs: number): Promise<void> {
+    this.#wake?.();
+    if (this.#waiting.length > 0) return;
+    await new Promise<void>((resolve) => {
+      const timer = this.#requests.clock.after(waitMs, resolve);
+      this.#wake = () => {
+        this.#wake = undefined;
+        timer.cancel();
+        resolve();
+      };
+    });
   }
 
   #newSubscriber(kind: SubscriptionKind, name: Buffer): ProxiedSubscriber {
@@ -110,14 +198,17 @@ export class MessageStream implements BufferHolder {
       proxied: 0,
       push: ({ messages: [parts = []] }: Push) => {
         const [channel, message] = parts.slice(-2) as [Uint8Array, Uint8Array];
-        this.#add({ kind, name, channel, message });
+        if (!this.#isDuplicate) this.#add({ kind, name, channel, message, id: this.#currentId });
       },
-      destroy: () => this.#add({ kind, name, channel: name, message: null }),
+      destroy: () => this.#add({ kind, name, channel: name, message: null, id: undefined }),
     };
   }
 
-  #add(message: ProxyMessage): void {
-    if (this.#waitingBytes > waitingBytesMax) this.#take(pageBytes);
+  #add(message: WaitingMessage): void {
+    if (this.#waitingBytes > waitingBytesMax) {
+      this.#take(pageBytes);
+      this.#hasGap = true;
+    }
     this.#waiting.push(message);
     this.#waitingBytes += bytesOf(message);
     this.#wake?.();
@@ -125,7 +216,7 @@ export class MessageStream implements BufferHolder {
   }
 
   /** Removes the oldest messages, until they have this size. */
-  #take(sizeBytes: number): ProxyMessage[] {
+  #take(sizeBytes: number): WaitingMessage[] {
     const leftBytes = this.#waitingBytes - sizeBytes;
     let count = 0;
     for (const message of this.#waiting) {

@@ -24,9 +24,9 @@ import {
   storesOf,
   type ViewQuery,
 } from '@holdfast/protocol';
+import type { LocalAccess } from '../access/local-access.ts';
 import { Call, fitsArity, wrongArity } from '../commands/call.ts';
 import { flushCommand } from '../commands/databases.ts';
-import { publicationIn } from '../commands/messages.ts';
 import { audit, requireDatabase } from '../commands/permissions.ts';
 import { bindSha } from '../commands/scripts.ts';
 import { commandOf, executableOf } from '../commands/table.ts';
@@ -45,7 +45,7 @@ import { environmentOf } from '../port-facts.ts';
 import { type Reply, ReplyError } from '../protocol/reply.ts';
 import { ReplyWriter } from '../protocol/reply-writer.ts';
 import { checkDatabase, checkedUnits } from './checked-units.ts';
-import { MessageStream } from './message-stream.ts';
+import { MessageService } from './message-service.ts';
 import { WriteScheduler } from './write-scheduler.ts';
 
 /** The commands of `redis-call`. They use nothing of a connection but its port, its requester and its version. */
@@ -60,11 +60,12 @@ export class ProxyService implements ProxyHandler {
   readonly #port: PortFacts;
   readonly #requests: RequestService;
   readonly #environment: ExecutionEnvironment;
-  readonly #streams = new Map<ProxyConnection, MessageStream>();
+  readonly #messages: MessageService;
   readonly #schedulers = new WeakMap<ProxyConnection, WriteScheduler>();
 
-  constructor(port: PortFacts) {
+  constructor(port: PortFacts, access: LocalAccess) {
     this.#port = port;
+    this.#messages = new MessageService(port, access);
     this.#requests = port.backend.requests;
     this.#environment = environmentOf(port);
   }
@@ -110,8 +111,7 @@ export class ProxyService implements ProxyHandler {
   }
 
   onClose(connection: ProxyConnection): void {
-    this.#streams.get(connection)?.destroy();
-    this.#streams.delete(connection);
+    this.#messages.onClose(connection);
   }
 
   async #answer(connection: ProxyConnection, query: ProxyQuery, timeoutMs: number): Promise<object> {
@@ -126,20 +126,18 @@ export class ProxyService implements ProxyHandler {
         return this.#view(principal, timeoutMs, 1, (view) => watchedIn(view, query.ids));
       case 'redis-changes':
         return this.#changes(principal, query, timeoutMs);
+      case 'redis-stream-update':
+        return this.#messages.update(connection, query);
+      case 'redis-stream-read':
+        return this.#messages.read(connection, query);
+      case 'redis-publish-batch':
+        return this.#messages.publishBatch(connection, requester, query);
       case 'redis-subscribe':
-        return this.#subscribe(connection, query);
+        return this.#messages.update(connection, { ...query, type: 'redis-stream-update', waitsForPeers: true });
       case 'redis-receive':
-        return this.#streamOf(connection, query.stream)?.receive(query.waitMs) ?? { first: null, messages: [] };
-      case 'redis-publish': {
-        checkDatabase(query.database);
-        const args = [query.isSharded ? 'spublish' : 'publish', query.channel, query.message];
-        const publication = publicationIn(
-          requester,
-          query.database,
-          args.map((arg) => Buffer.from(arg)),
-        );
-        return { receivers: await this.#port.cluster.publish(requester, publication) };
-      }
+        return this.#messages.receive(connection, query);
+      case 'redis-publish':
+        return this.#messages.publish(requester, query);
       case 'redis-call':
         return this.#call(requester, query, timeoutMs);
     }
@@ -212,30 +210,6 @@ export class ProxyService implements ProxyHandler {
       .filter(({ id }) => mayUseKey(principal, id))
       .map(({ type, id, revision }) => ({ type, id, revision, cause: state.causeOf(id, revision) ?? null }));
     return { next, isCurrent: isSwept && next.revision > now.revision, changes };
-  }
-
-  #streamOf(connection: ProxyConnection, id: number): MessageStream | undefined {
-    const stream = this.#streams.get(connection);
-    return stream?.id === id && !stream.isClosed ? stream : undefined;
-  }
-
-  async #subscribe(
-    connection: ProxyConnection,
-    query: RequestOf<'redis-subscribe'>,
-  ): Promise<Answers['redis-subscribe']> {
-    const stream = query.stream === null ? this.#newStream(connection) : this.#streamOf(connection, query.stream);
-    if (stream === undefined) return { stream: null };
-    for (const change of query.changes) stream.update(change);
-    await this.#port.shared.announceSubscriptions();
-    return { stream: stream.id };
-  }
-
-  #newStream(connection: ProxyConnection): MessageStream {
-    this.onClose(connection);
-    const id = Math.floor(this.#port.backend.random() * 2 ** 48);
-    const stream = new MessageStream(id, connection.principal, this.#port.channels, this.#requests);
-    this.#streams.set(connection, stream);
-    return stream;
   }
 
   async #call(requester: Requester, query: RequestOf<'redis-call'>, timeoutMs: number): Promise<Answers['redis-call']> {

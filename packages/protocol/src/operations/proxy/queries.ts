@@ -71,6 +71,37 @@ export interface MessagePage {
   readonly messages: readonly ProxyMessage[];
 }
 
+/** Each publisher, which is a node or one token of a proxy, numbers its messages from 1. */
+export interface MessageId {
+  readonly publisher: string;
+  readonly number: number;
+}
+
+/** Where a proxy was in its previous stream, and how long ago. */
+export interface StreamPosition {
+  readonly ageMs: number;
+  readonly offsets: readonly MessageId[];
+}
+
+export interface StreamPage {
+  /** Counted from 0 in each stream, and again when it resumes. Null: this connection has no such stream. */
+  readonly number: number | null;
+  /** Messages may have been lost. */
+  readonly hasGap: boolean;
+  /** The last message of each publisher that has advanced, whether or not it matched a subscription. */
+  readonly offsets: readonly MessageId[];
+  readonly messages: readonly ProxyMessage[];
+  /** This many at the end are a message that continues for other subscriptions in the next page. `offsets` omits it. */
+  readonly incomplete: number;
+}
+
+export interface ProxyPublication {
+  readonly database: number;
+  readonly isSharded: boolean;
+  readonly channel: Uint8Array;
+  readonly message: Uint8Array;
+}
+
 type Asking<Type extends string, Fields = unknown> = { readonly type: Type } & Readonly<Fields>;
 
 type ChangesQuery = Asking<'redis-changes', { from: EventPlace | null; waitMs: number; removesExpired: boolean }>;
@@ -78,9 +109,22 @@ type PublishQuery = Asking<
   'redis-publish',
   { database: number; isSharded: boolean; channel: Uint8Array; message: Uint8Array }
 >;
+type BatchQuery = Asking<
+  'redis-publish-batch',
+  { publisher: Uint8Array; first: number; messages: readonly ProxyPublication[] }
+>;
+type UpdateQuery = Asking<
+  'redis-stream-update',
+  { stream: number | null; waitsForPeers: boolean; changes: readonly ProxySubscription[] }
+>;
+type ReadQuery = Asking<'redis-stream-read', { stream: number; waitMs: number; from: StreamPosition | null }>;
 
 const place: Part<EventPlace> = members({ revision: integer, order: integer });
 const subscriptionName = { kind: choice('named', 'patterns', 'shard'), name: bytes };
+const changes = rows(members<ProxySubscription>({ ...subscriptionName, count: integer }));
+const messages = rows(members<ProxyMessage>({ ...subscriptionName, channel: bytes, message: bytesOrNull }));
+const publication = { database: integer, isSharded: boolean, channel: bytes, message: bytes };
+const offsets = rows(members<MessageId>({ publisher: text, number: integer }));
 /** As many keys as a connection may watch. */
 const manyItems = { depthMax: 3, itemsMax: 100_008 };
 /** Other access is checked command by command. */
@@ -160,7 +204,7 @@ export const proxyQueries = [
     code: 114,
     request: request<Asking<'redis-subscribe', { stream: number | null; changes: readonly ProxySubscription[] }>>(
       'redis-subscribe',
-      { stream: integerOrNull, changes: rows(members<ProxySubscription>({ ...subscriptionName, count: integer })) },
+      { stream: integerOrNull, changes },
       manyItems,
     ),
     answer: answer<{ readonly stream: number | null }>({ stream: integerOrNull }),
@@ -177,7 +221,7 @@ export const proxyQueries = [
     check: ({ waitMs }) => watch.check?.({ type: 'watch', from: null, waitMs, filter: {} }),
     answer: answer<MessagePage>({
       first: integerOrNull,
-      messages: rows(members<ProxyMessage>({ ...subscriptionName, channel: bytes, message: bytesOrNull })),
+      messages,
     }),
   }),
   query({
@@ -185,12 +229,7 @@ export const proxyQueries = [
     type: 'redis-publish',
     code: 116,
     access: 'write',
-    request: request<PublishQuery>('redis-publish', {
-      database: integer,
-      isSharded: boolean,
-      channel: bytes,
-      message: bytes,
-    }),
+    request: request<PublishQuery>('redis-publish', publication),
     answer: answer<{ readonly receivers: number }>({ receivers: integer }),
     isQuick: true,
   }),
@@ -205,6 +244,47 @@ export const proxyQueries = [
       manyItems,
     ),
     answer: answer<{ readonly reply: Uint8Array }>({ reply: bytes }),
+  }),
+  query({
+    ...common,
+    type: 'redis-publish-batch',
+    code: 118,
+    access: 'write',
+    request: request<BatchQuery>(
+      'redis-publish-batch',
+      { publisher: bytes, first: integer, messages: rows(members<ProxyPublication>(publication)) },
+      { depthMax: 3, itemsMax: 10_008 },
+    ),
+    answer: answer<{ readonly receivers: readonly number[] }>({ receivers: each(integer) }),
+    isQuick: true,
+  }),
+  query({
+    ...common,
+    type: 'redis-stream-update',
+    code: 119,
+    request: request<UpdateQuery>(
+      'redis-stream-update',
+      { stream: integerOrNull, waitsForPeers: boolean, changes },
+      manyItems,
+    ),
+    // The offsets are those at which a new stream starts.
+    answer: answer<{ readonly stream: number | null; readonly offsets: readonly MessageId[] }>({
+      stream: integerOrNull,
+      offsets,
+    }),
+    isQuick: true,
+  }),
+  query({
+    ...common,
+    type: 'redis-stream-read',
+    code: 120,
+    request: request<ReadQuery>(
+      'redis-stream-read',
+      { stream: integer, waitMs: integer, from: nestedOrNull(members<StreamPosition>({ ageMs: integer, offsets })) },
+      { ...manyItems, depthMax: 4 },
+    ),
+    check: ({ waitMs }) => watch.check?.({ type: 'watch', from: null, waitMs, filter: {} }),
+    answer: answer<StreamPage>({ number: integerOrNull, hasGap: boolean, offsets, messages, incomplete: integer }),
   }),
 ] as const;
 

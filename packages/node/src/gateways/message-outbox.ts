@@ -1,0 +1,117 @@
+import type { Clock } from '@holdfast/base';
+import { failureOf } from '@holdfast/protocol';
+import type { NodeId } from '@holdfast/raft';
+import type { NumberedPublication } from '@holdfast/redis';
+import type { PeerQueries } from '../rpc/peer-query.ts';
+
+/** With the longest message on top, it still fits into one query. */
+const BATCH_BYTES = 262_144;
+const OVERHEAD_BYTES = 256;
+/** A member that has just started may serve proxies before its link to this node is up. */
+const RETRY_FOR_MS = 2_000;
+const RETRY_EVERY_MS = 100;
+
+export interface OutboxPorts {
+  readonly clock: Clock;
+  readonly queries: PeerQueries;
+  readonly isLinkUp: (nodeId: NodeId) => boolean;
+}
+
+interface Batch {
+  readonly messages: NumberedPublication[];
+  /** Another node may have forwarded them already. */
+  readonly isRepeat: boolean;
+  readonly atMs: number;
+  sizeBytes: number;
+  isSealed: boolean;
+  readonly onDone: (() => void)[];
+}
+
+/** The messages that this node forwards to one member. One batch is in flight at a time, which keeps their order. */
+export class MessageOutbox {
+  readonly #nodeId: NodeId;
+  readonly #ports: OutboxPorts;
+  readonly #bytesMax: number;
+  readonly #batches: Batch[] = [];
+  #sizeBytes = 0;
+  #isClosed = false;
+
+  /** @param bytesMax beyond it, messages are lost to that member */
+  constructor(nodeId: NodeId, ports: OutboxPorts, bytesMax: number) {
+    this.#nodeId = nodeId;
+    this.#ports = ports;
+    this.#bytesMax = bytesMax;
+  }
+
+  add(publication: NumberedPublication, isRepeat: boolean): void {
+    if (this.#sizeBytes > this.#bytesMax || this.#isClosed) return;
+    let batch = this.#batches.at(-1);
+    if (batch?.isRepeat !== isRepeat || batch.isSealed || batch.sizeBytes > BATCH_BYTES)
+      batch = this.#newBatch(isRepeat);
+    const sizeBytes = OVERHEAD_BYTES + publication.channel.length + publication.message.length;
+    batch.messages.push(publication);
+    batch.sizeBytes += sizeBytes;
+    this.#sizeBytes += sizeBytes;
+  }
+
+  /** Resolves when the messages so far have arrived, or are lost. It does not wait for a member that is down. */
+  async flush(): Promise<void> {
+    const last = this.#batches.at(-1);
+    if (last === undefined || !this.#ports.isLinkUp(this.#nodeId)) return;
+    await new Promise<void>((resolve) => last.onDone.push(resolve));
+  }
+
+  /** An empty batch tells the member that it has missed nothing. */
+  close(): void {
+    this.#isClosed = true;
+    this.#newBatch(false);
+  }
+
+  #newBatch(isRepeat: boolean): Batch {
+    const atMs = this.#ports.clock.monotonicMs();
+    const batch: Batch = { messages: [], isRepeat, atMs, sizeBytes: 0, isSealed: false, onDone: [] };
+    if (this.#batches.push(batch) === 1) queueMicrotask(() => void this.#run());
+    return batch;
+  }
+
+  async #run(): Promise<void> {
+    const { clock, isLinkUp } = this.#ports;
+    for (let batch = this.#batches[0]; batch !== undefined; batch = this.#batches[0]) {
+      batch.isSealed = true;
+      if (isLinkUp(this.#nodeId) && (await this.#send(batch))) this.#remove(1);
+      else if (this.#isClosed) this.#remove(this.#batches.length);
+      else if (clock.monotonicMs() - batch.atMs > RETRY_FOR_MS) this.#remove(1);
+      else {
+        // Newer messages must not expire with these.
+        (this.#batches.at(-1) as Batch).isSealed = true;
+        await new Promise<void>((resolve) => clock.after(RETRY_EVERY_MS, resolve));
+      }
+    }
+  }
+
+  #remove(count: number): void {
+    for (const { sizeBytes, onDone } of this.#batches.splice(0, count)) {
+      this.#sizeBytes -= sizeBytes;
+      for (const resolve of onDone) resolve();
+    }
+  }
+
+  /** Resolves to false if the batch should be sent again. */
+  async #send({ messages, isRepeat }: Batch): Promise<boolean> {
+    const { queries } = this.#ports;
+    try {
+      await queries.ask(this.#nodeId, { kind: 'publish-numbered', messages });
+      return true;
+    } catch (error) {
+      if (failureOf(error).code !== 'VALIDATION') return false;
+    }
+    // A member of 0.5.0 cannot recognize duplicates, so it gets one attempt.
+    for (const kind of isRepeat ? [] : (['publish-in-database', 'publish-to-shard'] as const)) {
+      const ofKind = messages
+        .filter(({ isSharded }) => isSharded === (kind === 'publish-to-shard'))
+        .map(({ channel, message, database }) => [channel, message, database] as const);
+      if (ofKind.length > 0) await queries.ask(this.#nodeId, { kind, messages: ofKind }).catch(() => {});
+    }
+    return true;
+  }
+}

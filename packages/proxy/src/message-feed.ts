@@ -1,0 +1,257 @@
+import { waitAtMost } from '@holdfast/base';
+import { pause } from '@holdfast/client/internal';
+import { failureOf, type MessageId, type ProxyMessage, type ProxySubscription } from '@holdfast/protocol';
+import { Offsets, Push, type Subscriber, type SubscriptionKind, subscriptionKinds } from '@holdfast/redis/proxy';
+import type { ProxyContext } from './context.ts';
+import type { Upstream } from './upstream.ts';
+
+/** How long a node waits for a message. */
+const WAIT_MS = 500;
+const RETRY_MS = 100;
+/** The changes in one request take about this many bytes. */
+const UPDATE_BYTES = 262_144;
+const OVERHEAD_BYTES = 64;
+/** Writes wait this long at most for a subscription. */
+const SUBSCRIBING_MS = 1_000;
+
+const oldNode = 'they have moved to or from a node of an earlier release';
+const pushNames = { named: 'message', patterns: 'pmessage', shard: 'smessage' } as const;
+
+interface FeedPorts extends ProxyContext {
+  /** Those of the feed's token. */
+  subscribersOf(kind: SubscriptionKind, name: string): Subscriber[];
+  names(kind: SubscriptionKind): Iterable<string>;
+  onGap(problem: string): void;
+}
+
+interface QueuedUpdate {
+  subscribing?: Promise<void>;
+  announced?: Promise<unknown>;
+}
+
+interface Stream {
+  readonly id: number;
+  /** False on a node of 0.5.0, which has neither offsets nor a backlog. */
+  readonly isResumable: boolean;
+  /** It has yet to go to the feed's offsets. */
+  mustResume: boolean;
+  isRead: boolean;
+  /** Of its next page, or on a node of 0.5.0, of its next message. */
+  nextNumber: number;
+  /** See `StreamPage.incomplete`. */
+  readonly held: ProxyMessage[];
+}
+
+/**
+ * The subscriptions of one token, as a stream on one node. When that ends, a stream on the next node resumes after the messages
+ * that have passed. Names have one character for each byte.
+ */
+export class MessageFeed {
+  /**
+   * Set while a new subscription is on its way to the node. Some clients do not wait for the reply to SUBSCRIBE before they
+   * cause a message on another connection, so writes and messages wait for this.
+   */
+  subscribing: Promise<void> | undefined;
+  readonly #upstream: Upstream;
+  readonly #ports: FeedPorts;
+  /** The names whose subscribers the node has yet to count. */
+  readonly #changed = { shard: new Set<string>(), named: new Set<string>(), patterns: new Set<string>() };
+  /** The kinds and names that have subscribers, as of the last update. */
+  readonly #subscribed = new Set<string>();
+  /** Undefined: the next update starts a stream. */
+  #stream: Stream | undefined;
+  readonly #offsets = new Offsets();
+  /** When the offsets were last current. Undefined: the next stream starts with new messages. */
+  #currentAtMs: number | undefined;
+  #lastUpdate = Promise.resolve();
+  #queued: QueuedUpdate | undefined;
+  /** A gap has been reported, and no stream has begun since. */
+  #isInGap = false;
+
+  constructor(upstream: Upstream, ports: FeedPorts) {
+    this.#upstream = upstream;
+    this.#ports = ports;
+    for (const kind of subscriptionKinds) for (const name of ports.names(kind)) this.note(kind, name);
+  }
+
+  note(kind: SubscriptionKind, name: string): void {
+    const isNew = !this.#subscribed.has(`${kind} ${name}`);
+    if (isNew && this.#ports.subscribersOf(kind, name).length === 0) return;
+    this.#changed[kind].add(name);
+    const queued = this.#queueUpdate();
+    if (isNew) queued.subscribing ??= this.#holdWrites();
+  }
+
+  /** Resolves when the nodes count all changes so far, or none could be reached. Later updates do not wait for that. */
+  announce(): Promise<unknown> {
+    const queued = this.#queueUpdate();
+    queued.announced ??= this.#lastUpdate.then(async () => {
+      if (this.#stream?.isResumable !== true) return;
+      const query = { type: 'redis-stream-update', stream: this.#stream.id, waitsForPeers: true, changes: [] } as const;
+      await this.#upstream.request(query).catch(() => {});
+    });
+    return queued.announced;
+  }
+
+  #holdWrites(): Promise<void> {
+    const subscribing = waitAtMost(this.#ports.clock, SUBSCRIBING_MS, this.#lastUpdate).then(() => {
+      if (this.subscribing === subscribing) this.subscribing = undefined;
+    });
+    this.subscribing = subscribing;
+    return subscribing;
+  }
+
+  /** One update is in flight at a time. */
+  #queueUpdate(): QueuedUpdate {
+    if (this.#queued !== undefined) return this.#queued;
+    this.#lastUpdate = this.#lastUpdate.then(() => {
+      this.#queued = undefined;
+      return this.#update().catch((error) => this.#retryLater(error));
+    });
+    this.#queued = {};
+    return this.#queued;
+  }
+
+  #retryLater(error: unknown): void {
+    const { ended } = this.#upstream;
+    this.#stream = undefined;
+    if (this.#currentAtMs === undefined || failureOf(error).code === 'VALIDATION')
+      this.#reportGap('no node has taken the subscriptions');
+    void pause(this.#ports.clock, RETRY_MS, ended).then(() => ended.aborted || this.#queueUpdate());
+  }
+
+  async #update(): Promise<void> {
+    for (;;) {
+      const stream = this.#stream;
+      if (stream === undefined) this.#markAllChanged();
+      const { changes, hasMore } = this.#takeChanges();
+      if (changes.length === 0) break;
+      if (stream === undefined) await this.#open(changes);
+      else if (!(await this.#change(stream, changes))) this.#end(stream);
+      // Changes that came meanwhile have their own update. This one must end, although they may never cease.
+      if (this.#stream !== undefined && !hasMore) break;
+    }
+    if (this.#stream === undefined) this.#currentAtMs = undefined;
+    else if (!this.#stream.isRead) void this.#read(this.#stream);
+  }
+
+  async #open(changes: readonly ProxySubscription[]): Promise<void> {
+    const query = { type: 'redis-stream-update', stream: null, waitsForPeers: false, changes } as const;
+    const answer = await this.#upstream.request(query).catch(ignoreOldNode);
+    const { stream: id } = answer ?? (await this.#upstream.request({ type: 'redis-subscribe', stream: null, changes }));
+    if (id === null) throw new Error('the node has started no stream');
+    const isResumable = answer !== undefined;
+    if (!isResumable && this.#currentAtMs !== undefined) this.#reportGap(oldNode);
+    const mustResume = isResumable && (this.#currentAtMs !== undefined || this.#startAt(answer.offsets));
+    this.#stream = { id, isResumable, mustResume, isRead: false, nextNumber: 0, held: [] };
+    this.#isInGap = false;
+  }
+
+  /** Skips what was published while there were no subscriptions. Returns whether the node is behind an earlier stream. */
+  #startAt(ids: readonly MessageId[]): boolean {
+    const ofNode = new Offsets(ids);
+    for (const id of ids) this.#offsets.advance(id);
+    this.#currentAtMs = this.#ports.clock.monotonicMs();
+    return this.#offsets.ids.some(({ publisher, number }) => number > ofNode.of(publisher));
+  }
+
+  /** Resolves to false if the stream has ended. */
+  async #change({ id: stream, isResumable }: Stream, changes: readonly ProxySubscription[]): Promise<boolean> {
+    const type = isResumable ? 'redis-stream-update' : 'redis-subscribe';
+    const answer = await this.#upstream.request({ type, stream, waitsForPeers: false, changes }).catch(ignoreOldNode);
+    return answer?.stream === stream;
+  }
+
+  #markAllChanged(): void {
+    this.#subscribed.clear();
+    for (const kind of subscriptionKinds) for (const name of this.#ports.names(kind)) this.#changed[kind].add(name);
+  }
+
+  #takeChanges(): { changes: ProxySubscription[]; hasMore: boolean } {
+    const changes: ProxySubscription[] = [];
+    let sizeBytes = 0;
+    for (const kind of subscriptionKinds) {
+      for (const name of this.#changed[kind]) {
+        if (sizeBytes > UPDATE_BYTES) return { changes, hasMore: true };
+        this.#changed[kind].delete(name);
+        const count = this.#ports.subscribersOf(kind, name).length;
+        if (count > 0) this.#subscribed.add(`${kind} ${name}`);
+        else if (!this.#subscribed.delete(`${kind} ${name}`)) continue;
+        changes.push({ kind, name: Buffer.from(name, 'latin1'), count });
+        sizeBytes += OVERHEAD_BYTES + name.length;
+      }
+    }
+    return { changes, hasMore: false };
+  }
+
+  #end(stream: Stream): void {
+    if (stream !== this.#stream) return;
+    this.#stream = undefined;
+    if (!stream.isResumable) this.#reportGap(oldNode);
+    this.#queueUpdate();
+  }
+
+  /** For a gap that the next stream cannot close. */
+  #reportGap(problem: string): void {
+    if (!this.#isInGap && !this.#upstream.ended.aborted) this.#ports.onGap(problem);
+    this.#isInGap = true;
+    this.#currentAtMs = undefined;
+  }
+
+  async #read(stream: Stream): Promise<void> {
+    const { ended } = this.#upstream;
+    stream.isRead = true;
+    while (stream === this.#stream && !ended.aborted) {
+      if (this.#subscribed.size === 0) {
+        this.#stream = undefined;
+        this.#currentAtMs = undefined;
+        return;
+      }
+      const reading = stream.isResumable ? this.#readPage(stream) : this.#readOldPage(stream);
+      await reading.catch(() => pause(this.#ports.clock, RETRY_MS, ended));
+    }
+  }
+
+  async #readPage(stream: Stream): Promise<void> {
+    const { clock } = this.#ports;
+    const ageMs = Math.floor(clock.monotonicMs() - (this.#currentAtMs ?? 0));
+    const from = stream.mustResume ? { ageMs, offsets: this.#offsets.ids } : null;
+    const query = { type: 'redis-stream-read', stream: stream.id, waitMs: WAIT_MS, from } as const;
+    const timeoutMs = WAIT_MS + this.#upstream.timeoutMs;
+    const page = await this.#upstream.request(query, { timeoutMs }).catch(ignoreOldNode);
+    if (stream !== this.#stream || page?.number !== stream.nextNumber) return this.#end(stream);
+    stream.nextNumber += 1;
+    stream.mustResume = false;
+    this.#currentAtMs = clock.monotonicMs();
+    for (const id of page.offsets) this.#offsets.advance(id);
+    if (page.hasGap) this.#ports.onGap('a node has failed, or the proxy has fallen too far behind');
+    const count = stream.held.push(...page.messages) - page.incomplete;
+    if (page.incomplete === page.messages.length) return;
+    for (const message of stream.held.splice(0, count)) this.#deliver(message);
+  }
+
+  async #readOldPage(stream: Stream): Promise<void> {
+    const query = { type: 'redis-receive', stream: stream.id, waitMs: WAIT_MS } as const;
+    const { first, messages } = await this.#upstream.request(query, { timeoutMs: WAIT_MS + this.#upstream.timeoutMs });
+    if (stream !== this.#stream || first === null) return this.#end(stream);
+    if (first !== stream.nextNumber) this.#ports.onGap('the proxy has fallen behind');
+    stream.nextNumber = first + messages.length;
+    for (const message of messages) this.#deliver(message);
+  }
+
+  #deliver({ kind, name, channel, message }: ProxyMessage): void {
+    const subscribers = this.#ports.subscribersOf(kind, Buffer.from(name).toString('latin1'));
+    if (message === null) {
+      for (const subscriber of subscribers) subscriber.destroy();
+      return;
+    }
+    // Copies, because a message that waits would keep its whole page.
+    const parts = [...(kind === 'patterns' ? [name] : []), channel, message].map((part) => Buffer.from(part));
+    const push = new Push([[pushNames[kind], ...parts]]);
+    for (const subscriber of subscribers) subscriber.push(push, OVERHEAD_BYTES + channel.length + message.length);
+  }
+}
+
+function ignoreOldNode(error: unknown): undefined {
+  if (failureOf(error).code !== 'NOT_SUPPORTED') throw error;
+}

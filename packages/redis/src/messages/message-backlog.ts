@@ -1,0 +1,109 @@
+import { type Clock, Threshold } from '@holdfast/base';
+import type { MessageId } from '@holdfast/protocol';
+import type { Channels, Publication } from './channels.ts';
+import { Offsets } from './offsets.ts';
+
+const backlogBytes = new Threshold('redis.messageBacklogBytes', 16 * 1_048_576, [512, 16_384]);
+const KEEP_MS = 30_000;
+/** What a message takes in memory besides its bytes, about. */
+const OVERHEAD_BYTES = 640;
+
+export interface NumberedPublication extends Publication, MessageId {}
+
+export interface BacklogReader {
+  /** Called before a message is delivered. One from a node of 0.5.0 has no ID. */
+  onMessage(id: MessageId | undefined): void;
+  onGap(): void;
+}
+
+interface Entry {
+  readonly publication: NumberedPublication;
+  readonly atMs: number;
+  next: Entry | undefined;
+}
+
+/**
+ * Delivers each message to this node's subscribers once, and keeps the recent ones in memory. Every node gets every message,
+ * so a proxy can continue here from where it was on another node.
+ */
+export class MessageBacklog {
+  readonly offsets = new Offsets();
+  readonly readers = new Set<BacklogReader>();
+  /** Its share of the memory budget. */
+  bytesMax = Number.POSITIVE_INFINITY;
+  readonly #channels: Channels;
+  readonly #clock: Clock;
+  #oldest: Entry | undefined;
+  #newest: Entry | undefined;
+  #sizeBytes = 0;
+  #completeSinceMs: number;
+
+  constructor(channels: Channels, clock: Clock) {
+    this.#channels = channels;
+    this.#clock = clock;
+    this.#completeSinceMs = clock.monotonicMs();
+  }
+
+  /** It has all messages that have arrived in this much time. */
+  get coveredMs(): number {
+    return this.#clock.monotonicMs() - this.#completeSinceMs;
+  }
+
+  *[Symbol.iterator](): Iterator<NumberedPublication> {
+    for (let entry = this.#oldest; entry !== undefined; entry = entry.next) yield entry.publication;
+  }
+
+  /** Returns the copy that it keeps, or undefined for a duplicate. */
+  add(id: MessageId, { channel, message, database, isSharded }: Publication): NumberedPublication | undefined {
+    if (!this.offsets.advance(id)) return undefined;
+    const { publisher, number } = id;
+    const publication = { publisher, number, channel: copyOf(channel), message: copyOf(message), database, isSharded };
+    const entry: Entry = { publication, atMs: this.#clock.monotonicMs(), next: undefined };
+    if (this.#newest === undefined) this.#oldest = entry;
+    else this.#newest.next = entry;
+    this.#newest = entry;
+    this.#sizeBytes += bytesOf(publication);
+    this.trim(entry.atMs);
+    this.#deliver(publication, publication);
+    return publication;
+  }
+
+  /** Such a message is not kept, because a proxy could not tell whether it has had it. */
+  addUnnumbered(publication: Publication): void {
+    this.#completeSinceMs = this.#clock.monotonicMs();
+    this.#deliver(undefined, publication);
+  }
+
+  /** A node has failed, perhaps with messages that it had not passed on. */
+  noteGap(): void {
+    this.#completeSinceMs = this.#clock.monotonicMs();
+    for (const reader of this.readers) reader.onGap();
+  }
+
+  trim(nowMs: number): void {
+    for (; this.#oldest !== undefined; this.#oldest = this.#oldest.next) {
+      const { publication, atMs } = this.#oldest;
+      const isFull = backlogBytes.isExceededBy(this.#sizeBytes) || this.#sizeBytes > this.bytesMax;
+      if (!isFull && nowMs - atMs < KEEP_MS) return;
+      this.#sizeBytes -= bytesOf(publication);
+      this.#completeSinceMs = Math.max(this.#completeSinceMs, atMs);
+    }
+    this.#newest = undefined;
+  }
+
+  #deliver(id: MessageId | undefined, publication: Publication): void {
+    for (const reader of this.readers) reader.onMessage(id);
+    this.#channels.deliver(publication);
+  }
+}
+
+/** A view, or a copy in Node.js's shared pool, would keep all the bytes around it. */
+function copyOf(bytes: Uint8Array): Buffer {
+  const copy = Buffer.alloc(bytes.length);
+  copy.set(bytes);
+  return copy;
+}
+
+function bytesOf({ channel, message }: Publication): number {
+  return OVERHEAD_BYTES + channel.length + message.length;
+}

@@ -1,0 +1,117 @@
+import { createHash } from 'node:crypto';
+import type { ProxyConnection, Requester } from '@holdfast/frontend';
+import {
+  type Answers,
+  invalid,
+  type MessagePage,
+  type ProxyPublication,
+  type RequestOf,
+  type StreamPage,
+} from '@holdfast/protocol';
+import type { LocalAccess } from '../access/local-access.ts';
+import { publicationIn } from '../commands/messages.ts';
+import type { PortFacts } from '../connection/client-session.ts';
+import type { Publication } from '../messages/channels.ts';
+import { checkDatabase } from './checked-units.ts';
+import { MessageStream, noPage } from './message-stream.ts';
+
+const PUBLISHER_LENGTH = 16;
+const [publishVerb, shardVerb] = [Buffer.from('publish'), Buffer.from('spublish')];
+
+/** A node's side of publish and subscribe through proxies. Those of 0.5.0 use `receive` and `publish`. */
+export class MessageService {
+  readonly #port: PortFacts;
+  readonly #access: LocalAccess;
+  readonly #streams = new Map<ProxyConnection, MessageStream>();
+  readonly #flushes = new WeakMap<ProxyConnection, Promise<void> | undefined>();
+
+  constructor(port: PortFacts, access: LocalAccess) {
+    this.#port = port;
+    this.#access = access;
+  }
+
+  async update(
+    connection: ProxyConnection,
+    query: RequestOf<'redis-stream-update'>,
+  ): Promise<Answers['redis-stream-update']> {
+    const { shared } = this.#port;
+    const stream = query.stream === null ? this.#newStream(connection) : this.#streamOf(connection, query.stream);
+    if (stream === undefined) return { stream: null, offsets: [] };
+    for (const change of query.changes) stream.update(change);
+    const offsets = query.stream === null ? shared.backlog.offsets.ids : [];
+    if (query.waitsForPeers) await shared.announceSubscriptions();
+    return { stream: stream.id, offsets };
+  }
+
+  async read(
+    connection: ProxyConnection,
+    { stream, from, waitMs }: RequestOf<'redis-stream-read'>,
+  ): Promise<StreamPage> {
+    if (from?.offsets.some(({ publisher }) => publisher.length > PUBLISHER_LENGTH))
+      throw invalid('the name of a publisher is too long', 'send the offsets that a node has returned');
+    return this.#streamOf(connection, stream)?.read(waitMs, from) ?? noPage;
+  }
+
+  async receive(connection: ProxyConnection, { stream, waitMs }: RequestOf<'redis-receive'>): Promise<MessagePage> {
+    return this.#streamOf(connection, stream)?.receive(waitMs) ?? { first: null, messages: [] };
+  }
+
+  async publishBatch(
+    connection: ProxyConnection,
+    requester: Requester,
+    { publisher: given, first, messages }: RequestOf<'redis-publish-batch'>,
+  ): Promise<Answers['redis-publish-batch']> {
+    if (first < 1 || !Number.isSafeInteger(first + messages.length))
+      throw invalid(`${first} is not a valid message number`, 'number the messages from 1');
+    const publications = messages.map((message) => checked(requester, message));
+    // Every subscriber learns this name, and must not be able to use up its numbers.
+    const publisher = createHash('sha256')
+      .update(given)
+      .digest()
+      .toString('base64', 0, (PUBLISHER_LENGTH * 3) / 4);
+    // A publisher that comes from another node must not overtake its messages there.
+    if (!this.#flushes.has(connection))
+      this.#flushes.set(connection, first > 1 ? this.#access.flushOthers() : undefined);
+    await this.#flushes.get(connection);
+    const publish = (publication: Publication, at: number): number =>
+      this.#access.publish(requester, publication, { publisher, number: first + at });
+    return { receivers: publications.map(publish) };
+  }
+
+  publish(requester: Requester, message: ProxyPublication): Answers['redis-publish'] {
+    return { receivers: this.#access.publish(requester, checked(requester, message)) };
+  }
+
+  onClose(connection: ProxyConnection): void {
+    this.#streams.get(connection)?.destroy();
+    this.#streams.delete(connection);
+  }
+
+  #streamOf(connection: ProxyConnection, id: number): MessageStream | undefined {
+    const stream = this.#streams.get(connection);
+    return stream?.id === id && !stream.isClosed ? stream : undefined;
+  }
+
+  #newStream(connection: ProxyConnection): MessageStream {
+    this.onClose(connection);
+    const { shared, backend } = this.#port;
+    const stream = new MessageStream(
+      Math.floor(backend.random() * 2 ** 48),
+      connection.principal,
+      shared,
+      backend.requests,
+    );
+    this.#streams.set(connection, stream);
+    return stream;
+  }
+}
+
+/** @throws {ReplyError} */
+function checked(requester: Requester, { database, isSharded, channel, message }: ProxyPublication): Publication {
+  checkDatabase(database);
+  return publicationIn(requester, database, [
+    isSharded ? shardVerb : publishVerb,
+    Buffer.from(channel),
+    Buffer.from(message),
+  ]);
+}
