@@ -14,6 +14,7 @@ import { followsClocks } from './invariants/cluster-time.ts';
 import { checkDurableEnd } from './invariants/durable-end.ts';
 import { checkSnapshots, readSnapshot, type Snapshot } from './invariants/final-state.ts';
 import { asViolation, Violation } from './invariants/violation.ts';
+import { moveMessages } from './proxies/message-moves.ts';
 import { startProxies, writeThroughProxies } from './proxies/proxies.ts';
 import { slowPhases } from './slow-nodes/slow-phases.ts';
 import { Workload } from './workload/workload.ts';
@@ -164,7 +165,8 @@ export class Simulation {
     const { faults, nodes } = world.profile;
     for (const kind of timedFaultKinds) {
       if (!faults.has(kind) || nodes < 3) continue;
-      await world.complete(slowPhases[kind]({ world, cluster, operator: this.#operator }), 10 * LIVENESS_MS, kind);
+      const phase = kind === 'message-moves' ? moveMessages : slowPhases[kind];
+      await world.complete(phase({ world, cluster, operator: this.#operator }), 10 * LIVENESS_MS, kind);
     }
   }
 

@@ -218,6 +218,7 @@ const focuses: readonly Focus[] = [
   { ...slow, workload: 'late-writes', proxies: 2, faults: ['throttled-disk', 'starved-cpu'], fixed: quick(1) },
   { ...timed, nodes: 5, faults: ['slow-node'] },
   { ...proxied, ...moves, workload: 'counters', fixed: quick(100) },
+  { ...timed, faults: ['message-moves'], someThresholds: ['client.balanceMs'] },
 ];
 
 export function focusOf(seed: number): Focus {

@@ -4,8 +4,8 @@ export const proxyFaultKinds = ['proxy-crash', 'proxy-pause', 'proxy-partition']
 /** One machine stays slow for seconds, among the other faults. */
 export const slowFaultKinds = ['throttled-disk', 'starved-cpu', 'slow-links', 'bandwidth'] as const;
 
-/** Phases before the other faults, which check latencies and terms. They need three nodes or more. */
-export const timedFaultKinds = ['even-slowness', 'slow-node', 'slow-leaders'] as const;
+/** Phases before the other faults, which check latencies, terms or messages. They need three nodes or more. */
+export const timedFaultKinds = ['even-slowness', 'slow-node', 'slow-leaders', 'message-moves'] as const;
 export type TimedFaultKind = (typeof timedFaultKinds)[number];
 
 /** Every kind of fault. A seed uses some of them: what one fault hides, another seed without it shows (swarm testing). */

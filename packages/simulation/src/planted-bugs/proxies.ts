@@ -5,6 +5,7 @@ const relay = 'packages/proxy/src/relay.ts';
 const checkedUnits = 'packages/redis/src/proxies/checked-units.ts';
 const remoteAccess = 'packages/redis/src/access/remote-access.ts';
 const service = 'packages/redis/src/proxies/proxy-service.ts';
+const messageMoves = { workload: 'counters', nodes: 3, seconds: 1, faults: ['message-moves'] } as const;
 
 /** Bugs in the Redis proxy, and in the node's side of it. */
 export const proxyBugs: readonly PlantedBug[] = [
@@ -57,5 +58,51 @@ export const proxyBugs: readonly PlantedBug[] = [
       },
     ],
     foundBy: ['no late write'],
+  },
+  {
+    name: 'messages: a stream passes what the proxy has had',
+    source: 'the next node may be behind the previous one',
+    breaks: 'a subscriber gets a message again from a node that lags',
+    patches: [
+      {
+        file: 'packages/redis/src/proxies/message-stream.ts',
+        find: 'if (!this.#isDuplicate) this.#add(',
+        replace: 'this.#add(',
+      },
+    ],
+    foundBy: ['messages are delivered at most once'],
+    options: messageMoves,
+  },
+  {
+    name: 'messages: a stream resumes without the backlog',
+    source: 'messages are published while a proxy has no stream',
+    breaks: 'a subscriber misses messages in a drain',
+    patches: [{ file: 'packages/redis/src/proxies/message-stream.ts', find: 'of backlog) {', replace: 'of []) {' }],
+    foundBy: ['planned moves lose no message'],
+    options: messageMoves,
+  },
+  {
+    name: 'messages: a publisher overtakes itself',
+    source: 'a node replies before it forwards',
+    breaks: 'after a move, later messages arrive first, and the earlier ones count as duplicates',
+    patches: [
+      {
+        file: 'packages/redis/src/proxies/message-service.ts',
+        find: 'await this.#flushes.get(connection);',
+        replace: '',
+      },
+    ],
+    foundBy: ['planned moves lose no message'],
+    options: messageMoves,
+  },
+  {
+    name: 'messages: a node stops without forwarding',
+    source: 'a node replies before it forwards',
+    breaks: 'a rolling restart loses confirmed messages',
+    patches: [
+      { file: 'packages/node/src/member.ts', find: 'if (!abandon) await this.redisPeers.close();', replace: '' },
+    ],
+    foundBy: ['planned moves lose no message'],
+    options: messageMoves,
   },
 ];

@@ -37,6 +37,10 @@ export class ProxyMachine implements ProxyServer {
     return this.name;
   }
 
+  get counters(): RedisProxy['counters'] | undefined {
+    return this.#proxy?.counters;
+  }
+
   start(): void {
     if (this.life !== undefined) return;
     const world = this.#world;

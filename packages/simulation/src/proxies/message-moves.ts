@@ -1,0 +1,175 @@
+/** Numbered messages between two proxies: first through planned moves only, and then through failures. */
+import type { Machine } from '../cluster/machine.ts';
+import { installed, type Target } from '../faults/fault.ts';
+import { congestion, distance, slowDown } from '../faults/slow-faults.ts';
+import { Violation } from '../invariants/violation.ts';
+import type { RespClient } from '../redis/resp-client.ts';
+import { connectRedis } from '../redis/simulated-socket.ts';
+import type { World } from '../world/world.ts';
+import { ProxyMachine } from './proxy-machine.ts';
+
+const MOVES = 4;
+const FAILURES = 2;
+const DELIVERY_MS = 5_000;
+const POLL_MS = 20;
+const lossless = 'planned moves lose no message';
+
+/** By the channel that each uses. */
+const forms: Readonly<Record<string, (message: string) => string[][]>> = {
+  plain: (message) => [['PUBLISH', 'plain', message]],
+  shard: (message) => [['SPUBLISH', 'shard', message]],
+  multi: (message) => [['MULTI'], ['PUBLISH', 'multi', message], ['EXEC']],
+  script: (message) => [['EVAL', 'return redis.call("publish", "script", ARGV[1])', '0', message]],
+};
+
+export async function moveMessages(target: Target): Promise<void> {
+  const { world, cluster } = target;
+  const { nemesis } = world.random;
+  const machines = installed(target);
+  const addresses = machines.map(({ hostAddress }) => hostAddress);
+  const proxies = ['left', 'right'].map((name) => new ProxyMachine(world, name, addresses));
+  for (const proxy of proxies) proxy.start();
+  await until(world, () => proxies.every(({ redisPort }) => redisPort !== undefined));
+  const traffic = new Traffic(world, proxies);
+  await traffic.subscribe();
+
+  const rounds = async (count: number, lagMsMax: number, act: typeof move): Promise<void> => {
+    for (let round = 0; round < count; round += 1) {
+      const lag = nemesis.pick([distance, congestion])(world, nemesis.between(1, lagMsMax));
+      const endLag = slowDown(world, nemesis.pick(machines), lag);
+      await world.scheduler.sleep(nemesis.pick([0, 200, 600]));
+      await act(target, nemesis.pick(machines));
+      endLag();
+      await until(world, () => cluster.leader !== undefined && machines.every(({ serving }) => serving !== undefined));
+    }
+  };
+  // A lowered backlog cannot bridge a move.
+  traffic.mayLose = 'redis.messageBacklogBytes' in world.profile.thresholds;
+  await traffic.during(rounds(MOVES, 100, move));
+  traffic.mayLose = true;
+  await traffic.during(rounds(FAILURES, 400, fail));
+  for (const proxy of proxies) await proxy.stop();
+}
+
+async function move({ world, operator }: Target, machine: Machine): Promise<void> {
+  const { nemesis } = world.random;
+  const kind = nemesis.pick(['drain', 'restart', 'drained restart']);
+  if (kind !== 'restart') {
+    await operator.request(machine, { type: 'drain', nodeId: machine.member?.nodeId ?? 0, forMs: 600 });
+    await world.scheduler.sleep(nemesis.between(0, 600));
+  }
+  if (kind === 'drain') return;
+  await machine.stop();
+  await world.scheduler.sleep(nemesis.between(0, 400));
+  machine.start();
+}
+
+async function fail({ world }: Target, machine: Machine): Promise<void> {
+  const { nemesis } = world.random;
+  const frozen = nemesis.chance(0.5) ? machine.life : undefined;
+  if (frozen === undefined) machine.kill();
+  else frozen.pause();
+  await world.scheduler.sleep(nemesis.between(200, 2_000));
+  if (frozen === undefined) machine.start();
+  else frozen.resume();
+}
+
+async function until({ scheduler }: World, holds: () => boolean, withinMs = Number.POSITIVE_INFINITY): Promise<void> {
+  for (const endMs = scheduler.nowMs + withinMs; !holds() && scheduler.nowMs < endMs; ) await scheduler.sleep(POLL_MS);
+}
+
+interface Publisher {
+  readonly proxy: ProxyMachine;
+  sent: number;
+  /** The numbers of the messages that got a reply other than an error. */
+  readonly accepted: number[];
+}
+
+/** Each proxy has a publisher, a subscriber of channels and a subscriber of a pattern. */
+class Traffic {
+  mayLose = false;
+  readonly #world: World;
+  readonly #publishers: readonly Publisher[];
+  /** What one subscriber has from one publisher. */
+  readonly #inboxes: { readonly at: ProxyMachine; readonly from: Publisher; readonly numbers: number[] }[] = [];
+  #isRunning = false;
+
+  constructor(world: World, proxies: readonly ProxyMachine[]) {
+    this.#world = world;
+    this.#publishers = proxies.map((proxy) => ({ proxy, sent: 0, accepted: [] }));
+  }
+
+  async subscribe(): Promise<void> {
+    for (const { proxy } of this.#publishers) {
+      await this.#subscribe(proxy, ['SUBSCRIBE', ...Object.keys(forms)]);
+      await this.#subscribe(proxy, ['PSUBSCRIBE', '*']);
+    }
+  }
+
+  /** Publishes until `work` ends, and then checks what has arrived. */
+  async during(work: Promise<void>): Promise<void> {
+    const countedBefore = this.#inboxes.map(({ at, from }) => countedLosses(at, from.proxy));
+    for (const { accepted } of this.#publishers) accepted.length = 0;
+    this.#isRunning = true;
+    const running = this.#publishers.map((publisher) => this.#publish(publisher));
+    await work;
+    this.#isRunning = false;
+    await Promise.all(running);
+    const problems = (): string[] =>
+      this.#inboxes.flatMap(({ at, from, numbers }, index) => {
+        if (this.mayLose && countedLosses(at, from.proxy) !== countedBefore[index]) return [];
+        const missing = from.accepted.filter((number) => !numbers.includes(number));
+        return missing.length === 0 ? [] : `a subscriber at ${at.name} lacks ${missing} from ${from.proxy.name}`;
+      });
+    await until(this.#world, () => problems().length === 0, DELIVERY_MS);
+    const [problem] = problems();
+    if (problem !== undefined) throw new Violation(this.mayLose ? 'lost messages are counted' : lossless, problem);
+  }
+
+  async #subscribe(at: ProxyMachine, command: readonly string[]): Promise<void> {
+    const world = this.#world;
+    const inboxes = this.#publishers.map((from) => ({ at, from, numbers: [] as number[] }));
+    this.#inboxes.push(...inboxes);
+    const client = connectRedis(at);
+    let isConfirmed = false;
+    client.onPush = (push) => {
+      isConfirmed ||= push[0] === 'ssubscribe';
+      const [name, text] = String(push.at(-1)).split(' ');
+      const numbers = inboxes.find(({ from }) => from.proxy.name === name)?.numbers;
+      if (numbers === undefined) return;
+      const [number, last = 0] = [Number(text), numbers.at(-1)];
+      const invariant = numbers.includes(number) ? 'messages are delivered at most once' : 'messages keep their order';
+      if (number <= last)
+        world.fail(new Violation(invariant, `${at.name} delivers ${number} from ${name} after ${last}`));
+      numbers.push(number);
+      world.counts.notifications += 1;
+    };
+    await client.send('HELLO', '3');
+    void client.send(...command);
+    void client.send('SSUBSCRIBE', 'shard');
+    await until(world, () => isConfirmed);
+  }
+
+  async #publish(publisher: Publisher): Promise<void> {
+    const { scheduler, random } = this.#world;
+    for (let client = connectRedis(publisher.proxy); this.#isRunning; ) {
+      if (client.isClosed) client = connectRedis(publisher.proxy);
+      await Promise.all(Array.from({ length: random.proxies.pick([1, 1, 4]) }, () => this.#send(publisher, client)));
+      await scheduler.sleep(random.proxies.between(0, 200));
+    }
+  }
+
+  async #send(publisher: Publisher, client: RespClient): Promise<void> {
+    const { proxies } = this.#world.random;
+    const number = ++publisher.sent;
+    // The other forms wait for a leader, so few of their messages are under way while a node stops.
+    const form = proxies.pick(Object.values(forms).slice(0, proxies.chance(0.8) ? 2 : undefined));
+    const replies = await Promise.all(form(`${publisher.proxy.name} ${number}`).map((words) => client.send(...words)));
+    if (replies.flat().every((reply) => reply !== undefined && !(reply instanceof Error)))
+      publisher.accepted.push(number);
+  }
+}
+
+function countedLosses(receiver: ProxyMachine, sender: ProxyMachine): number {
+  return (receiver.counters?.messageGaps ?? 0) + (sender.counters?.unconfirmedMessages ?? 0);
+}
