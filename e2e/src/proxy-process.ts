@@ -25,9 +25,10 @@ export class ProxyProcess implements AsyncDisposable {
     nodes: readonly string[],
     flags: readonly string[] = [],
     through: readonly string[] = [],
+    executable = command,
   ): Promise<ProxyProcess> {
     const listen = flags.includes('--redis') ? [] : ['--redis', `127.0.0.1:${await freePort()}`];
-    const words = [process.execPath, command, 'proxy', '--node', nodes.join(), ...listen, ...flags];
+    const words = [process.execPath, executable, 'proxy', '--node', nodes.join(), ...listen, ...flags];
     const proxy = new ProxyProcess([...through, ...words]);
     await proxy.restart();
     return proxy;

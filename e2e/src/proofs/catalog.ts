@@ -29,6 +29,14 @@ export const catalog: Readonly<Record<string, SizedProof | ProgramProof>> = {
     size: 30,
     load: async () => (await import('../failure-detection/proxy-failover.ts')).proveProxyFailover,
   },
+  messages: {
+    does: 'Sends numbered messages between two proxies through drained restarts, restarts by SIGTERM, and kills and freezes beside a lagging node. Times 2,000 pipelined messages. Options: --rounds, --only, and --beside DIR for another built clone and an upgrade from it.',
+    passesIf:
+      'no message arrives twice or out of order; restarts lose none, and other losses are counted; a pipeline takes at most three times as long as directly',
+    minutes: 4,
+    smoke: '--only pipeline,restarts --rounds 1',
+    program: 'e2e/src/messages/main.ts',
+  },
   fleet: {
     does: 'Runs SIZE proxies with one token and one list of nodes through two kills and a rolling restart. Then opens six times as many native connections to a node with 3 GiB.',
     passesIf:

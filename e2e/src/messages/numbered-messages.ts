@@ -1,0 +1,107 @@
+import assert from 'node:assert/strict';
+import { Redis } from 'ioredis';
+import { sleep, until } from '../waiting.ts';
+
+const PAUSE_MS = 10;
+const forms: Readonly<Record<string, (redis: Redis, message: string) => Promise<unknown>>> = {
+  plain: (redis, message) => redis.publish('numbered', message),
+  multi: (redis, message) => redis.multi().set('last', message).publish('numbered', message).exec(),
+  script: (redis, message) => redis.eval('return redis.call("publish", "numbered", ARGV[1])', 0, message),
+};
+
+export interface Tally {
+  /** Deliveries: each message that was published without an error, times the subscribers. */
+  expected: number;
+  lost: number;
+  twice: number;
+  reordered: number;
+  /** Commands that got an error. */
+  failed: number;
+}
+
+/** A client that neither reconnects nor retries, so that it hides nothing. */
+export function connect(port: number): Redis & Disposable {
+  const redis = new Redis({ host: '127.0.0.1', port, retryStrategy: null }).on('error', () => {});
+  return Object.assign(redis, { [Symbol.dispose]: () => redis.disconnect() });
+}
+
+/** While `action` runs, each port has a publisher of every form, a subscriber of the channel and one of a pattern. */
+export async function tallyMessages(ports: readonly number[], action: () => Promise<void>): Promise<Tally> {
+  const tally = { expected: 0, lost: 0, twice: 0, reordered: 0, failed: 0 };
+  const subscribers: Redis[] = [];
+  const published: string[] = [];
+  let isOver = false;
+
+  const subscribe = async (port: number, verb: 'subscribe' | 'psubscribe'): Promise<Set<string>> => {
+    const [inbox, latest] = [new Set<string>(), new Map<string | undefined, number>()];
+    const onMessage = (...parts: string[]): void => {
+      const message = parts.at(-1) ?? '';
+      const [publisher, number] = message.split(' ');
+      if (inbox.has(message)) tally.twice += 1;
+      else if (Number(number) < (latest.get(publisher) ?? 0)) tally.reordered += 1;
+      else latest.set(publisher, Number(number));
+      inbox.add(message);
+    };
+    const redis = connect(port).on('message', onMessage).on('pmessage', onMessage);
+    subscribers.push(redis);
+    await redis[verb](verb === 'subscribe' ? 'numbered' : 'number*');
+    return inbox;
+  };
+  const publish = async (port: number, form: string, inboxes: readonly Set<string>[]): Promise<void> => {
+    let redis = connect(port);
+    let number = 0;
+    const send = async (): Promise<string> => {
+      const message = `${port}-${form} ${++number}`;
+      if (redis.status === 'end') redis = connect(port);
+      try {
+        await forms[form]?.(redis, message);
+        published.push(message);
+      } catch {
+        tally.failed += 1;
+      }
+      return message;
+    };
+    for (; !isOver; await sleep(PAUSE_MS)) await send();
+    const last = await send();
+    redis.disconnect();
+    await until(`${last} has arrived`, async () => inboxes.every((inbox) => inbox.has(last)), 30_000);
+  };
+
+  try {
+    const inboxes = await Promise.all(
+      ports.flatMap((port) => [subscribe(port, 'subscribe'), subscribe(port, 'psubscribe')]),
+    );
+    const publishers = ports.flatMap((port) => Object.keys(forms).map((form) => publish(port, form, inboxes)));
+    const acting = action().finally(() => {
+      isOver = true;
+    });
+    await Promise.all([acting, ...publishers]);
+    tally.expected = published.length * inboxes.length;
+    for (const inbox of inboxes) tally.lost += published.filter((message) => !inbox.has(message)).length;
+    return tally;
+  } finally {
+    for (const redis of subscribers) redis.disconnect();
+  }
+}
+
+/** The time until a pipeline of messages has its replies, and a subscriber at another port has them all in order. */
+export async function timePipeline(
+  [from = 0, to = 0]: readonly number[],
+  count: number,
+  form: 'pipeline' | 'multi',
+): Promise<number> {
+  using publisher = connect(from);
+  using subscriber = connect(to);
+  const sent = Array.from({ length: count }, (_, number) => String(number));
+  const received: string[] = [];
+  await subscriber.on('message', (_, message) => received.push(message)).subscribe('piped');
+  await publisher.ping();
+  const pipeline = form === 'multi' ? publisher.multi() : publisher.pipeline();
+  for (const message of sent) pipeline.publish('piped', message);
+  const startedAtMs = performance.now();
+  await pipeline.exec();
+  await until('all messages have arrived', async () => received.length >= count, 60_000, 1);
+  const tookMs = performance.now() - startedAtMs;
+  assert.deepEqual(received, sent);
+  return tookMs;
+}
