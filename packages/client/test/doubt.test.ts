@@ -16,7 +16,9 @@ describe('retries on another node', () => {
     const [one, two] = [await startNode(), await startNode()];
     one.decide = ({ request }) => (request.type === 'count' ? { answer: { count: 0 } } : 'silence');
     two.decide = () => second;
-    const client = clientOf([one, two]);
+    // The client learns of the second node from the first, so a slow handshake cannot make it start there.
+    one.members = [{ name: 'n2', address: two.address, peerId: two.host.peerId }];
+    const client = clientOf([one]);
     await client.count({}, { timeoutMs: 20_000 });
     const write = client.store('a', 1, { timeoutMs });
     await one.received(2);
