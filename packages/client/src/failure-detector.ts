@@ -70,7 +70,7 @@ export class FailureDetector {
     const readUntilMs = nowMs - this.#checkedAtMs > 2 * CHECK_MS ? this.#checkedAtMs : nowMs;
     this.#checkedAtMs = nowMs;
     for (const connection of this.#watched.keys()) {
-      if (readUntilMs < nowMs) connection.liveness.onOwnPause();
+      if (readUntilMs < nowMs) connection.liveness.onOwnPause(nowMs - readUntilMs);
       this.#link.choice.review(connection);
       this.#check(connection, readUntilMs);
     }

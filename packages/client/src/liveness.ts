@@ -94,9 +94,11 @@ export class Liveness {
     return failure?.code !== 'OVERLOADED';
   }
 
-  /** In a starved process every node seems slow, and dials would starve it further. */
-  onOwnPause(): void {
-    this.#lag = undefined;
+  /** In a starved process every node seems slow, and dials would starve it further. Rare pauses only delay a move. */
+  onOwnPause(pauseMs: number): void {
+    if (this.#lag === undefined) return;
+    const sinceMs = this.#lag.sinceMs + LAG_FACTOR * pauseMs;
+    this.#lag = sinceMs < this.heardAtMs && this.isOutrunBy(pauseMs) ? { ...this.#lag, sinceMs } : undefined;
   }
 
   /** Nothing can overtake a reply that is still arriving. */
