@@ -275,10 +275,11 @@ export class Link {
   }
 
   /** A proxy checks few new passwords at a time, so a frozen node must not hold up the verdict of the others. */
-  readonly #isWrongPassword = (errors: readonly unknown[], silent: number): boolean => {
+  readonly #isWrongPassword = (errors: readonly unknown[], silent: number, untried: readonly string[]): boolean => {
     const { proxy, token } = this.#options;
     if (proxy === undefined || this.#clusterId !== null || token().length === 0) return false;
-    return errors.filter(isNotAuthorised).length >= silent;
+    if (!untried.every((address) => this.hasJustFailed(address))) return false;
+    return errors.filter(isNotAuthorised).length >= silent + untried.length;
   };
 
   /** One more connection of the same client, which is the caller's to close. */
@@ -294,7 +295,8 @@ export class Link {
       this.#setAvoided(connection, connection.advice !== null);
       return connection;
     } catch (error) {
-      const isNodeAtFault = stopped.aborted ? this.#nowMs - startedAtMs >= staggerMs : !isNotAuthorised(error);
+      // The timer that has stopped the dial may have fired a little early.
+      const isNodeAtFault = stopped.aborted ? this.#nowMs - startedAtMs >= 0.9 * staggerMs : !isNotAuthorised(error);
       if (isNodeAtFault) this.nodes.setAvoided(address, this.#nowMs);
       throw error;
     }

@@ -4,12 +4,12 @@ import { afterSteps } from './waits.ts';
 
 const STAGGER_STEPS = 10;
 
-interface RaceOptions {
+interface RaceOptions<C> {
   readonly clock: ClientClock;
   readonly staggerMs: number;
   readonly signal: AbortSignal;
-  /** Whether these errors are reason enough not to wait for the candidates that have been silent for `staggerMs`. */
-  readonly isDecided?: (errors: readonly unknown[], silent: number) => boolean;
+  /** Whether these errors are reason enough to do without the silent candidates, and those not tried yet. */
+  readonly isDecided?: (errors: readonly unknown[], silent: number, untried: readonly C[]) => boolean;
 }
 
 /**
@@ -23,7 +23,7 @@ export function race<C, T>(
   candidates: readonly C[],
   attempt: (candidate: C, signal: AbortSignal) => Promise<T>,
   discard: (late: T) => void,
-  options: RaceOptions,
+  options: RaceOptions<C>,
 ): Promise<{ readonly winner: T } | { readonly errors: readonly unknown[] }> {
   return new Promise((resolve) => {
     // One for each attempt, because Node.js warns of a leak if more than ten listen to one signal.
@@ -42,11 +42,12 @@ export function race<C, T>(
     const onAbort = (): void => finish({ errors });
     const start = (): void => {
       timer?.cancel();
-      const candidate = candidates[next++];
-      if (candidate === undefined) {
-        if (options.isDecided?.(errors, running) === true) finish({ errors });
+      if (options.isDecided?.(errors, running, candidates.slice(next)) === true) {
+        finish({ errors });
         return;
       }
+      const candidate = candidates[next++];
+      if (candidate === undefined) return;
       running++;
       const turn = next;
       const stop = new AbortController();

@@ -8,7 +8,8 @@ import { until } from '../../transport/test/hosts.ts';
 import { ManualTime } from '../../transport/test/manual-time.ts';
 import { environmentOption, systemEnvironment } from '../src/environment.ts';
 import type { Client, ClientOptions } from '../src/index.ts';
-import { proxyOption } from '../src/options.ts';
+import { NodeList } from '../src/node-list.ts';
+import { nodeListOption, proxyOption } from '../src/options.ts';
 import { clientOf, closeAll, type FakeNode, startNode } from './fake-node.ts';
 
 describe('the choice of a node', () => {
@@ -180,11 +181,15 @@ describe('the choice of a node', () => {
     two.silentHandshake = true;
     for (const node of [one, three]) node.token = Buffer.from('right');
     using time = new ManualTime();
-    const client = clientOf([one, two, three], { token: 'wrong', [proxyOption]: {} } as Partial<ClientOptions>);
-    const refused = assert.rejects(client.get('a'), { code: 'NOT_AUTHORISED' });
+    const nodes = new NodeList([one.address, two.address, three.address], undefined);
+    const options = { token: 'wrong', [proxyOption]: {}, [nodeListOption]: nodes } as Partial<ClientOptions>;
+    const check = () => assert.rejects(clientOf([one], options).get('a'), { code: 'NOT_AUTHORISED' });
+    const refused = check();
     await until(() => two.channels.size === 1);
     await time.advance(250);
     await refused;
+    // The next password does not wait at all.
+    await check();
   });
 
   it('returns to its preferred node only if it spreads, and does not publish without numbers', () =>
