@@ -1,6 +1,6 @@
 import type { ClientApi } from '@holdfast/client';
 import type { Principal, Requester } from '@holdfast/frontend';
-import type { Answers, ListItem, ProxyStatus } from '@holdfast/protocol';
+import type { Answers, ListItem } from '@holdfast/protocol';
 import type { WaitQueue } from '../blocking/waiter.ts';
 import type { SharedState } from '../cluster/shared-state.ts';
 import type { Call } from '../commands/call.ts';
@@ -27,8 +27,6 @@ export interface ReadPorts {
   readonly sendToLeader: (run: Run) => void;
 }
 
-export type Replication = Pick<ProxyStatus, 'index' | 'replicas'>;
-
 /**
  * Everything that the Redis front end does differently on a node and in a proxy. `LocalAccess` uses the node's replica and
  * its peers, and `RemoteAccess` sends client operations to the nodes.
@@ -50,8 +48,8 @@ export interface ClusterAccess {
   ofType(requester: Requester, items: readonly ListItem[], type: string): Promise<readonly ListItem[]>;
   /** @param newcomers those who have begun to wait, and must learn of every later change */
   queueSizes(queues: readonly WaitQueue[], newcomers: readonly Requester[]): Promise<Map<WaitQueue, number>>;
-  /** A log index that includes the caller's writes, and the number of replicas that are known to have it. */
-  replication(requester: Requester): Promise<Replication>;
+  /** A log index that includes the caller's writes. */
+  writtenIndex(requester: Requester): Promise<number>;
 
   /** @param ownText the sections as this process would report them */
   info(session: Caller, args: readonly Buffer[], ownText: () => string): Promise<string>;

@@ -17,16 +17,18 @@ import { infoOnNode } from '../commands/server-info.ts';
 import { watchedIn } from '../commands/transactions.ts';
 import { encodeInput } from '../execution/codec.ts';
 import { executeOnLeader, failed } from '../execution/dispatcher.ts';
+import { Abort } from '../execution/interruptions.ts';
 import { readLocally } from '../execution/local-reads.ts';
 import { forwardGet, LocalGets, mayReadMuch, plainGets } from '../execution/plain-gets.ts';
+import { OutcomeUnknown } from '../execution/problems.ts';
 import { readView } from '../execution/requests.ts';
 import { isScript } from '../execution/slow-units.ts';
-import type { Run } from '../execution/unit.ts';
+import type { Outcome, Run } from '../execution/unit.ts';
 import { ChangeFeed } from '../messages/change-feed.ts';
 import type { Publication } from '../messages/channels.ts';
 import type { NumberedPublication } from '../messages/message-backlog.ts';
 import { typeOf } from '../values/value.ts';
-import type { ClusterAccess, ReadPorts, Replication } from './cluster-access.ts';
+import type { ClusterAccess, ReadPorts } from './cluster-access.ts';
 
 /** How messages reach the other nodes. */
 interface MessagePeers {
@@ -95,8 +97,10 @@ export class LocalAccess implements ClusterAccess {
     return new Map(await countWith((requester, units) => executeOnLeader(this, requester, units), reader, queues));
   }
 
-  async replication({ service }: Requester): Promise<Replication> {
-    return service.state.committed();
+  async writtenIndex(requester: Requester): Promise<number> {
+    // The local replica may lack the writes that were forwarded to a peer.
+    await readView(requester, () => ({}), { commands: 0 });
+    return requester.service.state.committed().index;
   }
 
   /** @param id default: the next one of this node */
@@ -143,7 +147,14 @@ function get(run: Run, ports: ReadPorts, ids: readonly string[], mayForward = tr
 function forward(run: Run, ports: ReadPorts, ids: readonly string[] | undefined, fallBack?: () => void): void {
   const { requester, done } = run;
   if (ids !== undefined && (ids.length === 1 || mayReadMuch(requester))) forwardGet(requester, ids, done, fallBack);
-  else ports.sendToLeader(run);
+  else ports.sendToLeader({ ...run, done: (outcomes) => onForwarded(run, ports, outcomes) });
+}
+
+/** The log limits the size of a reply. The local replica does not, and it may only be slow. */
+function onForwarded(run: Run, ports: ReadPorts, outcomes: readonly Outcome[]): void {
+  const failedAt = outcomes.findIndex(({ reply }) => reply instanceof Abort || reply instanceof OutcomeUnknown);
+  if (failedAt === 0) execute(run, { ...ports, sendToLeader: () => run.done(outcomes) });
+  else run.done(failedAt < 0 ? outcomes : outcomes.slice(0, failedAt));
 }
 
 function execute(run: Run, { environment, sendToLeader }: ReadPorts): void {

@@ -15,7 +15,7 @@ import type { ChangeSource } from '../messages/change-feed.ts';
 import type { Publication } from '../messages/channels.ts';
 import { EncodedReply, type Reply, ReplyError } from '../protocol/reply.ts';
 import { databaseOf, keyOf } from '../values/ids.ts';
-import type { Caller, ClusterAccess, ReadPorts, Replication } from './cluster-access.ts';
+import type { Caller, ClusterAccess, ReadPorts } from './cluster-access.ts';
 
 /** How long a proxy waits for the sections that describe the cluster. INFO must also work during an outage. */
 const nodeWaitMs = 1_000;
@@ -85,8 +85,8 @@ export class RemoteAccess implements ClusterAccess {
     });
   }
 
-  replication(requester: Requester): Promise<Replication> {
-    return requester.request({ type: 'redis-status' });
+  async writtenIndex(requester: Requester): Promise<number> {
+    return (await requester.request<Answers['redis-status']>({ type: 'redis-status' })).index;
   }
 
   /** The sections Memory and Keyspace are those of a node. The others describe the proxy. */

@@ -23,10 +23,7 @@ export const replicasAt: KeyCommand = {
 
 async function askLeader(cluster: ClusterAccess, requester: Requester, index: number): Promise<number> {
   const call = new Call(requester, replicasAt, [Buffer.from(replicasAt.name), Buffer.from(String(index))], [], 0);
-  // Without a leader the count stays as it is.
-  const outcomes = await executeOnLeader(cluster, requester, [{ calls: [call], watched: undefined, version: 2 }]).catch(
-    () => [],
-  );
+  const outcomes = await executeOnLeader(cluster, requester, [{ calls: [call], watched: undefined, version: 2 }]);
   const reply = outcomes[0]?.reply;
   return reply instanceof EncodedReply ? Number(Buffer.from(reply.bytes).toString('latin1', 1)) : 0;
 }
@@ -39,8 +36,13 @@ async function run(session: ClientSession, args: readonly Buffer[]): Promise<Rep
   const { clock, state } = requester.service;
   const untilMs = timeoutMs === 0n ? Number.POSITIVE_INFINITY : clock.monotonicMs() + Number(timeoutMs);
   const leftMs = (): number => untilMs - clock.monotonicMs();
-  const known = state.committed();
-  let { index, replicas } = known.replicas < wanted ? await port.cluster.replication(requester) : known;
+  let { replicas } = state.committed();
+  let index: number | undefined;
+  const poll = async (): Promise<number> => {
+    const found = index ?? (await port.cluster.writtenIndex(requester));
+    index ??= found;
+    return askLeader(port.cluster, requester, index);
+  };
   for (
     let pollMs = pollMsMin;
     replicas < wanted && leftMs() > 0 && !session.isEnding;
@@ -48,10 +50,13 @@ async function run(session: ClientSession, args: readonly Buffer[]): Promise<Rep
   ) {
     await new Promise<void>((resolve) => {
       clock.after(Math.min(pollMs, leftMs()), resolve);
-      void askLeader(port.cluster, requester, index).then((count) => {
-        replicas = Math.max(replicas, count);
-        if (replicas >= wanted) resolve();
-      });
+      // Without a leader the count stays as it is.
+      void poll()
+        .catch(() => 0)
+        .then((count) => {
+          replicas = Math.max(replicas, count);
+          if (replicas >= wanted) resolve();
+        });
     });
   }
   return replicas;

@@ -283,6 +283,8 @@ export class Model {
 
   #followUnit(keyspace: PlainKeyspace, unit: Unit, reply: Resp, order: number): void {
     if ((reply instanceof Error && isRefusal(reply)) || (unit.isTransaction && !Array.isArray(reply))) return;
+    // WAIT asks for the progress of replication, which the model does not have.
+    if (unit.commands[0]?.[0] === 'replicas-at') return;
     const writtenBefore = [...keyspace.written];
     const expected = new UnitRun(keyspace, unit, true).expect(reply);
     if (!isSameReply(expected, reply)) {
