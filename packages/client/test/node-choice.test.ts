@@ -219,7 +219,7 @@ describe('the choice of a node', () => {
       if (address === node.address) channel.send = (...parts) => void setTimeout(send, delayMs, Buffer.concat(parts));
       return channel;
     };
-    return { dial, [Symbol.asyncDispose]: () => dialler.close() } as Host & AsyncDisposable;
+    return { dial, [Symbol.asyncDispose]: () => dialler.close() } as unknown as Host & AsyncDisposable;
   }
 
   it('does not return to a preferred node that is much further away', () =>
