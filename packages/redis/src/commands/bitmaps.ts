@@ -100,6 +100,15 @@ function bitpos(keyspace: Keyspace, call: Call): Reply {
   return bit === 0 && from < to && call.args.length < 5 ? to : -1;
 }
 
+function combine(words: Int32Array, operand: Int32Array, operator: string): void {
+  const [isAnd, isOr] = [operator === 'AND', operator === 'OR'];
+  for (let at = 0; at < operand.length; at += 1) {
+    const left = words[at] as number;
+    const right = operand[at] as number;
+    words[at] = isAnd ? left & right : isOr ? left | right : left ^ right;
+  }
+}
+
 function bitop(keyspace: Keyspace, call: Call): Reply {
   const operator = call.word(1);
   if (!/^(AND|OR|XOR|NOT)$/.test(operator)) throw new ReplyError(syntaxError);
@@ -109,15 +118,13 @@ function bitop(keyspace: Keyspace, call: Call): Reply {
   const sources = call.keys.slice(1).map((id) => work.visit(keyspace.string(id) ?? empty));
   const length = sources.reduce((longest, source) => Math.max(longest, source.length), 0);
   const shortest = sources.reduce((least, source) => Math.min(least, source.length), length);
-  const [isAnd, isOr] = [operator === 'AND', operator === 'OR'];
+  const [words, operand] = [new Int32Array(Math.ceil(length / 4)), new Int32Array(Math.ceil(length / 4))];
   // NOT is XOR with ones.
-  const result = Buffer.alloc(length).fill(0xff, 0, isAnd || operator === 'NOT' ? shortest : 0);
+  const result = Buffer.from(words.buffer, 0, length).fill(0xff, 0, /AND|NOT/.test(operator) ? shortest : 0);
   for (const source of sources) {
-    for (let at = 0; at < source.length; at += 1) {
-      const left = result[at] as number;
-      const right = source[at] as number;
-      result[at] = isAnd ? left & right : isOr ? left | right : left ^ right;
-    }
+    const padded = operand.subarray(0, Math.ceil(source.length / 4)).fill(0, -1);
+    source.copy(new Uint8Array(operand.buffer));
+    combine(words, padded, operator);
     work.step(source.length);
   }
   if (length === 0) keyspace.delete(call.key);
