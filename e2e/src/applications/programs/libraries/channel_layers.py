@@ -7,9 +7,9 @@ from channels.layers import get_channel_layer
 from django.conf import settings
 
 backend, role = sys.argv[1:]
-settings.configure(
-    CHANNEL_LAYERS={"default": {"BACKEND": f"channels_redis.{backend}", "CONFIG": {"hosts": [os.environ["REDIS_URL"]]}}}
-)
+# With any server, the default timeout of redis-py 8 is too short for the layer's blocking pop of 5 s.
+hosts = [{"address": os.environ["REDIS_URL"], "socket_timeout": 15}]
+settings.configure(CHANNEL_LAYERS={"default": {"BACKEND": f"channels_redis.{backend}", "CONFIG": {"hosts": hosts}}})
 sys.stdout.reconfigure(line_buffering=True)
 
 
