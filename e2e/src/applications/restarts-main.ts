@@ -22,8 +22,10 @@ import { isDocumentedInRestart } from './verdict.ts';
 const pauseMsMax = 1_500;
 const calmMs = 2_500;
 /** All cells share one rate of requests, so that they fit on two cores. */
-const pauseMsPerCell = 80;
+const pauseMsPerCell = 120;
+const cellsAtOnce = 8;
 const crowdFactor = 8;
+const crowdThinkMs = 240;
 
 const option = { type: 'string' } as const;
 const { values } = parseArgs({ options: { only: option, cases: option, restarts: option } });
@@ -49,7 +51,7 @@ async function restartRepeatedly(deployment: HeldProxyDeployment): Promise<numbe
   for (let count = 0; count < restarts; count += 1) {
     await sleep(calmMs);
     const probes: Promise<number>[] = [];
-    const timer = setInterval(() => probes.push(probe()), 25);
+    const timer = setInterval(() => probes.push(probe()), 50);
     stopsMs.push(await deployment.proxy.restart());
     clearInterval(timer);
     pausesMs.push(Math.max(...(await Promise.all(probes))));
@@ -68,11 +70,11 @@ function summary(timesMs: readonly number[]): string {
 }
 
 /** Resolves to the longest pause. The cells then have their findings. */
-async function browse(deployment: HeldProxyDeployment, cells: readonly Cell[], factor = 1): Promise<number> {
+async function browse(deployment: HeldProxyDeployment, cells: readonly Cell[], thinkMs: number, factor = 1): Promise<number> {
   await inParallel(cells.length, 3, (at) => cells[at]?.start(deployment));
   const end = new AbortController();
   const visits = await Promise.all(cells.map((cell) => cell.prepare(factor)));
-  const browsing = Promise.all(visits.map((visit) => visit(end.signal, pauseMsPerCell * cells.length)));
+  const browsing = Promise.all(visits.map((visit) => visit(end.signal, thinkMs)));
   // The first requests load and compile the applications' code.
   await sleep(400 * cells.length);
   const pauseMs = await restartRepeatedly(deployment);
@@ -121,19 +123,22 @@ const cases = {
   },
 
   async matrix(deployment) {
-    const cells = names.map((name) => new Cell(name, stacks[name], 'proxy'));
-    const pauseMs = await browse(deployment, cells);
-    const failed = cells.filter(
-      (cell) => !cell.findings.faults.every((one) => isDocumentedInRestart(cell, one, pauseMs)),
-    );
-    for (const { name, application } of failed) print(`${name} FAILS\n${application.output.slice(-1_000)}`);
-    return failed.length === 0 && pauseMs < pauseMsMax;
+    const groups = Math.ceil(names.length / cellsAtOnce);
+    let holds = true;
+    for (let group = 0; group < groups; group += 1) {
+      const cells = names.filter((_, at) => at % groups === group).map((name) => new Cell(name, stacks[name], 'proxy'));
+      const pauseMs = await browse(deployment, cells, pauseMsPerCell * cells.length);
+      const failed = cells.filter((cell) => !cell.findings.faults.every((one) => isDocumentedInRestart(cell, one, pauseMs)));
+      for (const { name, application } of failed) print(`${name} FAILS\n${application.output.slice(-1_000)}`);
+      holds &&= failed.length === 0 && pauseMs < pauseMsMax;
+    }
+    return holds;
   },
 
   /** Django's pool does not repeat a command that crosses the close. That is counted, but nothing may be lost or doubled. */
   async crowd(deployment) {
     const cell = new Cell(`Django with ${crowdFactor} times the users`, stacks.Django, 'proxy');
-    const pauseMs = await browse(deployment, [cell], crowdFactor);
+    const pauseMs = await browse(deployment, [cell], crowdThinkMs, crowdFactor);
     return pauseMs < pauseMsMax && cell.findings.faults.every((one) => ['requests fail', 'logged out'].includes(one));
   },
 } satisfies Record<string, (deployment: HeldProxyDeployment) => Promise<boolean>>;

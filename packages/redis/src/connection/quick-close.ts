@@ -9,9 +9,9 @@ import type { Connection } from './connection.ts';
 const pollMs = 5;
 /** The pause in which a connection is closed at first. The longer the stop takes, the shorter a pause will do. */
 const pauseMs = new Threshold('redis.stopPauseMs', 80, [1, 20]);
-const pauseShrinksForMs = 500;
+const pauseShrinksForMs = 450;
 /** From then on, no connection may start another command. */
-const cutOffMs = new Threshold('redis.stopCutOffMs', 700, [1, 20]);
+const cutOffMs = new Threshold('redis.stopCutOffMs', 600, [1, 20]);
 /** See `ClientSocket.end`. */
 const lingerMs = 100;
 
