@@ -20,7 +20,8 @@ const debian = `haproxy iproute2 nftables default-jdk-headless maven mediawiki p
   php-laravel-framework php-predis php-redis php-sqlite3 php-symfony-framework-bundle php-symfony-yaml ruby-rack-attack
   ruby-railties ruby-redis-actionpack ruby-redis-rack ruby-sidekiq ruby-webrick systemd`.split(/\s+/);
 const conda = ['python=3.13', 'pip', 'oauth2-proxy=7.15', 'valkey-server=9'];
-const pypi = `celery[redis]==5.7.0 channels==4.3.2 channels-redis==4.3.0 Django==6.1.4 django-redis==7.0.0 Flask-Session==0.8.0
+const pypi =
+  `celery[redis]==5.7.0 channels==4.3.2 channels-redis==4.3.0 Django==6.1.4 django-redis==7.0.0 Flask-Session==0.8.0
   kombu==5.7.0 python-redis-lock==4.0.1 redis==8.2.1`.split(/\s+/);
 const scs = 'github.com/alexedwards/scs';
 const npm = [

@@ -25,8 +25,12 @@ await onHosts(async (hosts) => {
   const proxies = [deployment.proxy, workerProxy];
   const urlOf = (port: number): string => `redis://:${deployment.replacements.TOKEN}@127.0.0.1:${port}`;
   const urls = { caller: urlOf(6379), worker: urlOf(6380) };
-  const running = names.map((name) => new RunningLibrary(name, libraries[name], urls));
-  await Promise.all(running.map((one) => one.ready()));
+  const running: RunningLibrary[] = [];
+  for (const name of names) {
+    const library = new RunningLibrary(name, libraries[name], urls);
+    await library.ready();
+    running.push(library);
+  }
 
   const undergo = async (event: (typeof events)[number], round: number): Promise<unknown> => {
     if (event === 'proxy-restart') return proxies[round % proxies.length]?.restart();

@@ -70,7 +70,12 @@ function summary(timesMs: readonly number[]): string {
 }
 
 /** Resolves to the longest pause. The cells then have their findings. */
-async function browse(deployment: HeldProxyDeployment, cells: readonly Cell[], thinkMs: number, factor = 1): Promise<number> {
+async function browse(
+  deployment: HeldProxyDeployment,
+  cells: readonly Cell[],
+  thinkMs: number,
+  factor = 1,
+): Promise<number> {
   await inParallel(cells.length, 3, (at) => cells[at]?.start(deployment));
   const end = new AbortController();
   const visits = await Promise.all(cells.map((cell) => cell.prepare(factor)));
@@ -128,7 +133,9 @@ const cases = {
     for (let group = 0; group < groups; group += 1) {
       const cells = names.filter((_, at) => at % groups === group).map((name) => new Cell(name, stacks[name], 'proxy'));
       const pauseMs = await browse(deployment, cells, pauseMsPerCell * cells.length);
-      const failed = cells.filter((cell) => !cell.findings.faults.every((one) => isDocumentedInRestart(cell, one, pauseMs)));
+      const failed = cells.filter(
+        (cell) => !cell.findings.faults.every((one) => isDocumentedInRestart(cell, one, pauseMs)),
+      );
       for (const { name, application } of failed) print(`${name} FAILS\n${application.output.slice(-1_000)}`);
       holds &&= failed.length === 0 && pauseMs < pauseMsMax;
     }
