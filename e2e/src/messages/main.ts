@@ -55,11 +55,15 @@ async function withSite(
     }
     await settled(cluster);
     for (const own of [executable, second]) {
-      const flags = ['--no-spread', '--http', `127.0.0.1:${await freePort()}`];
-      site.proxies.push(await ProxyProcess.start(addresses, flags, [], own));
+      const flags = ['--http', `127.0.0.1:${await freePort()}`];
+      // Unlike the flag, the variable is harmless to a release that lacks it.
+      site.proxies.push(await ProxyProcess.start(addresses, flags, ['env', 'HOLDFAST_NO_SPREAD=true'], own));
       addresses.reverse();
     }
     await run(site);
+  } catch (error) {
+    for (const { stderr } of [...cluster.nodes, ...site.proxies]) print(stderr.slice(-2_000));
+    throw error;
   } finally {
     await Promise.all(site.proxies.map((proxy) => proxy.kill()));
     for (const relay of site.relays) relay[Symbol.dispose]();
@@ -158,10 +162,11 @@ const runCases = async (site: Site): Promise<void> => {
   for (const run of selected) if (run !== upgrade) await run(site);
 };
 assert.ok(options.beside !== undefined || !options.only?.includes('upgrade'), 'the case upgrade needs --beside');
-await withSite('this build', command, runCases);
+const hasOwnCases = selected.some((run) => run !== upgrade);
+if (hasOwnCases) await withSite('this build', command, runCases);
 if (options.beside !== undefined) {
   const other = commandIn(resolve(process.env.INIT_CWD ?? '.', options.beside));
-  await withSite(options.beside, other, runCases);
+  if (hasOwnCases) await withSite(options.beside, other, runCases);
   if (selected.includes(upgrade)) await withSite('both', other, upgrade, command);
 }
 print(markdownTable(rows, 2));

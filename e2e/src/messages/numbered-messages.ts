@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { Redis } from 'ioredis';
 import { sleep, until } from '../waiting.ts';
 
-const PAUSE_MS = 10;
+const PAUSE_MS = 25;
 const forms: Readonly<Record<string, (redis: Redis, message: string) => Promise<unknown>>> = {
   plain: (redis, message) => redis.publish('numbered', message),
   multi: (redis, message) => redis.multi().set('last', message).publish('numbered', message).exec(),
@@ -99,8 +99,10 @@ export async function timePipeline(
   const pipeline = form === 'multi' ? publisher.multi() : publisher.pipeline();
   for (const message of sent) pipeline.publish('piped', message);
   const startedAtMs = performance.now();
-  await pipeline.exec();
-  await until('all messages have arrived', async () => received.length >= count, 60_000, 1);
+  assert.ifError((await pipeline.exec())?.find(([error]) => error)?.[0]);
+  await until('all messages have arrived', async () => received.length >= count, 30_000, 1).catch(() =>
+    assert.fail(`${received.length} of ${count} messages have arrived, and the subscriber is ${subscriber.status}`),
+  );
   const tookMs = performance.now() - startedAtMs;
   assert.deepEqual(received, sent);
   return tookMs;

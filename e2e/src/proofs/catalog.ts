@@ -34,7 +34,7 @@ export const catalog: Readonly<Record<string, SizedProof | ProgramProof>> = {
     passesIf:
       'no message arrives twice or out of order; restarts lose none, and other losses are counted; a pipeline takes at most three times as long as directly',
     minutes: 4,
-    smoke: '--only pipeline,restarts --rounds 1',
+    smoke: '--only restarts --rounds 1',
     program: 'e2e/src/messages/main.ts',
   },
   fleet: {

@@ -8,7 +8,9 @@ import type { PeerQueries } from '../rpc/peer-query.ts';
 const BATCH_BYTES = 262_144;
 const OVERHEAD_BYTES = 256;
 /** A member that has just started may serve proxies before its link to this node is up. */
-const RETRY_FOR_MS = 2_000;
+const UNLINKED_RETRY_MS = 2_000;
+/** A very busy member lets queries time out. */
+const LINKED_RETRY_MS = 10_000;
 const RETRY_EVERY_MS = 100;
 
 export interface OutboxPorts {
@@ -78,9 +80,10 @@ export class MessageOutbox {
     const { clock, isLinkUp } = this.#ports;
     for (let batch = this.#batches[0]; batch !== undefined; batch = this.#batches[0]) {
       batch.isSealed = true;
-      if (isLinkUp(this.#nodeId) && (await this.#send(batch))) this.#remove(1);
+      const isLinked = isLinkUp(this.#nodeId);
+      if (isLinked && (await this.#send(batch))) this.#remove(1);
       else if (this.#isClosed) this.#remove(this.#batches.length);
-      else if (clock.monotonicMs() - batch.atMs > RETRY_FOR_MS) this.#remove(1);
+      else if (clock.monotonicMs() - batch.atMs > (isLinked ? LINKED_RETRY_MS : UNLINKED_RETRY_MS)) this.#remove(1);
       else {
         // Newer messages must not expire with these.
         (this.#batches.at(-1) as Batch).isSealed = true;
