@@ -20,7 +20,7 @@ export interface Tally {
 }
 
 /** A client that neither reconnects nor retries, so that it hides nothing. */
-export function connect(port: number): Redis & Disposable {
+function connect(port: number): Redis & Disposable {
   const redis = new Redis({ host: '127.0.0.1', port, retryStrategy: null }).on('error', () => {});
   return Object.assign(redis, { [Symbol.dispose]: () => redis.disconnect() });
 }
