@@ -12,6 +12,11 @@ function pod(revision: string, container: { readonly started: boolean; readonly 
   return { metadata, status: { conditions: [], containerStatuses: [container] } };
 }
 
+function pendingPod(revision: string) {
+  const conditions = [{ type: 'PodScheduled', status: 'False', message: 'Insufficient memory' }];
+  return { ...pod(revision, { started: false, restartCount: 0 }), status: { phase: 'Pending', conditions } };
+}
+
 let nowMs = 0;
 
 /** No pod is ready, and `holdfast status` fails. @returns the last line that the Job has printed after so many seconds */
@@ -67,6 +72,16 @@ describe('the rollout Job without a quorum', () => {
     };
     const decision = await decide(40, pod('old', running), pod('old', running), pod('new', recovering));
     assert.equal(decision, 'waiting: holdfast status: no node answers');
+  });
+
+  it('keeps a pod that restarts while one of the new revision is Pending, and says why that is', async () => {
+    const decision = await decide(60, pod('old', running), pod('old', crashing), pendingPod('new'));
+    assert.match(decision, /^waiting: not ready: .*holdfast-2 \(Pending: Insufficient memory\)$/);
+  });
+
+  it('replaces an outdated pod that is Pending too', async () => {
+    const decision = await decide(30, pod('old', running), pendingPod('old'), pendingPod('new'));
+    assert.equal(decision, 'deleted holdfast-1, which was down');
   });
 
   it('gives no further pod a revision with which one cannot start', async () => {

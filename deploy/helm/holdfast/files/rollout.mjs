@@ -59,7 +59,16 @@ async function readPod(name) {
   if (metadata === undefined || metadata.deletionTimestamp) return { name, isReady: false };
   const isReady = status.conditions?.some(({ type, status }) => type === 'Ready' && status === 'True') ?? false;
   const isCrashing = status.containerStatuses?.some(({ started, restartCount }) => !started && restartCount > 0);
-  return { name, isReady, isCrashing, uid: metadata.uid, revision: metadata.labels['controller-revision-hash'] };
+  const revision = metadata.labels['controller-revision-hash'];
+  return { name, isReady, isCrashing, pending: whyPending(status), uid: metadata.uid, revision };
+}
+
+/** What the scheduler or the kubelet says about a pod that has not started. Undefined for any other pod. */
+function whyPending({ phase, conditions = [], containerStatuses = [] }) {
+  if (phase !== 'Pending') return undefined;
+  const unscheduled = conditions.find(({ type, status }) => type === 'PodScheduled' && status === 'False');
+  const cause = unscheduled ?? containerStatuses.find(({ state }) => state?.waiting)?.state.waiting;
+  return cause?.message ?? cause?.reason ?? 'no reason is known yet';
 }
 
 /** A ready pod may forward its requests while it catches up, and one of 0.4.0 may be a learner. */
@@ -74,8 +83,9 @@ function requireVoters({ leader, nodes }, pods, index = 0) {
 }
 
 function requireReady(pods) {
-  const unready = pods.filter(({ isReady }) => !isReady).map(({ name }) => name);
-  if (unready.length > 0) throw new Error(`not ready: ${unready.join(', ')}`);
+  const unready = pods.filter(({ isReady }) => !isReady);
+  const texts = unready.map(({ name, pending }) => (pending === undefined ? name : `${name} (Pending: ${pending})`));
+  if (texts.length > 0) throw new Error(`not ready: ${texts.join(', ')}`);
 }
 
 /** Takes one step toward removing the surplus members, and only while all that stay are running. */
@@ -114,9 +124,11 @@ async function rollout() {
   // An outdated pod that is down may return by itself, but not with a revision that cannot start.
   const crashing = pods.find((pod) => pod.isCrashing && !outdated.includes(pod));
   if (crashing !== undefined) throw new Error(`not ready: ${crashing.name}, which fails to start; see its log`);
+  // Nor with one that cannot be scheduled or pulled. Only a pod that is Pending itself has nothing to lose then.
+  const isUnproven = pods.some((pod) => pod.pending !== undefined && !outdated.includes(pod));
 
   // A pod whose node is down adds nothing to the quorum, and the new revision may be what it needs.
-  const unready = outdated.filter(({ isReady }) => !isReady);
+  const unready = outdated.filter(({ isReady, pending }) => !isReady && (!isUnproven || pending !== undefined));
   if (unready.length > 0) {
     const { nodes } = await holdfast('status').catch((error) => {
       silentSinceMs = sinceMs;
