@@ -80,10 +80,7 @@ export async function withClient(
   options: ClusterOptions,
   action: (client: SessionClient, output: Output) => Promise<void>,
 ): Promise<void> {
-  const nodes =
-    options.node === undefined
-      ? addressList('HOLDFAST_NODE', io.env.HOLDFAST_NODE || defaultNode)
-      : addressList('--node', options.node);
+  const nodes = nodesOf(io, options);
   const tokenFile = options.tokenFile ?? tokenFileOf(io.env);
   const secrets = tokenFile === undefined ? undefined : await readSecrets(tokenFile, warningsOf(io, options));
   const client = await io.connect({ nodes, timeoutMs: options.timeout, token: secrets && (() => secrets) });
@@ -92,6 +89,12 @@ export async function withClient(
   } finally {
     await client.close();
   }
+}
+
+export function nodesOf({ env }: Io, { node }: ClusterOptions): readonly string[] {
+  return node === undefined
+    ? addressList('HOLDFAST_NODE', env.HOLDFAST_NODE || defaultNode)
+    : addressList('--node', node);
 }
 
 function tokenFileOf({ HOLDFAST_TOKEN_FILE: path }: Io['env']): string | undefined {

@@ -13,7 +13,7 @@ const tokenBytesMax = 4_096;
  * @param warn hears of a file that others can read
  * @throws {RequestError} VALIDATION: unreadable, open to changes by others, not UTF-8, empty, or too long
  */
-async function readToken(path: string, warn: (warning: string) => void, hint: string): Promise<Uint8Array> {
+export async function readToken(path: string, warn: (warning: string) => void, hint: string): Promise<Uint8Array> {
   try {
     await using file = await open(path);
     const stats = await file.stat();

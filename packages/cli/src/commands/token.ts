@@ -1,8 +1,11 @@
-/** `token`: creates, lists and revokes access tokens. */
+/** `token`: generates, creates, lists and revokes access tokens. */
 import { randomBytes } from 'node:crypto';
 import { formatTime } from '@holdfast/base';
 import {
+  type CreateTokenCommand,
+  checkCommand,
   formatToken,
+  isRequestError,
   isTokenExpired,
   type TokenInfo,
   tokenRoles,
@@ -13,7 +16,7 @@ import { type Command, Option } from 'commander';
 import { type ClusterOptions, clusterCommand, newCommand, warningsOf, withClient } from '../command.ts';
 import type { Io, SessionClient } from '../io.ts';
 import { type Output, text } from '../output.ts';
-import { durationOption, integerOption, usageError } from '../parse.ts';
+import { durationOption, integerOption, pathOption, usageError } from '../parse.ts';
 import {
   changeQuota,
   hasQuotaOptions,
@@ -25,12 +28,14 @@ import {
   scopeOf,
   withQuotaOptions,
 } from '../quota-options.ts';
+import { findSuppliedToken, readSuppliedToken } from '../supplied-token.ts';
 
 interface CreateOptions extends ClusterOptions, QuotaOptions {
   readonly role: TokenInfo['role'];
   readonly prefix?: string;
   readonly db?: number;
   readonly expires?: number;
+  readonly fromFile?: string;
 }
 
 const rolesHelp = `
@@ -52,9 +57,26 @@ export function tokenCommand(io: Io): Command {
       'expire after this long, such as 90d (default: never)',
       durationOption('--expires', 1),
     )
+    .option(
+      '--from-file <file>',
+      'create the token that `token generate` wrote there; safe to repeat',
+      pathOption('--from-file'),
+    )
     .addHelpText('after', rolesHelp)
-    .action((name: string, options: CreateOptions) => createToken(io, name, options));
+    .action((name: string, options: CreateOptions) =>
+      options.fromFile === undefined
+        ? createToken(io, name, options)
+        : createFromFile(io, name, options.fromFile, options),
+    );
   withQuotaOptions(create);
+  const generate = newCommand(io, 'generate')
+    .description('Prints a new token without a cluster. It becomes valid with `token create --from-file`.')
+    .argument('<name>', 'the name under which it will be created')
+    .action((name: string) => {
+      const token = formatToken(name, randomBytes(tokenSecretBytes));
+      checkCommand(commandOf(name, Buffer.from(token), { role: 'app' }));
+      io.stdout.write(`${token}\n`);
+    });
   const list = clusterCommand(io, 'list')
     .description('Lists the tokens and the quotas of their scopes, without secrets.')
     .action((options: ClusterOptions) => listTokens(io, options));
@@ -65,26 +87,24 @@ export function tokenCommand(io: Io): Command {
   return newCommand(io, 'token')
     .description('Manages access tokens.')
     .addCommand(create)
+    .addCommand(generate)
     .addCommand(list)
     .addCommand(revoke);
 }
 
-function createToken(io: Io, name: string, options: CreateOptions): Promise<void> {
+function commandOf(name: string, token: Uint8Array, options: Omit<CreateOptions, 'timeout'>): CreateTokenCommand {
   const { role, prefix = null, db = null, expires: validMs = null } = options;
-  const scope = scopeOf({ prefix, db });
-  if (scope === undefined && hasQuotaOptions(options))
+  if (scopeOf({ prefix, db }) === undefined && hasQuotaOptions(options))
     throw usageError('a quota needs a scope', 'add --prefix or --db; --db 0 covers all native sessions');
+  return { type: 'create-token', name, role, prefix, db, validMs, ...verifierOf(token) };
+}
+
+function createToken(io: Io, name: string, options: CreateOptions): Promise<void> {
   const token = formatToken(name, randomBytes(tokenSecretBytes));
+  const command = commandOf(name, Buffer.from(token), options);
+  const scope = scopeOf(command);
   return withClient(io, options, async (client, output) => {
-    const info = await client.execute<'create-token'>({
-      type: 'create-token',
-      name,
-      role,
-      prefix,
-      db,
-      validMs,
-      ...verifierOf(Buffer.from(token)),
-    });
+    const info = await client.execute<'create-token'>(command);
     if (scope !== undefined && hasQuotaOptions(options)) {
       await changeQuota(client, scope, options).catch(async (error: unknown) => {
         // This only frees the name: nobody has seen the token.
@@ -95,6 +115,31 @@ function createToken(io: Io, name: string, options: CreateOptions): Promise<void
     if (output.json) output.document({ ...documentOf(info, output), token });
     else output.line(token);
     if (!output.json) await warnOfOpenNodes(client, warningsOf(io, options));
+  });
+}
+
+async function createFromFile(io: Io, name: string, path: string, options: CreateOptions): Promise<void> {
+  const token = await readSuppliedToken(path, name, warningsOf(io, options));
+  const command = commandOf(name, token, options);
+  checkCommand(command);
+  const scope = scopeOf(command);
+  await withClient(io, options, async (client, output) => {
+    const find = () => findSuppliedToken(io, options, client, command, token);
+    let listed = await find();
+    // Applications may hold the token already, so it must not work before its quota does.
+    if (scope !== undefined && hasQuotaOptions(options)) await changeQuota(client, scope, options);
+    const info =
+      listed ??
+      (await client.execute<'create-token'>(command).catch(async (error: unknown) => {
+        // Several hosts may run this command at once.
+        if (isRequestError(error) && error.code === 'VALIDATION') listed = await find();
+        if (listed === undefined) throw error;
+        return listed;
+      }));
+    const created = listed === undefined;
+    if (output.json) output.document({ ...documentOf(info, output), state: stateOf(info, output), created });
+    else output.line(`${created ? 'created' : 'unchanged'} ${name}`);
+    if (created && !output.json) await warnOfOpenNodes(client, warningsOf(io, options));
   });
 }
 
@@ -111,13 +156,11 @@ function listTokens(io: Io, options: ClusterOptions): Promise<void> {
     const { items } = await client.execute<'list-tokens'>({ type: 'list-tokens' });
     const quotas = await listQuotas(client);
     const quota = (token: TokenInfo) => quotaOf(quotas, scopeOf(token));
-    const stateOf = (token: TokenInfo): string =>
-      isTokenExpired(token, output.nowMs - output.wallOffsetMs) ? 'expired' : 'active';
     if (output.json) {
       output.document({
         items: items.map((token) => ({
           ...documentOf(token, output),
-          state: stateOf(token),
+          state: stateOf(token, output),
           quota: quota(token) ?? null,
         })),
       });
@@ -126,7 +169,7 @@ function listTokens(io: Io, options: ClusterOptions): Promise<void> {
     output.table(
       ['NAME', 'ROLE', 'PREFIX', 'DB', 'STATE', 'EXPIRES', ...quotaColumns],
       items.map((token) => [
-        ...[token.name, token.role, token.prefix, scopeOf(token)?.db ?? null, stateOf(token)].map(text),
+        ...[token.name, token.role, token.prefix, scopeOf(token)?.db ?? null, stateOf(token, output)].map(text),
         output.logTime(token.expiresAt),
         ...quotaCells(quota(token)),
       ]),
@@ -142,6 +185,10 @@ function revokeToken(io: Io, name: string, options: ClusterOptions): Promise<voi
     if (output.json) output.document({ name, revoked });
     else output.line(`revoked ${name}`);
   });
+}
+
+function stateOf(token: TokenInfo, { nowMs, wallOffsetMs }: Output): string {
+  return isTokenExpired(token, nowMs - wallOffsetMs) ? 'expired' : 'active';
 }
 
 function documentOf(token: TokenInfo, { wallOffsetMs }: Output): object {

@@ -1,0 +1,51 @@
+import assert from 'node:assert/strict';
+import { writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { ClusterProcess, holdfast } from '../src/cluster-process.ts';
+
+describe('a token that the operator supplies', function () {
+  this.timeout(120_000);
+  let cluster: ClusterProcess;
+  let [secret, files] = ['', 0];
+
+  async function fileWith(text: string): Promise<string> {
+    const path = join(cluster.directory, `file-${files++}`);
+    await writeFile(path, text, { mode: 0o600 });
+    return path;
+  }
+  const generate = async (name: string) => fileWith((await holdfast(['token', 'generate', name])).stdout);
+  const runAs = (credential: string, line: string) =>
+    holdfast([...line.split(' '), '--token-file', credential, '--node', cluster.addresses.join(), '--timeout', '1m']);
+
+  before(async () => {
+    cluster = await ClusterProcess.start(0);
+    secret = await fileWith('s'.repeat(64));
+    await cluster.add(['--token-file', secret, '--auth', 'always']);
+  });
+  after(() => cluster[Symbol.asyncDispose]());
+
+  it('is created once by several hosts, and keeps its secret and its rights', async () => {
+    const file = await generate('shop');
+    const create = `token create shop --role app --prefix shop: --max-sessions 5 --from-file ${file}`;
+    const runs = await Promise.all([runAs(secret, create), runAs(secret, create)]);
+    assert.deepEqual(runs.map(({ stdout }) => stdout).sort(), ['created shop\n', 'unchanged shop\n']);
+    for (const [line, problem] of [
+      [create.replace(file, await generate('shop')), /exists with another secret/],
+      [create.replace('role app', 'role read'), /other rights: role app, prefix "shop:" in database 0/],
+      [create.replace('create shop', 'create blog'), /contains a token named shop/],
+      [create.replace(file, secret), /does not contain a generated token/],
+    ] as const) {
+      const { code, stderr } = await runAs(secret, line);
+      assert.match(stderr, problem);
+      assert.equal(code, 2);
+    }
+    assert.equal((await runAs(file, 'store shop:a 1')).code, 0);
+  });
+
+  it('is not revived after it has expired', async () => {
+    const create = `token create old --role read --json --from-file ${await generate('old')} --expires`;
+    assert.equal(JSON.parse((await runAs(secret, `${create} 1ms`)).stdout).created, true);
+    const { created, state } = JSON.parse((await runAs(secret, `${create} 90d`)).stdout);
+    assert.deepEqual([created, state], [false, 'expired']);
+  });
+});

@@ -1,0 +1,71 @@
+/** A token from a file. Configuration management creates it at every run, so a repetition must change nothing. */
+import {
+  type CreateTokenCommand,
+  isRequestError,
+  isTokenExpired,
+  type TokenInfo,
+  tokenNameOf,
+} from '@holdfast/protocol';
+import { type ClusterOptions, nodesOf, warningsOf } from './command.ts';
+import type { Io, SessionClient } from './io.ts';
+import { usageError } from './parse.ts';
+import { scopeOf } from './quota-options.ts';
+import { readToken } from './token-file.ts';
+
+/** Only generated tokens are accepted, because a chosen secret could be guessed offline. */
+export async function readSuppliedToken(path: string, name: string, warn: (text: string) => void): Promise<Uint8Array> {
+  const hint = 'write one into it with: holdfast token generate NAME';
+  const token = await readToken(path, warn, hint);
+  const ownName = tokenNameOf(token);
+  if (ownName === null) throw usageError(`${path} does not contain a generated token`, hint);
+  if (ownName !== name)
+    throw usageError(`${path} contains a token named ${ownName}`, 'use that name, or generate another token');
+  return token;
+}
+
+/**
+ * The token as the cluster lists it; undefined if the name is free.
+ * @throws {RequestError} VALIDATION: the name belongs to another secret or to other rights
+ */
+export async function findSuppliedToken(
+  io: Io,
+  options: ClusterOptions,
+  client: SessionClient,
+  wanted: CreateTokenCommand,
+  token: Uint8Array,
+): Promise<TokenInfo | undefined> {
+  const { name } = wanted;
+  const { items } = await client.execute<'list-tokens'>({ type: 'list-tokens' });
+  const listed = items.find((item) => item.name === name);
+  if (listed === undefined) return undefined;
+  const hint = `generate a token with another name, or first run: holdfast token revoke ${name}`;
+  if (rightsOf(listed) !== rightsOf(wanted))
+    throw usageError(`the token ${name} exists with other rights: ${rightsOf(listed)}`, hint);
+  const warn = warningsOf(io, options);
+  if (isTokenExpired(listed, client.clusterNowMs() ?? io.nowMs())) warn(`the token ${name} has expired; ${hint}`);
+  else if (!(await isAccepted(io, options, token)))
+    throw usageError(`the token ${name} exists with another secret`, hint);
+  else if (listed.expiresAt !== (wanted.validMs === null ? null : listed.createdAt + wanted.validMs))
+    warn(`the token ${name} keeps the expiry with which it was created`);
+  return listed;
+}
+
+function rightsOf(token: TokenInfo | CreateTokenCommand): string {
+  const scope = scopeOf(token);
+  const keys = scope === undefined ? 'all keys' : `prefix ${JSON.stringify(scope.prefix)} in database ${scope.db}`;
+  return `role ${token.role}, ${keys}`;
+}
+
+/** Nodes never disclose a verifier, so only a login can compare the secret. */
+async function isAccepted(io: Io, options: ClusterOptions, token: Uint8Array): Promise<boolean> {
+  const client = await io.connect({ nodes: nodesOf(io, options), timeoutMs: options.timeout, token: () => [token] });
+  try {
+    await client.execute<'time'>({ type: 'time' });
+    return true;
+  } catch (error) {
+    if (isRequestError(error) && error.code === 'NOT_AUTHORISED') return false;
+    throw error;
+  } finally {
+    await client.close();
+  }
+}
