@@ -295,9 +295,9 @@ export class Connection {
     this.#closeIfDrained();
   }
 
-  /** Takes back the requests that another node could serve. Their replies are dropped. */
-  recall(): OpenRequest[] {
-    const requests = [...this.requests].filter(({ operation }) => isMovable(operation));
+  /** Takes back requests for another node. Their replies are dropped. */
+  recall(isRecalled: (request: OpenRequest) => boolean): OpenRequest[] {
+    const requests = [...this.requests].filter(isRecalled);
     for (const request of requests) this.forget(request);
     this.liveness.owedSinceMs = Number.POSITIVE_INFINITY;
     return requests;

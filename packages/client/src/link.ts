@@ -12,6 +12,7 @@ import type { Dialler } from '@holdfast/transport';
 import type { ClusterTime } from './cluster-time.ts';
 import { Connection, type ConnectionEvents } from './connection.ts';
 import type { Identity } from './identity.ts';
+import { isMovable, passesQuorum } from './liveness.ts';
 import { NodeChoice } from './node-choice.ts';
 import type { NodeList } from './node-list.ts';
 import type { Settings } from './options.ts';
@@ -196,7 +197,8 @@ export class Link {
 
   /**
    * Dials the candidates in turn, and moves to the first that proves better. Until then, requests still go to `current`,
-   * and afterwards it finishes what it has begun. Resolves to whether the client has moved.
+   * and afterwards it finishes what it has begun, except that reads and writes do not wait for a slow node. Resolves to
+   * whether the client has moved.
    */
   async move(
     current: Connection,
@@ -235,13 +237,15 @@ export class Link {
     this.#draining.add(current);
     this.#adopt(winner);
     current.drain();
+    // A starved node may forward a write only after its proposal has expired, again and again.
+    if (current.advice === 'slow') this.#options.events.onLost(current, current.recall(passesQuorum), undefined);
     return true;
   }
 
   /** Sends the requests of a connection again on the main one. A backup stays, unless it is what has stalled. */
   giveUp(connection: Connection): void {
     this.avoid(connection);
-    const requests = connection.backups > 0 ? connection.recall() : [];
+    const requests = connection.backups > 0 ? connection.recall(({ operation }) => isMovable(operation)) : [];
     if (requests.length > 0) this.#options.events.onLost(connection, requests, undefined);
     else connection.abandon('another node responds sooner');
   }

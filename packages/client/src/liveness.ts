@@ -79,9 +79,7 @@ export class Liveness {
     if (failure !== undefined && unavailable.has(failure.code)) return;
     this.owedSinceMs = Number.POSITIVE_INFINITY;
     if (request === undefined || (failure !== undefined && failure.code !== 'NOT_FOUND')) return;
-    if (request.isWrite || request.ids.length > 0 || confirmedReads.has(request.operation)) {
-      this.#served(request.sentAtMs);
-    }
+    if (passesQuorum(request)) this.#served(request.sentAtMs);
   }
 
   /** A node that is overloaded, or too old to know the probe, has shown as much as it can. */
@@ -119,6 +117,11 @@ export class Liveness {
     this.shortestMs = Math.min(this.shortestMs, tookMs);
     this.#lag = lagMs.isReachedBy(tookMs) ? { sinceMs: this.#lag?.sinceMs ?? this.heardAtMs, tookMs } : undefined;
   }
+}
+
+/** A write, or a linearizable read of keys. */
+export function passesQuorum({ isWrite, ids, operation }: OpenRequest): boolean {
+  return isWrite || ids.length > 0 || confirmedReads.has(operation);
 }
 
 /** A backup is read from the node on which it began. */

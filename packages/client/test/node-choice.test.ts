@@ -71,6 +71,17 @@ describe('the choice of a node', () => {
     await until(() => one.channels.size + two.channels.size === 0);
   });
 
+  it('takes its pending requests away from a slow node, under their request IDs', () =>
+    withThresholds({ 'client.probeAfterMs': 60_000 }, async () => {
+      const client = clientOf([one, two]);
+      one.decide = () => 'silence';
+      const pending = [client.store('a', 1), client.get('b')];
+      await one.received(2);
+      one.advise('slow');
+      await Promise.all(pending);
+      assert.deepEqual([one.sequences, two.sequences], [[1], [1]]);
+    }));
+
   it('stays with a slow node while no other serves, and asks the others less and less often', async () => {
     one.advise('slow');
     two.probeFailure = { code: 'NO_QUORUM', problem: 'cut off' };
