@@ -97,6 +97,7 @@ export class KeyCopier {
     }
     skipped.set(database, key, result === 'foreign' ? 'already imported from another source' : skipReason);
     if (result !== 'foreign' && result !== 'absent') outcomes[result] += 1;
+    if (isPresent(found) && applicationWrites.has(id)) applicationWrites.onBothSides.set(id, Buffer.from(key));
     if (result === 'kept' && !isPresent(found)) await this.#reportIfUndeleted(database, key, id);
   }
 

@@ -1,6 +1,6 @@
 /** Keeps the cluster in sync with one connected source: a full sync first, then tracked changes. */
 import { invalid } from '@holdfast/protocol';
-import { databasesMax } from '@holdfast/redis/values';
+import { databaseOf, databasesMax } from '@holdfast/redis/values';
 import type { ImportContext } from './context.ts';
 import { KeyCopier } from './key-copier.ts';
 import { pageSize, passesMax, startOf } from './migration.ts';
@@ -59,7 +59,7 @@ export class Synchronizer {
   }
 
   async #fullSync(): Promise<void> {
-    const { scope, skipped } = this.#context;
+    const { scope, skipped, applicationWrites } = this.#context;
     const { connection, reader, tracker } = this.#source;
     const startedMs = Date.now();
     tracker.reset();
@@ -72,6 +72,12 @@ export class Synchronizer {
     // Only now: a server that the planner refuses must not become a known source.
     await this.#checkpoint(true);
     for (const { database, missing } of imported) await this.#copier.deleteMissing(database, missing);
+    for (let database = 0; database < databasesMax; database += 1) {
+      const keys = [...applicationWrites.onBothSides].flatMap(([id, key]) =>
+        databaseOf(id) === database ? [key] : [],
+      );
+      if (keys.length > 0) await this.#copier.copyChanged(database, keys);
+    }
     for (const [database] of selected) await this.#copier.copyDatabase(database, imported.length === 0);
     if (this.#progress.done === 0 && this.upToDateAtMs === undefined) this.#reportNoMatch([...counts.keys()]);
     skipped.mayRepeat = true;

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { type AddressInfo, connect, createServer } from 'node:net';
 import { startRedisServer } from '../../redis/test/redis-server.ts';
+import { checkSource } from '../src/index.ts';
 import { ReplyReader } from '../src/redis/reply-reader.ts';
 import { Fixture, from, saying, to, until } from './fixture.ts';
 
@@ -18,7 +19,7 @@ describe('import and export: hosted services', () => {
   async function proxy(rewrite: (line: string) => string[] | false): Promise<{ port: number } & Disposable> {
     const server = createServer((client) => {
       const [upstream, reader] = [connect(t.server.port, '127.0.0.1'), new ReplyReader()];
-      upstream.on('error', () => {}).pipe(client);
+      upstream.on('error', () => client.end()).pipe(client);
       client.on('error', () => {}).on('close', () => upstream.destroy());
       client.on('data', (chunk: Buffer) => {
         reader.add(chunk);
@@ -64,6 +65,32 @@ describe('import and export: hosted services', () => {
   it('an import without command statistics says that it cannot see SWAPDB', async () => {
     using service = await proxy((line) => line === 'INFO commandstats' && reply("''"));
     assert.match((await t.follow(async () => {}, from(service))).warnings.join(), /SWAPDB/);
+  });
+
+  it('the check sees the commands of modules, and subcommands', async () => {
+    const names = [
+      'FT.SEARCH',
+      'FT._LIST',
+      'cl.throttle',
+      'xgroup|create',
+      'client|reply',
+      'config|get',
+      'xinfo|stream',
+    ];
+    const statistics = names.map((name) => `cmdstat_${name}:calls=1`).join('\\n');
+    using service = await proxy((line) => line === 'INFO commandstats' && reply(`'${statistics}'`));
+    const { findings } = await checkSource(from(service));
+    assert.deepEqual(
+      findings.flatMap(({ text }) => /Calls: (.*)\./.exec(text)?.[1] ?? []),
+      ['XGROUP CREATE (1)', 'FT.SEARCH (1), CL.THROTTLE (1)', 'CLIENT REPLY (1)'],
+    );
+  });
+
+  it('the check keeps its findings if the service disconnects at CONFIG', async () => {
+    using service = await proxy((line) => line.startsWith('CONFIG') && ['QUIT']);
+    await redis().xadd('stream', '*', 'a', 'b');
+    const { findings } = await checkSource(from(service));
+    assert.match(findings.map(({ text }) => text).join(), /streams.*denies CONFIG/);
   });
 
   it('an export works without COMMAND, beside the key of ElastiCache, with its safeguards', async () => {

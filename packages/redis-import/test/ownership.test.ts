@@ -226,4 +226,19 @@ describe('import: ownership of keys', () => {
     const { skipped } = await t.follow(switchOnePod, { onWarning: (text) => warnings.push(text) });
     assert.deepEqual(skipped.flatMap(({ keys }) => keys).sort(), ['saved', 'touched']);
   });
+
+  it('finds such a logout in a full sync too, and does not take a new login for one', async () => {
+    await t.source.set('saved', 1);
+    const switchOnePod = async () => {
+      await t.target.pipeline().set('saved', 2).set('login', 1).set('login', 2).exec();
+      await t.source.mset('saved', 3, 'later', 1);
+      await until(async () => (await t.target.exists('later')) === 1);
+      await t.source.multi().swapdb(7, 8).del('saved').exec();
+    };
+    const { skipped } = await t.follow(switchOnePod);
+    assert.deepEqual(
+      skipped.flatMap(({ keys }) => keys),
+      ['saved'],
+    );
+  });
 });

@@ -15,7 +15,7 @@ export interface SourceCheck {
   /** The statistics cover at most this time. */
   readonly uptimeMs: number | null;
   readonly sampledKeys: number;
-  /** Estimates for the selected keys, and what each node needs for them. Null if the keys cannot be read. */
+  /** Estimates for the selected keys, and what each node needs for them. Null if the keys were not seen. */
   readonly size: Readonly<Record<'keys' | 'dataBytes' | 'memoryBytes' | 'diskBytes', number>> | null;
   /** The most severe first. */
   readonly findings: readonly SourceFinding[];
@@ -76,15 +76,18 @@ async function examine(connection: RedisConnection, scope: Scope): Promise<Sourc
     findings.push(finding('unknown', 'keys', `The keys cannot be read: ${problem}.`, `To import them, ${hint}.`));
   }
   if (sample.hasGuessedSizes) findings.push(guessedSizes);
-  if (size?.keys === 0)
-    findings.push(finding('unknown', 'no-keys', 'No key was found.', 'Check the URL, and --prefix, which is literal.'));
+  if (size?.keys === 0) {
+    const text = sample.isComplete ? 'No key was found.' : 'No key of the sample has the prefix.';
+    findings.push(finding('unknown', 'no-keys', text, 'Check the URL, and --prefix, which is literal.'));
+    if (!sample.isComplete) size = null;
+  }
 
-  const [policy, keyEvents, sentinels, slowLog] = await connection.pipeline([
-    ['CONFIG', 'GET', 'maxmemory-policy'],
-    ['CONFIG', 'GET', 'notify-keyspace-events'],
-    ['PUBSUB', 'NUMSUB', '__sentinel__:hello'],
-    ['SLOWLOG', 'GET', 128],
-  ]);
+  // Last, because some services disconnect a client that sends one of these.
+  const ask = (...command: string[]): Promise<unknown> => connection.tryCall(command).catch(() => undefined);
+  const sentinels = await ask('PUBSUB', 'NUMSUB', '__sentinel__:hello');
+  const slowLog = await ask('SLOWLOG', 'GET', '128');
+  const policy = await ask('CONFIG', 'GET', 'maxmemory-policy');
+  const keyEvents = await ask('CONFIG', 'GET', 'notify-keyspace-events');
   const valueIn = (pair: unknown): string | undefined => (Array.isArray(pair) ? pair[1]?.toString() : undefined);
   const scriptMs = ([, , micros, args]: unknown[]): number =>
     /^eval/i.test(String(args)) ? Number(micros) / 1_000 : 0;

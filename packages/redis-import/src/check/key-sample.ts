@@ -48,7 +48,7 @@ export class KeySample {
       break;
     }
     this.measuredKeys += measured;
-    this.keys += Math.round(measured * scale);
+    this.keys += Math.ceil(measured * scale);
     this.sizeBytes += Math.round(sizeBytes * scale);
   }
 

@@ -110,7 +110,8 @@ async function readWriteCommands(connection: RedisConnection): Promise<(command:
   const writes = new Set(
     commands.flatMap(([name, , flags]) => (flags.includes('write') ? String(name).toLowerCase() : [])),
   );
-  return (command) => (writes.size > 0 ? writes.has(command) : !harmlessCommands.has(command));
+  // The fallback knows neither subcommands nor modules.
+  return (command) => (writes.size > 0 ? writes.has(command) : !harmlessCommands.has(command) && !/\W/.test(command));
 }
 
 function sha1(text: string): string {

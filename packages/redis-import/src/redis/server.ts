@@ -63,10 +63,15 @@ export async function inspectServer(connection: RedisConnection): Promise<Server
   };
 }
 
-/** The number of calls by command. Empty if the server hides them, because it would at least have counted INFO. */
+/**
+ * The number of calls by command, such as `get`, `xgroup|create` or `json.set`. Empty if the server hides them, because it
+ * would at least have counted INFO.
+ */
 export function callsOf(info: ReadonlyMap<string, string>): Map<string, number> {
   const lines = [...info].filter(([name]) => name.startsWith('cmdstat_'));
-  return new Map(lines.map(([name, line]) => [name.slice('cmdstat_'.length), Number(/calls=(\d+)/.exec(line)?.[1])]));
+  return new Map(
+    lines.map(([name, line]) => [name.slice('cmdstat_'.length).toLowerCase(), Number(/calls=(\d+)/.exec(line)?.[1])]),
+  );
 }
 
 /** Key counts of the non-empty databases. If INFO lists none, they are probed: only `selected`, if it is given. */
@@ -100,7 +105,7 @@ export async function readInfo(
   const replies = await connection.pipeline(sections.map((section) => ['INFO', section]));
   if (!Buffer.isBuffer(replies[0])) return undefined;
   return new Map(
-    Array.from(replies.join('\n').matchAll(/^(\w+):(.*)$/gm), ([, name = '', value = '']) => [name, value]),
+    Array.from(replies.join('\n').matchAll(/^([\w.|-]+):(.*)$/gm), ([, name = '', value = '']) => [name, value]),
   );
 }
 

@@ -34,6 +34,8 @@ export class ApplicationWrites {
   readonly #scope: Scope;
   readonly #warn: (message: string) => void;
   readonly #written = new Set<string>();
+  /** The keys, by ID, that Redis still had after an application wrote them. Their copies may have lost the import's tag. */
+  readonly onBothSides = new Map<string, Buffer>();
   position: EventPlace;
   /** Describes the first application write during this run. */
   change: string | undefined;
