@@ -35,6 +35,34 @@ describe('a proxy that stops', () => {
       await stopped;
     }));
 
+  it('does not wait for a subscriber that has stopped reading', async () => {
+    const { proxy, connect, socket } = await cluster.addProxy();
+    const [redis, stuck] = [connect(), socket()];
+    stuck.write('subscribe unread\r\n');
+    await once(stuck, 'readable');
+    const isBehind = (): boolean => [...proxy.port.facts.sessions.values()].some((each) => each.outputBytes > 4e6);
+    while (!isBehind()) await redis.publish('unread', Buffer.alloc(1e6));
+    await proxy.port.closeQuickly(600_000);
+  });
+
+  it('finishes a pipeline that it has begun, because a library would send all of it again', () =>
+    withThresholds({ 'redis.stopCutOffMs': 1, 'redis.stopPipelineMs': 600_000 }, async () => {
+      const { proxy, connect, network } = await cluster.addProxy();
+      const [redis, idle] = [connect(), connect()];
+      await Promise.all([redis.get('begun'), idle.watch('key')]);
+      network.intercept = (frame, deliver) => {
+        if (!frame.includes('begun')) return deliver();
+        network.intercept = undefined;
+        idle.once('end', deliver);
+        void proxy.stop();
+      };
+      const replies = await redis.pipeline().incr('begun').publish('nobody', '').incr('begun').exec();
+      assert.deepEqual(
+        replies?.map(([, reply]) => reply),
+        [1, 0, 2],
+      );
+    }));
+
   it('cuts off a client that never pauses, and replies to all that it has executed', async () => {
     const { proxy, connect } = await cluster.addProxy();
     const redis = connect();

@@ -56,6 +56,7 @@ const RARE: Readonly<Record<string, ProfileOptions>> = {
   'redis.changeLagMs': { workload: 'caching', faults: ['isolation'], faultEveryMs: 1_000 },
   'redis.stopPauseMs': PROXY_STOPS,
   'redis.stopCutOffMs': PROXY_STOPS,
+  'redis.stopPipelineMs': { ...PROXY_STOPS, thresholds: ['redis.stopCutOffMs', 'redis.stopPipelineMs'] },
   'redis.messageBacklogBytes': { workload: 'notifications', nodes: 1 },
   'redis.trackedKeys': { workload: 'caching' },
   'redis.entryInvalidations': { workload: 'caching' },

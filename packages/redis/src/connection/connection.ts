@@ -85,6 +85,7 @@ export class Connection implements ClientSession, BufferHolder {
   #backlogBytes = 0;
   #isYielding = false;
   #isEnding = false;
+  #endsAfterInput = false;
   #lingerMs = 0;
   #isClosed = false;
 
@@ -135,6 +136,10 @@ export class Connection implements ClientSession, BufferHolder {
     return (
       this.inputBytes === 0 && !this.#router.isBlocked && this.transaction === undefined && this.watched.size === 0
     );
+  }
+
+  get isOnlySendingMessages(): boolean {
+    return this.subscriptions > 0 && this.#router.isIdle && this.#socket.unsentBytes > 0;
   }
 
   get idleMs(): number {
@@ -215,6 +220,13 @@ export class Connection implements ClientSession, BufferHolder {
     this.#ports.flushSoon(this);
   }
 
+  /** Closes it as soon as it has taken all the commands that have arrived. */
+  closeAfterInput(lingerMs: number): void {
+    this.#lingerMs = lingerMs;
+    this.#endsAfterInput = true;
+    this.wake();
+  }
+
   destroy(): void {
     this.#socket.destroy();
     // Its event comes later, and until then others would see it.
@@ -281,6 +293,7 @@ export class Connection implements ClientSession, BufferHolder {
       this.#replies.add(new ReplyError(`ERR Protocol error: ${error.message}`), this.version);
       this.close();
     }
+    if (this.#endsAfterInput && !this.#isEnding && this.#socket.reader.waitingBytes === 0) this.close();
     const { isCatchingUp } = this.#ports.requests.pauses;
     if (!isCatchingUp) this.#backlogBytes = 0;
     this.#socket.regulate(isStarved, isCatchingUp);

@@ -10,8 +10,10 @@ const pollMs = 5;
 /** The pause in which a connection is closed at first. The longer the stop takes, the shorter a pause will do. */
 const pauseMs = new Threshold('redis.stopPauseMs', 80, [1, 20]);
 const pauseShrinksForMs = 450;
-/** From then on, no connection may start another command. */
+/** From then on, no connection may start another pipeline. */
 const cutOffMs = new Threshold('redis.stopCutOffMs', 600, [1, 20]);
+/** The further time for the rest of a pipeline. After a cut, some libraries send all of it again. */
+const pipelineMs = new Threshold('redis.stopPipelineMs', 200, [0, 1]);
 /** See `ClientSocket.end`. */
 const lingerMs = 100;
 
@@ -55,7 +57,13 @@ export async function closeInPauses(
     await sleep(pollMs);
   }
   while (connections.size > 0 && elapsedMs() < cutOffMs.value + timeoutMs) {
-    for (const connection of connections.values()) connection.close(lingerMs);
+    const isLate = pipelineMs.isReachedBy(elapsedMs() - cutOffMs.value);
+    for (const connection of connections.values()) {
+      if (!isLate) connection.closeAfterInput(lingerMs);
+      // All other clients would wait for a subscriber that does not read.
+      else if (connection.isEnding && connection.isOnlySendingMessages) connection.destroy();
+      else connection.close(lingerMs);
+    }
     await sleep(pollMs);
   }
 }
