@@ -122,6 +122,19 @@ describe('messages through a proxy', () => {
       assert.match(proxy.warnings.join(), /may have missed messages/);
     }));
 
+  it('counts a gap instead of blocking the node to match many patterns with the backlog', async () => {
+    const patterns = Array.from({ length: 100 }, (_, at) => `*${'a'.repeat(100)}${at}`);
+    const [client, channel] = [proxy.connect(), 'a'.repeat(1_000)];
+    await subscriber(client, 'b');
+    await whileCutOff(async () => {
+      await direct.pipeline(Array.from({ length: 20 }, () => ['publish', channel, ''])).exec();
+      client.psubscribe(...patterns).catch(() => {});
+      await until('the proxy has them', () => proxy.proxy.port.facts.channels.patterns.audiences.size > 100);
+    });
+    await until('it has resumed', () => proxy.proxy.counters.messageGaps > 0);
+    client.disconnect();
+  });
+
   it('counts a message whose outcome is unknown, and gives no error that would make a library repeat it', async () => {
     const messages = await subscriber(cluster.direct(), 'doubtful');
     proxy.network.isDown = true;

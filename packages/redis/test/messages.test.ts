@@ -8,6 +8,7 @@ import { until } from '../../../e2e/src/waiting.ts';
 import { skip } from '../../base/test/skip.ts';
 import { Channels } from '../src/messages/channels.ts';
 import { KeyEvents } from '../src/messages/key-events.ts';
+import { Offsets } from '../src/messages/offsets.ts';
 import { type RedisNode, startRedisNode } from './redis-node.ts';
 import { isRedisInstalled, startRedisServer } from './redis-server.ts';
 import { Wire } from './wire.ts';
@@ -165,5 +166,17 @@ describe('subscribers of the Redis port', () => {
     await subscribe('__key*');
     await client.close();
     await until('it is disconnected', async () => channels.countOf(subscriber) === 0, 20_000);
+  });
+});
+
+describe('the offsets of publishers', () => {
+  it('forget the silent ones, and keep one that goes on publishing', () => {
+    const offsets = new Offsets();
+    for (let round = 1; round <= 5_000; round += 1) {
+      for (const number of [2 * round - 1, 2 * round]) assert.ok(offsets.advance({ publisher: 'busy', number }));
+      offsets.advance({ publisher: `once ${round}`, number: 1 });
+      assert.equal(offsets.advance({ publisher: 'busy', number: 2 * round }), false);
+    }
+    assert.deepEqual([offsets.size, offsets.of('once 1'), offsets.of('once 5000')], [4_096, 0, 1]);
   });
 });

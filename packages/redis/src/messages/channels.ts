@@ -57,7 +57,7 @@ class Audience {
   }
 }
 
-/** Selects the subscribers of one token in a proxy, or of one stream on a node. */
+/** In a proxy, selects the subscribers of one token. */
 export type PrincipalFilter = (principal: Principal) => boolean;
 const everyone: PrincipalFilter = () => true;
 
@@ -124,6 +124,8 @@ export class Channels {
   readonly shard: Subscriptions;
   readonly named: Subscriptions;
   readonly patterns: Subscriptions;
+  /** The work of matching patterns so far. */
+  matchSteps = 0;
 
   constructor(onChange?: (kind: SubscriptionKind, name: string) => void) {
     this.shard = new Subscriptions((name) => onChange?.('shard', name));
@@ -149,9 +151,8 @@ export class Channels {
     }
   }
 
-  deliver({ channel, message, database, isSharded }: Publication, isFor: PrincipalFilter = everyone): void {
-    const isReceiver: PrincipalFilter = (principal) => isFor(principal) && receives(principal, channel, database);
-    this.#send(channel, message, isSharded ? 'shard' : 'plain', isReceiver);
+  deliver({ channel, message, database, isSharded }: Publication): void {
+    this.#send(channel, message, isSharded ? 'shard' : 'plain', (principal) => receives(principal, channel, database));
   }
 
   /** Delivers a keyspace notification to the subscribers that may read the key. */
@@ -189,6 +190,7 @@ export class Channels {
         tell(audience, new Push([['pmessage', audience.bytes, channel, message]]));
       if (steps > costliestSteps) [costliest, costliestSteps] = [audience, steps];
       totalSteps += steps;
+      this.matchSteps += steps;
       if (totalSteps <= stepsMax) continue;
       // Matching would block the node at every such message.
       for (const subscriber of [...(costliest?.subscribers ?? [])]) {

@@ -4,31 +4,39 @@ const PUBLISHERS_MAX = 4_096;
 
 /** The number of the last message of each publisher. Those that have been silent the longest are forgotten. */
 export class Offsets {
-  readonly #numbers = new Map<string, number>();
+  readonly #entries = new Map<string, { number: number; readonly generation: number }>();
+  /** Counts new publishers. An entry moves to the end once for each, because that is slow in a large Map. */
+  #generation = 0;
 
   constructor(ids: readonly MessageId[] = []) {
     for (const id of ids) this.advance(id);
   }
 
   get size(): number {
-    return this.#numbers.size;
+    return this.#entries.size;
   }
 
   get ids(): MessageId[] {
-    return [...this.#numbers].map(([publisher, number]) => ({ publisher, number }));
+    return [...this.#entries].map(([publisher, { number }]) => ({ publisher, number }));
   }
 
   /** 0 for an unknown publisher. */
   of(publisher: string): number {
-    return this.#numbers.get(publisher) ?? 0;
+    return this.#entries.get(publisher)?.number ?? 0;
   }
 
   /** Returns false if this message or a later one has passed already. */
   advance({ publisher, number }: MessageId): boolean {
-    if (number <= this.of(publisher)) return false;
-    this.#numbers.delete(publisher);
-    this.#numbers.set(publisher, number);
-    if (this.#numbers.size > PUBLISHERS_MAX) this.#numbers.delete(this.#numbers.keys().next().value as string);
+    const entry = this.#entries.get(publisher);
+    if (number <= (entry?.number ?? 0)) return false;
+    if (entry?.generation === this.#generation) {
+      entry.number = number;
+      return true;
+    }
+    if (entry === undefined) this.#generation += 1;
+    this.#entries.delete(publisher);
+    this.#entries.set(publisher, { number, generation: this.#generation });
+    if (this.#entries.size > PUBLISHERS_MAX) this.#entries.delete(this.#entries.keys().next().value as string);
     return true;
   }
 }

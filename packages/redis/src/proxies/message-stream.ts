@@ -9,8 +9,8 @@ import {
   type StreamPosition,
 } from '@holdfast/protocol';
 import type { SharedState } from '../cluster/shared-state.ts';
-import { checkPattern } from '../commands/glob.ts';
-import type { Channels, Subscriber, SubscriptionKind } from '../messages/channels.ts';
+import { checkPattern, stepsMax } from '../commands/glob.ts';
+import { Channels, type Subscriber, type SubscriptionKind } from '../messages/channels.ts';
 import type { BacklogReader, MessageBacklog } from '../messages/message-backlog.ts';
 import { Offsets } from '../messages/offsets.ts';
 import { channelBytesMax } from '../protocol/limits.ts';
@@ -24,6 +24,8 @@ const pageBytes = 1_048_576;
 /** What a message or a subscription takes in memory besides its bytes, about. */
 const overheadBytes = 512;
 const offsetBytes = 128;
+/** For matching patterns with the backlog, which blocks the node. */
+const replayStepsMax = 2 * stepsMax;
 /** A proxy has no more connections than this. */
 const countMax = 10_000;
 
@@ -34,6 +36,8 @@ interface WaitingMessage extends ProxyMessage {
 }
 
 interface ProxiedSubscriber extends Subscriber {
+  readonly kind: SubscriptionKind;
+  readonly name: Buffer;
   proxied: number;
 }
 
@@ -69,8 +73,7 @@ export class MessageStream implements BufferHolder, BacklogReader {
   constructor(id: number, principal: Principal, { channels, backlog }: SharedState, requests: RequestService) {
     this.id = id;
     this.address = principal.address;
-    // A copy, by which `#resume` selects this stream's subscribers.
-    this.#principal = { ...principal };
+    this.#principal = principal;
     this.#channels = channels;
     this.#requests = requests;
     this.#backlog = backlog;
@@ -162,9 +165,14 @@ export class MessageStream implements BufferHolder, BacklogReader {
     this.#offsets = new Offsets(offsets);
     this.#pages = 0;
     this.#hasGap = ageMs > backlog.coveredMs;
+    const own = new Channels();
+    for (const subscriber of this.#subscribers.values())
+      own[subscriber.kind].add(subscriber, subscriber.name.toString('latin1'));
     for (const publication of backlog) {
       this.onMessage(publication);
-      if (!this.#isDuplicate) this.#channels.deliver(publication, (principal) => principal === this.#principal);
+      if (this.#isDuplicate) continue;
+      if (own.matchSteps > replayStepsMax) this.#hasGap = true;
+      else own.deliver(publication);
     }
     for (const id of backlog.offsets.ids) this.#advance(id, 0);
   }
@@ -195,6 +203,8 @@ export class MessageStream implements BufferHolder, BacklogReader {
   #newSubscriber(kind: SubscriptionKind, name: Buffer): ProxiedSubscriber {
     return {
       principal: this.#principal,
+      kind,
+      name,
       proxied: 0,
       push: ({ messages: [parts = []] }: Push) => {
         const [channel, message] = parts.slice(-2) as [Uint8Array, Uint8Array];
