@@ -1,4 +1,4 @@
-// npm run prove -- proxy-restarts [--only Django,Spring] [--cases remote,busy,matrix,crowd] [--restarts 10]
+// npm run prove -- proxy-restarts [--only Django,Spring] [--cases remote,busy,matrix,crowd,remedies,valkey] [--restarts 10]
 import assert from 'node:assert/strict';
 import { writeFile } from 'node:fs/promises';
 import { connect } from 'node:net';
@@ -12,11 +12,13 @@ import { print, seconds } from '../proofs/telling.ts';
 import { inParallel, sleep } from '../waiting.ts';
 import { Cell } from './cell.ts';
 import { chosen } from './chosen.ts';
+import type { Deployment } from './deployment.ts';
 import { HeldProxyDeployment } from './held-proxy.ts';
-import { onHosts } from './hosts.ts';
+import { type Hosts, onHosts } from './hosts.ts';
 import { startIdentityProvider } from './identity-provider.ts';
 import { PATH } from './install.ts';
-import { stacks } from './stacks.ts';
+import { type Stack, stacks } from './stacks.ts';
+import { ValkeyDeployment } from './valkey-deployment.ts';
 import { isDocumentedInRestart } from './verdict.ts';
 
 const pauseMsMax = 1_500;
@@ -70,8 +72,9 @@ function summary(timesMs: readonly number[]): string {
 }
 
 /** Resolves to the longest pause. The cells then have their findings. */
-async function browse(
-  deployment: HeldProxyDeployment,
+async function browse<Store extends Deployment>(
+  deployment: Store,
+  disturb: (deployment: Store) => Promise<number>,
   cells: readonly Cell[],
   thinkMs: number,
   factor = 1,
@@ -82,7 +85,7 @@ async function browse(
   const browsing = Promise.all(visits.map((visit) => visit(end.signal, thinkMs)));
   // The first requests load and compile the applications' code.
   await sleep(400 * cells.length);
-  const pauseMs = await restartRepeatedly(deployment);
+  const pauseMs = await disturb(deployment);
   end.abort();
   await browsing;
   for (const cell of cells) {
@@ -132,9 +135,9 @@ const cases = {
     let holds = true;
     for (let group = 0; group < groups; group += 1) {
       const cells = names.filter((_, at) => at % groups === group).map((name) => new Cell(name, stacks[name], 'proxy'));
-      const pauseMs = await browse(deployment, cells, pauseMsPerCell * cells.length);
+      const pauseMs = await browse(deployment, restartRepeatedly, cells, pauseMsPerCell * cells.length);
       const failed = cells.filter(
-        (cell) => !cell.findings.faults.every((one) => isDocumentedInRestart(cell, one, pauseMs)),
+        (cell) => !cell.findings.faults.every((one) => isDocumentedInRestart(cell, one, cell.findings.slowestMs)),
       );
       for (const { name, application } of failed) print(`${name} FAILS\n${application.output.slice(-1_000)}`);
       holds &&= failed.length === 0 && pauseMs < pauseMsMax;
@@ -145,19 +148,27 @@ const cases = {
   /** Django's pool does not repeat a command that crosses the close. That is counted, but nothing may be lost or doubled. */
   async crowd(deployment) {
     const cell = new Cell(`Django with ${crowdFactor} times the users`, stacks.Django, 'proxy');
-    const pauseMs = await browse(deployment, [cell], crowdThinkMs, crowdFactor);
+    const pauseMs = await browse(deployment, restartRepeatedly, [cell], crowdThinkMs, crowdFactor);
     return pauseMs < pauseMsMax && cell.findings.faults.every((one) => ['requests fail', 'logged out'].includes(one));
+  },
+
+  async remedies(deployment) {
+    const cells = names.flatMap((name) => {
+      const { closeRemedy: replacements, ...stack }: Stack = stacks[name];
+      return replacements === undefined ? [] : new Cell(name, { ...stack, replacements }, 'proxy');
+    });
+    await browse(deployment, restartRepeatedly, cells, pauseMsPerCell * cellsAtOnce);
+    return cells.every(({ findings }) => findings.faults.length === 0);
   },
 } satisfies Record<string, (deployment: HeldProxyDeployment) => Promise<boolean>>;
 
-const chosenCases = chosen(values.cases, Object.keys(cases) as (keyof typeof cases)[]);
+const chosenCases = chosen(values.cases, [...(Object.keys(cases) as (keyof typeof cases)[]), 'valkey' as const]);
 
-await onHosts(async (hosts) => {
-  using _ = await startIdentityProvider();
+async function onHoldfast(hosts: Hosts): Promise<boolean> {
   await using deployment = new HeldProxyDeployment(hosts);
   await deployment.open();
   let holds = true;
-  for (const name of chosenCases) {
+  for (const name of chosenCases.filter((name) => name !== 'valkey')) {
     print(name);
     const passes = await cases[name](deployment);
     print(`${name} ${passes ? 'passes' : 'FAILS'}`);
@@ -165,4 +176,30 @@ await onHosts(async (hosts) => {
   }
   for (const warning of deployment.proxy.warnings) print(warning);
   return holds;
+}
+
+async function closeConnections(deployment: Deployment): Promise<number> {
+  const { address } = await deployment.master();
+  for (let count = 0; count < 5 * restarts; count += 1) {
+    await sleep(calmMs / 5);
+    await deployment.call(`${address}:6379`, 'CLIENT', 'KILL', 'TYPE', 'normal');
+  }
+  return 0;
+}
+
+/** Shows that the excused faults are those of the libraries: they also occur when Valkey only closes connections. */
+async function onValkey(hosts: Hosts): Promise<boolean> {
+  print('valkey');
+  await using deployment = new ValkeyDeployment(hosts);
+  await deployment.open();
+  const libraries = ['Spring on Jedis', 'Redisson', 'Rails on its cache store', 'Express on node-redis 4'] as const;
+  const cells = libraries.map((name) => new Cell(name, stacks[name], 'defaults'));
+  await browse(deployment, closeConnections, cells, pauseMsPerCell / 2);
+  return cells.every(({ stack, findings }) => findings.faults.some((fault) => stack.onClose?.includes(fault)));
+}
+
+await onHosts(async (hosts) => {
+  using _ = await startIdentityProvider();
+  const holds = await onHoldfast(hosts);
+  return (!chosenCases.includes('valkey') || (await onValkey(hosts))) && holds;
 });

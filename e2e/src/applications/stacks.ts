@@ -39,6 +39,10 @@ export interface Stack {
   readonly hasEvents?: boolean;
   /** What the manual says that its plain configuration suffers without a quorum, or while the proxy restarts. */
   readonly inOutage?: readonly string[];
+  /** What the manual says that it suffers when any server closes a connection. */
+  readonly onClose?: readonly string[];
+  /** The manual's remedy for that, as a change to the recipe. */
+  readonly closeRemedy?: Replacements;
   /** It waits only this long for a reply, and takes a longer pause for an outage. */
   readonly timeoutMs?: number;
   /** Its workarounds for HAProxy also hide the loss of a node from users. */
@@ -115,6 +119,7 @@ const express = (release: number, client: string, ...blocks: string[]): Stack =>
   },
   command: () => [process.execPath, ...loader, fileURLToPath(new URL('express-main.ts', import.meta.url))],
   hasCounter: true,
+  onClose: client.startsWith('io') ? [] : ['requests fail'],
 });
 
 const lettuce: Limitation = { route: 'sentinel', event: 'freeze', fault: 'does not fail over' };
@@ -122,7 +127,11 @@ const lettuce: Limitation = { route: 'sentinel', event: 'freeze', fault: 'does n
 export const stacks = {
   'Spring Session': { ...spring(), limitation: lettuce },
   'Spring indexed': { ...spring('indexed'), hasEvents: true, limitation: lettuce },
-  'Spring on Jedis': spring('jedis'),
+  'Spring on Jedis': {
+    ...spring('jedis'),
+    onClose: ['requests fail'],
+    closeRemedy: { '=jedis': '=jedis\nspring.data.redis.jedis.pool.max-idle=0' },
+  },
   Redisson: {
     blocks: ['redisson'],
     file: 'redisson.yaml',
@@ -130,9 +139,15 @@ export const stacks = {
     routes: ['haproxy', 'sentinel'],
     hasLock: true,
     hasCounter: true,
+    onClose: ['requests fail'],
     limitation: { route: 'haproxy', event: 'drain', fault: 'requests fail' },
   },
-  Django: { ...python('django'), inOutage: ['logged out'], routes: ['wrapped', 'haproxy', 'sentinel', 'defaults'] },
+  Django: {
+    ...python('django'),
+    onClose: ['requests fail', 'logged out'],
+    inOutage: ['logged out'],
+    routes: ['wrapped', 'haproxy', 'sentinel', 'defaults'],
+  },
   'Flask-Session': { ...python('flask', 'flask-client'), hasLock: true },
   SCS: {
     blocks: ['scs', 'go-redis'],
@@ -216,6 +231,8 @@ export const stacks = {
   Rails: rails('rails'),
   'Rails on its cache store': {
     ...rails('rails-cache'),
+    onClose: ['logged out', 'change lost', 'logout undone'],
+    closeRemedy: { '{ url:': '{ reconnect_attempts: 1, url:' },
     timeoutMs: 1_000,
     inOutage: ['logged out', 'change lost', 'logout undone'],
   },

@@ -34,9 +34,10 @@ export function isDocumented({ stack, route }: Subject, { step, fault }: Fault):
   return route === 'proxy' && outages.includes(step) && [...inAnyOutage, ...(stack.inOutage ?? [])].includes(fault);
 }
 
-/** The same for restarts of a proxy behind a held socket, whose longest pause was `pauseMs`. */
-export function isDocumentedInRestart(subject: Subject, fault: string, pauseMs: number): boolean {
-  const { timeoutMs = Number.POSITIVE_INFINITY, inOutage = [] } = subject.stack;
-  if (pauseMs >= timeoutMs && ['requests fail', ...inOutage].includes(fault)) return true;
+/** The same for restarts of a proxy behind a held socket, in which its slowest request took `slowestMs`. */
+export function isDocumentedInRestart(subject: Subject, fault: string, slowestMs: number): boolean {
+  const { timeoutMs = Number.POSITIVE_INFINITY, inOutage = [], onClose = [] } = subject.stack;
+  if (onClose.includes(fault)) return true;
+  if (slowestMs >= timeoutMs && ['requests fail', ...inOutage].includes(fault)) return true;
   return fault === 'event missed' || isLimitation(subject, { step: 'calm', fault });
 }

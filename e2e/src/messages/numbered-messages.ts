@@ -94,10 +94,12 @@ export async function timePipeline(
   using subscriber = connect(to);
   const sent = Array.from({ length: count }, (_, number) => String(number));
   const received: string[] = [];
-  await subscriber.on('message', (_, message) => received.push(message)).subscribe('piped');
+  // The messages of the last run may still be on their way to this node.
+  const channel = crypto.randomUUID();
+  await subscriber.on('message', (_, message) => received.push(message)).subscribe(channel);
   await publisher.ping();
   const pipeline = form === 'multi' ? publisher.multi() : publisher.pipeline();
-  for (const message of sent) pipeline.publish('piped', message);
+  for (const message of sent) pipeline.publish(channel, message);
   const startedAtMs = performance.now();
   assert.ifError((await pipeline.exec())?.find(([error]) => error)?.[0]);
   await until('all messages have arrived', async () => received.length >= count, 30_000, 1).catch(() =>

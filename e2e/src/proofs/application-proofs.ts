@@ -10,10 +10,10 @@ export const applicationProofs: Readonly<Record<string, ProgramProof>> = {
     program: 'e2e/src/applications/main.ts',
   },
   'proxy-restarts': {
-    does: 'Restarts a proxy ten times behind a held socket, beside a blocked BRPOP: under a client that never pauses, under all recipes, and under Django with eight times the users. Needs root, and installs its programs. Options: --only, --cases, --restarts.',
+    does: 'Restarts a proxy ten times behind a held socket, beside a blocked BRPOP: under a client that never pauses, under all recipes, and under Django with eight times the users. Shows the faults of libraries on Valkey too. Needs root, and installs its programs. Options: --only, --cases, --restarts.',
     passesIf:
       'no connection is refused, the pause is under 1.5 s, and applications suffer only what the manual names; a remote caller gets NOAUTH',
-    minutes: 5,
+    minutes: 7,
     program: 'e2e/src/applications/restarts-main.ts',
   },
   'shared-url': {
