@@ -60,6 +60,8 @@ export class LatencyMonitor {
       pinger.send();
       intervalMs = Math.min(intervalMs, pinger.report?.intervalMs ?? intervalMs);
     }
+    // A node sends no more pings in a larger cluster, where they would add to the delays that they measure.
+    intervalMs = Math.min(INTERVALS_MS.idle, intervalMs * Math.max(1, this.pingers.size / 2));
     // A fixed interval could keep step with the period of a CPU quota.
     const waitMs = Math.round(intervalMs * (0.5 + random()));
     const [startMs, startCpuMs] = [clock.monotonicMs(), clock.cpuMs?.() ?? 0];
