@@ -49,7 +49,8 @@ export function settingsOf(options: KeyStoreOptions, defaultPrefix: string): Set
 
 function clientOf({ nodes, token }: KeyStoreOptions): Client {
   if (nodes === undefined) throw invalid('either the client or the nodes option is required', neededHint);
-  return new Client({ nodes, ...(token === undefined ? {} : { token }) });
+  // Build tools such as Nitro load a store and never close it.
+  return new Client({ nodes, allowExitOnIdle: true, ...(token === undefined ? {} : { token }) });
 }
 
 /**
