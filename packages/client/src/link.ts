@@ -209,6 +209,7 @@ export class Link {
     const { clock } = this.#options.environment;
     const discard = (other: Connection): void => other.abandon('the connection is not needed');
     const lastResorts = candidates.filter((address) => address === current.address || this.hasJustFailed(address));
+    const wasLagging = current.liveness.isLagging;
     let onTrial = 0;
     const attempt = async (address: string, stopped: AbortSignal): Promise<Connection> => {
       // If another node answers but does not serve either, there is probably an election, which more dials would slow down.
@@ -233,12 +234,13 @@ export class Link {
       discard(winner);
       return false;
     }
-    if (current.liveness.isLagging) this.avoid(current);
+    const isSlow = wasLagging || current.liveness.isLagging || current.advice === 'slow';
+    if (isSlow) this.avoid(current);
     this.#draining.add(current);
     this.#adopt(winner);
     current.drain();
     // A starved node may forward a write only after its proposal has expired, again and again.
-    if (current.advice === 'slow') this.#options.events.onLost(current, current.recall(passesQuorum), undefined);
+    if (isSlow) this.#options.events.onLost(current, current.recall(passesQuorum), undefined);
     return true;
   }
 

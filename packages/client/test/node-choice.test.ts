@@ -107,6 +107,18 @@ describe('the choice of a node', () => {
       await readUntilAt(clientOf([one, two]), two);
     }));
 
+  it('takes its pending writes away from a node that lags, but has not called itself slow', () =>
+    withThresholds({ 'client.lagMs': 20, 'client.probeAfterMs': 60_000 }, async () => {
+      const { decide } = one;
+      one.decide = (got) => (got.request.type === 'store' ? 'silence' : decide(got));
+      one.delayMs = 120;
+      const client = clientOf([one, two], { timeoutMs: 60_000 });
+      client.store('a', 1).catch(() => {});
+      await readUntilAt(client, two);
+      await client.get('b');
+      assert.deepEqual([one.sequences, two.sequences], [[1], [1]]);
+    }));
+
   it('dials no other node if replies are slow because its own process is starved', async () => {
     const client = clientOf([one, two]);
     await client.get('a');
