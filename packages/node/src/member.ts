@@ -83,7 +83,7 @@ export class Member {
       peers: () => network.connectedPeers(),
       isAvoided: parts.slowNodePolicy !== 'report',
       isReady: () => this.observation.readiness.health === 'ready',
-      adviseClients: (cause) => this.#clients.setSlow(cause),
+      adviseClients: (cause) => this.#clients.native.setSlow(cause !== undefined),
     });
     this.#cluster = new ClusterServices(context, network, (forMs) => {
       this.sentinels.beforeDrain();

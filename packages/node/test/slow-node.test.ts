@@ -27,11 +27,11 @@ async function writeFor(cluster: VirtualCluster, machine: Machine, seconds: numb
 describe('a slow node', function () {
   this.timeout(60_000);
 
-  it('hands over, forwards its own requests, is reported for a minute, and returns by itself', async () => {
+  it('hands over, is reported for a minute, and returns by itself', async () => {
     const cluster = await VirtualCluster.start();
     const [slow, other] = [machineIn(cluster, 'leader'), machineIn(cluster, 'follower')];
     slow.trouble.slowMs = 300;
-    assert.ok((await writeFor(cluster, slow, 12)) < 50);
+    assert.ok((await writeFor(cluster, other, 12)) < 50);
     assert.notEqual(machineIn(cluster, 'leader'), slow);
     assert.match(findingAt(other), new RegExp(`^${slow.name} is much slower .* its disk.* advised to use other nodes`));
     assert.deepEqual(

@@ -51,6 +51,13 @@ describe('failover in virtual time', function () {
     assert.ok(String(await cluster.complete(redis.send('GETDEL', 'k'))) === value);
   });
 
+  it('does not count a node for WAIT that lacks the write which it has forwarded', async () => {
+    const redis = connectRedis(follower);
+    cluster.world.network.setLink(leader.name, follower.name, 'lossy');
+    const replies = [redis.send('SET', 'k', 'v'), redis.send('WAIT', '2', '100')];
+    assert.deepEqual(await cluster.complete(Promise.all(replies)), ['OK', 1]);
+  });
+
   it('calls the outcome of a forwarded write unknown if the peer applies it and does not answer', async () => {
     const { network } = cluster.world;
     network.setLink(leader.name, follower.name, 'lossy');

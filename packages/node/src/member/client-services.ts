@@ -1,4 +1,4 @@
-import type { Overview, SlowCause } from '@holdfast/protocol';
+import type { Overview } from '@holdfast/protocol';
 import { electionTimeoutMs } from '@holdfast/replica';
 import { ClientHandler } from '../clients/client-handler.ts';
 import { qualifiedClusterId } from '../recovery/epoch.ts';
@@ -84,12 +84,6 @@ export class ClientServices {
   start(): void {
     this.native.start();
     this.#forwarding.start();
-  }
-
-  /** Forwarding avoids a slow disk, but not this node's CPU or network. */
-  setSlow(cause: SlowCause | undefined): void {
-    this.native.setSlow(cause !== undefined);
-    this.#failover.preferPeer(cause === 'disk');
   }
 
   close(): void {

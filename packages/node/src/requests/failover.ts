@@ -38,13 +38,12 @@ export interface FailoverPorts {
 
 /**
  * Directs the requests of HTTP and Redis callers to a peer while the local replica cannot serve them: it lags, installs a
- * snapshot, has a slow disk or cannot reach the leader. Native clients change nodes themselves.
+ * snapshot, has a hung disk or cannot reach the leader. Native clients change nodes themselves.
  * It only routes: `RetriedRequest` repeats a request that fails here.
  */
 export class Failover implements FailoverSink {
   readonly #ports: FailoverPorts;
   #isSuspect = false;
-  #prefersPeer = false;
   #timer: Timer | undefined;
 
   constructor(ports: FailoverPorts) {
@@ -79,19 +78,17 @@ export class Failover implements FailoverSink {
       // A peer also answers OVERLOADED when it has no room for the reply to a write that it has applied.
       fail: (_number, failure) => target.fail(number, isSent && failure.code === 'OVERLOADED' ? unknown : failure),
     };
-    const remoteMs = this.#remoteMs(timeoutMs, body.length <= quickWriteBytesMax);
-    remote.submitWrite(identity, operationCode, body, remoteMs, forwarded, number);
+    remote.submitWrite(identity, operationCode, body, timeoutMs, forwarded, number);
     isSent = true;
   }
 
   submitQuery(query: Query, timeoutMs: number, target: ReplyTarget, number: number): void {
     const { local } = this.#ports;
-    const remote = this.#isSuspect || !needsLocalState(query) ? this.#remote() : undefined;
+    const remote = this.#remote();
     if (!isReplicated(query)) local.submitQuery(query, timeoutMs, target, number);
-    else if (remote !== undefined) {
-      const remoteMs = this.#remoteMs(timeoutMs, isQuick(query.type));
-      remote.submitQuery(query, remoteMs, this.#orLocal(query, timeoutMs, target), number);
-    } else
+    else if (remote !== undefined)
+      remote.submitQuery(query, timeoutMs, this.#orLocal(query, timeoutMs, target), number);
+    else
       local.submitQuery(query, isQuick(query.type) ? attemptMs(timeoutMs) : timeoutMs, this.#observe(target), number);
   }
 
@@ -115,19 +112,8 @@ export class Failover implements FailoverSink {
     await remote.connect();
   }
 
-  /** Uses a peer although the local replica answers. Repeating the call replaces a lost connection. */
-  preferPeer(isPreferred: boolean): void {
-    this.#prefersPeer = isPreferred;
-    if (isPreferred && this.#ports.isEnabled()) void this.#ports.remote.connect();
-  }
-
   #remote(): RequestSink | undefined {
-    return (this.#isSuspect || this.#prefersPeer) && this.#ports.isEnabled() ? this.#ports.remote.sink : undefined;
-  }
-
-  /** A local replica that is only slow needs the rest of the time if the peer does not answer. */
-  #remoteMs(timeoutMs: number, isQuickRequest: boolean): number {
-    return isQuickRequest && !this.#isSuspect ? Math.min(timeoutMs, timeouts.resendMs) : timeoutMs;
+    return this.#isSuspect && this.#ports.isEnabled() ? this.#ports.remote.sink : undefined;
   }
 
   /** The failure is passed on after the connection attempt, so that the retry can use it. */
@@ -193,11 +179,6 @@ class Attempt implements ReplyTarget {
 /** The timeout of a local attempt, which leaves time for a peer to answer. */
 function attemptMs(timeoutMs: number): number {
   return localAttemptMs.isExceededBy(timeoutMs) ? localAttemptMs.value : timeoutMs;
-}
-
-/** The verifier of a token and the cause of an event are looked up in the local replica, which a peer would be ahead of. */
-function needsLocalState({ type }: Query): boolean {
-  return type === 'list-tokens' || type === 'watch';
 }
 
 /** Whether every member gives the same answer. Status, statistics and backups belong to one node. */

@@ -17,13 +17,11 @@ import { infoOnNode } from '../commands/server-info.ts';
 import { watchedIn } from '../commands/transactions.ts';
 import { encodeInput } from '../execution/codec.ts';
 import { executeOnLeader, failed } from '../execution/dispatcher.ts';
-import { Abort } from '../execution/interruptions.ts';
 import { readLocally } from '../execution/local-reads.ts';
 import { forwardGet, LocalGets, mayReadMuch, plainGets } from '../execution/plain-gets.ts';
-import { OutcomeUnknown } from '../execution/problems.ts';
 import { readView } from '../execution/requests.ts';
 import { isScript } from '../execution/slow-units.ts';
-import type { Outcome, Run } from '../execution/unit.ts';
+import type { Run } from '../execution/unit.ts';
 import { ChangeFeed } from '../messages/change-feed.ts';
 import type { Publication } from '../messages/channels.ts';
 import type { NumberedPublication } from '../messages/message-backlog.ts';
@@ -147,14 +145,7 @@ function get(run: Run, ports: ReadPorts, ids: readonly string[], mayForward = tr
 function forward(run: Run, ports: ReadPorts, ids: readonly string[] | undefined, fallBack?: () => void): void {
   const { requester, done } = run;
   if (ids !== undefined && (ids.length === 1 || mayReadMuch(requester))) forwardGet(requester, ids, done, fallBack);
-  else ports.sendToLeader({ ...run, done: (outcomes) => onForwarded(run, ports, outcomes) });
-}
-
-/** The log limits the size of a reply. The local replica does not, and it may only be slow. */
-function onForwarded(run: Run, ports: ReadPorts, outcomes: readonly Outcome[]): void {
-  const failedAt = outcomes.findIndex(({ reply }) => reply instanceof Abort || reply instanceof OutcomeUnknown);
-  if (failedAt === 0) execute(run, { ...ports, sendToLeader: () => run.done(outcomes) });
-  else run.done(failedAt < 0 ? outcomes : outcomes.slice(0, failedAt));
+  else ports.sendToLeader(run);
 }
 
 function execute(run: Run, { environment, sendToLeader }: ReadPorts): void {

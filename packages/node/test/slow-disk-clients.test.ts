@@ -4,24 +4,25 @@ import { formatToken, tokenSecretBytes, verifierOf } from '@holdfast/protocol';
 import { connectRedis } from '../../simulation/src/redis/simulated-socket.ts';
 import { ScriptedCluster, type ScriptedNode } from '../../simulation/test/scripted-cluster.ts';
 
-describe('a node that forwards requests because its disk is slow', () => {
+describe('a node with a slow disk and direct clients', () => {
   let cluster: ScriptedCluster;
   let slow: ScriptedNode;
   const ask = (...command: string[]) => cluster.complete(connectRedis(slow.machine).send(...command));
-
-  async function untilForwarding(): Promise<void> {
-    const { failover } = cluster.requester(slow.machine).service;
-    for (let writes = 0; !failover.isForwarding; await cluster.run(300)) {
-      assert.ok(writes++ < 50);
-      await ask('SET', 'key', '1');
-    }
-  }
 
   beforeEach(async () => {
     cluster = await new ScriptedCluster({ redis: true }).grow(3);
     slow = cluster.followers[0] ?? assert.fail();
     slow.machine.trouble.syncMs = () => 200;
-    await untilForwarding();
+    // Long enough for the node to call itself slow.
+    for (let writes = 0; writes < 20; writes += 1) await ask('SET', 'key', '1').then(() => cluster.run(300));
+  });
+
+  it('does not turn their reads into log entries', async () => {
+    await ask('HSET', 'hash', 'field', 'value');
+    const { raft } = cluster.needLeader().replica;
+    const before = raft.lastIndex;
+    for (let reads = 0; reads < 50; reads += 1) assert.deepEqual(await ask('HGETALL', 'hash'), ['field', 'value']);
+    assert.ok(raft.lastIndex - before < 5, `${raft.lastIndex - before} entries`);
   });
 
   it('does not announce a renamed key as deleted', async () => {
@@ -49,22 +50,14 @@ describe('a node that forwards requests because its disk is slow', () => {
     assert.equal((await cluster.complete(Promise.resolve(grant))).principal.name, 'web');
   });
 
-  it('counts itself for WAIT only once it has the write', async () => {
-    const redis = connectRedis(slow.machine);
-    await cluster.run(1_000);
-    const replies = [redis.send('SET', 'key', '2'), redis.send('WAIT', '2', '100'), redis.send('WAIT', '2', '0')];
-    assert.deepEqual(await cluster.complete(Promise.all(replies)), ['OK', 1, 2]);
-  });
-
   it('serves a read itself whose reply is too large for the log', async () => {
     await ask('SET', 'large', 'x'.repeat(100_000));
     const values = await ask('MGET', ...new Array(220).fill('large'));
     assert.equal(Array.isArray(values) ? values.length : values, 220);
   });
 
-  it('serves them itself if its peer freezes', async () => {
+  it('serves them while a peer is frozen', async () => {
     for (const { machine } of cluster.live.filter((node) => node !== slow)) {
-      await untilForwarding();
       machine.life?.pause();
       const commands = [
         ['INCR', machine.name],
