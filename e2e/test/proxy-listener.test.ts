@@ -11,6 +11,7 @@ import { useCluster } from '../../packages/proxy/test/test-cluster.ts';
 import { command } from '../src/cluster-process.ts';
 import { freePort } from '../src/free-port.ts';
 import { Program } from '../src/program.ts';
+import { sleep } from '../src/waiting.ts';
 
 /** Sends one command on a new connection. */
 function send(address: string, line: string): Promise<string> {
@@ -72,6 +73,42 @@ describe('the listener of holdfast proxy', function () {
       assert.match(await send(path, 'incr unix'), /^:1/);
       await proxy.stop();
       assert.equal((await stat(path)).mode, mode);
+    });
+
+    it('undoes no logout with a write that was abandoned during a restart, with or without AUTH', async () => {
+      const port = await freePort();
+      const address = `127.0.0.1:${port}`;
+      const other = (await cluster.addProxy()).connect();
+      const logins = ['', `auth ${await cluster.createToken('restarts')}\r\n`];
+      const saves = logins.flatMap((login, at) => [1, 2, 3, 4, 5].map((user) => ({ login, key: `s:${at}:${user}` })));
+      const keys = saves.map(({ key }) => key);
+      // Like systemd, the shell keeps the listener. It starts a proxy for each line of input.
+      const script = `while read -r n; do sh -c 'echo "pid $0 $$"; LISTEN_PID=$$ exec "$@"' $n "$@"; echo "ended $n"; done`;
+      const shell = ['sh', '-c', script, 'sh', ...words()];
+      const manager = new Program(['systemd-socket-activate', `--listen=${address}`, ...shell], { detached: true });
+      using _group = { [Symbol.dispose]: () => void process.kill(-(manager.pid ?? assert.fail()), 'SIGKILL') };
+      await manager.printed(/^Listening on/m);
+      manager.child.stdin.write('0\n');
+      assert.match(await send(address, 'ping'), /PONG/);
+
+      for (const [run, signal] of ['SIGTERM', 'SIGKILL'].entries()) {
+        await other.mset(keys.flatMap((key) => [key, 'first']));
+        process.kill(Number((await manager.printed(new RegExp(`^pid ${run} (\\d+)`, 'm')))[1]), signal);
+        await manager.printed(new RegExp(`^ended ${run}`, 'm'));
+        const abandoned = saves.map(async ({ login, key }) => {
+          const socket = connect(port, '127.0.0.1');
+          await new Promise((resolve) => socket.write(`${login}set ${key} late\r\n`, resolve));
+          await sleep(1_000);
+          socket.destroy();
+        });
+        await Promise.all(abandoned);
+        const patient = logins.map((login) => send(address, `${login}incr patient`));
+        assert.equal(await other.del(keys), keys.length);
+        manager.child.stdin.write(`${run + 1}\n`);
+        for (const reply of await Promise.all(patient)) assert.match(reply, /^:\d/m);
+        assert.match(await send(address, 'incr patient'), new RegExp(`^:${3 * (run + 1)}`));
+        assert.deepEqual(await other.keys('s:*'), [], `after ${signal}`);
+      }
     });
 
     it('refuses an address of another kind, and a second listener', async () => {

@@ -116,7 +116,8 @@ export class RedisProxy {
     const { resources, pauses } = proxy.#requests;
     proxy.#releaseCaches = limitRedisMemory(resources.memory, proxy.#backend.shared);
     resources.memory.start();
-    pauses.start();
+    if (settings.inheritsListener === true) pauses.startAfterPause();
+    else pauses.start();
     proxy.#turnMeters();
     void proxy.#connectEarly();
     return proxy;

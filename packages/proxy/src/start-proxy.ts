@@ -22,7 +22,7 @@ import { RedisProxy } from './redis-proxy.ts';
 /** Enough for 8,000 connections. A proxy shares its host with the application, so it does not take all that there is. */
 const MEMORY_BYTES = 512 * 1_048_576;
 
-export interface ProxyConfig extends ProxySettings {
+export interface ProxyConfig extends Omit<ProxySettings, 'inheritsListener'> {
   /** `listen` is `host:port`, or the absolute path of a Unix socket. */
   readonly redis: Pick<RedisSettings, 'listen' | 'certificateFile' | 'keyFile'>;
   /** A listener to use instead of `redis.listen`. It is refused if it is not at the `expected` address. */
@@ -53,7 +53,8 @@ export async function startProxy(config: ProxyConfig): Promise<RunningProxy> {
   if (createsSocket) await removeStaleSocket(redis.listen);
   const listen = inherited && ((server: Server) => listenOnInherited(server, inherited.fd, inherited.expected));
   const platform = systemPlatform(memoryBytesMax);
-  const proxy = await RedisProxy.start(platform, config, (backend, statistics) =>
+  const settings = { ...config, inheritsListener: inherited !== undefined };
+  const proxy = await RedisProxy.start(platform, settings, (backend, statistics) =>
     RedisPort.open(redis, backend, statistics, listen),
   );
   const stopRedis = (): Promise<void> => proxy.stop().finally(() => platform.dialler.close());

@@ -79,6 +79,14 @@ export class PauseWatch {
     return this.#held.some((write) => write.isLate(nowMs)) && this.hasPeers();
   }
 
+  /** For a process that inherits its listener, in whose queue requests may have waited for any length of time. */
+  startAfterPause(): void {
+    const nowMs = this.#clock.monotonicMs();
+    this.#mark(nowMs - timeouts.shortClientMs);
+    this.#onGap(nowMs);
+    this.start();
+  }
+
   start(): void {
     this.#mark(this.#clock.monotonicMs());
     this.#timer = this.#clock.after(this.#catchUp?.tickMs ?? TICK_MS, () => this.#tick());
