@@ -16,4 +16,19 @@ describe('the clock of a simulated machine', () => {
     await scheduler.run(() => firedAtMs.length > 0);
     assert.deepEqual(firedAtMs, [500]);
   });
+
+  it('does not run a timer that came due in a pause, and that an earlier one then cancelled', async () => {
+    const scheduler = new Scheduler(() => {});
+    const life = new Life(scheduler);
+    const fired: string[] = [];
+    for (const timers of [life, new MachineClock(scheduler).of(life)]) {
+      timers.after(1, () => cancelled.cancel());
+      const cancelled = timers.after(2, () => fired.push('cancelled'));
+      timers.after(3, () => fired.push('kept'));
+    }
+    life.pause();
+    scheduler.after(10, () => life.resume());
+    await scheduler.run(() => fired.length >= 2);
+    assert.deepEqual(fired, ['kept', 'kept']);
+  });
 });

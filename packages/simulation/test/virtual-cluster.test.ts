@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { VirtualCluster } from '../src/cluster/virtual-cluster.ts';
+import { connectRedis } from '../src/redis/simulated-socket.ts';
 
 describe('a virtual cluster', function () {
   this.timeout(30_000);
@@ -15,5 +16,19 @@ describe('a virtual cluster', function () {
     assert.deepEqual((await cluster.complete(requester.get('id')))?.data, { user: 'ada' });
     leader.start();
     await cluster.settle();
+  });
+
+  it('runs the same way although an earlier one has compiled its scripts', async () => {
+    const run = async (): Promise<string> => {
+      const cluster = await VirtualCluster.start({ nodes: 1, stallMsMax: 1 });
+      const redis = connectRedis(cluster.leader?.machine ?? assert.fail('no leader'));
+      for (let number = 0; number < 10; number += 1) {
+        const script = `local sum = 0 ${'sum = sum + 1 '.repeat(2_000)} return ${number}`;
+        assert.equal(await cluster.complete(redis.send('EVAL', script, '0')), number);
+        await cluster.run(20);
+      }
+      return cluster.world.trace.hash;
+    };
+    assert.equal(await run(), await run());
   });
 });

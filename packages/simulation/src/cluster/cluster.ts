@@ -1,5 +1,6 @@
 import { debugChecks } from '@holdfast/base';
 import type { NodeId } from '@holdfast/raft';
+import { lua } from '@holdfast/redis/simulated';
 import type { ProxyMachine } from '../proxies/proxy-machine.ts';
 import type { World } from '../world/world.ts';
 import { Machine } from './machine.ts';
@@ -13,6 +14,7 @@ export class Cluster {
 
   constructor(world: World) {
     debugChecks.overwritesFreedMemory = true;
+    lua.reset();
     this.#world = world;
     this.machines = Array.from(
       { length: world.profile.machines },

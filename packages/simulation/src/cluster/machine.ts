@@ -4,6 +4,7 @@ import { type MemberInternals, type Platform, startNodeOn } from '@holdfast/node
 import { machineVersionMax, problemOf } from '@holdfast/protocol';
 import { NONE, type NodeId } from '@holdfast/raft';
 import type { RedisPort } from '@holdfast/redis';
+import { lua } from '@holdfast/redis/simulated';
 import type { Stored } from '@holdfast/replica';
 import type { DiskCopy } from '@holdfast/storage';
 import { raftTap } from '../host/raft-tap.ts';
@@ -91,6 +92,8 @@ export class Machine extends Hardware {
     if (startArguments === undefined) return;
     const world = this.#world;
     const life = this.#newLife();
+    // All simulated nodes share this cache, and a miss takes virtual time. A new process has compiled nothing.
+    lua.images.clear();
     const log: Logger = (level, message, fields) => life.isAlive && this.#log(level, message, fields);
     const machineNameOf = (id: NodeId) => this.#machines().find(({ member }) => member?.nodeId === id)?.name;
     const platform = platformOf(world, this, life, {
