@@ -35,7 +35,6 @@ function sampleOf(meters: Meters, clock: Clock) {
     writesMs: requests.writes.sumMs,
     requestsShed: requests.shedRequests,
     leaderChanges: meters.leaderChanges,
-    redisCommands: meters.redis.commandsTotal,
   };
 }
 
@@ -99,9 +98,7 @@ export class LoadSampler {
       ...resourceFacts(this.#meters),
     };
     this.#logAborted(now);
-    const last = this.#samples.at(-2) ?? now;
-    this.#meters.redis.commandsPerSecond =
-      (1_000 * (now.redisCommands - last.redisCommands)) / (now.atMs - last.atMs || 1);
+    this.#meters.redis.sample(now.atMs);
   }
 
   #logAborted({ atMs, abortedScripts }: Sample): void {

@@ -21,13 +21,21 @@ export class RedisMeter {
   /** Refused at the connection limit. */
   rejectedConnections = 0;
   errorReplies = 0;
-  /** In the last second. */
+  /** Between the last two calls of `sample`. */
   commandsPerSecond = 0;
   /** By the caches of `--redis-cache`, while this node was the leader. */
   evictedKeys = 0;
   receivedBytes = 0;
   sentBytes = 0;
   readonly commands = new Map<string, CommandStats>();
+  #sampled: { readonly atMs: number; readonly total: number } | undefined;
+
+  sample(atMs: number): void {
+    const now = { atMs, total: this.commandsTotal };
+    const last = this.#sampled ?? now;
+    this.commandsPerSecond = (1_000 * (now.total - last.total)) / (atMs - last.atMs || 1);
+    this.#sampled = now;
+  }
 
   /** @param name from the command table, never from a client: it becomes a metric label */
   statsOf(name: string): CommandStats {

@@ -49,6 +49,8 @@ export class RequestMeter {
   /** Keys that Redis commands on this node read and found, or did not find. */
   keyspaceHits = 0;
   keyspaceMisses = 0;
+  /** Redis commands that proxies have sent to this node. Those that a proxy answers itself, such as PING, are missing. */
+  proxiedCommands = 0;
   /** Refused as not executed, because of overload. */
   shedRequests = 0;
   /** By operation code: among which of them it counts. */

@@ -178,5 +178,6 @@ export class RedisProxy {
   readonly #turnMeters = (): void => {
     this.#meterTimer = this.#context.clock.after(METER_TURN_MS, this.#turnMeters);
     this.meters.turn();
+    this.meters.redis.sample(this.#context.clock.monotonicMs());
   };
 }

@@ -63,6 +63,36 @@ describe('the monitoring of proxies', () => {
     redis.disconnect();
   });
 
+  it('numbers the slow log consecutively, and names the key and database of a batch', async () => {
+    await using proxy = await start({ nodes: cluster.addresses });
+    const password = await cluster.createToken('reports', { role: 'app', prefix: 'report:', db: 3 });
+    const redis = cluster.direct({ port: proxy.port, password, db: 3 });
+    const read = async (count: number) => (await redis.slowlog('GET', count)) as [number, number, number, string[]][];
+    const large = 'x'.repeat(300_000);
+    for (let count = 0; count < 3; count += 1) await redis.hset('report:monthly', 'body', large);
+    const [newest] = await read(1);
+    assert.ok(newest !== undefined && newest[0] >= 2);
+    await redis.hget('report:monthly', 'body');
+    const entries = (await read(-1)).reverse();
+    assert.deepEqual(
+      entries.map(([id]) => id),
+      [...entries.keys()],
+    );
+    assert.deepEqual(entries[newest[0]], newest);
+    const lines = entries.map(([, , , args]) => args.join(' ')).join('\n');
+    for (const batch of ['redis-write', 'redis-read'])
+      assert.match(lines, new RegExp(`^${batch} report:.* db=3 `, 'm'));
+    redis.disconnect();
+  });
+
+  it('reports the limit of connections in CONFIG GET as in INFO', async () => {
+    await using proxy = await start({ nodes: cluster.addresses });
+    const redis = cluster.direct({ port: proxy.port, password: cluster.rootSecret });
+    const [, max] = /maxclients:([1-9]\d*)/.exec(await redis.info('clients')) ?? [];
+    assert.deepEqual(await redis.config('GET', 'maxclients'), ['maxclients', max]);
+    redis.disconnect();
+  });
+
   it('exports what the alerts and the Grafana panels use, and the expiry of its certificate', async () => {
     await using scratch = await temporaryDirectory();
     const files = { certificateFile: join(scratch.path, 'cert'), keyFile: join(scratch.path, 'key') };

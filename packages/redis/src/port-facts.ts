@@ -6,6 +6,7 @@ import type { ExecutionEnvironment } from './execution/keyspace.ts';
 import { SlowRuns } from './execution/slow-runs.ts';
 import { valueBytesWithin } from './memory-limits.ts';
 import { KeyEvents } from './messages/key-events.ts';
+import { SlowLogNumbers } from './slow-log-numbers.ts';
 import type { Statistics } from './statistics.ts';
 import { Tracking } from './tracking/tracking.ts';
 
@@ -27,6 +28,7 @@ export function portFacts(
     keyEvents: new KeyEvents(channels, watcher, report, (id, revision) => requests.state.causeOf(id, revision)),
     tracking: new Tracking(changes, requests, report),
     slowRuns: new SlowRuns(),
+    slowLogNumbers: new SlowLogNumbers(),
     backend,
     sessions,
     runId: randomBytes(20).toString('hex'),

@@ -15,6 +15,7 @@ import type {
 } from '@holdfast/protocol';
 import type { Principal } from '../principal.ts';
 import type { Sender } from './late-writes.ts';
+import type { RequestDescription } from './recorder.ts';
 
 /** On whose behalf a request is made. */
 export interface RequestOrigin {
@@ -71,6 +72,8 @@ export interface ProxyHandler {
   /** Starts a write when it has its turn, or hands it back. */
   schedule(connection: ProxyConnection, write: ProxiedWrite): void;
   answer(connection: ProxyConnection, query: ProxyQuery, timeoutMs: number): Promise<object>;
+  /** The first key and script of a batch, for the slow log. Undefined if decoding it again would stall the node. */
+  subjectOf(principal: Principal, units: Uint8Array): Pick<RequestDescription, 'id' | 'script'> | undefined;
   onClose(connection: ProxyConnection): void;
 }
 

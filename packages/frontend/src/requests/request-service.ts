@@ -88,6 +88,7 @@ export type ListenerWrite = ClientCommand | ExecuteCommand | EffectsCommand | Re
 /** A native client numbers and retries its writes itself. */
 interface NativeClient extends Pick<RequestIdentity, 'clientId' | 'bornMs'> {
   readonly principal: Principal;
+  readonly extensions?: { readonly proxy?: unknown };
 }
 
 /** A write that has been checked and authorized. */
@@ -227,6 +228,7 @@ export class RequestService {
   ): void {
     const { number, operationCode, body, sequence, lowestUnanswered } = wire;
     const submission = new Submission(this, client.principal, operationCode, target).native(body);
+    submission.isProxied = client.extensions?.proxy !== undefined;
     const timeoutMs = Math.min(Math.max(wire.timeoutMs, 1), limits.timeoutMsMax);
     const definition = definitionOfCode(operationCode);
     try {

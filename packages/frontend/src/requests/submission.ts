@@ -16,12 +16,14 @@ import {
 import { redact } from '../authorization/authorize.ts';
 import type { Principal } from '../principal.ts';
 import type { AuditLog } from './audit-log.ts';
+import type { ProxyHandler } from './proxy-ports.ts';
 import type { MeteredRequest, Recorder, RecorderPorts, RequestDescription } from './recorder.ts';
 import { belongsInSlowLog, dataBytes, firstIdOf } from './slow-requests.ts';
 
 interface SubmissionPorts extends Omit<RecorderPorts, 'soon'> {
   readonly audit: AuditLog;
   readonly recorder: Recorder;
+  readonly proxies?: ProxyHandler | undefined;
 }
 
 const noBody = new Uint8Array(0);
@@ -37,6 +39,7 @@ export class Submission implements ReplyTarget, MeteredRequest {
   commands = 1;
   /** How many of them are reads that were pipelined with writes. */
   reads = 0;
+  isProxied = false;
   caller: Principal | undefined;
   start: Mark | undefined;
   sentBytes = 0;
@@ -95,13 +98,28 @@ export class Submission implements ReplyTarget, MeteredRequest {
     const code = this.#failure?.code;
     if (this.reads > 0) meter.count(operationCodes.get, code, durationMs, this.reads);
     if (this.commands > this.reads) meter.count(this.#operationCode, code, durationMs, this.commands - this.reads);
+    // Only requests on sessions have a start. The others are the proxy's own, and it repeats those that fail.
+    if (this.isProxied && this.start !== undefined && !this.isError) meter.proxiedCommands += this.commands;
     if (this.commands > 0) meter.countForToken(this.principal.name, code, this.commands);
   }
 
   describe(): RequestDescription {
     const code = this.#operationCode;
-    const what = { operation: definitionOfCode(code)?.type ?? '', id: idIn(code, this.#body) };
+    const what = { operation: definitionOfCode(code)?.type ?? '', ...this.#subject() };
     return { ...what, protocol: 'native', outcome: this.#failure?.code ?? 'ok', isWrite: !isQueryCode(code) };
+  }
+
+  /** Decodes the request again, as few are logged and keeping all of them decoded would cost memory. */
+  #subject(): Pick<RequestDescription, 'id' | 'script'> {
+    const code = this.#operationCode;
+    try {
+      const request = (isQueryCode(code) ? decodeQuery : decodeCommandBody)(code, this.#body) as Request;
+      const batch = 'units' in request ? this.#ports.proxies?.subjectOf(this.principal, request.units) : undefined;
+      return batch ?? { id: firstIdOf(request) };
+    } catch {
+      // It was refused as malformed or forbidden.
+      return { id: undefined };
+    }
   }
 
   #end(failure: Failure | undefined): void {
@@ -111,15 +129,5 @@ export class Submission implements ReplyTarget, MeteredRequest {
     if (failure?.code === 'FORBIDDEN') audit.refusal(principal.name, principal.address, failure.problem);
     else if (audited !== undefined) audit.operation(principal, audited, failure?.code ?? 'ok');
     recorder.add(this);
-  }
-}
-
-/** Decodes a request again, as few are logged and keeping all of them decoded would cost memory. */
-function idIn(operationCode: number, body: Uint8Array): string | undefined {
-  try {
-    return firstIdOf((isQueryCode(operationCode) ? decodeQuery : decodeCommandBody)(operationCode, body) as Request);
-  } catch {
-    // It was refused as malformed.
-    return undefined;
   }
 }

@@ -59,8 +59,8 @@ export class OwnFigures {
       writesPerSecond: this.#rate('writes'),
       readsTotal: reads,
       writesTotal: writes,
-      redisCommandsTotal: hasRedis ? redisCommands : null,
-      redisCommandsPerSecond: hasRedis ? this.#rate('redisCommands') : null,
+      redisCommandsTotal: redisCommands,
+      redisCommandsPerSecond: this.#rate('redisCommands'),
       redisClients: hasRedis ? meters.redis.connections : null,
       http: process.http(),
       appliedIndex: replica.machine.appliedIndex,
@@ -88,7 +88,8 @@ export class OwnFigures {
 
   #countedNow(): Counted {
     const { clock, meters } = this.#ports;
-    return { atMs: clock.monotonicMs(), ...meters.requests.done, redisCommands: meters.redis.commandsTotal };
+    const redisCommands = meters.redis.commandsTotal + meters.requests.proxiedCommands;
+    return { atMs: clock.monotonicMs(), ...meters.requests.done, redisCommands };
   }
 }
 

@@ -28,11 +28,14 @@ const trackingSetting = 'tracking-table-max-keys';
 /** How Redis lays values out in its memory: nobody would see a difference. */
 const layout = /^((hash|list|set|stream|zset)-max-[a-z-]+|list-compress-depth)$/i;
 
-function config({ port: { keyEvents, meters, tracking }, requester }: ClientSession, args: readonly Buffer[]): Reply {
+function config({ port, requester }: ClientSession, args: readonly Buffer[]): Reply {
+  const { keyEvents, meters, tracking } = port;
   const subcommand = String(args[1]).toLowerCase();
   if (subcommand === 'resetstat') return ok;
   const current: typeof settings = {
     ...settings,
+    maxclients: String(meters.connections.listeners.get('redis')?.max ?? 0),
+    port: String(port.tcpPort()),
     maxmemory: String(maxMemoryBytes(meters)),
     'slowlog-log-slower-than': String(Math.round(meters.requests.slowLog.executionMs * 1_000)),
     'slowlog-max-len': String(slowEntriesMax),

@@ -17,7 +17,7 @@ const help = [
   '    Empty the log.',
 ];
 
-async function run({ requester }: ClientSession, args: readonly Buffer[]): Promise<Reply> {
+async function run({ requester, port }: ClientSession, args: readonly Buffer[]): Promise<Reply> {
   const read = async (limit: number, reset = false): Promise<SlowLogPage> =>
     (await requester.execute<'slowlog'>({ type: 'slowlog', limit, token: null, reset })).page;
   const subcommand = String(args[1]).toLowerCase();
@@ -27,8 +27,9 @@ async function run({ requester }: ClientSession, args: readonly Buffer[]): Promi
   if (subcommand === 'reset') return read(0, true).then(() => ok);
   const count = args[2] === undefined ? defaultCount : Number(integerIn(args[2]));
   if (!(count >= -1)) throw new ReplyError('ERR count should be greater than or equal to -1');
-  const limit = Math.min(count === -1 ? Number.POSITIVE_INFINITY : count, Number.MAX_SAFE_INTEGER);
-  return (await read(limit)).entries.slice(0, limit).map(replyOf);
+  // Entries beyond the count need their numbers too.
+  const entries = port.slowLogNumbers.renumber((await read(Number.MAX_SAFE_INTEGER)).entries);
+  return entries.slice(0, count === -1 ? undefined : count).map(replyOf);
 }
 
 /** The token takes the place of the client's name. What Redis has no field for follows the arguments. */
@@ -39,7 +40,7 @@ function replyOf(entry: SlowEntry): Reply {
     outcome: entry.outcome,
     node: entry.node,
     protocol: entry.protocol,
-    db: entry.database,
+    ...(key !== null && { db: entry.database }),
     bytes: entry.sizeBytes,
     execution_ms: Math.round(phases.executionMs),
     busy_ms: Math.round(phases.busyMs),

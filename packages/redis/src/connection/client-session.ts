@@ -7,6 +7,7 @@ import type { ChangeSource } from '../messages/change-feed.ts';
 import type { Channels } from '../messages/channels.ts';
 import type { KeyEvents } from '../messages/key-events.ts';
 import type { ProtocolVersion } from '../protocol/reply-writer.ts';
+import type { SlowLogNumbers } from '../slow-log-numbers.ts';
 import type { Statistics } from '../statistics.ts';
 import type { TrackedClient } from '../tracking/tracker.ts';
 import type { Tracking } from '../tracking/tracking.ts';
@@ -72,6 +73,7 @@ export interface PortFacts extends Pick<RedisBackend, 'shared' | 'cluster'>, Sta
   readonly changes: ChangeSource;
   readonly keyEvents: KeyEvents;
   readonly slowRuns: SlowRuns;
+  readonly slowLogNumbers: SlowLogNumbers;
   readonly tracking: Tracking;
   readonly sessions: ReadonlyMap<number, ClientSession>;
   /** Random, of 40 hexadecimal digits: it changes with each start. */

@@ -38,7 +38,7 @@ import { encodeInput, encodeOutput } from '../execution/codec.ts';
 import type { ExecutionEnvironment } from '../execution/keyspace.ts';
 import { readLocally } from '../execution/local-reads.ts';
 import { scriptOf } from '../execution/slow-runs.ts';
-import { isScript, isScriptBySha } from '../execution/slow-units.ts';
+import { describeCalls, isScript, isScriptBySha } from '../execution/slow-units.ts';
 import { afterNotice, isSlowToDecode } from '../execution/stalls.ts';
 import { isRead, type Unit } from '../execution/unit.ts';
 import { environmentOf } from '../port-facts.ts';
@@ -110,6 +110,13 @@ export class ProxyService implements ProxyHandler {
     return this.#answer(connection, query, timeoutMs).catch(throwAsFailure);
   }
 
+  subjectOf(principal: Principal, encoded: Uint8Array): ReturnType<ProxyHandler['subjectOf']> {
+    if (isSlowToDecode(encoded)) return undefined;
+    const calls = checkedUnits(encoded, new Requester(this.#requests, principal)).flatMap((unit) => unit.calls);
+    const { id, script } = describeCalls('', calls);
+    return { id, script };
+  }
+
   onClose(connection: ProxyConnection): void {
     this.#messages.onClose(connection);
   }
@@ -131,6 +138,7 @@ export class ProxyService implements ProxyHandler {
       case 'redis-stream-read':
         return this.#messages.read(connection, query);
       case 'redis-publish-batch':
+        this.#requests.meter.proxiedCommands += query.messages.length;
         return this.#messages.publishBatch(connection, requester, query);
       case 'redis-subscribe':
         return this.#messages.update(connection, { ...query, type: 'redis-stream-update', waitsForPeers: true });
@@ -188,6 +196,7 @@ export class ProxyService implements ProxyHandler {
       environment: this.#environment,
       readView: (read) => this.#view(requester.principal, timeoutMs, units.length, read),
     });
+    this.#requests.meter.proxiedCommands += outcomes?.length ?? 0;
     return { output: outcomes === undefined ? null : encodeOutput(outcomes, units) };
   }
 

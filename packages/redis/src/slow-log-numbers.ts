@@ -1,0 +1,25 @@
+import { slowEntriesMax, slowReasons } from '@holdfast/monitoring';
+import type { SlowEntry } from '@holdfast/protocol';
+import { BoundedCache } from './bounded-cache.ts';
+
+/** The full logs of 32 nodes. */
+const rememberedMax = 32 * slowReasons.length * slowEntriesMax;
+
+/**
+ * Numbers the entries of the cluster's slow log consecutively, as one listener first sees them. Their own IDs are timestamps,
+ * but monitoring tools for Redis take the growth of the newest ID for the number of slow commands.
+ */
+export class SlowLogNumbers {
+  readonly #numbers = new BoundedCache<number, number>(rememberedMax, () => 1);
+  #next = 0;
+
+  /** Replaces the IDs. Both lists have the highest ID first. */
+  renumber(entries: readonly SlowEntry[]): SlowEntry[] {
+    const numbered = entries.toReversed().map((entry) => {
+      const id = this.#numbers.get(entry.id) ?? this.#next++;
+      this.#numbers.set(entry.id, id);
+      return { ...entry, id };
+    });
+    return numbered.sort((a, b) => b.id - a.id);
+  }
+}
