@@ -1,6 +1,9 @@
 /** The dashboard of real nodes, while they are killed one after the other. */
+import { Redis } from 'ioredis';
 import { describeInBrowser } from '../src/browser.ts';
 import { ClusterProcess } from '../src/cluster-process.ts';
+import { ProxyProcess } from '../src/proxy-process.ts';
+import { sleep } from '../src/waiting.ts';
 
 describeInBrowser('the dashboard of a cluster', function (browser) {
   this.timeout(120_000);
@@ -10,6 +13,19 @@ describeInBrowser('the dashboard of a cluster', function (browser) {
     cluster = await ClusterProcess.start(3);
   });
   after(() => cluster?.[Symbol.asyncDispose]());
+
+  it('counts the commands that come through a proxy, and so does the proxy', async () => {
+    await using proxy = await ProxyProcess.start(cluster.addresses);
+    await using page = await browser().newPage();
+    await page.goto(cluster.nodes[0]?.dashboard ?? '');
+    const rate = page.locator('section', { hasText: 'Redis commands per second' }).locator('strong');
+    const redis = new Redis({ host: '127.0.0.1', port: proxy.port, retryStrategy: null });
+    while (!/[1-9]/.test(`${await rate.textContent()}`) || !/ops_per_sec:[1-9]/.test(await redis.info('stats'))) {
+      await redis.incr('counter');
+      await sleep(100);
+    }
+    redis.disconnect();
+  });
 
   it('says what is left, also without a majority and when its own node has died', async () => {
     const [n1, n2, n3] = cluster.nodes;

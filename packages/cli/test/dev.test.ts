@@ -48,7 +48,7 @@ describe('dev', () => {
       stdout,
       /^(ready n\d \S+ cluster c1\n){3}cluster ready\nstored through n1: hello .+\nread through n3: {3}hello /,
     );
-    assert.match(stdout, /^ {2}holdfast status --node 127\.0\.0\.1:7500$/m);
+    assert.match(stdout, /^ {2}holdfast status --node 127\.0\.0\.1:7500,127\.0\.0\.1:7501,127\.0\.0\.1:7502$/m);
     assert.match(stdout, /browser: http:\/\/http\.of\.n1\n/);
     assert.ok(stdout.includes('redis://127.0.0.1:6379 redis://127.0.0.1:6380 redis://127.0.0.1:6381\n'), stdout);
     // Stored and read through different nodes.

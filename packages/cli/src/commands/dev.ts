@@ -112,9 +112,9 @@ async function bringUp(io: Io, cluster: LocalCluster): Promise<void> {
 }
 
 function printWhatNext(io: Io, cluster: LocalCluster, keptDirectory: string | undefined): void {
-  const [first] = cluster.nodes;
   const last = cluster.nodes.at(-1);
-  const node = first?.address === `127.0.0.1:${defaultPort}` ? '' : ` --node ${first?.address}`;
+  // All nodes are named, so that the commands still work after the reader has killed one.
+  const node = ` --node ${cluster.nodes.map(({ address }) => address).join(',')}`;
   const end = keptDirectory === undefined ? 'its data is removed' : `the data stays in ${keptDirectory}`;
   const lines = [
     '',

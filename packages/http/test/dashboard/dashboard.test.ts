@@ -80,6 +80,39 @@ describeInBrowser('the dashboard', function (browser: () => Browser) {
     assert.deepEqual(new Set(cells.slice(2).map((cell) => cell.replace(/\s+/g, ' '))), new Set(['– unknown']));
   });
 
+  it('has no link to the loopback address of another host', async () => {
+    const on = (name: string, http: string) => nodeOf(name, { address: `${name}.example:7400`, http });
+    port.overview = overviewOf({
+      nodes: [on('n1', '127.0.0.1:8400'), on('n2', '127.0.0.1:8400'), on('n3', '[::]:8400')],
+    });
+    await open();
+    assert.equal(await page.getByRole('link', { name: 'n3' }).getAttribute('href'), 'http://n3.example:8400/');
+    assert.equal(await page.getByRole('link', { name: 'n2' }).count(), 0);
+  });
+
+  it("shows the verdict, the nodes and the latest events on a laptop's first screen, and marks elections", async () => {
+    const finding = { code: 'node-down', level: 'warning', text: 'n3 is down', command: 'holdfast slowlog' } as const;
+    const eventAt = (minutes: number) => ({
+      atMs: Date.now() - minutes * 60_000,
+      kind: 'leader',
+      text: `election ${minutes}`,
+      detail: null,
+    });
+    port.overview = overviewOf({
+      verdict: { level: 'warning', title: 'A node is down', findings: [finding, finding] },
+      nodes: [nodeOf('n1'), nodeOf('n2'), silentNode('n3')],
+      happened: [1, 2, 3, 7, 30].map(eventAt),
+    });
+    await page.setViewportSize({ width: 1_366, height: 768 });
+    await open();
+    const suggestion = page.getByText('holdfast slowlog --node 127.0.0.1:7401,127.0.0.1:7402');
+    for (const part of [suggestion, page.getByRole('grid', { name: 'Nodes' }), page.getByText('2 earlier events')]) {
+      const { y, height } = (await part.boundingBox()) ?? assert.fail();
+      assert.ok(y + height <= 768, `${part} ends at ${y + height}`);
+    }
+    assert.equal(await page.getByRole('slider', { name: 'Sessions' }).locator('.election').count(), 4);
+  });
+
   it('can be used by keyboard alone', async () => {
     port.sessions = [sessionOf('s1', 'ann'), sessionOf('s2', 'bob')];
     await open();
@@ -170,7 +203,7 @@ describeInBrowser('the dashboard', function (browser: () => Browser) {
     port.overview = overviewOf({ nodes: [nodeOf('n1', { proxies: 12 }), nodeOf('n2', { proxies: 0 }), nodeOf('n3')] });
     await open();
     const table = page.getByRole('grid', { name: 'Nodes' });
-    await page.getByText('Redis clients connect through proxies.').waitFor();
+    await page.getByText('0 direct connections, and proxies').waitFor();
     const column = (await table.locator('thead th').allTextContents()).indexOf('Proxies') + 1;
     const counts = await table.locator(`tbody tr > :nth-child(${column})`).allInnerTexts();
     assert.match(counts.join(' '), /^12 0 \D+$/);

@@ -10,15 +10,16 @@ import { panel } from '../parts/panel.ts';
 import { clientTraffic, tokenTraffic } from '../parts/traffic.ts';
 import type { Page } from './page.ts';
 
-/** Throughput, latency, nodes, traffic by token, health checks and recent events. */
+/** The nodes and the latest events come first, so that they share a laptop's screen with the verdict. */
 export const overviewPage: Page = {
   title: 'Overview',
   draw: ({ overview, nowMs }) => {
     if (overview === undefined) return [];
     return [
+      panel('Nodes', nodes(overview, nowMs)),
+      panel('Cluster events', happened(overview.happened, nowMs)),
       rangeChoice(),
       piece('div', { class: 'numbers' }, ...charts(overview)),
-      panel('Nodes', nodes(overview, nowMs)),
       piece(
         'div',
         { class: 'columns' },
@@ -34,16 +35,15 @@ export const overviewPage: Page = {
           {},
           panel('Median write latency by phase, last minute', writeParts(overview.writeParts)),
           redisListeners(overview.nodes),
-          panel('Cluster events', happened(overview.happened, nowMs)),
         ),
       ),
     ];
   },
 };
 
-function charts({ sessions, sessionBytes, nodes, history, atMs }: Overview): readonly Child[] {
+function charts({ sessions, sessionBytes, nodes, history, atMs, happened: events }: Overview): readonly Child[] {
   const { everyMs } = history;
-  const period = { everyMs, endMs: atMs };
+  const period = { everyMs, endMs: atMs, elections: events.filter(({ kind }) => kind === 'leader') };
   const reported = (field: keyof NodeOverview) =>
     nodes.map((node) => node[field]).filter((value) => typeof value === 'number');
   const throughput = (title: string, field: `${'reads' | 'writes' | 'redisCommands'}PerSecond`, beside: string) =>
@@ -59,11 +59,7 @@ function charts({ sessions, sessionBytes, nodes, history, atMs }: Overview): rea
       chart(title, { ...period, values: history[field] ?? [], write: millis }),
     );
   const note = growth(history.sessions, everyMs);
-  const redisClients = reported('redisClients');
-  const withoutListener =
-    sum(reported('proxies')) > 0
-      ? 'Redis clients connect through proxies. Their commands count as reads and writes.'
-      : 'No node reports a Redis listener. Enable one with --redis HOST:PORT.';
+  const redisSources = `${many(sum(reported('redisClients')), 'direct connection')}${sum(reported('proxies')) > 0 ? ', and proxies' : ''}`;
   return [
     panel(
       'Sessions',
@@ -72,9 +68,7 @@ function charts({ sessions, sessionBytes, nodes, history, atMs }: Overview): rea
     ),
     throughput('Writes per second', 'writesPerSecond', 'all nodes'),
     throughput('Reads per second', 'readsPerSecond', 'all nodes'),
-    redisClients.length === 0
-      ? panel('Redis', piece('p', {}, withoutListener))
-      : throughput('Redis commands per second', 'redisCommandsPerSecond', many(sum(redisClients), 'connection')),
+    throughput('Redis commands per second', 'redisCommandsPerSecond', redisSources),
     latency('Write latency, p99', 'writeP99Ms'),
     latency('Read latency, p99', 'readP99Ms'),
   ];

@@ -1,3 +1,4 @@
+import type { Happening } from '@holdfast/protocol';
 import { time } from '../markup/figures.ts';
 import { button, type Child, piece } from '../markup/piece.ts';
 import { redraw } from '../markup/redraw.ts';
@@ -23,7 +24,8 @@ export function rangeChoice(): Child {
     return button(`${minutes} min`, onclick, { 'aria-pressed': `${minutes === rangeMinutes}` });
   };
   const attributes = { class: 'buttons range', role: 'group', 'aria-label': 'Time range' };
-  return piece('div', attributes, 'Time range', ...rangesMinutes.map(choice));
+  const legend = piece('span', { class: 'legend' }, 'Leader election');
+  return piece('div', attributes, legend, 'Time range', ...rangesMinutes.map(choice));
 }
 
 interface Samples {
@@ -31,13 +33,14 @@ interface Samples {
   readonly everyMs: number;
   /** When the last one was taken. */
   readonly endMs: number;
+  readonly elections: readonly Happening[];
   readonly write: (value: number) => string;
   /** Said below the line while no sample is looked at. Default: the highest one. */
   readonly note?: string | undefined;
 }
 
 /** A line from 0 up, with a gap where nothing was measured. The pointer and the arrow keys read single samples. */
-export function chart(name: string, { values: all, everyMs, endMs, write, note }: Samples): Child {
+export function chart(name: string, { values: all, everyMs, endMs, elections, write, note }: Samples): Child {
   const values = sinceFirst(all.slice(-1 - (rangeMinutes * 60_000) / everyMs), everyMs);
   const peak = Math.max(0, ...values.filter((value) => value !== null));
   const top = axisMaximum(peak);
@@ -46,6 +49,7 @@ export function chart(name: string, { values: all, everyMs, endMs, write, note }
     return piece('div', { class: 'chart' }, piece('p', { class: 'below' }, 'No data yet.'));
   const span = `${Math.round((last * everyMs) / 60_000)} min`;
   const x = (at: number) => (at / last) * WIDTH;
+  const marks = elections.map(({ atMs }) => x(last - (endMs - atMs) / everyMs)).filter((mark) => mark >= 0);
   const at = looked.get(name);
   const tell = (at: number) => {
     const value = values[at] ?? null;
@@ -97,6 +101,7 @@ export function chart(name: string, { values: all, everyMs, endMs, write, note }
         );
       }),
       ...[0, HEIGHT / 2].map((y) => piece('line', { class: 'gridline', x1: 0, x2: WIDTH, y1: y, y2: y })),
+      ...marks.map((mark) => piece('line', { class: 'election', x1: mark, x2: mark, y1: 0, y2: HEIGHT })),
       at !== undefined && piece('line', { class: 'looked', x1: x(at), x2: x(at), y1: 0, y2: HEIGHT }),
     ),
     axis(

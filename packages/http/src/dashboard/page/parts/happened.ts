@@ -1,14 +1,24 @@
 import type { Happening } from '@holdfast/protocol';
+import { many } from '../markup/figures.ts';
 import { type Child, piece } from '../markup/piece.ts';
 import { moment } from './exact.ts';
 
-/** Newest first, as the node tells them. */
+const LATEST = 3;
+
+/** Newest first. All but the latest are folded into one line. */
 export function happened(all: readonly Happening[], nowMs: number): Child {
   if (all.length === 0) return piece('p', {}, 'No events since this node started.');
+  const earlier = all.slice(LATEST);
+  const summary = piece('summary', {}, many(earlier.length, 'earlier event'));
+  const folded = earlier.length > 0 && piece('details', { class: 'earlier' }, summary, list(earlier, nowMs));
+  return piece('div', {}, list(all.slice(0, LATEST), nowMs), folded);
+}
+
+function list(events: readonly Happening[], nowMs: number): Child {
   return piece(
     'ol',
     { class: 'happened', 'data-arrows': true },
-    ...all.map(({ atMs, kind, text, detail }, at) =>
+    ...events.map(({ atMs, kind, text, detail }, at) =>
       piece(
         'li',
         { key: `${atMs} ${kind} ${text}` },

@@ -1,9 +1,13 @@
 import type { NodeOverview, Overview } from '@holdfast/protocol';
 import { type Child, piece } from '../markup/piece.ts';
 
+const loopback = /^(127\.[\d.]+|localhost|\[::1\]):/;
+
 /** Where another node serves this same page; undefined when that is not known, or it is down. */
 export function dashboardUrl({ http, address, state }: NodeOverview): string | undefined {
   if (http === null || state === 'down') return undefined;
+  // A link to the loopback address of another host would open the wrong node.
+  if (loopback.test(http) && !loopback.test(address)) return undefined;
   // Who listens on all addresses is reached at the one that it has for the others.
   const host = address.slice(0, address.lastIndexOf(':'));
   return `${location.protocol}//${http.replace(/^(0\.0\.0\.0|\[::\])(?=:)/, host)}/${location.hash}`;

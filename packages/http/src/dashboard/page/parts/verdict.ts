@@ -39,7 +39,7 @@ function ofSilent({ ageMs }: ClusterFeed, { nodes, toldBy, verdict }: Overview):
   const others = nodes.filter(({ name }) => name !== toldBy).map(({ address }) => address);
   return {
     text: `The data below is ${duration(ageMs)} old. The last status was “${verdict.title}”. Retrying every second.`,
-    command: others.length === 0 ? null : `holdfast status --node ${others.join(',')}`,
+    command: others.length === 0 ? null : `holdfast status ${nodeOption(others)}`,
   };
 }
 
@@ -68,12 +68,31 @@ export function verdict(feed: ClusterFeed, isWhole: boolean): Child {
         ...findings.map(({ text, command: helps }, at) => {
           // Once, beside the last one that it helps: that one names the node.
           const isLast = findings.map((finding) => finding.command).lastIndexOf(helps) === at;
-          return piece('li', {}, piece('p', {}, text), helps !== null && isLast && command(helps));
+          return piece(
+            'li',
+            {},
+            piece('p', {}, text),
+            helps !== null && isLast && command(addressed(helps, feed.overview)),
+          );
         }),
       ),
       feed.isOld && otherDashboards(feed.overview),
     ),
   );
+}
+
+/** A command connects to the local node by default. While a node is down, that may be the one. */
+function addressed(text: string, overview: Overview | undefined): string {
+  const { nodes = [] } = overview ?? {};
+  const up = nodes.filter(({ state }) => state === 'up').map(({ address }) => address);
+  if (up.length === nodes.length || !/^holdfast (?!start|recover|.* --node )/.test(text)) return text;
+  return `${text} ${nodeOption(up)}`;
+}
+
+/** Quoted where a shell would interpret an address, as it does the brackets of IPv6. */
+function nodeOption(addresses: readonly string[]): string {
+  const list = addresses.join(',');
+  return `--node ${/^[\w.:,-]+$/.test(list) ? list : `'${list.replaceAll("'", "'\\''")}'`}`;
 }
 
 function facts({ leader, nodes, term }: Overview): string {
