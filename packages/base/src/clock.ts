@@ -10,6 +10,8 @@ export interface Clock {
    * though no timer runs meanwhile: to who looks at it, a sleep is a pause of the process.
    */
   monotonicMs(): number;
+  /** The sleep that `monotonicMs` has counted. */
+  sleptMs?(): number;
   /** The sleep that `monotonicMs` has left out, because the wall clock did not confirm it. */
   unconfirmedSleepMs?(): number;
   /** Milliseconds since 1970 as this machine believes; may jump. */

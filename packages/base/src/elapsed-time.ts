@@ -39,6 +39,11 @@ export class ElapsedTime {
     this.#wallOffsetMs = time.wallMs() - this.#lookedAtMs;
   }
 
+  /** The sleep that `nowMs` has counted. */
+  get sleptMs(): number {
+    return this.#asleepMs;
+  }
+
   /** The sleep that only the uptime has shown, as of the last call of `nowMs`. */
   get unconfirmedSleepMs(): number {
     return this.#unconfirmedSleepMs;

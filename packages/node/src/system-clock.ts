@@ -14,6 +14,7 @@ const cpuUsage = (process as { threadCpuUsage?: () => NodeJS.CpuUsage }).threadC
 /** The machine's own clocks and timers. */
 export const systemClock: Clock = {
   monotonicMs: () => elapsed.nowMs(),
+  sleptMs: () => elapsed.sleptMs,
   unconfirmedSleepMs: () => elapsed.unconfirmedSleepMs,
   wallMs: () => Date.now(),
   cpuMs() {

@@ -218,6 +218,7 @@ export class Driver {
   /** Appends a batch to this leader's log; never forwards it. */
   appendHeld(payload: Uint8Array, timeMs: number): boolean {
     const { raft } = this.#ports;
+    this.#stepDownAfterSleep();
     if (this.#stopped || !raft.isLeader) return false;
     stampTime(payload, timeMs);
     if (!raft.propose(payload).ok) return false;
@@ -279,11 +280,19 @@ export class Driver {
     if (this.#stopped) return;
     const { raft, work } = this.#ports;
     try {
+      this.#stepDownAfterSleep();
       work.flush();
       while (raft.hasReady()) this.#carryOut(raft.ready());
     } catch (error) {
       this.#fail(error);
     }
+  }
+
+  #stepDownAfterSleep(): void {
+    const { raft, clusterClock, environment } = this.#ports;
+    if (!this.#wasLeader || !raft.isLeader || !clusterClock.hasSlept()) return;
+    environment.report('warn', 'stepping down as leader: this host was suspended, or its clock and uptime have jumped');
+    raft.stepDown();
   }
 
   #carryOut(ready: Ready): void {

@@ -44,6 +44,8 @@ export interface ClusterStart {
  * whole cluster was stopped then, and only wall clocks can tell for how long. Afterwards, log time advances with
  * monotonic time, and slews by at most 10 % toward a majority of the voters' wall clocks. It does not follow a step of
  * those clocks: the leader records that as the wall offset, through which all wall clocks are read here.
+ *
+ * A machine's clocks can show a sleep that never was, so a sleep counts only as far as a quorum of wall clocks confirms it.
  */
 export class ClusterClock {
   readonly #clock: Clock;
@@ -59,12 +61,16 @@ export class ClusterClock {
   #entryMs: number;
   #unreportedStart: ClusterStart | undefined;
   #delayedSinceMs: number | undefined;
+  #sleptMs: number;
+  /** A recent sleep, and the offset that holds if it was real. */
+  #sleep: { readonly offsetMs: number; readonly endedAtMs: number } | undefined;
   readonly #peerClocks = new Map<number, PeerWallClock>();
 
   constructor(clock: Clock, lastLogTimeMs: number, members: ClockMembers) {
     this.#clock = clock;
     this.#members = members;
     this.#slewedAtMs = clock.monotonicMs();
+    this.#sleptMs = clock.sleptMs?.() ?? 0;
     this.#offsetMs = members.steps.stoppedAtMs - this.#slewedAtMs;
     this.#lastMs = lastLogTimeMs;
     this.#entryMs = lastLogTimeMs;
@@ -77,7 +83,7 @@ export class ClusterClock {
 
   /** Log time now in whole ms; never goes back while this node leads, and never behind an entry. */
   nowMs(): number {
-    const monotonicMs = this.#clock.monotonicMs();
+    const monotonicMs = this.#monotonicMs();
     if (this.#term === 0) return Math.max(this.#lastMs, this.#start(monotonicMs).startedAtMs);
     if (!this.#isFollowing) this.#slew(monotonicMs);
     this.#lastMs = Math.max(this.#lastMs, Math.floor(monotonicMs + this.#offsetMs));
@@ -94,6 +100,12 @@ export class ClusterClock {
     return this.#members.steps.uncorrectedMs() > AGREEMENT_MS;
   }
 
+  /** Whether the machine has slept since `lead`. A leader then steps down: an election shows the clocks of a quorum. */
+  hasSlept(): boolean {
+    this.#monotonicMs();
+    return this.#sleep !== undefined;
+  }
+
   /** Returns a start of this node as the first leader once. */
   takeStart(): ClusterStart | undefined {
     const start = this.#unreportedStart;
@@ -101,10 +113,10 @@ export class ClusterClock {
     return start;
   }
 
-  /** Whether this starting node should stay out of elections, because another voter's clock may yet decide the time. */
+  /** Whether this starting or waking node should stay out of elections, because another clock may yet decide the time. */
   awaitsClocks(): boolean {
-    if (this.#term !== 0) return false;
-    const monotonicMs = this.#clock.monotonicMs();
+    if (this.#term !== 0 && !this.hasSlept()) return false;
+    const monotonicMs = this.#monotonicMs();
     const hasAll = this.#readingsMs(monotonicMs).length >= this.#members.voters().length;
     if (hasAll || this.#undecidedMs(monotonicMs) === 0) return false;
     this.#delayedSinceMs ??= monotonicMs;
@@ -118,7 +130,7 @@ export class ClusterClock {
    */
   withholdsVote(candidateTimeMs: number): boolean {
     if (this.#term !== 0) return false;
-    const monotonicMs = this.#clock.monotonicMs();
+    const monotonicMs = this.#monotonicMs();
     const { startedAtMs, correctionMs } = this.#start(monotonicMs);
     if (correctionMs < PROTECTED_CORRECTION_MS || candidateTimeMs < startedAtMs + correctionMs / 2) return false;
     this.#delayedSinceMs ??= monotonicMs;
@@ -127,13 +139,13 @@ export class ClusterClock {
 
   /** For the leader: the wall offset that a step of the clocks requires, if there has been one. */
   steppedWallOffsetMs(): number | undefined {
-    const driftMs = this.#driftMs(this.#clock.monotonicMs());
+    const driftMs = this.#driftMs(this.#monotonicMs());
     return this.#isStep(driftMs) ? Math.round(this.wallOffsetMs + driftMs) : undefined;
   }
 
   /** This node leads from now on: its clock is the cluster's. A majority has been heard by then. */
   lead(term: Term): void {
-    const monotonicMs = this.#clock.monotonicMs();
+    const monotonicMs = this.#monotonicMs();
     if (this.#term === 0) {
       const start = this.#start(monotonicMs);
       this.#offsetMs = start.startedAtMs - monotonicMs;
@@ -141,6 +153,7 @@ export class ClusterClock {
       if (start.stoppedAtMs > 0) this.#unreportedStart = start;
     }
     this.#term = term;
+    this.#sleep = undefined;
     this.#isFollowing = false;
     this.#slewedAtMs = monotonicMs;
   }
@@ -149,7 +162,7 @@ export class ClusterClock {
   observeEntry(timeMs: number): void {
     this.#entryMs = Math.max(this.#entryMs, timeMs);
     this.#lastMs = Math.max(this.#lastMs, timeMs);
-    this.#offsetMs = Math.max(this.#offsetMs, timeMs - this.#clock.monotonicMs());
+    this.#offsetMs = Math.max(timeMs - this.#monotonicMs(), this.#offsetMs);
   }
 
   /**
@@ -158,7 +171,7 @@ export class ClusterClock {
    * of a new leader, which may have started the cluster with another time.
    */
   observeLeader(logTimeMs: number, term: Term): void {
-    const monotonicMs = this.#clock.monotonicMs();
+    const monotonicMs = this.#monotonicMs();
     const heardMs = logTimeMs - monotonicMs;
     const sinceHeardMs = Math.max(0, monotonicMs - this.#slewedAtMs);
     // A process that stood still finds frames that have waited as long as that.
@@ -169,6 +182,7 @@ export class ClusterClock {
       this.#unreportedStart = undefined;
     } else this.#offsetMs = Math.max(heardMs, this.#offsetMs - sinceHeardMs * SLEW_MAX);
     this.#term = term;
+    if (monotonicMs - (this.#sleep?.endedAtMs ?? 0) > FRAME_LATE_MAX_MS) this.#sleep = undefined;
     this.#isFollowing = true;
     this.#slewedAtMs = monotonicMs;
     this.#lastMs = Math.max(this.#lastMs, Math.floor(logTimeMs));
@@ -182,13 +196,13 @@ export class ClusterClock {
     if (this.#term === 0) this.observeLeader(logTimeMs, term);
     else if (this.#isFollowing && term >= this.#term) {
       const confirmedMs = Math.min(logTimeMs, this.#clock.wallMs() - this.wallOffsetMs);
-      this.#offsetMs = Math.max(this.#offsetMs, confirmedMs - this.#clock.monotonicMs());
+      this.#offsetMs = Math.max(confirmedMs - this.#monotonicMs(), this.#offsetMs);
     }
   }
 
   /** A member's wall clock, from one of its frames. */
   observePeerWall(nodeId: number, wallMs: number): void {
-    const nowMs = this.#clock.monotonicMs();
+    const nowMs = this.#monotonicMs();
     const peer = this.#peerClocks.get(nodeId);
     if (peer === undefined) this.#peerClocks.set(nodeId, new PeerWallClock(wallMs, nowMs));
     else peer.observe(wallMs, nowMs);
@@ -196,7 +210,7 @@ export class ClusterClock {
 
   /** How far the wall clock of a peer is from the one here; undefined when it was not heard lately. */
   peerOffsetMs(nodeId: number): number | undefined {
-    const monotonicMs = this.#clock.monotonicMs();
+    const monotonicMs = this.#monotonicMs();
     const peer = this.#peerClocks.get(nodeId);
     if (peer === undefined || monotonicMs - peer.heardAtMs > PEER_CLOCK_MS) return undefined;
     return peer.offsetMs - (this.#clock.wallMs() - monotonicMs);
@@ -204,6 +218,22 @@ export class ClusterClock {
 
   forgetPeer(nodeId: number): void {
     this.#peerClocks.get(nodeId)?.expire();
+  }
+
+  /** Reads monotonic time, and moves the offset so that log time includes only the confirmed part of a sleep. */
+  #monotonicMs(): number {
+    const nowMs = this.#clock.monotonicMs();
+    const sleptMs = (this.#clock.sleptMs?.() ?? 0) - this.#sleptMs;
+    this.#sleptMs += sleptMs;
+    if (sleptMs > AGREEMENT_MS && this.#quorum > 1) {
+      this.#sleep = { offsetMs: this.#sleep?.offsetMs ?? this.#offsetMs, endedAtMs: nowMs };
+      this.#offsetMs -= sleptMs;
+      this.#delayedSinceMs = undefined;
+      this.#peerClocks.clear();
+    }
+    if (this.#sleep !== undefined)
+      this.#offsetMs = Math.max(this.#offsetMs, Math.min(this.#sleep.offsetMs, this.#quorumRangeMs(nowMs)[0]));
+    return nowMs;
   }
 
   /**
