@@ -1,4 +1,5 @@
 import { createHash } from 'node:crypto';
+import { waitAtMost } from '@holdfast/base';
 import type { ProxyConnection, Requester } from '@holdfast/frontend';
 import {
   type Answers,
@@ -15,6 +16,8 @@ import type { Publication } from '../messages/channels.ts';
 import { checkDatabase } from './checked-units.ts';
 import { MessageStream, noPage } from './message-stream.ts';
 
+/** All later commands of a connection wait behind its PUBLISH, so other nodes get only this long to forward messages. */
+const FLUSH_MS = 300;
 const PUBLISHER_LENGTH = 16;
 const [publishVerb, shardVerb] = [Buffer.from('publish'), Buffer.from('spublish')];
 
@@ -23,7 +26,7 @@ export class MessageService {
   readonly #port: PortFacts;
   readonly #access: LocalAccess;
   readonly #streams = new Map<ProxyConnection, MessageStream>();
-  readonly #flushes = new WeakMap<ProxyConnection, Promise<void> | undefined>();
+  readonly #flushes = new WeakMap<ProxyConnection, Promise<void>>();
 
   constructor(port: PortFacts, access: LocalAccess) {
     this.#port = port;
@@ -69,9 +72,7 @@ export class MessageService {
       .update(given)
       .digest()
       .toString('base64', 0, (PUBLISHER_LENGTH * 3) / 4);
-    // A publisher that comes from another node must not overtake its messages there.
-    if (!this.#flushes.has(connection))
-      this.#flushes.set(connection, first > 1 ? this.#access.flushOthers() : undefined);
+    if (!this.#flushes.has(connection)) this.#flushes.set(connection, this.#awaitEarlier(publisher, first));
     await this.#flushes.get(connection);
     const publish = (publication: Publication, at: number): number =>
       this.#access.publish(requester, publication, { publisher, number: first + at });
@@ -85,6 +86,16 @@ export class MessageService {
   onClose(connection: ProxyConnection): void {
     this.#streams.get(connection)?.destroy();
     this.#streams.delete(connection);
+  }
+
+  /** A publisher that comes from another node must not overtake its messages there, unless that node is silent. */
+  async #awaitEarlier(publisher: string, first: number): Promise<void> {
+    const { shared, backend } = this.#port;
+    if (first === 1) return;
+    let isFlushed = false;
+    const flushed = this.#access.flushOthers().then(() => (isFlushed = true));
+    await waitAtMost(backend.requests.clock, FLUSH_MS, flushed);
+    if (!isFlushed && shared.backlog.offsets.of(publisher) < first - 1) shared.backlog.noteGap();
   }
 
   #streamOf(connection: ProxyConnection, id: number): MessageStream | undefined {
