@@ -1,7 +1,14 @@
 import { waitAtMost } from '@holdfast/base';
 import { pause } from '@holdfast/client/internal';
 import { failureOf, type MessageId, type ProxyMessage, type ProxySubscription } from '@holdfast/protocol';
-import { Offsets, Push, type Subscriber, type SubscriptionKind, subscriptionKinds } from '@holdfast/redis/proxy';
+import {
+  Offsets,
+  Push,
+  SUBSCRIBED_MS,
+  type Subscriber,
+  type SubscriptionKind,
+  subscriptionKinds,
+} from '@holdfast/redis/proxy';
 import type { ProxyContext } from './context.ts';
 import type { Upstream } from './upstream.ts';
 
@@ -63,6 +70,7 @@ export class MessageFeed {
   readonly #offsets = new Offsets();
   /** When the offsets were last current. Undefined: the next stream starts with new messages. */
   #currentAtMs: number | undefined;
+  #subscribedAtMs = 0;
   #lastUpdate = Promise.resolve();
   #queued: QueuedUpdate | undefined;
   /** A gap has been reported, and no stream has begun since. */
@@ -136,6 +144,7 @@ export class MessageFeed {
   }
 
   async #open(changes: readonly ProxySubscription[]): Promise<void> {
+    if (this.#currentAtMs === undefined) this.#subscribedAtMs = this.#ports.clock.monotonicMs();
     const query = { type: 'redis-stream-update', stream: null, waitsForPeers: false, changes } as const;
     const answer = await this.#upstream.request(query).catch(ignoreOldNode);
     const { stream: id } = answer ?? (await this.#upstream.request({ type: 'redis-subscribe', stream: null, changes }));
@@ -215,7 +224,8 @@ export class MessageFeed {
   async #readPage(stream: Stream): Promise<void> {
     const { clock } = this.#ports;
     const ageMs = Math.floor(clock.monotonicMs() - (this.#currentAtMs ?? 0));
-    const from = stream.mustResume ? { ageMs, offsets: this.#offsets.ids } : null;
+    const subscribed = { publisher: SUBSCRIBED_MS, number: Math.ceil(clock.monotonicMs() - this.#subscribedAtMs) };
+    const from = stream.mustResume ? { ageMs, offsets: [...this.#offsets.ids, subscribed] } : null;
     const query = { type: 'redis-stream-read', stream: stream.id, waitMs: WAIT_MS, from } as const;
     const timeoutMs = WAIT_MS + this.#upstream.timeoutMs;
     const page = await this.#upstream.request(query, { timeoutMs }).catch(ignoreOldNode);

@@ -2,5 +2,5 @@
 export { RemoteAccess } from './access/remote-access.ts';
 export { type ChangeListener, type ChangeSource, changeLagMs, type Gap } from './messages/change-feed.ts';
 export { type Subscriber, type SubscriptionKind, subscriptionKinds } from './messages/channels.ts';
-export { Offsets } from './messages/offsets.ts';
+export { Offsets, SUBSCRIBED_MS } from './messages/offsets.ts';
 export { Push, ReplyError } from './protocol/reply.ts';

@@ -49,8 +49,8 @@ export class MessageBacklog {
     return this.#clock.monotonicMs() - this.#completeSinceMs;
   }
 
-  *[Symbol.iterator](): Iterator<NumberedPublication> {
-    for (let entry = this.#oldest; entry !== undefined; entry = entry.next) yield entry.publication;
+  *[Symbol.iterator](): Iterator<Entry> {
+    for (let entry = this.#oldest; entry !== undefined; entry = entry.next) yield entry;
   }
 
   /** Returns the copy that it keeps, or undefined for a duplicate. */

@@ -1,6 +1,8 @@
 import type { MessageId } from '@holdfast/protocol';
 
 const PUBLISHERS_MAX = 4_096;
+/** No publisher has this name. In a proxy's position, its number says for how many ms the proxy has been subscribed. */
+export const SUBSCRIBED_MS = '';
 
 /** The number of the last message of each publisher. Those that have been silent the longest are forgotten. */
 export class Offsets {

@@ -12,7 +12,7 @@ import type { SharedState } from '../cluster/shared-state.ts';
 import { checkPattern, stepsMax } from '../commands/glob.ts';
 import { Channels, type Subscriber, type SubscriptionKind } from '../messages/channels.ts';
 import type { BacklogReader, MessageBacklog } from '../messages/message-backlog.ts';
-import { Offsets } from '../messages/offsets.ts';
+import { Offsets, SUBSCRIBED_MS } from '../messages/offsets.ts';
 import { channelBytesMax } from '../protocol/limits.ts';
 import type { Push } from '../protocol/reply.ts';
 
@@ -55,6 +55,7 @@ export class MessageStream implements BufferHolder, BacklogReader {
   readonly #backlog: MessageBacklog;
   readonly #requests: RequestService;
   readonly #subscribers = new Map<string, ProxiedSubscriber>();
+  readonly #openedAtMs: number;
   #subscriptionBytes = 0;
   #waiting: WaitingMessage[] = [];
   #waitingBytes = 0;
@@ -77,6 +78,7 @@ export class MessageStream implements BufferHolder, BacklogReader {
     this.#channels = channels;
     this.#requests = requests;
     this.#backlog = backlog;
+    this.#openedAtMs = requests.clock.monotonicMs();
     this.#offsets = new Offsets(backlog.offsets.ids);
     backlog.readers.add(this);
     requests.resources.memory.addClient(this);
@@ -168,9 +170,12 @@ export class MessageStream implements BufferHolder, BacklogReader {
     const own = new Channels();
     for (const subscriber of this.#subscribers.values())
       own[subscriber.kind].add(subscriber, subscriber.name.toString('latin1'));
-    for (const publication of backlog) {
+    // The offsets lack publishers that the proxy's earlier nodes never heard, so older messages are skipped by time.
+    // The proxy measured after this stream had opened, so a delayed request cannot make it skip too many.
+    const subscribedAtMs = this.#openedAtMs - (this.#offsets.of(SUBSCRIBED_MS) || Number.POSITIVE_INFINITY);
+    for (const { publication, atMs } of backlog) {
       this.onMessage(publication);
-      if (this.#isDuplicate) continue;
+      if (this.#isDuplicate || atMs < subscribedAtMs) continue;
       if (own.matchSteps > replayStepsMax) this.#hasGap = true;
       else own.deliver(publication);
     }

@@ -1,0 +1,60 @@
+import assert from 'node:assert/strict';
+import { ProxyMachine } from '../src/proxies/proxy-machine.ts';
+import { connectRedis, type RedisServer } from '../src/redis/simulated-socket.ts';
+import { ScriptedCluster, type ScriptedNode } from './scripted-cluster.ts';
+
+describe('messages through a proxy that changes nodes', () => {
+  let cluster: ScriptedCluster;
+  let follower: ScriptedNode;
+  beforeEach(async () => {
+    cluster = await new ScriptedCluster({ redis: true }).grow(3);
+    follower = cluster.followers[0] ?? assert.fail();
+  });
+
+  const send = (server: RedisServer, ...command: string[]) => cluster.complete(connectRedis(server).send(...command));
+
+  async function proxyOf({ machine }: ScriptedNode): Promise<ProxyMachine> {
+    const proxy = new ProxyMachine(cluster.world, 'p1', [machine.hostAddress]);
+    proxy.start();
+    await cluster.until(() => proxy.redisPort !== undefined);
+    await send(proxy, 'GET', 'key');
+    return proxy;
+  }
+
+  async function subscribe(server: RedisServer): Promise<unknown[]> {
+    const subscriber = connectRedis(server);
+    const messages: unknown[] = [];
+    subscriber.onPush = ([kind, , message]) => void (kind === 'message' && messages.push(message));
+    await cluster.complete(subscriber.send('HELLO', '3'));
+    void subscriber.send('SUBSCRIBE', 'news');
+    await cluster.run(500);
+    return messages;
+  }
+
+  it('do not hold up their connection for long beside a frozen node', async () => {
+    const proxy = await proxyOf(follower);
+    const messages = await subscribe(cluster.needLeader().machine);
+    await send(proxy, 'PUBLISH', 'news', 'before');
+    await cluster.run(100);
+    follower.machine.life?.pause();
+    const frozenAtMs = cluster.nowMs;
+    await send(proxy, 'PUBLISH', 'news', 'after');
+    assert.ok(cluster.nowMs - frozenAtMs < 1_200, `${cluster.nowMs - frozenAtMs} ms of simulated time`);
+    await cluster.run(100);
+    assert.deepEqual(messages, ['before', 'after']);
+  });
+
+  it('include none from before the subscription, although its first node did not know their publisher', async () => {
+    const publish = (message: string) => send(cluster.needLeader().machine, 'PUBLISH', 'news', message);
+    await publish('old');
+    await cluster.run(100);
+    follower.machine.crash();
+    await cluster.boot(follower);
+    await cluster.converge();
+    const messages = await subscribe(await proxyOf(follower));
+    follower.machine.life?.pause();
+    await publish('during the move');
+    await cluster.run(5_000);
+    assert.deepEqual(messages, ['during the move']);
+  });
+});
