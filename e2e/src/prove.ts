@@ -88,7 +88,7 @@ async function main([name = '', ...given]: readonly string[]): Promise<number> {
     console.error(`error: ${name} has no smoke mode`);
     return 2;
   }
-  if (isSmoke) process.env.HOLDFAST_SMOKE = '1';
+  if (isSmoke) process.env.HOLDFAST_TEST_SMOKE = '1';
   return 'program' in proof ? runProgram(proof.program, words) : runSized(proof, words);
 }
 

@@ -13,9 +13,9 @@ export class Servers implements AsyncDisposable {
     this.cluster = cluster;
   }
 
-  /** `HOLDFAST_CLONE` names another built clone whose nodes to test. */
+  /** `HOLDFAST_TEST_CLONE` names another built clone whose nodes to test. */
   async addNodes(flags: readonly string[] = [], through: readonly string[] = []): Promise<void> {
-    const { HOLDFAST_CLONE: clone } = process.env;
+    const { HOLDFAST_TEST_CLONE: clone } = process.env;
     const executable = clone === undefined ? command : commandIn(clone);
     this.nodes.push(...(await addThreeNodes(this.cluster, flags, through, executable)));
   }

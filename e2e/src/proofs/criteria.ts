@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 
 /** The run is short, and shares the machine with other tests. `--smoke` sets this, also for child processes. */
-export const isSmoke = process.env.HOLDFAST_SMOKE === '1';
+export const isSmoke = process.env.HOLDFAST_TEST_SMOKE === '1';
 
 /** As in Automake and Meson. */
 export const EXIT_SKIPPED = 77;

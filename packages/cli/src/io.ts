@@ -1,7 +1,7 @@
 /** The outside world as commands see it. `process-io.ts` is the real one; tests bring their own. */
 
 import type { Client, WatchEvent, WatchOptions } from '@holdfast/client';
-import type { EmbeddedNode, NodeConfig, RunningNode } from '@holdfast/node';
+import type { NodeConfig, RunningNode } from '@holdfast/node';
 import type { BackupStatus } from '@holdfast/protocol';
 
 /** Where text or bytes go. Writing never fails: a reader that went away is noticed elsewhere. */
@@ -59,7 +59,7 @@ export type NodeSettings = Omit<NodeConfig, 'backupStatus'>;
 export type OwnClientSettings = Pick<NodeSettings, 'log'> & Pick<ConnectOptions, 'token'>;
 export type LogLevel = Parameters<NodeConfig['log']>[0];
 
-export interface StartedNode extends RunningNode, Pick<EmbeddedNode, 'setRootSecrets'> {
+export interface StartedNode extends RunningNode {
   /** How it stands with the backups taken for this node, for `status`. */
   tellBackup(status: BackupStatus): void;
 }

@@ -1,11 +1,12 @@
 /** The thread side of `node-thread.ts`: the node itself. */
 import { parentPort, workerData } from 'node:worker_threads';
-import { startNode } from '@holdfast/node';
+import { type SecretsReload, startNode } from '@holdfast/node';
 import type { BackupStatus } from '@holdfast/protocol';
 import type { FromThread, ThreadError, ThreadSettings, ToThread } from './node-thread.ts';
 
 const starting = new AbortController();
 let backup: BackupStatus | null = null;
+let reloadSecrets: ((reload: SecretsReload) => void) | undefined;
 const tell = (message: FromThread) => parentPort?.postMessage(message);
 
 const running = startNode({
@@ -13,13 +14,16 @@ const running = startNode({
   ...(workerData as ThreadSettings),
   signal: starting.signal,
   backupStatus: () => backup,
+  watchRootSecrets: (onReload) => {
+    reloadSecrets = onReload;
+  },
   log: (...entry) => tell({ type: 'log', entry }),
 });
 
 parentPort?.on('message', (message: ToThread) => {
   if (message.type === 'abort') starting.abort();
   else if (message.type === 'backup') backup = message.status;
-  else if (message.type === 'secrets') void running.then((node) => node.setRootSecrets(...message.secrets));
+  else if (message.type === 'secrets') reloadSecrets?.(message.reload);
   else void stop();
 });
 

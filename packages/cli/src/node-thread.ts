@@ -2,6 +2,7 @@
 
 import { setFlagsFromString } from 'node:v8';
 import { Worker } from 'node:worker_threads';
+import type { SecretsReload } from '@holdfast/node';
 import { type BackupStatus, type Failure, RequestError } from '@holdfast/protocol';
 import type { NodeSettings, StartedNode } from './io.ts';
 
@@ -22,11 +23,11 @@ const V8_FLAGS = [
 ];
 
 /** What crosses to the thread. Functions and signals do not: logs and stopping travel as messages. */
-export type ThreadSettings = Omit<NodeSettings, 'log' | 'signal'>;
+export type ThreadSettings = Omit<NodeSettings, 'log' | 'signal' | 'watchRootSecrets'>;
 export type ToThread =
   | { readonly type: 'abort' }
   | { readonly type: 'stop' }
-  | { readonly type: 'secrets'; readonly secrets: Parameters<StartedNode['setRootSecrets']> }
+  | { readonly type: 'secrets'; readonly reload: SecretsReload }
   | { readonly type: 'backup'; readonly status: BackupStatus };
 export type FromThread =
   | { readonly type: 'ready'; readonly node: NodeFacts }
@@ -47,7 +48,7 @@ export interface ThreadError {
  * Starts a node as `@holdfast/node` does, on a thread of its own.
  * @throws {RequestError} as `startNode`
  */
-export function startNodeThread({ log, signal, ...settings }: NodeSettings): Promise<StartedNode> {
+export function startNodeThread({ log, signal, watchRootSecrets, ...settings }: NodeSettings): Promise<StartedNode> {
   setFlagsFromString(V8_FLAGS.join(' '));
   const worker = new Worker(new URL('./node-thread-main.js', import.meta.url), {
     workerData: settings satisfies ThreadSettings,
@@ -55,6 +56,7 @@ export function startNodeThread({ log, signal, ...settings }: NodeSettings): Pro
   });
   const tell = (message: ToThread) => worker.postMessage(message);
   signal?.addEventListener('abort', () => tell({ type: 'abort' }));
+  watchRootSecrets?.((reload) => tell({ type: 'secrets', reload }));
 
   let fail: (error: Error) => void = () => {};
   const failed = new Promise<Error>((resolve) => {
@@ -76,8 +78,7 @@ export function startNodeThread({ log, signal, ...settings }: NodeSettings): Pro
       if (message.type === 'log') log(...message.entry);
       else if (message.type === 'ready') {
         const tellBackup = (status: BackupStatus) => tell({ type: 'backup', status });
-        const setRootSecrets: StartedNode['setRootSecrets'] = (...secrets) => tell({ type: 'secrets', secrets });
-        resolve({ ...message.node, failed, stop: () => stop(worker, tell, ended), tellBackup, setRootSecrets });
+        resolve({ ...message.node, failed, stop: () => stop(worker, tell, ended), tellBackup });
       } else if (message.type === 'failed') {
         const error = asError(message.error);
         reject(error);

@@ -1,31 +1,55 @@
 /** Options from the environment: `--token-file` from HOLDFAST_TOKEN_FILE. What stands on the command line wins. */
+import { isDeepStrictEqual } from 'node:util';
 import { isRequestError, RequestError } from '@holdfast/protocol';
 import { type Command, InvalidArgumentError, type Option } from 'commander';
 import type { Io } from './io.ts';
 import { usageError } from './parse.ts';
+import { unknownVariables } from './unknown-variables.ts';
 
-/** Makes an action that takes the options which were not given from the environment, and names their variables in errors. */
+/** The container image sets these as defaults, so a flag that overrides one is no mistake. */
+const imageDefaults = ['HOLDFAST_DATA=/var/lib/holdfast', 'HOLDFAST_LISTEN=[::]:7400', 'HOLDFAST_HTTP=[::]:8400'];
+
+/**
+ * Makes an action that takes the options which were not given from the environment, and names their variables in errors.
+ * @param run also gets a description of each variable that is unknown or overridden
+ */
 export function withVariables<Options extends object>(
   io: Io,
-  run: (options: Options) => Promise<void>,
+  run: (options: Options, ignored: readonly string[]) => Promise<void>,
 ): (options: Options, command: Command) => Promise<void> {
   return async (_, command) => {
     const taken: Option[] = [];
     try {
       // Those without a value first: whether errors are printed as JSON is one of them.
       const options = command.options.filter(({ hidden }) => !hidden).sort((left, right) => words(left) - words(right));
+      const ignored = unknownVariables(io.env, options.map(variableOf));
       for (const option of options) {
         const text = io.env[variableOf(option)];
         // Compose files and manifests set what they leave out to nothing.
-        if (!text || command.getOptionValueSource(option.attributeName()) === 'cli') continue;
+        if (!text) continue;
+        if (command.getOptionValueSource(option.attributeName()) === 'cli') {
+          if (contradicts(option, text, command.getOptionValue(option.attributeName()))) {
+            ignored.push(`${variableOf(option)} is ignored, because ${option.long} on the command line overrides it`);
+          }
+          continue;
+        }
         taken.push(option);
         command.setOptionValueWithSource(option.attributeName(), parsed(option, text), 'env');
       }
-      await run(command.opts<Options>());
+      await run(command.opts<Options>(), ignored);
     } catch (error) {
       throw namingVariables(error, taken);
     }
   };
+}
+
+function contradicts(option: Option, text: string, flagValue: unknown): boolean {
+  if (imageDefaults.includes(`${variableOf(option)}=${text}`)) return false;
+  try {
+    return !isDeepStrictEqual(parsed(option, text), flagValue);
+  } catch {
+    return true;
+  }
 }
 
 function words({ required, optional }: Option): number {

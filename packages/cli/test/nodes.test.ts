@@ -16,7 +16,6 @@ function runningNode(failed: Promise<Error> = new Promise(() => undefined)) {
     stop: async () => {
       node.stops += 1;
     },
-    setRootSecrets: () => undefined,
     tellBackup: () => undefined,
   };
   return node;

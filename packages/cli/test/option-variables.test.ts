@@ -53,6 +53,38 @@ describe('options of start from the environment', () => {
     assert.deepEqual([dataDirectory, join, name], [resolve('d'), ['a:1', 'b:2'], undefined]);
   });
 
+  it('are reported when a flag contradicts them, as are options without an effect', async () => {
+    const env = { HOLDFAST_DATA: '/srv', HOLDFAST_SHARDS: '8', HOLDFAST_HTTP: '[::]:8400', HOLDFAST_HTTP_NAME: 'a' };
+    assert.deepEqual((await settings('start --data d --shards 8 --http none', env)).ignoredSettings, [
+      'HOLDFAST_DATA is ignored, because --data on the command line overrides it',
+      'the --http-* options are ignored, because --http is none',
+    ]);
+  });
+
+  it('are reported when they are unknown, with the nearest name and without the value', async () => {
+    for (const [name, advice] of Object.entries({
+      HOLDFAST_ENCRYPTION_KEYFILE: ' (did you mean HOLDFAST_ENCRYPTION_KEY_FILE?)',
+      HOLDFAST_DATA_DIR: ' (did you mean HOLDFAST_DATA?)',
+      HOLDFAST_TOKEN: ' (did you mean HOLDFAST_TOKEN_FILE?)',
+      holdfast_joim: ' (did you mean HOLDFAST_JOIN?)',
+      HOLDFAST_PORT: '',
+    })) {
+      const { ignoredSettings } = await settings('start --data d', { [name]: 'secret' });
+      assert.deepEqual(ignoredSettings, [`${name} is not a known setting, and is ignored${advice}`]);
+    }
+  });
+
+  it('are not reported when they belong to Kubernetes or to client commands', async () => {
+    const env = {
+      HOLDFAST_SERVICE_HOST: '10.0.0.1',
+      HOLDFAST_REDIS_SERVICE_PORT_SENTINEL: '26379',
+      HOLDFAST_PORT: 'tcp://10.0.0.1:7400',
+      HOLDFAST_PORT_7400_TCP_ADDR: '10.0.0.1',
+      HOLDFAST_NODE: 'n1:7400',
+    };
+    assert.equal((await settings('start --data d', env)).ignoredSettings, undefined);
+  });
+
   it('are there for every flag that the help shows, and for no other', async () => {
     const io = new FakeIo();
     const seen = new Set<string>();

@@ -14,7 +14,6 @@ describe('start with a port for clients of Redis', () => {
       redis: '127.0.0.1:6379',
       failed: new Promise(() => undefined),
       stop: async () => undefined,
-      setRootSecrets: () => undefined,
       tellBackup: () => undefined,
     });
     const running = io.run(

@@ -11,10 +11,16 @@ describe('reloading the token file', () => {
   let file: string;
   let secrets: RootSecrets;
   let changes: string[][];
+  let problem: string;
   let warnings: string[];
   const write = (path: string, text: string): void => writeFileSync(path, text, { mode: 0o600 });
+  const poll = (): Promise<void> =>
+    secrets.poll((reload) => {
+      problem = 'problem' in reload ? reload.problem : '';
+      if ('secrets' in reload) changes.push(reload.secrets.map((one) => new TextDecoder().decode(one)));
+    });
   const settle = async (): Promise<void> => {
-    for (let i = 0; i < 3; i++) await secrets.poll();
+    for (let i = 0; i < 3; i++) await poll();
   };
 
   beforeEach(async () => {
@@ -22,17 +28,12 @@ describe('reloading the token file', () => {
     write(file, 'two\nlines\n');
     changes = [];
     warnings = [];
-    secrets = new RootSecrets(
-      file,
-      await readRootSecrets(file, () => {}),
-      (_, message) => warnings.push(message),
-      (all) => changes.push(all.map((one) => Buffer.from(one).toString())),
-    );
+    secrets = new RootSecrets(file, await readRootSecrets(file, () => {}), (_, message) => warnings.push(message));
   });
 
   it('follows a rotation, and ignores a half-written file', async () => {
     write(`${file}.next`, 'n');
-    await secrets.poll();
+    await poll();
     write(`${file}.next`, 'new');
     await settle();
     renameSync(`${file}.next`, file);
@@ -49,5 +50,9 @@ describe('reloading the token file', () => {
     await settle();
     assert.deepEqual(changes, []);
     assert.match(warnings.join('\n'), /^.*is empty\n.*contains a client token\n.*cannot read.*$/);
+    assert.match(problem, /cannot read/);
+    write(file, 'two\nlines\n');
+    await settle();
+    assert.equal(problem, '');
   });
 });

@@ -67,6 +67,14 @@ const factTypes = {
   /** The Redis listener accepts unencrypted connections from other hosts. */
   redisPlaintext: 'boolean',
 
+  /** Why the file on disk cannot be used. The process keeps what it last loaded. */
+  tokenFileProblem: 'string',
+  keyFileProblem: 'string',
+  httpCertificateProblem: 'string',
+  redisCertificateProblem: 'string',
+  /** A description of each setting that was given, but is not in effect. */
+  ignoredSettings: 'strings',
+
   leaseReads: 'boolean',
   encryptedAtRest: 'boolean',
   diskReserveDisabled: 'boolean',
@@ -114,6 +122,16 @@ type FactName = keyof typeof factTypes;
 
 /** A fact is absent when it does not apply, or when the node's version does not report it. */
 export type NodeFacts = { readonly [Name in FactName]?: Types[(typeof factTypes)[Name]] | undefined };
+
+/** Each reloadable file, with its problem if it has one. */
+export function reloadProblems(facts: NodeFacts): [file: string, problem: string | undefined][] {
+  return [
+    ['token file', facts.tokenFileProblem],
+    ['key file', facts.keyFileProblem],
+    ['HTTP certificate', facts.httpCertificateProblem],
+    ['Redis certificate', facts.redisCertificateProblem],
+  ];
+}
 
 /** The facts of this node. Only members can request them; clients see what is derived from them. */
 export class FactSources {

@@ -8,6 +8,11 @@ import type { Codec } from '@holdfast/storage';
 /** `listen` defaults to loopback, at the node's port plus 1,000. */
 type NodeHttpSettings = Omit<HttpSettings, 'listen'> & { readonly listen?: string };
 
+/** The root secrets that were read, or why they could not be, which `doctor` shows until a reload succeeds. */
+export type SecretsReload =
+  | { readonly secrets: readonly [current: Uint8Array, next?: Uint8Array] }
+  | { readonly problem: string };
+
 /** Options for `startNode`. Omitted options are read from the data directory or take their defaults. */
 export interface NodeConfig {
   /**
@@ -40,6 +45,8 @@ export interface NodeConfig {
   readonly redis?: RedisSettings;
   /** Node name. Default: `node-` followed by eight characters of the peer id. */
   readonly name?: string;
+  /** Host name that a node with an empty data directory takes as its default `name` and advertised host. */
+  readonly defaultHost?: string;
   /**
    * Storage engine: `memory`, `disk`, or the path or package name of an engine module. Default: as stored, or `disk`.
    */
@@ -111,6 +118,10 @@ export interface NodeConfig {
   readonly unappliedBytesMax?: number;
   /** A request that takes this long is recorded in the slow log. Default 100. */
   readonly slowlogThresholdMs?: number;
+  /** Descriptions of settings that the application could not apply. They are logged, and `doctor` shows them. */
+  readonly ignoredSettings?: readonly string[];
+  /** Called once, before the node waits for its peers, with the function that takes each reload of the root secrets. */
+  readonly watchRootSecrets?: (onReload: (reload: SecretsReload) => void) => void;
   readonly log: Logger;
   /** Aborts startup. */
   readonly signal?: AbortSignal | undefined;
@@ -180,9 +191,7 @@ export function checkConfig(config: NodeConfig): void {
   if (!['avoid', 'report', undefined].includes(config.slowNodePolicy)) {
     throw invalid(`invalid --slow-node-policy: ${config.slowNodePolicy}`, 'specify avoid or report');
   }
-  if (name !== undefined && !/^[A-Za-z0-9][A-Za-z0-9._-]{0,62}$/.test(name)) {
-    throw invalid(`"${name}" is not a valid node name`, 'use 1 to 63 letters, digits, dots, dashes or underscores');
-  }
+  checkName(name);
   for (const address of [listen, config.redis?.listen]) {
     if (address !== undefined && !isNear(address) && token === undefined) refuseOpen(address);
   }
@@ -218,6 +227,12 @@ export function checkConfig(config: NodeConfig): void {
   if (advertise !== undefined && /:0$/.test(advertise)) {
     throw invalid(`--advertise ${advertise} has port 0`, 'specify the port at which other nodes reach this node');
   }
+}
+
+/** @throws {RequestError} VALIDATION */
+export function checkName(name: string | undefined): void {
+  if (name === undefined || /^[A-Za-z0-9][A-Za-z0-9._-]{0,62}$/.test(name)) return;
+  throw invalid(`"${name}" is not a valid node name`, 'use 1 to 63 letters, digits, dots, dashes or underscores');
 }
 
 /**

@@ -1,5 +1,6 @@
 /** The start sequence of a node. */
 
+import { splitHostPort } from '@holdfast/base';
 import { Meters } from '@holdfast/monitoring';
 import {
   CopyGuard,
@@ -24,8 +25,10 @@ import type { StartContext } from './start/context.ts';
 import { createMember } from './start/create-member.ts';
 import { isEngineDamage, startRepairing } from './start/engine-repair.ts';
 import { identify } from './start/identify.ts';
+import { KeyFileWatch } from './start/key-file-watch.ts';
 import { KeyProbe, previousAddresses } from './start/key-probe.ts';
 import { watchLock } from './start/lock-watch.ts';
+import { chooseNameAndAddress } from './start/name-and-address.ts';
 import { lossShownBy, SelfReplacement } from './start/replacement.ts';
 import { addressOf, checkedPeerId, refuseChanges } from './start/start-checks.ts';
 import { asRequestError } from './start/start-failure.ts';
@@ -50,6 +53,7 @@ export async function startNodeOn(platform: Platform, given: NodeConfig): Promis
   const config = withOwnFailures(given);
   const gateways = new Gateways(platform, config, new Meters(() => clock.monotonicMs(), platform.process.idleMs));
   try {
+    config.watchRootSecrets?.(gateways.reloadSecrets);
     const start = (signal: AbortSignal | undefined) => {
       // An in-process restart may join again, after a rotation.
       const [token, nextToken] = gateways.authenticator.rootSecrets;
@@ -155,10 +159,16 @@ async function start(
   const host = await platform.createHost({ listen, privateKey, gossip: true, limits });
   opened.push(() => host.close());
   probe.answerOn(host);
+  const chosen = chooseNameAndAddress(
+    config,
+    known,
+    splitHostPort(host.address ?? listen).port,
+    gateways.reportIgnored,
+  );
   // After its own port: where that is taken, the one for HTTP mostly is too, and says nothing more.
-  await gateways.open(listen, config.advertise ?? known?.advertise ?? undefined);
+  await gateways.open(listen, chosen.advertise);
   const door = new ClientDoor(host);
-  const address = addressOf(config, known, host);
+  const address = addressOf(chosen.advertise, host);
   warnOfFamily(config, listen, address, platform.routableFamilies?.() ?? []);
 
   // Opening the log or the engine rewrites files, so the members are asked first.
@@ -167,9 +177,15 @@ async function start(
   const told = await replacement.toldLoss();
   const isRefused = known !== undefined && told !== undefined;
   const current = isRefused ? await replacement.replace(known, told, host, address) : known;
-  const context = { platform, config, directory, copyGuard, host, address, door };
+  const rootSecrets = () => gateways.authenticator.rootSecrets;
+  const context = { platform, config, directory, copyGuard, host, address, door, chosen, rootSecrets };
   const identified = await identify(context, current);
   door.explain(undefined);
+  if (config.shards !== undefined && config.shards !== identified.shards) {
+    gateways.reportIgnored(
+      `--shards is ignored, and will prevent a restart: the cluster has ${identified.shards} shards`,
+    );
+  }
   // Founders have just reached each other under the current protocol IDs.
   if (!identified.hasLog && identified.founders === undefined)
     await refuseOldMembers({ host, clock }, identified, false);
@@ -213,6 +229,12 @@ async function start(
   }
   failedEarly.catch(() => {});
 
+  const keysInUse = () => [stored.log, stored.engine, stored.snapshotFiles].flatMap(({ keyIds }) => [...keyIds]);
+  const { encryptionKeyFile: keyFile } = config;
+  const keyWatch = keyFile === undefined ? undefined : new KeyFileWatch(keyFile, keysInUse, config.log);
+  keyWatch?.start(clock);
+  gateways.meters.facts.provide('key-file', () => ({ keyFileProblem: keyWatch?.problem }));
+
   let failure: Error | undefined;
   const failed = ended.then(async (error) => {
     failure = error;
@@ -229,11 +251,12 @@ async function start(
     entrance: {
       host,
       address,
-      token: config.token && (() => gateways.authenticator.rootSecrets),
+      token: config.token && rootSecrets,
       accept: (channel) => member.acceptClient(channel),
     },
     async stop() {
       lock.stop();
+      keyWatch?.stop();
       await member.stop({ abandon: failure !== undefined });
       gateways.member = undefined;
       // Found while it was read: a start would not look there, and take the engine for sound.

@@ -49,7 +49,7 @@ describe('a node that looks for its place', () => {
       const self: Candidate = { ...own, agreement: null, ...more };
       let standing = self;
       const { host } = this;
-      const ports = { host, clock, token: new TextEncoder().encode(token) };
+      const ports = { host, clock, token: () => new TextEncoder().encode(token) };
       openFoundingDoor({ ...ports, standing: () => standing });
       findPlace({
         ...ports,
@@ -152,7 +152,7 @@ describe('a node that looks for its place', () => {
     const [a, b] = [new Starter('a', names), new Starter('b', names, 'other')];
     await clock.pass(10_000);
     assert.deepEqual([a.place, b.place], [undefined, undefined]);
-    assert.match(a.told.join('\n'), /unreachable: b:1 \(.*uses a different token.*\)$/);
+    assert.match(a.told.join('\n'), /unreachable: b:1 \(.*uses a different token.*\); copy the same token file/);
   });
 
   it('ends with an error for what no waiting puts right', async () => {

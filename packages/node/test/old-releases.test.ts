@@ -72,7 +72,7 @@ describe('a node beside a running node of 0.1.0 or 0.2.0', () => {
     const joiner = { name: 'n1', advertise: n1.address, nonce: 'n', token: undefined, clock };
     const join = requestJoin(ports.host, { ...joiner, addresses: [n2.address], randomBytes: (n) => new Uint8Array(n) });
     await assert.rejects(join, isRefusal(/the node at 127.0.0.1:7402/));
-    const founder = { ...ports, token: undefined, address: n1.address, lastAt: new Map() };
+    const founder = { ...ports, token: () => undefined, address: n1.address, lastAt: new Map() };
     for (const { address } of [n2, n3]) {
       const found = askAround([address], { ...founder, placesOf: async (name) => [name] });
       await assert.rejects(found, isRefusal(new RegExp(address)));

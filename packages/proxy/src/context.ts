@@ -26,6 +26,8 @@ export interface ProxySettings {
   readonly log: Logger;
   /** Returns the current token for local callers that bring no password. */
   readonly localToken?: (() => Uint8Array) | undefined;
+  /** Why the file of that token cannot be reloaded, for the metrics. */
+  readonly localTokenProblem?: () => string | undefined;
 }
 
 /** Totals since the start. */

@@ -8,7 +8,7 @@ import type { RedisProxy } from './redis-proxy.ts';
 
 const CONNECTIONS_MAX = 64;
 /** The metrics of a node that describe a proxy as well, by the start of their names. */
-const sharedMetrics = /^(process_|holdfast_(redis_|listener_|certificate_|memory_(?!write)))/;
+const sharedMetrics = /^(process_|holdfast_(redis_|listener_|certificate_|reload_|memory_(?!write)))/;
 
 export interface Endpoints {
   readonly address: string;

@@ -55,6 +55,7 @@ export class RedisProxy {
     this.#context = context;
     const meters = new Meters(() => clock.monotonicMs(), clock.idleMs?.bind(clock));
     this.meters = meters;
+    meters.facts.provide('local-token', () => ({ tokenFileProblem: settings.localTokenProblem?.() }));
     const resources = new Resources({ clock, log, meters, memoryLimit, descriptorsMax, isProxy: true });
     const requests = new RequestService({
       resources,

@@ -172,6 +172,14 @@ groups:
           summary: "The {{ $labels.listener }} certificate on {{ $labels.instance }} expires in {{ $value | humanizeDuration }}. Replace the files; no restart is needed."
           command: holdfast doctor
 
+      - alert: HoldfastReloadFailed
+        expr: holdfast_reload_failed == 1
+        for: 1m
+        labels: { severity: warning, finding: reload-failed }
+        annotations:
+          summary: "{{ $labels.instance }} cannot reload its {{ $labels.file }}, and may fail to restart. Its log has the cause. Correct the file or its owner."
+          command: holdfast doctor
+
       - alert: HoldfastTokenExpiring
         # As for certificates, but at least an hour ahead. It keeps firing for a day after the expiry.
         expr: |

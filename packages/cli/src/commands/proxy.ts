@@ -82,13 +82,14 @@ export function proxyCommand(io: Io): Command {
         '--node. Flags take precedence. The proxy never reads HOLDFAST_TOKEN_FILE.\n' +
         'With systemd socket activation, it uses the inherited listener.',
     )
-    .action(withVariables(io, (options: ProxyOptions) => runProxy(io, options)));
+    .action(withVariables(io, (options: ProxyOptions, ignored) => runProxy(io, options, ignored)));
 }
 
-async function runProxy(io: Io, options: ProxyOptions): Promise<void> {
+async function runProxy(io: Io, options: ProxyOptions, ignoredVariables: readonly string[]): Promise<void> {
   const stopAsked = new Promise<StopReason>((resolve) => io.onStop(resolve));
   const nodes = addressList('--node', options.node ?? defaultNode);
   const log = nodeLogger(io, options.logLevel, options.json === true);
+  for (const problem of ignoredVariables) log('warn', problem);
   const { redis: listen = defaultRedis, redisCert: certificateFile, redisKey: keyFile, localTokenFile } = options;
   const fd = inheritedDescriptor(io.env);
   if (options.socketMode !== undefined && fd !== undefined)
@@ -104,7 +105,7 @@ async function runProxy(io: Io, options: ProxyOptions): Promise<void> {
     nodes,
     spread: options.spread,
     log,
-    localToken,
+    ...localToken,
     redis: { listen, ...definedOf({ certificateFile, keyFile }) },
     inherited: fd === undefined ? undefined : { fd, expected: options.redis },
     socketMode: options.socketMode,
@@ -138,8 +139,11 @@ function socketMode(value: string): number {
   throw usageError(`--socket-mode ${value} is not valid`, 'use three octal digits, such as 660');
 }
 
-/** Returns a function that gives the token that the file had last. */
-async function followLocalToken(path: string, log: ProxyConfig['log']): Promise<() => Uint8Array> {
+/** Keeps the token that the file had last. */
+async function followLocalToken(
+  path: string,
+  log: ProxyConfig['log'],
+): Promise<Pick<ProxyConfig, 'localToken' | 'localTokenProblem'>> {
   let token = await readLocalToken(path, (warning) => log('warn', warning));
   let reported: string | undefined;
   const reload = async (): Promise<void> => {
@@ -153,7 +157,7 @@ async function followLocalToken(path: string, log: ProxyConfig['log']): Promise<
     setTimeout(reload, tokenCheckMs).unref();
   };
   setTimeout(reload, tokenCheckMs).unref();
-  return () => token;
+  return { localToken: () => token, localTokenProblem: () => reported };
 }
 
 async function readLocalToken(path: string, warn: (warning: string) => void): Promise<Uint8Array> {

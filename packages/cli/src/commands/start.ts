@@ -13,8 +13,8 @@ import { takeLostPlace } from '../lost-place.ts';
 import { withVariables } from '../option-variables.ts';
 import { definedOf, usageError } from '../parse.ts';
 import { type StartOptions, withStartOptions } from '../start/options.ts';
-import { followTokenFile } from '../start/root-secrets.ts';
-import { settingsOf } from '../start/settings.ts';
+import { rootSecretsOf } from '../start/root-secrets.ts';
+import { ineffectiveOptions, settingsOf } from '../start/settings.ts';
 
 export function startCommand(io: Io): Command {
   return withStartOptions(newCommand(io, 'start'))
@@ -29,10 +29,10 @@ export function startCommand(io: Io): Command {
         'Every option can also be set by an environment variable, such as HOLDFAST_TOKEN_FILE\n' +
         'for --token-file. Flags take precedence.',
     )
-    .action(withVariables(io, (options: StartOptions) => runNode(io, options)));
+    .action(withVariables(io, (options: StartOptions, ignored) => runNode(io, options, ignored)));
 }
 
-async function runNode(io: Io, options: StartOptions): Promise<void> {
+async function runNode(io: Io, options: StartOptions, ignoredVariables: readonly string[]): Promise<void> {
   const starting = new AbortController();
   const stopAsked = new Promise<StopReason>((resolve) => {
     io.onStop((reason) => {
@@ -46,7 +46,14 @@ async function runNode(io: Io, options: StartOptions): Promise<void> {
   const { backupDir, backupEvery, backupKeep } = options;
   const isHalf = (backupDir === undefined) !== (backupEvery === undefined);
   if (isHalf || (backupDir === undefined && backupKeep !== undefined)) throw halfASchedule();
-  const node = await io.startNode(settings).catch((error: unknown) => {
+  const secrets = rootSecretsOf(options.tokenFile, settings);
+  const ignored = [...ignoredVariables, ...ineffectiveOptions(options)];
+  const watched: NodeSettings = {
+    ...settings,
+    ...(ignored.length > 0 && { ignoredSettings: ignored }),
+    ...(secrets && { watchRootSecrets: (onReload) => void secrets.follow(starting.signal, onReload) }),
+  };
+  const node = await io.startNode(watched).catch((error: unknown) => {
     // Asked to stop before it served: that is what was wanted.
     if (starting.signal.aborted) return undefined;
     logUnexpected(settings.log, error);
@@ -54,7 +61,7 @@ async function runNode(io: Io, options: StartOptions): Promise<void> {
   });
   if (node === undefined) return exitAfter(await stopAsked);
   announce(io, node, options);
-  const own = { log: settings.log, token: followTokenFile(options.tokenFile, settings, node, starting.signal) };
+  const own = { log: settings.log, token: secrets && (() => secrets.current) };
   const schedule = await scheduleOf(io, node, own, options);
   schedule?.start();
   if (options.replaceLost) void takeLostPlace(io, node, own, starting.signal);

@@ -40,6 +40,7 @@ export interface StartOptions {
   readonly redisSentinelName?: string;
   readonly redisCache?: readonly CacheSettings[];
   readonly name?: string;
+  readonly defaultHost?: string;
   readonly backend?: string;
   readonly encryptionKeyFile?: string;
   readonly compression?: 'none' | 'deflate' | 'brotli';
@@ -154,6 +155,7 @@ function addOptions(command: Command): Command {
         ).choices(['avoid', 'report']),
       )
       .option('--name <name>', 'name of the node')
+      .option('--default-host <host>', 'default name and advertised host of a node whose data directory is empty')
       .option('--backend <backend>', 'storage engine: memory, disk, or a path or package (default disk)')
       .option(
         '--encryption-key-file <file>',

@@ -2,24 +2,20 @@ import { stat } from 'node:fs/promises';
 import { setTimeout } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
 import type { Logger } from '@holdfast/base';
+import type { SecretsReload } from '@holdfast/node';
 import { problemOf } from '@holdfast/protocol';
-import type { NodeSettings, StartedNode } from '../io.ts';
+import type { NodeSettings } from '../io.ts';
 import { readRootSecrets, type Secrets } from '../token-file.ts';
 
 const POLL_MS = 500;
 
-/** Keeps a node's root secrets equal to its token file. @returns the current ones, for clients of that node */
-export function followTokenFile(
+/** Undefined for a node without a token file. */
+export function rootSecretsOf(
   path: string | undefined,
   { token, nextToken, log }: NodeSettings,
-  node: StartedNode,
-  signal: AbortSignal,
-): (() => Secrets) | undefined {
+): RootSecrets | undefined {
   if (path === undefined || token === undefined) return undefined;
-  const initial: Secrets = nextToken === undefined ? [token] : [token, nextToken];
-  const secrets = new RootSecrets(path, initial, log, ([current, next]) => node.setRootSecrets(current, next));
-  void secrets.follow(signal);
-  return () => secrets.current;
+  return new RootSecrets(path, nextToken === undefined ? [token] : [token, nextToken], log);
 }
 
 /** Reloads the token file of a running node. It polls, because file watchers miss how Kubernetes updates a secret. */
@@ -27,39 +23,37 @@ export class RootSecrets {
   current: Secrets;
   readonly #path: string;
   readonly #log: Logger;
-  readonly #onChange: (secrets: Secrets) => void;
   /** The previous reading, or why it failed. */
   #seen: Secrets | string;
-  #reported = '';
+  #reported: Secrets | string;
 
-  constructor(path: string, initial: Secrets, log: Logger, onChange: (secrets: Secrets) => void) {
+  constructor(path: string, initial: Secrets, log: Logger) {
     this.#path = path;
     this.current = initial;
     this.#seen = initial;
     this.#log = log;
-    this.#onChange = onChange;
+    this.#reported = initial;
   }
 
-  async follow(signal: AbortSignal): Promise<void> {
+  async follow(signal: AbortSignal, onReload: (reload: SecretsReload) => void): Promise<void> {
     // A pipe can be read only once.
     if ((await stat(this.#path).catch(() => undefined))?.isFile() === false) return;
-    while (await setTimeout(POLL_MS, true, { signal }).catch(() => false)) await this.poll();
+    while (await setTimeout(POLL_MS, true, { signal, ref: false }).catch(() => false)) await this.poll(onReload);
   }
 
   /** Acts only on two equal readings: one may have caught a file that was being written. */
-  async poll(): Promise<void> {
+  async poll(onReload: (reload: SecretsReload) => void): Promise<void> {
     const read = await readRootSecrets(this.#path, () => {}).catch(problemOf);
     const isStable = isDeepStrictEqual(read, this.#seen);
     this.#seen = read;
-    if (!isStable) return;
+    if (!isStable || isDeepStrictEqual(read, this.#reported)) return;
+    this.#reported = read;
     if (typeof read === 'string') {
-      if (read !== this.#reported) this.#log('warn', `keeping the current root secret: ${read}`);
-      this.#reported = read;
-      return;
+      this.#log('warn', `keeping the current root secret: ${read}`);
+      onReload({ problem: read });
+    } else {
+      this.current = read;
+      onReload({ secrets: read });
     }
-    this.#reported = '';
-    if (isDeepStrictEqual(read, this.current)) return;
-    this.current = read;
-    this.#onChange(read);
   }
 }

@@ -1,5 +1,6 @@
 /** Converts the options of `start` to the settings of a node. */
 
+import { hostname } from 'node:os';
 import { resolve } from 'node:path';
 import type { Io, NodeSettings } from '../io.ts';
 import { nodeLogger } from '../node-log.ts';
@@ -30,6 +31,8 @@ export async function settingsOf(io: Io, options: StartOptions, signal: AbortSig
       holdUpgrade: options.holdUpgrade,
       slowNodePolicy: options.slowNodePolicy,
       name: options.name,
+      // systemd expands %H when it loads a unit, which may be long before DHCP names the host.
+      defaultHost: /^localhost(\.|$)/.test(options.defaultHost ?? '') ? hostname() : options.defaultHost,
       backend: options.backend,
       compression: options.compression,
       compressionThresholdBytes: options.compressionThreshold,
@@ -53,6 +56,18 @@ export async function settingsOf(io: Io, options: StartOptions, signal: AbortSig
       tickMs: electionTimeout && electionTimeout / 10,
     }),
   };
+}
+
+/** Describes the options that have no effect because of other options. */
+export function ineffectiveOptions(options: StartOptions): string[] {
+  const problems: string[] = [];
+  if (options.http === 'none' && Object.keys(definedOf(options)).some((name) => /^http[A-Z]/.test(name))) {
+    problems.push('the --http-* options are ignored, because --http is none');
+  }
+  if (options.compression === 'none' && options.compressionThreshold !== undefined) {
+    problems.push('--compression-threshold is ignored, because --compression is none');
+  }
+  return problems;
 }
 
 function httpOf({ http, httpCert, httpKey, httpName }: StartOptions): NonNullable<NodeSettings['http']> {

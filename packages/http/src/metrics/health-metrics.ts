@@ -1,4 +1,5 @@
 /** Inputs of the health rules that alerts need too. */
+import { reloadProblems } from '@holdfast/monitoring';
 import { slowCauses } from '@holdfast/protocol';
 import { counter, gauge, type Metric, nodeGauge, sample } from './metric.ts';
 
@@ -7,6 +8,14 @@ export const healthMetrics: readonly Metric[] = [
   certificateTime('holdfast_certificate_not_after_timestamp_seconds', 'NotAfter', 'expires'),
   tokenTime('holdfast_token_created_timestamp_seconds', 'createdAtMs', 'was created'),
   tokenTime('holdfast_token_expiry_timestamp_seconds', 'expiresAtMs', 'expires'),
+  nodeGauge(
+    'holdfast_reload_failed',
+    '1 while a secret, key or certificate on disk is unusable, by file.',
+    ({ meters }) =>
+      reloadProblems(meters.facts.current).flatMap(([file, problem]) =>
+        sample(problem !== undefined, { file: file.toLowerCase().replace(' ', '_') }),
+      ),
+  ),
   gauge(
     'holdfast_stores_refused',
     '1 while the cluster refuses writes that add data, for lack of disk space or memory.',

@@ -1,6 +1,6 @@
-import type { NodeFacts } from '../facts.ts';
+import { type NodeFacts, reloadProblems } from '../facts.ts';
 import { type Check, type Found, notice, reportsFacts, warning } from './check.ts';
-import type { JudgedCluster } from './cluster.ts';
+import type { JudgedCluster, JudgedNode } from './cluster.ts';
 import { names } from './wording.ts';
 
 export const settings: Check = {
@@ -10,10 +10,26 @@ export const settings: Check = {
   findings: riskySettings,
 };
 
+function failedReloads({ name, facts }: JudgedNode): Found[] {
+  return reloadProblems(facts ?? {}).flatMap(([file, problem]) => {
+    if (problem === undefined) return [];
+    const text = `${name} cannot reload its ${file}: ${problem}. It still uses the previous contents, and may fail to restart. Correct the file or its owner; no restart is needed.`;
+    return warning('reload-failed', 'a node cannot reload a file', text);
+  });
+}
+
+function ignoredSettings(nodes: readonly JudgedNode[]): Found[] {
+  return [...new Set(nodes.flatMap(({ facts }) => facts?.ignoredSettings ?? []))].map((problem) => {
+    const affected = names(nodes.filter(({ facts }) => facts?.ignoredSettings?.includes(problem)));
+    const text = `On ${affected}, ${problem}. Correct or remove the setting, and restart.`;
+    return warning('setting-ignored', 'a setting is not in effect', text);
+  });
+}
+
 function riskySettings({ nodes }: JudgedCluster): Found[] {
   /** Names of the nodes that report this value; empty if none does. */
   const where = (fact: keyof NodeFacts, value: boolean) => names(nodes.filter(({ facts }) => facts?.[fact] === value));
-  const found: Found[] = [];
+  const found = [...nodes.flatMap(failedReloads), ...ignoredSettings(nodes)];
 
   const [leased, unleased] = [where('leaseReads', true), where('leaseReads', false)];
   if (leased && unleased) {

@@ -13,7 +13,7 @@ import type { Neighbour } from './rules.ts';
 export interface AskAroundPorts {
   readonly host: Host;
   readonly clock: Clock;
-  readonly token: Uint8Array | undefined;
+  readonly token: () => Uint8Array | undefined;
   readonly placesOf: PlacesOf;
   /** Where others reach this node: no need to ask there, which not every network allows. */
   readonly address: string;
@@ -47,7 +47,8 @@ export async function askAround(names: readonly string[], ports: AskAroundPorts)
 }
 
 async function whoIs(place: string, ports: AskAroundPorts): Promise<Found['who']> {
-  const { host, clock, token, address } = ports;
+  const { host, clock, address } = ports;
+  const token = ports.token();
   if (place === host.address || place === address) return 'self';
   let stream: RpcStream;
   try {
@@ -66,7 +67,7 @@ async function whoIs(place: string, ports: AskAroundPorts): Promise<Found['who']
     return { problem: 'the remote node uses a different token' };
   } catch (error) {
     if (!(error instanceof RequestError)) return { problem: problemOf(error) };
-    // A member answers here with the root secret that it started with. Its join server knows the current one.
+    // A member accepts only one root secret here. Its join server accepts both of a rotation.
     const member = error.code === 'NOT_AUTHORISED' ? await whoIsAt(place, { host, clock, clusterId: '' }) : undefined;
     return member ?? { problem: describe(error.failure) };
   } finally {

@@ -27,14 +27,15 @@ export type Place = Pick<
  * @throws {RequestError} VALIDATION, NOT_AUTHORISED, NOT_READY when the signal aborts
  */
 export async function foundTogether(
-  { platform, config, directory, host, door }: StartContext,
+  { platform, config, directory, host, door, rootSecrets }: StartContext,
   expect: number,
   own: Pick<Candidate, 'name' | 'nonce' | 'address'>,
   join: (addresses: readonly string[], timeoutMs: number) => Promise<JoinReply>,
   keep: (place: Place) => Promise<NodeRecord>,
 ): Promise<NodeRecord> {
   const { clock, placesOf, randomBytes, instruments } = platform;
-  const { join: names, token, log, signal, shards = defaults.shards } = config;
+  const { join: names, log, signal, shards = defaults.shards } = config;
+  const token = () => rootSecrets()[0];
   checkExpect(expect, names);
   const { peerId } = host;
   const kept = await directory.readAgreement();

@@ -7,17 +7,18 @@ import { foundingPoll, foundingProofParts, foundingProtocol, isProved, type Stan
 export interface FoundingDoorPorts {
   readonly host: Host;
   readonly clock: Clock;
-  readonly token: Uint8Array | undefined;
+  readonly token: () => Uint8Array | undefined;
   /** What this node is, as its disk has it. */
   readonly standing: () => Standing;
 }
 
 /** Tells other nodes how this one stands, from before it belongs to a cluster until its process ends. Changes nothing. */
-export function openFoundingDoor({ host, clock, token, standing }: FoundingDoorPorts): void {
+export function openFoundingDoor({ host, clock, token: currentToken, standing }: FoundingDoorPorts): void {
   new RpcServer(foundingProtocol, {
     host,
     clock,
     handle({ proof: given }, stream) {
+      const token = currentToken();
       const ends = [stream.channel.remote.peerId, host.peerId] as const;
       if (!isProved(token, given, foundingProofParts('asker', ...ends))) throw otherToken(token, given);
       const own = token === undefined ? null : proof(token, ...foundingProofParts('answerer', ...ends));

@@ -48,7 +48,10 @@ export function whatIsMissing(
     who !== 'self' && 'problem' in who ? [`${place} (${who.problem})`] : [],
   );
   const notReached = silent.length === 0 ? '' : `; unreachable: ${silent.join(', ')}`;
-  const problems = `${notReached}${namesakes(found)}`;
+  const advice = notReached.includes('uses a different token')
+    ? '; copy the same token file to all nodes, which reload it without a restart'
+    : '';
+  const problems = `${notReached}${advice}${namesakes(found)}`;
   if (agreement !== null) {
     const partners = agreement.founders.filter((founder) => !isSame(founder, self));
     const missing = partners.filter(({ peerId }) => !others.some((other) => other.peerId === peerId));

@@ -21,7 +21,7 @@ import {
   type Topology,
 } from '@holdfast/redis';
 import { electionTimeoutMs } from '@holdfast/replica';
-import { defaults, type NodeConfig } from '../config.ts';
+import { defaults, type NodeConfig, type SecretsReload } from '../config.ts';
 import type { Member } from '../member.ts';
 import type { Platform } from '../platform.ts';
 import type { EmbeddedNode, ServingNode } from '../running-node.ts';
@@ -41,6 +41,8 @@ export class Gateways {
   readonly #shared: SharedState;
   readonly #masterNames = new MasterNames();
   readonly #releaseCaches: () => void;
+  readonly #ignoredSettings: string[] = [];
+  #tokenFileProblem: string | undefined;
   #areOpen = false;
   #isClosing = false;
   #http: HttpPort | undefined;
@@ -70,7 +72,31 @@ export class Gateways {
     });
     this.requests.pauses.start();
     this.authenticator = createAuthenticator(clock, config, meters, this.requests.audit);
+    for (const problem of config.ignoredSettings ?? []) this.reportIgnored(problem);
+    meters.facts.provide('settings', () => ({
+      ignoredSettings: this.#ignoredSettings,
+      tokenFileProblem: this.#tokenFileProblem,
+    }));
   }
+
+  /** Logs a setting that is not in effect, and makes it a finding. */
+  readonly reportIgnored = (problem: string): void => {
+    if (this.#ignoredSettings.includes(problem)) return;
+    this.#ignoredSettings.push(problem);
+    this.#config.log('warn', problem);
+  };
+
+  readonly reloadSecrets = (reload: SecretsReload): void => {
+    this.#tokenFileProblem = 'problem' in reload ? reload.problem : undefined;
+    if ('secrets' in reload) this.#setRootSecrets(...reload.secrets);
+  };
+
+  readonly #setRootSecrets: EmbeddedNode['setRootSecrets'] = (current, next) => {
+    if (this.authenticator.rootSecrets.length === 0)
+      throw invalid('this node has no root secret', 'restart it with a token');
+    useRootSecrets(this.authenticator, this.#config.log, current, next);
+    this.requests.audit.action(rootPrincipal('this node'), 'set-root-secrets', 'ok', `count=${next ? 2 : 1}`);
+  };
 
   /** Of the life that the node has now; undefined: it is starting. */
   set member(member: Member | undefined) {
@@ -101,6 +127,9 @@ export class Gateways {
       const names = [...(http.names ?? []), ...(advertised === undefined ? [] : [hostOf(advertised)])];
       const subject = httpBackend(this.#platform, backend, this.#current, this.meters);
       this.#http = await HttpPort.open({ ...http, listen, names }, subject);
+      if (this.#http === undefined && (http.certificateFile ?? http.names) !== undefined) {
+        this.reportIgnored(`the --http-* options are ignored, because HTTP cannot listen on ${listen}`);
+      }
     }
     const subject = redisBackend(this.#platform, backend, this.#current, this.#shared, this.#health);
     const statistics: Statistics = {
@@ -182,12 +211,7 @@ export class Gateways {
       ...node,
       ...(http !== null && { http }),
       ...(this.#redis && { redis: this.#redis.address }),
-      setRootSecrets: (current, next) => {
-        if (this.authenticator.rootSecrets.length === 0)
-          throw invalid('this node has no root secret', 'restart it with a token');
-        useRootSecrets(this.authenticator, this.#config.log, current, next);
-        this.requests.audit.action(rootPrincipal('this node'), 'set-root-secrets', 'ok', `count=${next ? 2 : 1}`);
-      },
+      setRootSecrets: this.#setRootSecrets,
       stop: async () => {
         await this.#closeRedis();
         // Ends retries and event streams while their callers can still be answered.

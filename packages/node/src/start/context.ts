@@ -4,6 +4,7 @@ import type { Host } from '@holdfast/transport';
 import type { ClientDoor } from '../clients/client-door.ts';
 import type { NodeConfig } from '../config.ts';
 import type { Platform } from '../platform.ts';
+import type { NameAndAddress } from './name-and-address.ts';
 
 /** What the steps of a start share, once the node listens. */
 export interface StartContext {
@@ -15,4 +16,7 @@ export interface StartContext {
   /** Where others reach this node. */
   readonly address: string;
   readonly door: ClientDoor;
+  readonly chosen: NameAndAddress;
+  /** The current root secrets, which may be reloaded while the node waits for its peers. */
+  readonly rootSecrets: () => readonly Uint8Array[];
 }

@@ -16,10 +16,10 @@ const FOUNDER_ID = 1;
 
 /** Who this node is: as kept, or newly founded, or as the cluster it joins tells. Kept durably before Raft starts. */
 export async function identify(context: StartContext, known: NodeRecord | undefined): Promise<NodeRecord> {
-  const { platform, config, directory, copyGuard, host, address } = context;
+  const { platform, config, directory, copyGuard, host, address, chosen, rootSecrets } = context;
   const { clock, placesOf, randomBytes } = platform;
   const randomHex = (count: number) => Buffer.from(randomBytes(count)).toString('hex');
-  const advertise = config.advertise ?? known?.advertise ?? null;
+  const advertise = chosen.advertise ?? null;
   // The port that was given, so that a node started on port 0 keeps it.
   const listen = host.address ?? defaults.listen;
   if (known !== undefined) {
@@ -30,7 +30,7 @@ export async function identify(context: StartContext, known: NodeRecord | undefi
       ...known,
       listen,
       advertise,
-      name: config.name ?? known.name,
+      name: chosen.name ?? known.name,
       bootCounter: known.bootCounter + 1,
       checkedBoot: known.bootCounter + 1,
       hasToken: known.hasToken === true || config.token !== undefined,
@@ -41,7 +41,7 @@ export async function identify(context: StartContext, known: NodeRecord | undefi
   // Before anything is promised to anybody: a module that cannot be loaded must not become a member.
   const backend = backendName(config.backend ?? defaults.backend);
   await checkBackend(backend);
-  const name = config.name ?? `node-${host.peerId.slice(-8)}`;
+  const name = chosen.name ?? `node-${host.peerId.slice(-8)}`;
   const nonce = await directory.nonce(() => randomHex(16));
   const own = { name, nonce, listen, advertise, backend };
   const start = { ...own, bootCounter: 1, checkedBoot: 1, hasLog: false, hasToken: config.token !== undefined };
@@ -53,8 +53,8 @@ export async function identify(context: StartContext, known: NodeRecord | undefi
       name,
       advertise: address,
       nonce,
-      token: config.token,
-      nextToken: config.nextToken,
+      token: rootSecrets()[0],
+      nextToken: rootSecrets().at(-1),
       clock,
       randomBytes,
       signal: config.signal,

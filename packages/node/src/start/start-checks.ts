@@ -28,8 +28,8 @@ export function backendName(backend: string): string {
 }
 
 /** Where others reach this node. */
-export function addressOf({ advertise }: NodeConfig, known: NodeRecord | undefined, host: Host): string {
-  const address = advertise ?? known?.advertise ?? host.address ?? '';
+export function addressOf(advertise: string | undefined, host: Host): string {
+  const address = advertise ?? host.address ?? '';
   if (/^(0\.0\.0\.0|\[::\]):/.test(address)) {
     throw invalid(
       `the node listens on ${address}, which is not an address that other nodes can connect to`,

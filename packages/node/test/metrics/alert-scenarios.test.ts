@@ -204,12 +204,14 @@ describe('alerts with service discovery', () => {
         pods('early', 3, certificate(1, 90)),
         pods('expiring', 3, certificate(-80, 10)),
         pods('short-lived', 3, certificate(0, 1)),
+        pods('unreadable', 3, { holdfast_reload_failed: 1 }),
         pods('hidden', 3, { holdfast_advertised_address_reachable: 0 }),
       ],
       {
         expired: 'CertificateInvalid',
         early: 'CertificateInvalid',
         expiring: 'CertificateExpiring',
+        unreadable: 'ReloadFailed',
         hidden: 'AddressUnreachable',
       },
     );
