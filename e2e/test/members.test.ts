@@ -37,6 +37,7 @@ describe('members, by command', function () {
     const { leader, ...others } = JSON.parse(drained.stdout);
     assert.deepEqual(others, { node: 'n2', othersUp: 2, voters: 3 });
     assert.ok(['n1', 'n3'].includes(leader), `${leader} leads`);
+    assert.match((await drain(n3, n1)).stderr, /no quorum: .*n2 is drained/);
     await n2.stop();
     assert.equal((await cluster.leader())?.name, leader, 'the stop cost no election');
     await json(['store', 'later', '{"a":2}', '--node', n1.address]);

@@ -5,6 +5,7 @@ import { ExitWith, exitCodes } from './exit-codes.ts';
 import { printable } from './format.ts';
 import type { Io, SessionClient } from './io.ts';
 import { Output } from './output.ts';
+import { packageTokenFile } from './package-secret.ts';
 import { addressList, durationOption, pathOption, usageError } from './parse.ts';
 import { readSecrets } from './token-file.ts';
 import { version } from './version.ts';
@@ -71,21 +72,26 @@ export function warningsOf(io: Io, { json }: { readonly json?: true }): (warning
   };
 }
 
+/** @param connectTo opens another client with the same credentials, which the action must close */
+export type ClientAction = (
+  client: SessionClient,
+  output: Output,
+  connectTo: (address: string, timeoutMs: number) => Promise<SessionClient>,
+) => Promise<void>;
+
 /**
  * Runs `action` with a client for the cluster that the options and the environment name. Nothing is dialled before
- * the action's first request.
+ * the action's first request, except to learn whether a packaged node demands its secret.
  */
-export async function withClient(
-  io: Io,
-  options: ClusterOptions,
-  action: (client: SessionClient, output: Output) => Promise<void>,
-): Promise<void> {
+export async function withClient(io: Io, options: ClusterOptions, action: ClientAction): Promise<void> {
   const nodes = nodesOf(io, options);
-  const tokenFile = options.tokenFile ?? tokenFileOf(io.env);
+  const tokenFile = options.tokenFile ?? tokenFileOf(io.env) ?? (await packageTokenFile(io, nodes, options.timeout));
   const secrets = tokenFile === undefined ? undefined : await readSecrets(tokenFile, warningsOf(io, options));
-  const client = await io.connect({ nodes, timeoutMs: options.timeout, token: secrets && (() => secrets) });
+  const token = secrets && (() => secrets);
+  const client = await io.connect({ nodes, timeoutMs: options.timeout, token });
+  const connectTo = (address: string, timeoutMs: number) => io.connect({ nodes: [address], timeoutMs, token });
   try {
-    await action(client, new Output(io, options.json === true, client));
+    await action(client, new Output(io, options.json === true, client), connectTo);
   } finally {
     await client.close();
   }

@@ -93,6 +93,8 @@ export interface Io {
   readonly stderr: OutputStream;
   readonly stdin: InputStream;
   readonly env: Readonly<Record<string, string | undefined>>;
+  /** Where a packaged node has its settings and its root secret. */
+  readonly packageDirectory: string | undefined;
   /** Of this process: each word ended by a zero byte. Undefined where the system does not tell. */
   commandLine(): Uint8Array | undefined;
   nowMs(): number;

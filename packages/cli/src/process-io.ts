@@ -28,6 +28,7 @@ export function processIo(): ProcessIo {
     stderr,
     stdin: stdin(),
     env: process.env,
+    packageDirectory: process.platform === 'linux' ? '/etc/holdfast' : undefined,
     commandLine,
     nowMs: Date.now,
     openScreen,

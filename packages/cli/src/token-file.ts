@@ -28,7 +28,10 @@ export async function readToken(path: string, warn: (warning: string) => void, h
     return new TextEncoder().encode(token);
   } catch (error) {
     if (error instanceof RequestError) throw error;
-    throw usageError(`cannot read the token file ${path}: ${reasonOf(error)}`, isDenied(error) ? accessHint() : hint);
+    throw usageError(
+      `cannot read the token file ${path}: ${reasonOf(error)}`,
+      isDenied(error) ? accessHint(hint === clientHint) : hint,
+    );
   }
 }
 
@@ -43,7 +46,7 @@ export type Secrets = readonly [current: Uint8Array] | readonly [current: Uint8A
 export async function readSecrets(
   path: string,
   warn: (warning: string) => void,
-  hint: string = secretHint,
+  hint: string = clientHint,
 ): Promise<Secrets> {
   const nextPath = `${path}.next`;
   // In this order, renaming one to the other cannot hide the new secret.
@@ -58,19 +61,23 @@ export async function readSecrets(
 
 /** @throws {RequestError} VALIDATION, also for a token: its holder would gain all rights */
 export async function readRootSecrets(path: string, warn: (warning: string) => void): Promise<Secrets> {
-  const secrets = await readSecrets(path, warn);
+  const secrets = await readSecrets(path, warn, rootSecretHint);
   const at = secrets.findIndex((secret) => tokenNameOf(secret) !== null);
   if (at < 0) return secrets;
   throw usageError(`${path}${at > 0 ? '.next' : ''} contains a client token`, "a node needs the cluster's root secret");
 }
 
-const secretHint = 'the file must contain the secret on one line; generate one with: openssl rand -hex 32';
+const clientHint = "specify a file that contains a token, or a copy of the cluster's root secret";
+const rootSecretHint =
+  "copy the cluster's root secret to this file; only for a new cluster, generate it once with: openssl rand -hex 32";
 
 function isDenied(error: unknown): boolean {
   return error instanceof Error && 'code' in error && error.code === 'EACCES';
 }
 
-/** Containers run as users that the machine outside may not know by name. */
-function accessHint(): string {
-  return `make the file readable by the current user, for example with chown ${process.getuid?.()}, or specify a readable copy`;
+/** Giving the file to anyone but the node's user would lock the node out. */
+function accessHint(isClient: boolean): string {
+  if (isClient) return 'run the command with sudo, or specify a token file that this user can read';
+  // Containers run as users that the machine outside may not know by name.
+  return `run this as the file's owner, or, if the current user is the service's own, give it the file with chown ${process.getuid?.()}`;
 }

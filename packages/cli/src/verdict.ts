@@ -14,7 +14,7 @@ export async function healthOf(client: SessionClient, status: ClusterStatus, now
   return { verdict: { ...verdict, title }, checks };
 }
 
-async function overviewOf(client: SessionClient): Promise<Overview | undefined> {
+export async function overviewOf(client: SessionClient): Promise<Overview | undefined> {
   try {
     return (await client.execute<'overview'>({ type: 'overview' })).overview;
   } catch (error) {

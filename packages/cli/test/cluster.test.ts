@@ -213,12 +213,12 @@ describe('step-down, promote, remove and replace', () => {
 });
 
 describe('drain', () => {
-  const node = (name: string, role: string, state = 'up') => ({ ...status.nodes[0], name, role, state });
-  const cluster = (...nodes: readonly unknown[]) => {
+  const node = (name: string, role: string, state = 'up') => ({ ...status.nodes[0], name, peerId: name, role, state });
+  const cluster = (...nodes: readonly object[]) => {
     const io = new FakeIo();
     io.answer = ({ type }) => {
       if (type === 'step-down') return { leader: 'n2' };
-      if (type === 'members') return { items: [{ nodeId: 7, peerId: 'p1', name: 'n1' }] };
+      if (type === 'members') return { items: nodes.map((one, index) => ({ ...one, nodeId: 7 + index })) };
       return type === 'drain' ? drained() : { ...status, nodes };
     };
     return io;

@@ -54,6 +54,7 @@ export class FakeIo implements Io {
   readonly spawned: FakeNodeProcess[] = [];
   closed = 0;
   env: Record<string, string | undefined> = {};
+  packageDirectory: string | undefined;
   tty = false;
   /** Nobody reads stdout. */
   gone = false;

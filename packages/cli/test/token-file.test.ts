@@ -93,7 +93,7 @@ describe('token file', () => {
 
     it('a file with nothing but a line end: refused', async () => {
       writeFileSync(file, '\r\n', { mode: 0o600 });
-      assert.match((await touch()).stderr, /is empty\n {2}hint: .*openssl rand -hex 32/);
+      assert.match((await touch()).stderr, /is empty\n {2}hint: specify a file that contains a token/);
     });
   });
 });

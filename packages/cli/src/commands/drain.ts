@@ -1,19 +1,24 @@
 /** `drain`: a node is about to be stopped. */
 
+import { setTimeout } from 'node:timers/promises';
 import { formatDuration } from '@holdfast/base';
-import { describe, isRequestError, type NodeStatus, RequestError } from '@holdfast/protocol';
 import type { Command } from 'commander';
-import { type ClusterOptions, clusterCommand, withClient } from '../command.ts';
+import { type ClientAction, type ClusterOptions, clusterCommand, withClient } from '../command.ts';
+import { SafeDrain } from '../drain/safe-drain.ts';
 import { printable } from '../format.ts';
-import type { Io, SessionClient } from '../io.ts';
-import type { Output } from '../output.ts';
-import { durationOption } from '../parse.ts';
+import type { Io } from '../io.ts';
+import { durationOption, usageError } from '../parse.ts';
 import { unknownMember } from './membership.ts';
 
 const DRAINED_MS = 600_000;
+const WAIT_MS = 600_000;
+/** A voter that takes longer to respond is not one to rely on. */
+const VOTER_TIMEOUT_MS = 3_000;
 
 interface DrainOptions extends ClusterOptions {
   readonly for: number;
+  readonly wait?: true;
+  readonly waitTimeout?: number;
 }
 
 export function drainCommand(io: Io): Command {
@@ -21,7 +26,7 @@ export function drainCommand(io: Io): Command {
     .description(
       'Prepares a node for shutdown. Checks that the other nodes have a quorum without it (exits with 6 if not), ' +
         'makes its /readyz probe fail so that load balancers stop routing to it, and transfers leadership if it is ' +
-        'the leader.',
+        'the leader. Voters that are drained or lagging do not count toward that quorum.',
     )
     .argument('<name>', 'name or address of the node')
     .option(
@@ -30,49 +35,52 @@ export function drainCommand(io: Io): Command {
       durationOption('--for', 0),
       DRAINED_MS,
     )
-    .action(async (named: string, options: DrainOptions) => {
-      await withClient(io, options, async (client, output) => {
-        const { nodes, leader } = await client.execute<'status'>({ type: 'status' });
-        const node = nodes.find((one) => one.name === named || one.address === named);
-        if (node === undefined) throw unknownMember(named, nodes);
-        const voters = nodes.filter(({ role }) => role === 'leader' || role === 'follower');
-        const othersUp = voters.filter(({ name, state }) => name !== node.name && state === 'up').length;
-        const told = { node: node.name, othersUp, voters: voters.length };
-        if (options.for === 0) {
-          await client.execute<'drain'>({ type: 'drain', nodeId: await idOf(client, node), forMs: 0 });
-          if (output.json) output.document({ ...told, leader });
-          else output.line(`${printable(node.name)} is no longer draining`);
-          return;
-        }
-        if (othersUp <= voters.length / 2) {
-          const problem = `stopping ${node.name} would leave no quorum: only ${othersUp} of ${voters.length} voters would be up`;
-          throw new RequestError({ code: 'NO_QUORUM', problem });
-        }
-        if (node.state === 'up') await leaveAlone(client, node, options.for, output);
-        const isLeader = leader === node.name;
-        const next = isLeader ? (await client.execute<'step-down'>({ type: 'step-down', to: null })).leader : leader;
-        if (output.json) output.document({ ...told, leader: next });
-        else output.line(`${printable(node.name)} may be stopped; ${othersUp} of ${voters.length} voters stay up`);
-      });
-    });
+    .option('--wait', 'wait until the node can be stopped safely; all hosts may do this at the same time')
+    .option(
+      '--wait-timeout <duration>',
+      'as --wait, but give up after this long (default 10m)',
+      durationOption('--wait-timeout', 1),
+    )
+    .action((named: string, options: DrainOptions) => withClient(io, options, drainAction(named, options)));
 }
 
-async function idOf(client: SessionClient, node: NodeStatus): Promise<number> {
-  const { items } = await client.execute<'members'>({ type: 'members' });
-  const member = items.find(({ peerId }) => peerId === node.peerId);
-  if (member === undefined) throw unknownMember(node.name, items);
-  return member.nodeId;
-}
-
-/** Load balancers are told to. A node that cannot be asked for it may be stopped all the same. */
-async function leaveAlone(client: SessionClient, node: NodeStatus, forMs: number, output: Output): Promise<void> {
-  const hint = (text: string) => (output.json ? undefined : output.hint(text));
-  try {
-    await client.execute<'drain'>({ type: 'drain', nodeId: await idOf(client, node), forMs });
-    hint(`/readyz reports not ready for ${formatDuration(forMs)}; stop the node once load balancers have removed it`);
-  } catch (error) {
-    if (!isRequestError(error)) throw error;
-    // Those of the first release have none, and pass nothing on.
-    hint(`/readyz may still report ready: ${printable(describe(error.failure))}`);
-  }
+function drainAction(named: string, options: DrainOptions): ClientAction {
+  return async (client, output, connectTo) => {
+    const { nodes, leader } = await client.execute<'status'>({ type: 'status' });
+    const node = nodes.find((one) => one.name === named || one.address === named);
+    if (node === undefined) throw unknownMember(named, nodes);
+    const { items } = await client.execute<'members'>({ type: 'members' });
+    const member = items.find(({ peerId }) => peerId === node.peerId);
+    if (member === undefined) throw unknownMember(named, items);
+    const waitMs = options.waitTimeout ?? (options.wait && WAIT_MS);
+    if (options.for === 0) {
+      if (waitMs !== undefined)
+        throw usageError('--for 0 cancels a drain, so it cannot wait', 'omit one of the options');
+      await client.execute<'drain'>({ type: 'drain', nodeId: member.nodeId, forMs: 0 });
+      const voters = nodes.filter(({ role }) => role === 'leader' || role === 'follower');
+      const othersUp = voters.filter((other) => other !== node && other.state === 'up').length;
+      if (output.json) output.document({ node: node.name, othersUp, voters: voters.length, leader });
+      else output.line(`${printable(node.name)} is no longer draining`);
+      return;
+    }
+    const report = (message: string) => (output.json ? undefined : output.hint(printable(message)));
+    const ports = {
+      client,
+      connectTo: (address: string) => connectTo(address, VOTER_TIMEOUT_MS),
+      monotonicMs: () => performance.now(),
+      sleep: (durationMs: number) => setTimeout(durationMs),
+    };
+    const patience = { waits: waitMs !== undefined, timeoutMs: waitMs ?? options.timeout };
+    const { isMarked, ...result } = await new SafeDrain(ports, {
+      member,
+      forMs: options.for,
+      report,
+      ...patience,
+    }).run();
+    const duration = formatDuration(options.for);
+    if (isMarked)
+      report(`/readyz reports not ready for ${duration}; stop the node once load balancers have removed it`);
+    if (output.json) output.document({ node: node.name, ...result });
+    else output.line(`${printable(node.name)} may be stopped; ${result.othersUp} of ${result.voters} voters stay up`);
+  };
 }

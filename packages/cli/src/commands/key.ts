@@ -74,6 +74,7 @@ async function rotateAll(io: Io, options: ClusterOptions): Promise<void> {
   const reports: KeyReport[] = [];
   const silent = await eachNode(io, options, async (ask) => {
     let report = await ask(true);
+    if (report.rotation === null) output.hint(`${report.node}: nothing to rotate, because its key file has no new key`);
     for (let shown = ''; isRotating(report); report = await poll(ask)) {
       const progress = `${report.node}: ${report.rotation?.phase}, ${report.rotation?.records} records`;
       if (progress !== shown) output.hint(progress);
@@ -127,27 +128,27 @@ async function eachNode(
   options: ClusterOptions,
   work: (ask: (rotate: boolean) => Promise<KeyReport>) => Promise<void>,
 ): Promise<readonly Place[]> {
-  const places: Place[] = [];
-  await withClient(io, options, async (client) => {
+  const silent: Place[] = [];
+  await withClient(io, options, async (client, _, connectTo) => {
     const { nodes } = await client.execute<'status'>({ type: 'status' });
     // Their state is hearsay: a node that has just started takes the others for down.
-    for (const { name, address } of nodes) places.push([name, address]);
+    for (const { name, address } of nodes) {
+      const direct = await connectTo(address, options.timeout);
+      try {
+        await work(async (rotate) => {
+          const report = await direct.execute<'keys'>({ type: 'keys', rotate });
+          if (report.node === name) return report;
+          // Another one has answered in its place.
+          throw new RequestError({ code: 'UNREACHABLE', addresses: [address], problem: `${name} is not responding` });
+        });
+      } catch (error) {
+        if (!(error instanceof RequestError) || error.code !== 'UNREACHABLE') throw error;
+        silent.push([name, address]);
+      } finally {
+        await direct.close();
+      }
+    }
   });
-  const silent: Place[] = [];
-  for (const [name, address] of places) {
-    const asking = withClient(io, { ...options, node: address }, (client) =>
-      work(async (rotate) => {
-        const report = await client.execute<'keys'>({ type: 'keys', rotate });
-        if (report.node === name) return report;
-        // Another one has answered in its place.
-        throw new RequestError({ code: 'UNREACHABLE', addresses: [address], problem: `${name} is not responding` });
-      }),
-    );
-    await asking.catch((error: unknown) => {
-      if (!(error instanceof RequestError) || error.code !== 'UNREACHABLE') throw error;
-      silent.push([name, address]);
-    });
-  }
   return silent;
 }
 

@@ -98,7 +98,9 @@ async function readPrivate(file: string, warn: Warn): Promise<string> {
     if (error instanceof StorageError) throw error;
     const errno = errnoOf(error);
     const hint =
-      errno === 'ENOENT' ? `create it with holdfast key create ${file}` : 'check its path, owner and permissions';
+      errno === 'ENOENT'
+        ? `copy the existing key file here; only if nothing is encrypted yet, run holdfast key create ${file}`
+        : 'check its path, owner and permissions';
     throw unusable(file, errno === 'ENOENT' ? 'no such file' : `cannot read the file (${errno})`, hint, error);
   }
 }

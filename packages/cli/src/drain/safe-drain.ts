@@ -1,0 +1,159 @@
+/**
+ * Drains a node only if a quorum remains, even while other drains run. There is no lock: each drain first marks its node
+ * and then surveys the others, so of two drains, at least one sees the other's mark. The node with the higher peer ID
+ * then gives way.
+ */
+import { isRequestError, isRetryable, type MemberInfo, problemOf, RequestError } from '@holdfast/protocol';
+import { type DrainPorts, type Survey, type SurveyedNode, survey } from './survey.ts';
+
+const RETRY_MS = 500;
+/** How long a marked node waits for the others to give way. Its Redis clients are disconnected after five seconds. */
+const TIE_MS = 3_000;
+
+export interface DrainRequest {
+  readonly member: MemberInfo;
+  readonly forMs: number;
+  /** Waits out every obstacle, and counts only voters that respond themselves. Otherwise only lag is waited for. */
+  readonly waits: boolean;
+  readonly timeoutMs: number;
+  readonly report: (message: string) => void;
+}
+
+export interface Drained {
+  readonly leader: string | null;
+  readonly othersUp: number;
+  readonly voters: number;
+  readonly isMarked: boolean;
+}
+
+export class SafeDrain {
+  readonly #ports: DrainPorts;
+  readonly #request: DrainRequest;
+  /** A mark from an earlier drain is never removed, because its operator may be about to stop the node. */
+  #ownsMark = false;
+
+  constructor(ports: DrainPorts, request: DrainRequest) {
+    this.#ports = ports;
+    this.#request = request;
+  }
+
+  /** @throws {RequestError} NO_QUORUM if the node must not be stopped */
+  async run(): Promise<Drained> {
+    const { monotonicMs, sleep } = this.#ports;
+    const { waits, timeoutMs, report } = this.#request;
+    const deadlineMs = monotonicMs() + timeoutMs;
+    for (let reported = ''; ; await sleep(RETRY_MS)) {
+      try {
+        return await this.#attempt();
+      } catch (error) {
+        await this.#removeMark();
+        const mayPass =
+          error instanceof Refusal ? error.mayPass : waits && isRequestError(error) && isRetryable(error.failure);
+        if (!mayPass || monotonicMs() >= deadlineMs) throw error;
+        const problem = error instanceof Refusal ? error.problem : problemOf(error);
+        if (problem !== reported) report(`waiting: ${problem}`);
+        reported = problem;
+      }
+    }
+  }
+
+  async #attempt(): Promise<Drained> {
+    const { client, sleep } = this.#ports;
+    const { member, waits, report } = this.#request;
+    let seen = this.#requireQuorum(await this.#survey());
+    if (waits) {
+      // A mark moves clients, so drains that became possible at the same moment try not to collide.
+      await sleep(RETRY_MS * seen.otherVoters.filter(this.#hasPriority).length);
+      seen = this.#requireQuorum(await this.#survey());
+    }
+    const isMarked = seen.target?.condition !== 'down' && (await this.#mark(seen));
+    if (isMarked) seen = this.#requireQuorum(await this.#breakTie());
+    if (isMarked && waits && seen.target?.condition !== 'drained') {
+      throw new RequestError({ code: 'NOT_READY', problem: `${member.name} has not confirmed that it is drained` });
+    }
+    const staying = seen.otherVoters.filter(this.#stays);
+    for (const { name, address } of staying.filter(({ condition }) => condition === 'unconfirmed')) {
+      report(`warning: cannot ask ${name} at ${address}, so a simultaneous drain of it may have gone unnoticed`);
+    }
+    const { leader } =
+      seen.leader === member.name ? await client.execute<'step-down'>({ type: 'step-down', to: null }) : seen;
+    return { othersUp: staying.length, voters: seen.voterCount, leader, isMarked };
+  }
+
+  async #breakTie(): Promise<Survey> {
+    const { monotonicMs, sleep } = this.#ports;
+    let seen = await this.#survey();
+    for (const deadlineMs = monotonicMs() + TIE_MS; !this.#keepsQuorum(seen) && monotonicMs() < deadlineMs; ) {
+      if (seen.otherVoters.some((node) => node.condition === 'drained' && this.#hasPriority(node))) break;
+      await sleep(RETRY_MS);
+      seen = await this.#survey();
+    }
+    return seen;
+  }
+
+  /** A node that cannot be marked may still be stopped by hand, so only a drain that waits insists on the mark. */
+  async #mark({ target }: Survey): Promise<boolean> {
+    const { member, forMs, waits, report } = this.#request;
+    this.#ownsMark ||= target?.condition !== 'drained';
+    try {
+      await this.#ports.client.execute<'drain'>({ type: 'drain', nodeId: member.nodeId, forMs });
+      return true;
+    } catch (error) {
+      if (!isRequestError(error)) throw error;
+      if (error.code === 'FORBIDDEN') this.#ownsMark = false;
+      if (waits) throw error;
+      report(`warning: /readyz may still report ready, and other drains may count on this node: ${problemOf(error)}`);
+      return false;
+    }
+  }
+
+  async #removeMark(): Promise<void> {
+    if (!this.#ownsMark) return;
+    const { member, report } = this.#request;
+    try {
+      await this.#ports.client.execute<'drain'>({ type: 'drain', nodeId: member.nodeId, forMs: 0 });
+      this.#ownsMark = false;
+    } catch (error) {
+      report(`warning: ${member.name} may still be drained: ${problemOf(error)}`);
+    }
+  }
+
+  #requireQuorum(seen: Survey): Survey {
+    if (this.#keepsQuorum(seen)) return seen;
+    const { member, waits } = this.#request;
+    const { otherVoters, voterCount } = seen;
+    const missing = otherVoters.filter((node) => !this.#stays(node));
+    const count = `only ${otherVoters.length - missing.length} of ${voterCount} voters would be up`;
+    const reasons = missing.map(({ name, address, condition }) =>
+      condition === 'unconfirmed' ? `; ${name} does not respond at ${address}` : `; ${name} is ${condition}`,
+    );
+    const expected = otherVoters.filter((node) => waits || this.#stays(node) || node.condition === 'lagging');
+    const problem = `stopping ${member.name} would leave no quorum: ${count}${reasons.join('')}`;
+    throw new Refusal(problem, expected.length > voterCount / 2);
+  }
+
+  #keepsQuorum({ otherVoters, voterCount }: Survey): boolean {
+    return otherVoters.filter(this.#stays).length > voterCount / 2;
+  }
+
+  #survey(): Promise<Survey> {
+    return survey(this.#ports, this.#request.member.peerId);
+  }
+
+  readonly #stays = ({ condition }: SurveyedNode): boolean =>
+    condition === 'ready' || (condition === 'unconfirmed' && !this.#request.waits);
+
+  readonly #hasPriority = ({ peerId }: SurveyedNode): boolean => peerId < this.#request.member.peerId;
+}
+
+class Refusal extends RequestError {
+  readonly problem: string;
+  /** Whether another attempt is worthwhile. */
+  readonly mayPass: boolean;
+
+  constructor(problem: string, mayPass: boolean) {
+    super({ code: 'NO_QUORUM', problem });
+    this.problem = problem;
+    this.mayPass = mayPass;
+  }
+}

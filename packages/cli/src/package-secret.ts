@@ -1,0 +1,41 @@
+/** Lets client commands on a packaged host use the root secret of its node. */
+import { existsSync } from 'node:fs';
+import { readFile } from 'node:fs/promises';
+import { hostname } from 'node:os';
+import { join } from 'node:path';
+import { isRequestError } from '@holdfast/protocol';
+import type { Io } from './io.ts';
+
+/** The package's token file, if all `nodes` belong to the packaged cluster, and the one that responds demands a token. */
+export async function packageTokenFile(
+  io: Io,
+  nodes: readonly string[],
+  timeoutMs: number,
+): Promise<string | undefined> {
+  if (io.packageDirectory === undefined) return undefined;
+  const tokenFile = join(io.packageDirectory, 'token');
+  if (!existsSync(tokenFile)) return undefined;
+  const members = await readFile(join(io.packageDirectory, 'holdfast.env'), 'utf8').then(addressesIn, () => undefined);
+  if (!nodes.every((node) => members?.includes(node))) return undefined;
+  const client = await io.connect({ nodes, timeoutMs, token: undefined });
+  try {
+    await client.execute<'status'>({ type: 'status' });
+    return undefined;
+  } catch (error) {
+    if (isRequestError(error) && error.code === 'NOT_AUTHORISED') return tokenFile;
+    throw error;
+  } finally {
+    await client.close();
+  }
+}
+
+/** The addresses of the local node and of the members. As in systemd, the last assignment counts. */
+function addressesIn(settings: string): string[] {
+  const assignments = settings.matchAll(/^[ \t]*HOLDFAST_(\w+)[ \t]*=(.*)/gm);
+  const values = new Map(Array.from(assignments, ([, name, value = '']) => [name, value.replaceAll(/["'\s]/g, '')]));
+  const listen = values.get('LISTEN') || '[::]:7400';
+  const port = /^(?:\[::\]|0\.0\.0\.0):(\d+)$/.exec(listen)?.[1];
+  const hosts = ['127.0.0.1', '[::1]', 'localhost', hostname()];
+  const local = port === undefined ? [listen] : hosts.map((host) => `${host}:${port}`);
+  return [...local, ...['ADVERTISE', 'JOIN'].flatMap((name) => values.get(name)?.split(',') ?? [])];
+}
