@@ -9,28 +9,28 @@ importers:
   .:
     dependencies:
       '@fastify/session':
-        specifier: '>=11'
+        specifier: '*'
         version: 11.1.3
       '@hono/session':
-        specifier: '>=0.2'
+        specifier: '*'
         version: 0.2.1(hono@4.13.19)
       '@types/express-session':
-        specifier: '>=1.17'
+        specifier: '*'
         version: 1.19.0
       express-session:
-        specifier: '>=1.17'
+        specifier: '*'
         version: 1.19.0(supports-color@8.1.1)
       hono:
-        specifier: '>=4'
+        specifier: '*'
         version: 4.13.19
       koa-session:
-        specifier: '>=5'
+        specifier: '*'
         version: 7.0.2
       react-router:
         specifier: '*'
         version: 7.18.8(react@19.3.1)
       unstorage:
-        specifier: '>=1.10'
+        specifier: '*'
         version: 1.17.6(ioredis@5.11.1(supports-color@8.1.1))
     devDependencies:
       '@biomejs/biome':

@@ -72,7 +72,7 @@ describe('the package of a clone', function () {
       wanted.filter((path) => !packed.includes(path)),
       [],
     );
-    const built = /^\.\/(dist\/(command|cjs|esm|prebuilds|THIRD-PARTY-LICENSES\.txt)|LICENSE|package\.json)/;
+    const built = /^\.\/(dist\/(command|cjs|esm|module|prebuilds|THIRD-PARTY-LICENSES\.txt)|LICENSE|package\.json)/;
     const manual = /^\.\/(docs|deploy|examples\/[\w-]+\/src)\/|\.(md|png)$/;
     assert.deepEqual(
       packed.filter((path) => !built.test(path) && !manual.test(path)),

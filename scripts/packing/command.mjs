@@ -24,7 +24,7 @@ export async function bundleCommand(outdir, { external = [], plugins = [] }) {
     platform: 'node',
     target: 'node20.19',
     conditions: ['@holdfast/source'],
-    external: [...external, 'msgpackr-extract'],
+    external,
     plugins: [embeddedLua, ...plugins],
     // CommonJS packages inside the bundle call require().
     banner: {

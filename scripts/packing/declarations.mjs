@@ -26,6 +26,8 @@ export async function buildDeclarations(root, entries, directory) {
   for (const format of ['cjs', 'esm']) {
     await bundle.write({
       dir: join(directory, format),
+      // The types name those of Node.js, which a project from `tsc --init` does not load by itself.
+      banner: '/// <reference types="node" />',
       entryFileNames: '[name].d.ts',
       chunkFileNames: ({ name }) => `shared/${name.replace(/\.d$/, '')}.d.ts`,
     });

@@ -21,7 +21,7 @@ function entryPoints(names, directory) {
   const further = names.filter((name) => name !== 'index');
   const exports = names.map((name) => [
     name === 'index' ? '.' : `./${name}`,
-    { import: files('esm', name), default: files('cjs', name) },
+    { module: `${directory}/module/${name}.js`, import: files('esm', name), default: files('cjs', name) },
   ]);
   return {
     main: files('cjs', 'index').default,

@@ -19,7 +19,9 @@ while (!existsSync(join(directory, 'prebuilds')) && directory !== dirname(direct
 const binding = `
 import load from 'node-gyp-build';
 ${findDirectory}
-export const binding = load(directory);
+const addon = { exports: {} };
+process.dlopen(addon, load.resolve(directory));
+export const binding = addon.exports;
 `;
 
 const koffi = `

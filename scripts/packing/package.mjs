@@ -11,13 +11,13 @@ import { copyBuilds, copyKoffi, levelBuilds } from './native.mjs';
 
 /**
  * @param {string} folder the root, or a folder in `packages`
- * @param {string} directory gets `command`, `cjs` and `esm`, and loses what was there of them
+ * @param {string} directory gets `command`, `cjs`, `esm` and `module`, and loses what was there of them
  */
 export async function buildPackage(folder, directory) {
   const manifest = JSON.parse(readFileSync(join(folder, 'package.json'), 'utf8'));
   const sources = Object.entries(entriesOf(manifest)).map(([name, source]) => [name, join(folder, source)]);
   const entries = Object.fromEntries(sources);
-  for (const name of ['command', 'cjs', 'esm', 'prebuilds'])
+  for (const name of ['command', 'cjs', 'esm', 'module', 'prebuilds'])
     rmSync(join(directory, name), { recursive: true, force: true });
 
   const inputs = [];

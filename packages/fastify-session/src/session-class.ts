@@ -1,4 +1,3 @@
-import { createRequire } from 'node:module';
 import { join } from 'node:path';
 import { makeSessionsIgnorable } from '@holdfast/session-store';
 
@@ -10,7 +9,8 @@ const names = ['destroy', 'save', 'regenerate', 'reload'];
  */
 export function prepareSessionClass(): void {
   try {
-    const load = createRequire(join(import.meta.dirname, 'index.js'));
+    // With an imported `createRequire`, webpack warns that it cannot follow the call.
+    const load = process.getBuiltinModule('node:module').createRequire(join(import.meta.dirname, 'index.js'));
     const { prototype } = load('@fastify/session/lib/session.js') as { readonly prototype: object };
     makeSessionsIgnorable(prototype, names);
   } catch {}

@@ -1,4 +1,3 @@
-import { createRequire } from 'node:module';
 import { join } from 'node:path';
 import { makeSessionsIgnorable } from '@holdfast/session-store';
 
@@ -16,7 +15,11 @@ interface KoaSession {
  */
 export async function prepareSessionClasses(): Promise<void> {
   const ways = [
-    () => createRequire(join(import.meta.dirname, 'index.js'))('koa-session') as KoaSession,
+    () => {
+      // With an imported `createRequire`, webpack warns that it cannot follow the call.
+      const load = process.getBuiltinModule('node:module').createRequire(join(import.meta.dirname, 'index.js'));
+      return load('koa-session') as KoaSession;
+    },
     () => import('koa-session'),
   ];
   for (const load of ways) {

@@ -2,7 +2,9 @@
  * msgpackr writes all results into one buffer. For a large value it allocates four times the size, and keeps that size
  * for all later buffers, so a message of a few bytes could keep megabytes alive. Here a result keeps little beyond itself.
  */
-import { type Options, Packr } from 'msgpackr';
+import type { Options } from 'msgpackr';
+// The main entry also loads a native decoder, which is unused here and which bundlers cannot resolve.
+import { Packr } from 'msgpackr/pack';
 
 const sharedBytes = 8_192;
 const sharedBytesMax = 262_144;
