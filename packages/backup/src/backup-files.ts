@@ -19,9 +19,9 @@ import { isBackupName } from './series-names.ts';
 export type BackupLinks = readonly [BackupLink, ...BackupLink[]];
 
 export interface KeyOptions {
-  readonly encryptionKeyFile?: string;
+  readonly encryptionKeyFile?: string | undefined;
   /** Called with each warning, such as that the key file is readable by other users. */
-  readonly warn?: (warning: string) => void;
+  readonly warn?: ((warning: string) => void) | undefined;
 }
 
 /** @throws {StorageError} when a manifest is damaged */

@@ -13,7 +13,7 @@ export interface CreateBackupOptions extends KeyOptions {
    */
   readonly incremental?: boolean | undefined;
   /** `total` is in bytes for a full backup, in log entries for an incremental one. */
-  readonly progressOf?: (total: number) => ProgressSink;
+  readonly progressOf?: ((total: number) => ProgressSink) | undefined;
 }
 
 export interface CreatedBackup {

@@ -17,9 +17,9 @@ export interface RestorePoint {
 
 export interface PointOptions {
   /** The point in time to restore, in milliseconds since 1970 by the members' wall clocks. */
-  readonly at?: number;
-  readonly toRevision?: number;
-  readonly warn?: (warning: string) => void;
+  readonly at?: number | undefined;
+  readonly toRevision?: number | undefined;
+  readonly warn?: ((warning: string) => void) | undefined;
 }
 
 const steppedWarning =

@@ -46,7 +46,7 @@ export interface RestoreOptions extends PointOptions {
    */
   readonly resumeTtls?: boolean | undefined;
   /** Called once per phase. `total` is in bytes (verify), log entries (replay) or sessions (restore). */
-  readonly progressOf?: (part: 'verify' | 'replay' | 'restore', total: number) => ProgressSink;
+  readonly progressOf?: ((part: 'verify' | 'replay' | 'restore', total: number) => ProgressSink) | undefined;
   /** Called when the cluster has registered the restore. No deletion that is sent from then on is undone. */
   readonly onRegistered?: (() => void) | undefined;
   /** Called before the registration. If the signal aborts before the commit, the restore is dropped and the reason thrown. */

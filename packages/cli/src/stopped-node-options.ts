@@ -3,7 +3,7 @@ import { warningsOf } from './command.ts';
 import type { Io } from './io.ts';
 
 export interface KeyFileFlags {
-  readonly encryptionKeyFile?: string;
+  readonly encryptionKeyFile?: string | undefined;
   readonly json?: true;
 }
 

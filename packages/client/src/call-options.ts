@@ -7,30 +7,30 @@ export interface SaveOptions extends RequestOptions, SaveSettings {}
 export interface IncrementOptions extends RequestOptions, IncrementSettings {}
 export interface ReadOptions extends RequestOptions {
   /** Read the node's local copy without a quorum. Faster, but the result may be stale. */
-  readonly stale?: boolean;
+  readonly stale?: boolean | undefined;
 }
 export interface ListOptions extends RequestOptions {
   /** Maximum number of sessions per page. Default 50. */
-  readonly limit?: number;
+  readonly limit?: number | undefined;
   /** The cursor returned with the previous page. */
-  readonly cursor?: string | null;
+  readonly cursor?: string | null | undefined;
   /** Include each item's encoded `data` (see `decodeValue`). Does not count as an access. Default false. */
-  readonly withData?: boolean;
+  readonly withData?: boolean | undefined;
 }
 export interface ListAllOptions extends RequestOptions {
   /** Number of sessions fetched per request. Default 500. */
-  readonly pageSize?: number;
+  readonly pageSize?: number | undefined;
 }
 
 export interface TouchOptions extends RequestOptions {
   /** A new time to live. Default: unchanged. */
-  readonly ttlMs?: number;
+  readonly ttlMs?: number | undefined;
   /**
    * Skip the write if the expiry would move by less than this fraction of the time to live; 0.01 avoids nearly all
    * writes for busy sessions. A skipped touch is a linearizable read: it returns the current metadata, and its access
    * is recorded within a second. Default 0: always write.
    */
-  readonly skipBelow?: number;
+  readonly skipBelow?: number | undefined;
 }
 /** A session with its decoded data. */
 export interface LoadedSession<T> {

@@ -16,7 +16,7 @@ import type { RequestOptions } from './options.ts';
 
 export interface DeleteManyOptions extends Omit<RequestOptions, 'requestId'> {
   /** Called after each step with the number of sessions deleted so far. */
-  readonly onProgress?: (deleted: number) => void;
+  readonly onProgress?: ((deleted: number) => void) | undefined;
 }
 
 export interface DeleteMatchingOptions extends DeleteManyOptions {

@@ -1,3 +1,4 @@
+import { isUint8Array } from 'node:util/types';
 import { credentialsMax, type Extensions, invalid } from '@holdfast/protocol';
 import type { Host } from '@holdfast/transport';
 import { type Environment, environmentOption, systemEnvironment } from './environment.ts';
@@ -16,43 +17,43 @@ export interface ClientOptions {
    * Pick one of `nodes` at random, and return to it after a fault, so that many clients spread their reads. Nodes on
    * loopback come first, and much more distant ones are avoided. Default false: try `nodes` in the given order.
    */
-  readonly spread?: boolean;
+  readonly spread?: boolean | undefined;
   /** Default request timeout in milliseconds. Default 5,000, or more if the nodes have a longer `--election-timeout`. */
-  readonly timeoutMs?: number;
+  readonly timeoutMs?: number | undefined;
   /**
    * A token or the root secret. In text, surrounding whitespace is ignored. To rotate it, give the old and the new one, or
    * a function, which is called for each new connection.
    */
-  readonly token?: Credentials | (() => Credentials);
+  readonly token?: Credentials | (() => Credentials) | undefined;
   /** The expected cluster id. By default the client is pinned to the first cluster it connects to. */
-  readonly clusterId?: string;
+  readonly clusterId?: string | undefined;
   /** Maximum number of requests in flight per node; further requests are queued. Default 1,024. */
-  readonly inFlightMax?: number;
+  readonly inFlightMax?: number | undefined;
   /**
    * When connected to a follower, send writes directly to the leader over a second connection, and also reads of
    * sessions if the cluster uses lease reads. Default true.
    */
-  readonly leaderWrites?: boolean;
+  readonly leaderWrites?: boolean | undefined;
   /**
    * Let the process exit without `close` while no request is pending and no watch is being read. Has no effect with
    * `host`. Default false.
    */
-  readonly allowExitOnIdle?: boolean;
+  readonly allowExitOnIdle?: boolean | undefined;
   /** A transport host to connect with, which `close` leaves open. By default the client creates its own. */
-  readonly host?: Host;
+  readonly host?: Host | undefined;
 }
 
 /** Options of one request. */
 export interface RequestOptions {
   /** Timeout in milliseconds. Default: the client's `timeoutMs`. */
-  readonly timeoutMs?: number;
+  readonly timeoutMs?: number | undefined;
   /** Aborts the request. A request that was already sent may still be applied. */
-  readonly signal?: AbortSignal;
+  readonly signal?: AbortSignal | undefined;
   /**
    * The id from an `OUTCOME_UNKNOWN` failure, to retry that write without applying it twice. Fails with CLIENT_EXPIRED
    * if the result is no longer retained: after 1,023 later writes, or 1 MiB of `take` and transaction results.
    */
-  readonly requestId?: string;
+  readonly requestId?: string | undefined;
 }
 
 /**
@@ -126,9 +127,9 @@ function credentialsOf(given: Credentials): Uint8Array[] {
 
 function tokenBytes(token: unknown): Uint8Array {
   const bytes = typeof token === 'string' ? Buffer.from(token.trim()) : token;
-  if (bytes instanceof Uint8Array && bytes.length > 0) return bytes;
+  if (isUint8Array(bytes) && bytes.length > 0) return bytes;
   // Its value is nobody's to see.
-  const isEmpty = bytes instanceof Uint8Array;
+  const isEmpty = isUint8Array(bytes);
   const problem = isEmpty ? 'the token is empty' : 'the token must be a string or a Uint8Array';
   throw invalid(problem, 'pass an access token or the root secret, or omit the token option');
 }

@@ -28,20 +28,20 @@ const retryMsMax = 1_000;
 /** Selects the events to watch and the starting point. An event must match all conditions. */
 export interface WatchOptions extends EventFilter {
   /** Start with all events of this revision; several events can share one. Default: new events only. */
-  readonly fromRevision?: number;
+  readonly fromRevision?: number | undefined;
   /**
    * Resume from a cursor: the `next` of an event or the `position` of a watch. Resumption is exact, even within a
    * revision or with a different filter. Cannot be combined with `fromRevision`.
    */
   readonly from?: string | undefined;
   /** Aborts the watch; the iterator throws the signal's reason. */
-  readonly signal?: AbortSignal;
+  readonly signal?: AbortSignal | undefined;
   /**
    * Timeout for starting the watch. Default: the client's `timeoutMs`. Once started, a watch reconnects indefinitely.
    */
-  readonly timeoutMs?: number;
+  readonly timeoutMs?: number | undefined;
   /** Called when the cluster becomes unavailable. The watch resumes automatically without skipping events. */
-  readonly onInterruption?: (failure: Failure) => void;
+  readonly onInterruption?: ((failure: Failure) => void) | undefined;
 }
 
 /** A change to a session. */

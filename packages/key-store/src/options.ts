@@ -8,15 +8,15 @@ export type AnyClient = Omit<ClientApi, LaterMethod> & Partial<Pick<ClientApi, L
 
 export interface KeyStoreOptions {
   /** An existing client. The application is responsible for closing it. */
-  readonly client?: AnyClient;
+  readonly client?: AnyClient | undefined;
   /** Node addresses, as an alternative to `client`. The store creates and closes its own client. */
-  readonly nodes?: string | readonly string[];
+  readonly nodes?: string | readonly string[] | undefined;
   /** The token to use with `nodes`, if the cluster requires authentication. */
-  readonly token?: string | Uint8Array;
+  readonly token?: string | Uint8Array | undefined;
   /** Prefix added to every key. */
-  readonly prefix?: string;
+  readonly prefix?: string | undefined;
   /** Timeout of each call. Default 3,000 ms. */
-  readonly timeoutMs?: number;
+  readonly timeoutMs?: number | undefined;
 }
 
 /** Options with their defaults. */
@@ -50,7 +50,7 @@ export function settingsOf(options: KeyStoreOptions, defaultPrefix: string): Set
 function clientOf({ nodes, token }: KeyStoreOptions): Client {
   if (nodes === undefined) throw invalid('either the client or the nodes option is required', neededHint);
   // Build tools such as Nitro load a store and never close it.
-  return new Client({ nodes, allowExitOnIdle: true, ...(token === undefined ? {} : { token }) });
+  return new Client({ nodes, token, allowExitOnIdle: true });
 }
 
 /**

@@ -73,7 +73,7 @@ export type FailureReason = (typeof failureReasons)[number];
 export class RequestError extends Error {
   override readonly name = 'RequestError';
   readonly failure: Failure;
-  constructor(failure: Failure, options?: ErrorOptions) {
+  constructor(failure: Failure, options?: { readonly cause?: unknown }) {
     super(describe(failure), options);
     this.failure = failure;
   }

@@ -1,8 +1,10 @@
+import timers from 'node:timers';
+
 /** A Node.js-style callback, as used by express-session. */
 export type Callback<T = void> = (error?: unknown, value?: T) => void;
 
-/** As it is when this is loaded: tests of applications replace it, and let time stand still. */
-const { setImmediate } = globalThis;
+/** Captured at load time, because the tests of applications install fake timers. */
+const { setImmediate } = timers;
 
 /**
  * Passes the result to the callback if there is one, or returns the promise. An exception thrown by the callback is

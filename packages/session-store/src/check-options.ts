@@ -62,7 +62,7 @@ export function amountOf(value: unknown, unit: 's' | 'ms'): number {
 }
 
 /** The option `ttlMs` of a store. @throws {RequestError} VALIDATION */
-export function ttlMsOption(options: { readonly ttlMs?: Duration }): number {
+export function ttlMsOption(options: { readonly ttlMs?: Duration | undefined }): number {
   if (Object.hasOwn(options, 'ttl'))
     throw invalid('this store does not support the ttl option', 'use ttlMs, in milliseconds');
   const { ttlMs = DEFAULT_TTL_MS } = options;

@@ -17,9 +17,9 @@ export interface CookieTtlOptions {
    * Time to live of sessions whose cookie has no expiry, in seconds or as a string such as `30m`. A function sets the
    * time to live of every session. Default one day.
    */
-  readonly ttl?: Duration | ((session: SessionFields) => Duration);
+  readonly ttl?: Duration | ((session: SessionFields) => Duration) | undefined;
   /** Sessions never expire. Default false. */
-  readonly disableTTL?: boolean;
+  readonly disableTTL?: boolean | undefined;
 }
 
 /** What the way to the cluster may take off a time to live, or add to it. */

@@ -52,42 +52,42 @@ export interface SessionStoreOptions {
   /** The client to use. The application closes it after closing the store. */
   readonly client: StoreClient;
   /** Prefix added to every session id. Default `sess:`. */
-  readonly prefix?: string;
+  readonly prefix?: string | undefined;
   /**
    * Store SHA-256 hashes of session ids, so that lists, events and backups do not reveal usable ids. `ids` and `all`
    * then return the hashes. Default false.
    */
-  readonly hashIds?: boolean;
+  readonly hashIds?: boolean | undefined;
   /** By default fields follow JSON semantics: dates become strings, and functions and undefined are omitted. */
-  readonly serializer?: Serializer;
+  readonly serializer?: Serializer | undefined;
   /**
    * Storage format. `json` writes one string, as connect-redis does, and reads both formats, so that an application
    * can migrate in either direction without logging users out. Default `fields`.
    */
-  readonly format?: 'fields' | 'json';
+  readonly format?: 'fields' | 'json' | undefined;
   /** How to resolve concurrent changes to the same field. Default `merge`: the later save wins. */
-  readonly conflict?: ConflictPolicy;
+  readonly conflict?: ConflictPolicy | undefined;
   /** Returns the session's user; called on every save. Required for `destroyByUser` and `userLimit`. */
-  readonly user?: (session: SessionFields) => UserName | null | undefined;
+  readonly user?: ((session: SessionFields) => UserName | null | undefined) | undefined;
   /** Maximum number of live sessions per user under this prefix. Default: unlimited. */
-  readonly userLimit?: UserLimit;
+  readonly userLimit?: UserLimit | undefined;
   /** Maximum lifetime from creation, regardless of activity, in whole milliseconds. Default: unlimited. */
-  readonly lifetimeMs?: Duration;
+  readonly lifetimeMs?: Duration | undefined;
   /**
    * Skip touches that would move the expiry by less than this. Default: 1% of the time to live; capped at half of it.
    */
-  readonly touchAfterMs?: Duration;
+  readonly touchAfterMs?: Duration | undefined;
   /** Timeout of each call. Default 3,000 ms. */
-  readonly timeoutMs?: Duration;
+  readonly timeoutMs?: Duration | undefined;
   /**
    * Behavior while the cluster has no reachable quorum. `error` (default) fails calls. `stale-read` reads one node's
    * local copy and skips touches.
    */
-  readonly onUnavailable?: 'error' | 'stale-read';
+  readonly onUnavailable?: 'error' | 'stale-read' | undefined;
   /** Called when the cluster becomes unavailable and when it recovers. */
-  readonly onAvailability?: (isAvailable: boolean, failure?: Failure) => void;
+  readonly onAvailability?: ((isAvailable: boolean, failure?: Failure) => void) | undefined;
   /** Called after a save that conflicted with another request, or was dropped because the session had ended. */
-  readonly onSaved?: (saved: SavedEvent) => void;
+  readonly onSaved?: ((saved: SavedEvent) => void) | undefined;
 }
 export interface SavedEvent {
   readonly id: string;

@@ -77,7 +77,7 @@ export type StorageFailureCode = StorageFailure['code'];
 export class StorageError extends Error {
   override readonly name = 'StorageError';
   readonly failure: StorageFailure;
-  constructor(failure: StorageFailure, options?: ErrorOptions) {
+  constructor(failure: StorageFailure, options?: { readonly cause?: unknown }) {
     super(`${describeStorageFailure(failure)}; ${hintForStorageFailure(failure)}`, options);
     this.failure = failure;
   }

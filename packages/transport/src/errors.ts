@@ -22,7 +22,7 @@ export type TransportFailureCode = TransportFailure['code'];
 export class TransportError extends Error {
   override readonly name = 'TransportError';
   readonly failure: TransportFailure;
-  constructor(failure: TransportFailure, options?: ErrorOptions) {
+  constructor(failure: TransportFailure, options?: { readonly cause?: unknown }) {
     super(describe(failure), options);
     this.failure = failure;
   }

@@ -1,8 +1,11 @@
 /**
  * The clock of clients and transport. Node's timers are captured at load time: application tests install fake global
- * timers, and network code must keep working under them.
+ * timers, and network code must keep working under them. They come from their module, because jsdom replaces the globals.
  */
-export const { setInterval, clearInterval, setImmediate, queueMicrotask } = globalThis;
+import timers from 'node:timers';
+
+export const { setInterval, clearInterval, setImmediate } = timers;
+export const { queueMicrotask } = globalThis;
 
 interface Clock {
   readonly monotonicMs: () => number;
@@ -12,8 +15,8 @@ interface Clock {
 
 const systemClock: Clock = {
   monotonicMs: performance.now.bind(performance),
-  setTimeout: globalThis.setTimeout,
-  clearTimeout: globalThis.clearTimeout,
+  setTimeout: timers.setTimeout,
+  clearTimeout: timers.clearTimeout,
 };
 
 export let { monotonicMs, setTimeout, clearTimeout } = systemClock;

@@ -2,6 +2,7 @@
  * Numbers and short texts where they stand among other bytes. Buffers and data views do the same, but to make one, or to
  * call out of JavaScript for an id, costs more than all else about a small request.
  */
+import { TextEncoder } from 'node:util';
 import { textOfBytes } from './text.ts';
 
 const float = new DataView(new ArrayBuffer(8));

@@ -1,4 +1,5 @@
 /** Sizes and soundness of text. */
+import { TextDecoder } from 'node:util';
 
 /** UTF-8 bytes of `text`. A lone surrogate counts three, as its replacement would. */
 export function utf8Bytes(text: string): number {

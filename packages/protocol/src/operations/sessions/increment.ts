@@ -21,11 +21,11 @@ export interface IncrementCommand {
 
 export interface IncrementSettings {
   /** Default 1. */
-  readonly by?: number;
+  readonly by?: number | undefined;
   /** Create the session if it does not exist. Default false. */
-  readonly create?: boolean;
+  readonly create?: boolean | undefined;
   /** Time to live of a newly created session. Default: no expiry. */
-  readonly ttlMs?: number;
+  readonly ttlMs?: number | undefined;
 }
 export type IncrementWrite = {
   readonly type: 'increment';

@@ -56,15 +56,17 @@ export interface SaveSettings {
   /**
    * Revisions of the caller's own changes since the base revision, by field. These are not conflicts. Default: none.
    */
-  readonly ownChanges?: ReadonlyMap<string, number>;
+  readonly ownChanges?: ReadonlyMap<string, number> | undefined;
   /** How to resolve concurrent changes to the same field. Default `merge`. */
-  readonly conflict?: ConflictPolicy;
+  readonly conflict?: ConflictPolicy | undefined;
   /** A new time to live. Default: unchanged. */
-  readonly ttlMs?: number;
+  readonly ttlMs?: number | undefined;
   /** A new maximum lifetime, measured from the session's creation. Default: unchanged. */
-  readonly lifetimeMs?: number;
+  readonly lifetimeMs?: number | undefined;
   /** New user and tags. Default: unchanged. */
-  readonly labels?: { readonly user?: string; readonly tags?: readonly string[]; readonly userLimit?: UserLimit };
+  readonly labels?:
+    | { readonly user?: string; readonly tags?: readonly string[]; readonly userLimit?: UserLimit }
+    | undefined;
 }
 
 export function saveCommand(

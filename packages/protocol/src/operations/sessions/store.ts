@@ -9,19 +9,19 @@ import { part } from '../txn-part.ts';
 
 export interface StoreSettings {
   /** Sliding time to live, restarted by `store`, `save` and `touch`. Default: no expiry. */
-  readonly ttlMs?: number;
+  readonly ttlMs?: number | undefined;
   /** Maximum lifetime, measured from the session's creation. Default: unlimited. */
-  readonly lifetimeMs?: number;
-  readonly user?: string;
-  readonly tags?: readonly string[];
+  readonly lifetimeMs?: number | undefined;
+  readonly user?: string | undefined;
+  readonly tags?: readonly string[] | undefined;
   /** Maximum number of live sessions for the user, including this one. Default: unlimited. */
-  readonly userLimit?: UserLimit;
+  readonly userLimit?: UserLimit | undefined;
   /** Fail with CONFLICT if the session already exists. */
-  readonly ifAbsent?: boolean;
+  readonly ifAbsent?: boolean | undefined;
   /** Fail with CONFLICT unless the session is at this revision. */
-  readonly ifRevision?: number;
+  readonly ifRevision?: number | undefined;
   /** Keep the time to live, lifetime, expiry, user and tags of the existing session. */
-  readonly keepTtl?: boolean;
+  readonly keepTtl?: boolean | undefined;
 }
 export type StoreWrite = { readonly type: 'store'; readonly id: string; readonly data: unknown } & StoreSettings;
 
