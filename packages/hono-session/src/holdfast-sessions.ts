@@ -8,14 +8,13 @@ import {
   type UserName,
 } from '@holdfast/session-store';
 import type { MiddlewareHandler } from 'hono';
-import { createMiddleware } from 'hono/factory';
 import { RequestStorage } from './request-storage.ts';
 
 export interface HoldfastSessionsOptions extends SessionStoreOptions {
   /** Idle time after which a session expires. Default one day. */
-  readonly ttlMs?: Duration;
+  readonly ttlMs?: Duration | undefined;
   /** Reset the time to live only on saves, not on reads. Default false. */
-  readonly disableTouch?: boolean;
+  readonly disableTouch?: boolean | undefined;
 }
 
 /** The storage interface that @hono/session expects in the request context. */
@@ -46,12 +45,12 @@ export class HoldfastSessions {
    * request fails with the `RequestError`.
    */
   middleware(): MiddlewareHandler<{ Variables: { sessionStorage?: SessionStorage } }> {
-    return createMiddleware(async (context, next) => {
+    return async (context, next) => {
       const storage = new RequestStorage(this.#store, this.#settings);
       context.set('sessionStorage', storage);
       await next();
       await storage.settle();
-    });
+    };
   }
 
   /** Destroys a user's sessions under this prefix (see the `user` option) and returns their number. */

@@ -13,15 +13,19 @@ import { prepareClassOf, prepareSessionClasses } from './session-class.ts';
 
 export interface HoldfastStoreOptions extends SessionStoreOptions {
   /** Time to live of sessions with a browser-session cookie (`maxAge: 'session'`). Default one day. */
-  readonly ttlMs?: Duration;
+  readonly ttlMs?: Duration | undefined;
 }
 
 /**
- * Options that koa-session passes to every call. The context is always present, although its types sometimes omit it.
+ * Options that koa-session passes to every call. Versions before 6.1 omit the context.
  */
 interface CallOptions {
   readonly ctx?: { readonly session?: unknown };
+  readonly rolling?: boolean | undefined;
 }
+
+const OLD_VERSION_WARNING =
+  'with this version of koa-session, concurrent requests can overwrite each other and undo a logout: upgrade it to 6.1 or later';
 
 /** `_expire` moves with every save, and stands in the time to live; `get` puts it back. */
 const isSameField: IsSameField = (field) => field === '_expire';
@@ -37,6 +41,7 @@ export class HoldfastStore {
   readonly #store: SessionStore;
   /** Per request: koa-session makes a new object at every read. */
   readonly #chains = new SaveChains();
+  #hasWarned = false;
 
   /** @throws {RequestError} VALIDATION */
   constructor(options: HoldfastStoreOptions) {
@@ -46,8 +51,12 @@ export class HoldfastStore {
   }
 
   /** Returns the session, or undefined if it does not exist. */
-  get(key: string, _maxAge?: unknown, { ctx }: CallOptions = {}): Promise<SessionFields | undefined> {
-    return ignorable(this.#get(key, ctx));
+  get(key: string, _maxAge?: unknown, options: CallOptions = {}): Promise<SessionFields | undefined> {
+    if ('rolling' in options && options.ctx === undefined && !this.#hasWarned) {
+      this.#hasWarned = true;
+      process.emitWarning(OLD_VERSION_WARNING, 'HoldfastWarning');
+    }
+    return ignorable(this.#get(key, options.ctx));
   }
 
   async #get(key: string, ctx: object | undefined): Promise<SessionFields | undefined> {

@@ -9,23 +9,16 @@ import {
   ttlMsOption,
   type UserName,
 } from '@holdfast/session-store';
-import {
-  createCookie,
-  createSession,
-  isCookie,
-  type Session,
-  type SessionData,
-  type SessionIdStorageStrategy,
-  type SessionStorage,
-} from 'react-router';
+import type { Session, SessionData, SessionIdStorageStrategy, SessionStorage } from 'react-router';
+import * as router from 'react-router';
 
 export interface HoldfastSessionStorageOptions extends SessionStoreOptions {
   /** The cookie that holds the session ID, or its options, as in React Router's other storages. */
-  readonly cookie?: SessionIdStorageStrategy['cookie'];
+  readonly cookie?: SessionIdStorageStrategy['cookie'] | undefined;
   /** Idle time after which a session expires if its cookie has no expiry. Default one day. */
-  readonly ttlMs?: Duration;
+  readonly ttlMs?: Duration | undefined;
   /** Reset that idle time only on commits, not on reads. Default false. */
-  readonly disableTouch?: boolean;
+  readonly disableTouch?: boolean | undefined;
 }
 
 /** The functions can be destructured. They reject with a `RequestError` on failure or timeout. */
@@ -57,6 +50,10 @@ const UNCHANGED_COOKIE = 'holdfast-ended=; Max-Age=0';
 export function createHoldfastSessionStorage<Data = SessionData, FlashData = Data>(
   options: HoldfastSessionStorageOptions,
 ): HoldfastSessionStorage<Data, FlashData> {
+  const { createCookie, createSession, isCookie } = router;
+  if (createSession === undefined) {
+    throw invalid('holdfast/react-router needs React Router 7 or later', 'upgrade the react-router package');
+  }
   const store = new SessionStore(options);
   const { cookie: given, disableTouch = false } = options;
   checkSwitch('disableTouch', disableTouch);

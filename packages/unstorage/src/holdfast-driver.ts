@@ -1,3 +1,4 @@
+import { isUint8Array } from 'node:util/types';
 import type { Client } from '@holdfast/client';
 import { type AnyClient, KeyStore, type KeyStoreOptions, ttlMsOf } from '@holdfast/key-store';
 import { invalid } from '@holdfast/protocol';
@@ -6,9 +7,9 @@ import type { Driver, TransactionOptions } from 'unstorage';
 /** `prefix` defaults to `unstorage:`. */
 export interface HoldfastDriverOptions extends KeyStoreOptions {
   /** Time to live of items that are set without one, in seconds. Default: no expiry. */
-  readonly ttl?: number;
+  readonly ttl?: number | undefined;
   /** Maximum lifetime of an item from its creation, regardless of later writes. Default: unlimited. */
-  readonly lifetimeMs?: number;
+  readonly lifetimeMs?: number | undefined;
 }
 
 /**
@@ -17,7 +18,7 @@ export interface HoldfastDriverOptions extends KeyStoreOptions {
  * @throws {RequestError} VALIDATION
  */
 export function holdfastDriver<C extends AnyClient = Client>(
-  options: HoldfastDriverOptions & { readonly client?: C },
+  options: HoldfastDriverOptions & { readonly client?: C | undefined },
 ): Driver<HoldfastDriverOptions, C> {
   const store = new KeyStore(options, 'unstorage:');
   const { lifetimeMs } = options;
@@ -66,7 +67,7 @@ function bytesOf(value: unknown): unknown {
 /** What unstorage parses: text. Bytes that were set raw are given as their text, as files would be. */
 function textOf(value: unknown): string | null {
   if (value === undefined) return null;
-  if (value instanceof Uint8Array) return Buffer.from(value).toString();
+  if (isUint8Array(value)) return Buffer.from(value).toString();
   return typeof value === 'string' ? value : JSON.stringify(value);
 }
 
