@@ -258,6 +258,14 @@ export const catalog: Readonly<Record<string, SizedProof | ProgramProof>> = {
     size: 10,
     load: async () => (await import('./adoption.ts')).proveAdoption,
   },
+  toolchains: {
+    does: 'Installs the packed file beside bundlers, test runners, TypeScript, Bun and old frameworks, and uses a cluster from each. Arguments select cases by name.',
+    passesIf:
+      'each build exits by itself, each program stores and reads a session, and the package linters find nothing',
+    minutes: 6,
+    smoke: 'linters esbuild rollup',
+    program: 'e2e/src/toolchains/main.ts',
+  },
   'npm-start': {
     does: 'Kills and freezes the leader with the printed commands, under a counter. Stops `npm start` with Ctrl-C, and with SIGTERM and SIGKILL to npm alone, SIZE times.',
     passesIf: 'the counter goes on, and no process is left',
