@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { basename, join, resolve } from 'node:path';
 import { parseArgs } from 'node:util';
 import { buildDebianPackage } from './linux/debian-package.mjs';
-import { inspectRuntime } from './linux/runtime.mjs';
+import { inspectRuntime, supportWarning } from './linux/runtime.mjs';
 import { BuildError, requireTools, runTool } from './linux/tools.mjs';
 import { root, setUp } from './packing/clone.mjs';
 
@@ -31,6 +31,8 @@ async function main() {
   } catch (error) {
     throw new BuildError(`cannot create ${out}: ${error.message}`, 'specify another directory with --out');
   }
+  const warning = supportWarning(runtime.version, Date.now());
+  if (warning !== undefined) console.error(`warning: ${warning}`);
   setUp();
   const { buildTree } = await import('./linux/tree.mjs');
   const { version } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'));

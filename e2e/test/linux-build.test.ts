@@ -59,6 +59,14 @@ describe('npm run build:linux', function () {
     if (!['dpkg-shlibdeps', 'cc'].every(hasProgram)) skip(this, 'requires dpkg-dev and a C compiler');
   });
 
+  it('warns of a runtime whose support has ended', async () => {
+    const { supportWarning } = await import(new URL('linux/runtime.mjs', scripts).href);
+    const warned = ['20.19.0', '22.12.0', '23.1.0', '24.0.0', '28.0.0'].filter((version) =>
+      supportWarning(version, Date.parse('2027-01-01')),
+    );
+    assert.deepEqual(warned, ['20.19.0', '23.1.0']);
+  });
+
   async function refusal(...args: string[]): Promise<string> {
     const out = join(directory, 'out');
     const script = fileURLToPath(new URL('build-linux.mjs', scripts));

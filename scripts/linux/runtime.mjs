@@ -11,6 +11,19 @@ const systemLibrary = /^lib(c|m|dl|rt|pthread|stdc\+\+|gcc_s|atomic)\.so\.\d+$/;
 /** Relative to the binary's prefix: in an official release, and in a Debian package of one. */
 const licensePaths = ['LICENSE', 'share/doc/nodejs/LICENSE', 'share/doc/nodejs/copyright'];
 const useOfficial = 'specify an official Linux binary of Node.js 20.19 or later for this machine with --runtime';
+/** By major version, from the release schedule of Node.js. Odd versions in this range had no long-term support. */
+const supportEnds = { 20: '2026-04-30', 22: '2027-04-30', 24: '2028-04-30', 26: '2029-04-30' };
+
+/**
+ * @param {string} version
+ * @param {number} nowMs
+ * @returns {string | undefined} a warning if that version gets no security fixes
+ */
+export function supportWarning(version, nowMs) {
+  const major = Number.parseInt(version, 10);
+  if (major > 26 || nowMs < Date.parse(supportEnds[major])) return undefined;
+  return `the packages embed Node.js ${version}, whose support has ended: specify a current LTS release with --runtime`;
+}
 
 /**
  * @param {string} path of the binary
