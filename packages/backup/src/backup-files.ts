@@ -84,7 +84,7 @@ export function linksOf(backup: BackupDirectory, directory: string): BackupLinks
     `there is no backup in ${directory}${newest === undefined ? '' : `, but its subdirectories contain ${below.length}`}`,
     newest === undefined
       ? 'create one with holdfast backup create DIR'
-      : `specify one of them, such as ${resolve(directory, newest)}`,
+      : `specify the last one from before the loss; see the time and sessions of each, as with holdfast backup inspect ${resolve(directory, newest)}`,
   );
 }
 

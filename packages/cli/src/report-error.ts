@@ -42,7 +42,14 @@ export function reportError(io: Io, error: unknown, asked: Asked): number {
 function reportOf(error: unknown, asked: Asked): Report {
   if (isRequestError(error)) return ofFailure(error.failure, asked.command);
   if (error instanceof CommanderError) return ofUsage(error, asked);
-  return ofOther(error);
+  const report = ofOther(error);
+  // A backup is replayed in a temporary storage engine, whose own hints are written for a node.
+  const isScratch = /^ENGINE_(FULL|FAILED)$/.test(report.code) && report.message.includes('holdfast-restore-');
+  if (!isScratch) return report;
+  const remedy = report.message.includes('file descriptors')
+    ? 'raise the limit on open files'
+    : 'set TMPDIR to a directory with space for all sessions of the backup';
+  return { ...report, hint: `${remedy}, and repeat the command` };
 }
 
 function ofFailure(failure: Failure, command: string | undefined): Report {

@@ -70,10 +70,19 @@ describe('start', () => {
       const io = new FakeIo();
       const { exitCode, stderr } = await io.run(`start --data d ${flag}`);
       assert.equal(exitCode, 2);
-      assert.match(stderr, /specify both, such as --backup-dir DIR --backup-every 1h/);
+      assert.match(stderr, /set --backup-dir to a directory and --backup-every to an interval/);
       assert.deepEqual(io.started, []);
     });
   }
+
+  it('names the variable when only HOLDFAST_BACKUP_DIR is set', async () => {
+    const io = new FakeIo();
+    Object.assign(io.env, { HOLDFAST_BACKUP_DIR: 'b' });
+    assert.match(
+      (await io.run('start --data d')).stderr,
+      /set HOLDFAST_BACKUP_DIR to a directory and \S+ to an interval/,
+    );
+  });
 
   it('with nothing but --data leaves every choice to the node', async () => {
     const io = new FakeIo();

@@ -3,6 +3,7 @@
 import assert from 'node:assert/strict';
 import { rm } from 'node:fs/promises';
 import { storeCommand } from '@holdfast/protocol';
+import { StorageError } from '@holdfast/storage';
 import { openBackup } from '../../backup/src/backup-files.ts';
 import { takeLink } from '../../backup/src/take-link.ts';
 import { FakeCluster } from '../../backup/test/fake-cluster.ts';
@@ -39,6 +40,33 @@ describe('restoring a backup', () => {
     assert.equal(exitCode, 0, stderr);
     return stderr;
   }
+
+  it('warns if there was nothing to restore', async () => {
+    const io = new FakeIo();
+    io.answer = () => ({
+      clusterId: 'c',
+      nodes: [],
+      state: 'done',
+      restored: 0,
+      skipped: 0,
+      skippedDeleted: 0,
+      revision: 9,
+    });
+    assert.match((await io.run(['restore', directory, '--merge'])).stderr, /warning: nothing was restored/);
+  });
+
+  it('names TMPDIR if its temporary engine is full', async () => {
+    const io = new FakeIo();
+    io.answer = () => {
+      throw new StorageError({
+        code: 'ENGINE_FULL',
+        directory: '/tmp/holdfast-restore-a/engine',
+        errno: 'ENOSPC',
+        problem: 'full',
+      });
+    };
+    assert.match((await io.run(['restore', directory])).stderr, /hint: set TMPDIR/);
+  });
 
   for (const [signal, during, exitCode, last] of [
     ['SIGINT', 'restore-begin', 130, ['restore-begin', 'restore-drop']],

@@ -72,7 +72,7 @@ describe('verifying a backup', () => {
     assert.equal(exitCode, 2);
     assert.match(
       stderr,
-      /there is no backup in .*all, but its subdirectories contain 2\n {2}hint: specify one of them, such as .*20261124T000000Z/,
+      /there is no backup in .*all, but its subdirectories contain 2\n {2}hint: specify the last one from before the loss; .* backup inspect .*20261124T000000Z/,
     );
   });
 

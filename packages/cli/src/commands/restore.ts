@@ -76,6 +76,8 @@ async function restore(io: Io, directory: string, options: RestoreOptions): Prom
       cancellation: () => abortOnStop(io, isShown),
     });
     printOutcome(output, restored, options);
+    if (restored.restored + restored.skipped === 0 && !restored.pendingSalvage)
+      warn('nothing was restored, because the backup has no sessions at that point; choose one from before the loss');
     // The next step of a script may delete the backup.
     if (restored.isInDoubt || restored.pendingSalvage) throw new ExitWith(exitCodes.needsAttention);
   });

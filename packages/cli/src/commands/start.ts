@@ -106,7 +106,7 @@ async function scheduleOf(
 }
 
 function halfASchedule(): Error {
-  const hint = 'specify both, such as --backup-dir DIR --backup-every 1h';
+  const hint = 'set --backup-dir to a directory and --backup-every to an interval, such as 1h';
   return usageError('scheduled backups require both a directory and an interval', hint);
 }
 
