@@ -120,15 +120,18 @@ groups:
           command: holdfast doctor
 
       - alert: HoldfastOffsiteBackupOld
-        # holdfast-offsite-backup writes these metrics for the node exporter. They count for a day after its host has vanished.
+        # The first half uses the job's reports to the nodes, and the second its optional file for the node exporter.
+        # Values count for a day, because a restart of the whole cluster forgets the reports.
         expr: |
-          time() - last_over_time(holdfast_offsite_backup_last_timestamp_seconds[1d])
+          time() - max by (cluster, namespace, job) (max_over_time(holdfast_offsite_copy_timestamp_seconds[1d]))
+            > (max by (cluster, namespace, job) (last_over_time(holdfast_offsite_copy_max_age_seconds[1d])) > 0)
+          or time() - last_over_time(holdfast_offsite_backup_last_timestamp_seconds[1d])
             > last_over_time(holdfast_offsite_backup_max_age_seconds[1d])
         for: 5m
-        labels: { severity: warning }
+        labels: { severity: warning, finding: offsite-backup-old }
         annotations:
-          summary: "The off-site backup from {{ $labels.instance }} is overdue, so the loss of this site would lose more sessions than planned. Read the job's log on that host."
-          command: journalctl -u holdfast-backup
+          summary: "{{ or $labels.instance $labels.job }}{{ with $labels.namespace }} in {{ . }}{{ end }} has had no off-site backup{{ if lt $value 1e9 }} for {{ $value | humanizeDuration }}{{ end }}. Read the backup job's log."
+          command: holdfast doctor
 
       - alert: HoldfastClockOff
         expr: abs(holdfast_clock_error_seconds) > 1

@@ -45,6 +45,7 @@ key rotate
 backup create backup --encryption-key-file keys
 backup verify backup --encryption-key-file keys
 backup inspect backup --encryption-key-file keys
+backup report --copied 1s
 restore backup --merge --encryption-key-file keys
 export
 status

@@ -4,9 +4,14 @@ import { printable } from './format.ts';
 import type { SessionClient } from './io.ts';
 
 /** The health of the cluster according to the queried node. Without its overview, the rules run here on its status. */
-export async function healthOf(client: SessionClient, status: ClusterStatus, nowMs: number): Promise<Health> {
+export async function healthOf(
+  client: SessionClient,
+  status: ClusterStatus,
+  nowMs: number,
+): Promise<Health & Pick<Overview, 'offsiteBackup'>> {
   const overview = await overviewOf(client);
-  if (overview?.checks !== undefined) return { verdict: overview.verdict, checks: overview.checks };
+  if (overview?.checks !== undefined)
+    return { verdict: overview.verdict, checks: overview.checks, offsiteBackup: overview.offsiteBackup ?? null };
   const { verdict, checks } = judge(judgedStatus(status, nowMs));
   // The status does not show whether writes are accepted.
   const title =

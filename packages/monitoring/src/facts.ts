@@ -46,6 +46,14 @@ const factTypes = {
   /** Its policy lets leadership and clients move away. */
   slowAvoided: 'boolean',
 
+  /** See `OffsiteReports`. */
+  offsiteReportedAtMs: 'number',
+  offsiteCopiedAtMs: 'number',
+  offsiteProblem: 'string',
+  offsiteStaleAfterMs: 'number',
+
+  /** Such as `Node.js 24.11.0`. */
+  runtime: 'string',
   /** The state machine version in use, and the newest that this node supports. */
   machineVersion: 'number',
   machineVersionMax: 'number',

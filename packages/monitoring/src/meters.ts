@@ -1,6 +1,7 @@
 import { Durations } from './durations.ts';
 import { EventLoopMeter } from './event-loop-meter.ts';
 import { FactSources } from './facts.ts';
+import { OffsiteReports } from './offsite-reports.ts';
 import { RedisMeter } from './redis-meter.ts';
 import { RequestMeter } from './request-meter.ts';
 import { ConnectionMeter, MemoryMeter } from './resource-meters.ts';
@@ -13,6 +14,7 @@ import { WriteParts } from './write-parts.ts';
 export class Meters {
   readonly requests: RequestMeter;
   readonly facts = new FactSources();
+  readonly offsite: OffsiteReports = new OffsiteReports();
   readonly redis = new RedisMeter();
   readonly memory = new MemoryMeter();
   readonly connections = new ConnectionMeter();

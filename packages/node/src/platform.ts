@@ -51,6 +51,8 @@ interface ProcessProbes {
   readonly anonymousMemoryBytes: () => number | undefined;
   /** Memory of the machine or container. */
   readonly machineMemoryBytes: () => number;
+  /** The name and version of the JavaScript runtime. */
+  readonly runtime?: string;
   /** Called once, if the node has a memory limit. */
   readonly memoryGauge?: (limitBytes: number) => MemoryGauge;
   /** The file descriptor limit, if there is one. */

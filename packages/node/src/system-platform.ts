@@ -44,6 +44,7 @@ export const systemPlatform: Platform = {
     memoryBytes: residentMemoryBytes,
     anonymousMemoryBytes,
     machineMemoryBytes,
+    runtime: `Node.js ${process.versions.node}`,
     memoryGauge: processMemoryGauge,
     descriptorsMax,
   },

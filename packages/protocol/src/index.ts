@@ -30,6 +30,7 @@ export * from './load-shedder.ts';
 export * from './machine-versions.ts';
 export * from './operations/ambiguous-text.ts';
 export type * from './operations/backup/backup.ts';
+export type * from './operations/backup/report.ts';
 export type * from './operations/backup/restore.ts';
 export * from './operations/bodies.ts';
 export * from './operations/changed-ids.ts';

@@ -207,6 +207,12 @@ export const query: fc.Arbitrary<Query> = fc.oneof(
   fc.record({ type: fc.constant('drain' as const), nodeId: count, forMs: count }),
   fc.record({ type: fc.constant('slowlog' as const), limit: count, token: fc.option(id), reset: fc.boolean() }),
   fc.record({
+    type: fc.constant('backup-report' as const),
+    copyAgeMs: fc.option(count),
+    problem: fc.option(id),
+    staleAfterMs: fc.option(count),
+  }),
+  fc.record({
     type: fc.constant('touch-due' as const),
     id,
     ttlMs,

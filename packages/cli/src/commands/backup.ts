@@ -16,6 +16,7 @@ import { type BackupDirectory, type BackupLink, wallTimeOf } from '@holdfast/sto
 import { type Command, Option } from 'commander';
 import { remarksOn, summaryOf } from '../backup/backup-summary.ts';
 import { Progress } from '../backup/progress.ts';
+import { reportCommand } from '../backup/report-command.ts';
 import { type ClusterOptions, clusterCommand, newCommand, warningsOf, withClient } from '../command.ts';
 import type { Io } from '../io.ts';
 import { Output, size, text } from '../output.ts';
@@ -47,7 +48,8 @@ export function backupCommand(io: Io): Command {
     .description('Creates, verifies and inspects backups. Any node can serve a backup.')
     .addCommand(createCommand(io))
     .addCommand(verifyCommand(io))
-    .addCommand(inspectCommand(io));
+    .addCommand(inspectCommand(io))
+    .addCommand(reportCommand(io));
 }
 
 function createCommand(io: Io): Command {

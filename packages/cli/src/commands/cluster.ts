@@ -30,9 +30,12 @@ export function statusCommand(io: Io): Command {
       await withClient(io, options, async (client, output) => {
         const problem = options.check === true ? await problemOfService(client) : undefined;
         const status = await client.execute<'status'>({ type: 'status' });
-        const { verdict } = await healthOf(client, status, output.nowMs);
-        if (output.json) output.document({ ...statusDocument(status), verdict });
+        const { verdict, offsiteBackup } = await healthOf(client, status, output.nowMs);
+        if (output.json)
+          output.document({ ...statusDocument(status), verdict, ...(offsiteBackup && { offsiteBackup }) });
         else printStatus(output, status, verdict, output.nowMs);
+        if (offsiteBackup?.copiedAtMs && !output.json)
+          output.hint(`last off-site copy: ${output.time(offsiteBackup.copiedAtMs).human}`);
         // Printed all the same: it shows who is missing.
         if (problem !== undefined) throw problem;
       });

@@ -12,6 +12,6 @@ export function versionCommand(io: Io): Command {
     .action(({ json }: { json?: true }) => {
       const output = new Output(io, json === true);
       if (output.json) output.document({ version, node: process.version });
-      else output.line(`holdfast ${version}`);
+      else output.line(`holdfast ${version}${output.isTTY ? ` (Node.js ${process.versions.node})` : ''}`);
     });
 }

@@ -6,6 +6,7 @@ import type {
   HealthCheck,
   History,
   NodeOverview,
+  OffsiteBackup,
   Overview,
   TokenTraffic,
   Verdict,
@@ -103,6 +104,12 @@ const clientTraffic = {
   address: is(text, 'Address of its busiest connection'),
 } satisfies Record<keyof ClientTraffic, Schema>;
 
+const offsiteBackup = object({
+  copiedAtMs: maybe(number, 'Time of the last backup that was copied'),
+  problem: maybe(text, 'Why the last run failed'),
+  staleAfterMs: is(number, 'Age at which the last copy is overdue'),
+} satisfies Record<keyof OffsiteBackup, Schema>);
+
 export const overview = object({
   atMs: is(number, 'Time of this report, in Unix milliseconds'),
   clusterId: is(text, 'Id of the cluster'),
@@ -123,4 +130,5 @@ export const overview = object({
   ),
   tokens: is(listOf(object(tokenTraffic)), 'The busiest tokens, averaged over the last minute'),
   clients: is(listOf(object(clientTraffic)), 'The busiest clients, by token and host'),
+  offsiteBackup: maybe(offsiteBackup, 'What the off-site backup job has reported'),
 } satisfies Record<keyof Overview, Schema>);

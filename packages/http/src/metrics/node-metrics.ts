@@ -184,6 +184,16 @@ const backups: readonly Metric[] = [
     '1 if the running backup has made no progress for 5 minutes.',
     ({ gauges: { member, process } }) => member?.backup && isStalled(member.backup, process.wallMs),
   ),
+  nodeGauge(
+    'holdfast_offsite_copy_timestamp_seconds',
+    'Unix time of the last backup that the off-site job reported as copied, or 0.',
+    ({ meters }) => seconds(meters.offsite.current?.copiedAtMs ?? 0),
+  ),
+  nodeGauge(
+    'holdfast_offsite_copy_max_age_seconds',
+    'Age at which that copy is overdue. Absent before the first report, and 0 after backup report --forget.',
+    ({ meters: { offsite } }) => offsite.facts.offsiteReportedAtMs && seconds(offsite.current?.staleAfterMs ?? 0),
+  ),
 ];
 
 const processes: readonly Metric[] = [

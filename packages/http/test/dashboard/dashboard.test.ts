@@ -113,6 +113,13 @@ describeInBrowser('the dashboard', function (browser: () => Browser) {
     assert.equal(await page.getByRole('slider', { name: 'Sessions' }).locator('.election').count(), 4);
   });
 
+  it('shows the age of the off-site copy, and why the last run failed', async () => {
+    const copiedAtMs = overviewOf().atMs - 4 * 3_600_000;
+    port.overview = overviewOf({ offsiteBackup: { copiedAtMs, problem: '<b>no</b>', staleAfterMs: 3_600_000 } });
+    await open('#/backups');
+    await page.getByText(/The last copy is 4 h.* old. The next is overdue. The last run failed: <b>no/).waitFor();
+  });
+
   it('can be used by keyboard alone', async () => {
     port.sessions = [sessionOf('s1', 'ann'), sessionOf('s2', 'bob')];
     await open();

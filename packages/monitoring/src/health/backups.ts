@@ -10,13 +10,16 @@ const OVERDUE_MS_MIN = 60_000;
 
 export const backups: Check = {
   name: 'backups',
-  summary({ atMs, nodes }) {
-    const latestMs = latestBackupMs(nodes);
-    return latestMs === undefined ? 'no scheduled backup taken' : `last backup ${duration(atMs - latestMs)} ago`;
+  summary({ atMs, nodes, offsiteBackup }) {
+    const age = (what: string, timeMs?: number | null) =>
+      typeof timeMs === 'number' ? [`last ${what} ${duration(atMs - timeMs)} ago`] : [];
+    const ages = [...age('off-site copy', offsiteBackup?.copiedAtMs), ...age('backup', latestBackupMs(nodes))];
+    return ages.join('; ') || 'no backup reported';
   },
   findings: (cluster) => [
     ...cluster.nodes.flatMap((node) => failures(node, cluster.atMs)),
     ...overdue(cluster),
+    ...offsite(cluster),
     ...unscheduled(cluster),
   ],
 };
@@ -52,10 +55,27 @@ function overdue({ atMs, nodes }: JudgedCluster): Found[] {
   return [warning('backup-old', 'backups are overdue', text, `holdfast backup create DIR${keyOption(nodes)}`)];
 }
 
-function unscheduled({ nodes }: JudgedCluster): Found[] {
+function offsite({ atMs, offsiteBackup }: JudgedCluster): Found[] {
+  if (!offsiteBackup) return [];
+  const { copiedAtMs, problem, staleAfterMs } = offsiteBackup;
+  const found: Found[] = [];
+  if (problem !== null) {
+    const text = `The last run of the off-site backup job failed: ${problem}. The job's log has the details.`;
+    found.push(warning('offsite-backup-failed', 'the off-site backup failed', text));
+  }
+  if (copiedAtMs !== null && atMs - copiedAtMs > staleAfterMs) {
+    const text =
+      `The last off-site copy is ${duration(atMs - copiedAtMs)} old, and the limit is ${formatDuration(staleAfterMs)}. ` +
+      `Check the job's schedule and log. If you have retired the job, run "holdfast backup report --forget".`;
+    found.push(warning('offsite-backup-old', 'the off-site backup is overdue', text));
+  }
+  return found;
+}
+
+function unscheduled({ nodes, offsiteBackup }: JudgedCluster): Found[] {
   const schedules = (node: JudgedNode) => node.backup !== null || node.backupEveryMs !== null;
-  if (!nodes.some(isUp) || nodes.some(schedules)) return [];
-  const text = `No ${nodes.every(isUp) ? '' : 'running '}node takes scheduled backups. Set --backup-dir and --backup-every, unless you run "holdfast backup create" yourself.`;
+  if (!nodes.some(isUp) || nodes.some(schedules) || offsiteBackup) return [];
+  const text = `No ${nodes.every(isUp) ? '' : 'running '}node takes scheduled backups, and no off-site job has reported since the cluster started. Set up or run that job, or set --backup-dir and --backup-every.`;
   return [notice('backup-unscheduled', text)];
 }
 

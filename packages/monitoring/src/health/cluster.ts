@@ -1,5 +1,5 @@
 /** The input of the health rules. */
-import type { BackupStatus, ClusterStatus, NodeOverview, QuotaInfo } from '@holdfast/protocol';
+import type { BackupStatus, ClusterStatus, NodeOverview, OffsiteBackup, QuotaInfo } from '@holdfast/protocol';
 import type { NodeFacts } from '../facts.ts';
 
 export interface JudgedCluster {
@@ -13,6 +13,7 @@ export interface JudgedCluster {
   /** Those that expire. Undefined: not known. */
   readonly tokens?: readonly TokenLifetime[];
   readonly quotas?: readonly QuotaInfo[];
+  readonly offsiteBackup?: OffsiteBackup | null;
 }
 
 /** By the wall clock of the reporting node. */

@@ -9,12 +9,16 @@ const shownHostsMax = 5;
 export const versions: Check = {
   name: 'versions',
   covers: ({ version }) => version !== null,
-  summary: (cluster) => [listed(runningVersions(cluster)), ...proxyVersions(cluster)].join('; '),
+  summary: (cluster) => [listed(runningVersions(cluster)), ...runtimes(cluster), ...proxyVersions(cluster)].join('; '),
   findings: (cluster) => [...mixedVersions(cluster), ...heldUpgrade(cluster), ...waitingUpgrade(cluster)],
 };
 
 function runningVersions({ nodes }: JudgedCluster): readonly string[] {
   return [...new Set(nodes.filter(isUp).flatMap(({ version }) => version ?? []))];
+}
+
+function runtimes({ nodes }: JudgedCluster): ReadonlySet<string> {
+  return new Set(nodes.filter(isUp).flatMap(({ facts }) => facts?.runtime ?? []));
 }
 
 /** Such as `2 proxies of 0.5.0 on 10.0.0.7 and 10.0.0.8`. A proxy may be connected to several nodes. */

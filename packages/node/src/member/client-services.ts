@@ -1,4 +1,4 @@
-import type { Overview } from '@holdfast/protocol';
+import type { BackupReportQuery, Overview } from '@holdfast/protocol';
 import { electionTimeoutMs } from '@holdfast/replica';
 import { ClientHandler } from '../clients/client-handler.ts';
 import { qualifiedClusterId } from '../recovery/epoch.ts';
@@ -29,7 +29,17 @@ export class ClientServices {
       queries: network.queries,
       nodes: () => view.nodes(),
     });
-    const reception = new Reception({ replica, view, check, administration, overview, slowLog, notReady });
+    const reportBackup = (report: BackupReportQuery) => parts.environment.meters.offsite.record(report, clock.wallMs());
+    const reception = new Reception({
+      replica,
+      view,
+      check,
+      administration,
+      overview,
+      slowLog,
+      reportBackup,
+      notReady,
+    });
     const { directory } = network;
     this.#forwarding = new Forwarding({
       host,

@@ -1,5 +1,6 @@
 import {
   type Answers,
+  type BackupReportQuery,
   type ClusterQuery,
   type Failure,
   hasLegacyLimits,
@@ -33,6 +34,7 @@ export interface ReceptionPorts {
   readonly administration: Administration;
   readonly overview: () => Overview;
   readonly slowLog: ClusterSlowLog;
+  readonly reportBackup: (report: BackupReportQuery) => void;
   /** Why this node serves nobody now; undefined when it does. */
   readonly notReady: () => Failure | undefined;
 }
@@ -92,6 +94,10 @@ export class Reception implements RequestSink {
     if (query.type === 'status') return view.status();
     if (query.type === 'overview') return { overview: overview() };
     if (query.type === 'slowlog') return { page: await slowLog.read(query) };
+    if (query.type === 'backup-report') {
+      this.#ports.reportBackup(query);
+      return {};
+    }
     if (query.type === 'members') return view.members();
     if (query.type === 'drain') return administration.drain(query);
     const failure = replica.notReady;

@@ -66,6 +66,7 @@ export class ClusterOverview {
     this.#addresses = new AddressProbes(ports);
     this.#load = new LoadSampler(ports.meters, ports.clock, ports.log);
     ports.meters.facts.provide('load', () => this.#load.facts);
+    ports.meters.facts.provide('offsite', () => ports.meters.offsite.facts);
     this.#memory = new ClusterMemory(ports.clock);
     this.#watch = new ClusterWatch({ ...ports, nodes: () => view.nodes() });
   }
@@ -110,6 +111,7 @@ export class ClusterOverview {
       storeRefusal: storeRefusal && describe(storeRefusal),
       tokens: tokenLifetimes(replica, clock),
       quotas: replica.machine.quotas.list(),
+      offsiteBackup: this.#ports.meters.offsite.current,
       leader: this.#leader(nodes),
       sessionBytes: replica.machine.stats().totalSizeBytes,
       nodes: nodes.map((node) => this.#judged(node)),
@@ -134,6 +136,7 @@ export class ClusterOverview {
       nodes: nodes.map((node) => this.#nodeOverview(node)),
       history: this.#memory.history,
       happened: happenings.list,
+      offsiteBackup: this.#ports.meters.offsite.current,
       writeParts: writePartsOf(nodes.find(({ role }) => role === 'leader')?.heard),
       ...mergeTraffic(nodes.flatMap(({ facts }) => facts?.traffic ?? [])),
     };

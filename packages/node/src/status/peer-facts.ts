@@ -49,11 +49,12 @@ export class PeerFacts {
   }
 
   async #request(nodeId: NodeId, polled: Polled): Promise<void> {
-    const { clock, queries } = this.#ports;
+    const { clock, meters, queries } = this.#ports;
     polled.dueAtMs = clock.monotonicMs() + POLL_EVERY_MS;
     try {
       const { json } = await queries.ask(nodeId, { kind: 'facts' });
       polled.last = { facts: parseFacts(json), atMs: clock.monotonicMs() };
+      meters.offsite.adopt(polled.last.facts);
     } catch {
       // The peer is unreachable. The health checks report the missing data.
     }

@@ -14,6 +14,7 @@ export function processFacts({ clock, process }: Platform, config: NodeConfig): 
     if (clock.monotonicMs() < staleAtMs) return facts;
     staleAtMs = clock.monotonicMs() + CACHE_MS;
     facts = {
+      runtime: process.runtime,
       anonymousMemoryBytes: process.anonymousMemoryBytes(),
       memoryLimitBytes: process.machineMemoryBytes(),
       sessionMemoryLimitBytes: config.sessionMemoryBytes,

@@ -1,6 +1,7 @@
 /** Every operation that there is. To add one: a file with its definition, and its name in one of these lists. */
 
 import { backupBegin, backupEnd, backupHold, backupRead, backupRelease } from './backup/backup.ts';
+import { backupReport } from './backup/report.ts';
 import {
   restoreBegin,
   restoreChunk,
@@ -109,6 +110,7 @@ export const clusterQueries = [
   overview,
   drain,
   slowlog,
+  backupReport,
 ] as const;
 
 export const queries = [...stateQueries, ...clusterQueries, ...proxyQueries] as const;

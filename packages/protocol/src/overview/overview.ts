@@ -24,6 +24,18 @@ export interface Overview {
   /** The busiest tokens and clients of all nodes, most requests first. Absent before version 0.3.0. */
   readonly tokens?: readonly TokenTraffic[];
   readonly clients?: readonly ClientTraffic[];
+  /** Null if no job has reported. Absent before version 0.7.0. */
+  readonly offsiteBackup?: OffsiteBackup | null;
+}
+
+/** What the off-site backup job has reported. */
+export interface OffsiteBackup {
+  /** When the last copied backup was taken, or null if no copy was reported. */
+  readonly copiedAtMs: number | null;
+  /** Why the last run failed, or null. */
+  readonly problem: string | null;
+  /** The age at which the last copy is overdue. */
+  readonly staleAfterMs: number;
 }
 
 /** Averages over the last minute, for all protocols. */

@@ -1,6 +1,6 @@
-import type { NodeOverview } from '@holdfast/protocol';
+import type { NodeOverview, OffsiteBackup } from '@holdfast/protocol';
 import { duration, exactTime } from '../markup/figures.ts';
-import { piece } from '../markup/piece.ts';
+import { type Piece, piece } from '../markup/piece.ts';
 import { command } from '../parts/command.ts';
 import { unknown } from '../parts/exact.ts';
 import { happened } from '../parts/happened.ts';
@@ -19,11 +19,12 @@ const commands = [
   ['Restore into an empty cluster', 'holdfast restore ./backup'],
 ] as const;
 
-/** How old the newest backup of each node is, and the commands for the rest. */
+/** The ages of the off-site copy and of each node's scheduled backup, and the commands for manual backups. */
 export const backupsPage: Page = {
   title: 'Backups',
   draw: ({ overview, nowMs }) => [
     piece('h1', { tabindex: -1 }, 'Backups'),
+    overview !== undefined && panel('Off-site backup', offsite(overview.offsiteBackup, nowMs)),
     overview !== undefined &&
       panel(
         'Last backup by node',
@@ -51,6 +52,18 @@ export const backupsPage: Page = {
     ),
   ],
 };
+
+function offsite(backup: OffsiteBackup | null | undefined, nowMs: number): Piece {
+  if (!backup) return piece('p', {}, 'No off-site job has reported since the cluster started.');
+  const { copiedAtMs, problem, staleAfterMs } = backup;
+  return piece(
+    'p',
+    {},
+    copiedAtMs === null ? 'No copy was reported.' : `The last copy is ${duration(nowMs - copiedAtMs)} old.`,
+    nowMs - (copiedAtMs ?? nowMs) > staleAfterMs && piece('strong', { class: 'alarm' }, ' The next is overdue.'),
+    problem !== null && piece('strong', { class: 'alarm' }, ` The last run failed: ${problem}.`),
+  );
+}
 
 function rowOf({ name, address, backupAtMs, backupProblem }: NodeOverview, nowMs: number): Row {
   return {

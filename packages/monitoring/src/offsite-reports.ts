@@ -1,0 +1,41 @@
+import type { BackupReportQuery, OffsiteBackup } from '@holdfast/protocol';
+import type { NodeFacts } from './facts.ts';
+
+const PROBLEM_LENGTH_MAX = 500;
+
+/**
+ * The latest report of the off-site backup job. It is not replicated: the job tells one node, and every node adopts a newer
+ * report from its peers' facts. It therefore survives a rolling restart, but not a restart of all nodes at once.
+ */
+export class OffsiteReports {
+  #facts: NodeFacts = {};
+
+  get facts(): NodeFacts {
+    return this.#facts;
+  }
+
+  /** Null if no job has reported, or if its reports were forgotten. */
+  get current(): OffsiteBackup | null {
+    const { offsiteCopiedAtMs = null, offsiteProblem = null, offsiteStaleAfterMs } = this.#facts;
+    if (offsiteStaleAfterMs === undefined) return null;
+    return { copiedAtMs: offsiteCopiedAtMs, problem: offsiteProblem, staleAfterMs: offsiteStaleAfterMs };
+  }
+
+  record({ copyAgeMs, problem, staleAfterMs }: BackupReportQuery, nowMs: number): void {
+    const { offsiteReportedAtMs = 0, offsiteCopiedAtMs } = this.#facts;
+    this.#facts = {
+      // The report must also supersede one that was stamped by a clock which is ahead.
+      offsiteReportedAtMs: Math.max(nowMs, offsiteReportedAtMs + 1),
+      ...(staleAfterMs !== null && {
+        offsiteCopiedAtMs: copyAgeMs === null ? offsiteCopiedAtMs : Math.max(0, nowMs - copyAgeMs),
+        offsiteProblem: problem?.slice(0, PROBLEM_LENGTH_MAX),
+        offsiteStaleAfterMs: staleAfterMs,
+      }),
+    };
+  }
+
+  adopt({ offsiteReportedAtMs = 0, offsiteCopiedAtMs, offsiteProblem, offsiteStaleAfterMs }: NodeFacts): void {
+    if (offsiteReportedAtMs <= (this.#facts.offsiteReportedAtMs ?? 0)) return;
+    this.#facts = { offsiteReportedAtMs, offsiteCopiedAtMs, offsiteProblem, offsiteStaleAfterMs };
+  }
+}
