@@ -30,7 +30,14 @@ describe('a backup in a bucket', function () {
     const [remote, upload, download] = [...section.matchAll(/^```sh\n(.*?)^```/gms)].map(([, block]) => block);
     const address = `127.0.0.1:${await freePort()}`;
     // Nothing is inherited, so that rclone finds no other configuration, credentials or proxy.
-    const env = { PATH, HOME: directory, ENDPOINT: `http://${address}`, ACCESS_KEY: 'access', SECRET_KEY: 'secret' };
+    const env = {
+      PATH,
+      HOME: directory,
+      ENDPOINT: `http://${address}`,
+      REGION: 'eu-west-1',
+      ACCESS_KEY: 'access',
+      SECRET_KEY: 'secret',
+    };
     const [served, first, second] = [join(directory, 'served'), join(directory, 'first'), join(directory, 'second')];
     for (const path of [join(served, 'my-bucket'), first, second]) await mkdir(path, { recursive: true });
     const serve = ['rclone', 'serve', 's3', served, '--addr', address, '--auth-key', 'access,secret'];

@@ -216,16 +216,42 @@ describe('the Helm chart', function () {
 
   it('replaces the tokens and the backup job with a restore pod while it awaits a restore', () => {
     const [usual = [], awaiting = []] = [false, true].map((awaitRestore) =>
-      render({ ...EVERY_OPTION, awaitRestore }).all.map(({ kind, metadata }) => `${kind} ${metadata.name}`),
+      render({ ...EVERY_OPTION, awaitRestore }).all.map(
+        ({ kind, metadata }) => `${kind} ${metadata.name.replace(/[\da-f]{8}$/, 'HASH')}`,
+      ),
     );
     assert.deepEqual(usual.filter((name) => !awaiting.includes(name)).sort(), [
       'CronJob holdfast-offsite-backup',
+      'Job holdfast-offsite-backup-HASH',
       'Job holdfast-tokens',
     ]);
     assert.deepEqual(
       awaiting.filter((name) => !usual.includes(name)),
       ['Deployment holdfast-restore'],
     );
+  });
+
+  it("binds the backups' claim before any hook, with a Job that is replaced when its pod changes", () => {
+    const [first, second] = ['a', 'b'].map((team) =>
+      render({ ...EVERY_OPTION, podLabels: { team } }).all.find(
+        ({ kind, metadata }) => kind === 'Job' && !metadata.annotations,
+      ),
+    );
+    assert.equal(first.spec.template.spec.volumes[0].persistentVolumeClaim.claimName, 'holdfast-offsite-backup');
+    assert.notEqual(first.metadata.name, second.metadata.name);
+  });
+
+  it('takes, copies and reports a backup in turn, and gives rclone neither the root secret nor the key', () => {
+    const { initContainers, containers } = render(EVERY_OPTION).find('CronJob').spec.jobTemplate.spec.template.spec;
+    const stages = [...initContainers, ...containers].map(
+      ({ command, volumeMounts }) => `${command[3]}: ${volumeMounts.map(({ name }: { name: string }) => name)}`,
+    );
+    assert.deepEqual(stages, [
+      'take: backups,tmp,token,keys,script',
+      'copy: backups,tmp,script',
+      'report: backups,tmp,token,keys,script',
+    ]);
+    assert.match(initContainers[1].image, /^\w+\.\w+\//, 'CRI-O refuses a short name');
   });
 
   it('gives every pod the labels, a CPU limit and access to the nodes, and leaves its IDs to the platform', () => {
@@ -243,7 +269,7 @@ describe('the Helm chart', function () {
       });
       const { ingress } = find('NetworkPolicy').spec;
       assert.deepEqual(ingress.at(-1), { ports: [{ port: 15_008 }] });
-      assert.equal(pods.length, awaitRestore ? 4 : 5);
+      assert.equal(pods.length, awaitRestore ? 4 : 6);
       for (const { metadata, spec } of pods) {
         const name = metadata.labels['app.kubernetes.io/name'];
         assert.equal(metadata.labels.team, 'shop', name);

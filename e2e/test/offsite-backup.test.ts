@@ -1,7 +1,8 @@
-/** The copy of deploy/holdfast-offsite-backup, with a directory as the remote storage. `prove -- lost-site` has a real cluster and S3. */
+/** deploy/holdfast-offsite-backup, with a directory as the remote storage. offsite-bucket.test.ts has a real node and S3. */
 import assert from 'node:assert/strict';
+import { createHash } from 'node:crypto';
 import { existsSync } from 'node:fs';
-import { mkdir, readdir, readFile, rm, writeFile } from 'node:fs/promises';
+import { chown, mkdir, readdir, readFile, rm, stat, truncate, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { nameOf } from '../../packages/backup/src/series-names.ts';
 import { skip } from '../../packages/base/test/skip.ts';
@@ -15,25 +16,31 @@ describe('the off-site backup job', function () {
   this.timeout(180_000);
   const directory = useTemporaryDirectory();
   const [local, remote, bin] = [join(directory, 'local copy'), join(directory, 'remote'), join(directory, 'bin')];
+  const settings = join(directory, 'backup.env');
   const nowMs = Date.now();
   const daysAgo = (days: number): string => nameOf(nowMs - days * 86_400_000);
 
   beforeEach(async function () {
     if (!existsSync(rclone)) skip(this, 'requires rclone');
     for (const path of [local, remote, bin]) await mkdir(path, { recursive: true });
-    const failing = `case "$1 $*" in copyto*"\${REFUSED:-nothing}") exit 5 ;; esac\nexec '${rclone}' "$@"`;
+    const failing = `case "$1 $*" in copyto*"\${REFUSED:-nothing}" | "\${REFUSED:-nothing} "*) exit 5 ;; esac\nexec '${rclone}' "$@"`;
     await writeFile(join(bin, 'rclone'), `#!/bin/sh\n${failing}\n`, { mode: 0o755 });
-    await writeFile(join(bin, 'holdfast'), '#!/bin/sh\nexit "$BACKUP_STATUS"\n', { mode: 0o755 });
+    // It fails every report, as with nodes that are too old for one.
+    const holdfast = `[ "$2" != report ] || { printf '%s\\n' "$*"; exit 2; }\nexit "$BACKUP_STATUS"`;
+    await writeFile(join(bin, 'holdfast'), `#!/bin/sh\n${holdfast}\n`, { mode: 0o755 });
   });
 
-  function run(words: readonly string[], variables: Readonly<Record<string, string>> = {}): Promise<CommandResult> {
+  function run(words: readonly string[], variables: NodeJS.ProcessEnv = {}): Promise<CommandResult> {
     const env = { PATH: `${bin}:/usr/bin:/bin`, HOME: directory, BACKUP_DIR: local, BACKUP_REMOTE: remote };
-    return runProgram(['sh', offsiteScript, ...words], { env: { ...env, ...variables } });
+    return runProgram(['sh', offsiteScript, ...words], {
+      env: { ...env, TMPDIR: directory, BACKUP_SETTINGS: settings, BACKUP_STATUS: '0', ...variables },
+    });
   }
 
   async function addChain(parent: string, name: string, files = ['0001.data', '0001.manifest']): Promise<void> {
     await mkdir(join(parent, name), { recursive: true });
-    for (const file of files) await writeFile(join(parent, name, file), file);
+    const manifest = JSON.stringify({ bytes: 4, sha256: createHash('sha256').update('data').digest('hex') }, null, 2);
+    for (const file of files) await writeFile(join(parent, name, file), file.endsWith('manifest') ? manifest : 'data');
   }
 
   it('uploads complete links in order, stops at the first failure, and continues there', async () => {
@@ -97,6 +104,82 @@ describe('the off-site backup job', function () {
     assert.doesNotMatch((await run(['copy'], { BACKUP_KEEP_DAYS: '0' })).stdout, /removed/);
     assert.equal((await run(['copy'])).code, 0);
     assert.deepEqual(await readdir(remote), [needed, unfinished, current, 'other']);
+  });
+
+  it('repairs a truncated file, but only from an intact one', async () => {
+    const chain = daysAgo(0);
+    for (const parent of [local, remote]) await addChain(parent, chain);
+    for (const [file, size] of [
+      ['0001.manifest', 0],
+      ['0001.manifest', 20],
+      ['0001.data', 2],
+    ] as const) {
+      await truncate(join(remote, chain, file), size);
+      assert.match((await run(['copy'])).stderr, /is uploaded again/);
+      assert.deepEqual(await readFile(join(remote, chain, file)), await readFile(join(local, chain, file)));
+    }
+    await truncate(join(remote, chain, '0001.manifest'));
+    await writeFile(join(local, chain, '0001.data'), 'dat?');
+    assert.match((await run(['copy'])).stderr, /damaged both here and/);
+    assert.equal(await readFile(join(remote, chain, '0001.data'), 'utf8'), 'data');
+  });
+
+  it('records and reports the copy even if an old chain cannot be removed', async () => {
+    for (const days of [50, 40]) await addChain(remote, daysAgo(days));
+    await addChain(local, daysAgo(0));
+    const { code, stdout } = await run([], { REFUSED: 'delete' });
+    assert.equal(code, 1);
+    assert.match(stdout, /report --copied=\d+s --failed=the backup was copied, but .* --stale-after=3h/);
+    assert.match(await readFile(join(local, 'offsite.prom'), 'utf8'), /timestamp_seconds \d{10}/);
+  });
+
+  it('reports a wrong setting, and a failed backup from the last stage', async () => {
+    assert.match((await run([], { BACKUP_STALE_HOURS: '3h' })).stdout, /report --failed=BACKUP_STALE_HOURS is not/);
+    await addChain(local, daysAgo(0));
+    for (const stage of ['take', 'copy']) assert.equal((await run(['stage', stage], { BACKUP_STATUS: '6' })).code, 0);
+    const { code, stdout } = await run(['stage', 'report', '2h']);
+    assert.deepEqual([code, stdout], [6, 'backup report --failed=no backup could be taken --stale-after=2h\n']);
+    assert.deepEqual(await readdir(remote), []);
+  });
+
+  it('reads its settings as systemd does, and warns of a comment in a value', async () => {
+    for (const [written, value] of [
+      ['/none  # production \r', '/none  # production'],
+      [' "/a \\"b\\" \\c " ', '/a "b" \\c '],
+      ["'/a\\b\nc'", '/a\\b\nc'],
+      ["/it's$(echo x)&`y`\\\nz\\ ", "/it's$(echo x)&`y`z "],
+    ] as const) {
+      await writeFile(settings, `BACKUP_REMOTE=/earlier\n BACKUP_REMOTE =${written}\n#BACKUP_REMOTE=/comment`);
+      const { stderr } = await run(['list'], { BACKUP_REMOTE: undefined });
+      assert.ok(stderr.endsWith(`and create ${value}\n`), stderr);
+      assert.equal(stderr.includes('warning: the # in BACKUP_REMOTE'), value.includes('#'));
+    }
+  });
+
+  it('downloads only a chain that exists, into an empty directory, and lists no backup as an error', async () => {
+    assert.match((await run(['list'])).stderr, /error: the remote storage has no backup/);
+    const chain = daysAgo(0);
+    await addChain(remote, chain);
+    assert.match((await run(['list'])).stdout, /Z +unreadable/);
+    for (const words of [
+      ['', local],
+      ['..', local],
+      [chain, ''],
+      [chain, bin],
+    ])
+      assert.equal((await run(['download', ...words])).code, 2, `${words}`);
+    assert.match((await run(['restore'])).stderr, /name the chain/);
+    assert.equal((await run(['download', chain, local])).code, 0);
+    assert.deepEqual(await readdir(local), ['0001.data', '0001.manifest']);
+  });
+
+  it("gives its files the directory's owner when root runs it, even if it fails", async function () {
+    if (process.getuid?.() !== 0) skip(this, 'requires root');
+    await chown(local, 1_234, 1_234);
+    await addChain(local, daysAgo(0));
+    await run([], { BACKUP_STATUS: '6' });
+    for (const name of await readdir(local, { recursive: true }))
+      assert.equal((await stat(join(local, name))).uid, 1_234, name);
   });
 
   it('refuses wrong settings', async () => {

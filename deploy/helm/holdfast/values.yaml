@@ -73,7 +73,7 @@ offsiteBackup:
   # The age of the last copy at which an alert fires, in m, h or d. It also limits the duration of a run.
   alertAfter: 3h
   # It needs rclone and busybox.
-  image: rclone/rclone:1.73.3
+  image: docker.io/rclone/rclone:1.73.3
   # The job's own ReadWriteOnce claim.
   size: 10Gi
   storageClass: ""

@@ -14,7 +14,12 @@ import type { Workspace } from './workspace.ts';
 
 const SESSIONS = 200;
 const BUCKET_ADDRESS = `${GATEWAY}:9000`;
-const BUCKET = { ENDPOINT: `http://${BUCKET_ADDRESS}`, ACCESS_KEY: 'access', SECRET_KEY: 'secret' };
+const BUCKET = {
+  ENDPOINT: `http://${BUCKET_ADDRESS}`,
+  REGION: 'eu-west-1',
+  ACCESS_KEY: 'access',
+  SECRET_KEY: 'secret',
+};
 
 export const BACKUP_CLAIM = JSON.stringify({
   apiVersion: 'v1',
@@ -157,8 +162,8 @@ export async function lostSite(user: Workspace): Promise<string> {
   await user.run(block('On Kubernetes', 1));
   await untilRefused(store);
   assert.equal(await user.run('kubectl get cronjob --output name'), '');
-  const CHAIN = /;(\w+)\/\d+\.manifest\n$/.exec(await user.run(block('On Kubernetes', 2)))?.[1] ?? '';
-  await user.run(block('On Kubernetes', 3), { CHAIN });
+  const CHAIN = /(\w+Z) .*\n$/.exec(await user.run(block('On Kubernetes', 2)))?.[1] ?? '';
+  await user.run(block('On Kubernetes', 3).replace(/\d{8}T\d{6}Z/, CHAIN));
   await user.run(block('On Kubernetes', 4));
   const { found } = reader.counts;
   await untilRefused(store);

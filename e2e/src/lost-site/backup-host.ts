@@ -23,6 +23,13 @@ export function blocksIn(page: string, heading: string, language: string): strin
   return Array.from(blocks, ([, code = '']) => code);
 }
 
+/** The manual's lines for `backup.env`, for an S3 server at that address. */
+export function bucketSettings(address: string): string {
+  const lines = blocksIn('offsite-backups.md', 'Set it up', 'ini').join('');
+  assert.match(lines, /=ENDPOINT$/m);
+  return replaced(lines, { '=ENDPOINT': `=http://${address}`, '=REGION': '=eu-west-1' });
+}
+
 export class BackupHost {
   readonly directory: string;
   /** Stands for `/etc/holdfast`. */

@@ -10,7 +10,7 @@ import { join } from 'node:path';
 import { Client } from '@holdfast/client';
 import { Application } from '../applications/application.ts';
 import { onHosts } from '../applications/hosts.ts';
-import { type Route, replaced } from '../applications/recipes.ts';
+import type { Route } from '../applications/recipes.ts';
 import { stacks } from '../applications/stacks.ts';
 import { NodeProcess } from '../cluster-process.ts';
 import { Program } from '../program.ts';
@@ -18,7 +18,7 @@ import { requires } from '../proofs/criteria.ts';
 import { print, seconds } from '../proofs/telling.ts';
 import { ProxyProcess } from '../proxy-process.ts';
 import { inParallel, sleep, until } from '../waiting.ts';
-import { BackupHost, blocksIn, rclone } from './backup-host.ts';
+import { BackupHost, blocksIn, bucketSettings, rclone } from './backup-host.ts';
 import { Users } from './users.ts';
 
 const sessions = Number(process.argv[2] ?? 100_000);
@@ -30,9 +30,6 @@ const applications = [
   ['Express on ioredis 6', 'proxy'],
   ['Django', 'wrapped'],
 ] as const satisfies readonly (readonly [keyof typeof stacks, Route])[];
-const bucketSettings = replaced(blocksIn('offsite-backups.md', 'Set it up', 'ini').join(''), {
-  '=ENDPOINT': '=http://127.0.0.1:9000',
-});
 const takeBackup = 'systemctl start holdfast-backup';
 const [listChains, restore, setQuotas, createTokens, resumeBackups] = blocksIn('lost-site.md', 'On hosts', 'sh');
 const asOperator = 'export HOLDFAST_TOKEN_FILE=/etc/holdfast/token\n';
@@ -51,7 +48,7 @@ class Site implements AsyncDisposable {
     const site = new Site(await BackupHost.install(directory));
     const tokenFile = join(site.host.settings, 'token');
     await writeFile(tokenFile, rootSecret, { mode: 0o600 });
-    await site.host.configure(bucketSettings);
+    await site.host.configure(bucketSettings('127.0.0.1:9000'));
     const flags = ['--join', addresses.join(), '--expect', '3', '--token-file', tokenFile, '--auth', 'always'];
     await Promise.all(
       site.#nodes.map((node, index) => node.start(['--name', node.name, '--listen', `${addresses[index]}`, ...flags])),
@@ -156,9 +153,14 @@ async function prove(directory: string): Promise<void> {
   await cp(join(vault, 'backup.keys'), join(site.host.settings, 'backup.keys'));
   tell('the new nodes serve');
   const listing = await site.host.run(`${listChains}`);
-  const chain = /;(\w+)\/\d+\.manifest\n$/.exec(listing)?.[1] ?? assert.fail(listing);
-  const restored = await site.host.run(`{ ${listChains} } > /dev/null\nCHAIN=${chain}\n${restore}`);
-  tell(`${/^restored\s+(\d+)/m.exec(restored)?.[1]} sessions are downloaded and restored`);
+  const chain = /(\w+Z) .*\n$/.exec(listing)?.[1] ?? assert.fail(listing);
+  const restored = await site.host.run(`${restore}`.replace(/\d{8}T\d{6}Z/, chain));
+  const commands = `${listChains}${restore}`.trim().split(/[\n;|&]+/);
+  assert.ok(commands.length <= 3, `the page needs ${commands.length} commands`);
+  print(listing.trimEnd());
+  tell(
+    `${/^restored\s+(\d+)/m.exec(restored)?.[1]} sessions are downloaded and restored, with ${commands.length} commands`,
+  );
   await site.host.run(asOperator + declare(setQuotas) + declare(createTokens));
   tell('the quota and the token are created');
   await until(

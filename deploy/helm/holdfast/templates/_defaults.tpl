@@ -19,7 +19,7 @@ offsiteBackup:
   schedule: "0 * * * *"
   keepDays: 30
   alertAfter: 3h
-  image: rclone/rclone:1.73.3
+  image: docker.io/rclone/rclone:1.73.3
   size: 10Gi
   resources:
     requests: { cpu: 100m, memory: 512Mi }

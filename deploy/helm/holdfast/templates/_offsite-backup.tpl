@@ -1,10 +1,13 @@
-{{/* What the backup job and the restore pod have in common. Each adds commands, and a volume named `backups`. */}}
+{{/* What the backup job and the restore pod have in common. Each adds names, commands, and a volume named `backups`. */}}
 
 {{- define "holdfast.backupContainer" -}}
-name: holdfast
 {{ include "holdfast.containerSettings" . }}
 env:
   {{- include "holdfast.clientEnv" . | nindent 2 }}
+  - name: BACKUP_DIR
+    value: /backups/series
+  - name: BACKUP_KEY_FILE
+    value: /etc/holdfast-keys/keys
 resources:
   {{- toYaml (include "holdfast.offsiteBackup" . | fromYaml).resources | nindent 2 }}
 volumeMounts:
@@ -18,12 +21,14 @@ volumeMounts:
   - name: keys
     mountPath: /etc/holdfast-keys
     readOnly: true
+  - name: script
+    mountPath: /etc/holdfast-offsite-backup
+    readOnly: true
 {{- end -}}
 
 {{/* It gets neither the root secret nor the keys. */}}
 {{- define "holdfast.rcloneContainer" -}}
 {{- $backup := include "holdfast.offsiteBackup" . | fromYaml -}}
-name: rclone
 image: {{ quote $backup.image }}
 {{ include "holdfast.anyContainer" . }}
 envFrom:
@@ -62,6 +67,29 @@ volumeMounts:
     name: {{ include "holdfast.fullname" . }}-offsite-backup
 - name: tmp
   emptyDir: {}
+{{- end -}}
+
+{{/* A pod that only mounts the backups' claim. */}}
+{{- define "holdfast.bindClaimPod" -}}
+metadata:
+  {{- include "holdfast.partPodMetadata" (dict "root" . "part" "offsite-backup") | nindent 2 }}
+spec:
+  restartPolicy: Never
+  automountServiceAccountToken: false
+  {{- include "holdfast.podSettings" . | nindent 2 }}
+  containers:
+    - name: bind
+      {{- include "holdfast.containerSettings" . | nindent 6 }}
+      args: [version]
+      resources:
+        {{- toYaml (include "holdfast.jobs" . | fromYaml).resources | nindent 8 }}
+      volumeMounts:
+        - name: backups
+          mountPath: /backups
+  volumes:
+    - name: backups
+      persistentVolumeClaim:
+        claimName: {{ include "holdfast.fullname" . }}-offsite-backup
 {{- end -}}
 
 {{- define "holdfast.alertAfterSeconds" -}}

@@ -32,6 +32,18 @@ spec:
       storage: {{ $backup.size }}
 {{- if not .Values.awaitRestore }}
 ---
+# A zonal storage class binds a claim only for its first pod, and `helm --wait`, Flux and Argo CD wait until it is bound.
+apiVersion: batch/v1
+kind: Job
+metadata:
+  # A Job's pod is immutable, so another pod needs another name.
+  name: {{ $name }}-{{ include "holdfast.bindClaimPod" . | sha256sum | trunc 8 }}
+  labels:
+    {{- include "holdfast.partLabels" $part | nindent 4 }}
+spec:
+  template:
+    {{- include "holdfast.bindClaimPod" . | nindent 4 }}
+---
 apiVersion: batch/v1
 kind: CronJob
 metadata:
@@ -55,11 +67,16 @@ spec:
           automountServiceAccountToken: false
           {{- include "holdfast.podSettings" . | nindent 10 }}
           initContainers:
-            - {{ include "holdfast.backupContainer" . | indent 14 | trim }}
-              args: [backup, create, /backups/series, --series, --keep, "2", --encryption-key-file, /etc/holdfast-keys/keys]
+            - name: holdfast
+              {{- include "holdfast.backupContainer" . | nindent 14 }}
+              command: [sh, /etc/holdfast-offsite-backup/holdfast-offsite-backup, stage, take]
+            - name: rclone
+              {{- include "holdfast.rcloneContainer" . | nindent 14 }}
+              command: [sh, /etc/holdfast-offsite-backup/holdfast-offsite-backup, stage, copy]
           containers:
-            - {{ include "holdfast.rcloneContainer" . | indent 14 | trim }}
-              command: [sh, /etc/holdfast-offsite-backup/holdfast-offsite-backup, copy]
+            - name: report
+              {{- include "holdfast.backupContainer" . | nindent 14 }}
+              command: [sh, /etc/holdfast-offsite-backup/holdfast-offsite-backup, stage, report, {{ quote $backup.alertAfter }}]
           volumes:
             - name: backups
               persistentVolumeClaim:

@@ -19,9 +19,11 @@ spec:
       terminationGracePeriodSeconds: 1
       {{- include "holdfast.podSettings" . | nindent 6 }}
       containers:
-        - {{ include "holdfast.backupContainer" . | indent 10 | trim }}
+        - name: holdfast
+          {{- include "holdfast.backupContainer" . | nindent 10 }}
           command: [sleep, 365d]
-        - {{ include "holdfast.rcloneContainer" . | indent 10 | trim }}
+        - name: rclone
+          {{- include "holdfast.rcloneContainer" . | nindent 10 }}
           command: [sleep, 365d]
       volumes:
         - name: backups
