@@ -34,6 +34,19 @@ describe('start with a port for clients of Redis', () => {
     });
   });
 
+  it('takes caches without a listener', async () => {
+    const io = new FakeIo();
+    io.node = () => Promise.reject(new Error('only the settings matter'));
+    await io.run('start --data d --redis-cache 1:1M');
+    assert.deepEqual(io.started[0]?.redisCaches, [{ database: 1, sizeBytesMax: 1_048_576 }]);
+  });
+
+  it('refuses settings for connections that would have no effect, or another than was meant', async () => {
+    for (const option of ['--redis-client-ca ca.pem', '--redis-idle-timeout 5m'])
+      assert.match((await new FakeIo().run(`start --data d ${option}`)).stderr, /set it on the proxies/);
+    assert.match((await new FakeIo().run('proxy --redis-idle-timeout 300ms')).stderr, /whole number of seconds/);
+  });
+
   it('refuses a certificate without an address', async () => {
     const { exitCode, stderr } = await new FakeIo().run('start --data d --redis-cert c.pem');
     assert.equal(exitCode, 2);

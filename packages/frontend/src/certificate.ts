@@ -1,6 +1,7 @@
 /** The operator's certificate and its key, read and checked. */
 import { createPrivateKey, X509Certificate } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
+import { createSecureContext } from 'node:tls';
 import { formatTime } from '@holdfast/base';
 import { invalid, problemOf } from '@holdfast/protocol';
 
@@ -8,59 +9,97 @@ import { invalid, problemOf } from '@holdfast/protocol';
 export interface CertificateFiles {
   readonly certificateFile: string;
   readonly keyFile: string;
+  /** The CAs of which clients need a certificate. */
+  readonly clientCaFile?: string | undefined;
+}
+
+type Chain = readonly [X509Certificate, ...X509Certificate[]];
+
+export interface Validity {
+  readonly notBeforeMs: number;
+  readonly notAfterMs: number;
 }
 
 export class Certificate {
-  /** As `node:tls` takes them: the certificate with its chain. */
-  readonly pem: { readonly cert: Buffer; readonly key: Buffer };
-  readonly #first: X509Certificate;
+  /** The contents of the files, as `node:tls` takes them. */
+  readonly pem: { readonly cert: Buffer; readonly key: Buffer; readonly ca: string | undefined };
+  readonly #chain: Chain;
   readonly #file: string;
 
-  private constructor(cert: Buffer, key: Buffer, first: X509Certificate, file: string) {
-    this.pem = { cert, key };
-    this.#first = first;
+  private constructor(pem: Certificate['pem'], chain: Chain, file: string) {
+    this.pem = pem;
+    this.#chain = chain;
     this.#file = file;
   }
 
   /** @throws {RequestError} VALIDATION for files that cannot be read, or do not fit each other */
-  static async read({ certificateFile, keyFile }: CertificateFiles): Promise<Certificate> {
-    const [cert, key] = await Promise.all([readPem(certificateFile), readPem(keyFile)]);
-    const first = parse(
-      () => new X509Certificate(cert),
-      `${certificateFile} does not contain a certificate`,
-      "specify a PEM file with this node's certificate, followed by its chain",
-    );
+  static async read({ certificateFile, keyFile, clientCaFile }: CertificateFiles): Promise<Certificate> {
+    const cert = await readPem(certificateFile);
+    const key = await readPem(keyFile);
+    const chain = certificatesIn(cert, certificateFile);
     const privateKey = parse(
       () => createPrivateKey(key),
       `${keyFile} does not contain a readable private key`,
       "specify a PEM file with the certificate's private key, without a passphrase",
     );
-    if (first.checkPrivateKey(privateKey)) return new Certificate(cert, key, first, certificateFile);
-    throw invalid(
-      `the key in ${keyFile} does not match the certificate in ${certificateFile}`,
-      'specify a matching certificate and key',
-    );
+    if (!chain[0].checkPrivateKey(privateKey)) {
+      throw invalid(
+        `the key in ${keyFile} does not match the certificate in ${certificateFile}`,
+        'specify a matching certificate and key',
+      );
+    }
+    // Parsed here, because Node.js would skip a damaged CA without an error.
+    const ca =
+      clientCaFile === undefined ? undefined : certificatesIn(await readPem(clientCaFile), clientCaFile).join('');
+    const pem = { cert, key, ca };
+    parse(() => createSecureContext(pem), `${certificateFile} cannot be used for TLS`, 'issue a new certificate');
+    return new Certificate(pem, chain, certificateFile);
   }
 
-  equals({ pem: { cert, key } }: Certificate): boolean {
-    return this.pem.cert.equals(cert) && this.pem.key.equals(key);
+  equals({ pem: { cert, key, ca } }: Certificate): boolean {
+    return this.pem.cert.equals(cert) && this.pem.key.equals(key) && this.pem.ca === ca;
   }
 
   isFor(name: string): boolean {
-    return this.#first.checkHost(name) !== undefined;
+    return this.#chain[0].checkHost(name) !== undefined;
   }
 
-  get validity(): { readonly notBeforeMs: number; readonly notAfterMs: number } {
-    return { notBeforeMs: Date.parse(this.#first.validFrom), notAfterMs: Date.parse(this.#first.validTo) };
+  /** The validity of the certificate in the chain that is not valid yet, or else of the one that expires first. */
+  validityAt(timeMs: number): Validity & { readonly isLeaf: boolean } {
+    const all = this.#chain.map(({ validFrom, validTo }, at) => ({
+      notBeforeMs: Date.parse(validFrom),
+      notAfterMs: Date.parse(validTo),
+      isLeaf: at === 0,
+    }));
+    const earliest = all.reduce((first, each) => (each.notAfterMs < first.notAfterMs ? each : first));
+    return all.find(({ notBeforeMs }) => timeMs < notBeforeMs) ?? earliest;
   }
 
-  /** Why no browser or client would take it at that time; undefined when it is valid. */
+  /** Why clients would refuse it at that time; undefined when it is valid. */
   problemAt(timeMs: number): string | undefined {
-    const { notBeforeMs: fromMs, notAfterMs: toMs } = this.validity;
-    if (timeMs > toMs) return `the certificate in ${this.#file} expired at ${formatTime(toMs)}`;
-    if (timeMs < fromMs) return `the certificate in ${this.#file} is not valid until ${formatTime(fromMs)}`;
+    const { notBeforeMs, notAfterMs, isLeaf } = this.validityAt(timeMs);
+    const subject = `${isLeaf ? 'the' : 'an intermediate'} certificate in ${this.#file}`;
+    if (timeMs > notAfterMs) return `${subject} expired at ${formatTime(notAfterMs)}`;
+    if (timeMs < notBeforeMs) return `${subject} is not valid until ${formatTime(notBeforeMs)}`;
     return undefined;
   }
+}
+
+function certificatesIn(bytes: Buffer, file: string): Chain {
+  const text = bytes.toString();
+  const [first, ...others] = [...text.matchAll(/^\uFEFF?-----BEGIN (X509 |TRUSTED )?CERTIFICATE-----/gm)].map(
+    ({ index }, at) =>
+      parse(
+        () => new X509Certificate(text.slice(index)),
+        `certificate ${at + 1} in ${file} is truncated or damaged`,
+        'copy the file again',
+      ),
+  );
+  if (first !== undefined) return [first, ...others];
+  throw invalid(
+    `${file} does not contain a certificate in PEM format`,
+    'specify a PEM file; to convert DER, run: openssl x509 -inform der -in FILE',
+  );
 }
 
 async function readPem(file: string): Promise<Buffer> {
@@ -69,7 +108,7 @@ async function readPem(file: string): Promise<Buffer> {
   } catch (error) {
     throw invalid(
       `cannot read ${file}: ${problemOf(error)}`,
-      'specify a PEM file that the node has permission to read',
+      'specify a PEM file that the process has permission to read',
     );
   }
 }

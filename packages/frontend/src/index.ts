@@ -31,4 +31,5 @@ export type { ConnectionSlot, ListenerSlots } from './resources/connection-limit
 export type { BufferHolder, MemoryBudget, MemoryGauge } from './resources/memory-budget.ts';
 export { Resources } from './resources/resources.ts';
 export { ServedCertificate } from './served-certificate.ts';
+export { clientCertificateProblem, handleFailedHandshakes } from './tls-failures.ts';
 export type { TokenSource } from './token-view.ts';

@@ -2,6 +2,7 @@ import type { Server, Socket } from 'node:net';
 import { Server as TlsServer } from 'node:tls';
 import { afterAccepts, isAcceptFlood, isAccepting, noteAccepted } from '@holdfast/base';
 import type { ConnectionSlot, ListenerSlots } from './resources/connection-limits.ts';
+import { handleFailedHandshakes } from './tls-failures.ts';
 
 /** Of the sockets that were accepted in a flood, so many begin to be read in one turn of the event loop. */
 const RESUMED_PER_TURN = 16;
@@ -44,7 +45,7 @@ export class OpenSockets {
         if (this.#byAddresses.get(key) === open) this.#byAddresses.delete(key);
       });
     });
-    server.on('tlsClientError', (_error: Error, socket: Socket) => socket.destroy());
+    if (server instanceof TlsServer) handleFailedHandshakes(server, slots);
   }
 
   /** Connections may be waiting to be accepted, or to be read for the first time. */

@@ -1,7 +1,7 @@
-import type { Server } from 'node:tls';
+import type { Server, TlsOptions } from 'node:tls';
 import type { Logger } from '@holdfast/base';
 import { invalid, problemOf } from '@holdfast/protocol';
-import { Certificate, type CertificateFiles } from './certificate.ts';
+import { Certificate, type CertificateFiles, type Validity } from './certificate.ts';
 
 const CHECK_MS = 10_000;
 const names = { http: 'HTTP', redis: 'Redis' } as const;
@@ -18,6 +18,8 @@ export class ServedCertificate {
   readonly #port: Port;
   readonly #report: Logger;
   current: Certificate;
+  /** Why the files on disk are not those in use. */
+  reloadProblem: string | undefined;
   #told: string | undefined;
   /** What the last look found: one of the two files may have been written at that moment. */
   #suspected: string | undefined;
@@ -40,17 +42,29 @@ export class ServedCertificate {
     port: Port,
     report: Logger,
   ): Promise<ServedCertificate | undefined> {
-    const { certificateFile, keyFile } = files;
-    if (certificateFile === undefined && keyFile === undefined) return undefined;
+    const { certificateFile, keyFile, clientCaFile } = files;
+    if ((certificateFile ?? keyFile ?? clientCaFile) === undefined) return undefined;
     if (certificateFile === undefined || keyFile === undefined) {
-      throw invalid('TLS needs both a certificate and its key', `specify --${port}-cert FILE and --${port}-key FILE`);
+      const subject = clientCaFile === undefined ? 'TLS' : `--${port}-client-ca`;
+      throw invalid(
+        `${subject} needs both a certificate and its key`,
+        `specify --${port}-cert FILE and --${port}-key FILE`,
+      );
     }
-    const both = { certificateFile, keyFile };
-    return new ServedCertificate(both, await Certificate.read(both), port, report);
+    const all = { certificateFile, keyFile, clientCaFile };
+    return new ServedCertificate(all, await Certificate.read(all), port, report);
   }
 
-  get validity(): Certificate['validity'] {
-    return this.current.validity;
+  get validity(): Validity {
+    return this.current.validityAt(Date.now());
+  }
+
+  get verifiesClients(): boolean {
+    return this.#files.clientCaFile !== undefined;
+  }
+
+  get serverOptions(): TlsOptions {
+    return { ...this.current.pem, requestCert: this.verifiesClients };
   }
 
   /** Looks at the files again and again, until the server is closed. */
@@ -72,7 +86,10 @@ export class ServedCertificate {
       const found = await Certificate.read(this.#files);
       const isNew = !found.equals(this.current);
       const problem = found.problemAt(Date.now());
-      if (isNew && problem === undefined) {
+      // Some clients ignore an expired intermediate, so a chain that already has one must still be renewable.
+      const isRefused = problem !== undefined && problem !== this.current.problemAt(Date.now());
+      this.reloadProblem = isRefused ? problem : undefined;
+      if (isNew && !isRefused) {
         server.setSecureContext(found.pem);
         this.current = found;
         this.#report('info', `the certificate in ${this.#files.certificateFile} was renewed`);
@@ -81,7 +98,10 @@ export class ServedCertificate {
       this.#tell(problem);
     } catch (error) {
       const problem = problemOf(error);
-      if (problem === this.#suspected) this.#tell(problem);
+      if (problem === this.#suspected) {
+        this.reloadProblem = problem;
+        this.#tell(problem);
+      }
       this.#suspected = problem;
     }
   }

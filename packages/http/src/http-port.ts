@@ -3,8 +3,15 @@ import { createServer, type Server } from 'node:http';
 import { createServer as createTlsServer, type Server as TlsServer } from 'node:https';
 import type { Socket } from 'node:net';
 import { hostname } from 'node:os';
+import type { TLSSocket } from 'node:tls';
 import { splitHostPort, tcpKeepAlive } from '@holdfast/base';
-import { type ListenerSlots, listenAt, OpenSockets, ServedCertificate } from '@holdfast/frontend';
+import {
+  clientCertificateProblem,
+  type ListenerSlots,
+  listenAt,
+  OpenSockets,
+  ServedCertificate,
+} from '@holdfast/frontend';
 import { invalid, limits, problemOf } from '@holdfast/protocol';
 import type { HttpBackend } from './backend.ts';
 import { clusterRoutes } from './cluster/cluster-routes.ts';
@@ -70,6 +77,11 @@ export class HttpPort {
       // Whom the certificate names has been asked under that name before: no page can bind it to this address.
       isOwnName: (name) => names.has(name) || certificate?.current.isFor(name) === true,
       isEncrypted: certificate !== undefined,
+      checkCertificate(socket) {
+        const problem = certificate?.verifiesClients ? clientCertificateProblem(socket as TLSSocket) : undefined;
+        if (problem !== undefined) slots.countTlsFailure(problem, socket.remoteAddress);
+        return problem;
+      },
     };
     const routes = [...probes(backend), metrics(backend), ...clusterRoutes(backend), ...sessionRoutes(backend)];
     const router = new Router([dashboard, ...withDocument(routes)]);
@@ -93,6 +105,7 @@ export class HttpPort {
     backend.meters.facts.provide('http-certificate', () => ({
       httpCertificateNotBeforeMs: certificate?.validity.notBeforeMs,
       httpCertificateNotAfterMs: certificate?.validity.notAfterMs,
+      httpCertificateProblem: certificate?.reloadProblem,
     }));
     return new HttpPort(server, sockets, address);
   }
@@ -121,7 +134,9 @@ function createServerFor(certificate: ServedCertificate | undefined, slots: List
       : createTlsServer({
           ...options,
           handshakeTimeout: HEAD_TIMEOUT_MS,
-          ...certificate.current.pem,
+          ...certificate.serverOptions,
+          // Probes have no certificate, so it is checked for each request.
+          rejectUnauthorized: false,
         });
   server.on('connection', () => {
     if (slots.open > slots.max * CROWDED_SHARE) server.closeIdleConnections();

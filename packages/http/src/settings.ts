@@ -11,6 +11,8 @@ export interface HttpSettings {
   /** PEM file with the TLS certificate and its chain; requires `keyFile`. Default: no TLS. */
   readonly certificateFile?: string;
   readonly keyFile?: string;
+  /** PEM file with CA certificates. Clients then need a certificate that one of them has issued, except for probes and metrics. */
+  readonly clientCaFile?: string;
   /** Interval between checks for a renewed certificate, which is loaded without a restart. Default 10,000. */
   readonly certificateCheckMs?: number;
 }

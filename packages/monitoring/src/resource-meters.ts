@@ -24,6 +24,8 @@ export interface ListenerCounts {
   readonly max: number;
   /** Connections that arrived at the limit. */
   rejected: number;
+  /** Failed handshakes and refused client certificates. The native listener does not count them. */
+  readonly tlsFailures?: number;
 }
 
 export class ConnectionMeter {

@@ -43,6 +43,8 @@ export interface NodeConfig {
   readonly http?: NodeHttpSettings;
   /** Redis protocol listener. A non-loopback address requires `token`. Default: disabled. */
   readonly redis?: RedisSettings;
+  /** Takes the place of `redis.caches`, and needs no listener, because clients may come through proxies. */
+  readonly redisCaches?: RedisSettings['caches'];
   /** Node name. Default: `node-` followed by eight characters of the peer id. */
   readonly name?: string;
   /** Host name that a node with an empty data directory takes as its default `name` and advertised host. */
@@ -195,7 +197,7 @@ export function checkConfig(config: NodeConfig): void {
   for (const address of [listen, config.redis?.listen]) {
     if (address !== undefined && !isNear(address) && token === undefined) refuseOpen(address);
   }
-  for (const { database, sizeBytesMax, unusedMsMax = 1 } of config.redis?.caches ?? []) {
+  for (const { database, sizeBytesMax, unusedMsMax = 1 } of config.redisCaches ?? config.redis?.caches ?? []) {
     if (!(Number.isInteger(database) && database >= 1 && database <= 15)) {
       throw invalid(`database ${database} cannot be a cache`, 'choose 1 to 15: database 0 holds the sessions');
     }

@@ -24,6 +24,7 @@ export async function openEndpoints(
   proxy.meters.facts.provide('redis-listener', () => ({
     redisCertificateNotBeforeMs: proxy.port.certificate?.validity.notBeforeMs,
     redisCertificateNotAfterMs: proxy.port.certificate?.validity.notAfterMs,
+    redisCertificateProblem: proxy.port.certificate?.reloadProblem,
   }));
   const page = new MetricsPage({ meters: proxy.meters, gauges: () => ({ process: gauges(), member: undefined }) }, [
     ...proxyMetrics(proxy),

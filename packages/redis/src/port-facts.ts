@@ -2,6 +2,7 @@ import { randomBytes } from 'node:crypto';
 import type { RedisBackend } from './backend.ts';
 import { infoText } from './commands/server-info.ts';
 import type { PortFacts } from './connection/client-session.ts';
+import { IdleTimeout } from './connection/idle-timeout.ts';
 import type { ExecutionEnvironment } from './execution/keyspace.ts';
 import { SlowRuns } from './execution/slow-runs.ts';
 import { valueBytesWithin } from './memory-limits.ts';
@@ -27,6 +28,7 @@ export function portFacts(
     changes,
     keyEvents: new KeyEvents(channels, watcher, report, (id, revision) => requests.state.causeOf(id, revision)),
     tracking: new Tracking(changes, requests, report),
+    idleTimeout: new IdleTimeout(requests.clock, sessions),
     slowRuns: new SlowRuns(),
     slowLogNumbers: new SlowLogNumbers(),
     backend,

@@ -90,12 +90,13 @@ export class RedisPort {
     const server =
       certificate === undefined
         ? createServer(options)
-        : createTlsServer({ ...options, ...certificate.current.pem, handshakeTimeout: handshakeTimeoutMs });
+        : createTlsServer({ ...options, ...certificate.serverOptions, handshakeTimeout: handshakeTimeoutMs });
     const port = new RedisPort(server, backend, statistics, certificate !== undefined);
     port.certificate = certificate;
     port.#idBase = randomInt(1, 1e6) * 1e9;
     server.on(certificate === undefined ? 'connection' : 'secureConnection', (socket: Socket) => port.accept(socket));
     port.address = await listen(server, settings.listen);
+    port.facts.idleTimeout.seconds = Math.ceil((settings.idleTimeoutMs ?? 0) / 1_000);
     certificate?.renewOn(server as TlsServer, settings.certificateCheckMs);
     return port;
   }
@@ -194,6 +195,7 @@ export class RedisPort {
       },
     });
     this.#connections.set(id, connection);
+    this.facts.idleTimeout.schedule();
     meter.connections = this.#connections.size;
   }
 

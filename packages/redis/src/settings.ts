@@ -7,6 +7,10 @@ export interface RedisSettings {
   /** PEM file with the TLS certificate and its chain; requires `keyFile`. Default: no TLS. */
   readonly certificateFile?: string;
   readonly keyFile?: string;
+  /** PEM file with CA certificates. Redis and Sentinel clients then need a certificate that one of them has issued. */
+  readonly clientCaFile?: string;
+  /** Closes connections that are idle for this long, rounded up to seconds. Default 0: never. */
+  readonly idleTimeoutMs?: number;
   /** Interval between checks for a renewed certificate, which is loaded without a restart. Default 10,000. */
   readonly certificateCheckMs?: number;
   /** `host:port` of the Redis Sentinel listener. Default: disabled. */

@@ -11,6 +11,7 @@ import type { Io, LogLevel, StopReason } from '../io.ts';
 import { nodeLogger } from '../node-log.ts';
 import { withVariables } from '../option-variables.ts';
 import { addressList, definedOf, durationOption, listenAddress, pathOption, sizeOption, usageError } from '../parse.ts';
+import { clientCaOption, idleTimeoutOption } from '../redis-listener-options.ts';
 import { readSecrets } from '../token-file.ts';
 
 const defaultNode = `127.0.0.1:${defaultPort}`;
@@ -25,6 +26,8 @@ interface ProxyOptions {
   readonly redis?: string;
   readonly redisCert?: string;
   readonly redisKey?: string;
+  readonly redisClientCa?: string;
+  readonly redisIdleTimeout?: number;
   readonly socketMode?: number;
   readonly localTokenFile?: string;
   readonly http?: string;
@@ -52,6 +55,8 @@ export function proxyCommand(io: Io): Command {
     )
     .option('--redis-cert <file>', 'TLS certificate chain for the Redis listener (PEM)', pathOption('--redis-cert'))
     .option('--redis-key <file>', 'private key of that certificate (PEM)', pathOption('--redis-key'))
+    .addOption(clientCaOption())
+    .addOption(idleTimeoutOption())
     .option('--socket-mode <mode>', 'permissions of the Unix socket, in octal (default 660)', socketMode)
     .option(
       '--local-token-file <file>',
@@ -91,6 +96,7 @@ async function runProxy(io: Io, options: ProxyOptions, ignoredVariables: readonl
   const log = nodeLogger(io, options.logLevel, options.json === true);
   for (const problem of ignoredVariables) log('warn', problem);
   const { redis: listen = defaultRedis, redisCert: certificateFile, redisKey: keyFile, localTokenFile } = options;
+  const { redisClientCa: clientCaFile, redisIdleTimeout: idleTimeoutMs } = options;
   const fd = inheritedDescriptor(io.env);
   if (options.socketMode !== undefined && fd !== undefined)
     throw usageError(
@@ -106,7 +112,7 @@ async function runProxy(io: Io, options: ProxyOptions, ignoredVariables: readonl
     spread: options.spread,
     log,
     ...localToken,
-    redis: { listen, ...definedOf({ certificateFile, keyFile }) },
+    redis: { listen, ...definedOf({ certificateFile, keyFile, clientCaFile, idleTimeoutMs }) },
     inherited: fd === undefined ? undefined : { fd, expected: options.redis },
     socketMode: options.socketMode,
     http: options.http,

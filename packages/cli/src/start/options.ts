@@ -15,6 +15,7 @@ import {
   uncheckedPathOption,
   usageError,
 } from '../parse.ts';
+import { clientCaOption, idleTimeoutOption } from '../redis-listener-options.ts';
 
 export interface StartOptions {
   readonly data?: string;
@@ -30,10 +31,13 @@ export interface StartOptions {
   readonly http?: string;
   readonly httpCert?: string;
   readonly httpKey?: string;
+  readonly httpClientCa?: string;
   readonly httpName?: readonly string[];
   readonly redis?: string;
   readonly redisCert?: string;
   readonly redisKey?: string;
+  readonly redisClientCa?: string;
+  readonly redisIdleTimeout?: number;
   readonly redisAdvertise?: string;
   readonly redisSentinel?: string;
   readonly redisSentinelAdvertise?: string;
@@ -121,10 +125,17 @@ function addOptions(command: Command): Command {
       )
       .option('--http-cert <file>', 'TLS certificate chain for HTTPS (PEM)', pathOption('--http-cert'))
       .option('--http-key <file>', 'private key of that certificate (PEM)', pathOption('--http-key'))
+      .option(
+        '--http-client-ca <file>',
+        'require HTTP clients to present a certificate from a CA in this file (PEM), except for probes and metrics',
+        pathOption('--http-client-ca'),
+      )
       .option('--http-name <name>', 'additional host name to accept in the Host header (repeatable)', names)
       .option('--redis <host:port>', 'listen address for Redis clients (default: disabled)', listenAddress('--redis'))
       .option('--redis-cert <file>', 'TLS certificate chain for the Redis listener (PEM)', pathOption('--redis-cert'))
       .option('--redis-key <file>', 'private key of that certificate (PEM)', pathOption('--redis-key'))
+      .addOption(clientCaOption())
+      .addOption(idleTimeoutOption())
       .option(
         '--redis-advertise <host:port>',
         'address announced to Redis clients for failover',

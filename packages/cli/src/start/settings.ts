@@ -36,6 +36,7 @@ export async function settingsOf(io: Io, options: StartOptions, signal: AbortSig
       backend: options.backend,
       compression: options.compression,
       compressionThresholdBytes: options.compressionThreshold,
+      redisCaches: options.redisCache,
       shards: options.shards,
       auth: options.auth,
       memoryBytesMax: options.maxMemory,
@@ -70,26 +71,30 @@ export function ineffectiveOptions(options: StartOptions): string[] {
   return problems;
 }
 
-function httpOf({ http, httpCert, httpKey, httpName }: StartOptions): NonNullable<NodeSettings['http']> {
+function httpOf({ http, httpCert, httpKey, httpClientCa, httpName }: StartOptions): NonNullable<NodeSettings['http']> {
   return {
     isOptional: http === undefined,
     ...definedOf({ listen: http, names: httpName }),
-    ...tlsOf(httpCert, httpKey),
+    ...tlsOf(httpCert, httpKey, httpClientCa),
   };
 }
 
 function redisOf(options: StartOptions): Pick<NodeSettings, 'redis'> {
-  const { redis, redisAdvertise, redisCert, redisKey, redisSentinel, redisSentinelAdvertise, redisCache } = options;
-  const { redisSentinelName: sentinelName } = options;
+  const { redis, redisAdvertise, redisCert, redisKey, redisSentinel, redisSentinelAdvertise } = options;
+  const { redisSentinelName: sentinelName, redisClientCa, redisIdleTimeout } = options;
   if ((redisSentinelAdvertise ?? sentinelName) !== undefined && redisSentinel === undefined) {
     const option = sentinelName === undefined ? '--redis-sentinel-advertise' : '--redis-sentinel-name';
     throw usageError(`${option} requires a Sentinel listener`, 'add --redis-sentinel HOST:PORT');
   }
   if (redis === undefined) {
+    const [shared] = Object.keys(
+      definedOf({ '--redis-client-ca': redisClientCa, '--redis-idle-timeout': redisIdleTimeout }),
+    );
+    if (shared !== undefined)
+      throw usageError(`${shared} requires a Redis listener`, 'set it on the proxies, or add --redis HOST:PORT');
     const flags = {
       '--redis-advertise': redisAdvertise,
       '--redis-sentinel': redisSentinel,
-      '--redis-cache': redisCache,
     };
     const [flag] = Object.keys(definedOf(flags));
     if (flag !== undefined) throw usageError(`${flag} requires a Redis listener`, 'add --redis HOST:PORT');
@@ -101,11 +106,15 @@ function redisOf(options: StartOptions): Pick<NodeSettings, 'redis'> {
     sentinel: redisSentinel,
     sentinelAdvertise: redisSentinelAdvertise,
     sentinelName,
-    caches: redisCache,
+    idleTimeoutMs: redisIdleTimeout,
   });
-  return { redis: { listen: redis, ...optional, ...tlsOf(redisCert, redisKey) } };
+  return { redis: { listen: redis, ...optional, ...tlsOf(redisCert, redisKey, redisClientCa) } };
 }
 
-function tlsOf(certificate: string | undefined, key: string | undefined) {
-  return definedOf({ certificateFile: certificate && resolve(certificate), keyFile: key && resolve(key) });
+function tlsOf(certificate: string | undefined, key: string | undefined, clientCa: string | undefined) {
+  return definedOf({
+    certificateFile: certificate && resolve(certificate),
+    keyFile: key && resolve(key),
+    clientCaFile: clientCa && resolve(clientCa),
+  });
 }

@@ -120,11 +120,14 @@ interface Reservation {
 export class ListenerSlots implements ListenerCounts {
   open = 0;
   rejected = 0;
+  tlsFailures = 0;
   readonly #name: ListenerName;
   readonly #bound: () => Bound;
   readonly #ports: ConnectionLimitsPorts;
   /** Oldest first. */
   readonly #reserved = new Set<Reservation>();
+  /** By cause. The causes are fixed texts, so there are few. */
+  readonly #tlsLoggedAtMs = new Map<string, number>();
   #loggedAtMs = Number.NEGATIVE_INFINITY;
 
   constructor(name: ListenerName, bound: () => Bound, ports: ConnectionLimitsPorts) {
@@ -150,6 +153,15 @@ export class ListenerSlots implements ListenerCounts {
       isOpen = false;
     };
     return { isReserved: false, keep: () => {}, release };
+  }
+
+  /** Logs each cause once a minute. */
+  countTlsFailure(cause: string, address = 'unknown'): void {
+    const { clock, log } = this.#ports;
+    this.tlsFailures += 1;
+    if (clock.monotonicMs() - (this.#tlsLoggedAtMs.get(cause) ?? Number.NEGATIVE_INFINITY) < LOG_INTERVAL_MS) return;
+    this.#tlsLoggedAtMs.set(cause, clock.monotonicMs());
+    log('warn', `a TLS connection failed: ${cause}`, { listener: this.#name, address, failures: this.tlsFailures });
   }
 
   #reserve(displace: () => void): ConnectionSlot {

@@ -1,6 +1,6 @@
 /** Who may ask what over HTTP. */
 import type { IncomingHttpHeaders, IncomingMessage } from 'node:http';
-import { isIP } from 'node:net';
+import { isIP, type Socket } from 'node:net';
 import { isLoopback, joinHostPort, withoutIPv4Mapping } from '@holdfast/base';
 import { type Authenticator, type Grant, passwordCredential } from '@holdfast/frontend';
 import { type Failure, RequestError } from '@holdfast/protocol';
@@ -11,6 +11,8 @@ export interface Door {
   /** Whether this port may be asked under a name, beside addresses and `localhost`. */
   readonly isOwnName: (name: string) => boolean;
   readonly isEncrypted: boolean;
+  /** Why the client lacks a certificate that the port demands. It also counts the refusal. */
+  readonly checkCertificate?: (socket: Socket) => string | undefined;
 }
 
 /**
@@ -61,13 +63,15 @@ function isOf(origin: string, host: string, isEncrypted: boolean): boolean {
 /** @throws {RequestError} NOT_AUTHORISED; NOT_READY or NO_QUORUM when the node cannot verify a token now */
 export async function admit(
   { headers, socket }: IncomingMessage,
-  { authenticator, isEncrypted }: Door,
+  { authenticator, isEncrypted, checkCertificate }: Door,
 ): Promise<Grant> {
   const [remoteAddress, remotePort] = [withoutIPv4Mapping(socket.remoteAddress), socket.remotePort ?? 0];
   const isOnLoopback = isLoopback(remoteAddress);
   if (!isEncrypted && !isOnLoopback) {
     throw forbidden('remote access requires TLS', 'start the node with --token-file, --http-cert and --http-key');
   }
+  const problem = checkCertificate?.(socket);
+  if (problem !== undefined) throw forbidden(problem, 'connect with a certificate from a CA in --http-client-ca');
   const caller = { address: joinHostPort(remoteAddress, remotePort), isLocal: isOnLoopback && !isForwarded(headers) };
   const given = tokenIn(headers.authorization);
   try {

@@ -30,6 +30,12 @@ export const resourceMetrics: readonly Metric[] = [
   listeners('holdfast_listener_connections', 'gauge', 'Open connections, by listener.', 'open'),
   listeners('holdfast_listener_connections_limit', 'gauge', 'The most connections that the listener accepts.', 'max'),
   listeners('holdfast_listener_connections_rejected_total', 'counter', 'Connections refused at the limit.', 'rejected'),
+  listeners(
+    'holdfast_listener_tls_failures_total',
+    'counter',
+    'Failed TLS handshakes and refused client certificates, except on the native listener.',
+    'tlsFailures',
+  ),
   quotas('holdfast_quota_used', 'gauge', 'Sessions and bytes in a scope that has a quota.', (quota, labels) => [
     ...sample(quota.sessions, { ...labels, resource: 'sessions' }),
     ...sample(quota.sizeBytes, { ...labels, resource: 'bytes' }),

@@ -210,7 +210,7 @@ describeInBrowser('the dashboard', function (browser: () => Browser) {
     port.overview = overviewOf({ nodes: [nodeOf('n1', { proxies: 12 }), nodeOf('n2', { proxies: 0 }), nodeOf('n3')] });
     await open();
     const table = page.getByRole('grid', { name: 'Nodes' });
-    await page.getByText('0 direct connections, and proxies').waitFor();
+    await table.waitFor();
     const column = (await table.locator('thead th').allTextContents()).indexOf('Proxies') + 1;
     const counts = await table.locator(`tbody tr > :nth-child(${column})`).allInnerTexts();
     assert.match(counts.join(' '), /^12 0 \D+$/);

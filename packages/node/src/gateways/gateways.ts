@@ -155,6 +155,7 @@ export class Gateways {
       redisAddress: redis.advertise ?? reachedAt(port.address, advertised ?? nodeListen),
       redisCertificateNotBeforeMs: port.certificate?.validity.notBeforeMs,
       redisCertificateNotAfterMs: port.certificate?.validity.notAfterMs,
+      redisCertificateProblem: port.certificate?.reloadProblem,
     }));
     if (redis.sentinel === undefined) return;
     const { openSentinelPort = SentinelPort.open } = this.#platform;
@@ -282,7 +283,7 @@ export class Gateways {
   }
 
   #keepCaches(node: ServingNode): CacheKeeper {
-    return new CacheKeeper(this.#config.redis?.caches ?? [], {
+    return new CacheKeeper(this.#config.redisCaches ?? this.#config.redis?.caches ?? [], {
       requester: new Requester(this.requests, { ...localPrincipal('cache eviction'), role: 'app' }),
       nowMs: () => this.#current.member?.timeMs ?? this.#platform.clock.wallMs(),
       onEvicted: (keys) => {

@@ -34,9 +34,9 @@ describe('an expired certificate', () => {
       const [response] = await once(get(`https://${node.http}${path}`, { rejectUnauthorized: false }), 'response');
       return text(response);
     };
-    const findings = async () => {
+    const findings = async (wanted = 'certificate-invalid') => {
       const { verdict }: Overview = JSON.parse(await read('/v1/cluster'));
-      return verdict.findings.filter(({ code }) => code === 'certificate-invalid').map((finding) => finding.text);
+      return verdict.findings.filter(({ code }) => code === wanted).map((finding) => finding.text);
     };
     try {
       assert.match(
@@ -49,6 +49,9 @@ describe('an expired certificate', () => {
       }
       await issue(Date.now());
       while ((await findings()).length > 0) await sleep(20);
+      await issue(1_700_000_000_000);
+      const both = /HTTP certificate.*expired.*Redis certificate.*expired/s;
+      while (!both.test((await findings('reload-failed')).join())) await sleep(20);
     } finally {
       await node.stop();
     }

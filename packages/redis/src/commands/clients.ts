@@ -74,6 +74,15 @@ function typeOf({ subscriptions }: ClientSession): string {
   return subscriptions > 0 ? 'pubsub' : 'normal';
 }
 
+/** In seconds. */
+function ageOf({ bornMs }: ClientSession): number {
+  return Math.floor((performance.now() - bornMs) / 1_000);
+}
+
+function userOf({ principal }: ClientSession): string {
+  return principal === undefined || principal.role === 'root' ? 'default' : principal.name;
+}
+
 function list({ port, requester }: ClientSession, args: readonly Buffer[]): Reply {
   const option = String(args[2]).toUpperCase();
   const given = args.slice(3).map(String);
@@ -92,7 +101,7 @@ function lineOf(session: ClientSession): string {
     addr: session.address,
     laddr: session.localAddress,
     name: session.name,
-    age: Math.floor((performance.now() - session.bornMs) / 1_000),
+    age: ageOf(session),
     idle: Math.floor(session.idleMs / 1_000),
     flags:
       `${session.subscriptions > 0 ? 'P' : ''}${session.waiter?.isBlocked ? 'b' : ''}${session.transaction === undefined ? '' : 'x'}${trackingFlags(session)}` ||
@@ -107,7 +116,7 @@ function lineOf(session: ClientSession): string {
     omem: session.outputBytes,
     'tot-mem': session.bufferBytes,
     cmd: session.lastCommand,
-    user: session.principal === undefined || session.principal.role === 'root' ? 'default' : session.principal.name,
+    user: userOf(session),
     redir: redirectIdOf(session),
     'lib-name': session.libraryName,
     'lib-ver': session.libraryVersion,
@@ -138,11 +147,20 @@ function kill(session: ClientSession, args: readonly Buffer[]): Reply {
     else if (filter === 'ADDR') killed = killed.filter(({ address }) => address === text);
     else if (filter === 'LADDR') killed = killed.filter(({ localAddress }) => localAddress === text);
     else if (filter === 'TYPE') killed = killed.filter((each) => typeOf(each) === text);
+    else if (filter === 'USER') killed = killed.filter((each) => userOf(each) === String(value));
+    else if (filter === 'MAXAGE') killed = olderThan(value, killed);
     else throw new ReplyError(syntaxError);
   }
   const others = killed.filter((each) => !isSkipped || each !== session);
   for (const each of others) end(each, session);
   return others.length;
+}
+
+function olderThan(maxAge: Buffer, sessions: readonly ClientSession[]): ClientSession[] {
+  const seconds = integerIn(maxAge);
+  if (seconds === undefined) throw new ReplyError('ERR maxage is not an integer or out of range');
+  if (seconds <= 0) throw new ReplyError('ERR maxage should be greater than 0');
+  return sessions.filter((session) => ageOf(session) >= seconds);
 }
 
 /** Who ends its own connection is told so first. */

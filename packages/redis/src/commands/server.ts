@@ -19,7 +19,6 @@ const settings: Readonly<Record<string, string>> = {
   'maxmemory-policy': 'noeviction',
   'replica-read-only': 'yes',
   save: '',
-  timeout: '0',
 };
 
 const eventsSetting = 'notify-keyspace-events';
@@ -29,13 +28,14 @@ const trackingSetting = 'tracking-table-max-keys';
 const layout = /^((hash|list|set|stream|zset)-max-[a-z-]+|list-compress-depth)$/i;
 
 function config({ port, requester }: ClientSession, args: readonly Buffer[]): Reply {
-  const { keyEvents, meters, tracking } = port;
+  const { keyEvents, meters, tracking, idleTimeout } = port;
   const subcommand = String(args[1]).toLowerCase();
   if (subcommand === 'resetstat') return ok;
   const current: typeof settings = {
     ...settings,
     maxclients: String(meters.connections.listeners.get('redis')?.max ?? 0),
     port: String(port.tcpPort()),
+    timeout: String(idleTimeout.seconds),
     maxmemory: String(maxMemoryBytes(meters)),
     'slowlog-log-slower-than': String(Math.round(meters.requests.slowLog.executionMs * 1_000)),
     'slowlog-max-len': String(slowEntriesMax),
@@ -54,10 +54,12 @@ function config({ port, requester }: ClientSession, args: readonly Buffer[]): Re
   if (args.length < 4 || args.length % 2 === 1) throw wrongArity('config|set');
   let { flags } = keyEvents;
   let keysMax: number | undefined;
+  let { seconds } = idleTimeout;
   for (let at = 2; at < args.length; at += 2) {
     const [name, value] = [String(args[at]).toLowerCase(), String(args[at + 1])];
     if (name === eventsSetting) flags = eventFlagsIn(value);
     else if (name === trackingSetting) keysMax = countIn(name, value);
+    else if (name === 'timeout') seconds = countIn(name, value);
     else if (!layout.test(name) && settings[name] !== value && current[name] !== value) {
       throw new ReplyError(
         'ERR CONFIG SET failed - this setting cannot be changed at runtime; see holdfast start --help',
@@ -65,7 +67,10 @@ function config({ port, requester }: ClientSession, args: readonly Buffer[]): Re
     }
   }
   const limit = keysMax === undefined ? '' : ` ${trackingSetting}=${keysMax}`;
-  audit(requester, 'config|set', `${eventsSetting}=${flags}${limit}`);
+  const timeout = seconds === idleTimeout.seconds ? '' : ` timeout=${seconds}`;
+  audit(requester, 'config|set', `${eventsSetting}=${flags}${limit}${timeout}`);
+  idleTimeout.seconds = seconds;
+  idleTimeout.schedule();
   keyEvents.flags = flags;
   if (keysMax !== undefined) tracking.table.keysMax = keysMax;
   return ok;

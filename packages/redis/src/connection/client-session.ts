@@ -11,6 +11,7 @@ import type { SlowLogNumbers } from '../slow-log-numbers.ts';
 import type { Statistics } from '../statistics.ts';
 import type { TrackedClient } from '../tracking/tracker.ts';
 import type { Tracking } from '../tracking/tracking.ts';
+import type { IdleTimeout } from './idle-timeout.ts';
 import type { Login } from './login.ts';
 import type { Transaction } from './transaction.ts';
 
@@ -25,6 +26,8 @@ export interface ClientSession extends TrackedClient {
   readonly bornMs: number;
   /** Since it last sent something. */
   readonly idleMs: number;
+  /** It waits for a reply or for messages, so its silence does not make it idle. */
+  readonly isWaiting: boolean;
   /** Memory held by requests that have no reply yet, and by an open transaction. */
   readonly inputBytes: number;
   /** Replies and messages that the client has not read. */
@@ -72,6 +75,7 @@ export interface PortFacts extends Pick<RedisBackend, 'shared' | 'cluster'>, Sta
   readonly channels: Channels;
   readonly changes: ChangeSource;
   readonly keyEvents: KeyEvents;
+  readonly idleTimeout: IdleTimeout;
   readonly slowRuns: SlowRuns;
   readonly slowLogNumbers: SlowLogNumbers;
   readonly tracking: Tracking;

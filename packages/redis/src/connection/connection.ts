@@ -142,6 +142,10 @@ export class Connection implements ClientSession, BufferHolder {
     return this.subscriptions > 0 && this.#router.isIdle && this.#socket.unsentBytes > 0;
   }
 
+  get isWaiting(): boolean {
+    return this.subscriptions > 0 || !this.#router.isIdle || this.#socket.unsentBytes > 0;
+  }
+
   get idleMs(): number {
     return this.#ports.requests.clock.monotonicMs() - this.lastReadAtMs;
   }

@@ -1,6 +1,6 @@
 import type { Socket } from 'node:net';
 import { createServer } from 'node:tls';
-import type { ServedCertificate } from '@holdfast/frontend';
+import { handleFailedHandshakes, type ListenerSlots, type ServedCertificate } from '@holdfast/frontend';
 
 /** The first byte of a TLS handshake. No Redis command starts with it. */
 const handshakeRecord = 0x16;
@@ -9,15 +9,16 @@ const handshakeTimeoutMs = 10_000;
 type Accept = (socket: Socket) => void;
 
 /** Serves TLS and plaintext on one port: some clients have a single TLS setting for Sentinel and master, others two. */
-export function withOptionalTls(certificate: ServedCertificate, accept: Accept): Accept {
+export function withOptionalTls(certificate: ServedCertificate, slots: ListenerSlots, accept: Accept): Accept {
   let { pem } = certificate.current;
-  const tls = createServer({ ...pem, handshakeTimeout: handshakeTimeoutMs }, accept);
-  tls.on('tlsClientError', (_error, socket) => socket.destroy());
+  const tls = createServer({ ...certificate.serverOptions, handshakeTimeout: handshakeTimeoutMs }, accept);
+  handleFailedHandshakes(tls, slots);
   return (socket) => {
     socket.on('error', () => socket.destroy());
     socket.once('data', (bytes: Buffer) => {
       socket.pause().unshift(bytes);
-      if (bytes[0] !== handshakeRecord) {
+      // Plaintext would bypass the demand for a client certificate.
+      if (bytes[0] !== handshakeRecord && !certificate.verifiesClients) {
         accept(socket);
         socket.resume();
         return;

@@ -47,10 +47,8 @@ export class SentinelPort {
 
   private constructor(server: Server, backend: SentinelBackend) {
     this.#server = server;
-    this.#sockets = new OpenSockets(
-      server,
-      backend.resources.connections.listener('sentinel', connectionsMax, connectionBytes),
-    );
+    const slots = backend.resources.connections.listener('sentinel', connectionsMax, connectionBytes);
+    this.#sockets = new OpenSockets(server, slots);
     this.#backend = backend;
     const { listedName = defaultName, names = new MasterNames() } = backend;
     this.#names = names;
@@ -64,7 +62,8 @@ export class SentinelPort {
       onName: (name) => names.add(name),
     };
     const accept = (socket: Socket): void => this.accept(socket);
-    server.on('connection', backend.certificate === undefined ? accept : withOptionalTls(backend.certificate, accept));
+    const { certificate } = backend;
+    server.on('connection', certificate === undefined ? accept : withOptionalTls(certificate, slots, accept));
   }
 
   /** @throws {RequestError} VALIDATION */

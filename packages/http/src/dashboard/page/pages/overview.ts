@@ -59,7 +59,6 @@ function charts({ sessions, sessionBytes, nodes, history, atMs, happened: events
       chart(title, { ...period, values: history[field] ?? [], write: millis }),
     );
   const note = growth(history.sessions, everyMs);
-  const redisSources = `${many(sum(reported('redisClients')), 'direct connection')}${sum(reported('proxies')) > 0 ? ', and proxies' : ''}`;
   return [
     panel(
       'Sessions',
@@ -68,7 +67,7 @@ function charts({ sessions, sessionBytes, nodes, history, atMs, happened: events
     ),
     throughput('Writes per second', 'writesPerSecond', 'all nodes'),
     throughput('Reads per second', 'readsPerSecond', 'all nodes'),
-    throughput('Redis commands per second', 'redisCommandsPerSecond', redisSources),
+    throughput('Redis commands per second', 'redisCommandsPerSecond', 'direct and through proxies'),
     latency('Write latency, p99', 'writeP99Ms'),
     latency('Read latency, p99', 'readP99Ms'),
   ];

@@ -1,0 +1,35 @@
+/** Why TLS clients fail to connect. */
+import type { Socket } from 'node:net';
+import type { Server, TLSSocket } from 'node:tls';
+import type { ListenerSlots } from './resources/connection-limits.ts';
+
+const noCertificate = 'the client sent no certificate';
+const noTls = 'the client does not use TLS';
+const causes: Readonly<Record<string, string>> = {
+  ERR_SSL_PEER_DID_NOT_RETURN_A_CERTIFICATE: noCertificate,
+  ERR_SSL_WRONG_VERSION_NUMBER: noTls,
+  ERR_SSL_HTTP_REQUEST: noTls,
+  ERR_SSL_TLSV1_ALERT_UNKNOWN_CA: "the client does not trust this listener's certificate",
+  ECONNRESET: "the client closed the connection; it may not trust this listener's certificate",
+};
+
+/** Closes and counts the connections whose handshake fails. A TCP probe sends nothing, and is not counted. */
+export function handleFailedHandshakes(server: Server, slots: ListenerSlots): void {
+  server.prependListener('tlsClientError', (error: Error & { code?: string; reason?: string }, socket) => {
+    // Only the TCP socket beneath counts the bytes of a handshake, and still has its address once it is closed.
+    const { bytesRead, remoteAddress } = (socket as { _parent?: Socket })._parent ?? socket;
+    const cause = verificationProblem(socket) ?? causes[error.code ?? ''] ?? error.reason ?? error.message;
+    if (bytesRead > 0) slots.countTlsFailure(cause, remoteAddress);
+    socket.destroy();
+  });
+}
+
+/** For a listener that completes the handshake with any client. Undefined if the client has a valid certificate. */
+export function clientCertificateProblem(socket: TLSSocket): string | undefined {
+  // A resumed TLS 1.3 session counts as authorized even if it began without a certificate.
+  return socket.getPeerX509Certificate() === undefined ? noCertificate : verificationProblem(socket);
+}
+
+function verificationProblem({ authorizationError }: TLSSocket): string | undefined {
+  return authorizationError ? `the client's certificate was refused (${authorizationError})` : undefined;
+}

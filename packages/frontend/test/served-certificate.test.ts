@@ -1,0 +1,81 @@
+import assert from 'node:assert/strict';
+import { X509Certificate } from 'node:crypto';
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { createServer } from 'node:tls';
+import { useTemporaryDirectory } from '../../base/test/temporary-directory.ts';
+import { TestCa } from '../../http/test/own-certificate.ts';
+import { ServedCertificate } from '../src/index.ts';
+
+describe('a served certificate', () => {
+  const directory = useTemporaryDirectory('test');
+  const root = new TestCa('root');
+  const expired = new TestCa('expired', root, 1_700_000_000_000);
+  const write = (name: string, content: string | Buffer) => writeFileSync(join(directory, name), content);
+
+  function issueBy(ca: TestCa): string {
+    const { cert, key } = ca.issue('localhost');
+    write('key.pem', key);
+    write('cert.pem', cert + ca.cert);
+    write('ca.pem', root.cert);
+    return cert + ca.cert;
+  }
+
+  async function serve() {
+    const files = {
+      certificateFile: join(directory, 'cert.pem'),
+      keyFile: join(directory, 'key.pem'),
+      clientCaFile: join(directory, 'ca.pem'),
+    };
+    const served = (await ServedCertificate.read(files, 'redis', () => {})) ?? assert.fail();
+    const server = createServer(served.serverOptions);
+    served.renewOn(server, 5);
+    return Object.assign(served, { [Symbol.dispose]: () => void server.close() });
+  }
+
+  it('expires with its intermediate, and can still be renewed then', async () => {
+    issueBy(expired);
+    using served = await serve();
+    assert.equal(served.validity.notAfterMs, 1_700_003_600_000);
+    const renewed = issueBy(expired);
+    while (String(served.current.pem.cert) !== renewed) await sleep(5);
+  });
+
+  it('is not replaced by a chain with an expired intermediate', async () => {
+    const old = issueBy(new TestCa('valid', root));
+    using served = await serve();
+    issueBy(expired);
+    while (!/intermediate certificate in .*cert.pem expired at 2023/.test(served.reloadProblem ?? '')) await sleep(5);
+    assert.equal(String(served.current.pem.cert), old);
+  });
+
+  it('reloads the CAs of clients, and keeps them while their file is empty', async () => {
+    issueBy(root);
+    using served = await serve();
+    write('ca.pem', '');
+    while (!served.reloadProblem?.includes('ca.pem')) await sleep(5);
+    assert.equal(served.current.pem.ca, root.cert);
+    const both = root.cert + new TestCa('next').cert;
+    write('ca.pem', both);
+    while (served.current.pem.ca !== both) await sleep(5);
+    assert.equal(served.reloadProblem, undefined);
+  });
+
+  it('names a file that is truncated or not PEM', async () => {
+    for (const name of ['cert.pem', 'ca.pem']) {
+      const chain = issueBy(root);
+      write(name, chain.slice(0, -100));
+      await assert.rejects(serve(), { code: 'VALIDATION', message: new RegExp(`2 in .*${name} is truncated`) });
+      write(name, new X509Certificate(chain).raw);
+      await assert.rejects(serve(), { code: 'VALIDATION', message: new RegExp(`${name} does not .* PEM format`) });
+    }
+  });
+
+  it('refuses a CA for clients without TLS', async () => {
+    await assert.rejects(
+      ServedCertificate.read({ clientCaFile: 'ca.pem' }, 'http', () => {}),
+      /--http-client-ca needs/,
+    );
+  });
+});
