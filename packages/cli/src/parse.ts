@@ -82,6 +82,10 @@ export function pathOption(name: string): (value: string) => string {
   return (value) => {
     const problem = pathProblem(value);
     if (problem === undefined || existsSync(value)) return uncheckedPathOption(name)(value);
+    if (value === '-' && /-(file|cert|key|ca)$/.test(name)) {
+      const hint = name === '--from-file' ? 'to read a pipe, specify /dev/stdin' : 'specify the path of a file';
+      throw usageError(`${name} does not take - for standard input`, hint);
+    }
     throw usageError(`${name}: ${problem}`, 'specify a local path; a tool such as rclone copies to remote storage');
   };
 }

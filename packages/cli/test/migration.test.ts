@@ -48,6 +48,19 @@ describe('import and export against a node', () => {
   const connected = () => Object.assign(new FakeIo(), { connect: async () => t.node.node.client() });
   const url = () => `redis://127.0.0.1:${t.server.port}`;
 
+  it('asks on a terminal before it empties Redis, and only warns a script', async () => {
+    for (const [terminal, flag, expected] of [
+      [{ tty: true, typedLine: 'no' }, '', { exitCode: 2, keys: 1, warns: true }],
+      [{ tty: true, typedLine: 'delete' }, '', { exitCode: 0, keys: 0, warns: true }],
+      [{ tty: true }, ' --allow-mass-delete', { exitCode: 0, keys: 0, warns: false }],
+      [{ tty: false }, '', { exitCode: 0, keys: 0, warns: true }],
+    ] as const) {
+      await t.source.set('k', 'v');
+      const { exitCode, stderr } = await Object.assign(connected(), terminal).run(`export ${url()} --replace${flag}`);
+      assert.deepEqual({ exitCode, keys: await t.source.dbsize(), warns: stderr.includes('cluster lacks') }, expected);
+    }
+  });
+
   it('checks a source without a cluster, and exits with 10 if something will not work', async () => {
     const io = new FakeIo();
     await t.source.multi().set('k', '1').publish('chat', '').exec();

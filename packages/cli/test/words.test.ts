@@ -96,6 +96,7 @@ describe('command-line arguments', () => {
     ['start --data gs://bucket/n1', /--data: gs:.* is not a local path/],
     ['key create s3:bucket', /is not a local path/],
     ['key add https://vault/keys', /is not a local path/],
+    ['token create web --role app --from-file -', /specify \/dev\/stdin/],
     ['backup create -', /- is a stream, not a path/],
     ['start --data $STATE/n1', /a variable that was not expanded/],
     ['import redis://127.0.0.1:1?db=3', /parameter db.*is not supported/],

@@ -57,6 +57,18 @@ describe('import: the check of a source', function () {
     assert.equal(codesOf(await checkSource({ ...from(t.server), prefix: 'sess:*' })), 'unknown no-keys');
   });
 
+  it('warns of an idle timeout', async () => {
+    await t.source.config('SET', 'timeout', '300');
+    const check = await checkSource(from(t.server)).finally(() => t.source.config('SET', 'timeout', '0'));
+    assert.equal(codesOf(check), 'warning idle-timeout');
+    assert.match(check.findings[0]?.advice ?? '', /--redis-idle-timeout 300s/);
+  });
+
+  it('says how to write a password that breaks the URL', () => {
+    for (const login of [':se/cret', 'ann:12/cret', 'se/cret', ':se?cret', ':se#cret'])
+      assert.throws(() => parseRedisUrl(`redis://${login}@cache:6379/0`), /password .* not percent-encoded/);
+  });
+
   it('extrapolates from a bounded sample', async () => {
     await Promise.all([fill(t.source, 'a:', 30_000), fill(t.source, 'b:', 10_000)]);
     const { sampledKeys, size } = await checkSource({ ...from(t.server), prefix: 'a:' });

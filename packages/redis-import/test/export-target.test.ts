@@ -16,6 +16,20 @@ describe('export: the target server', () => {
     assert.equal(await redis().get('k'), 'written after the cutover');
   });
 
+  it('asks or warns before it deletes most keys, unless that is allowed', async () => {
+    await fill(redis(), 'k', 30);
+    const confirm = async (loss: string | undefined) => assert.equal(loss, undefined);
+    await assert.rejects(t.export({ replace: true, confirm }), /30 of the 30 keys/);
+    assert.equal(await redis().dbsize(), 30);
+    await assert.rejects(t.export(), /already holds data/);
+    await fill(holdfast(), 'k', 12);
+    assert.match((await t.export({ replace: true })).warnings.join(), /18 of the 30 keys/);
+    await fill(redis(), 'k', 23);
+    assert.equal((await t.export({ replace: true, confirm })).deleted, 11);
+    await fill(redis(), 'k', 30);
+    assert.equal((await t.export({ replace: true, confirm, allowMassDelete: true })).deleted, 18);
+  });
+
   it('stops when the application switches while it follows', async () => {
     await holdfast().set('k', 'old');
     const switching = t.followExport(() => redis().set('login', '1'));

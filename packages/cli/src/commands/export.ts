@@ -23,6 +23,7 @@ import { integerOption, usageError } from '../parse.ts';
 interface ExportFlags extends MigrationFlags {
   readonly db?: number;
   readonly replace?: true;
+  readonly allowMassDelete?: true;
 }
 
 const forms = 'use holdfast export redis://HOST:PORT, or holdfast export --json > FILE';
@@ -38,6 +39,7 @@ export function exportCommand(io: Io): Command {
     .option('--db <n>', 'export only this database', integerOption('--db', 0, 15))
     .option('--follow', followHelp)
     .option('--replace', 'export even if Redis holds data; its other keys in the selection are deleted')
+    .option('--allow-mass-delete', 'do not ask or warn if --replace deletes most keys of Redis')
     .option('--strict', 'exit with 10 unless the copy is complete and the cutover is safe');
   return withTlsOptions(command).action((url: string | undefined, flags: ExportFlags) =>
     url === undefined ? exportJson(io, flags) : exportToRedis(io, url, flags),
@@ -65,13 +67,29 @@ async function exportToRedis(io: Io, url: string, flags: ExportFlags): Promise<v
   if ((address.database ?? database) !== database)
     throw usageError('--db and the URL name different databases', 'keys keep their database; name it only once');
   const migration = new Migration(io, flags);
-  migration.handleSignals();
+  const { replace, allowMassDelete } = flags;
+  const mayAsk = replace === true && flags.json !== true && io.stdin.isTTY && io.stdout.isTTY && io.stderr.isTTY;
+  // Until the question is answered, Ctrl-C ends the process at once.
+  const ask = async (massDeletion: string | undefined): Promise<void> => {
+    if (massDeletion !== undefined) await confirmDeletion(io);
+    migration.handleSignals();
+  };
+  if (!mayAsk) migration.handleSignals();
   await withClient(io, flags, async (client, output) => {
-    const target = { ...address, database };
-    const report = await migration.run((options) => runExport(client, { ...options, target, replace: flags.replace }));
+    const settings = { target: { ...address, database }, replace, allowMassDelete, confirm: mayAsk ? ask : undefined };
+    const report = await migration.run((options) => runExport(client, { ...options, ...settings }));
     print(output, report);
     migration.exit(report.obstacles.length === 0);
   });
+}
+
+async function confirmDeletion(io: Io): Promise<void> {
+  io.stderr.write('Type "delete" to continue: ');
+  if ((await io.stdin.readLine()).trim() === 'delete') return;
+  throw usageError(
+    'the export was not confirmed; nothing was changed',
+    'check that --node names the right cluster; if so, add --allow-mass-delete',
+  );
 }
 
 function print(output: Output, report: ExportReport): void {

@@ -47,10 +47,10 @@ export async function checkSource(options: Pick<ImportOptions, 'source' | 'prefi
   const { source, prefix } = options;
   const scope = scopeOf(source.database, prefix);
   const connection = await RedisConnection.open(source, { tls: await loadTls(source.isEncrypted, options) });
-  return examine(connection, scope).finally(() => connection.close());
+  return examine(connection, scope, source.isEncrypted).finally(() => connection.close());
 }
 
-async function examine(connection: RedisConnection, scope: Scope): Promise<SourceCheck> {
+async function examine(connection: RedisConnection, scope: Scope, isEncrypted: boolean): Promise<SourceCheck> {
   const sections = ['server', 'memory', 'stats', 'commandstats', 'keyspace'];
   const info = (await readInfo(connection, ...sections)) ?? new Map<string, string>();
   const findings: SourceFinding[] = [];
@@ -88,6 +88,8 @@ async function examine(connection: RedisConnection, scope: Scope): Promise<Sourc
   const slowLog = await ask('SLOWLOG', 'GET', '128');
   const policy = await ask('CONFIG', 'GET', 'maxmemory-policy');
   const keyEvents = await ask('CONFIG', 'GET', 'notify-keyspace-events');
+  const timeout = await ask('CONFIG', 'GET', 'timeout');
+  const clientAuth = isEncrypted ? await ask('CONFIG', 'GET', 'tls-auth-clients') : undefined;
   const valueIn = (pair: unknown): string | undefined => (Array.isArray(pair) ? pair[1]?.toString() : undefined);
   const scriptMs = ([, , micros, args]: unknown[]): number =>
     /^eval/i.test(String(args)) ? Number(micros) / 1_000 : 0;
@@ -100,6 +102,8 @@ async function examine(connection: RedisConnection, scope: Scope): Promise<Sourc
     hasSentinels: Number(valueIn(sentinels)) > 0,
     policy: info.get('maxmemory_policy') ?? valueIn(policy),
     keyEvents: valueIn(keyEvents),
+    idleTimeoutSeconds: Number(valueIn(timeout) ?? 0),
+    verifiesClients: valueIn(clientAuth) === 'yes',
     slowestScriptMs: Array.isArray(slowLog) ? Math.round(Math.max(0, ...slowLog.map(scriptMs))) : undefined,
   };
   findings.push(...findingsOf(observations));

@@ -21,6 +21,8 @@ export interface Observations {
   readonly databases: readonly number[];
   readonly notes: readonly NotedKeys[];
   readonly hasSentinels: boolean;
+  readonly idleTimeoutSeconds: number;
+  readonly verifiesClients: boolean;
   /** These are undefined if the server hides them. */
   readonly policy: string | undefined;
   readonly keyEvents: string | undefined;
@@ -42,7 +44,7 @@ export function finding(level: SourceFinding['level'], code: string, text: strin
 }
 
 export function findingsOf(seen: Observations): SourceFinding[] {
-  return [features, sizes, eviction, messages, scripts].flatMap((rule) => [...rule(seen)]);
+  return [features, sizes, eviction, messages, scripts, connections].flatMap((rule) => [...rule(seen)]);
 }
 
 function* features({ info, calls, notes, databases, isScoped }: Observations): Generator<SourceFinding> {
@@ -122,6 +124,18 @@ function* scripts({ calls, slowestScriptMs }: Observations): Generator<SourceFin
     yield finding('unknown', 'scripts', 'The server denies SLOWLOG, so its Lua scripts may be slow.', advice);
   if (slowestScriptMs !== undefined && slowestScriptMs >= slowScriptMs)
     yield finding('warning', 'scripts', `The slow log has a Lua script that took ${slowestScriptMs} ms.`, advice);
+}
+
+function* connections({ idleTimeoutSeconds: seconds, verifiesClients }: Observations): Generator<SourceFinding> {
+  const advice = (option: string): string => `Set ${option} on the proxies or nodes to which clients connect.`;
+  if (seconds > 0) {
+    const text = `The server closes connections that are idle for ${seconds} s. By default, Holdfast keeps leaked connections open.`;
+    yield finding('warning', 'idle-timeout', text, advice(`--redis-idle-timeout ${seconds}s`));
+  }
+  if (verifiesClients) {
+    const text = 'The server requires client certificates. By default, Holdfast does not.';
+    yield finding('warning', 'client-certificates', text, advice('--redis-client-ca'));
+  }
 }
 
 function keysWith(notes: readonly NotedKeys[], reason: string): string {

@@ -11,6 +11,7 @@ import { loadTls } from '../redis/tls.ts';
 import { databasesIn, isEverything, scopeOf } from '../scope.ts';
 import type { ExportContext } from './context.ts';
 import { Exporter, type SyncResult } from './exporter.ts';
+import { findMassDeletion } from './mass-deletion.ts';
 import type { ExportOptions, ExportReport } from './options.ts';
 import { missingDatabase } from './session-copier.ts';
 import { SessionReader } from './session-reader.ts';
@@ -47,6 +48,10 @@ export async function runExport(client: ClusterClient, options: ExportOptions): 
       await guard.check(connection);
       if (!hasStarted) {
         await checkTarget(context, connection);
+        const isChecked = options.replace === true && options.allowMassDelete !== true;
+        const massDeletion = isChecked ? await findMassDeletion(context, connection) : undefined;
+        if (massDeletion !== undefined) warn(massDeletion);
+        await options.confirm?.(massDeletion);
         await reader.learnClusterTime();
         hasStarted = true;
       }

@@ -29,11 +29,15 @@ export function parseRedisUrl(text: string): RedisAddress {
 
 function parseTcpUrl(text: string): RedisAddress {
   const url = URL.canParse(text) ? new URL(text) : undefined;
+  const refusal = (problem: string): Error =>
+    /^rediss?:\/\/.*[/?#].*@/i.test(text)
+      ? invalid('the password in the Redis URL is not percent-encoded', 'write / as %2F, ? as %3F and # as %23')
+      : invalid(problem, example);
   if (url === undefined || !/^rediss?:$/.test(url.protocol) || url.hostname === '') {
-    throw invalid('invalid Redis URL', example);
+    throw refusal('invalid Redis URL');
   }
   const path = url.pathname.replace(/^\//, '');
-  if (!/^\d{0,5}$/.test(path)) throw invalid('the path of the Redis URL must be a database number', example);
+  if (!/^\d{0,5}$/.test(path)) throw refusal('the path of the Redis URL must be a database number');
   // Some libraries read these parameters. To ignore them would copy other databases, or send the password unencrypted.
   for (const [name, value] of url.searchParams) {
     const asksForTls = /^(ssl|tls)$/.test(name) && !/^(false|0)$/i.test(value) && url.protocol === 'redis:';

@@ -1,0 +1,34 @@
+import type { RedisConnection } from '../redis/connection.ts';
+import { scanKeys } from '../redis/scan.ts';
+import { countKeys } from '../redis/server.ts';
+import { databasesIn, tryIdOf } from '../scope.ts';
+import type { ExportContext } from './context.ts';
+
+/** Of each database. SCAN returns keys in the order of their hashes, so the first ones are a fair sample. */
+const sampledKeysMin = 1_000;
+/** Fewer deletions are suspicious only if no key stays. */
+const massDeletionMin = 10;
+
+/** Describes the loss if the export would delete most selected keys of a database, as one from the wrong cluster would. */
+export async function findMassDeletion(
+  { scope, reader }: ExportContext,
+  connection: RedisConnection,
+): Promise<string | undefined> {
+  const losses: string[] = [];
+  for (const database of (await countKeys(connection, scope.database)).keys()) {
+    if (!databasesIn(scope).includes(database)) continue;
+    await connection.select(database);
+    let [examined, missing] = [0, 0];
+    for await (const keys of scanKeys(connection, scope.prefix)) {
+      const ids = keys.flatMap((key) => tryIdOf(database, key) ?? []);
+      const found = await Promise.all(ids.map((id) => reader.metadata(id)));
+      examined += keys.length;
+      missing += keys.length - found.filter((metadata) => metadata !== undefined).length;
+      if (examined >= sampledKeysMin) break;
+    }
+    if (2 * missing > examined && missing >= Math.min(massDeletionMin, examined))
+      losses.push(`${missing} of the ${examined} keys examined in database ${database}`);
+  }
+  if (losses.length === 0) return undefined;
+  return `--replace deletes the keys of Redis at ${connection.address} that this cluster lacks: ${losses.join(', ')}`;
+}
