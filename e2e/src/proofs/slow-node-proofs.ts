@@ -3,9 +3,9 @@ import type { ProgramProof } from './proof.ts';
 
 export const slowNodeProofs: Readonly<Record<string, ProgramProof>> = {
   'slow-nodes': {
-    does: 'Slows the disk, CPU or network of the node that a proxy and a native client use for 200 requests a second. Options: --only, --seconds, and --beside DIR for another built clone and etcd. Needs root.',
+    does: 'Slows the disk, CPU or network of the node that a proxy and a native client use for 200 requests a second. Options: --only, --seconds, and --beside DIR for another built clone and etcd. --sweep all, or a list of points, varies the severity instead, --rounds times. Needs root.',
     passesIf:
-      'no request fails; after 10 s the median is within twice the normal one plus 2 ms, and the p99 under 100 ms; with a slow disk or CPU none takes over 1.5 s; status, doctor and the metric name node and cause',
+      'no request fails; after 10 s the median is within twice the normal one plus 2 ms, and the p99 under 100 ms; with a slow disk or CPU none takes over 1.5 s; status, doctor and the metric name node and cause. In a sweep, no request of those two fails, and direct Redis clients see no more failures than with --beside',
     minutes: 6,
     smoke: '--only leader-fsync-300 --seconds 1',
     program: 'e2e/src/slow-nodes/main.ts',

@@ -3,14 +3,13 @@ import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { join } from 'node:path';
 import { markdownTable } from '../markdown-table.ts';
-import { type Isolated, isolated, OWN_ADDRESSES } from '../networks/isolation.ts';
+import { type Isolated, isolated } from '../networks/isolation.ts';
 import { Site, type SiteHost } from '../networks/site.ts';
 import { assertSpeed, requires } from '../proofs/criteria.ts';
 import { chosen, integerOptions } from '../proofs/options.ts';
 import { print } from '../proofs/telling.ts';
-import { startRelay } from '../relay.ts';
 import { sleep } from '../waiting.ts';
-import { hasCompiler, preloadedDisks, type SlowDisks } from './faults.ts';
+import { hasCompiler, preloadedDisks, type SlowDisks, startBehindRelays } from './faults.ts';
 import { addressOf, leaderOf, overviewOf } from './holdfast-site.ts';
 
 interface Scene {
@@ -75,24 +74,6 @@ async function slowEachLeader({ site, disks }: Scene): Promise<void> {
   }
 }
 
-/** Starts the voters behind relays, which delay all connections of the first. */
-async function startDistant(site: Site, voters: readonly SiteHost[], role: Control['distant']): Promise<Disposable> {
-  const far = site.host('n1');
-  const relayTo = (host: SiteHost) =>
-    startRelay(addressOf(host), 50, { host: OWN_ADDRESSES[4], delays: (from) => host === far || from === far.ip[4] });
-  const relays = await Promise.all(voters.map(relayTo));
-  const addresses = relays.map(({ address }) => address);
-  await Promise.all(
-    voters.map(({ node }, at) => node.start(['--advertise', addresses[at] ?? '', '--join', addresses.join()])),
-  );
-  await succeed(site, far, 'step-down', '--to', role === 'leader' ? 'n1' : 'n2');
-  return {
-    [Symbol.dispose]() {
-      for (const relay of relays) relay[Symbol.dispose]();
-    },
-  };
-}
-
 /** @returns the requests that were served until `work` ended */
 async function underLoad({ site, voters }: Scene, control: Control, work: Promise<void>): Promise<number> {
   const data = randomBytes(control.valueBytes ?? 512);
@@ -121,8 +102,9 @@ async function count(place: Isolated, disks: SlowDisks, control: Control): Promi
   const through = [...disks.through, 'env', 'HOLDFAST_EXPECT=3', 'HOLDFAST_JOIN=n1:7400,n2:7400,n3:7400'];
   await using site = await Site.create(place, { size: 4, through });
   const voters = site.hosts.slice(0, 3);
-  using relays = control.distant && (await startDistant(site, voters, control.distant));
+  using relays = control.distant && (await startBehindRelays(place.clone, voters, site.host('n1'), 50));
   if (relays === undefined) await Promise.all(voters.map(({ node }) => node.restart()));
+  else await succeed(site, site.host('n1'), 'step-down', '--to', control.distant === 'leader' ? 'n1' : 'n2');
   const before = await overviewOf(site);
   const scene = { site, voters, disks, directory: place.directory };
   const served = await underLoad(scene, control, control.run(scene));

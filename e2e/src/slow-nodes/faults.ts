@@ -3,9 +3,13 @@ import { spawnSync } from 'node:child_process';
 import { rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { commandIn } from '../cluster-process.ts';
+import { OWN_ADDRESSES } from '../networks/isolation.ts';
 import { from, run, type Site, type SiteHost } from '../networks/site.ts';
 import { Program } from '../program.ts';
+import { startRelay } from '../relay.ts';
 import { sleep } from '../waiting.ts';
+import { addressOf } from './holdfast-site.ts';
 
 export interface SlowDisks {
   /** Put before the command of each process whose disk may become slow. */
@@ -42,13 +46,13 @@ export const tracedDisks: SlowDisks = {
   },
 };
 
-/** Stops the process for 90 ms of every 100, as a CPU quota would. */
-export function starve(pid: number): AsyncDisposable {
+/** Stops the process for a part of every period, as a CPU quota would. */
+export function starve(pid: number, stoppedMs = 90, periodMs = 100): AsyncDisposable {
   let isOver = false;
   const cycles = (async (): Promise<void> => {
-    for (; !isOver; await sleep(10)) {
+    for (; !isOver; await sleep(periodMs - stoppedMs)) {
       process.kill(pid, 'SIGSTOP');
-      await sleep(90);
+      await sleep(stoppedMs);
       process.kill(pid, 'SIGCONT');
     }
   })();
@@ -56,6 +60,42 @@ export function starve(pid: number): AsyncDisposable {
     [Symbol.asyncDispose]() {
       isOver = true;
       return cycles;
+    },
+  };
+}
+
+interface DistantHost extends Disposable {
+  /** Its advertised address. */
+  readonly address: string;
+  setRoundTrip(roundTripMs: number): void;
+}
+
+/** Starts the nodes of a built clone behind relays, which delay all connections to and from `far`. */
+export async function startBehindRelays(
+  clone: string,
+  hosts: readonly SiteHost[],
+  far: SiteHost,
+  roundTripMs: number,
+): Promise<DistantHost> {
+  const relayTo = (host: SiteHost) =>
+    startRelay(addressOf(host), roundTripMs, {
+      host: OWN_ADDRESSES[4],
+      delays: (ip) => host === far || ip === far.ip[4],
+    });
+  const relays = await Promise.all(hosts.map(relayTo));
+  const addresses = relays.map(({ address }) => address);
+  await Promise.all(
+    hosts.map(({ node }, at) =>
+      node.start(['--advertise', addresses[at] ?? '', '--join', addresses.join()], commandIn(clone)),
+    ),
+  );
+  return {
+    address: addresses[hosts.indexOf(far)] ?? '',
+    setRoundTrip(changedMs) {
+      for (const relay of relays) relay.roundTripMs = changedMs;
+    },
+    [Symbol.dispose]() {
+      for (const relay of relays) relay[Symbol.dispose]();
     },
   };
 }

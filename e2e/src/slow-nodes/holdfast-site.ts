@@ -30,11 +30,11 @@ export async function leaderOf(site: Site): Promise<SiteHost> {
 }
 
 /** The native client of a built clone. It is given one address, so it starts there, and learns the others. */
-export async function nativeRoute(clone: string, host: SiteHost, token: string): Promise<Route> {
+export async function nativeRoute(clone: string, address: string, token: string): Promise<Route> {
   const library: { Client: typeof Client } = await import(
     pathToFileURL(join(clone, 'packages/client/src/index.ts')).href
   );
-  const client = new library.Client({ nodes: addressOf(host), token });
+  const client = new library.Client({ nodes: address, token });
   await client.get('first');
   return {
     name: 'native',
@@ -44,35 +44,38 @@ export async function nativeRoute(clone: string, host: SiteHost, token: string):
   };
 }
 
-/** The proxy of a built clone, behind a pool that has one command in flight on each connection. */
-export async function proxyRoute(clone: string, host: SiteHost, token: string): Promise<Route> {
+/** The proxy of a built clone. */
+export async function proxyRoute(clone: string, address: string, token: string): Promise<Route> {
   const port = await freePort();
-  const words = [
-    process.execPath,
-    commandIn(clone),
-    'proxy',
-    '--node',
-    addressOf(host),
-    '--redis',
-    `127.0.0.1:${port}`,
-  ];
+  const words = [process.execPath, commandIn(clone), 'proxy', '--node', address, '--redis', `127.0.0.1:${port}`];
   const proxy = new Program(words);
   await proxy.printed(/^ready proxy/m);
+  const route = await redisRoute('proxy', '127.0.0.1', port, token);
+  return {
+    ...route,
+    async [Symbol.asyncDispose]() {
+      await route[Symbol.asyncDispose]();
+      await proxy.kill();
+    },
+  };
+}
+
+/** A pool that has one command in flight on each connection. */
+export async function redisRoute(name: string, host: string, port: number, token: string): Promise<Route> {
   const idle: RespClient[] = [];
   const send = async (...command: readonly string[]): Promise<void> => {
     const commands = idle.length > 0 ? [command] : [['AUTH', token], command];
-    const connection = idle.pop() ?? new RespClient(port);
-    for (const reply of await connection.send(commands)) assert.doesNotMatch(String(reply), /^-/);
+    const connection = idle.pop() ?? new RespClient(port, host);
+    for (const reply of await connection.send(commands)) if (String(reply).startsWith('-')) throw new Error(String(reply));
     idle.push(connection);
   };
   await send('GET', 'first');
   return {
-    name: 'proxy',
+    name,
     write: (key, value) => send('SET', key, value),
     read: (key) => send('GET', key),
-    [Symbol.asyncDispose]() {
+    async [Symbol.asyncDispose]() {
       for (const connection of idle) connection[Symbol.dispose]();
-      return proxy.kill();
     },
   };
 }

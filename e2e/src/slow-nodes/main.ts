@@ -14,6 +14,7 @@ import { startEtcd } from './etcd-site.ts';
 import { hasCompiler, losePackets, preloadedDisks, type SlowDisks, starve, tracedDisks } from './faults.ts';
 import { addressOf, leaderOf, nativeRoute, overviewOf, proxyRoute } from './holdfast-site.ts';
 import { type Latencies, ScheduledLoad } from './scheduled-load.ts';
+import { sweep, sweepPoints } from './sweep.ts';
 
 interface Victim {
   readonly site: Site;
@@ -60,7 +61,9 @@ cases['lease-reads'] = { ...faults.cpu, role: 'leader', hasLease: true };
 const PER_SECOND = isSmoke ? 20 : 100;
 const [WARM_UP_MS, BASELINE_MS, REACTION_MS] = isSmoke ? [0, 500, 0] : [8_000, 3_000, 10_000];
 
-const options = integerOptions({ seconds: 10 }, ['only', 'beside']);
+const options = integerOptions({ seconds: 10, rounds: 1 }, ['only', 'beside', 'sweep']);
+const points = chosen('sweep', options.sweep === 'all' ? undefined : options.sweep, sweepPoints);
+const beside = options.beside && resolve(process.env.INIT_CWD ?? '.', options.beside);
 const selected = chosen('only', options.only, cases);
 const rows = [['case', 'system', 'route', 'no fault', 'median', 'p99', 'longest', 'failed']];
 const misses: string[] = [];
@@ -124,8 +127,8 @@ async function measureHoldfast(place: Isolated, disks: SlowDisks, given: Case, i
   const host = site.hosts.find((other) => (other === leader) === (given.role === 'leader')) ?? assert.fail();
   const created = await site.holdfast('token', 'create', 'web', '--role', 'app', '--node', addressOf(leader));
   const token = created.stdout.trim();
-  await using proxied = new ScheduledLoad(await proxyRoute(place.clone, host, token), PER_SECOND);
-  await using native = new ScheduledLoad(await nativeRoute(place.clone, host, token), PER_SECOND);
+  await using proxied = new ScheduledLoad(await proxyRoute(place.clone, addressOf(host), token), PER_SECOND);
+  await using native = new ScheduledLoad(await nativeRoute(place.clone, addressOf(host), token), PER_SECOND);
   const inject = async (): Promise<AsyncDisposable> => {
     const { nodes, leader: leaderName } = await overviewOf(site);
     const readsPerSecond = nodes.find(({ name }) => name === host.name)?.readsPerSecond ?? 0;
@@ -168,15 +171,15 @@ function missesOf({ cause }: Case, { healthy, after, longestMs, failures }: Resu
 requires(hasCompiler(), 'a C compiler');
 await isolated(undefined, async (place) => {
   const disks = await preloadedDisks(place.directory);
+  if (options.sweep !== undefined) return sweep(place, disks, { ...options, points, beside });
   const etcd = findEtcd();
   for (const [name, given] of selected) {
     const results = await measureHoldfast(place, disks, given, true);
     record(name, 'this build', results);
     for (const result of results)
       misses.push(...missesOf(given, result).map((miss) => `${name}, ${result.route}: ${miss}`));
-    if (options.beside === undefined || !name.startsWith('leader-')) continue;
-    const clone = resolve(process.env.INIT_CWD ?? '.', options.beside);
-    record(name, options.beside, await measureHoldfast({ ...place, clone }, disks, given, false));
+    if (beside === undefined || !name.startsWith('leader-')) continue;
+    record(name, beside, await measureHoldfast({ ...place, clone: beside }, disks, given, false));
     if (etcd === undefined) print('etcd is not installed, so its row is missing: run .ci/install-programs');
     else record(name, 'etcd', await measureEtcd(place, etcd, given));
   }

@@ -59,7 +59,8 @@ export class ScheduledLoad implements AsyncDisposable {
   async #run(intervalMs: number): Promise<void> {
     const requests: Promise<void>[] = [];
     for (let dueAtMs = performance.now(); !this.#isOver; dueAtMs += intervalMs) {
-      if (dueAtMs > performance.now()) await sleep(dueAtMs - performance.now());
+      const waitMs = dueAtMs - performance.now();
+      if (waitMs > 0) await sleep(waitMs);
       requests.push(this.#send(requests.length, Math.min(dueAtMs, performance.now())));
     }
     await Promise.all(requests);

@@ -10,8 +10,8 @@ export class RespClient implements Disposable {
   #text = '';
   #at = 0;
 
-  constructor(port: number) {
-    this.#socket = connect({ port, host: '127.0.0.1', noDelay: true }).setEncoding('latin1');
+  constructor(port: number, host = '127.0.0.1') {
+    this.#socket = connect({ port, host, noDelay: true }).setEncoding('latin1');
     // The next read reports it.
     this.#socket.on('error', () => {});
     this.#chunks = this.#socket[Symbol.asyncIterator]();
