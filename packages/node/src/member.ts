@@ -1,7 +1,7 @@
 import type { Logger } from '@holdfast/base';
 import type { ClusterStatus, Failure } from '@holdfast/protocol';
 import { redisExecutor } from '@holdfast/redis';
-import { bestHeir, Replica, type Timer } from '@holdfast/replica';
+import { bestHeir, electionTimeoutMs, Replica, type Timer } from '@holdfast/replica';
 import type { Channel } from '@holdfast/transport';
 import { RedisPeers } from './gateways/redis-peers.ts';
 import { SentinelGroup } from './gateways/sentinel-group.ts';
@@ -81,6 +81,7 @@ export class Member {
       directory,
       queries,
       peers: () => network.connectedPeers(),
+      electionTimeoutMs: electionTimeoutMs(parts.settings.tickMs),
       isAvoided: parts.slowNodePolicy !== 'report',
       isReady: () => this.observation.readiness.health === 'ready',
       adviseClients: (cause) => this.#clients.native.setSlow(cause !== undefined),

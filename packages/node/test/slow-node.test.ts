@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import type { Overview } from '@holdfast/protocol';
 import type { Machine } from '../../simulation/src/cluster/machine.ts';
 import { VirtualCluster } from '../../simulation/src/cluster/virtual-cluster.ts';
+import { distance, throttledDisk } from '../../simulation/src/faults/slow-faults.ts';
 import { machineIn, startCluster } from '../../simulation/test/recovery-trial.ts';
 
 function overviewAt({ node }: Machine): Overview {
@@ -55,6 +56,35 @@ describe('a slow node', function () {
     await writeFor(cluster, slow, 12);
     assert.equal(machineIn(cluster, 'leader'), slow);
     assert.match(findingAt(slow), /--slow-node-policy report/);
+  });
+
+  it('steps down if its network is too slow for a transfer', async () => {
+    const cluster = await VirtualCluster.start();
+    const [slow, other] = [machineIn(cluster, 'leader'), machineIn(cluster, 'follower')];
+    await cluster.run(3_000);
+    // A sudden delay would cause an election. Writes keep the followers behind the leader's log.
+    for (let step = 1; step <= 300; step++) {
+      distance(cluster.world, Math.min(700, 20 * step)).begin(slow);
+      void cluster.requester(other).store(`key${step}`, 1);
+      await cluster.run(40);
+    }
+    assert.notEqual(machineIn(cluster, 'leader').name, slow.name);
+    assert.ok((await writeFor(cluster, other, 1)) < 50);
+  });
+
+  it('hands over to a distant member only if its delay exceeds the round trip', async () => {
+    const cluster = await startCluster({ roundTripMs: 100 });
+    await cluster.run(70_000);
+    const slow = machineIn(cluster, 'leader');
+    for (const [syncMs, staysLeader] of [
+      [40, true],
+      [300, false],
+    ] as const) {
+      throttledDisk(cluster.world, syncMs).begin(slow);
+      await writeFor(cluster, slow, 10);
+      assert.equal(machineIn(cluster, 'leader') === slow, staysLeader, `with fsyncs of ${syncMs} ms`);
+      assert.equal(/advised/.test(findingAt(slow)), !staysLeader);
+    }
   });
 
   it('is passed over when the leader steps down', async () => {

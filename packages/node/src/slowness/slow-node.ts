@@ -21,6 +21,7 @@ export interface SlowNodePorts extends Omit<LatencyMonitorPorts, 'leadership' | 
   readonly log: Logger;
   readonly meters: Meters;
   readonly replica: Replica;
+  readonly electionTimeoutMs: number;
   /** False: a slow node is only reported. */
   readonly isAvoided: boolean;
   readonly isServing: () => boolean;
@@ -78,7 +79,9 @@ export class SlowNode {
     const [atMs, wasSlow] = [clock.monotonicMs(), this.#isSlow];
     const self = { ...own, nodeId: replica.raft.id, wasSlow };
     const found = isServing() && slownessOf(self, replica.machine.conf.voters, (id) => pingers.get(id)?.report);
-    if (found) {
+    // Leadership and clients that move to another member pay the round trip to it, so that must be the shorter wait.
+    const better = found ? found.faster.filter((id) => this.roundTripMs(id) < found.waitMs) : [];
+    if (found && better.length > 0) {
       this.#last = { ...found, atMs };
       this.#isSlow = true;
       const fields = { event: 'slow', cause: found.cause, waitMs: found.waitMs };
@@ -88,17 +91,21 @@ export class SlowNode {
       log('info', 'this node is no longer slower than its peers', { event: 'slow' });
     }
     if (!isAvoided) return;
-    if (found && replica.raft.isLeader) this.#handOver(found.faster.filter(this.canLead));
+    if (better.length > 0 && replica.raft.isLeader) void this.#handOver(better.filter(this.canLead));
     adviseClients(this.#isSlow ? this.#last?.cause : undefined);
   }
 
   /** Prefers a member nearby, since a distant leader would add its round trip to every write. */
-  #handOver(candidates: readonly NodeId[]): void {
-    const { replica, log, directory } = this.#ports;
+  async #handOver(candidates: readonly NodeId[]): Promise<void> {
+    const { replica, log, directory, electionTimeoutMs } = this.#ports;
     const nearMs = Math.min(...candidates.map(this.roundTripMs)) + NEAR_MS;
     const target = bestHeir(replica.raft.status(), (id) => candidates.includes(id) && this.roundTripMs(id) <= nearMs);
     if (target === undefined || !this.#limit.take(replica.clusterClock.nowMs())) return;
     log('warn', 'transferring leadership because this node is slow', { to: directory.get(target)?.name ?? target });
-    void replica.transferLeadership(target);
+    const outcome = await replica.transferLeadership(target, electionTimeoutMs);
+    // Unless the target has failed, this node is too slow to bring it up to date, and another attempt would end the same.
+    if (outcome !== 'timeout' || !replica.raft.isLeader || !this.#ports.peers().includes(target)) return;
+    log('warn', 'leadership transfer timed out: stepping down');
+    replica.raft.stepDown();
   }
 }

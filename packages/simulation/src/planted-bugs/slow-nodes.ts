@@ -9,7 +9,9 @@ export const slowNodeBugs: readonly PlantedBug[] = [
     name: 'slow node: the leader does not hand over',
     source: 'Raft replaces only a leader that is silent',
     breaks: 'every write waits for the slow leader, whichever node its client uses',
-    patches: [{ file: slowNode, find: 'replica.transferLeadership(target)', replace: 'Promise.resolve()' }],
+    patches: [
+      { file: slowNode, find: 'replica.transferLeadership(target, electionTimeoutMs)', replace: 'Promise.resolve()' },
+    ],
     foundBy: ['latency recovers'],
   },
   {
