@@ -1,3 +1,4 @@
+import assert from 'node:assert/strict';
 import { PassingMap } from '@holdfast/base';
 import {
   decodeAdvice,
@@ -39,7 +40,7 @@ const underWayBytesMax = 12 * 1_048_576;
 
 export interface ConnectionEvents {
   onReply(connection: Connection, request: OpenRequest, reply: WireReply): void;
-  /** The channel is gone, with these requests under way. Once. `failure` is what the node said, if it did. */
+  /** The connection was left or has ended, and returns these requests. `failure` is what the node said, if it did. */
   onLost(connection: Connection, requests: readonly OpenRequest[], failure: Failure | undefined): void;
   /** It takes requests again. */
   onDrain(): void;
@@ -65,7 +66,7 @@ const probeNumber = 0;
 const probeRequest: WireRequest = {
   number: probeNumber,
   operationCode: operationCodes.time,
-  timeoutMs: 1_000,
+  timeoutMs: timeouts.client.probeMs,
   sequence: 0,
   lowestUnanswered: 0,
   body: encodeQuery({ type: 'time' }),
@@ -103,6 +104,7 @@ export class Connection {
   readonly openedAtMs: number;
   /** No new requests are sent here; it closes when the last one under way has its answer. */
   draining = false;
+  hasEnded = false;
   /** It has ended although neither side meant to close it. */
   hasBroken = false;
   /** Failures in a row that another node might not have. */
@@ -115,7 +117,6 @@ export class Connection {
   #underWayBytes = 0;
   #lastNumber = 0;
   #probe: Probe | undefined;
-  #lost = false;
 
   /**
    * Dials a node and shakes hands.
@@ -192,9 +193,9 @@ export class Connection {
     return this.leader === this.ownAddress;
   }
 
-  /** When the node last sent something, on the monotonic clock. */
-  get heardAtMs(): number {
-    return this.liveness.heardAtMs;
+  /** The node's `--election-timeout`. */
+  get electionMs(): number {
+    return Number(this.welcome.extensions?.electionTimeoutMs ?? timeouts.electionMs);
   }
 
   get underWay(): number {
@@ -225,6 +226,8 @@ export class Connection {
     let wire: WireRequest[] = [];
     let bytes = 0;
     for (const request of requests) {
+      assert(!request.settled && request.connection === undefined, 'a request is in flight once, and only while open');
+      assert(request.blockers === 0, 'a request waits for the earlier writes of its sessions');
       const size = request.body.length + requestHeadBytes;
       if (wire.length > 0 && (bytes + size > frameBytes || wire.length === limits.itemsPerFrameMax)) {
         this.#channel.send(...encodeRequestFrame(wire));
@@ -241,6 +244,7 @@ export class Connection {
       this.#underWayBytes += request.body.length;
       bytes += size;
       if (request.isWrite) {
+        assert(request.identity === this.identity && request.sequence > 0, 'a write is sent under its request ID');
         request.lowestUnanswered = this.identity.lowestUnanswered(request.sequence);
         this.writesUnderWay++;
       }
@@ -262,7 +266,7 @@ export class Connection {
 
   /** Resolves to whether the node can serve a linearizable read. Callers share a probe that is in flight. */
   probe(): Promise<boolean> {
-    if (this.#lost || (this.draining && this.#underWay.size === 0)) return Promise.resolve(false);
+    if (this.hasEnded || (this.draining && this.#underWay.size === 0)) return Promise.resolve(false);
     if (this.#probe !== undefined) return this.#probe.result;
     let resolve: Probe['resolve'] = () => {};
     const result = new Promise<boolean>((given) => {
@@ -295,18 +299,14 @@ export class Connection {
     this.#closeIfDrained();
   }
 
-  /** Takes back requests for another node. Their replies are dropped. */
-  recall(isRecalled: (request: OpenRequest) => boolean): OpenRequest[] {
+  /** Accepts no new requests, returns the recalled ones through `onLost`, and closes when the others have finished. */
+  drain(isRecalled: (request: OpenRequest) => boolean): void {
+    this.draining = true;
     const requests = [...this.requests].filter(isRecalled);
     for (const request of requests) this.forget(request);
-    this.liveness.owedSinceMs = Number.POSITIVE_INFINITY;
-    return requests;
-  }
-
-  /** Begins nothing more, and closes when all that it has begun is finished. */
-  drain(): void {
-    this.draining = true;
-    this.#closeIfDrained();
+    if (requests.length > 0) this.liveness.owedSinceMs = Number.POSITIVE_INFINITY;
+    else this.#closeIfDrained();
+    this.#events.onLost(this, requests, undefined);
   }
 
   /** A node that does not even take what was sent is not waited for. */
@@ -396,8 +396,8 @@ export class Connection {
   }
 
   #lose(failure: Failure | undefined): void {
-    if (this.#lost) return;
-    this.#lost = true;
+    if (this.hasEnded) return;
+    this.hasEnded = true;
     this.hasBroken = !this.draining && failure === undefined;
     this.draining = true;
     this.#probe?.resolve(false);

@@ -1,5 +1,5 @@
 import type { Timer } from '@holdfast/base';
-import { timeouts, totalWaitMs, type Welcome } from '@holdfast/protocol';
+import { timeouts, totalWaitMs } from '@holdfast/protocol';
 import type { ClientClock } from './environment.ts';
 import type { OpenRequest } from './open-request.ts';
 
@@ -7,8 +7,6 @@ import type { OpenRequest } from './open-request.ts';
 const checkMs = 250;
 /** A check that is later than this shows that the process could not read replies for a while. */
 const lateMsMin = 50;
-/** The most that a request gets, once, if its deadline passed meanwhile. */
-const graceMsMax = 250;
 
 export interface DeadlinesPorts {
   readonly clock: ClientClock;
@@ -35,11 +33,8 @@ export class Deadlines {
   }
 
   /** Requests that were made before the client knew the election timeout get the longer wait too. */
-  onWelcome({ extensions }: Welcome): void {
-    this.defaultTimeoutMs = totalWaitMs(
-      timeouts.requestMs,
-      Number(extensions?.electionTimeoutMs ?? timeouts.electionMs),
-    );
+  onWelcome(electionMs: number): void {
+    this.defaultTimeoutMs = totalWaitMs(timeouts.requestMs, electionMs);
     for (const request of this.#ports.open.values()) {
       if (!request.hasDefaultTimeout || request.timeoutMs >= this.defaultTimeoutMs) continue;
       request.deadlineMs += this.defaultTimeoutMs - request.timeoutMs;
@@ -69,7 +64,7 @@ export class Deadlines {
     let nextMs = nowMs + checkMs;
     for (const request of open.values()) {
       if (stoodStill && request.graceMs === 0 && request.deadlineMs <= nowMs) {
-        request.graceMs = nowMs + Math.min(graceMsMax, lateMs, request.timeoutMs) - request.deadlineMs;
+        request.graceMs = nowMs + Math.min(timeouts.client.graceMsMax, lateMs, request.timeoutMs) - request.deadlineMs;
         request.deadlineMs += request.graceMs;
       }
       if (request.deadlineMs <= nowMs) onOverdue(request);

@@ -1,3 +1,18 @@
+/**
+ * The client's protocol. A request waits for the earlier writes of its sessions (`SessionOrder`), then in a `ReadyQueue`,
+ * and is then in flight on the main connection (`Link`) or on the one to the leader (`LeaderRoute`). A reply, its deadline
+ * or the caller's signal settles it. It returns to its queue after a retryable refusal, when its connection breaks, or when
+ * the client leaves the node: `FailureDetector` and `NodeChoice` decide when, and `leaving.ts` which requests follow.
+ *
+ * A write gets its request ID, a client ID and a sequence number, when it is first sent. The cluster applies each ID once
+ * and remembers the result, so resending is safe. After an attempt without a definite reply, the write is _in doubt_: it
+ * ends with that result or with OUTCOME_UNKNOWN. These invariants are asserted here and in `Connection.send`:
+ *
+ * - A request is settled once. Until then it is in flight on at most one connection, and never ahead of its session's order.
+ * - A write is sent only on a connection that has announced its client ID.
+ * - A write in doubt keeps its request ID, and the client never rejects it as not executed.
+ */
+import assert from 'node:assert/strict';
 import { PassingMap } from '@holdfast/base';
 import {
   bornTooLateMs,
@@ -19,8 +34,10 @@ import { FailureDetector } from './failure-detector.ts';
 import { ClientIdentity, type Identity } from './identity.ts';
 import { IdentityRenewal } from './identity-renewal.ts';
 import { LeaderRoute } from './leader-route.ts';
+import type { LeaveReason } from './leaving.ts';
 import { isFinal, Link, type LinkEvents } from './link.ts';
 import { isBackupStep } from './liveness.ts';
+import { NodeChoice } from './node-choice.ts';
 import type { OpenRequest } from './open-request.ts';
 import type { Settings } from './options.ts';
 import {
@@ -40,14 +57,12 @@ import { GracefulAbort, SignalWatch } from './signal-watch.ts';
 /** A node that is starting reports an old time, and the cluster refuses client IDs that were created with it. */
 const clockBehind: Failure = { code: 'NOT_READY', problem: "the node has not caught up with the cluster's time" };
 
-/**
- * Everything between a request and its answer: order, sending, retries, deadlines. Requests of one turn of the event
- * loop share a frame; one timer serves all deadlines.
- */
+/** Requests of one turn of the event loop share a frame, and one timer serves all deadlines. */
 export class Dispatcher implements LinkEvents {
   readonly #settings: Settings;
   readonly #link: Link;
   readonly #leader: LeaderRoute;
+  readonly #choice: NodeChoice;
   readonly #detector: FailureDetector;
   readonly #order = new SessionOrder();
   readonly #abandoned: AbandonedWrites;
@@ -92,12 +107,9 @@ export class Dispatcher implements LinkEvents {
       time: this.time,
       events: this,
     });
-    this.#detector = new FailureDetector(clock, this.#link);
-    this.#leader = new LeaderRoute({
-      environment,
-      link: this.#link,
-      onReady: () => this.#scheduleFlush(),
-    });
+    this.#choice = new NodeChoice(environment, this.#link);
+    this.#detector = new FailureDetector(clock, this.#link, this.#choice);
+    this.#leader = new LeaderRoute(environment, this.#link, () => this.#scheduleFlush());
   }
 
   get isIdle(): boolean {
@@ -185,7 +197,7 @@ export class Dispatcher implements LinkEvents {
   readonly #flush = (): void => {
     this.#flushScheduled = false;
     this.#renewIfQuiet();
-    this.#announceIdentity(false);
+    this.#announceIdentity('voluntary');
     const { inFlightMax, leaderWrites } = this.#settings;
     const main = this.#link.connection;
     const forWrites = this.#leader.connection ?? main;
@@ -253,7 +265,7 @@ export class Dispatcher implements LinkEvents {
     try {
       const answer = request.readAnswer(request.operation, reply.body);
       // The answer of a repeated write may have been kept for long.
-      const { heardAtMs } = connection;
+      const { heardAtMs } = connection.liveness;
       if (!request.isRepeat && this.time.wantsAnswer(heardAtMs)) {
         this.time.hearAnswer(request.operation, answer, request.ageMs(heardAtMs), heardAtMs);
       }
@@ -283,10 +295,10 @@ export class Dispatcher implements LinkEvents {
   #retry(connection: Connection, request: OpenRequest, failure: Failure): void {
     if (failure.code === 'OVERLOADED') request.identity?.refused(request.lowestUnanswered);
     if (needsAnotherNode(failure)) {
-      this.#leader.lost(connection);
       // During an election no node has a quorum. A node that says so twice may be cut off.
       const isUnavailable = failure.code === 'NOT_READY' || ++connection.refusals > 1;
-      if (isUnavailable && this.#link.hasAlternatives) this.#link.leave(connection, true);
+      const mustLeave = connection === this.#leader.connection || (isUnavailable && this.#link.hasAlternatives);
+      if (mustLeave) this.#link.leave(connection, 'refusing');
     }
     this.#retries.add(request);
   }
@@ -299,7 +311,7 @@ export class Dispatcher implements LinkEvents {
     dropIdentity(request);
     const isAgain = request.renewals++ > 0;
     request.lastFailure = isAgain ? clockBehind : undefined;
-    this.#announceIdentity(isAgain);
+    this.#announceIdentity(isAgain ? 'refusing' : 'voluntary');
     if (isAgain) this.#retries.add(request);
     else this.#makeReady(request);
   }
@@ -311,9 +323,9 @@ export class Dispatcher implements LinkEvents {
   }
 
   /** Connections stay open if they can, because subscriptions belong to them. */
-  #announceIdentity(tryOthers: boolean): void {
+  #announceIdentity(reason: LeaveReason): void {
     const main = this.#link.connection;
-    if (main?.identify(this.#identity) === false) this.#link.leave(main, tryOthers);
+    if (main?.identify(this.#identity) === false) this.#link.leave(main, reason);
     if (this.#leader.connection?.identify(this.#identity) === false) this.#leader.drop();
   }
 
@@ -324,13 +336,19 @@ export class Dispatcher implements LinkEvents {
   }
 
   onReady(connection: Connection): void {
-    this.#deadlines.onWelcome(connection.welcome);
+    this.#choice.restart();
+    this.#deadlines.onWelcome(connection.electionMs);
     this.#leader.hear(connection, connection);
     this.#scheduleFlush();
   }
 
   onLeader(connection: Connection): void {
     this.#leader.hear(connection, this.#link.connection);
+  }
+
+  onAdvice(connection: Connection): void {
+    this.#choice.restart();
+    this.#choice.review(connection);
   }
 
   onDrain(): void {
@@ -372,6 +390,7 @@ export class Dispatcher implements LinkEvents {
 
   /** Ends a request that has had no effect. */
   #reject(request: OpenRequest, error: unknown): void {
+    assert(!mayHappen(request), 'a write in doubt is never rejected as not executed');
     this.#settle(request);
     request.reject(error);
   }
@@ -388,6 +407,7 @@ export class Dispatcher implements LinkEvents {
 
   /** Takes a request out of everything; its promise is the caller's. `keptBytes`: of its answer. */
   #settle(request: OpenRequest, { isUnknown = false, keptBytes = 0 } = {}): void {
+    assert(!request.settled, 'a request is settled once');
     request.settled = true;
     this.#open.delete(request);
     this.#openBytes -= request.body.length;
@@ -422,12 +442,15 @@ export class Dispatcher implements LinkEvents {
     this.onRefused(unreachable(this.#way, 'the client was closed'), true);
     this.#deadlines.stop();
     this.#detector.stop();
-    await Promise.all([this.#link.close(), this.#leader.close()]);
+    this.#choice.restart();
+    this.#leader.drop();
+    await this.#link.close();
   }
 }
 
 /** What the cluster knows nothing of can be a new write of another client. */
 function dropIdentity(request: OpenRequest): void {
+  assert(!mayHappen(request), 'a write in doubt keeps its request ID');
   request.identity?.answered(request.sequence, 0);
   request.identity = undefined;
   request.sequence = 0;

@@ -1,29 +1,19 @@
 import { Threshold, type Timer } from '@holdfast/base';
-import { isQuick, transferMs } from '@holdfast/protocol';
+import { isQuick, timeouts, transferMs } from '@holdfast/protocol';
 import type { Connection } from './connection.ts';
 import type { ClientClock } from './environment.ts';
+import { withdrawOverdue } from './leaving.ts';
 import type { Link } from './link.ts';
 import { isMovable } from './liveness.ts';
+import type { NodeChoice } from './node-choice.ts';
 import { pause } from './waits.ts';
 
-/** A node is probed when a quick request has waited this long, and nothing else was served meanwhile. */
-const probeAfterMs = new Threshold('client.probeAfterMs', 100, [1, 50]);
-/** A watch or a scan may take any time, so its node is probed at this interval. */
-const STREAM_PROBE_MS = 300;
-/** Leaving a node restarts the backup that it sends, so that node is probed much later. */
-const BACKUP_PROBE_MS = 2_500;
-/** The search for a better node starts when a probe has had no success for this long. */
-const patienceMs = new Threshold('client.patienceMs', 150, [1, 100]);
+const { client } = timeouts;
+const probeAfterMs = new Threshold('client.probeAfterMs', client.probeAfterMs, [1, 50]);
+const patienceMs = new Threshold('client.patienceMs', client.patienceMs, [1, 100]);
 /** Each time that a request is sent again, the next node gets this much longer, because the request may be the cause. */
 const PATIENCE_FACTOR = 4;
-const PATIENCE_MS_MAX = 2_000;
-/** A node that says nothing at all for this long after a probe is given up, although no better one was found. */
-const SILENCE_MS = 2_500;
-/** Replaces `SILENCE_MS` for the only known node, which gains nothing from being dialled again if it is only slow. */
-const SOLE_SILENCE_MS = 5_000;
 const CHECK_MS = 50;
-/** All these times are meant for the default election timeout, and grow with a longer one. */
-const ELECTION_TIMEOUT_MS = 500;
 
 /** Exists from the first probe of a node until that node serves again. */
 interface Suspicion {
@@ -41,13 +31,15 @@ interface Suspicion {
 export class FailureDetector {
   readonly #clock: ClientClock;
   readonly #link: Link;
+  readonly #choice: NodeChoice;
   readonly #watched = new Map<Connection, Suspicion | undefined>();
   #timer: Timer | undefined;
   #checkedAtMs = 0;
 
-  constructor(clock: ClientClock, link: Link) {
+  constructor(clock: ClientClock, link: Link, choice: NodeChoice) {
     this.#clock = clock;
     this.#link = link;
+    this.#choice = choice;
   }
 
   /** Called whenever requests may be sent on this connection. It is watched until its node owes nothing. */
@@ -71,7 +63,8 @@ export class FailureDetector {
     this.#checkedAtMs = nowMs;
     for (const connection of this.#watched.keys()) {
       if (readUntilMs < nowMs) connection.liveness.onOwnPause(nowMs - readUntilMs);
-      this.#link.choice.review(connection);
+      if (connection.draining) withdrawOverdue(connection, this.#link.connection, readUntilMs);
+      else this.#choice.review(connection);
       this.#check(connection, readUntilMs);
     }
     this.#timer = this.#watched.size > 0 ? this.#clock.after(CHECK_MS, this.#checkAll) : undefined;
@@ -102,11 +95,11 @@ export class FailureDetector {
   #pursue(connection: Connection, suspicion: Suspicion, nowMs: number): void {
     const { liveness } = connection;
     const isSole = connection === this.#link.connection && !this.#link.hasAlternatives;
-    const silenceMs = Math.max(scaleOf(connection) * SILENCE_MS, isSole ? SOLE_SILENCE_MS : 0);
+    const silenceMs = Math.max(scaleOf(connection) * client.silenceMs, isSole ? client.soleSilenceMs : 0);
     const waitedMs = nowMs - suspicion.probedAtMs;
     if (waitedMs >= silenceMs + suspicion.transferMs) {
       if (nowMs - liveness.heardAtMs >= silenceMs + suspicion.transferMs) {
-        connection.abandon(`${connection.address} stopped responding`);
+        this.#link.leave(connection, 'failed');
         return;
       }
       // An idle client does not search for ever while the cluster has no quorum.
@@ -120,24 +113,14 @@ export class FailureDetector {
     patienceMs.hits += 1;
     const search = new AbortController();
     suspicion.search = search;
-    void this.#search(connection, suspicion, search.signal).then(async () => {
+    const isBetter = (other: Connection, signal: AbortSignal) => this.#isBetter(other, connection, suspicion, signal);
+    // The suspect itself comes last, because only the connection to it may be dead.
+    const candidates = [...this.#link.alternativesTo(connection), connection.address];
+    void this.#link.move(connection, 'outrun', candidates, isBetter, search.signal).then(async () => {
       // Nodes that refuse connections are not dialled at every check.
       await pause(this.#clock, patienceMs.defaultValue, search.signal);
       suspicion.search = undefined;
     });
-  }
-
-  /** The main connection is replaced by a new one. The requests of any other move to the main connection. */
-  async #search(suspect: Connection, suspicion: Suspicion, signal: AbortSignal): Promise<void> {
-    const isBetter = (other: Connection, stopped: AbortSignal): Promise<boolean> =>
-      this.#isBetter(other, suspect, suspicion, stopped);
-    const link = this.#link;
-    const main = link.connection;
-    if (main === undefined) return;
-    // The suspect itself comes last, because only the connection to it may be dead.
-    const candidates = [...link.alternativesTo(suspect), suspect.address];
-    const isOutrun = suspect === main ? link.move(suspect, candidates, isBetter, signal) : isBetter(main, signal);
-    if (await isOutrun) link.giveUp(suspect);
   }
 
   /** Resolves when `other` has outrun `suspect`, or can no longer do so. */
@@ -173,8 +156,9 @@ function probeDueAtMs(connection: Connection): number {
   for (const { operation, sentAtMs } of connection.requests) {
     // Requests are in the order of their sending.
     if (isQuick(operation)) return Math.min(dueAtMs, after(sentAtMs, probeAfterMs.value));
-    if (isMovable(operation)) dueAtMs = Math.min(dueAtMs, after(sentAtMs, STREAM_PROBE_MS));
-    else if (operation.startsWith('backup-')) dueAtMs = Math.min(dueAtMs, after(sentAtMs, BACKUP_PROBE_MS));
+    if (isMovable(operation)) dueAtMs = Math.min(dueAtMs, after(sentAtMs, client.streamProbeMs));
+    // Leaving a node restarts the backup that it sends, so that node is probed much later.
+    else if (operation.startsWith('backup-')) dueAtMs = Math.min(dueAtMs, after(sentAtMs, client.silenceMs));
   }
   return dueAtMs;
 }
@@ -186,12 +170,10 @@ function patienceMsOf(connection: Connection, { probedAtMs }: Suspicion): number
     attempts = request.attempts;
     break;
   }
-  const waitMs = Math.min(PATIENCE_MS_MAX, patienceMs.value * PATIENCE_FACTOR ** (attempts - 1));
+  const waitMs = Math.min(client.patienceMsMax, patienceMs.value * PATIENCE_FACTOR ** (attempts - 1));
   return scaleOf(connection) * waitMs + connection.liveness.expectedMs(probedAtMs);
 }
 
-/** Nodes of earlier releases do not report their election timeout. */
-function scaleOf({ welcome }: Connection): number {
-  const timeoutMs = welcome.extensions?.electionTimeoutMs;
-  return typeof timeoutMs === 'number' && timeoutMs > ELECTION_TIMEOUT_MS ? timeoutMs / ELECTION_TIMEOUT_MS : 1;
+function scaleOf({ electionMs }: Connection): number {
+  return electionMs > timeouts.electionMs ? electionMs / timeouts.electionMs : 1;
 }

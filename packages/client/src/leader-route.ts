@@ -1,24 +1,19 @@
 import type { Connection } from './connection.ts';
 import type { Environment } from './environment.ts';
+import type { LeaveReason } from './leaving.ts';
 import type { Link } from './link.ts';
 import { Backoff } from './waits.ts';
 
 /** The first request goes to the main node: a program that makes only one need not dial twice. */
 const requestsBefore = 1;
 
-export interface LeaderRoutePorts {
-  readonly environment: Environment;
-  readonly link: Link;
-  /** Requests may go to the leader now. */
-  readonly onReady: () => void;
-}
-
 /**
  * A second connection, for writes, to the leader itself: it spares them the hop from the node that serves the rest.
  * With lease reads, reads of sessions use it too. Nothing depends on it: without it, that node takes every request.
  */
 export class LeaderRoute {
-  readonly #ports: LeaderRoutePorts;
+  readonly #link: Link;
+  readonly #onReady: () => void;
   /** Where the leader is; null while that is not known, or it is the node that serves the rest. */
   #address: string | null = null;
   #connection: Connection | undefined;
@@ -26,15 +21,16 @@ export class LeaderRoute {
   #requests = 0;
   #servesReads = false;
   readonly #backoff: Backoff;
-  #closed = false;
 
-  constructor(ports: LeaderRoutePorts) {
-    this.#ports = ports;
-    this.#backoff = new Backoff(ports.environment);
+  /** @param onReady requests may go to the leader now */
+  constructor(environment: Environment, link: Link, onReady: () => void) {
+    this.#link = link;
+    this.#onReady = onReady;
+    this.#backoff = new Backoff(environment);
   }
 
   get connection(): Connection | undefined {
-    return this.#connection?.draining === true ? undefined : this.#connection;
+    return this.#connection;
   }
 
   /** The cluster uses lease reads, so the leader serves a read sooner than a follower does. */
@@ -46,16 +42,14 @@ export class LeaderRoute {
   hear(connection: Connection, main: Connection | undefined): void {
     if (connection === this.#connection) {
       if (connection.isLeader) return;
-      // It passes on by itself what it took in.
       this.drop();
       this.#address = connection.leader;
     } else if (connection === main) {
       this.#servesReads = connection.welcome.extensions?.leaseReads === true;
       const address = connection.isLeader ? null : connection.leader;
       if (address === this.#address) return;
-      // It may be gone without a word; what was under way is asked of the next, and applied once.
-      if (connection.leader !== this.#address) this.#connection?.abandon('the leader changed');
-      this.drop();
+      // A leader that was replaced without reporting it may be frozen.
+      this.drop(connection.leader === this.#address ? 'voluntary' : 'failed');
       this.#address = address;
       this.#backoff.reset();
     }
@@ -65,47 +59,39 @@ export class LeaderRoute {
   want(): void {
     this.#requests += 1;
     const address = this.#address;
-    if (this.#closed || address === null || this.#requests <= requestsBefore || this.#connection !== undefined) return;
-    const { link } = this.#ports;
-    if (this.#connecting !== undefined || !this.#backoff.isOver || link.hasJustFailed(address)) return;
+    if (address === null || this.#requests <= requestsBefore || this.#connection !== undefined) return;
+    if (this.#connecting !== undefined || !this.#backoff.isOver || this.#link.hasJustFailed(address)) return;
     const connecting = new AbortController();
     this.#connecting = connecting;
-    const wasAvoided = link.nodes.isAvoidedSince(address, Number.MIN_SAFE_INTEGER);
-    link.dial(address, connecting.signal).then(
+    const wasAvoided = this.#link.nodes.isAvoidedSince(address, Number.MIN_SAFE_INTEGER);
+    this.#link.dial(address, connecting.signal).then(
       (connection) => this.#dialled(connection, connecting, wasAvoided),
       () => this.#failed(connecting),
     );
   }
 
-  /** Sends nothing more to this leader; what is under way there may be answered. */
-  drop(): void {
+  /** Sends nothing more to this leader. */
+  drop(reason: LeaveReason = 'voluntary'): void {
+    const connection = this.#connection;
     this.#connecting?.abort();
     this.#connecting = undefined;
-    this.#connection?.drain();
     this.#connection = undefined;
+    if (connection !== undefined) this.#link.leave(connection, reason);
   }
 
-  /** A connection broke, or its node cannot serve. */
+  /** A connection has ended, or the client has left it. */
   lost(connection: Connection): void {
     if (connection !== this.#connection) return;
-    this.drop();
-    this.#ports.link.avoid(connection);
+    this.#connection = undefined;
+    this.#link.avoid(connection);
     this.#backoff.extend();
   }
 
-  async close(): Promise<void> {
-    this.#closed = true;
-    const connection = this.#connection;
-    this.drop();
-    await connection?.close();
-  }
-
   #dialled(connection: Connection, connecting: AbortController, wasAvoided: boolean): void {
-    const { link } = this.#ports;
-    const mainMs = link.connection?.liveness.roundTripMs ?? Number.POSITIVE_INFINITY;
+    const mainMs = this.#link.connection?.liveness.roundTripMs ?? Number.POSITIVE_INFINITY;
     // One slow handshake says little by itself, because a whole fleet dials a new leader at once.
     const isStillSlow = wasAvoided && connection.liveness.isOutrunBy(mainMs);
-    if (isStillSlow) link.avoid(connection);
+    if (isStillSlow) this.#link.avoid(connection);
     // It may have been lost since its handshake, and would not report that again.
     if (connection.draining || connection.advice === 'full' || isStillSlow) this.#failed(connecting);
     if (this.#connecting !== connecting) {
@@ -114,11 +100,8 @@ export class LeaderRoute {
     }
     this.#connecting = undefined;
     this.#connection = connection;
-    if (!connection.isLeader) {
-      this.hear(connection, undefined);
-      return;
-    }
-    this.#ports.onReady();
+    if (connection.isLeader) this.#onReady();
+    else this.hear(connection, undefined);
   }
 
   #failed(connecting: AbortController): void {

@@ -12,22 +12,15 @@ import type { Dialler } from '@holdfast/transport';
 import type { ClusterTime } from './cluster-time.ts';
 import { Connection, type ConnectionEvents } from './connection.ts';
 import type { Identity } from './identity.ts';
-import { isMovable, passesQuorum } from './liveness.ts';
-import { NodeChoice } from './node-choice.ts';
+import { type LeaveReason, withdraw } from './leaving.ts';
 import type { NodeList } from './node-list.ts';
 import type { Settings } from './options.ts';
 import { race } from './race.ts';
 import { jittered, pause, withAttemptTimeout } from './waits.ts';
 
-/** A node that has not answered a dial by then no longer keeps the next one waiting. */
-const staggerMs = 250;
-/** In a long outage, the pause between two rounds of dials grows by this much with each round, up to a limit. */
-const ROUND_STEP_MS = 10;
-const ROUND_PAUSE_MS_MAX = 1_000;
+const { staggerMs, roundStepMs, retryMsMax, justFailedMs } = timeouts.client;
 /** A node at its connection limit pays for a whole handshake, so its refusal counts as this many failures. */
 const FULL_FAILURES = 25;
-/** For this long, an address that has failed is dialled only as a last resort. An election takes less. */
-const JUST_FAILED_MS = 2_000;
 
 export interface LinkEvents extends ConnectionEvents {
   /** There is a connection now. */
@@ -48,7 +41,6 @@ export interface LinkOptions extends Pick<Settings, 'environment' | 'nodes' | 't
 /** Keeps one connection to a node of the cluster: the first that answers, and another when that fails or is left. */
 export class Link {
   readonly nodes: NodeList;
-  readonly choice: NodeChoice;
   readonly #options: LinkOptions;
   readonly #events: ConnectionEvents;
   /** The node in use. It is dialled first if the client needs a new connection for reasons of its own. */
@@ -72,7 +64,6 @@ export class Link {
   constructor(options: LinkOptions) {
     this.#options = options;
     this.nodes = options.nodes;
-    this.choice = new NodeChoice(options.environment, this);
     this.#clusterId = options.clusterId ?? null;
     const { events } = options;
     this.#events = {
@@ -87,12 +78,10 @@ export class Link {
       },
       onAdvice: (connection) => {
         this.#setAvoided(connection, connection.advice !== null);
-        if (connection !== this.#connection) return;
-        this.choice.restart();
-        this.choice.review(connection);
+        if (connection === this.#connection) events.onAdvice?.(connection);
       },
       onLost: (connection, requests, failure) => {
-        this.#draining.delete(connection);
+        if (connection.hasEnded) this.#draining.delete(connection);
         if (connection.isLeader && connection.hasBroken) this.#leaderLostAtMs = this.#nowMs;
         if (connection === this.#connection) {
           this.#connection = undefined;
@@ -111,8 +100,8 @@ export class Link {
 
   /** A connection that was left, but still serves a backup. */
   get backupConnection(): Connection | undefined {
-    if (this.#draining.size === 0) return undefined;
-    return [...this.#draining].find(({ backups }) => backups > 0);
+    for (const connection of this.#draining) if (connection.backups > 0) return connection;
+    return undefined;
   }
 
   /** The leader's process has just ended, so no node serves, and the dials of a fleet would only slow the election down. */
@@ -135,7 +124,7 @@ export class Link {
   }
 
   hasJustFailed(address: string): boolean {
-    return this.nodes.isAvoidedSince(address, this.#nowMs - JUST_FAILED_MS);
+    return this.nodes.isAvoidedSince(address, this.#nowMs - justFailedMs);
   }
 
   /** Puts the node of this connection last. */
@@ -184,36 +173,40 @@ export class Link {
     this.#isWanted = false;
   }
 
-  /** Sends no new requests over `connection`. `tryOthers`: and goes to another node first. */
-  leave(connection: Connection, tryOthers: boolean): void {
-    if (tryOthers) connection.backups = 0;
-    if (connection !== this.#connection) return;
-    this.#connection = undefined;
+  /** Stops using the main connection or the one to the leader. `withdraw` decides which requests follow. */
+  leave(connection: Connection, reason: LeaveReason): void {
+    if (connection.hasEnded) return;
+    // A failed connection ends at once, and is replaced like one that broke.
+    const needsAnother = connection === this.#connection && reason !== 'failed';
+    if (needsAnother) this.#connection = undefined;
+    if (reason !== 'voluntary') this.avoid(connection);
     this.#draining.add(connection);
-    if (tryOthers) this.avoid(connection);
-    connection.drain();
-    this.want();
+    withdraw(connection, reason, this.#options.identity());
+    if (needsAnother) this.want();
   }
 
   /**
-   * Dials the candidates in turn, and moves to the first that proves better. Until then, requests still go to `current`,
-   * and afterwards it finishes what it has begun, except that reads and writes do not wait for a slow node. Resolves to
-   * whether the client has moved.
+   * Leaves `current` if another connection proves better, and uses it until then. The main connection is compared with the
+   * candidates, which are dialled in turn. Any other is compared with the main one.
    */
   async move(
     current: Connection,
+    reason: LeaveReason,
     candidates: readonly string[],
     isBetter: (other: Connection, stopped: AbortSignal) => Promise<boolean>,
     signal: AbortSignal,
-  ): Promise<boolean> {
+  ): Promise<void> {
+    if (current !== this.#connection) {
+      if (this.#connection !== undefined && (await isBetter(this.#connection, signal))) this.leave(current, reason);
+      return;
+    }
     const { clock } = this.#options.environment;
     const discard = (other: Connection): void => other.abandon('the connection is not needed');
     const lastResorts = candidates.filter((address) => address === current.address || this.hasJustFailed(address));
-    const wasLagging = current.liveness.isLagging;
     let onTrial = 0;
     const attempt = async (address: string, stopped: AbortSignal): Promise<Connection> => {
       // If another node answers but does not serve either, there is probably an election, which more dials would slow down.
-      if (onTrial > 0 && lastResorts.includes(address)) await pause(clock, JUST_FAILED_MS, stopped);
+      if (onTrial > 0 && lastResorts.includes(address)) await pause(clock, justFailedMs, stopped);
       stopped.throwIfAborted();
       const other = await this.dial(address, stopped);
       const onStop = (): void => discard(other);
@@ -227,35 +220,17 @@ export class Link {
       throw new Error(`${address} is no better`);
     };
     const result = await race(candidates, attempt, discard, { clock, staggerMs, signal });
-    if (!('winner' in result)) return false;
+    if (!('winner' in result)) return;
     const { winner } = result;
     const isUsable = !winner.draining && winner.identify(current.identity) && epochOf(winner) >= this.#epoch;
-    if (this.#connection !== current || !isUsable) {
-      discard(winner);
-      return false;
-    }
-    const isSlow = wasLagging || current.liveness.isLagging || current.advice === 'slow';
-    if (isSlow) this.avoid(current);
-    this.#draining.add(current);
+    if (this.#connection !== current || !isUsable) return discard(winner);
     this.#adopt(winner);
-    current.drain();
-    // A starved node may forward a write only after its proposal has expired, again and again.
-    if (isSlow) this.#options.events.onLost(current, current.recall(passesQuorum), undefined);
-    return true;
-  }
-
-  /** Sends the requests of a connection again on the main one. A backup stays, unless it is what has stalled. */
-  giveUp(connection: Connection): void {
-    this.avoid(connection);
-    const requests = connection.backups > 0 ? connection.recall(({ operation }) => isMovable(operation)) : [];
-    if (requests.length > 0) this.#options.events.onLost(connection, requests, undefined);
-    else connection.abandon('another node responds sooner');
+    this.leave(current, reason);
   }
 
   async close(): Promise<void> {
     this.#closed = true;
     this.rest();
-    this.choice.restart();
     this.#connecting?.abort();
     this.#connecting = undefined;
     const connections = [...this.#draining, ...(this.#connection === undefined ? [] : [this.#connection])];
@@ -319,7 +294,7 @@ export class Link {
     }
     if (epoch === this.#epoch) return;
     this.#epoch = epoch;
-    this.#connection?.abandon('a recovery has superseded its cluster');
+    if (this.#connection !== undefined) this.leave(this.#connection, 'failed');
   }
 
   #adopt(connection: Connection): void {
@@ -332,7 +307,6 @@ export class Link {
     this.#epoch = epochOf(connection);
     this.#connection = connection;
     this.#address = address;
-    this.choice.restart();
     this.#learnMembers(connection);
     this.lastFailure = undefined;
     this.#options.events.onReady(connection);
@@ -347,7 +321,7 @@ export class Link {
   /** One address costs no waiting the first time: a single node that restarts is tried again soon. */
   #backoffMs(): number {
     if (this.#failures === 1 && this.hasAlternatives) return 0;
-    const pauseMs = Math.max(backoffMs(this.#failures), Math.min(ROUND_PAUSE_MS_MAX, ROUND_STEP_MS * this.#failures));
+    const pauseMs = Math.max(backoffMs(this.#failures), Math.min(retryMsMax, roundStepMs * this.#failures));
     return Math.max(0, jittered(this.#options.environment, pauseMs) - (this.#nowMs - this.#failedAtMs));
   }
 
@@ -367,7 +341,8 @@ export class Link {
   }
 
   #setAvoided({ address, ownAddress }: Connection, isAvoided: boolean): void {
-    for (const alias of [address, ownAddress]) this.nodes.setAvoided(alias, isAvoided ? this.#nowMs : undefined);
+    const atMs = isAvoided ? this.#nowMs : undefined;
+    for (const alias of [address, ownAddress]) this.nodes.setAvoided(alias, atMs, ownAddress);
   }
 
   get #nowMs(): number {

@@ -1,5 +1,5 @@
 import { Threshold } from '@holdfast/base';
-import { definitionOf, type Failure, type FailureCode, isQuick, type Operation } from '@holdfast/protocol';
+import { definitionOf, type Failure, type FailureCode, isQuick, type Operation, timeouts } from '@holdfast/protocol';
 import type { OpenRequest } from './open-request.ts';
 
 /** The failures of a node that has no working leader or quorum. */
@@ -11,14 +11,13 @@ const clusterQueries: ReadonlySet<Operation> = new Set(['redis-call', 'stats', '
 /** The weight of a new sample, as in TCP's smoothed round-trip time. */
 const SAMPLE_WEIGHT = 1 / 8;
 /** A slow script or an election says little about the next request. */
-const SAMPLE_MS_MAX = 500;
-/** A connection lags when every reply has taken this long, for `LAG_PERIODS` times as long. */
-const lagMs = new Threshold('client.lagMs', 250, [2, 100]);
+const SAMPLE_MS_MAX = 2 * timeouts.client.lagMs;
+export const lagMs = new Threshold('client.lagMs', timeouts.client.lagMs, [2, 100]);
+/** A connection lags when every reply has been slow for this many times `lagMs`. */
 const LAG_PERIODS = 4;
 /** It is then left for one that is this many times faster. */
 const LAG_FACTOR = 4;
-const BUSY_MEMORY_MS = 3_000;
-const BUSY_MS_MAX = 1_500;
+const { busyMsMax } = timeouts.client;
 
 /** What the replies on one connection show about its node. Times are on the monotonic clock. */
 export class Liveness {
@@ -66,7 +65,7 @@ export class Liveness {
    * suspected it anew with each request, the handshakes would take the capacity that the cluster has left.
    */
   expectedMs(nowMs: number): number {
-    const busyMs = nowMs - this.servedAtMs < BUSY_MEMORY_MS ? Math.min(2 * this.#busyMs, BUSY_MS_MAX) : 0;
+    const busyMs = nowMs - this.servedAtMs < 2 * busyMsMax ? Math.min(2 * this.#busyMs, busyMsMax) : 0;
     return Math.max(this.roundTripMs, busyMs);
   }
 

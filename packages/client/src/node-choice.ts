@@ -12,14 +12,14 @@
  * made by `Link.move`, which `FailureDetector` also uses for a node that no longer serves.
  */
 import { Threshold } from '@holdfast/base';
+import { timeouts } from '@holdfast/protocol';
 import type { Connection } from './connection.ts';
 import type { Environment } from './environment.ts';
+import type { Link } from './link.ts';
 import { isOnLoopback } from './node-addresses.ts';
-import type { NodeList } from './node-list.ts';
 import { Backoff, jittered, withAttemptTimeout } from './waits.ts';
 
-/** The longest time between two attempts to return to the preferred node. */
-const balanceMs = new Threshold('client.balanceMs', 50_000, [500, 5_000]);
+const balanceMs = new Threshold('client.balanceMs', timeouts.client.balanceMs, [500, 5_000]);
 /** The first node was picked without knowing its distance, so the first review comes after this share of that time. */
 const FIRST_REVIEW_SHARE = 1 / 20;
 /** Zones of one region are nearer than this. */
@@ -32,17 +32,9 @@ interface Move {
   readonly isBetter: (other: Connection) => Promise<boolean>;
 }
 
-/** What the choice needs of `Link`. */
-interface Mover {
-  readonly nodes: NodeList;
-  readonly connection: Connection | undefined;
-  alternativesTo(connection: Connection): string[];
-  move(from: Connection, to: Move['candidates'], isBetter: Move['isBetter'], signal: AbortSignal): Promise<boolean>;
-}
-
 export class NodeChoice {
   readonly #environment: Environment;
-  readonly #link: Mover;
+  readonly #link: Link;
   /** Spaces the searches for advice and lag, which find nothing while all nodes are alike. */
   readonly #backoff: Backoff;
   /** Connections whose distance has been compared with that of the other nodes. */
@@ -50,7 +42,7 @@ export class NodeChoice {
   #balanceAtMs: number | undefined;
   #search: AbortController | undefined;
 
-  constructor(environment: Environment, link: Mover) {
+  constructor(environment: Environment, link: Link) {
     this.#environment = environment;
     this.#link = link;
     this.#backoff = new Backoff(environment);
@@ -66,7 +58,7 @@ export class NodeChoice {
   /** Called regularly while a connection is in use, so an idle client needs no timer. */
   review(connection: Connection): void {
     // A client that only asks for a status or a backup means this very node.
-    if (this.#search !== undefined || connection.draining || !connection.hasMovableWork) return;
+    if (this.#search !== undefined || !connection.hasMovableWork) return;
     const mustLeave = connection.liveness.isLagging || this.#isAdvisedToLeave(connection);
     if (mustLeave ? !this.#backoff.isOver : !this.#isBalanceDue(connection)) return;
     const search = new AbortController();
@@ -78,17 +70,14 @@ export class NodeChoice {
   }
 
   async #run(current: Connection, signal: AbortSignal): Promise<void> {
-    const link = this.#link;
+    const reason = current.liveness.isLagging ? 'slow' : 'voluntary';
     const move = await this.#moveFor(current);
-    const main = link.connection;
-    if (move === undefined || main === undefined || signal.aborted) return;
+    if (move === undefined || signal.aborted) return;
     const isBetter = async (other: Connection): Promise<boolean> =>
       other.advice === null && (await move.isBetter(other)) && other.advice === null;
-    if (current === main) {
-      const needsLoopback = current.isAnonymous && isOnLoopback(current.address);
-      const candidates = move.candidates.filter((address) => !needsLoopback || isOnLoopback(address));
-      await link.move(current, candidates, isBetter, signal);
-    } else if (await isBetter(main)) current.drain();
+    const needsLoopback = current.isAnonymous && isOnLoopback(current.address);
+    const candidates = move.candidates.filter((address) => !needsLoopback || isOnLoopback(address));
+    await this.#link.move(current, reason, candidates, isBetter, signal);
   }
 
   async #moveFor(current: Connection): Promise<Move | undefined> {

@@ -5,6 +5,8 @@ const MEMBERS_MAX = 64;
 
 interface KnownNode {
   readonly address: string;
+  /** The advertised address of the member that last answered here. */
+  member: string;
   readonly isConfigured: boolean;
   /** Only set when spreading. */
   readonly isLocal: boolean;
@@ -45,9 +47,10 @@ export class NodeList {
     return this.#nodes.length;
   }
 
-  /** Every address, with the one to try first in front. */
+  /** Every address, with the one to try first in front. One that has failed and belongs to no member goes last. */
   get ranked(): string[] {
-    return this.#nodes.toSorted(byHealth).map(({ address }) => address);
+    const dead = (node: KnownNode) => Number(node.avoidedAtMs !== undefined && !this.#members.includes(node.member));
+    return this.#nodes.toSorted((a, b) => dead(a) - dead(b) || byHealth(a, b)).map(({ address }) => address);
   }
 
   /** The addresses that rank above this one when all are healthy. */
@@ -65,9 +68,11 @@ export class NodeList {
   }
 
   /** @param atMs undefined: the node is healthy */
-  setAvoided(address: string, atMs: number | undefined): void {
+  setAvoided(address: string, atMs: number | undefined, member?: string): void {
     const node = this.#find(address);
-    if (node !== undefined) node.avoidedAtMs = atMs;
+    if (node === undefined) return;
+    node.avoidedAtMs = atMs;
+    node.member = member ?? node.member;
   }
 
   addMembers(members: readonly string[]): void {
@@ -77,7 +82,8 @@ export class NodeList {
 
   /** Forgets all other members. A configured address only goes last, because a new node may take it. */
   keepMembers(members: readonly string[], nowMs: number): void {
-    for (const address of this.#members) if (!members.includes(address)) this.setAvoided(address, nowMs);
+    const former = this.#members.filter((address) => !members.includes(address));
+    for (const node of this.#nodes) if (former.includes(node.member)) node.avoidedAtMs = nowMs;
     this.#members = this.#members.filter((address) => members.includes(address));
     this.#nodes = this.#nodes.filter(({ address, isConfigured }) => isConfigured || members.includes(address));
   }
@@ -89,7 +95,14 @@ export class NodeList {
   #add(address: string, isConfigured: boolean): void {
     if (this.#find(address) !== undefined) return;
     const isLocal = this.spreads && isOnLoopback(address);
-    this.#nodes.push({ address, isConfigured, isLocal, lot: this.#random?.() ?? 0, avoidedAtMs: undefined });
+    this.#nodes.push({
+      address,
+      member: address,
+      isConfigured,
+      isLocal,
+      lot: this.#random?.() ?? 0,
+      avoidedAtMs: undefined,
+    });
     this.#nodes.sort(byPreference);
   }
 }

@@ -76,7 +76,7 @@ export class ReadyQueue {
   }
 
   onReply(connection: Connection, request: OpenRequest, reply: WireReply): void {
-    const nowMs = connection.heardAtMs;
+    const nowMs = connection.liveness.heardAtMs;
     const isDrained = this.isEmpty && connection.writesUnderWay === 0;
     if (reply.ok) this.#window = isDrained ? Number.POSITIVE_INFINITY : this.#window + WINDOW_GROWTH;
     else if (request.isWrite && isFull(reply.failure) && request.sentAtMs > this.#halvedAtMs) {

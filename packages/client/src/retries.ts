@@ -1,7 +1,8 @@
 import type { Timer } from '@holdfast/base';
+import { backoffMs } from '@holdfast/protocol';
 import type { Environment } from './environment.ts';
 import type { OpenRequest } from './open-request.ts';
-import { jitteredBackoffMs } from './waits.ts';
+import { jittered } from './waits.ts';
 
 /** Requests that are sent again after a short while. */
 export class Retries {
@@ -19,7 +20,7 @@ export class Retries {
   add(request: OpenRequest): void {
     this.#waiting.push(request);
     const environment = this.#environment;
-    this.#timer ??= environment.clock.after(jitteredBackoffMs(environment, request.attempts), this.#releaseAll);
+    this.#timer ??= environment.clock.after(jittered(environment, backoffMs(request.attempts)), this.#releaseAll);
   }
 
   stop(): void {

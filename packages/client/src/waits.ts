@@ -1,11 +1,9 @@
 import type { Timer } from '@holdfast/base';
-import { backoffMs } from '@holdfast/protocol';
+import { timeouts } from '@holdfast/protocol';
 import type { ClientClock, Environment } from './environment.ts';
 
-const ATTEMPT_MS = 3_000;
+const { dialMs, redialMsMin, redialMsMax } = timeouts.client;
 const ATTEMPT_STEPS = 30;
-const REDIAL_MS_MIN = 1_000;
-const REDIAL_MS_MAX = 60_000;
 
 /** Waits, or less if the signal aborts. Never fails. */
 export function pause(clock: ClientClock, delayMs: number, signal: AbortSignal): Promise<void> {
@@ -26,10 +24,6 @@ export function jittered({ random }: Environment, waitMs: number): number {
   return waitMs * (0.5 + random() / 2);
 }
 
-export function jitteredBackoffMs(environment: Environment, failures: number): number {
-  return jittered(environment, backoffMs(failures));
-}
-
 /** Spaces the dials that no request waits for. The wait doubles, and starts anew after a quiet period. */
 export class Backoff {
   readonly #environment: Environment;
@@ -46,7 +40,7 @@ export class Backoff {
 
   extend(): void {
     const nowMs = this.#environment.clock.monotonicMs();
-    this.#waitMs = nowMs - this.#untilMs > REDIAL_MS_MAX ? REDIAL_MS_MIN : Math.min(REDIAL_MS_MAX, 2 * this.#waitMs);
+    this.#waitMs = nowMs - this.#untilMs > redialMsMax ? redialMsMin : Math.min(redialMsMax, 2 * this.#waitMs);
     this.#untilMs = nowMs + jittered(this.#environment, this.#waitMs);
   }
 
@@ -68,7 +62,7 @@ export function afterSteps(clock: ClientClock, delayMs: number, steps: number, r
   return { cancel: () => timer?.cancel() };
 }
 
-/** Runs a dial and handshake, and aborts it with `signal` or after 3 s. */
+/** Runs a dial and handshake, and aborts it with `signal` or after `dialMs`. */
 export async function withAttemptTimeout<T>(
   clock: ClientClock,
   signal: AbortSignal,
@@ -76,7 +70,7 @@ export async function withAttemptTimeout<T>(
 ): Promise<T> {
   const attempt = new AbortController();
   const onAbort = (): void => attempt.abort(signal.reason);
-  const timer = afterSteps(clock, ATTEMPT_MS, ATTEMPT_STEPS, () =>
+  const timer = afterSteps(clock, dialMs, ATTEMPT_STEPS, () =>
     attempt.abort(new DOMException('The operation was aborted due to timeout', 'TimeoutError')),
   );
   signal.addEventListener('abort', onAbort);

@@ -13,17 +13,13 @@ import {
   type RequestOf,
   type SessionEvent,
   type SessionMetadata,
+  timeouts,
 } from '@holdfast/protocol';
 import { type ClientClock, systemClock } from './environment.ts';
 import { checkSignal, type RequestOptions } from './options.ts';
 import { pause } from './waits.ts';
 
-/** How long a node waits for the next event before it answers that there was none. */
-const watchWaitMs = 2_000;
-/** For an answer, beyond the wait. */
-const answerMs = 3_000;
-const retryMsMin = 50;
-const retryMsMax = 1_000;
+const { watchWaitMs, watchRetryMs, retryMsMax } = timeouts.client;
 
 /** Selects the events to watch and the starting point. An event must match all conditions. */
 export interface WatchOptions extends EventFilter {
@@ -173,12 +169,12 @@ export class Watch<T> implements WatchApi<T> {
     const place = this.#place ?? null;
     for (let attempt = 0; ; attempt += 1) {
       try {
-        return await this.#ask(place, watchWaitMs + answerMs);
+        return await this.#ask(place, timeouts.requestMs);
       } catch (error) {
         if (this.#signal.aborted) throw this.#signal.reason;
         if (!isPersistent || !isRequestError(error) || !isRetryable(error.failure)) throw error;
         this.#options.onInterruption?.(error.failure);
-        await pause(clock, Math.min(retryMsMax, retryMsMin * 2 ** attempt), this.#signal);
+        await pause(clock, Math.min(retryMsMax, watchRetryMs * 2 ** attempt), this.#signal);
       }
     }
   }

@@ -55,24 +55,25 @@ describe('the choice of a node', () => {
   /** Equal lots keep the given order. */
   const spreading = { spread: true, [environmentOption]: { ...systemEnvironment(), random: () => 0.5 } };
 
-  it('follows advice, passes over a node that gives the same, and lets the old node finish', async () => {
-    const client = clientOf([one, two, three]);
-    const { decide } = one;
-    one.decide = (got) => (got.request.type === 'store' ? 'silence' : decide(got));
-    const writes = [client.store('a', 1), client.store('a', 2)];
-    await one.received(1);
-    two.advise('slow');
-    one.advise('draining');
-    await readUntilAt(client, three);
-    assert.deepEqual(three.sequences, []);
-    one.answer(one.got[0] ?? assert.fail());
-    await Promise.all(writes);
-    assert.deepEqual([one.sequences, two.got, three.sequences], [[1], [], [2]]);
-    await until(() => one.channels.size + two.channels.size === 0);
-  });
+  it('follows advice, passes over a node that gives the same, and lets the old node finish', () =>
+    withThresholds({ 'client.lagMs': 60_000 }, async () => {
+      const client = clientOf([one, two, three]);
+      const { decide } = one;
+      one.decide = (got) => (got.request.type === 'store' ? 'silence' : decide(got));
+      const writes = [client.store('a', 1), client.store('a', 2)];
+      await one.received(1);
+      two.advise('slow');
+      one.advise('draining');
+      await readUntilAt(client, three);
+      assert.deepEqual(three.sequences, []);
+      one.answer(one.got[0] ?? assert.fail());
+      await Promise.all(writes);
+      assert.deepEqual([one.sequences, two.got, three.sequences], [[1], [], [2]]);
+      await until(() => one.channels.size + two.channels.size === 0);
+    }));
 
   it('takes its pending requests away from a slow node, under their request IDs', () =>
-    withThresholds({ 'client.probeAfterMs': 60_000 }, async () => {
+    withThresholds({ 'client.lagMs': 60_000, 'client.probeAfterMs': 60_000 }, async () => {
       const client = clientOf([one, two]);
       one.decide = () => 'silence';
       const pending = [client.store('a', 1), client.get('b')];

@@ -16,7 +16,7 @@ describe('the queue of an overloaded client', () => {
       };
       const link = { isFree: true, roomBytes: 1, send };
       const connection = () =>
-        ({ ...link, heardAtMs: nowMs, underWay: sent.length, writesUnderWay: sent.length }) as Connection;
+        ({ ...link, liveness: { heardAtMs: nowMs }, underWay: sent.length, writesUnderWay: sent.length }) as Connection;
       const write = { operation: 'store', isWrite: true, settled: false, timeoutMs: 5_000, body: new Uint8Array() };
       /** At 400 ms per write, the capacity is 100 per step. Returns the share that was refused. */
       const run = (steps: number, writesPerStep: number, latencyMs = 400): number => {

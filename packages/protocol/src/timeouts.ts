@@ -1,8 +1,8 @@
 /**
  * The timeouts on the path of a request, from a client or proxy to the log, and how they depend on each other.
  *
- * Only the total wait for a request grows with `--election-timeout`. The other times limit how long an abandoned write or a
- * revoked token stays effective, and the timeouts of applications do not grow either.
+ * The total wait for a request and a client's failure detection grow with `--election-timeout`. Other times limit how long an
+ * abandoned write or a revoked token stays effective, and the timeouts of applications do not grow either.
  */
 import { limits } from './limits/limits.ts';
 
@@ -49,6 +49,39 @@ export const timeouts = {
   /** While tokens are in use, a node confirms them this often, and waits this long for the confirmation. */
   tokenRefreshMs: 2_000,
   tokenSyncMs: 2_000,
+
+  client: {
+    /** A dial and its handshake may take `dialMs`, but the next address is tried after `staggerMs`. */
+    dialMs: 3_000,
+    staggerMs: 250,
+    /** For this long, an address that has failed is dialled only as a last resort. */
+    justFailedMs: 2_000,
+    /** In an outage, the pause between rounds of dials grows by a step and that of a watch doubles, up to `retryMsMax`. */
+    roundStepMs: 10,
+    watchRetryMs: 50,
+    retryMsMax: 1_000,
+    /** The pauses between dials that no request waits for, and between attempts to return to the preferred node. */
+    redialMsMin: 1_000,
+    redialMsMax: 60_000,
+    balanceMs: 50_000,
+    /** When a node that owes a quick reply is probed, how often one that serves a watch or scan is, and a probe's timeout. */
+    probeAfterMs: 100,
+    streamProbeMs: 300,
+    probeMs: 1_000,
+    /** The wait for a probe before other nodes are tried. It grows for a resent request, and for a busy node. */
+    patienceMs: 150,
+    patienceMsMax: 2_000,
+    busyMsMax: 1_500,
+    /** A silent node is given up after this time even without a better one. The only known node gets longer. */
+    silenceMs: 2_500,
+    soleSilenceMs: 5_000,
+    /** A reply that takes this long is slow, and overdue if the client has left its node. */
+    lagMs: 250,
+    /** The most that a deadline is extended, once, if it passed while the client's process was paused. */
+    graceMsMax: 250,
+    /** How long a node waits for an event before it tells a watch that there was none. */
+    watchWaitMs: 2_000,
+  },
 };
 
 /** Covers the longest wait for a silent leader, and a second one after a split vote. */
@@ -82,6 +115,15 @@ assertAscending(
   timeouts.resendMs,
   timeouts.failoverMs,
   timeouts.attemptMsMax - timeouts.attemptMsMin - timeouts.replyMarginMs,
+);
+assertAscending(
+  'a client suspects a node before its peers do, waits for their election, and then has time for another attempt',
+  timeouts.client.probeAfterMs + timeouts.client.patienceMs,
+  timeouts.electionMs,
+  ELECTION_TIMEOUTS_PER_FAILOVER * timeouts.electionMs,
+  timeouts.client.justFailedMs,
+  timeouts.client.silenceMs,
+  timeouts.requestMs - timeouts.attemptMsMin,
 );
 assertAscending('an attempt fits into the total wait', timeouts.attemptMsMax, timeouts.redisMs, timeouts.deferralsMs);
 assertAscending(

@@ -22,7 +22,14 @@ export const overloadBugs: readonly PlantedBug[] = [
     name: 'client sheds a retry',
     source: 'gRPC retries: only a request that never reached a server is known to have had no effect',
     breaks: 'a write whose connection was lost returns to the queue, and is refused there as not executed',
-    patches: [{ file: 'packages/client/src/ready-queue.ts', find: '!mayHappen(request) && ', replace: '' }],
+    patches: [
+      { file: 'packages/client/src/ready-queue.ts', find: '!mayHappen(request) && ', replace: '' },
+      {
+        file: 'packages/client/src/dispatcher.ts',
+        find: '    assert(!mayHappen(request),',
+        replace: '    assert(true,',
+      },
+    ],
     options: { workload: 'overload', nodes: 3, faults: ['stream-reset'], faultEveryMs: 300 },
     foundBy,
   },

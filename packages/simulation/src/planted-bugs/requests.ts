@@ -33,8 +33,8 @@ export const requestBugs: readonly PlantedBug[] = [
         find: '    this.#leader.lost(connection);\n    // What was under way',
         replace: `    for (const request of requests) {
       if (request.settled || request.isRepeat) continue;
-      dropIdentity(request);
       request.inDoubt = false;
+      dropIdentity(request);
     }
     this.#leader.lost(connection);
     // What was under way`,

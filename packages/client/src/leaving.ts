@@ -1,0 +1,41 @@
+/**
+ * Decides which pending requests follow a client that leaves a node. The others finish on the old connection, which then
+ * closes. A healthy node keeps its requests, because a resent write costs twice and can no longer be refused for certain.
+ *
+ * | Reason    | The node                                             | What follows                                    |
+ * | --------- | ---------------------------------------------------- | ----------------------------------------------- |
+ * | voluntary | serves, but is drained, distant or no longer leads   | reads and writes, once they are overdue         |
+ * | refusing  | reports that it is not ready or has no quorum        | the same, and the next step of a backup         |
+ * | slow      | lags or calls itself slow                            | reads and writes                                |
+ * | outrun    | answers no probe while another node does             | everything, except a backup that is not stalled |
+ * | failed    | is silent, or was replaced without having noticed it | everything                                      |
+ */
+import { transferMs } from '@holdfast/protocol';
+import type { Connection } from './connection.ts';
+import type { Identity } from './identity.ts';
+import { isMovable, lagMs, passesQuorum } from './liveness.ts';
+import type { OpenRequest } from './open-request.ts';
+
+export type LeaveReason = 'voluntary' | 'refusing' | 'slow' | 'outrun' | 'failed';
+
+export function withdraw(connection: Connection, reason: LeaveReason, identity: Identity): void {
+  if (reason === 'refusing') connection.backups = 0;
+  const isSlow = reason === 'slow' || (reason === 'voluntary' && connection.advice === 'slow');
+  const movable = ({ operation }: OpenRequest): boolean => isMovable(operation);
+  if (reason === 'outrun' && connection.backups > 0 && [...connection.requests].some(movable))
+    connection.drain(movable);
+  else if (reason === 'outrun' || reason === 'failed') connection.abandon('the client has left this node');
+  else connection.drain((request) => isSlow && canFollow(request, identity));
+}
+
+/** A throttled node can look healthy and answer every probe, yet forward each write only after its proposal has expired. */
+export function withdrawOverdue(left: Connection, main: Connection | undefined, nowMs: number): void {
+  if (left.hasEnded || main === undefined || main.leader === null || nowMs < left.liveness.stalledUntilMs) return;
+  const sentByMs = nowMs - lagMs.value - transferMs(left.underWayBytes);
+  left.drain((request) => request.sentAtMs <= sentByMs && canFollow(request, main.identity));
+}
+
+/** A write under an earlier client ID can get its reply only where it is. */
+function canFollow(request: OpenRequest, identity: Identity): boolean {
+  return passesQuorum(request) && (request.identity ?? identity) === identity;
+}
