@@ -1,5 +1,4 @@
 /** The nodes of a `Site`, as operators and applications see them. */
-import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import type { Client } from '@holdfast/client';
@@ -66,7 +65,8 @@ export async function redisRoute(name: string, host: string, port: number, token
   const send = async (...command: readonly string[]): Promise<void> => {
     const commands = idle.length > 0 ? [command] : [['AUTH', token], command];
     const connection = idle.pop() ?? new RespClient(port, host);
-    for (const reply of await connection.send(commands)) if (String(reply).startsWith('-')) throw new Error(String(reply));
+    for (const reply of await connection.send(commands))
+      if (String(reply).startsWith('-')) throw new Error(String(reply));
     idle.push(connection);
   };
   await send('GET', 'first');
