@@ -5,6 +5,7 @@ import {
   isTokenExpired,
   RequestError,
   type TokenRecord,
+  timeouts,
   type Verifier,
   verifierOf,
 } from '@holdfast/protocol';
@@ -21,6 +22,8 @@ export interface Caller {
   readonly address: string;
   /** It connected over loopback, and shows no sign of a proxy. */
   readonly isLocal: boolean;
+  /** Every request of this caller passes `authorize`, so it can be given an unconfirmed principal. */
+  readonly acceptsUnconfirmed?: boolean;
 }
 
 /** A successful authentication. */
@@ -42,6 +45,8 @@ export interface Authentication extends Pick<Authenticator, 'clock' | 'anonymous
 
 export interface AuthenticatorOptions {
   readonly mode: AuthMode;
+  /** How long a token may still make stale reads by ID after it was dropped for lack of a quorum. Default 0. */
+  readonly staleReadGraceMs?: number;
   readonly clock: { monotonicMs(): number; after(delayMs: number, run: () => void): { cancel(): void } };
   /** `tokenName` is only what the caller claimed. */
   readonly onRefusal: (refusal: { address: string; tokenName: string | null; problem: string }) => void;
@@ -56,11 +61,13 @@ const cutOff: Failure = {
 };
 /** Retryable: a client that has the new secret reconnects and loses no request. */
 const rotated: Failure = { code: 'NOT_READY', problem: 'the root secret has changed; authenticate again' };
+const quorumRestored: Failure = { code: 'NOT_READY', problem: 'this node has a quorum again; authenticate again' };
 
 export class Authenticator {
   readonly mode: AuthMode;
   readonly clock: AuthenticatorOptions['clock'];
   readonly #options: AuthenticatorOptions;
+  readonly #staleReadGraceMs: number;
   #rootSecrets: readonly Uint8Array[] = [];
   #rootVerifiers: readonly Verifier[] = [];
   #tokens: TokenView | undefined;
@@ -71,6 +78,7 @@ export class Authenticator {
     this.mode = options.mode;
     this.clock = options.clock;
     this.#options = options;
+    this.#staleReadGraceMs = options.staleReadGraceMs ?? 0;
   }
 
   /** The current one and, during a rotation, the next. None: only local callers are served. */
@@ -86,6 +94,7 @@ export class Authenticator {
   /** @param source undefined while the node has no state */
   useTokens(source: TokenSource | undefined): void {
     this.#tokens = source && new TokenView(source, () => this.clock.monotonicMs());
+    this.#schedule();
   }
 
   /** What a caller gets without credentials, if anything. */
@@ -120,6 +129,8 @@ export class Authenticator {
       tokens.refresh();
       return grant;
     }
+    if (grant !== undefined && caller.acceptsUnconfirmed && this.#allowsStaleReads(tokens))
+      return { ...grant, principal: { ...grant.principal, isUnconfirmed: true } };
     // This node may not have applied the token's creation, or its revocation, yet.
     return tokens.confirm().then(
       () => this.#match(caller, credentials) ?? refuse(`the token ${tokenName} is invalid, expired or revoked`),
@@ -164,9 +175,19 @@ export class Authenticator {
     return token === undefined || isTokenExpired(token, source.nowMs()) ? undefined : token;
   }
 
+  #allowsStaleReads(tokens: TokenView): boolean {
+    return tokens.isCutOff && tokens.ageMs < timeouts.tokenGraceMs + this.#staleReadGraceMs;
+  }
+
+  /** The grace period counts from the last confirmation, and clients may first come to this node during an outage. */
+  get #confirmsWhileIdle(): boolean {
+    return this.#staleReadGraceMs > 0 && this.#tokens !== undefined;
+  }
+
   /** Polling covers every cause alike: log entries, snapshots, expiry, partitions and a changed token file. */
   #schedule(): void {
-    if (this.#watched.size > 0) this.#timer ??= this.clock.after(RECHECK_MS, () => this.#recheck());
+    if (this.#watched.size > 0 || this.#confirmsWhileIdle)
+      this.#timer ??= this.clock.after(RECHECK_MS, () => this.#recheck());
     else {
       this.#timer?.cancel();
       this.#timer = undefined;
@@ -175,6 +196,7 @@ export class Authenticator {
 
   #recheck(): void {
     this.#timer = undefined;
+    if (this.#confirmsWhileIdle) this.#tokens?.refresh();
     for (const entry of this.#watched) {
       const reason = this.#whyEnded(entry.grant);
       if (reason === undefined) continue;
@@ -193,6 +215,11 @@ export class Authenticator {
       return { code: 'NOT_AUTHORISED', problem: `the token ${principal.name} has expired or was revoked`, hint: HINT };
     }
     this.#tokens.refresh();
+    // The rights of a connection never change. Closing it also ends the watches and writes that it has begun.
+    if (principal.isUnconfirmed) {
+      if (this.#tokens.isRecent) return quorumRestored;
+      return this.#allowsStaleReads(this.#tokens) ? undefined : cutOff;
+    }
     return this.#tokens.isCutOff && !worksWithoutQuorum(grant) ? cutOff : undefined;
   }
 }

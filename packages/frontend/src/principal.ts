@@ -12,6 +12,8 @@ export interface Principal {
   readonly scope: Scope | undefined;
   /** The caller's network address, for the audit log. */
   readonly address: string;
+  /** The node has no quorum to confirm the token, and allows it only stale reads by ID. */
+  readonly isUnconfirmed?: true;
 }
 
 /** A caller that presented the root secret. */

@@ -25,8 +25,13 @@ export class TokenView {
     this.#monotonicMs = monotonicMs;
   }
 
+  /** The time since the last confirmation; infinite before the first. */
+  get ageMs(): number {
+    return this.#monotonicMs() - this.#confirmedAtMs;
+  }
+
   get isRecent(): boolean {
-    return this.#monotonicMs() - this.#confirmedAtMs < timeouts.tokenGraceMs;
+    return this.ageMs < timeouts.tokenGraceMs;
   }
 
   /** Age alone does not show it: the process may have been paused. */
@@ -52,7 +57,6 @@ export class TokenView {
 
   /** Confirms in the background, if that is due. A failure shows in `isCutOff`. */
   refresh(): void {
-    if (this.#pending === 0 && this.#monotonicMs() - this.#confirmedAtMs >= timeouts.tokenRefreshMs)
-      this.confirm().catch(() => {});
+    if (this.#pending === 0 && this.ageMs >= timeouts.tokenRefreshMs) this.confirm().catch(() => {});
   }
 }

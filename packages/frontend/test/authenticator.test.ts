@@ -2,20 +2,25 @@ import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import {
   clientProof,
+  definitionOf,
   formatToken,
   handshakeProof,
   nodeProof,
+  type Operation,
+  operationCodes,
+  type Request,
   RequestError,
   type TokenRecord,
   verifierOf,
   verifyClientProof,
 } from '@holdfast/protocol';
 import { ManualClock } from '../../replica/test/manual-clock.ts';
+import { authorize, type ClientDefinition } from '../src/authorization/authorize.ts';
 import { type Authenticator, type Grant, passwordCredential } from '../src/index.ts';
 import { authenticatorOf } from './authenticators.ts';
 
 const root = Buffer.from('the root secret');
-const local = { address: '127.0.0.1:1', isLocal: true };
+const local = { address: '127.0.0.1:1', isLocal: true, acceptsUnconfirmed: true };
 const refused = { code: 'NOT_AUTHORISED' };
 
 describe('authenticator', () => {
@@ -27,13 +32,15 @@ describe('authenticator', () => {
   let hasQuorum: boolean;
   let ended: string[];
 
-  beforeEach(() => {
+  beforeEach(() => start());
+
+  function start(options: { readonly staleReadGraceMs?: number } = {}): void {
     clock = new ManualClock();
     committed = new Map();
     applied = new Map();
     hasQuorum = true;
     ended = [];
-    authenticator = authenticatorOf(root, { clock });
+    authenticator = authenticatorOf(root, { clock, ...options });
     authenticator.useTokens({
       find: (name) => applied.get(name),
       nowMs: () => clock.monotonicMs(),
@@ -42,7 +49,7 @@ describe('authenticator', () => {
         applied = new Map(committed);
       },
     });
-  });
+  }
 
   function create(name: string, fields: Partial<TokenRecord> = {}): Buffer {
     const token = Buffer.from(formatToken(name, randomBytes(32)));
@@ -113,6 +120,85 @@ describe('authenticator', () => {
     await connect(root);
     hasQuorum = true;
     await connect(web);
+  });
+
+  describe('with a grace period for stale reads', () => {
+    const noQuorum = { code: 'NO_QUORUM' };
+    beforeEach(() => start({ staleReadGraceMs: 60_000 }));
+
+    async function loseQuorum(): Promise<void> {
+      await clock.pass(2_400);
+      hasQuorum = false;
+      await clock.pass(10_000);
+    }
+
+    it('ends connections as usual, and then allows nothing but stale reads by ID within the scope', async () => {
+      const token = create('web', { prefix: 'web:' });
+      await connect(token);
+      await loseQuorum();
+      assert.deepEqual(ended, ['web NO_QUORUM']);
+      const { principal } = await connect(token);
+      const send = (type: Operation, id: string, stale: boolean) => () =>
+        authorize(principal, definitionOf(type) as ClientDefinition, { type, id, stale } as Request);
+      for (const type of Object.keys(operationCodes) as Operation[]) {
+        assert.throws(send(type, 'web:1', false), noQuorum);
+        if (['get', 'meta', 'read-members'].includes(type)) {
+          assert.doesNotThrow(send(type, 'web:1', true));
+          assert.throws(send(type, 'other:1', true), { code: 'FORBIDDEN' });
+        } else assert.throws(send(type, 'web:1', true), noQuorum);
+      }
+      const redis = { address: local.address, isLocal: true };
+      await assert.rejects(async () => authenticator.authenticate(redis, [passwordCredential(token)]), noQuorum);
+    });
+
+    it('accepts a token that this node has not seen in use, until the period ends', async () => {
+      const token = create('web');
+      await clock.pass(100_000);
+      await loseQuorum();
+      await connect(token);
+      await clock.pass(57_000);
+      assert.deepEqual(ended, []);
+      await clock.pass(3_200);
+      assert.deepEqual(ended, ['web NO_QUORUM']);
+      await assert.rejects(connect(token), noQuorum);
+    });
+
+    it('accepts no token that has expired, is known to be revoked, or is wrong', async () => {
+      const [expiring, revoked] = [create('a', { expiresAt: clock.monotonicMs() + 20_000 }), create('b')];
+      create('c');
+      await clock.pass(400);
+      committed.delete('b');
+      await loseQuorum();
+      await connect(expiring);
+      await clock.pass(8_000);
+      assert.deepEqual(ended, ['a NOT_AUTHORISED']);
+      for (const token of [expiring, revoked, Buffer.from(formatToken('c', randomBytes(32)))])
+        await assert.rejects(connect(token), noQuorum);
+    });
+
+    it('accepts no token after a restart without a quorum, when the age of the table is unknown', async () => {
+      const token = create('web');
+      [applied, hasQuorum] = [committed, false];
+      await clock.pass(1_000);
+      await assert.rejects(connect(token), noQuorum);
+    });
+
+    it('makes clients authenticate again when the quorum is back', async () => {
+      const [valid, revoked] = [create('valid'), create('revoked')];
+      await loseQuorum();
+      committed.delete('revoked');
+      await Promise.all([connect(valid), connect(revoked)]);
+      hasQuorum = true;
+      await clock.pass(600);
+      assert.deepEqual(ended.sort(), ['revoked NOT_AUTHORISED', 'valid NOT_READY']);
+      assert.equal((await connect(valid)).principal.isUnconfirmed, undefined);
+      await assert.rejects(connect(revoked), refused);
+    });
+
+    it('leaves no timer when the node stops', () => {
+      authenticator.useTokens(undefined);
+      assert.equal(clock.pending, 0);
+    });
   });
 
   it('accepts two root secrets during a rotation, then ends only the connections of the old one', async () => {

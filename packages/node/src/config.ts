@@ -39,6 +39,11 @@ export interface NodeConfig {
   readonly nextToken?: Uint8Array;
   /** Which clients must authenticate: `remote` (default) exempts loopback connections, `always` does not. */
   readonly auth?: 'remote' | 'always';
+  /**
+   * After 10 seconds without a quorum, a node drops tokens. For this much longer, native clients may still use them for
+   * stale reads by ID, even if they were revoked meanwhile. Default 0.
+   */
+  readonly staleReadGraceMs?: number;
   /** HTTP listener for probes, metrics, the session API and the dashboard. Default: disabled. */
   readonly http?: NodeHttpSettings;
   /** Redis protocol listener. A non-loopback address requires `token`. Default: disabled. */

@@ -161,6 +161,12 @@ describe('simulated clients', function () {
 
   it('reconnect, repeat writes, and lose the use of a revoked token, also on a node that is cut off from its peers', async () => {
     const options = { workload: 'tokens', nodes: 3, seconds: 20, faults: ['stream-reset'] } as const;
-    await checkUntil(options, { clientReconnections: 10, repeatedRequests: 1, tokenRefusals: 10, tokensUnverified: 1 });
+    await checkUntil(options, {
+      clientReconnections: 10,
+      repeatedRequests: 1,
+      tokenRefusals: 10,
+      tokensUnverified: 1,
+      readsInGrace: 1,
+    });
   });
 });

@@ -28,6 +28,7 @@ export interface StartOptions {
   readonly slowNodePolicy?: 'avoid' | 'report';
   readonly tokenFile?: string;
   readonly auth?: 'remote' | 'always';
+  readonly staleReadGrace?: number;
   readonly http?: string;
   readonly httpCert?: string;
   readonly httpKey?: string;
@@ -116,6 +117,12 @@ function addOptions(command: Command): Command {
           '--auth <mode>',
           'who must authenticate: "remote" (default) exempts clients on loopback; "always" exempts no one',
         ).choices(['remote', 'always']),
+      )
+      .option(
+        '--stale-read-grace <duration>',
+        'after 10s without a quorum, allow tokens stale reads by ID for this much longer, although they may have been ' +
+          'revoked (default 0)',
+        durationOption('--stale-read-grace', 0),
       )
       .option(
         '--http <host:port>',

@@ -39,6 +39,7 @@ export async function settingsOf(io: Io, options: StartOptions, signal: AbortSig
       redisCaches: options.redisCache,
       shards: options.shards,
       auth: options.auth,
+      staleReadGraceMs: options.staleReadGrace,
       memoryBytesMax: options.maxMemory,
       sessionMemoryBytes: options.sessionMemory,
       logKeepBytes: options.logKeepSize,

@@ -4,6 +4,7 @@ import {
   type AnyDefinition,
   type ClusterStatus,
   type EventFilter,
+  type Failure,
   isInScope,
   narrowToScope,
   type Operation,
@@ -15,15 +16,21 @@ import { hasAccess, missingAccess, outsideScope } from './rights.ts';
 
 export type ClientDefinition = Exclude<AnyDefinition, { kind: 'system write' }>;
 
+const unconfirmed: Failure = {
+  code: 'NO_QUORUM',
+  problem: 'this node cannot reach a quorum to verify the token, and allows it only stale reads by ID',
+};
+
 export function accessOf({ access }: ClientDefinition, request: Request): AccessLevel {
   return typeof access === 'function' ? access(request) : access;
 }
 
 /**
  * Returns the request to execute: the same object, or a copy whose filter is narrowed to the scope.
- * @throws {RequestError} FORBIDDEN
+ * @throws {RequestError} FORBIDDEN; NO_QUORUM if the token is unconfirmed
  */
 export function authorize<R extends Request>(principal: Principal, definition: ClientDefinition, request: R): R {
+  if (principal.isUnconfirmed && !isStaleReadById(request)) throw new RequestError(unconfirmed);
   const access = accessOf(definition, request);
   if (!hasAccess(principal, access)) throw new RequestError(missingAccess(principal, request.type, access));
   const { scope } = principal;
@@ -49,6 +56,10 @@ export function authorize<R extends Request>(principal: Principal, definition: C
     case 'all':
       throw new RequestError(outsideScope(principal, request.type, 'keys'));
   }
+}
+
+function isStaleReadById(request: Request): boolean {
+  return (request.type === 'get' || request.type === 'meta' || request.type === 'read-members') && request.stale;
 }
 
 /** Removes from an answer what a scoped token must not see. */

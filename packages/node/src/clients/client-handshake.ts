@@ -116,7 +116,9 @@ export class ClientHandshake {
           matches: (verifier) => verifyClientProof(verifier, proof, transcript),
         }),
       );
-      this.#authenticate(credentials, ({ principal, verifier }) => {
+      // A proxy takes an accepted handshake as a confirmation of the token.
+      const caller = { ...this.#caller, acceptsUnconfirmed: extensions.proxy === undefined };
+      this.#authenticate(caller, credentials, ({ principal, verifier }) => {
         const proof = verifier === undefined ? null : nodeProof(verifier, transcript);
         const { wallMs } = extensions;
         const welcome = this.#ports.welcome(Number.isFinite(wallMs) ? Math.floor(Number(wallMs)) : undefined);
@@ -142,19 +144,19 @@ export class ClientHandshake {
     const accept = ({ principal }: Grant): void =>
       this.#events.onAccepted({ ...identityOf(hello, about.logTimeMs), principal, extensions: {} });
     const tokenRequired = secret !== undefined && authenticator.anonymous(this.#caller) === undefined;
-    if (!tokenRequired) this.#authenticate([], accept);
+    if (!tokenRequired) this.#authenticate(this.#caller, [], accept);
     const proof = secret === undefined ? null : handshakeProof(secret, 'node', transcript);
     this.#channel.send(encodeWelcome({ protocolVersion, clusterId, ...about, nonce, tokenRequired, proof }));
     // A local client may send a proof although none is required; a wrong one is refused all the same.
     this.#next = (frame) => {
       const given = decodeProof(frame);
       const isValid = secret !== undefined && isSameProof(given, handshakeProof(secret, 'client', transcript));
-      this.#authenticate([isValid ? passwordCredential(secret) : invalidCredential], accept);
+      this.#authenticate(this.#caller, [isValid ? passwordCredential(secret) : invalidCredential], accept);
     };
   }
 
   /** Synchronous for the root secret: in the basic handshake, requests follow the proof at once. */
-  #authenticate(credentials: readonly Credential[], onGranted: (grant: Grant) => void): void {
+  #authenticate(caller: Caller, credentials: readonly Credential[], onGranted: (grant: Grant) => void): void {
     const { authenticator } = this.#ports;
     const { onRefused } = this.#events;
     const granted = (grant: Grant): void => {
@@ -162,7 +164,7 @@ export class ClientHandshake {
       this.#unwatch = authenticator.watch(grant, (reason) => onRefused(new RequestError(reason)));
       onGranted(grant);
     };
-    const result = authenticator.authenticate(this.#caller, credentials);
+    const result = authenticator.authenticate(caller, credentials);
     if (result instanceof Promise) result.then(granted).catch(onRefused);
     else granted(result);
   }

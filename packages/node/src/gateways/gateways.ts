@@ -234,6 +234,7 @@ export class Gateways {
     this.requests.resources.memory.stop();
     this.#releaseCaches();
     await this.#http?.close();
+    this.authenticator.useTokens(undefined);
     this.requests.audit.flush();
   }
 

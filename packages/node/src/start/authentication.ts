@@ -16,13 +16,17 @@ export function createAuthenticator(
   { facts }: Meters,
   audit: AuditLog,
 ): Authenticator {
-  const { token, nextToken, auth: mode = 'remote', redis, log } = config;
+  const { token, nextToken, auth: mode = 'remote', staleReadGraceMs = 0, redis, log } = config;
   if (mode !== 'remote' && mode !== 'always') throw invalid(`invalid --auth: ${mode}`, 'specify remote or always');
   if (token === undefined && mode === 'always') {
     throw invalid('--auth always requires a root secret', 'specify --token-file; to create one: openssl rand -hex 32');
   }
+  if (!(Number.isFinite(staleReadGraceMs) && staleReadGraceMs >= 0)) {
+    throw invalid(`invalid --stale-read-grace: ${staleReadGraceMs} ms`, 'specify a duration such as 15m');
+  }
   const authenticator = new Authenticator({
     mode,
+    staleReadGraceMs,
     clock,
     onRefusal: ({ tokenName, address, problem }) => audit.refusal(tokenName, address, problem),
   });

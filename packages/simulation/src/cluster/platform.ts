@@ -37,12 +37,18 @@ export interface ProcessHooks extends Pick<Instruments, 'onMember' | 'raftTap'> 
   readonly onRedisPort?: (port: RedisPort) => void;
 }
 
-export function configOf({ profile }: World, hardware: Hardware): Omit<NodeConfig, 'join' | 'log'> {
+/** Off, shorter than the partitions of the token workload, or longer. */
+export function staleReadGraceMsOf({ profile, seed }: Pick<World, 'profile' | 'seed'>): number {
+  return profile.workload === 'tokens' ? ([0, 60_000, 1_000][seed % 3] ?? 0) : 0;
+}
+
+export function configOf({ profile, seed }: World, hardware: Hardware): Omit<NodeConfig, 'join' | 'log'> {
   return {
     dataDirectory: DATA_DIRECTORY,
     name: hardware.name,
     listen: hardware.address,
     token: ROOT_SECRET,
+    staleReadGraceMs: staleReadGraceMsOf({ profile, seed }),
     shards: SHARDS,
     // The simulated engine, if any, takes its place.
     backend: 'memory',

@@ -117,6 +117,14 @@ export const requestBugs: readonly PlantedBug[] = [
     foundBy: endedToken,
   },
   {
+    name: 'grace period for stale reads covers every listener',
+    source: 'an exemption must be as narrow as its purpose',
+    breaks: 'a node without a quorum accepts a revoked token from Redis and HTTP clients',
+    patches: [{ file: authenticator, find: ' && caller.acceptsUnconfirmed', replace: '' }],
+    options: { workload: 'tokens', nodes: 3, seconds: 20, faults: ['duplication'] },
+    foundBy: endedToken,
+  },
+  {
     name: 'follower refuses a new token',
     source: 'read-your-writes: a token works on every node once its creation is acknowledged',
     breaks: 'a node that has not applied a new token calls it invalid',

@@ -10,6 +10,7 @@ import {
 } from '@holdfast/protocol';
 import type { Machine } from '../cluster/machine.ts';
 import type { RunningNode } from '../cluster/node.ts';
+import { staleReadGraceMsOf } from '../cluster/platform.ts';
 import { Violation } from '../invariants/violation.ts';
 import { isProxy, type ProxyServer } from '../proxies/proxy-routes.ts';
 import type { RespClient } from '../redis/resp-client.ts';
@@ -122,7 +123,9 @@ export class TokenWorkload implements Scenario {
     const machine = chooseMachine(this.#machines, random);
     const native = new ClientProcess(this.#world, [machine], text);
     const holders = [
-      this.#hold(token, machine, this.#overNative(native)).finally(() => native.close()),
+      this.#hold(token, machine, this.#overNative(native), staleReadGraceMsOf(this.#world)).finally(() =>
+        native.close(),
+      ),
       this.#hold(token, machine, this.#overRedis(token, machine)),
       this.#hold(token, machine, () => overHttp(machine, text)),
     ];
@@ -164,8 +167,11 @@ export class TokenWorkload implements Scenario {
     scheduler.after(LAGGING_MS + this.#random.between(1_000, 4_000), () => setLinks('open'));
   }
 
-  /** Uses a token until its end has been enforced for a while. */
-  async #hold(token: Token, machine: Machine, use: Use): Promise<void> {
+  /**
+   * Uses a token until its end has been enforced for a while.
+   * @param readGraceMs how much longer a node that is cut off may serve its reads
+   */
+  async #hold(token: Token, machine: Machine, use: Use, readGraceMs = 0): Promise<void> {
     const { scheduler, counts } = this.#world;
     const { name, prefix } = token.info;
     // A failed write ends a connection, so only readers keep theirs on a node without a quorum.
@@ -181,7 +187,8 @@ export class TokenWorkload implements Scenario {
       if (node !== undefined && hasEnded(token, node)) known ??= { node, sinceMs: scheduler.nowMs };
       const sentAtMs = scheduler.nowMs;
       const isInScope = this.#random.chance(0.85);
-      const response = await use(isInScope ? `${prefix}key` : 'tokens/forbidden', this.#random.chance(writeChance));
+      const isWrite = this.#random.chance(writeChance);
+      const response = await use(isInScope ? `${prefix}key` : 'tokens/forbidden', isWrite);
       counts.operations += 1;
       // A node that has just started estimates the time, until a leader corrects it.
       if (known !== undefined && token.info.expiresAt !== null && !hasEnded(token, known.node)) known = undefined;
@@ -190,7 +197,9 @@ export class TokenWorkload implements Scenario {
         counts.tokenRefusals += 1;
         refusals += 1;
       } else if (response === 'served') {
-        this.#checkServed(token, machine, sentAtMs, machine.node === node ? known?.sinceMs : undefined);
+        const graceMs = isWrite ? 0 : readGraceMs;
+        if (graceMs > 0 && sentAtMs > token.revokedAtMs + LAGGING_MS) counts.readsInGrace += 1;
+        this.#checkServed(token, machine, sentAtMs, graceMs, machine.node === node ? known?.sinceMs : undefined);
       } else if (sentAtMs > token.revokedAtMs + LAGGING_MS) counts.tokensUnverified += 1;
     }
   }
@@ -245,13 +254,19 @@ export class TokenWorkload implements Scenario {
   }
 
   /** @param knownSinceMs since when the node has known that the token has ended */
-  #checkServed(token: Token, machine: Machine, sentAtMs: number, knownSinceMs = Number.POSITIVE_INFINITY): void {
+  #checkServed(
+    token: Token,
+    machine: Machine,
+    sentAtMs: number,
+    graceMs: number,
+    knownSinceMs = Number.POSITIVE_INFINITY,
+  ): void {
     const { faults, stallMsMax } = this.#world.profile;
     const scale = faults.has('clock-drift') ? DRIFT_MAX : 1;
     // A process that was paused closes nothing until it has run again.
     const after = (sinceMs: number, boundMs: number): number =>
       Math.max(sinceMs, machine.life?.resumedAtMs ?? sentAtMs) + scale * boundMs + 4 * stallMsMax;
-    if (sentAtMs <= Math.min(after(knownSinceMs, KNOWN_MS), after(token.revokedAtMs, LAGGING_MS))) return;
+    if (sentAtMs <= Math.min(after(knownSinceMs, KNOWN_MS), after(token.revokedAtMs, LAGGING_MS + graceMs))) return;
     const lateMs = Math.round(sentAtMs - Math.min(knownSinceMs, token.revokedAtMs));
     throw new Violation(
       'ended tokens are refused',

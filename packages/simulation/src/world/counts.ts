@@ -33,6 +33,8 @@ export function newCounts() {
     tokenRefusals: 0,
     /** Uses of a token, long after its revocation, that a node could neither refuse nor serve. */
     tokensUnverified: 0,
+    /** Stale reads that only `--stale-read-grace` has allowed. */
+    readsInGrace: 0,
     faults: 0,
     entries: 0,
     /** Computations that took virtual time. */
