@@ -151,10 +151,11 @@ export class HoldfastStore extends Store {
   }
 
   async #all(): Promise<(SessionData & { id: string })[]> {
-    const sessions = await this.#store.all();
-    return sessions.map(({ id, fields, expiresAt }) => {
+    const sessions: (SessionData & { id: string })[] = [];
+    for await (const { id, fields, expiresAt } of this.#store.entries()) {
       reviveExpiry(fields, expiresAt, this.#options);
-      return { ...(fields as unknown as SessionData), id };
-    });
+      sessions.push({ ...(fields as unknown as SessionData), id });
+    }
+    return sessions;
   }
 }

@@ -1,11 +1,16 @@
 import type { RequestListener } from 'node:http';
+import type { SessionStoreOptions } from '@holdfast/session-store';
 import express from 'express';
 import session from 'express-session';
 import { HoldfastStore, type HoldfastStoreOptions } from '../src/index.ts';
 
 /** For `e2e/src/outage`. */
-export function serveExpress(options: HoldfastStoreOptions): RequestListener {
+export function serveExpress(
+  options: HoldfastStoreOptions & Pick<SessionStoreOptions, 'onAvailability'>,
+): RequestListener {
   const store = new HoldfastStore(options);
+  store.on('available', () => options.onAvailability?.(true));
+  store.on('unavailable', () => options.onAvailability?.(false));
   const app = express();
   app.get('/careless', (_req, res) => {
     store.destroy('nobody');
@@ -24,7 +29,7 @@ export function serveExpress(options: HoldfastStoreOptions): RequestListener {
     res.json({});
   });
   app.get('/', (req, res) => {
-    res.json({ user: req.session.user });
+    res.json({ user: req.session?.user });
   });
   app.use(((_error, _req, res, _next) => {
     // express-session ends an answer that it has begun.

@@ -1,33 +1,62 @@
-type Call<T> = (options: { readonly timeoutMs: number }) => Promise<T>;
+import { isRequestError, isRetryable, mayBeApplied, RequestError } from '@holdfast/protocol';
 
-/**
- * Hands calls to the client in the order in which they were made. A clearing takes several requests, so it runs alone:
- * after the writes before it, and before every later call. The time that a call waits counts against its timeout.
- */
-export class CallOrder {
-  readonly #deadline: { readonly timeoutMs: number };
-  readonly #writes = new Set<Promise<unknown>>();
-  readonly #waiting: (() => void)[] = [];
-  #isClearing = false;
+/** As many calls may wait here as in the client's own queue. */
+const WAITING_MAX = 65_536;
 
-  constructor(timeoutMs: number) {
-    this.#deadline = { timeoutMs };
+/** The keys of a bulk write. Indexing many blocks the event loop, so that is put off until another call needs it. */
+export class KeyList {
+  readonly #list: () => readonly string[];
+  #keys: ReadonlySet<string> | undefined;
+
+  constructor(list: () => readonly string[]) {
+    this.#list = list;
   }
 
-  /** Runs a call that cannot create a key. */
-  run<T>(call: Call<T>): Promise<T> {
-    if (!this.#isClearing) return call(this.#deadline);
-    const untilMs = performance.now() + this.#deadline.timeoutMs;
+  get keys(): ReadonlySet<string> {
+    this.#keys ??= new Set(this.#list());
+    return this.#keys;
+  }
+}
+
+/** The keys that a call affects: all that start with a prefix, or those in a list. */
+type KeyRange = string | KeyList;
+
+/** A write that takes several requests, from its call to its end. */
+interface BulkWrite {
+  readonly range: KeyRange;
+  /** Starts the single calls that wait for it. */
+  readonly waiting: (() => void)[];
+  /** Resolves to its error if it failed because the cluster is unavailable. */
+  readonly ended: Promise<RequestError | undefined>;
+}
+
+/**
+ * Keeps the calls for each key in order. The client does so for single requests, but a bulk write takes many. It runs
+ * after the earlier writes of its keys, and before later calls for them. Timeouts start when the wait is over.
+ */
+export class CallOrder {
+  /** Single writes that the client has, with their keys. */
+  readonly #writes = new Map<Promise<unknown>, string>();
+  /** In the order of their calls. */
+  readonly #bulkWrites: BulkWrite[] = [];
+  #waitingCalls = 0;
+
+  /** Runs a call that cannot create its key. */
+  run<T>(key: string, call: () => Promise<T>): Promise<T> {
+    const ahead = this.#bulkWrites.findLast(({ range }) => includes(range, key));
+    if (ahead === undefined) return call();
     return new Promise((resolve) => {
-      const start = async (): Promise<T> => call(timeLeft(untilMs));
-      this.#waiting.push(() => resolve(start()));
+      this.#checkCapacity();
+      const start = async (): Promise<T> => call();
+      this.#waitingCalls += 1;
+      ahead.waiting.push(() => resolve(start()));
     });
   }
 
-  write<T>(call: Call<T>): Promise<T> {
-    return this.run(async (options) => {
-      const write = call(options);
-      this.#writes.add(write);
+  write<T>(key: string, call: () => Promise<T>): Promise<T> {
+    return this.run(key, async () => {
+      const write = call();
+      this.#writes.set(write, key);
       try {
         return await write;
       } finally {
@@ -36,29 +65,59 @@ export class CallOrder {
     });
   }
 
-  clear(call: Call<unknown>): Promise<void> {
-    return this.run(async ({ timeoutMs }) => {
-      const untilMs = performance.now() + timeoutMs;
-      this.#isClearing = true;
-      try {
-        await Promise.allSettled(this.#writes);
-        await call(timeLeft(untilMs));
-      } finally {
-        this.#isClearing = false;
-        this.#release();
-      }
-    });
+  async bulkWrite<T>(range: KeyRange, call: () => Promise<T>): Promise<T> {
+    this.#checkCapacity();
+    const result = this.afterBulkWrites(range)
+      .then(async (outage) => {
+        // If each waited for its own timeout, the queue would grow for as long as the outage lasts.
+        if (outage !== undefined) throw notStarted(outage);
+        await Promise.allSettled([...this.#writes].flatMap(([write, key]) => (includes(range, key) ? [write] : [])));
+        return call();
+      })
+      .finally(() => this.#release(own));
+    const own: BulkWrite = { range, waiting: [], ended: result.then(() => undefined, outageOf) };
+    this.#bulkWrites.push(own);
+    return result;
+  }
+
+  /** Waits for the bulk writes that affect these keys. Resolves to the error of one that met an outage. */
+  async afterBulkWrites(range: KeyRange): Promise<RequestError | undefined> {
+    // The last one with the same range waits for those before it.
+    const same = this.#bulkWrites.findLastIndex((other) => other.range === range);
+    const ahead = this.#bulkWrites.slice(Math.max(0, same)).filter((other) => overlap(other.range, range));
+    return (await Promise.all(ahead.map(({ ended }) => ended))).find((outage) => outage !== undefined);
   }
 
   /** Synchronous, so that no new call gets in between. */
-  #release(): void {
-    for (const start of this.#waiting.splice(0)) {
-      if (this.#isClearing) this.#waiting.push(start);
-      else start();
-    }
+  #release(ended: BulkWrite): void {
+    this.#bulkWrites.splice(this.#bulkWrites.indexOf(ended), 1);
+    this.#waitingCalls -= ended.waiting.length;
+    for (const start of ended.waiting) start();
+  }
+
+  #checkCapacity(): void {
+    if (this.#waitingCalls + this.#bulkWrites.length < WAITING_MAX) return;
+    const problem = `${WAITING_MAX} calls of this store already wait for a clear or another bulk write`;
+    throw new RequestError({ code: 'OVERLOADED', problem });
   }
 }
 
-function timeLeft(untilMs: number): { readonly timeoutMs: number } {
-  return { timeoutMs: Math.max(1, untilMs - performance.now()) };
+function includes(range: KeyRange, key: string): boolean {
+  return typeof range === 'string' ? key.startsWith(range) : range.keys.has(key);
+}
+
+function overlap(left: KeyRange, right: KeyRange): boolean {
+  if (typeof left !== 'string') return [...left.keys].some((key) => includes(right, key));
+  return typeof right === 'string' ? left.startsWith(right) || right.startsWith(left) : overlap(right, left);
+}
+
+function outageOf(error: unknown): RequestError | undefined {
+  return isRequestError(error) && (isRetryable(error.failure) || mayBeApplied(error.failure)) ? error : undefined;
+}
+
+/** The earlier call's error is reused only if it says that nothing was written. */
+function notStarted(cause: RequestError): RequestError {
+  if (!mayBeApplied(cause.failure)) return cause;
+  const problem = 'the call was not started, because the bulk write before it got no reply from the cluster';
+  return new RequestError({ code: 'NOT_READY', problem }, { cause });
 }

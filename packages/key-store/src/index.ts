@@ -2,3 +2,4 @@
 export { KeyStore } from './key-store.ts';
 export { idOf } from './long-keys.ts';
 export { type AnyClient, type KeyStoreOptions, ttlMsOf } from './options.ts';
+export { readMany } from './pages.ts';

@@ -1,8 +1,9 @@
 import type { LoadedSession, SessionMetadata } from '@holdfast/client';
-import { type CallOptions, isInOtherDatabase, isRequestError, withDeadline } from '@holdfast/protocol';
-import { CallOrder } from './call-order.ts';
+import { isInOtherDatabase, isRequestError } from '@holdfast/protocol';
+import { CallOrder, KeyList } from './call-order.ts';
 import { headOf, idOf, isHashed } from './long-keys.ts';
 import { type AnyClient, type KeyStoreOptions, settingsOf } from './options.ts';
+import { mapPages, pagesOf, readMany } from './pages.ts';
 
 export interface Found {
   readonly value: unknown;
@@ -17,8 +18,14 @@ interface PutOptions {
   readonly lifetimeMs?: number | undefined;
 }
 
+interface Entry extends PutOptions {
+  readonly key: string;
+  readonly value: unknown;
+}
+
 /**
- * Keys of any length below one prefix, each with a value. Methods fail with a `RequestError`, by their deadline.
+ * Keys of any length below one prefix, each with a value. Methods fail with a `RequestError`. The timeout applies to
+ * each request, so a call for many keys takes as long as it needs.
  * A key that is too long for an id is stored under its hash, and beside its value, so that lists can tell it.
  */
 export class KeyStore {
@@ -26,7 +33,7 @@ export class KeyStore {
   readonly #ownsClient: boolean;
   readonly #prefix: string;
   readonly #deadline: { readonly timeoutMs: number };
-  readonly #order: CallOrder;
+  readonly #order = new CallOrder();
 
   /** @throws {RequestError} VALIDATION */
   constructor(options: KeyStoreOptions, defaultPrefix: string) {
@@ -35,28 +42,43 @@ export class KeyStore {
     this.#ownsClient = ownsClient;
     this.#prefix = prefix;
     this.#deadline = { timeoutMs };
-    this.#order = new CallOrder(timeoutMs);
   }
 
   /** Undefined when there is none. */
   async get(key: string): Promise<Found | undefined> {
-    const session = await this.#order.run((each) => this.client.get(this.#idOf(key), each));
+    const session = await this.#order.run(key, () => this.client.get(this.#idOf(key), this.#deadline));
     return session && this.#found(session);
   }
 
   /** Reads and deletes: of several who ask, one gets the value. */
   async take(key: string): Promise<Found | undefined> {
-    const session = await this.#order.run((each) => this.client.take(this.#idOf(key), each));
+    const session = await this.#order.run(key, () => this.client.take(this.#idOf(key), this.#deadline));
     return session && this.#found(session);
   }
 
   async put(key: string, value: unknown, options: PutOptions = {}): Promise<void> {
+    const calledAtMs = performance.now();
+    await this.#order.write(key, () => this.#put({ ...options, key, value }, calledAtMs));
+  }
+
+  /** Not atomic: after a failure, some entries may have been written. A negative `ttlMs` deletes the key. */
+  async putMany(entries: readonly Entry[]): Promise<void> {
+    const calledAtMs = performance.now();
+    await this.#writeMany<Entry, unknown>(
+      pagesOf(entries, bytesOf),
+      ({ key }) => key,
+      (entry) => ((entry.ttlMs ?? 0) < 0 ? this.#delete(entry.key) : this.#put(entry, calledAtMs)),
+    );
+  }
+
+  async #put({ key, value, ttlMs, lifetimeMs }: Entry, calledAtMs: number): Promise<void> {
+    // A value must not expire later because its write has waited. Whole seconds keep other times to live exact.
+    const waitedMs = Math.floor((performance.now() - calledAtMs) / 1_000) * 1_000;
+    const options = { ttlMs: ttlMs && waitedMs > 0 ? Math.max(1, ttlMs - waitedMs) : ttlMs, lifetimeMs };
     const name = this.#prefix + key;
     const id = idOf(name);
     const data = isHashed(id) ? { name, value } : value;
-    await this.#order
-      .write((each) => this.client.store(id, data, { ...each, ...givenOf(options) }))
-      .catch(unlessApplied);
+    await this.client.store(id, data, { ...this.#deadline, ...givenOf(options) }).catch(unlessApplied);
   }
 
   /**
@@ -64,37 +86,62 @@ export class KeyStore {
    * @param ttlMs of a counter that is made; 0: none is made
    */
   async increment(key: string, field: string, ttlMs: number | undefined): Promise<number | undefined> {
-    const options = { create: ttlMs !== 0, ...givenOf({ ttlMs: ttlMs || undefined }) };
-    return (await this.#order.write((each) => this.client.increment(this.#idOf(key), field, { ...each, ...options })))
-      ?.value;
+    const options = { ...this.#deadline, create: ttlMs !== 0, ...givenOf({ ttlMs: ttlMs || undefined }) };
+    return (await this.#order.write(key, () => this.client.increment(this.#idOf(key), field, options)))?.value;
   }
 
   /** Whether it was there; true if the cluster no longer knows. */
   async delete(key: string): Promise<boolean> {
-    return (await this.#order.run((each) => this.client.delete(this.#idOf(key), each)).catch(unlessApplied)) !== 0;
+    return this.#order.run(key, () => this.#delete(key));
+  }
+
+  /** Returns whether each key existed. Not atomic: after a failure, some keys may have been deleted. */
+  deleteMany(keys: readonly string[]): Promise<boolean[]> {
+    return this.#writeMany(
+      pagesOf(keys),
+      (key) => key,
+      (key) => this.#delete(key),
+    );
+  }
+
+  async #delete(key: string): Promise<boolean> {
+    return (await this.client.delete(this.#idOf(key), this.#deadline).catch(unlessApplied)) !== 0;
+  }
+
+  #writeMany<T, R>(pages: readonly T[][], keyOf: (item: T) => string, write: (item: T) => Promise<R>): Promise<R[]> {
+    if (pages.length === 1) return mapPages(pages, (item) => this.#order.write(keyOf(item), () => write(item)));
+    return this.#order.bulkWrite(new KeyList(() => pages.flat().map(keyOf)), () => mapPages(pages, write));
   }
 
   /** What is known of a key, without counting an access; undefined when there is none. */
   async meta(key: string): Promise<SessionMetadata | undefined> {
-    return this.#order.run((each) => this.client.meta(this.#idOf(key), each));
+    return this.#order.run(key, () => this.client.meta(this.#idOf(key), this.#deadline));
   }
 
   /** All keys that begin with `start`, in no particular order. Those made or deleted meanwhile may be told or not. */
-  keys(start = ''): Promise<string[]> {
-    return withDeadline(this.#deadline.timeoutMs, (each) => this.#keys(start, each));
+  async keys(start = ''): Promise<string[]> {
+    await this.#order.afterBulkWrites(start);
+    return this.#keys(start);
   }
 
-  async #keys(start: string, each: CallOptions): Promise<string[]> {
-    const ids: string[] = [];
-    for await (const { id } of this.client.listAll(filterOf(this.#prefix + start), each)) ids.push(id);
-    const names = await Promise.all(
-      ids.map(async (id) => (isHashed(id) ? nameOf(await this.client.get(id, each)) : id)),
-    );
-    return names.flatMap((name) => this.#keyIn(name, start) ?? []);
+  async #keys(start: string): Promise<string[]> {
+    const keys: string[] = [];
+    const hashedIds: string[] = [];
+    const add = (name: string | undefined): void => {
+      const key = this.#keyIn(name, start);
+      if (key !== undefined) keys.push(key);
+    };
+    for await (const { id } of this.client.listAll(filterOf(this.#prefix + start), this.#deadline)) {
+      if (isHashed(id)) hashedIds.push(id);
+      else add(id);
+    }
+    await readMany(hashedIds, async (id) => add(nameOf(await this.client.get(id, this.#deadline))));
+    return keys;
   }
 
-  /** Like `keys`, with the values. Asks for 500 at a time, each time for as long as a call may take. */
+  /** Like `keys`, with the values. */
   async *entries(start = ''): AsyncGenerator<[key: string, Found], void> {
+    await this.#order.afterBulkWrites(start);
     for await (const session of this.client.loadAll(filterOf(this.#prefix + start), this.#deadline)) {
       const key = this.#keyIn(nameOf(session), start);
       if (key !== undefined) yield [key, this.#found(session)];
@@ -102,22 +149,19 @@ export class KeyStore {
   }
 
   /**
-   * Deletes all keys that begin with `start`. It takes several steps, so calls that come after it wait for its end: they
-   * find nothing that is cleared, and nothing of theirs is.
+   * Deletes all keys that begin with `start`. Later calls for such keys wait for it, so they read no old value and lose
+   * no new one.
    */
-  clear(start = ''): Promise<void> {
-    return this.#order.clear(({ timeoutMs }) => this.#clear(start, timeoutMs));
+  async clear(start = ''): Promise<void> {
+    await this.#order.bulkWrite(start, () => this.#clear(start));
   }
 
-  async #clear(start: string, timeoutMs: number): Promise<void> {
+  async #clear(start: string): Promise<unknown> {
     const name = this.#prefix + start;
-    await withDeadline(timeoutMs, async (each) => {
-      if (name === '') return this.client.deleteMatching({}, { ...each, except: isInOtherDatabase });
-      if (headOf(name) === name) return this.client.deleteMatching(filterOf(name), each);
-      // Ids tell only how such long keys begin.
-      const keys = await this.#keys(start, each);
-      return Promise.all(keys.map((key) => this.client.delete(this.#idOf(key), each)));
-    });
+    if (name === '') return this.client.deleteMatching({}, { ...this.#deadline, except: isInOtherDatabase });
+    if (headOf(name) === name) return this.client.deleteMatching(filterOf(name), this.#deadline);
+    // An ID contains only the beginning of such a long key.
+    return mapPages(pagesOf(await this.#keys(start)), (key) => this.#delete(key));
   }
 
   /** How long a key lives on by the cluster's time; undefined: for good. */
@@ -148,6 +192,11 @@ export class KeyStore {
 /** Rethrows an error, except that of a write which was applied although its reply was dropped. */
 function unlessApplied(error: unknown): undefined {
   if (!isRequestError(error) || error.code !== 'RESULT_DROPPED') throw error;
+}
+
+/** Keyv and unstorage pass serialized values. Other values are limited only by their number. */
+function bytesOf({ value }: Entry): number {
+  return typeof value === 'string' || value instanceof Uint8Array ? value.length : 0;
 }
 
 /** What is kept under a hash. */

@@ -1,5 +1,5 @@
 import { EventEmitter } from 'node:events';
-import { KeyStore, type KeyStoreOptions, ttlMsOf } from '@holdfast/key-store';
+import { KeyStore, type KeyStoreOptions, readMany, ttlMsOf } from '@holdfast/key-store';
 import { withLocalExpiry } from './local-expiry.ts';
 
 /** `prefix` precedes the namespace and defaults to `keyv:`. */
@@ -28,7 +28,7 @@ export abstract class Entries extends EventEmitter {
   }
 
   async getMany(keys: string[]): Promise<unknown[]> {
-    return Promise.all(keys.map((key) => this.read(key)));
+    return this.#readMany(keys, (key) => this.#read(key));
   }
 
   /** Deletes a key and returns whether it existed. */
@@ -46,7 +46,7 @@ export abstract class Entries extends EventEmitter {
   }
 
   async hasMany(keys: string[]): Promise<boolean[]> {
-    return Promise.all(keys.map((key) => this.has(key)));
+    return this.#readMany(keys, async (key) => (await this.#store.meta(key)) !== undefined);
   }
 
   /**
@@ -66,7 +66,17 @@ export abstract class Entries extends EventEmitter {
   }
 
   protected async read(key: string): Promise<unknown> {
-    const found = await this.#store.get(this.#scoped(key));
+    return this.#read(this.#scoped(key));
+  }
+
+  /** Keyv instances that share a store change its namespace, so a call keeps the one that it started with. */
+  #readMany<T>(keys: string[], read: (scopedKey: string) => Promise<T>): Promise<T[]> {
+    const scope = scopeOf(this.namespace);
+    return readMany(keys, (key) => read(scope + key));
+  }
+
+  async #read(scopedKey: string): Promise<unknown> {
+    const found = await this.#store.get(scopedKey);
     return found && withLocalExpiry(found.value, found.leftMs);
   }
 
@@ -78,9 +88,26 @@ export abstract class Entries extends EventEmitter {
     return true;
   }
 
+  /** @param ttlOf returns an entry's time to live, as for `put` */
+  protected async putEach<E extends { key: string; value: unknown }>(
+    entries: E[],
+    ttlOf: (entry: E) => number | undefined,
+  ): Promise<boolean[]> {
+    const scope = scopeOf(this.namespace);
+    await this.#store.putMany(
+      entries.map((entry) => ({
+        key: scope + entry.key,
+        value: entry.value,
+        ttlMs: ttlMsOf(ttlOf(entry), 1) || undefined,
+      })),
+    );
+    return entries.map(() => true);
+  }
+
   /** Deletes the keys and returns whether each existed. */
   protected deleteEach(keys: string[]): Promise<boolean[]> {
-    return Promise.all(keys.map((key) => this.delete(key)));
+    const scope = scopeOf(this.namespace);
+    return this.#store.deleteMany(keys.map((key) => scope + key));
   }
 
   #scoped(key: string): string {

@@ -24,7 +24,7 @@ export class Keyv5Holdfast extends Entries {
   }
 
   async setMany(entries: { key: string; value: unknown; ttl?: number | undefined }[]): Promise<boolean[]> {
-    return Promise.all(entries.map(({ key, value, ttl }) => this.put(key, value, ttl)));
+    return this.putEach(entries, ({ ttl }) => ttl);
   }
 
   /** Deletes the keys and returns whether any existed. */

@@ -24,7 +24,7 @@ export class Keyv6Holdfast extends Entries {
   }
 
   async setMany(entries: { key: string; value: unknown; expires?: number | undefined }[]): Promise<boolean[]> {
-    return Promise.all(entries.map(({ key, value, expires }) => this.put(key, value, ttlUntil(expires))));
+    return this.putEach(entries, ({ expires }) => ttlUntil(expires));
   }
 
   /** Deletes the keys and returns whether each existed. */

@@ -4,7 +4,7 @@ import { Keyv } from 'keyv';
 import { Keyv as Keyv6 } from 'keyv6';
 import { throughOutage } from '../../key-store/test/outage.ts';
 import { useLocalCluster } from '../../node/test/local-cluster.ts';
-import { EndlessClient } from '../../session-store/test/endless-client.ts';
+import { SlowClient } from '../../session-store/test/slow-client.ts';
 import { Keyv5Holdfast, Keyv6Holdfast } from '../src/index.ts';
 import { keyvSuite } from './keyv-suite.ts';
 
@@ -12,8 +12,16 @@ describe('Keyv over three nodes', () => {
   const nodes = useLocalCluster();
   keyvSuite(() => nodes.client);
 
-  it('ends its clearing by the deadline of one call', async () => {
-    const store = new Keyv5Holdfast({ client: new EndlessClient(), timeoutMs: 100 });
+  it('clears everything, although that takes longer than the timeout', async () => {
+    const client = new SlowClient('keyv:keyv:');
+    await new Keyv({ store: new Keyv5Holdfast({ client, timeoutMs: 50 }) }).clear();
+    assert.equal(client.ids.size, 0);
+  });
+
+  it('reports a clear that fails partway', async () => {
+    const client = new SlowClient('keyv:');
+    client.failingPage = 2;
+    const store = new Keyv5Holdfast({ client });
     await assert.rejects(store.clear(), (error) => error instanceof RequestError && error.code === 'TIMEOUT');
   });
 

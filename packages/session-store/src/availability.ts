@@ -1,6 +1,7 @@
 import type { Failure } from '@holdfast/protocol';
-import { absenceOf } from './errors.ts';
+import { absenceOf, failureOf } from './errors.ts';
 import type { StoreClient } from './options.ts';
+import type { SessionIds } from './session-ids.ts';
 
 const PROBE_AFTER_MS = 500;
 /**
@@ -8,19 +9,22 @@ const PROBE_AFTER_MS = 500;
  * answer is used as soon as it is there.
  */
 const PROBE_TIMEOUT_MS = 5_000;
-/** Asked for while the cluster is away; there is none. */
+/** The session that a probe reads, under the store's prefix. It need not exist. */
 const PROBE_ID = 'holdfast-probe';
 
 /** Whether the cluster answers, learned from the calls; once it does not, it is asked until it does. */
 export class Availability {
   readonly #client: StoreClient;
+  readonly #ids: SessionIds;
   readonly #changed: (isAvailable: boolean, failure?: Failure) => void;
   #isAvailable = true;
+  #recoveries = 0;
   readonly #closing = new AbortController();
   #timer: NodeJS.Timeout | undefined;
 
-  constructor(client: StoreClient, changed: (isAvailable: boolean, failure?: Failure) => void) {
+  constructor(client: StoreClient, ids: SessionIds, changed: (isAvailable: boolean, failure?: Failure) => void) {
     this.#client = client;
+    this.#ids = ids;
     this.#changed = changed;
   }
 
@@ -30,13 +34,15 @@ export class Availability {
 
   /** Passes on what a call ends in. */
   async watch<T>(call: Promise<T>): Promise<T> {
+    const recoveries = this.#recoveries;
     try {
       const answer = await call;
       this.#found();
       return answer;
     } catch (error) {
       const failure = absenceOf(error);
-      if (failure !== undefined) this.#lost(failure);
+      // A call that began before the last recovery has failed because of an outage that was already reported.
+      if (failure !== undefined && recoveries === this.#recoveries) this.#lost(failure);
       throw error;
     }
   }
@@ -53,6 +59,7 @@ export class Availability {
   #found(): void {
     if (this.#isAvailable || this.#isClosed) return;
     this.#isAvailable = true;
+    this.#recoveries += 1;
     clearTimeout(this.#timer);
     this.#changed(true);
   }
@@ -65,18 +72,23 @@ export class Availability {
   }
 
   #probeLater(): void {
+    clearTimeout(this.#timer);
     // A process that has nothing else to do need not wait for a cluster.
     this.#timer = setTimeout(() => void this.#probe(), PROBE_AFTER_MS).unref();
   }
 
   async #probe(): Promise<void> {
+    const options = { timeoutMs: PROBE_TIMEOUT_MS, signal: this.#closing.signal };
     try {
-      await this.#client.meta(PROBE_ID, { timeoutMs: PROBE_TIMEOUT_MS, signal: this.#closing.signal });
-    } catch (error) {
-      if (absenceOf(error) !== undefined) {
-        if (!this.#isAvailable && !this.#isClosed) this.#probeLater();
-        return;
-      }
+      await this.#client.meta(this.#ids.of(PROBE_ID), options).catch((error: unknown) => {
+        if (failureOf(error)?.code !== 'FORBIDDEN') throw error;
+        // The token covers only a part of the prefix. The node narrows a list to that part.
+        return this.#client.listAll(this.#ids.filter, { ...options, pageSize: 1 }).next();
+      });
+    } catch {
+      // A node or the client can refuse a request without a quorum, so only a success shows a recovery.
+      if (!this.#isAvailable && !this.#isClosed) this.#probeLater();
+      return;
     }
     this.#found();
   }

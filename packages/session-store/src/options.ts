@@ -77,7 +77,7 @@ export interface SessionStoreOptions {
    * Skip touches that would move the expiry by less than this. Default: 1% of the time to live; capped at half of it.
    */
   readonly touchAfterMs?: Duration | undefined;
-  /** Timeout of each call. Default 3,000 ms. */
+  /** Timeout of each call, or of each page of a bulk call. Default 3,000 ms. */
   readonly timeoutMs?: Duration | undefined;
   /**
    * Behavior while the cluster has no reachable quorum. `error` (default) fails calls. `stale-read` reads one node's

@@ -1,9 +1,10 @@
-import { type CallOptions, isInOtherDatabase, type Session, withDeadline } from '@holdfast/protocol';
+import type { RequestOptions } from '@holdfast/client';
+import { isInOtherDatabase, type Session } from '@holdfast/protocol';
 import { Availability } from './availability.ts';
 import { Baseline } from './baseline.ts';
 import { ignorable } from './callback.ts';
 import { Creations } from './creations.ts';
-import { absenceOf, isResultDropped } from './errors.ts';
+import { absenceOf, failureOf, isResultDropped } from './errors.ts';
 import { type IsSameField, type StoredFields, sessionFields, storedFields } from './fields.ts';
 import { jsonTextClient } from './json-text-client.ts';
 import {
@@ -63,7 +64,7 @@ export class SessionStore {
     const settings = settingsOf(options);
     const client = settings.format === 'json' ? jsonTextClient(options.client) : options.client;
     const ids = new SessionIds(settings.prefix, settings.hashIds);
-    const availability = new Availability(client, (isAvailable, failure) =>
+    const availability = new Availability(client, ids, (isAvailable, failure) =>
       // As with `tell`.
       queueMicrotask(() => options.onAvailability?.(isAvailable, failure)),
     );
@@ -112,7 +113,7 @@ export class SessionStore {
 
   /** Destroys a user's sessions under this prefix (see the `user` option) and returns their number. */
   destroyByUser(user: UserName): Promise<number> {
-    return this.#inTime(async (options) => {
+    return this.#inPages(async (options) => {
       const name = userNameOf(user);
       if (name === undefined) return 0;
       await Promise.all(this.#creations.endAll(name));
@@ -124,7 +125,7 @@ export class SessionStore {
    * Returns the ids of live sessions without the prefix, optionally for one user. With `hashIds`, returns the hashes.
    */
   ids(user?: UserName): Promise<string[]> {
-    return this.#inTime(async (options) => {
+    return this.#inPages(async (options) => {
       const name = userNameOf(user);
       // Nobody has no sessions; without an argument it is everybody.
       return user !== undefined && name === undefined ? [] : this.#listIds(name, options);
@@ -133,17 +134,34 @@ export class SessionStore {
 
   /** Returns all live sessions that can be decoded. Does not count as an access. */
   all(): Promise<ListedSession[]> {
-    return this.#inTime((options) => this.#loadAll(options));
+    return this.#inPages(async () => {
+      const sessions: ListedSession[] = [];
+      for await (const session of this.entries()) sessions.push(session);
+      return sessions;
+    });
+  }
+
+  /** Like `all`, but holds only one page of sessions in memory. */
+  async *entries(): AsyncGenerator<ListedSession, void> {
+    const { timeoutMs } = this.#settings;
+    for await (const { id, data, metadata } of this.#client.loadAll<StoredFields>(this.#ids.filter, { timeoutMs })) {
+      const fields = this.#readable(data, id);
+      if (fields === undefined) continue;
+      const sessionId = this.#ids.sessionIdOf(id);
+      const endsAt = this.#spared.endOf({ id: sessionId, expiresAt: metadata.expiresAt });
+      const aheadMs = Date.now() - (this.#client.clusterNowMs?.() ?? Date.now());
+      yield { id: sessionId, fields, expiresAt: endsAt === null ? null : endsAt + aheadMs };
+    }
   }
 
   /** Returns the number of live sessions. */
   count(): Promise<number> {
-    return this.#inTime((options) => this.#client.count(this.#ids.filter, options));
+    return this.#inPages((options) => this.#count(options));
   }
 
   /** Destroys all sessions under this prefix. */
   clear(): Promise<void> {
-    return this.#inTime(async (options) => {
+    return this.#inPages(async (options) => {
       await Promise.all(this.#creations.endAll());
       const except = this.#ids.prefix === '' ? isInOtherDatabase : undefined;
       await this.#client.deleteMatching(this.#ids.filter, { ...options, except });
@@ -196,15 +214,11 @@ export class SessionStore {
   ): Promise<void> {
     // As it is now: it may change while others are under way.
     const set = field === undefined ? {} : storedFields({ [field.name]: field.value }, this.#settings.serializer);
-    try {
-      await this.#inTurn(chainOf(sessionId, base), (known) => {
-        if (known instanceof Baseline) return this.#writes.touch(known, set, ttlMs, field?.isSame);
-        return known.isEnded ? undefined : this.#writes.touchUnseen(sessionId, set, ttlMs);
-      });
-    } catch (error) {
-      // A touch that is lost only shortens a session: better than failing a request that needed no more than a read.
-      if (this.#settings.onUnavailable !== 'stale-read' || absenceOf(error) === undefined) throw error;
-    }
+    const prepare: Prepare = (known) => {
+      if (known instanceof Baseline) return this.#writes.touch(known, set, ttlMs, field?.isSame);
+      return known.isEnded ? undefined : this.#writes.touchUnseen(sessionId, set, ttlMs);
+    };
+    await this.#writes.unlessUnavailable(() => this.#inTurn(chainOf(sessionId, base), prepare), undefined);
   }
 
   async #destroy(sessionId: string): Promise<void> {
@@ -237,22 +251,24 @@ export class SessionStore {
     return chain.run(performance.now() + this.#settings.timeoutMs, prepare);
   }
 
-  /** Of a call that takes several requests: all of them end in its time. */
-  #inTime<T>(run: (options: CallOptions) => Promise<T>): Promise<T> {
-    return ignorable(this.#availability.watch(withDeadline(this.#settings.timeoutMs, run)));
+  /**
+   * Runs a call whose work grows with the data. The timeout applies to each of its requests. A scan can be slow on a
+   * healthy cluster, so its outcome does not affect the availability.
+   */
+  #inPages<T>(run: (options: RequestOptions) => Promise<T>): Promise<T> {
+    return ignorable(run({ timeoutMs: this.#settings.timeoutMs }));
   }
 
-  async #loadAll(options: CallOptions): Promise<ListedSession[]> {
-    const sessions: ListedSession[] = [];
-    for await (const { id, data, metadata } of this.#client.loadAll<StoredFields>(this.#ids.filter, options)) {
-      const fields = this.#readable(data, id);
-      if (fields === undefined) continue;
-      const sessionId = this.#ids.sessionIdOf(id);
-      const endsAt = this.#spared.endOf({ id: sessionId, expiresAt: metadata.expiresAt });
-      const aheadMs = Date.now() - (this.#client.clusterNowMs?.() ?? Date.now());
-      sessions.push({ id: sessionId, fields, expiresAt: endsAt === null ? null : endsAt + aheadMs });
+  async #count(options: RequestOptions): Promise<number> {
+    try {
+      return await this.#client.count(this.#ids.filter, options);
+    } catch (error) {
+      if (failureOf(error)?.code !== 'TIMEOUT') throw error;
     }
-    return sessions;
+    // A node counts in one scan. Listing is slower, but works for any number of sessions.
+    let count = 0;
+    for await (const _session of this.#client.listAll(this.#ids.filter, options)) count += 1;
+    return count;
   }
 
   /** Undefined for what another store or serializer wrote: it must not keep the others from being listed. */
@@ -264,7 +280,7 @@ export class SessionStore {
     }
   }
 
-  async #listIds(user: string | undefined, options: CallOptions): Promise<string[]> {
+  async #listIds(user: string | undefined, options: RequestOptions): Promise<string[]> {
     const ids: string[] = [];
     const filter = user === undefined ? this.#ids.filter : { ...this.#ids.filter, user };
     for await (const { id } of this.#client.listAll(filter, options)) ids.push(this.#ids.sessionIdOf(id));

@@ -11,7 +11,7 @@ import {
 import type { Availability } from './availability.ts';
 import { Baseline } from './baseline.ts';
 import type { Creation } from './creations.ts';
-import { failureOf, isResultDropped } from './errors.ts';
+import { absenceOf, failureOf, isResultDropped } from './errors.ts';
 import { changesSince, type IsSameField, isSameField, type StoredFields } from './fields.ts';
 import type { SavedEvent, Settings, StoreClient } from './options.ts';
 import type { Send, SendOptions } from './save-chains.ts';
@@ -105,7 +105,8 @@ export class SessionWrites {
     const changed = [...Object.keys(changes.set), ...changes.unset];
     const ttl = baseline.ttlFor(ttlMs);
     const isRelabelled = hasUsers && (user ?? null) !== baseline.user;
-    const isAsItWas = changed.length === 0 && !isRelabelled && !this.#isToBeLimited(baseline);
+    const isTouch = changed.length === 0 && !isRelabelled;
+    const isAsItWas = isTouch && !this.#isToBeLimited(baseline);
     if (isAsItWas && baseline.isFresh(ttl, touchAfterMs)) return this.#spare(baseline, ttl);
 
     const replaces = conflict === 'last-write';
@@ -116,7 +117,7 @@ export class SessionWrites {
       conflict,
       ownChanges: baseline.ownChanges,
     };
-    return async (options) => {
+    const send: Send = async (options) => {
       const sent = replaces ? { set: fields } : changes;
       const saved = sendsLabels
         ? this.#write(this.#ids.of(baseline.id), user, options, (labels, each) =>
@@ -131,6 +132,21 @@ export class SessionWrites {
       if (replaces || !fitsOneCommand(changes)) return new Baseline(baseline.id, seen, () => fields);
       return baseline.after(changed, metadata.revision, seen, fields);
     };
+    return isTouch ? (options) => this.unlessUnavailable(() => send(options), baseline) : send;
+  }
+
+  /**
+   * In `stale-read` mode, skips a touch during an outage. A lost touch only shortens a session, which is better than
+   * failing or delaying a request that needed no more than a read.
+   */
+  async unlessUnavailable<T>(touch: () => Promise<T>, ifSkipped: T): Promise<T> {
+    if (this.#settings.onUnavailable !== 'stale-read') return touch();
+    try {
+      return this.#availability.isAvailable ? await touch() : ifSkipped;
+    } catch (error) {
+      if (absenceOf(error) === undefined) throw error;
+      return ifSkipped;
+    }
   }
 
   /** Of a session that was not read. */

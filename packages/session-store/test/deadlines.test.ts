@@ -1,14 +1,30 @@
 import assert from 'node:assert/strict';
-import { RequestError } from '@holdfast/protocol';
 import { SessionStore } from '../src/index.ts';
-import { EndlessClient } from './endless-client.ts';
+import { SlowClient } from './slow-client.ts';
 
 describe('calls of a session store that take many requests', () => {
-  it('end by the deadline of one call', async () => {
-    const store = new SessionStore({ client: new EndlessClient(), timeoutMs: 100 });
-    for (const call of [store.all(), store.ids('ada'), store.clear()]) {
-      await assert.rejects(call, (error) => error instanceof RequestError && error.code === 'TIMEOUT');
-    }
-    store.close();
-  });
+  const calls: Record<string, (store: SessionStore, client: SlowClient) => Promise<number>> = {
+    all: async (store) => (await store.all()).length,
+    ids: async (store) => (await store.ids()).length,
+    count: (store) => store.count(),
+    destroyByUser: (store) => store.destroyByUser('ada'),
+    clear: (store, client) => store.clear().then(() => 10 - client.ids.size),
+  };
+
+  for (const [name, call] of Object.entries(calls)) {
+    it(`${name} takes longer than the timeout of one request`, async () => {
+      const client = new SlowClient('sess:');
+      assert.equal(await call(new SessionStore({ client, timeoutMs: 50 }), client), 10);
+    });
+
+    it(`${name} rejects if a page times out, and reports no outage`, async () => {
+      const client = new SlowClient('sess:');
+      client.failingPage = 1;
+      const events: boolean[] = [];
+      const store = new SessionStore({ client, onAvailability: (isAvailable) => events.push(isAvailable) });
+      await assert.rejects(call(store, client), { code: 'TIMEOUT' });
+      store.close();
+      assert.deepEqual(events, []);
+    });
+  }
 });

@@ -1,6 +1,6 @@
 import { isUint8Array } from 'node:util/types';
 import type { Client } from '@holdfast/client';
-import { type AnyClient, KeyStore, type KeyStoreOptions, ttlMsOf } from '@holdfast/key-store';
+import { type AnyClient, KeyStore, type KeyStoreOptions, readMany, ttlMsOf } from '@holdfast/key-store';
 import { invalid } from '@holdfast/protocol';
 import type { Driver, TransactionOptions } from 'unstorage';
 
@@ -33,13 +33,15 @@ export function holdfastDriver<C extends AnyClient = Client>(
     getInstance: () => store.client as C,
     hasItem: async (key) => (await store.meta(key)) !== undefined,
     getItem: async (key) => textOf((await store.get(key))?.value),
-    getItems: (items) =>
-      Promise.all(items.map(async ({ key }) => ({ key, value: textOf((await store.get(key))?.value) }))),
+    getItems: (items) => readMany(items, async ({ key }) => ({ key, value: textOf((await store.get(key))?.value) })),
     getItemRaw: async (key) => (await store.get(key))?.value ?? null,
     setItem: set,
     setItemRaw: (key, value, settings) => set(key, bytesOf(value), settings),
     setItems: async (items, common) => {
-      await Promise.all(items.map(({ key, value, options: own }) => set(key, value, { ...common, ...own })));
+      const ttlMsWith = (own: TransactionOptions | undefined) => ttlOf({ ...common, ...own }.ttl) ?? defaultTtlMs;
+      await store.putMany(
+        items.map(({ key, value, options: own }) => ({ key, value, ttlMs: ttlMsWith(own), lifetimeMs })),
+      );
     },
     removeItem: async (key) => {
       await store.delete(key);

@@ -1,9 +1,8 @@
 import assert from 'node:assert/strict';
 import type { Client } from '@holdfast/client';
-import { RequestError } from '@holdfast/protocol';
 import { createStorage } from 'unstorage';
 import { useLocalCluster } from '../../node/test/local-cluster.ts';
-import { EndlessClient } from '../../session-store/test/endless-client.ts';
+import { SlowClient } from '../../session-store/test/slow-client.ts';
 import { holdfastDriver } from '../src/index.ts';
 import { driverSuite } from './driver-suite.ts';
 
@@ -11,14 +10,12 @@ describe('unstorage over three nodes', () => {
   const nodes = useLocalCluster();
   driverSuite(() => nodes.client);
 
-  it('ends its listing and clearing by the deadline of one call', async () => {
-    const driver = holdfastDriver({ client: new EndlessClient(), timeoutMs: 100 });
-    for (const call of [driver.getKeys('', {}), driver.clear?.('', {})]) {
-      await assert.rejects(
-        async () => call,
-        (error) => error instanceof RequestError && error.code === 'TIMEOUT',
-      );
-    }
+  it('lists and clears everything, although that takes longer than the timeout', async () => {
+    const client = new SlowClient('unstorage:');
+    const storage = createStorage({ driver: holdfastDriver({ client, timeoutMs: 50 }) });
+    assert.equal((await storage.getKeys()).length, 10);
+    await storage.clear();
+    assert.equal(client.ids.size, 0);
   });
 
   it('gives out the client that it was given, as what it is', () => {
