@@ -9,10 +9,11 @@ import { serveKeyv5, serveKeyv6 } from '../../../packages/keyv/test/application.
 import { serveKoa } from '../../../packages/koa-session/test/application.ts';
 import { createHoldfastSessionStorage } from '../../../packages/react-router/src/index.ts';
 import { serveReactRouter } from '../../../packages/react-router/test/application.ts';
+import type { SessionStoreOptions } from '../../../packages/session-store/src/index.ts';
 import { serveUnstorage } from '../../../packages/unstorage/test/application.ts';
 import { listenerOf } from './fetch-listener.ts';
 
-interface ApplicationOptions {
+interface ApplicationOptions extends Pick<SessionStoreOptions, 'onUnavailable' | 'onAvailability'> {
   readonly client: Client;
   readonly prefix: string;
   readonly timeoutMs: number;

@@ -251,6 +251,24 @@ export const catalog: Readonly<Record<string, SizedProof | ProgramProof>> = {
     size: 10,
     load: async () => (await import('./outage.ts')).proveOutage,
   },
+  'outage-modes': {
+    does: 'Kills two nodes for SIZE seconds under every web framework and onUnavailable mode, with a prefix token. Then revokes a token that a node with --stale-read-grace cannot learn of.',
+    passesIf:
+      'each mode behaves as documented, each store reports one outage and one recovery, and the revoked token makes only stale reads by ID, until the node learns of it',
+    minutes: 2,
+    smoke: '12',
+    size: 60,
+    load: async () => (await import('../stores/outage-modes.ts')).proveOutageModes,
+  },
+  'bulk-calls': {
+    does: 'Makes every bulk call of every store on SIZE entries with default options, while a visitor uses the same client. Prints the times of connect-redis and @keyv/redis on Valkey too, which it installs with micromamba.',
+    passesIf:
+      'every result is right, memory grows only with the result, and the visitor keeps the session and reads it within 200 ms',
+    minutes: 10,
+    smoke: '1100',
+    size: 300_000,
+    load: async () => (await import('../stores/bulk-calls.ts')).proveBulkCalls,
+  },
   adoption: {
     does: 'Installs the package with npm, pnpm, yarn and Git, and uses it from Jest and TypeScript.',
     passesIf: 'every installation works',

@@ -4,22 +4,26 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Client } from '@holdfast/client';
-import { type RunningNode, startNode } from '../src/index.ts';
+import { type NodeSettings, type RunningNode, startNode } from '../src/index.ts';
 import { DelayLine } from './delay-line.ts';
+
+type Settings = Pick<NodeSettings, 'token' | 'auth' | 'staleReadGraceMs'>;
 
 export class LocalCluster implements AsyncDisposable {
   readonly nodes: RunningNode[] = [];
   readonly #directory: string;
+  readonly #settings: Settings;
   readonly #stopped: string[] = [];
   readonly #clients: Client[] = [];
   readonly #delays: DelayLine[] = [];
 
-  private constructor(directory: string) {
+  private constructor(directory: string, settings: Settings) {
+    this.#settings = settings;
     this.#directory = directory;
   }
 
-  static async start(size = 3): Promise<LocalCluster> {
-    const cluster = new LocalCluster(await mkdtemp(join(tmpdir(), 'holdfast-cluster-')));
+  static async start(size = 3, settings: Settings = {}): Promise<LocalCluster> {
+    const cluster = new LocalCluster(await mkdtemp(join(tmpdir(), 'holdfast-cluster-')), settings);
     try {
       for (let count = 1; count <= size; count += 1) await cluster.#start(`n${count}`, { listen: '127.0.0.1:0' });
     } catch (error) {
@@ -67,6 +71,7 @@ export class LocalCluster implements AsyncDisposable {
       name,
       backend: 'memory',
       log: () => {},
+      ...this.#settings,
       ...config,
     });
     this.nodes.push(node);

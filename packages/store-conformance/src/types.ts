@@ -30,3 +30,18 @@ export interface ConformanceCase {
   /** Rejects when the store does not conform. */
   run(store: Store): Promise<void>;
 }
+
+/** Controls the database behind a store. */
+export interface Outage {
+  /** Makes the database unable to accept writes, for example by stopping most of its nodes. */
+  begin(): Promise<void>;
+  /** Resolves when the database serves again. */
+  end(): Promise<void>;
+}
+
+export interface OutageCase {
+  /** The test title, which completes the sentence "a store …". */
+  readonly name: string;
+  /** Begins and ends one outage. Rejects when the store does not conform. */
+  run(store: Store, outage: Outage): Promise<void>;
+}
