@@ -4,10 +4,10 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Client } from '@holdfast/client';
-import { type NodeSettings, type RunningNode, startNode } from '../src/index.ts';
+import { type NodeConfig, type RunningNode, startNode } from '../src/index.ts';
 import { DelayLine } from './delay-line.ts';
 
-type Settings = Pick<NodeSettings, 'token' | 'auth' | 'staleReadGraceMs'>;
+type Settings = Pick<NodeConfig, 'token' | 'auth' | 'staleReadGraceMs'>;
 
 export class LocalCluster implements AsyncDisposable {
   readonly nodes: RunningNode[] = [];
