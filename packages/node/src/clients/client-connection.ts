@@ -30,6 +30,7 @@ import {
   plainBytes,
   type ReplyTarget,
   replyHeadBytes,
+  timeouts,
   type WireReply,
   type WireRequest,
 } from '@holdfast/protocol';
@@ -82,6 +83,7 @@ export class ClientConnection implements ReplyTarget, BufferHolder {
   /** Set by the handshake. */
   #client: AcceptedClient | undefined;
   #timer: Timer | undefined;
+  readonly #delayedRefusals = new Set<Timer>();
   /** Sizes of the unanswered requests, by number. */
   readonly #open = new PassingMap<number, number>();
   #openBytes = 0;
@@ -269,8 +271,27 @@ export class ClientConnection implements ReplyTarget, BufferHolder {
       requests.reject(client.principal, request, { code: 'OVERLOADED', problem }, this);
     } else {
       const sender = request.sequence > 0 ? this.#senders?.add(request, requests.clock.monotonicMs()) : undefined;
-      requests.submitEncoded(client, request, this, this.#queueOf(client, request), sender);
+      const target = client.principal.isUnconfirmed ? this.#delayingRefusal(request) : this;
+      requests.submitEncoded(client, request, target, this.#queueOf(client, request), sender);
     }
+  }
+
+  /**
+   * A node reports NO_QUORUM at a request's deadline, and does the same for an unconfirmed token. Clients reconnect after
+   * that error, so immediate refusals would flood the last node with handshakes.
+   */
+  #delayingRefusal({ timeoutMs }: WireRequest): ReplyTarget {
+    return {
+      reply: (number, operation, answer) => this.reply(number, operation, answer),
+      fail: (number, failure) => {
+        if (failure.code !== 'NO_QUORUM' || this.#state === 'closed') return this.fail(number, failure);
+        const timer = this.#ports.clock.after(Math.min(timeoutMs, timeouts.requestMs), () => {
+          this.#delayedRefusals.delete(timer);
+          this.fail(number, failure);
+        });
+        this.#delayedRefusals.add(timer);
+      },
+    };
   }
 
   /** Each write of a proxy belongs to another Redis connection, so each gets the share that such a connection would. */
@@ -335,6 +356,7 @@ export class ClientConnection implements ReplyTarget, BufferHolder {
     this.#state = 'closed';
     this.#handshake.close();
     this.#timer?.cancel();
+    for (const timer of this.#delayedRefusals) timer.cancel();
     this.#open.clear();
     this.#senders?.clear();
     this.#writes.close();
