@@ -33,7 +33,6 @@ export async function proveBulkCalls(size: number): Promise<void> {
   requires(isSmoke || spawnSync('micromamba', ['--version']).status === 0, 'micromamba');
   const keys = Array.from({ length: size }, (_, at) => `key-${at}`);
   await using cluster = await SecuredCluster.create();
-  const onValkey = isSmoke ? undefined : await valkeyTimes(keys, cluster.directory);
   for (let count = isSmoke ? 1 : 3; count > 0; count -= 1) await cluster.add();
   const token = await cluster.createToken('web', '--prefix', 'app:');
   await using client = new Client({ nodes: cluster.processes.addresses, token });
@@ -53,7 +52,7 @@ export async function proveBulkCalls(size: number): Promise<void> {
       const [result, costs] = await withCosts(visitors, run);
       const name = `${store} ${call}`;
       results.push({ ...costs, name, bytesMax: FIXED_BYTES_MAX + (memory === 'linear' ? size * ENTRY_BYTES_MAX : 0) });
-      print(`${name}: ${seconds(costs.tookMs)}`);
+      print(`${name}: ${cellsOf(costs).join(', ')}`);
       return result;
     };
   await expressSteps(sessionStore('express'), keys, measure('express'));
@@ -66,19 +65,19 @@ export async function proveBulkCalls(size: number): Promise<void> {
   await keyvSteps(new Keyv6Holdfast(optionsFor('keyv6')), keys, measure('keyv 6'));
   await unstorageSteps(holdfastDriver(optionsFor('unstorage')), keys, measure('unstorage'));
 
-  const rows = results.map(({ name, tookMs, slowestReadMs, heapGrowthBytes }) => [
-    name,
-    seconds(tookMs),
-    onValkey?.get(name) ?? '',
-    `${Math.round(slowestReadMs)} ms`,
-    mebibytes(heapGrowthBytes),
-  ]);
-  print(markdownTable([['call', 'Holdfast', 'Valkey', 'slowest read', 'heap growth'], ...rows], 1));
+  await Promise.all(cluster.processes.nodes.map((node) => node.kill()));
+  const onValkey = isSmoke ? undefined : await valkeyTimes(keys, cluster.directory);
+  const rows = results.map((result) => [result.name, ...cellsOf(result), onValkey?.get(result.name) ?? '']);
+  print(markdownTable([['call', 'time', 'slowest read', 'heap growth', 'time on Valkey'], ...rows], 1));
   assert.deepEqual(outages, [], 'a store has reported an outage');
   for (const { name, heapGrowthBytes, bytesMax } of results)
     assert.ok(heapGrowthBytes <= bytesMax, `${name} took too much memory`);
   for (const { name, slowestReadMs } of results)
     assertSpeed(slowestReadMs < READ_MS_MAX, `a read was slow during ${name}`);
+}
+
+function cellsOf({ tookMs, slowestReadMs, heapGrowthBytes }: Costs): string[] {
+  return [seconds(tookMs), `${Math.round(slowestReadMs)} ms`, mebibytes(heapGrowthBytes)];
 }
 
 /** The heap is measured after each full garbage collection, the last of which still finds the result alive. */

@@ -7,7 +7,7 @@ import { createClient } from 'redis';
 import { cache } from '../applications/install.ts';
 import { freePort } from '../free-port.ts';
 import { Program } from '../program.ts';
-import { seconds } from '../proofs/telling.ts';
+import { print, seconds } from '../proofs/telling.ts';
 import { expressSteps, keyvSteps, type Measure } from './bulk-steps.ts';
 
 const installed = join(cache, '../bulk-calls');
@@ -31,11 +31,20 @@ export async function valkeyTimes(keys: string[], directory: string): Promise<Ma
     };
   const url = `redis://127.0.0.1:${port}`;
   const client = await createClient({ url }).connect();
-  await expressSteps(new RedisStore({ client }) as never, keys, timed('express')).finally(() => client.destroy());
+  await expressSteps(new RedisStore({ client }) as never, keys, timed('express'))
+    .catch(report)
+    .finally(() => client.destroy());
   const { default: KeyvRedis } = createRequire(`${installed}/`)('@keyv/redis');
   const store = new KeyvRedis(url, { namespace: 'cache', throwOnErrors: true });
-  await keyvSteps(store, keys, timed('keyv 5')).finally(() => store.disconnect(true));
+  await keyvSteps(store, keys, timed('keyv 5'))
+    .catch(report)
+    .finally(() => store.disconnect(true));
   return times;
+}
+
+/** A failure of another project's store leaves its remaining times empty. */
+function report(error: unknown): void {
+  print(`on Valkey: ${error}`);
 }
 
 async function install(): Promise<void> {
