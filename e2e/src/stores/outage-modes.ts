@@ -56,6 +56,7 @@ async function checkModes(
   await using survivor = new Client({ nodes: cluster.processes.addresses.slice(0, 1), token, timeoutMs: 60_000 });
   await survivor.meta('sess:any');
   await survivor.close();
+  await until('every store is available', async () => sites.every(({ events }) => events.at(-1) !== false));
   for (const { events } of sites) events.length = 0;
 
   await Promise.all(victims.map((node) => node.kill()));

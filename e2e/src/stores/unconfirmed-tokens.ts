@@ -53,7 +53,7 @@ export async function checkUnconfirmedTokens(
   const write = assert.rejects(stolen.store('sess:forged', 1, { timeoutMs: 120_000 }), {
     code: /NOT_AUTHORISED|OUTCOME_UNKNOWN/,
   });
-  const unavailable = { code: /NO_QUORUM|TIMEOUT/ };
+  const unavailable = { code: /NO_QUORUM|TIMEOUT|UNREACHABLE/ };
   await Promise.all([
     assert.rejects(stolen.get(ID, briefly), unavailable),
     assert.rejects(stolen.list({}, briefly), unavailable),

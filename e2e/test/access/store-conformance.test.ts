@@ -19,6 +19,7 @@ describe('stores with a prefix token, on a cluster that demands one', () => {
       const rights = { name, role: 'app', prefix: `${name}:`, db: null, validMs: null } as const;
       await root.execute({ type: 'create-token', ...rights, ...verifierOf(Buffer.from(token)) });
       clients.set(name, new Client({ nodes: cluster.addresses, token }));
+      await clients.get(name)?.delete(`${name}:warm-up`, { timeoutMs: 30_000 });
     }
   });
 

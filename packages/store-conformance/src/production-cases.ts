@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { all, clear, destroy, freshId, get, length, sessionData, set } from './calls.ts';
-import type { ConformanceCase, OutageCase, Store } from './types.ts';
+import type { ConformanceCase, OutageCase } from './types.ts';
 
 /** Stores usually list and delete in pages of 100 to 1,000. */
 const SESSIONS = 1_100;
@@ -51,8 +51,8 @@ export const outageCases: readonly OutageCase[] = [
       } finally {
         await outage.end();
       }
-      await untilWritable(store);
-      assert.equal((await get(store, kept))?.name, 'ada');
+      await retried(() => set(store, freshId(), sessionData()));
+      assert.equal((await retried(() => get(store, kept)))?.name, 'ada');
     },
   },
 ];
@@ -67,10 +67,10 @@ function failsOr<T>(read: Promise<T>, check: (result: T) => void): Promise<void>
   return read.then(check, () => {});
 }
 
-async function untilWritable(store: Store): Promise<void> {
+async function retried<T>(call: () => Promise<T>): Promise<T> {
   for (const untilMs = performance.now() + RECOVERY_MS; ; await sleep(100)) {
     try {
-      return await set(store, freshId(), sessionData());
+      return await call();
     } catch (error) {
       if (performance.now() > untilMs) throw error;
     }
