@@ -250,6 +250,11 @@ export class Replica {
     return this.#members.transfers.transfer(to, timeoutMs);
   }
 
+  /** Proposes the writes that their senders have postponed. A throttled process is paused again before its next tick. */
+  resumeWrites(): void {
+    this.#writes.proposals.onTick();
+  }
+
   /** See `VersionSwitch.settle`. */
   settleVersion(): Promise<void> {
     return this.#upkeep.versions.settle();

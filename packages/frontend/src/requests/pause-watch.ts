@@ -52,6 +52,7 @@ export class PauseWatch {
   /** The total time for which long computations have kept the node from reading its sockets. */
   computedMs = 0;
   hasPeers = (): boolean => false;
+  onCaughtUp: (() => void) | undefined;
   readonly #clock: Clock;
   readonly #backlogs: (() => boolean)[] = [];
   #timer: Timer | undefined;
@@ -157,7 +158,9 @@ export class PauseWatch {
     catchUp.proxyBytes = 0;
     // Whether the first clients that waited give up decides whether the held writes are refused.
     const isUndecided = isNearTimeout(delayMs) && this.#held.length > 0 && this.hasPeers();
-    if ((catchUp.quietTicks >= CATCH_UP_TICKS && !isUndecided) || nowMs >= catchUp.untilMs) this.#release();
+    if ((catchUp.quietTicks < CATCH_UP_TICKS || isUndecided) && nowMs < catchUp.untilMs) return;
+    this.#release();
+    this.onCaughtUp?.();
   }
 
   #release(): void {

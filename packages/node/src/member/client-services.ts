@@ -63,6 +63,7 @@ export class ClientServices {
     this.#failover = failover;
     parts.requests.pauses.hasPeers = () => directory.members().length > 1;
     parts.requests.admission.takeForwardedCount = () => replica.takeForwardedCount();
+    parts.requests.pauses.onCaughtUp = () => replica.resumeWrites();
     const birthTimeMs = (): number => replica.clusterClock.nowMs();
     parts.requests.attach({ local: reception, failover, state: replica.requests, birthTimeMs });
     authenticator.useTokens(tokenSourceOf(context, failover));
