@@ -198,6 +198,11 @@ export class Connection {
     return Number(this.welcome.extensions?.electionTimeoutMs ?? timeouts.electionMs);
   }
 
+  /** A longer election timeout means slower hosts, so the client waits this many times longer for the node. */
+  get timeScale(): number {
+    return Math.max(1, this.electionMs / timeouts.electionMs);
+  }
+
   get underWay(): number {
     return this.#underWay.size;
   }

@@ -95,7 +95,7 @@ export class FailureDetector {
   #pursue(connection: Connection, suspicion: Suspicion, nowMs: number): void {
     const { liveness } = connection;
     const isSole = connection === this.#link.connection && !this.#link.hasAlternatives;
-    const silenceMs = Math.max(scaleOf(connection) * client.silenceMs, isSole ? client.soleSilenceMs : 0);
+    const silenceMs = Math.max(connection.timeScale * client.silenceMs, isSole ? client.soleSilenceMs : 0);
     const waitedMs = nowMs - suspicion.probedAtMs;
     if (waitedMs >= silenceMs + suspicion.transferMs) {
       if (nowMs - liveness.heardAtMs >= silenceMs + suspicion.transferMs) {
@@ -135,7 +135,7 @@ export class FailureDetector {
       const isDeposed = suspect.isLeader && other.leader !== null && other.leader !== suspect.leader;
       const isTransferred = this.#clock.monotonicMs() >= sinceMs + suspicion.transferMs;
       if (isDeposed ? successes >= 1 : successes >= 2 && isTransferred) return true;
-      await pause(this.#clock, scaleOf(suspect) * CHECK_MS, signal);
+      await pause(this.#clock, suspect.timeScale * CHECK_MS, signal);
     }
     return false;
   }
@@ -149,9 +149,8 @@ export class FailureDetector {
 /** Infinity if the node owes nothing that is a reason to leave it. */
 function probeDueAtMs(connection: Connection): number {
   const { owedSinceMs, servedAtMs, stalledUntilMs, roundTripMs } = connection.liveness;
-  const scale = scaleOf(connection);
   const after = (sinceMs: number, waitMs: number): number =>
-    Math.max(sinceMs, servedAtMs, stalledUntilMs) + scale * waitMs + roundTripMs;
+    Math.max(sinceMs, servedAtMs, stalledUntilMs) + connection.timeScale * waitMs + roundTripMs;
   let dueAtMs = after(owedSinceMs, probeAfterMs.value);
   for (const { operation, sentAtMs } of connection.requests) {
     // Requests are in the order of their sending.
@@ -171,9 +170,5 @@ function patienceMsOf(connection: Connection, { probedAtMs }: Suspicion): number
     break;
   }
   const waitMs = Math.min(client.patienceMsMax, patienceMs.value * PATIENCE_FACTOR ** (attempts - 1));
-  return scaleOf(connection) * waitMs + connection.liveness.expectedMs(probedAtMs);
-}
-
-function scaleOf({ electionMs }: Connection): number {
-  return electionMs > timeouts.electionMs ? electionMs / timeouts.electionMs : 1;
+  return connection.timeScale * waitMs + connection.liveness.expectedMs(probedAtMs);
 }
