@@ -11,6 +11,7 @@ export { type Admission, isSmallWrite, type Share, type SizedWrite, writeCost } 
 export type { AuditLog } from './requests/audit-log.ts';
 export { FairQueue, type QueueItem } from './requests/fair-queue.ts';
 export { isLateWrite, lateWrite, Sender } from './requests/late-writes.ts';
+export type { OutgoingRequest, RequestRoute } from './requests/outgoing-request.ts';
 export type { PauseWatch } from './requests/pause-watch.ts';
 export type {
   ProxiedCommand,
@@ -18,13 +19,12 @@ export type {
   ProxyConnection,
   ProxyHandler,
   RedisCommand,
-  RequestOrigin,
-  RequestRelay,
 } from './requests/proxy-ports.ts';
 export { ProxySenders } from './requests/proxy-senders.ts';
 export type { MeteredRequest, RequestDescription } from './requests/recorder.ts';
 export { type FailoverSink, RequestService } from './requests/request-service.ts';
 export { Requester } from './requests/requester.ts';
+export { retryingRoute } from './requests/retried-request.ts';
 export { belongsInSlowLog, firstIdOf } from './requests/slow-requests.ts';
 export type { WriteQueue } from './requests/write-queue.ts';
 export type { ConnectionSlot, ListenerSlots } from './resources/connection-limits.ts';

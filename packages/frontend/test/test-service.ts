@@ -3,10 +3,12 @@ import { Meters } from '@holdfast/monitoring';
 import type { RequestSink } from '@holdfast/protocol';
 import { systemClock } from '../../node/src/system-clock.ts';
 import { type FailoverSink, RequestService, type RequestServicePorts } from '../src/requests/request-service.ts';
+import { retryingRoute } from '../src/requests/retried-request.ts';
 
 /** Without a sink it answers like a node that is starting. */
 export function testService(sink?: RequestSink, ports: Partial<RequestServicePorts> = {}): RequestService {
   const service = new RequestService({
+    route: retryingRoute,
     clock: systemClock,
     randomBytes,
     soon: queueMicrotask,
@@ -22,7 +24,6 @@ export function testService(sink?: RequestSink, ports: Partial<RequestServicePor
 export function attachSink(service: RequestService, sink: RequestSink, birthTimeMs = (): number => 1_000): void {
   const failover: FailoverSink = {
     isForwarding: false,
-    failOver: () => Promise.resolve(),
     submitView: (_query, _timeoutMs, target) => target.fail(0, { code: 'NOT_READY', problem: 'there is no state' }),
     submitWrite: (...write) => sink.submitWrite(...write),
     submitQuery: (...query) => sink.submitQuery(...query),

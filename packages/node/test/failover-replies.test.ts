@@ -6,15 +6,14 @@ import { ManualClock, settled } from '../../replica/test/manual-clock.ts';
 import { Failover } from '../src/requests/failover.ts';
 
 const complete = { outcome: 'applied', output: new Uint8Array(1_000) };
-const duplicate = { outcome: 'applied', output: null };
 const unknown: Failure = { code: 'OUTCOME_UNKNOWN', requestId: '' };
 const overloaded: Failure = { code: 'OVERLOADED', problem: 'full' };
 const notProposed: Failure = { code: 'NO_QUORUM', problem: 'no leader' };
 
 type Step = readonly [from: 'local' | 'peer', result: Failure | { outcome: string }];
 
-/** What the caller gets if the attempts end in this order, just before its 3 seconds have passed. */
-async function resultsOf(steps: readonly Step[], hasPeer = true): Promise<object[]> {
+/** What the caller gets if the local attempt times out with `ifCut`, and the open one ends just before 3 s have passed. */
+async function resultsOf(ifCut: Failure, [from, result]: Step, hasPeer = true): Promise<object[]> {
   const clock = new ManualClock();
   const attempts = new Map<Step[0], ReplyTarget>();
   let identity: RequestIdentity | undefined;
@@ -24,7 +23,7 @@ async function resultsOf(steps: readonly Step[], hasPeer = true): Promise<object
       identity ??= given;
       assert.deepEqual(given, identity);
       attempts.set(name, target);
-      clock.after(timeoutMs, () => attempts.delete(name) && target.fail(0, unknown));
+      clock.after(timeoutMs, () => attempts.delete(name) && target.fail(0, ifCut));
     },
   });
   const failover = new Failover({
@@ -32,7 +31,7 @@ async function resultsOf(steps: readonly Step[], hasPeer = true): Promise<object
     log: () => {},
     local: { ...sink('local'), submitView: () => assert.fail('no view was read') },
     remote: { sink: hasPeer ? sink('peer') : undefined, connect: () => Promise.resolve() },
-    isEnabled: () => true,
+    isEnabled: () => hasPeer,
     probe: () => new Promise(() => {}),
   });
   const results: object[] = [];
@@ -44,37 +43,28 @@ async function resultsOf(steps: readonly Step[], hasPeer = true): Promise<object
   service.attach({ local: failover, failover, state: service.state, birthTimeMs: () => 0 });
   const request = { type: 'execute', commands: 1, reads: 0, input: new Uint8Array(100) } as const;
   new Requester(service, localPrincipal('test'), 3_000).send(request, caller);
-  await clock.pass(2_995);
-  for (const [from, result] of steps) {
-    if ('code' in result) attempts.get(from)?.fail(0, result);
-    else attempts.get(from)?.reply(0, 'effects' as Operation, result);
-    await settled();
-  }
+  await clock.pass(2_000);
+  await clock.pass(995);
+  assert.deepEqual([...attempts.keys()], [from]);
+  if ('code' in result) attempts.get(from)?.fail(0, result);
+  else attempts.get(from)?.reply(0, 'effects' as Operation, result);
+  await settled();
   return results;
 }
 
-const local = (result: Step[1]): Step => ['local', result];
-const peer = (result: Step[1]): Step => ['peer', result];
-
 describe('a slow Redis write', () => {
-  it('gets its replies once, from whichever attempt was applied first', async () => {
-    assert.deepEqual(await resultsOf([local(complete)], false), [complete]);
-    for (const steps of [
-      [peer(complete)],
-      [peer(duplicate), local(complete)],
-      [peer(unknown), local(complete)],
-      [local(duplicate), peer(complete)],
-      [local(complete), peer(complete)],
-    ]) {
-      assert.deepEqual(await resultsOf(steps), [complete]);
-    }
+  it('is cut short, and gets its replies from a peer under the same request ID', async () => {
+    assert.deepEqual(await resultsOf(unknown, ['peer', complete]), [complete]);
+  });
+
+  it('keeps its first attempt on a node without peers', async () => {
+    assert.deepEqual(await resultsOf(unknown, ['local', notProposed], false), [notProposed]);
   });
 
   it('is reported as not written only if that holds for both attempts', async () => {
-    assert.deepEqual(await resultsOf([local(notProposed), peer(notProposed)]), [notProposed]);
-    assert.deepEqual(await resultsOf([local(notProposed), peer(unknown)]), [unknown]);
-    assert.deepEqual(await resultsOf([local(unknown), peer(notProposed)]), [unknown]);
-    assert.deepEqual(await resultsOf([local(notProposed), peer(overloaded)]), [unknown]);
-    assert.deepEqual(await resultsOf([peer(duplicate), local(notProposed)]), [unknown]);
+    assert.deepEqual(await resultsOf(notProposed, ['peer', notProposed]), [notProposed]);
+    assert.deepEqual(await resultsOf(notProposed, ['peer', unknown]), [unknown]);
+    assert.deepEqual(await resultsOf(unknown, ['peer', notProposed]), [unknown]);
+    assert.deepEqual(await resultsOf(notProposed, ['peer', overloaded]), [unknown]);
   });
 });

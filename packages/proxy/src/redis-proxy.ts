@@ -57,7 +57,15 @@ export class RedisProxy {
     this.meters = meters;
     meters.facts.provide('local-token', () => ({ tokenFileProblem: settings.localTokenProblem?.() }));
     const resources = new Resources({ clock, log, meters, memoryLimit, descriptorsMax, isProxy: true });
+    const proxyId = Buffer.from(randomBytes(4)).toString('hex');
+    const upstreams = new Upstreams(context, settings, { proxy: platform.gauges().version, proxyId });
+    this.upstreams = upstreams;
+    const facts = (): PortFacts => this.port.facts;
+    const changes = new RemoteChanges(context, upstreams, facts);
+    const messages = new RemoteMessages(context, upstreams, facts);
+    this.#messages = messages;
     const requests = new RequestService({
+      route: () => new Relay(context, upstreams, messages),
       resources,
       clock,
       soon,
@@ -67,15 +75,8 @@ export class RedisProxy {
       bytesShare: BYTES_SHARE,
     });
     this.#requests = requests;
-    const proxyId = Buffer.from(randomBytes(4)).toString('hex');
-    const upstreams = new Upstreams(context, settings, { proxy: platform.gauges().version, proxyId });
-    this.upstreams = upstreams;
     this.#authenticator = new ProxyAuthenticator(context, settings, upstreams, requests.audit);
-    const facts = (): PortFacts => this.port.facts;
-    const changes = new RemoteChanges(context, upstreams, facts);
-    const messages = new RemoteMessages(context, upstreams, facts);
-    this.#messages = messages;
-    requests.useRelay(new Relay(context, upstreams, messages), {
+    requests.attachState({
       causeOf: (id) => changes.causeOf(id),
       committed() {
         const { index = 0, machineVersion: version = 0, replicas = 0 } = upstreams.some?.status ?? {};

@@ -12,7 +12,7 @@
  */
 import { Threshold, type Timer } from '@holdfast/base';
 import { GracefulAbort } from '@holdfast/client/internal';
-import { lateWrite, type RequestOrigin } from '@holdfast/frontend';
+import { lateWrite, type OutgoingRequest } from '@holdfast/frontend';
 import { type Failure, RequestError } from '@holdfast/protocol';
 import type { ProxyContext } from './context.ts';
 import type { Upstream } from './upstream.ts';
@@ -21,13 +21,6 @@ import type { Upstream } from './upstream.ts';
 const orphanAfterMs = new Threshold('proxy.orphanAfterMs', 50, [1, 10]);
 const CHECK_MS = 50;
 const SPARE_MAX = 1_024;
-
-export interface OpenWrite {
-  readonly upstream: Upstream;
-  /** The connections whose commands it carries. */
-  readonly origins: readonly RequestOrigin[];
-  readonly signal: AbortSignal;
-}
 
 interface Progress {
   readonly sinceMs: number;
@@ -40,7 +33,7 @@ interface Progress {
 export class WriteFence {
   readonly #context: ProxyContext;
   /** Oldest first. */
-  readonly #open = new Map<OpenWrite, Progress>();
+  readonly #open = new Map<OutgoingRequest, Progress>();
   /** The empty writes in progress. */
   readonly #fences = new Set<Promise<unknown>>();
   /** Those that have not been sent yet, which further unknown outcomes can share. */
@@ -59,9 +52,9 @@ export class WriteFence {
     const { clock } = this.#context;
     const waits = [...this.#fences];
     const nowMs = clock.monotonicMs();
-    for (const [{ origins }, progress] of this.#open) {
+    for (const [{ senders }, progress] of this.#open) {
       if (!orphanAfterMs.isReachedBy(nowMs - progress.sinceMs)) break;
-      if (!origins.some(hasClosed)) continue;
+      if (!senders.some(({ hasClosed }) => hasClosed)) continue;
       progress.ended ??= new Promise((resolve) => {
         progress.onEnded = resolve;
       });
@@ -77,17 +70,18 @@ export class WriteFence {
     });
   }
 
-  open(upstream: Upstream, origins: readonly RequestOrigin[]): OpenWrite {
+  /** Tracks a write until it ends, through all its deferrals. The signal aborts once it is late. */
+  open(upstream: Upstream, write: OutgoingRequest): AbortSignal {
     const { clock } = this.#context;
     const controller = this.#spare.pop() ?? new AbortController();
-    const write = { upstream, origins, signal: controller.signal };
     this.#open.set(write, { sinceMs: clock.monotonicMs(), controller });
     this.#timer ??= clock.after(CHECK_MS, this.#check);
-    for (const { sender } of origins) if (sender !== undefined) sender.onGiveUp = this.#checkSoon;
-    return write;
+    for (const sender of write.senders) sender.onGiveUp = this.#checkSoon;
+    write.onEnd = (failure) => this.#close(upstream, write, failure);
+    return controller.signal;
   }
 
-  close(write: OpenWrite, failure: Failure | undefined): void {
+  #close(upstream: Upstream, write: OutgoingRequest, failure: Failure | undefined): void {
     const { onEnded, controller } = this.#open.get(write) ?? {};
     if (controller?.signal.aborted === false && this.#spare.length < SPARE_MAX) this.#spare.push(controller);
     this.#open.delete(write);
@@ -96,7 +90,7 @@ export class WriteFence {
       return;
     }
     this.#context.counters.unknownOutcomes += 1;
-    void this.#fence(write.upstream).then(onEnded);
+    void this.#fence(upstream).then(onEnded);
   }
 
   /** If the empty write fails, the next write of that token has the same effect. */
@@ -127,16 +121,12 @@ export class WriteFence {
     this.#isCheckDue = false;
     this.#timer?.cancel();
     this.#timer = this.#open.size > 0 ? clock.after(CHECK_MS, this.#check) : undefined;
-    for (const [{ origins, signal }, { controller }] of this.#open) {
-      if (signal.aborted || !origins.some((origin) => origin.isLate(nowMs))) continue;
+    for (const [write, { controller }] of this.#open) {
+      if (controller.signal.aborted || !write.isLate(nowMs)) continue;
       counters.abandonedWrites += 1;
       // Other connections whose commands it carries need its outcome. If nothing was written, theirs are sent again.
-      const isAwaited = origins.some((origin) => !origin.isLate(nowMs));
+      const isAwaited = write.senders.some((sender) => !sender.isLate(nowMs));
       controller.abort(isAwaited ? new GracefulAbort(lateWrite) : new RequestError(lateWrite));
     }
   };
-}
-
-function hasClosed({ sender }: RequestOrigin): boolean {
-  return sender?.hasClosed === true;
 }

@@ -7,7 +7,6 @@ import {
   isLinearizable,
   type LocalState,
   type Operation,
-  operationCodes,
   type ReplyTarget,
   type RequestIdentity,
   type RequestSink,
@@ -61,7 +60,7 @@ export class Requests implements RequestSink<StateQuery>, LocalState {
     const failure = notReady() ?? refusalOf(operationCode);
     // A client gives up on an attempt after two seconds. If every attempt took longer, it would never get its reply, so
     // a retry of an applied write does not go through the log. Refusing one for lack of space would be untrue.
-    const mayRepeat = failure === undefined ? operationCode !== operationCodes.execute : failure.code === 'NO_SPACE';
+    const mayRepeat = failure === undefined || failure.code === 'NO_SPACE';
     const applied = mayRepeat ? machine().replyTo(identity) : undefined;
     if (applied?.ok === true) reply.reply(replyNumber, applied.operation as Operation, applied.answer);
     else if (applied !== undefined) reply.fail(replyNumber, applied.failure);

@@ -27,14 +27,14 @@ describe('failover in virtual time', function () {
     return [await cluster.complete(promise), scheduler.nowMs - startMs];
   }
 
-  it('hedges a Redis INCR after two seconds if its node cannot reach the leader, and then forwards at once', async () => {
+  it('forwards a Redis INCR after two seconds if its node cannot reach the leader, and then forwards at once', async () => {
     const redis = connectRedis(follower);
     assert.equal(await cluster.complete(redis.send('INCR', 'n')), 1);
     cluster.world.network.setLink(leader.name, follower.name, 'lossy');
-    const [hedged, hedgedMs] = await timed(redis.send('INCR', 'n'));
+    const [first, firstMs] = await timed(redis.send('INCR', 'n'));
     const [forwarded, forwardedMs] = await timed(redis.send('INCR', 'n'));
-    assert.deepEqual([hedged, forwarded], [2, 3]);
-    assert.ok(hedgedMs >= 2_000 && hedgedMs < 2_100 && forwardedMs < 100, `${hedgedMs} and ${forwardedMs} ms`);
+    assert.deepEqual([first, forwarded], [2, 3]);
+    assert.ok(firstMs >= 2_000 && firstMs < 2_100 && forwardedMs < 100, `${firstMs} and ${forwardedMs} ms`);
 
     cluster.world.network.heal();
     await cluster.run(3_000);
@@ -49,6 +49,12 @@ describe('failover in virtual time', function () {
     await cluster.complete(redis.send('SET', 'k', value));
     cluster.world.network.setLink(leader.name, follower.name, 'lossy');
     assert.ok(String(await cluster.complete(redis.send('GETDEL', 'k'))) === value);
+  });
+
+  it('answers a write whose first attempt is applied after it was cut short, although its retry is too slow', async () => {
+    await cluster.complete(connectRedis(leader).send('SET', 'n', '0'));
+    for (const { trouble } of cluster.machines) trouble.syncMs = () => 2_200;
+    assert.equal(await cluster.complete(connectRedis(follower).send('INCR', 'n')), 1);
   });
 
   it('does not count a node for WAIT that lacks the write which it has forwarded', async () => {

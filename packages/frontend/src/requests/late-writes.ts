@@ -11,8 +11,6 @@ const gaveUpMs = new Threshold('frontend.gaveUpMs', timeouts.gaveUpMs, [300, 800
 const lateMs = new Threshold('frontend.lateWriteMs', timeouts.closedClientMs, [100, 1_000]);
 /** A request may have waited this long in its socket, during a pause that was too short to be detected. */
 const UNDETECTED_MS = 250;
-/** The timer that sends a write to a peer at a usual timeout may fire this early, and that copy needs its full validity. */
-const EARLY_TIMER_MS = 5;
 /** After a short timeout, a proposal is valid for at least this long. */
 const renewalMs = new Threshold('frontend.renewalMs', 250, [100, 200]);
 
@@ -111,9 +109,7 @@ export function proposalValidity(sinceMs: number, nowMs: number): number | 'late
   const grownMs = waitedMs - timeouts.shortClientMs - renewalMs.value;
   const untilMs = waitedMs + (renewalMs.isExceededBy(grownMs) ? grownMs : renewalMs.value);
   // An expiry just before a usual timeout moves behind it too, because the next copy would race with the client's close.
-  const usualMs = timeouts.usualClientMs.find(
-    (ms) => waitedMs < ms - EARLY_TIMER_MS && untilMs > ms - timeouts.overrunMs,
-  );
+  const usualMs = timeouts.usualClientMs.find((ms) => waitedMs < ms && untilMs > ms - timeouts.overrunMs);
   return sinceMs + (usualMs === undefined ? untilMs : usualMs + timeouts.overrunMs);
 }
 

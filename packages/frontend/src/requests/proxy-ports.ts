@@ -1,6 +1,5 @@
-/** Where the request service meets Redis proxies: in a proxy, its way to the nodes; on a node, what serves a proxy. */
+/** What the request service of a node needs to serve Redis proxies. */
 import type {
-  ClientCommand,
   EffectsCommand,
   ExecuteCommand,
   Failure,
@@ -8,36 +7,14 @@ import type {
   Operation,
   ProxyQuery,
   ProxyWrite,
-  Query,
   RefreshCommand,
   ReplyTarget,
-  ViewQuery,
 } from '@holdfast/protocol';
 import type { Principal } from '../principal.ts';
-import type { Sender } from './late-writes.ts';
 import type { RequestDescription } from './recorder.ts';
-
-/** On whose behalf a request is made. */
-export interface RequestOrigin {
-  readonly principal: Principal;
-  readonly sender: Sender | undefined;
-  isLate(nowMs: number): boolean;
-}
 
 /** The internal commands of the Redis front end. */
 export type RedisCommand = ExecuteCommand | EffectsCommand | RefreshCommand | FlushCommand;
-
-/** Takes every request of a proxy, and is the only layer that retries it. */
-export interface RequestRelay {
-  /** @param others whose commands the request carries too */
-  send(
-    origin: RequestOrigin,
-    request: Query | ViewQuery | ClientCommand | RedisCommand,
-    timeoutMs: number,
-    target: ReplyTarget,
-    others: readonly RequestOrigin[] | undefined,
-  ): void;
-}
 
 /** One native connection, with the principal that its handshake has authenticated. */
 export interface ProxyConnection {

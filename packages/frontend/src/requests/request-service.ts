@@ -8,12 +8,8 @@ import {
   definitionOf,
   definitionOfCode,
   describe,
-  type EffectsCommand,
-  type ExecuteCommand,
   encodeCommandBody,
   type Failure,
-  type FailureCode,
-  type FlushCommand,
   failureOf,
   invalid,
   isProxyRequest,
@@ -22,7 +18,6 @@ import {
   operationCodes,
   type ProxyQuery,
   type Query,
-  type RefreshCommand,
   type ReplyTarget,
   type Request,
   RequestError,
@@ -43,14 +38,9 @@ import { Resources } from '../resources/resources.ts';
 import { Admission, writeCost } from './admission.ts';
 import { AuditLog } from './audit-log.ts';
 import { IdentityPools } from './identity-pool.ts';
+import type { ListenerWrite, RequestRoute } from './outgoing-request.ts';
 import { PauseWatch } from './pause-watch.ts';
-import {
-  answeringAs,
-  type ProxiedCommand,
-  type ProxiedWrite,
-  type ProxyHandler,
-  type RequestRelay,
-} from './proxy-ports.ts';
+import { answeringAs, type ProxiedCommand, type ProxiedWrite, type ProxyHandler } from './proxy-ports.ts';
 import { Recorder, type RecorderPorts } from './recorder.ts';
 import { Submission } from './submission.ts';
 import { WriteQueue } from './write-queue.ts';
@@ -63,14 +53,13 @@ export interface RequestServicePorts extends RecorderPorts {
   /** See `Admission`. */
   readonly bytesShare?: number;
   readonly electionTimeoutMs?: number;
+  readonly route: (service: RequestService) => RequestRoute;
 }
 
 /** Takes the requests of HTTP and Redis callers, whom a peer serves while the local replica cannot. */
 export interface FailoverSink extends RequestSink, Pick<LocalState, 'submitView'> {
   /** The local replica is unavailable. Everything but views is forwarded to a peer. */
   readonly isForwarding: boolean;
-  /** Reports that the local replica is slow or unavailable. Resolves after an attempt to connect to a peer. */
-  failOver(code: FailureCode): Promise<void>;
 }
 
 /** The member that serves the requests. */
@@ -82,8 +71,6 @@ interface AttachedMember {
   /** The cluster time at which a new client id is created. */
   birthTimeMs(): number;
 }
-
-export type ListenerWrite = ClientCommand | ExecuteCommand | EffectsCommand | RefreshCommand | FlushCommand;
 
 /** A native client numbers and retries its writes itself. */
 interface NativeClient extends Pick<RequestIdentity, 'clientId' | 'bornMs'> {
@@ -107,7 +94,6 @@ const starting: Failure = { code: 'NOT_READY', problem: 'this node is starting' 
 const paused: Failure = { code: 'NOT_READY', problem: 'this node was paused for longer than the timeout of the write' };
 const refusing: FailoverSink = {
   isForwarding: false,
-  failOver: () => Promise.resolve(),
   submitView: (_query, _timeoutMs, target) => target.fail(0, starting),
   submitWrite: (_identity, _code, _body, _timeoutMs, target, number) => target.fail(number, starting),
   submitQuery: (_query, _timeoutMs, target, number) => target.fail(number, starting),
@@ -142,8 +128,7 @@ export class RequestService {
   readonly recorder: Recorder;
   /** Set on a node. */
   proxies: ProxyHandler | undefined;
-  /** Set in a proxy, which has no replica. */
-  relay: RequestRelay | undefined;
+  readonly route: RequestRoute;
   readonly #soon: RecorderPorts['soon'];
   readonly #closing = new AbortController();
   readonly #electionTimeoutMs: number;
@@ -163,6 +148,7 @@ export class RequestService {
     this.audit = new AuditLog(clock, log);
     this.recorder = new Recorder(ports);
     this.identities = new IdentityPools({ randomBytes, birthTimeMs: () => this.#member.birthTimeMs() });
+    this.route = ports.route(this);
   }
 
   /** Aborts when the node stops for good. */
@@ -174,8 +160,8 @@ export class RequestService {
     return this.#member.state;
   }
 
-  get failover(): Pick<FailoverSink, 'isForwarding' | 'failOver'> {
-    return this.#member.failover;
+  get isForwarding(): boolean {
+    return this.#member.failover.isForwarding;
   }
 
   totalWaitMs(defaultMs: number): number {
@@ -194,9 +180,8 @@ export class RequestService {
   }
 
   /** For a proxy, which has no member, and knows only this much of the state. */
-  useRelay(relay: RequestRelay, state: Pick<LocalState, 'causeOf' | 'committed'>): void {
-    this.relay = relay;
-    this.#member = { ...detached, failover: { ...refusing, isForwarding: true }, state: { ...noState, ...state } };
+  attachState(state: Pick<LocalState, 'causeOf' | 'committed'>): void {
+    this.#member = { ...detached, state: { ...noState, ...state } };
   }
 
   /** Releases a member that has stopped. */

@@ -19,8 +19,9 @@ import {
 import { hasAccess, missingAccess, outsideScope } from '../authorization/rights.ts';
 import type { Principal } from '../principal.ts';
 import type { Sender } from './late-writes.ts';
+import { type ListenerRequest, OutgoingRequest } from './outgoing-request.ts';
 import type { RequestService } from './request-service.ts';
-import { type ListenerRequest, payloadBytes, RetriedRequest } from './retried-request.ts';
+import { payloadBytes } from './retried-request.ts';
 
 /**
  * The request service, bound to one principal. It has the methods of a client, but no connection, so a listener
@@ -78,7 +79,7 @@ export class Requester extends Operations {
    */
   send(request: ListenerRequest, target: ReplyTarget, others?: readonly Requester[]): void {
     const timeoutMs = this.defaultTimeoutMs + transferMs(payloadBytes(request));
-    new RetriedRequest(this, request, timeoutMs, target, others).start();
+    this.service.route.send(new OutgoingRequest(this.service.clock, this, request, target, others), timeoutMs);
   }
 
   /** Like `send`, with a promise. */
@@ -100,7 +101,7 @@ export class Requester extends Operations {
         throw invalid(`${request.type} is read-only and does not accept a request id`, 'omit the request id');
       }
       const repeated = requestId === undefined ? undefined : service.identities.resume(principal.name, requestId);
-      new RetriedRequest(this, request, timeoutMs, {
+      const outgoing = new OutgoingRequest(service.clock, this, request, {
         reply(_number, operation, value) {
           try {
             // Encoding copies the answer out of the replica's memory.
@@ -113,7 +114,8 @@ export class Requester extends Operations {
           if (absentAsUndefined && failure.code === 'NOT_FOUND') resolve(undefined);
           else reject(new RequestError(failure));
         },
-      }).start(repeated);
+      });
+      service.route.send(outgoing, timeoutMs, repeated);
     });
     return isQuick(request.type) ? answer : this.#within(answer, timeoutMs, signal);
   }

@@ -1,6 +1,13 @@
 import { isLoopback, joinHostPort, splitHostPort } from '@holdfast/base';
 import type { Authenticator } from '@holdfast/frontend';
-import { type Backend, localPrincipal, Requester, RequestService, rootPrincipal } from '@holdfast/frontend';
+import {
+  type Backend,
+  localPrincipal,
+  Requester,
+  RequestService,
+  retryingRoute,
+  rootPrincipal,
+} from '@holdfast/frontend';
 import { HttpPort } from '@holdfast/http';
 import type { Meters } from '@holdfast/monitoring';
 import { invalid } from '@holdfast/protocol';
@@ -62,6 +69,7 @@ export class Gateways {
     this.#releaseCaches = limitRedisMemory(resources.memory, this.#shared);
     resources.memory.start();
     this.requests = new RequestService({
+      route: retryingRoute,
       electionTimeoutMs: electionTimeoutMs(config.tickMs),
       resources,
       clock,

@@ -52,16 +52,17 @@ export class ClientServices {
       local: reception,
       queueScale: parts.environment.memory?.queueScale,
     });
+    const hasPeers = (): boolean => directory.size > 1;
     const failover = new Failover({
       clock,
       log,
       local: reception,
       remote: this.#forwarding,
-      isEnabled: () => notReady() === undefined,
+      isEnabled: () => notReady() === undefined && hasPeers(),
       probe: (timeoutMs) => readThrough(replica, timeoutMs),
     });
     this.#failover = failover;
-    parts.requests.pauses.hasPeers = () => directory.members().length > 1;
+    parts.requests.pauses.hasPeers = hasPeers;
     parts.requests.admission.takeForwardedCount = () => replica.takeForwardedCount();
     parts.requests.pauses.onCaughtUp = () => replica.resumeWrites();
     const birthTimeMs = (): number => replica.clusterClock.nowMs();

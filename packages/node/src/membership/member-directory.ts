@@ -110,6 +110,10 @@ export class MemberDirectory {
     return [...this.#members.values()];
   }
 
+  get size(): number {
+    return this.#members.size;
+  }
+
   /** Calls `listener` after every change. Returns what ends it. */
   subscribe(listener: () => void): () => void {
     this.#listeners.add(listener);

@@ -6,7 +6,6 @@ import {
   type FailureCode,
   isQuick,
   type Operation,
-  operationCodes,
   type Query,
   quickWriteBytesMax,
   type ReplyTarget,
@@ -30,7 +29,7 @@ export interface FailoverPorts {
   readonly local: RequestSink & Pick<FailoverSink, 'submitView'>;
   /** A connection to another member. */
   readonly remote: { readonly sink: RequestSink | undefined; connect(): Promise<void> };
-  /** False while the node starts or stops. */
+  /** False while the node starts or stops, or has no peers. */
   readonly isEnabled: () => boolean;
   /** A linearizable read from the local replica. */
   readonly probe: (timeoutMs: number) => Promise<void>;
@@ -64,9 +63,7 @@ export class Failover implements FailoverSink {
   ): void {
     const remote = this.#remote();
     if (remote === undefined) {
-      // An `execute` request is hedged instead of being cut short.
-      const isQuickWrite = operationCode !== operationCodes.execute && body.length <= quickWriteBytesMax;
-      const localMs = isQuickWrite ? attemptMs(timeoutMs) : timeoutMs;
+      const localMs = this.#localMs(timeoutMs, body.length <= quickWriteBytesMax);
       this.#ports.local.submitWrite(identity, operationCode, body, localMs, this.#observe(target), number);
       return;
     }
@@ -88,12 +85,11 @@ export class Failover implements FailoverSink {
     if (!isReplicated(query)) local.submitQuery(query, timeoutMs, target, number);
     else if (remote !== undefined)
       remote.submitQuery(query, timeoutMs, this.#orLocal(query, timeoutMs, target), number);
-    else
-      local.submitQuery(query, isQuick(query.type) ? attemptMs(timeoutMs) : timeoutMs, this.#observe(target), number);
+    else local.submitQuery(query, this.#localMs(timeoutMs, isQuick(query.type)), this.#observe(target), number);
   }
 
   submitView(query: ViewQuery, timeoutMs: number, target: ReplyTarget): void {
-    this.#ports.local.submitView(query, attemptMs(timeoutMs), this.#observe(target));
+    this.#ports.local.submitView(query, this.#localMs(timeoutMs, true), this.#observe(target));
   }
 
   close(): void {
@@ -114,6 +110,12 @@ export class Failover implements FailoverSink {
 
   #remote(): RequestSink | undefined {
     return this.#isSuspect && this.#ports.isEnabled() ? this.#ports.remote.sink : undefined;
+  }
+
+  /** The local attempt of a quick request is cut short, which leaves time for a peer to answer. */
+  #localMs(timeoutMs: number, isQuickRequest: boolean): number {
+    const isCut = isQuickRequest && this.#ports.isEnabled() && localAttemptMs.isExceededBy(timeoutMs);
+    return isCut ? localAttemptMs.value : timeoutMs;
   }
 
   /** The failure is passed on after the connection attempt, so that the retry can use it. */
@@ -174,11 +176,6 @@ class Attempt implements ReplyTarget {
   fail(number: number, failure: Failure): void {
     this.#onFailure(this.#target, number, failure);
   }
-}
-
-/** The timeout of a local attempt, which leaves time for a peer to answer. */
-function attemptMs(timeoutMs: number): number {
-  return localAttemptMs.isExceededBy(timeoutMs) ? localAttemptMs.value : timeoutMs;
 }
 
 /** Whether every member gives the same answer. Status, statistics and backups belong to one node. */

@@ -35,6 +35,8 @@ export interface ClusterAccess {
   readonly changes: ChangeSource;
   /** The source of keyspace notifications. Undefined if `changes` delivers them itself. */
   readonly watcher: Pick<ClientApi, 'watch'> | undefined;
+  /** A replica in this process can serve reads now. */
+  readonly hasLocalState: boolean;
 
   /** Executes a read-only run. */
   read(run: Run, ports: ReadPorts): void;
@@ -55,6 +57,8 @@ export interface ClusterAccess {
   info(session: Caller, args: readonly Buffer[], ownText: () => string): Promise<string>;
   script(session: Caller, args: readonly Buffer[]): Promise<Reply>;
   pubsub(session: Caller, args: readonly Buffer[]): Reply | Promise<Reply>;
+  /** Tells a node of an unsupported command that was refused elsewhere, because `doctor` asks only nodes. */
+  reportUnsupported?(session: Caller, name: string): void;
 
   /** Sends a message at most once, and returns the number of its receivers. */
   publish(requester: Requester, publication: Publication): number | Promise<number>;

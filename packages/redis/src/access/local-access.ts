@@ -63,6 +63,10 @@ export class LocalAccess implements ClusterAccess {
     this.#peers = peers;
   }
 
+  get hasLocalState(): boolean {
+    return !readsOnLeader(this.watcher);
+  }
+
   read(run: Run, ports: ReadPorts): void {
     const ids = plainGets(run.units);
     if (readsOnLeader(run.requester)) forward(run, ports, ids, ids && (() => get(run, ports, ids, false)));
@@ -165,5 +169,5 @@ function execute(run: Run, { environment, sendToLeader }: ReadPorts): void {
 
 /** While the local replica is unavailable, reads are executed like writes. */
 function readsOnLeader({ service }: Requester): boolean {
-  return service.failover.isForwarding;
+  return service.isForwarding;
 }

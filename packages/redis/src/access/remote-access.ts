@@ -30,6 +30,7 @@ interface MessageStreams {
 export class RemoteAccess implements ClusterAccess {
   readonly changes: Required<ChangeSource>;
   readonly watcher = undefined;
+  readonly hasLocalState = false;
   readonly pubsub = callOnNode;
   readonly #messages: MessageStreams;
 
@@ -118,6 +119,11 @@ export class RemoteAccess implements ClusterAccess {
     return args
       .slice(2)
       .map((sha, at) => Number(found[at] === ':1' || scripts.get(String(sha).toLowerCase()) !== undefined));
+  }
+
+  reportUnsupported(session: Caller, name: string): void {
+    // The node refuses it too.
+    callOnNode(session, [name]).catch(() => {});
   }
 
   publish(requester: Requester, publication: Publication): Promise<number> {

@@ -31,9 +31,9 @@ async function randomkey(database: Database): Promise<Reply> {
 
 async function dbsize(database: Database): Promise<number> {
   const { requester, number } = database;
-  const { state, failover } = requester.service;
+  const { state } = requester.service;
   const isUnscoped = requester.principal.scope === undefined;
-  if (isUnscoped && !failover.isForwarding) {
+  if (isUnscoped && database.cluster.hasLocalState) {
     const { nowMs } = await readView(requester, (view) => ({ nowMs: view.nowMs }));
     return (await state.totals(databaseOf, nowMs)).get(number)?.count ?? 0;
   }

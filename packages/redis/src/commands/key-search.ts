@@ -88,8 +88,7 @@ export async function allKeys(database: Database, search: Search): Promise<Encod
     }
     count += 1;
   };
-  const isLocal = !database.requester.service.failover.isForwarding;
-  if (search.type === undefined && isLocal) await visitLocalKeys(database, search, add);
+  if (search.type === undefined && database.cluster.hasLocalState) await visitLocalKeys(database, search, add);
   else {
     for await (const items of pagesOf(database, search)) {
       for (const key of keysIn(await ofType(items, database, search), database, search)) add(key);

@@ -1,6 +1,5 @@
 /** The one place that decides whether a connection may ask for a command. */
 
-import type { Requester } from '@holdfast/frontend';
 import { fitsArity, wrongArity } from '../commands/call.ts';
 import type { Command } from '../commands/definition.ts';
 import { requireAccess, requireDatabase } from '../commands/permissions.ts';
@@ -18,7 +17,7 @@ export function whyNot(
 ): string | undefined {
   const own = command?.kind === 'connection' ? command : undefined;
   if (session.principal === undefined && own?.isForAnyone !== true) return noAuth;
-  if (command === undefined) return refuseUnknown(args, session.requester);
+  if (command === undefined) return refuseUnknown(args, session);
   const { arity, name } = command;
   if (!fitsArity(arity, args)) return wrongArity(name).message;
   if (isOnlyListening(session) && own?.isForSubscribers !== true) {
@@ -61,13 +60,8 @@ export function isOnlyListening({ subscriptions, version }: ClientSession): bool
   return subscriptions > 0 && version === 2;
 }
 
-/** A proxy passes the name on to a node whenever it logs it, because `doctor` asks only nodes. */
-function refuseUnknown(args: readonly Buffer[], requester: Requester): string {
-  if (reportUnsupported(requester, args[0]) && requester.service.relay !== undefined) {
-    const query = { type: 'redis-call', version: 2, args: [Buffer.from(String(args[0]))] } as const;
-    // The node refuses it too.
-    requester.request(query).catch(() => {});
-  }
+function refuseUnknown(args: readonly Buffer[], session: ClientSession): string {
+  if (reportUnsupported(session.requester, args[0])) session.port.cluster.reportUnsupported?.(session, String(args[0]));
   return withUnsupportedHint(unknownCommand(args), args[0]);
 }
 

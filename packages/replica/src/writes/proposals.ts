@@ -56,6 +56,8 @@ export interface ProposalsPorts {
   readonly awaitedMembers?: (() => readonly string[]) | undefined;
   /** Refuses a command that the active version would apply wrongly. */
   readonly legacyRefusal?: (operationCode: number, body: Uint8Array) => Failure | undefined;
+  /** The result of a write that this node has applied, whoever proposed it. */
+  readonly replyTo?: (identity: RequestIdentity) => Reply | undefined;
   /** Hands one entry payload to Raft, here or at the leader. */
   readonly propose: (payload: Uint8Array) => ProposeOutcome;
   /** Something waits to be flushed at the end of this turn. */
@@ -357,7 +359,11 @@ export class Proposals {
         continue;
       }
       batch.waiters[position] = undefined;
-      waiter.target.fail(waiter.number, lateFailure(batch, position));
+      // An earlier attempt of the same write may have been applied while this one waited.
+      const identity = this.#isClosed ? undefined : batch.commands[position]?.identity;
+      const applied = identity && this.#ports.replyTo?.(identity);
+      if (applied?.ok === true) waiter.target.reply(waiter.number, applied.operation as Operation, applied.answer);
+      else waiter.target.fail(waiter.number, lateFailure(batch, position));
     }
     batch.earliestDeadlineMs = earliestDeadlineMs;
     if (batch.proposedAtMs === undefined) this.#removeAnswered(batch);

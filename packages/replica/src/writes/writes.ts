@@ -49,6 +49,7 @@ export class Writes {
       versionOf: versions.ofCommand,
       awaitedMembers,
       legacyRefusal: (operationCode, body) => legacyRefusal(machine(), operationCode, body),
+      replyTo: (request) => (isReady() ? machine().replyTo(request) : undefined),
       propose: (payload) => this.sequencer.propose(payload),
       wake: () => driver.wake(),
       writeParts: meters.writeParts,

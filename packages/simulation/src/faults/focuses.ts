@@ -59,7 +59,7 @@ const three = { nodes: 3, seconds: 4, faultEveryMs: 1_500, fixed: quick(60) } as
 const timeouts = { ...alone, seconds: 60, faults: ['timeout'], faultEveryMs: 2_000 } as const;
 const chunks = ['sessions.snapshotChunkBytes'];
 const steps = [...chunks, 'sessions.restoreCopyBytes'];
-const hedges = ['frontend.hedgeAfterMs', 'node.localAttemptMs'];
+const failovers = ['node.localAttemptMs'];
 const caching = { workload: 'caching', thresholds: ['redis.changeLagMs'] } as const;
 const proxied = { ...three, proxies: 2, seconds: 10, faultEveryMs: 4_000 } as const;
 const outages = ['proxy-crash', 'proxy-partition', 'kill', 'pause'] as const;
@@ -103,7 +103,7 @@ const focuses: readonly Focus[] = [
   },
   { ...three, workload: 'tokens', seconds: 16, faults: ['delay'], faultEveryMs: 5_000, fixed: { entries: 1 } },
   { ...alone, workload: 'population', seconds: 8, faults: ['kill', 'crash-in-checkpoint'], fixed: small(100) },
-  { ...three, workload: 'counters', faults: ['forwarding', 'stream-reset'], thresholds: hedges },
+  { ...three, workload: 'counters', faults: ['forwarding', 'stream-reset'], thresholds: failovers },
   {
     ...alone,
     workload: 'counters',

@@ -16,9 +16,9 @@ export const proxyBugs: readonly PlantedBug[] = [
     patches: [
       {
         file: relay,
-        find: '? this.#write(upstream, request, waitMs, origins)',
-        replace: `? this.#write(upstream, request, waitMs, origins).catch((error) =>
-          failureOf(error).code === 'OUTCOME_UNKNOWN' ? this.#write(upstream, request, waitMs, origins) : Promise.reject(error))`,
+        find: 'upstream.request(request, { timeoutMs: deadlineMs - nowMs, signal })',
+        replace: `upstream.request(request, { timeoutMs: deadlineMs - nowMs, signal }).catch((error) =>
+          failureOf(error).code === 'OUTCOME_UNKNOWN' ? upstream.request(request, { timeoutMs, signal }) : Promise.reject(error))`,
       },
     ],
     foundBy: ['commands once'],

@@ -5,10 +5,10 @@ const dispatcher = 'packages/client/src/dispatcher.ts';
 const retriedRequest = 'packages/frontend/src/requests/retried-request.ts';
 const failover = 'packages/node/src/requests/failover.ts';
 const authenticator = 'packages/frontend/src/authenticator.ts';
-const hedgesAtOnce = ['frontend.hedgeAfterMs'];
+const failsOverSoon = ['node.localAttemptMs'];
 const endedToken = ['ended tokens are refused'];
 
-/** Bugs in client retries, forwarding, hedging and token revocation. */
+/** Bugs in client retries, forwarding and token revocation. */
 export const requestBugs: readonly PlantedBug[] = [
   {
     name: 'timeout counts as a refusal',
@@ -43,14 +43,14 @@ export const requestBugs: readonly PlantedBug[] = [
     foundBy: wrongReplies,
   },
   {
-    name: 'hedge is a new write',
-    source: 'Dean and Barroso, The Tail at Scale: only idempotent requests may be hedged',
+    name: 'retry through a peer is a new write',
+    source: 'Raft thesis §6.3: a retry carries the serial number of the first attempt',
     breaks: 'a slow INCR is applied through the local replica and through a peer',
     patches: [
       {
         file: retriedRequest,
-        find: '    hedgeAfterMs.hits += 1;',
-        replace: '    this.#ticket = undefined;',
+        find: '      this.#retry(failure);',
+        replace: '      this.#ticket = undefined;\n      this.#retry(failure);',
       },
     ],
     foundBy: wrongReplies,
@@ -79,7 +79,7 @@ export const requestBugs: readonly PlantedBug[] = [
         replace: 'this.#pending.size',
       },
     ],
-    options: { workload: 'counters', nodes: 3, seconds: 10, faults: ['delay', 'one-way'], thresholds: hedgesAtOnce },
+    options: { workload: 'counters', nodes: 3, seconds: 10, faults: ['delay', 'one-way'], thresholds: failsOverSoon },
     foundBy: wrongReplies,
   },
   {

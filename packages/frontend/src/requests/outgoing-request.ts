@@ -1,0 +1,106 @@
+import type { Clock } from '@holdfast/base';
+import type {
+  ClientCommand,
+  EffectsAnswer,
+  Failure,
+  Operation,
+  Query,
+  ReplyTarget,
+  ViewQuery,
+  WriteSender,
+  WriteValidity,
+} from '@holdfast/protocol';
+import type { Principal } from '../principal.ts';
+import type { Ticket } from './identity-pool.ts';
+import type { Sender } from './late-writes.ts';
+import type { RedisCommand } from './proxy-ports.ts';
+
+export type ListenerWrite = ClientCommand | RedisCommand;
+/** What clients can send, and what only a listener in this process can. */
+export type ListenerRequest = Query | ViewQuery | ListenerWrite;
+
+/** On whose behalf a request is made. */
+interface Origin {
+  readonly principal: Principal;
+  readonly sender: Sender | undefined;
+}
+
+/** How requests reach the cluster. A node retries them itself, and a proxy relays them to a native client, which does. */
+export interface RequestRoute {
+  /** @param repeated the request ID of an earlier call */
+  send(outgoing: OutgoingRequest, timeoutMs: number, repeated?: Ticket): void;
+}
+
+const deferred: Failure = { code: 'OVERLOADED', problem: 'the write was deferred repeatedly, and nothing was written' };
+
+/** A request of a Redis or HTTP listener, with the rules that hold on every route. */
+export class OutgoingRequest implements WriteSender {
+  readonly request: ListenerRequest;
+  readonly principal: Principal;
+  /** The clients whose commands it carries. The node's own work has none. */
+  readonly senders: Sender[];
+  /** Called once, before the caller gets the result. */
+  onEnd: ((failure?: Failure) => void) | undefined;
+  readonly #clock: Clock;
+  readonly #target: ReplyTarget;
+  #submit: ((nowMs: number) => void) | undefined;
+  #deferredUntilMs = 0;
+
+  constructor(clock: Clock, origin: Origin, request: ListenerRequest, target: ReplyTarget, others?: readonly Origin[]) {
+    this.request = request;
+    this.principal = origin.principal;
+    this.senders = origin.sender === undefined ? [] : [origin.sender];
+    if (others !== undefined) for (const { sender } of others) if (sender !== undefined) this.senders.push(sender);
+    this.#clock = clock;
+    this.#target = target;
+  }
+
+  isLate(nowMs: number): boolean {
+    return this.senders.some((sender) => sender.isLate(nowMs));
+  }
+
+  awaitsCatchUp(nowMs: number): boolean {
+    return this.senders.some((sender) => sender.awaitsCatchUp(nowMs));
+  }
+
+  /** The strictest validity among its clients. */
+  validity(nowMs: number, leaderSinceMs?: number): WriteValidity {
+    let validity: WriteValidity = Number.POSITIVE_INFINITY;
+    for (const sender of this.senders) {
+      const other = sender.validity(nowMs, leaderSinceMs);
+      if (typeof validity === 'number' && typeof other === 'number') validity = Math.min(validity, other);
+      else if (validity !== 'never' && typeof other !== 'number') validity = other;
+    }
+    return validity;
+  }
+
+  /**
+   * Calls `submit`, and again whenever the leader defers the write within `deferralsMs`. A deferral writes nothing, but is
+   * the recorded result of its request ID, so each call must use a new one.
+   */
+  start(deferralsMs: number, submit: (nowMs: number) => void): void {
+    const nowMs = this.#clock.monotonicMs();
+    this.#submit = submit;
+    this.#deferredUntilMs = nowMs + deferralsMs;
+    submit(nowMs);
+  }
+
+  /** @param answer undefined for a missing key */
+  reply(operation: Operation, answer: Partial<EffectsAnswer> | undefined): void {
+    const nowMs = this.#clock.monotonicMs();
+    if (answer?.outcome === 'retry') {
+      if (nowMs < this.#deferredUntilMs) this.#submit?.(nowMs);
+      else this.fail(deferred);
+      return;
+    }
+    this.onEnd?.();
+    for (const sender of this.senders) sender.onProgress(nowMs);
+    if (answer === undefined) this.#target.fail(0, { code: 'NOT_FOUND', id: '' });
+    else this.#target.reply(0, operation, answer);
+  }
+
+  fail(failure: Failure): void {
+    this.onEnd?.(failure);
+    this.#target.fail(0, failure);
+  }
+}
