@@ -10,7 +10,7 @@ permissions:
 
 env:
   # The commit of release 0.5.0, from which the tests upgrade.
-  PREVIOUS_RELEASE: 63050e09b056dad9568497aa70135783f8406d43
+  PREVIOUS_RELEASE: 1de1e80cd41b62e361a457009274a4700d548646
   # clock-corrections needs the last release that stored no record of the clocks' steps back.
   RELEASE_0_4_0: 7cd00dff46b3452b88f54f44a5a8cd402df4fc0e
 

@@ -117,14 +117,6 @@ function casesOf(size: number): Case[] {
       run: (deployment) => restoreLostSessions(deployment, size === 1),
     },
   );
-  if (size > 1) {
-    const mixed = [released, command, command];
-    cases.push({
-      name: 'back in a cluster with one node of 0.4.0, corrected while stopped',
-      first: mixed,
-      run: (deployment) => deployment.step(-2 * DAY_MS).then(() => correctWhileStopped(deployment, mixed)),
-    });
-  }
   return cases.map((each) => ({ ...each, name: `${size === 1 ? 'one node' : 'three nodes'}, ${each.name}` }));
 }
 

@@ -39,7 +39,7 @@ export const releaseProofs: Readonly<Record<string, ProgramProof>> = {
     requires: 'DIR',
   },
   upgrade: {
-    does: 'Upgrades from 0.5.0, built in DIR, at versions 6 to 3: holds, catches up, rolls back and switches, under load; then with proxies of both releases, which needs systemd-socket-activate.',
+    does: 'Upgrades from 0.6.0, built in DIR, at versions 6 to 3: holds, catches up, rolls back and switches, under load; then with proxies of both releases, which needs systemd-socket-activate.',
     passesIf: 'no acknowledged native or Redis write is lost, and the replicas agree after every restart',
     minutes: 5,
     program: 'e2e/src/upgrade/main.ts',

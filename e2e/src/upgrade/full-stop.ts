@@ -1,12 +1,14 @@
 /** Upgrades a three-node cluster of any release with a full stop, and then uses the release's backup and clients. */
 import assert from 'node:assert/strict';
 import { hash, randomBytes } from 'node:crypto';
+import { once } from 'node:events';
 import { readdir, readFile } from 'node:fs/promises';
 import { join, relative } from 'node:path';
 import { Client } from '@holdfast/client';
 import { Redis } from 'ioredis';
-import { ClusterProcess, holdfast, NodeProcess } from '../cluster-process.ts';
+import { ClusterProcess, command as current, holdfast, NodeProcess } from '../cluster-process.ts';
 import { freePort } from '../free-port.ts';
+import { Program } from '../program.ts';
 import { print } from '../proofs/telling.ts';
 import { sleep, until } from '../waiting.ts';
 import { RedisWriter } from './redis-writer.ts';
@@ -15,6 +17,7 @@ import {
   hasNewestVersion,
   hasPeerProtocol,
   hasRowLayout,
+  isPrevious,
   released,
   releasedClient,
   runReleased,
@@ -41,10 +44,11 @@ const redis = hasListeners ? new RedisWriter([...redisAddresses.values()]) : und
 await until('Redis writes are acknowledged', async () => redis === undefined || redis.streak >= 200, TIMEOUT_MS);
 await redis?.stop();
 
-if (!hasPeerProtocol) await refusesRunningCluster();
+if (!isPrevious) await refusesRunningCluster();
 await Promise.all([n1.stop(), n2.kill(), n3.stop()]);
 await Promise.all([start(n1), start(n2)]);
 if (!hasNewestVersion) await waitsForLastMember();
+if (!isPrevious) await refusesLastMember();
 await start(n3);
 for (const node of hasNewestVersion ? [] : [n1, n2, n3])
   await until('the switch is logged', async () => /switched to state machine version 6/.test(node.stderr), TIMEOUT_MS);
@@ -56,7 +60,8 @@ await run('check');
 print(`full stop: ${expected.length} sessions and ${(await redis?.verify()) ?? 0} Redis writes are on every node`);
 
 await servesReleasedClients();
-if (!hasNewestVersion) await refusesReleasedJoiner();
+if (hasNewestVersion) await withProxy(released, servesReleasedProxy);
+else await refusesReleasedJoiner();
 await Promise.all([n1.stop(), n2.stop(), n3.stop()]);
 await restoresBackup();
 
@@ -115,7 +120,7 @@ async function dataOf({ dataDirectory }: NodeProcess): Promise<string[]> {
 }
 
 async function refusesRunningCluster(): Promise<void> {
-  const refusal = /ended with exit 2.*runs release 0\.1\.0 or 0\.2\.0.*through 0\.3\.0, or stop all members/s;
+  const refusal = /ended with exit 2.*older than 0\.6\.0.*through 0\.6\.0, or stop all members/s;
   await n3.stop();
   const before = await dataOf(n3);
   await assert.rejects(start(n3), refusal);
@@ -124,20 +129,43 @@ async function refusesRunningCluster(): Promise<void> {
   assert.deepEqual(await contentsOf(n3.address), expected);
   await assert.rejects(joinCluster(await newNode('early')), refusal);
   assert.equal(await runReleased('members', '--json', ...nodeFlag), members);
-  print('running cluster: an upgraded member and a new node are refused, and the directory still opens in the release');
+  await assert.rejects(
+    withProxy(current, (redis) => redis.get('key')),
+    /LOADING .*older than 0\.6\.0/,
+  );
+  print(
+    'running cluster: an upgraded member, a new node and a proxy are refused, and the directory still opens in the release',
+  );
+}
+
+async function withProxy<T>(executable: string, use: (redis: Redis) => Promise<T>): Promise<T> {
+  await using proxy = new Program([process.execPath, executable, 'proxy', '--redis', '127.0.0.1:0', ...nodeFlag]);
+  const [, address] = await proxy.printed(/^ready proxy (\S+)/m, TIMEOUT_MS);
+  const redis = new Redis(`redis://${address}`, { enableReadyCheck: false, disableClientInfo: true });
+  return await use(redis).finally(() => redis.disconnect());
+}
+
+async function servesReleasedProxy(redis: Redis): Promise<void> {
+  const subscriber = redis.duplicate();
+  await subscriber.subscribe('news');
+  const message = once(subscriber, 'message', { signal: AbortSignal.timeout(TIMEOUT_MS) });
+  await redis.publish('news', String(await redis.incr('proxied')));
+  assert.deepEqual(await message.finally(() => subscriber.disconnect()), ['news', '1']);
+  print('proxy: one of the release writes, publishes and subscribes');
 }
 
 async function waitsForLastMember(): Promise<void> {
   const status = async () => (await holdfast(['status', '--node', n1.address])).stderr;
   await until('status names the member', async () => /upgrade is waiting for n3/.test(await status()), TIMEOUT_MS);
   assert.deepEqual(await contentsOf(n1.address), expected);
-  if (hasPeerProtocol) return;
   if (hasRowLayout) {
     await until('the log names the member', async () => /upgrade is waiting for n3/.test(n2.stderr), TIMEOUT_MS);
     const client = new Redis(`redis://${redisAddresses.get(n1)}`);
     await assert.rejects(client.incr('counter'), /waiting for n3/).finally(() => client.disconnect());
   }
+}
 
+async function refusesLastMember(): Promise<void> {
   // It never becomes ready.
   const outdated = start(n3, released).catch(() => {});
   for (const node of [n1, n2])
@@ -154,7 +182,7 @@ async function waitsForLastMember(): Promise<void> {
   assert.ok(appliedIndex < commitIndex, 'the refused member still receives entries');
   await n3.kill();
   await outdated;
-  print('missing member: the log, errors and status name it, and it is refused when it returns with the release');
+  print('missing member: it is refused when it returns with the release, and the log names it');
 }
 
 async function servesReleasedClients(): Promise<void> {

@@ -20,7 +20,7 @@ const HOLD = ['--hold-upgrade'];
 /** A release bootstraps a cluster only at its own version, so earlier versions begin with a directory of their release. */
 const fixtures = { 3: 'second-release', 4: 'third-release', 5: 'fourth-release' } as const;
 
-assert.ok(isPrevious, 'only version 0.5.0 can be upgraded node by node: use the stress test full-stop');
+assert.ok(isPrevious, 'only version 0.6.0 can be upgraded node by node: use the stress test full-stop');
 const parts: Readonly<Record<string, () => Promise<void>>> = {
   bootstrap: bootstrapsBesideRelease,
   proxies: upgradesWithProxies,

@@ -22,12 +22,12 @@ if (process.argv[2] === undefined || !existsSync(released)) {
 
 // The earlier build of 0.1.0 states no version.
 const { version = '0.1.0' } = JSON.parse(readFileSync(resolve(clone, 'package.json'), 'utf8'));
-/** The release from which a rolling upgrade is supported. */
-export const isPrevious = version === '0.5.0';
-/** Nodes of earlier releases cannot talk to this one, and are refused. */
+/** The release from which a rolling upgrade is supported. Nodes of earlier ones are refused. */
+export const isPrevious = version === '0.6.0';
+/** Nodes of earlier releases have other protocol IDs. */
 export const hasPeerProtocol = !['0.1.0', '0.2.0'].includes(version);
 /** Its clusters are at the newest state machine version, so an upgrade needs no switch. */
-export const hasNewestVersion = version === '0.5.0';
+export const hasNewestVersion = ['0.5.0', '0.6.0'].includes(version);
 
 /** Runs a command of the release, which must succeed. @returns its output */
 export async function runReleased(...args: string[]): Promise<string> {

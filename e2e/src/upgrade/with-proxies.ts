@@ -1,19 +1,15 @@
-/** Follows docs/operating/upgrading.md from 0.5.0 and back, with a writer on a proxy of each release. */
+/** Follows docs/operating/upgrading.md from 0.6.0 and back, with a writer on a proxy of each release. */
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { join } from 'node:path';
 import { ClusterProcess, command, type NodeProcess, succeed } from '../cluster-process.ts';
 import { settled } from '../failure-detection/settled.ts';
 import { freePort } from '../free-port.ts';
-import { Program, runProgram } from '../program.ts';
+import { Program } from '../program.ts';
 import { requires } from '../proofs/criteria.ts';
 import { print } from '../proofs/telling.ts';
 import { LoadedCluster, TIMEOUT_MS } from './loaded-cluster.ts';
 import { released, runReleased } from './release.ts';
-
-/** The options that 0.5.0 does not know. */
-const NEW_NODE_FLAGS = ['--slow-node-policy', 'report'];
-const NEW_PROXY_FLAGS = ['--no-spread', '--shutdown-delay', '100ms'];
 
 /** The proxy of one application host, at an address that outlasts its releases. */
 class HostProxy implements AsyncDisposable {
@@ -28,19 +24,17 @@ class HostProxy implements AsyncDisposable {
 
   /** As with the socket unit, the next connection starts it. */
   async upgrade(): Promise<void> {
-    const activation = ['systemd-socket-activate', `--listen=${this.address}`];
-    await this.#replace([...activation, process.execPath, command, ...this.#words, ...NEW_PROXY_FLAGS]);
+    await this.#replace([
+      'systemd-socket-activate',
+      `--listen=${this.address}`,
+      process.execPath,
+      command,
+      ...this.#words,
+    ]);
   }
 
-  /** Without the socket unit and the new options. */
   async runRelease(): Promise<void> {
     await this.#replace([process.execPath, released, ...this.#words]);
-  }
-
-  /** Why the page removes the options and the socket unit first. Call it while the proxy is upgraded. */
-  async assertReleaseCannotStart(): Promise<void> {
-    await assertRefused([...this.#words, ...NEW_PROXY_FLAGS], /unknown option/);
-    await assertRefused(this.#words, /cannot listen/);
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
@@ -52,12 +46,6 @@ class HostProxy implements AsyncDisposable {
     this.#program = new Program(words);
     await this.#program.printed(/^ready proxy /m, TIMEOUT_MS);
   }
-}
-
-async function assertRefused(args: readonly string[], reason: RegExp): Promise<void> {
-  const { code, stderr } = await runProgram([process.execPath, released, ...args], { timeout: TIMEOUT_MS });
-  assert.equal(code, 2, stderr);
-  assert.match(stderr, reason);
 }
 
 export async function upgradesWithProxies(): Promise<void> {
@@ -86,20 +74,18 @@ export async function upgradesWithProxies(): Promise<void> {
   for (const node of await leaderLast()) {
     await runReleased('drain', node.name, ...nodeFlags);
     await node.stop();
-    await cluster.start(node, NEW_NODE_FLAGS);
+    await cluster.start(node, []);
   }
   await late.upgrade();
   await cluster.settle();
   await processes.run('check');
   await verify('upgrade, and check passes', JSON.parse(await succeed('version', '--json')).version);
 
-  await late.assertReleaseCannotStart();
-  await assertRefused(['start', '--data', join(processes.directory, 'unused'), ...NEW_NODE_FLAGS], /unknown option/);
   await late.runRelease();
   await cluster.settle();
   const nodes = await leaderLast();
   for (const node of nodes) {
-    // The leader is killed under load, so that 0.5.0 replays a log that this release wrote.
+    // The leader is killed under load, so that 0.6.0 replays a log that this release wrote.
     if (node === nodes.at(-1)) await node.kill();
     else await processes.run('drain', node.name).then(() => node.stop());
     await succeed('downgrade', '--data', node.dataDirectory);
@@ -108,5 +94,5 @@ export async function upgradesWithProxies(): Promise<void> {
   await early.runRelease();
   await cluster.settle();
   await runReleased('check', ...nodeFlags);
-  await verify('rollback, also after a kill, and the check of 0.5.0 passes', '0.5.0');
+  await verify('rollback, also after a kill, and the check of 0.6.0 passes', '0.6.0');
 }

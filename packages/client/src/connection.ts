@@ -17,6 +17,7 @@ import {
   limits,
   operationCodes,
   problemOf,
+  RequestError,
   requestHeadBytes,
   timeouts,
   type Welcome,
@@ -146,6 +147,10 @@ export class Connection {
         },
         signal,
       });
+      if (options.extensions?.proxy !== undefined && welcome.extensions?.cancelFrames !== true) {
+        const problem = `the node at ${address} runs a release older than 0.6.0: upgrade the nodes before the proxies`;
+        throw new RequestError({ code: 'NOT_READY', problem });
+      }
       return new Connection(channel, address, welcome, sentAtMs, { ...options, isAnonymous: credentials.length === 0 });
     } catch (error) {
       channel.abort(new Error('the handshake failed', { cause: error }));

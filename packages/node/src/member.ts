@@ -79,7 +79,6 @@ export class Member {
       ...context,
       host: parts.host,
       directory,
-      queries,
       peers: () => network.connectedPeers(),
       electionTimeoutMs: electionTimeoutMs(parts.settings.tickMs),
       isAvoided: parts.slowNodePolicy !== 'report',

@@ -16,7 +16,7 @@ import { ClientDoor } from './clients/client-door.ts';
 import { checkConfig, checkToken, defaults, type NodeConfig } from './config.ts';
 import { Gateways } from './gateways/gateways.ts';
 import { KnownMembers } from './membership/known-members.ts';
-import { refuseOldMembers } from './membership/old-releases.ts';
+import { refuseOldNode } from './membership/old-releases.ts';
 import type { Platform } from './platform.ts';
 import type { EmbeddedNode, NodeLife } from './running-node.ts';
 import { fetchLostState } from './snapshots/lost-state.ts';
@@ -172,7 +172,10 @@ async function start(
   warnOfFamily(config, listen, address, platform.routableFamilies?.() ?? []);
 
   // Opening the log or the engine rewrites files, so the members are asked first.
-  if (known?.hasLog && known.checkedBoot !== known.bootCounter) await refuseOldMembers({ host, clock }, known);
+  if (known?.hasLog && known.peersCheckedBoot !== known.bootCounter) {
+    const others = known.members.filter(({ peerId }) => peerId !== host.peerId);
+    await Promise.all(others.map((member) => refuseOldNode({ host, clock }, member)));
+  }
 
   const told = await replacement.toldLoss();
   const isRefused = known !== undefined && told !== undefined;
@@ -186,9 +189,6 @@ async function start(
       `--shards is ignored, and will prevent a restart: the cluster has ${identified.shards} shards`,
     );
   }
-  // Founders have just reached each other under the current protocol IDs.
-  if (!identified.hasLog && identified.founders === undefined)
-    await refuseOldMembers({ host, clock }, identified, false);
   const beganMs = clock.monotonicMs();
   const { record, stored } = await openOrReplace(context, ports, identified, replacement);
   config.log('info', 'opened the log and the storage engine', {

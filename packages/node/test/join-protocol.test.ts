@@ -287,5 +287,5 @@ describe('the version of a joining node', () => {
     assert.equal((await joinThrough(1, 4, 4)).nodeId, 2);
   });
 
-  it('must be stated, which 0.2.0 does not do', () => assert.rejects(joinThrough(3, 3), /too old to join/));
+  it('must be stated, which 0.2.0 does not do', () => assert.rejects(joinThrough(3, 3), /a newer release/));
 });

@@ -7,7 +7,7 @@ import type { Member } from '../src/membership/member-directory.ts';
 import type { PeerQueries } from '../src/rpc/peer-query.ts';
 import { PacketLoss } from '../src/status/packet-loss.ts';
 
-type Path = 'fine' | 'drops-large' | 'down' | 'old-release';
+type Path = 'fine' | 'drops-large' | 'down';
 type Handler = (request: unknown, from: number) => unknown;
 
 /** Three members whose queries are answered at once, as `path` allows. Each `second` runs one check on each. */
@@ -51,7 +51,7 @@ class World {
         this.queryCount++;
         const path = this.path(nodeId, to);
         if (path === 'down') throw new RequestError({ code: 'UNREACHABLE', addresses: [], problem: 'timed out' });
-        if (path === 'old-release') throw new RequestError({ code: 'VALIDATION', problem: 'unknown query', hint: '' });
+
         if (path === 'drops-large' && query.kind === 'echo') throw new RequestError({ code: 'TIMEOUT', timeoutMs: 1 });
         return this.#handlers.get(`${to} ${query.kind}`)?.(query, nodeId);
       },
@@ -94,7 +94,6 @@ describe('a node whose writes time out', () => {
     'if one of its paths works': (from, to) => (from + to === 4 ? 'drops-large' : 'fine'),
     'in a partition': (from, to) => (from === 3 || to === 3 ? 'down' : 'fine'),
     'if the third member is down': (from, to) => (from === 1 || to === 1 ? 'down' : 'drops-large'),
-    'beside nodes of 0.4.0': () => 'old-release',
   };
   for (const [situation, path] of Object.entries(staying)) {
     it(`stays in service ${situation}`, async () => {

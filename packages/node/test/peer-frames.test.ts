@@ -1,7 +1,7 @@
 /** The fixtures are the output of the encoders of release 0.3.0 for the values below. Never regenerate them. */
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
-import { decodeArray, encodeArray, type Packed, RequestError } from '@holdfast/protocol';
+import { decodeArray, encodeArray, type Packed, type ReplyTarget, RequestError } from '@holdfast/protocol';
 import { PeerError } from '@holdfast/replica';
 import { foundingPoll } from '../src/bootstrap/founding-protocol.ts';
 import { joinAdmission, joinHandshake, joinReply } from '../src/membership/join-protocol.ts';
@@ -117,10 +117,6 @@ describe('peer frames have the bytes of 0.3.0, and may gain fields', () => {
   check('snapshot footer', snapshotFooter, { chunks: 12, sizeBytes: 3_000_000, checksum: 4_000_000_000 });
 
   const endpoints = { redis: '10.0.0.2:6379', sentinel: null };
-  const messages = [
-    [filled(1, 1), filled(2, 2), null],
-    [filled(1, 3), filled(2, 4), 5],
-  ] as const;
   checkQuery('hashes-at', { index: 900 }, { shardHashes: ['a', 'b'] });
   checkQuery('confirm-member', { nodeId: 2, peerId: 'peer-2' }, { member, configurationIndex: 8 });
   checkQuery('confirm-member', { nodeId: 2, peerId: 'peer-2' }, null, 'confirm-member, unknown');
@@ -135,7 +131,6 @@ describe('peer frames have the bytes of 0.3.0, and may gain fields', () => {
   checkQuery('redis-port', {}, { address: '10.0.0.2:6379', isAdvertised: true });
   checkQuery('redis-port', {}, null, 'redis-port, none');
   checkQuery('slowlog', { limit: 10, token: 'app', reset: false }, { json: '[]' });
-  checkQuery('publish-in-database', { messages }, {});
   checkQuery('redis-state', { body }, proof);
 
   it('Sentinel reports, to which the names were appended', () => {
@@ -178,17 +173,21 @@ describe('peer frames have the bytes of 0.3.0, and may gain fields', () => {
       hex(encodeRequest('cluster', 9, { ...write, identity: null, operationCode: 64 })),
       fixtures['forwarded query'],
     );
-    assert.equal(hex(encodeReply(9, 'drain', { node: 'n2' })), fixtures['forwarded reply']);
+    // A node of 0.6.0 requires the appended flag.
+    const scopedReply = encodeArray([...(decodeArray(recorded('forwarded reply'), 'the fixture') as Packed[]), true]);
+    assert.equal(hex(encodeReply(9, 'drain', { node: 'n2' })), hex(scopedReply));
     assert.equal(hex(encodeRefusal(9, failure)), fixtures['forwarded refusal']);
     const calls: unknown[][] = [];
     const note = (...values: unknown[]): void => void calls.push(values);
     const target = { reply: note, fail: note };
     const sink = { submitWrite: note, submitQuery: note };
-    submitRequest(extended(recorded('forwarded write')), 'cluster', sink, target, (since) => since ?? 7);
+    submitRequest(extended(recorded('forwarded write')), 'cluster', sink, target, () => 7);
+    const { sender } = (calls[0]?.[4] ?? {}) as ReplyTarget;
+    assert.equal(sender?.validity(7), 'never', 'a write without a validity is not proposed');
     deliverReply(extended(recorded('forwarded reply')), target);
     deliverReply(extended(recorded('forwarded refusal')), target);
     assert.deepEqual(calls, [
-      [identity, 1, body, 500, { ...target, sinceMs: 7 }, 9],
+      [identity, 1, body, 500, { ...target, sinceMs: 7, sender }, 9],
       [9, 'drain', { node: 'n2' }],
       [9, failure],
     ]);

@@ -21,7 +21,6 @@ const OVERHEAD_BYTES = 64;
 /** Writes wait this long at most for a subscription. */
 const SUBSCRIBING_MS = 1_000;
 
-const oldNode = 'they have moved to or from a node of an earlier release';
 const pushNames = { named: 'message', patterns: 'pmessage', shard: 'smessage' } as const;
 
 interface FeedPorts extends ProxyContext {
@@ -38,12 +37,10 @@ interface QueuedUpdate {
 
 interface Stream {
   readonly id: number;
-  /** False on a node of 0.5.0, which has neither offsets nor a backlog. */
-  readonly isResumable: boolean;
   /** It has yet to go to the feed's offsets. */
   mustResume: boolean;
   isRead: boolean;
-  /** Of its next page, or on a node of 0.5.0, of its next message. */
+  /** Of its next page. */
   nextNumber: number;
   /** See `StreamPage.incomplete`. */
   readonly held: ProxyMessage[];
@@ -94,7 +91,7 @@ export class MessageFeed {
   announce(): Promise<unknown> {
     const queued = this.#queueUpdate();
     queued.announced ??= this.#lastUpdate.then(async () => {
-      if (this.#stream?.isResumable !== true) return;
+      if (this.#stream === undefined) return;
       const query = { type: 'redis-stream-update', stream: this.#stream.id, waitsForPeers: true, changes: [] } as const;
       await this.#upstream.request(query).catch(() => {});
     });
@@ -146,13 +143,10 @@ export class MessageFeed {
   async #open(changes: readonly ProxySubscription[]): Promise<void> {
     if (this.#currentAtMs === undefined) this.#subscribedAtMs = this.#ports.clock.monotonicMs();
     const query = { type: 'redis-stream-update', stream: null, waitsForPeers: false, changes } as const;
-    const answer = await this.#upstream.request(query).catch(ignoreOldNode);
-    const { stream: id } = answer ?? (await this.#upstream.request({ type: 'redis-subscribe', stream: null, changes }));
+    const { stream: id, offsets } = await this.#upstream.request(query);
     if (id === null) throw new Error('the node has started no stream');
-    const isResumable = answer !== undefined;
-    if (!isResumable && this.#currentAtMs !== undefined) this.#reportGap(oldNode);
-    const mustResume = isResumable && (this.#currentAtMs !== undefined || this.#startAt(answer.offsets));
-    this.#stream = { id, isResumable, mustResume, isRead: false, nextNumber: 0, held: [] };
+    const mustResume = this.#currentAtMs !== undefined || this.#startAt(offsets);
+    this.#stream = { id, mustResume, isRead: false, nextNumber: 0, held: [] };
     this.#isInGap = false;
   }
 
@@ -165,10 +159,9 @@ export class MessageFeed {
   }
 
   /** Resolves to false if the stream has ended. */
-  async #change({ id: stream, isResumable }: Stream, changes: readonly ProxySubscription[]): Promise<boolean> {
-    const type = isResumable ? 'redis-stream-update' : 'redis-subscribe';
-    const answer = await this.#upstream.request({ type, stream, waitsForPeers: false, changes }).catch(ignoreOldNode);
-    return answer?.stream === stream;
+  async #change({ id: stream }: Stream, changes: readonly ProxySubscription[]): Promise<boolean> {
+    const query = { type: 'redis-stream-update', stream, waitsForPeers: false, changes } as const;
+    return (await this.#upstream.request(query)).stream === stream;
   }
 
   #markAllChanged(): void {
@@ -196,7 +189,6 @@ export class MessageFeed {
   #end(stream: Stream): void {
     if (stream !== this.#stream) return;
     this.#stream = undefined;
-    if (!stream.isResumable) this.#reportGap(oldNode);
     this.#queueUpdate();
   }
 
@@ -216,8 +208,7 @@ export class MessageFeed {
         this.#currentAtMs = undefined;
         return;
       }
-      const reading = stream.isResumable ? this.#readPage(stream) : this.#readOldPage(stream);
-      await reading.catch(() => pause(this.#ports.clock, RETRY_MS, ended));
+      await this.#readPage(stream).catch(() => pause(this.#ports.clock, RETRY_MS, ended));
     }
   }
 
@@ -228,8 +219,8 @@ export class MessageFeed {
     const from = stream.mustResume ? { ageMs, offsets: [...this.#offsets.ids, subscribed] } : null;
     const query = { type: 'redis-stream-read', stream: stream.id, waitMs: WAIT_MS, from } as const;
     const timeoutMs = WAIT_MS + this.#upstream.timeoutMs;
-    const page = await this.#upstream.request(query, { timeoutMs }).catch(ignoreOldNode);
-    if (stream !== this.#stream || page?.number !== stream.nextNumber) return this.#end(stream);
+    const page = await this.#upstream.request(query, { timeoutMs });
+    if (stream !== this.#stream || page.number !== stream.nextNumber) return this.#end(stream);
     stream.nextNumber += 1;
     stream.mustResume = false;
     this.#currentAtMs = clock.monotonicMs();
@@ -238,15 +229,6 @@ export class MessageFeed {
     const count = stream.held.push(...page.messages) - page.incomplete;
     if (page.incomplete === page.messages.length) return;
     for (const message of stream.held.splice(0, count)) this.#deliver(message);
-  }
-
-  async #readOldPage(stream: Stream): Promise<void> {
-    const query = { type: 'redis-receive', stream: stream.id, waitMs: WAIT_MS } as const;
-    const { first, messages } = await this.#upstream.request(query, { timeoutMs: WAIT_MS + this.#upstream.timeoutMs });
-    if (stream !== this.#stream || first === null) return this.#end(stream);
-    if (first !== stream.nextNumber) this.#ports.onGap('the proxy has fallen behind');
-    stream.nextNumber = first + messages.length;
-    for (const message of messages) this.#deliver(message);
   }
 
   #deliver({ kind, name, channel, message }: ProxyMessage): void {
@@ -260,8 +242,4 @@ export class MessageFeed {
     const push = new Push([[pushNames[kind], ...parts]]);
     for (const subscriber of subscribers) subscriber.push(push, OVERHEAD_BYTES + channel.length + message.length);
   }
-}
-
-function ignoreOldNode(error: unknown): undefined {
-  if (failureOf(error).code !== 'NOT_SUPPORTED') throw error;
 }

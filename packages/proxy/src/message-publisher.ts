@@ -1,4 +1,4 @@
-import { failureOf, type ProxyPublication, RequestError, transferMs } from '@holdfast/protocol';
+import { type ProxyPublication, RequestError, transferMs } from '@holdfast/protocol';
 import type { ProxyContext } from './context.ts';
 import type { Upstream } from './upstream.ts';
 
@@ -74,14 +74,7 @@ export class MessagePublisher {
     this.#nextNumber += messages.length;
     const timeoutMs = atMs + upstream.timeoutMs + transferMs(batch.sizeBytes) - this.#ports.clock.monotonicMs();
     if (timeoutMs < 1) throw new RequestError({ code: 'TIMEOUT', timeoutMs: upstream.timeoutMs });
-    try {
-      const query = { type: 'redis-publish-batch', publisher: this.#id, first, messages } as const;
-      return (await upstream.request(query, { timeoutMs })).receivers;
-    } catch (error) {
-      if (failureOf(error).code !== 'NOT_SUPPORTED') throw error;
-    }
-    // The node runs 0.5.0.
-    const answers = messages.map((message) => upstream.request({ type: 'redis-publish', ...message }, { timeoutMs }));
-    return (await Promise.all(answers)).map(({ receivers }) => receivers);
+    const query = { type: 'redis-publish-batch', publisher: this.#id, first, messages } as const;
+    return (await upstream.request(query, { timeoutMs })).receivers;
   }
 }

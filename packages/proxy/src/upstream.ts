@@ -163,8 +163,7 @@ export class Upstream {
       this.#confirmedAtMs = startedAtMs;
       this.problem = status.machineVersion < sinceVersion.proxies ? tooOld : undefined;
     } catch (error) {
-      const failure = failureOf(error);
-      if (!this.ended.aborted) this.problem = failure.code === 'NOT_SUPPORTED' ? tooOld : failure;
+      if (!this.ended.aborted) this.problem = failureOf(error);
     }
   }
 

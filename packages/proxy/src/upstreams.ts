@@ -133,9 +133,8 @@ export class Upstreams {
     this.#unchecked.add(upstream);
     await upstream.confirm();
     this.#unchecked.delete(upstream);
-    // One upstream to a cluster that is too old stays, and notices the upgrade. Its password may be wrong.
-    const isKept = upstream.isClusterTooOld && (upstream.status !== undefined || this.accepted.size === 0);
-    const failure = isKept ? undefined : upstream.problem;
+    // An upstream to a cluster that is too old stays, and notices the upgrade.
+    const failure = upstream.isClusterTooOld ? undefined : upstream.problem;
     if (failure === undefined) {
       this.#passTurn();
       this.#accept(key, upstream);

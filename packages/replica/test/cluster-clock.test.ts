@@ -355,12 +355,6 @@ describe('the cluster clock', () => {
       clock.lead(1);
       assert.equal(clock.nowMs(), 9_000_000);
     });
-
-    it('withholds its vote for 10 s from a candidate that counts the hour as downtime', () => {
-      assert.deepEqual([clock.withholdsVote(9_005_000), clock.withholdsVote(9_005_000 + hourMs)], [false, true]);
-      clocks.pass(10_000);
-      assert.equal(clock.withholdsVote(9_015_000 + hourMs), false);
-    });
   });
 
   it('takes over nothing of the start once it has a leader', () => {

@@ -13,7 +13,7 @@ import {
 
 /** The version of an empty log. A new cluster leaves it before it serves. */
 export const firstVersion = 1;
-/** The lowest version at which nodes of another release can run beside this one: that of a held 0.3.0 cluster. */
+/** The lowest version at which this release or the previous one can hold a cluster. */
 export const oldestPeerVersion = 3;
 /** The newest version of the previous release. */
 export const previousVersion = 6;

@@ -8,8 +8,8 @@ import type { withThresholds } from '@holdfast/base';
 import { build } from 'esbuild';
 import type { SessionMachine } from '../src/index.ts';
 
-/** Release 0.5.0. */
-export const previousCommit = '63050e09b056dad9568497aa70135783f8406d43';
+/** Release 0.6.0. */
+export const previousCommit = '1de1e80cd41b62e361a457009274a4700d548646';
 const packages = ['base', 'protocol', 'raft', 'sessions', 'storage'];
 const root = fileURLToPath(new URL('../../..', import.meta.url));
 

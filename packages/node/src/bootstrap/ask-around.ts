@@ -78,7 +78,7 @@ async function whoIs(place: string, ports: AskAroundPorts): Promise<Found['who']
 /** A member that was one when it started speaks another protocol. */
 async function memberAt(place: string, { host, clock }: AskAroundPorts): Promise<Found['who']> {
   const member = await whoIsAt(place, { host, clock, clusterId: '' });
-  if (member === undefined) await refuseOldNode({ host, clock }, place);
+  if (member === undefined) await refuseOldNode({ host, clock }, { address: place });
   return member ?? { problem: 'the remote node is starting' };
 }
 

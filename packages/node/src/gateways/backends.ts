@@ -62,7 +62,7 @@ export function redisBackend(
     otherPorts: async () => current.member?.redisPeers.otherPorts() ?? [],
     cluster: new LocalAccess(backend.requests, shared, {
       newPublisher: () => Buffer.from(randomBytes(12)).toString('base64'),
-      forward: (publication, isRepeat) => current.member?.redisPeers.forward(publication, isRepeat),
+      forward: (publication) => current.member?.redisPeers.forward(publication),
       flushOthers: async () => current.member?.redisPeers.flushOthers(),
     }),
     get timeMs() {

@@ -1,5 +1,4 @@
 import type { Clock } from '@holdfast/base';
-import { failureOf } from '@holdfast/protocol';
 import type { NodeId } from '@holdfast/raft';
 import type { NumberedPublication } from '@holdfast/redis';
 import type { PeerQueries } from '../rpc/peer-query.ts';
@@ -21,8 +20,6 @@ export interface OutboxPorts {
 
 interface Batch {
   readonly messages: NumberedPublication[];
-  /** Another node may have forwarded them already. */
-  readonly isRepeat: boolean;
   readonly atMs: number;
   sizeBytes: number;
   isSealed: boolean;
@@ -45,11 +42,10 @@ export class MessageOutbox {
     this.#bytesMax = bytesMax;
   }
 
-  add(publication: NumberedPublication, isRepeat: boolean): void {
+  add(publication: NumberedPublication): void {
     if (this.#sizeBytes > this.#bytesMax || this.#isClosed) return;
     let batch = this.#batches.at(-1);
-    if (batch?.isRepeat !== isRepeat || batch.isSealed || batch.sizeBytes > BATCH_BYTES)
-      batch = this.#newBatch(isRepeat);
+    if (batch === undefined || batch.isSealed || batch.sizeBytes > BATCH_BYTES) batch = this.#newBatch();
     const sizeBytes = OVERHEAD_BYTES + publication.channel.length + publication.message.length;
     batch.messages.push(publication);
     batch.sizeBytes += sizeBytes;
@@ -66,12 +62,12 @@ export class MessageOutbox {
   /** An empty batch tells the member that it has missed nothing. */
   close(): void {
     this.#isClosed = true;
-    this.#newBatch(false);
+    this.#newBatch();
   }
 
-  #newBatch(isRepeat: boolean): Batch {
+  #newBatch(): Batch {
     const atMs = this.#ports.clock.monotonicMs();
-    const batch: Batch = { messages: [], isRepeat, atMs, sizeBytes: 0, isSealed: false, onDone: [] };
+    const batch: Batch = { messages: [], atMs, sizeBytes: 0, isSealed: false, onDone: [] };
     if (this.#batches.push(batch) === 1) queueMicrotask(() => void this.#run());
     return batch;
   }
@@ -100,21 +96,10 @@ export class MessageOutbox {
   }
 
   /** Resolves to false if the batch should be sent again. */
-  async #send({ messages, isRepeat }: Batch): Promise<boolean> {
-    const { queries } = this.#ports;
-    try {
-      await queries.ask(this.#nodeId, { kind: 'publish-numbered', messages });
-      return true;
-    } catch (error) {
-      if (failureOf(error).code !== 'VALIDATION') return false;
-    }
-    // A member of 0.5.0 cannot recognize duplicates, so it gets one attempt.
-    for (const kind of isRepeat ? [] : (['publish-in-database', 'publish-to-shard'] as const)) {
-      const ofKind = messages
-        .filter(({ isSharded }) => isSharded === (kind === 'publish-to-shard'))
-        .map(({ channel, message, database }) => [channel, message, database] as const);
-      if (ofKind.length > 0) await queries.ask(this.#nodeId, { kind, messages: ofKind }).catch(() => {});
-    }
-    return true;
+  #send({ messages }: Batch): Promise<boolean> {
+    return this.#ports.queries.ask(this.#nodeId, { kind: 'publish-numbered', messages }).then(
+      () => true,
+      () => false,
+    );
   }
 }

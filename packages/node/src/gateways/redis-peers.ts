@@ -19,8 +19,6 @@ export interface OwnRedisPort extends OwnListeners, Pick<ExecutionEnvironment, '
   readonly shared: SharedState;
 }
 
-const publishKinds = ['publish-in-database', 'publish-to-shard'] as const;
-
 interface RedisPeersPorts extends OutboxPorts {
   /** The other members. */
   readonly peers: () => readonly NodeId[];
@@ -50,14 +48,6 @@ export class RedisPeers {
       for (const message of messages) own?.shared.backlog.add(message, message);
       return {};
     });
-    for (const kind of publishKinds) {
-      const isSharded = kind === 'publish-to-shard';
-      queries.handle(kind, ({ messages }) => {
-        for (const [channel, message, database] of messages)
-          own?.shared.backlog.addUnnumbered({ channel: Buffer.from(channel), message, database, isSharded });
-        return {};
-      });
-    }
   }
 
   /** The other members that can be reached now. */
@@ -75,11 +65,11 @@ export class RedisPeers {
     return ports.filter((port) => port !== null);
   }
 
-  forward(publication: NumberedPublication, isRepeat: boolean): void {
+  forward(publication: NumberedPublication): void {
     for (const nodeId of this.#ports.peers()) {
       const outbox = this.#outboxes.get(nodeId) ?? new MessageOutbox(nodeId, this.#ports, this.#waitingBytesMax);
       this.#outboxes.set(nodeId, outbox);
-      outbox.add(publication, isRepeat);
+      outbox.add(publication);
     }
   }
 

@@ -3,7 +3,7 @@ import type { ReplicaParts } from '@holdfast/replica';
 import { duplicateCheck } from '../membership/duplicate-check.ts';
 import { MemberDirectory } from '../membership/member-directory.ts';
 import { MemberFinder } from '../membership/member-finder.ts';
-import { refuseOldCallers } from '../membership/old-releases.ts';
+import { isOldMember, refuseOldCallers } from '../membership/old-releases.ts';
 import type { PeerRefusal } from '../raft-transport/peer-handshake.ts';
 import { PeerLinks } from '../raft-transport/peer-links.ts';
 import { qualifiedClusterId, superseded } from '../recovery/epoch.ts';
@@ -45,6 +45,7 @@ export class PeerNetwork {
       tap: parts.instruments?.raftTap,
       facts: () => replica.frameFacts(),
       isStalled: (id) => id === raft.lead && replica.isLeaderStalled,
+      isOld: (member, signal) => isOldMember({ ...common, signal }, member),
       confirm: confirmByMembers(queries, directory, nodeId),
       admit: (id, claim, isConnectedElsewhere) => trust.admit(id, claim, isConnectedElsewhere),
     });

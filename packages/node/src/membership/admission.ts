@@ -9,7 +9,6 @@ import { isLearner, isVoter } from '../status/cluster-view.ts';
 import type { JoinReply, JoinRequest } from './join-protocol.ts';
 import { memberFields } from './known-members.ts';
 import type { Member, MemberDirectory } from './member-directory.ts';
-import { oldJoiner } from './old-releases.ts';
 
 const TIMEOUT_MS = 5_000;
 /** A node just let in has no link yet, and could pass for one that is lost. */
@@ -44,7 +43,7 @@ export class Admission {
   admit(request: JoinRequest): Promise<JoinReply> {
     const { raft, queries } = this.#ports;
     if (raft.isLeader) return this.#admitHere(request);
-    // Here too: the leader may run an earlier release, or be cut off from that member.
+    // Here too: the leader may be cut off from that member.
     this.#refuseConflicts(request);
     if (raft.lead === NONE)
       throw new RequestError({ code: 'NO_QUORUM', problem: 'the cluster currently has no leader' });
@@ -84,13 +83,9 @@ export class Admission {
     };
   }
 
-  /**
-   * A node that cannot run the cluster would stop at its first snapshot, and stay behind as a learner. A member of 0.3.0
-   * also forwards the joins of older releases, which state no version.
-   */
-  #refuseOutdated({ machineVersion }: JoinRequest): void {
+  /** A node that cannot run the cluster would stop at its first snapshot, and stay behind as a learner. */
+  #refuseOutdated({ machineVersion = 0 }: JoinRequest): void {
     const { version } = this.#ports.machine();
-    if (machineVersion === undefined) throw oldJoiner();
     if (machineVersion >= version) return;
     const problem = `this node cannot join a cluster at state machine version ${version}: start it with a newer release`;
     throw new RequestError({ code: 'UPGRADE_REQUIRED', problem });

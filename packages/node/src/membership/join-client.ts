@@ -100,11 +100,12 @@ async function askAll(host: Host, options: Attempt): Promise<JoinReply> {
 async function askOne(host: Host, address: string, options: Attempt, useNextSecret = false): Promise<JoinReply> {
   if (address === host.address || address === options.advertise) throw isSelf(address);
   const stream = await connect({ ...options, host }, joinProtocol, { address }).catch(async (error: unknown) => {
-    if (isUnsupported(error)) await refuseOldNode({ ...options, host }, address);
+    if (isUnsupported(error)) await refuseOldNode({ ...options, host }, { address });
     throw dialFailure(error, address);
   });
   try {
     if (stream.channel.remote.peerId === host.peerId) throw isSelf(address);
+    await refuseOldNode({ ...options, host }, { address, peerId: stream.channel.remote.peerId });
     return await converse(host, address, stream, options, useNextSecret);
   } catch (error) {
     if (useNextSecret || !(error instanceof OtherSecretError)) throw error;

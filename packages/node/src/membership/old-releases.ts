@@ -1,66 +1,49 @@
 /**
- * Keeps this node apart from nodes of 0.1.0 and 0.2.0. They serve only the protocol IDs that end in `/1`, whereas 0.3.0
- * serves those and the current ones.
+ * Keeps this node apart from nodes older than 0.6.0, whose requests and replies lack fields that guard access and expiry.
+ * The state machine version does not tell 0.5.0 from 0.6.0, so an old node is recognized by its lack of the ping protocol.
  */
 import type { Clock, Logger } from '@holdfast/base';
-import { parseFacts } from '@holdfast/monitoring';
 import { encodeArray, encodeFailure, invalid, RequestError } from '@holdfast/protocol';
 import type { NodeId } from '@holdfast/raft';
-import { oldestPeerVersion } from '@holdfast/sessions';
-import type { NodeRecord } from '@holdfast/storage';
 import type { Host } from '@holdfast/transport';
 import { laneProtocol, peerHandshake } from '../raft-transport/peer-handshake.ts';
-import { qualifiedClusterId } from '../recovery/epoch.ts';
 import { type ClientPorts, isUnsupported, type Target, withStream } from '../rpc/client.ts';
-import { peerQueryProtocol, queryMethods } from '../rpc/peer-query.ts';
+import { peerQueryProtocol } from '../rpc/peer-query.ts';
 import { RpcServer } from '../rpc/server.ts';
+import { pingProtocol } from '../slowness/pings.ts';
 import { joinProtocol } from './join-protocol.ts';
-import type { MemberDirectory } from './member-directory.ts';
+import type { Member, MemberDirectory } from './member-directory.ts';
 
-const OLD_RELEASE = 'runs release 0.1.0 or 0.2.0, which this release cannot run beside';
+const OLD_RELEASE = 'runs a release older than 0.6.0, which this release cannot run beside';
 const WAYS_TO_UPGRADE =
-  'Either upgrade the cluster one release at a time, through 0.3.0, or stop all members and then start them with this release';
+  'Either upgrade the cluster one release at a time, through 0.6.0, or stop all members and then start them with this release';
 
 /**
- * Asks the other members, for a node whose data an old release may have written. After a full stop none of them objects.
- * @param hasState false for a node that has been admitted, and has not run yet
- * @throws {RequestError} VALIDATION
+ * For a node that serves as a member. It starts all the protocols of a member at once.
+ * @throws {TransportError} if it was not reached
  */
-export async function refuseOldMembers(
-  ports: ClientPorts & { readonly host: Host },
-  record: NodeRecord,
-  hasState = true,
-): Promise<void> {
-  let cause: string | undefined;
-  const others = record.members.filter(({ peerId }) => peerId !== ports.host.peerId);
-  const answers = others.map(async (member) => {
-    const version = await machineVersionAt(ports, member, qualifiedClusterId(record)).catch(async (error: unknown) => {
-      if (isUnsupported(error) && (await isOld(ports, member, 'peer')))
-        cause ??= `member ${member.name} (${member.address})`;
-      return 0;
-    });
-    // No old node runs in a cluster that has switched, so that answer ends the wait for members that are down.
-    if (version <= oldestPeerVersion) throw new Error('an old member may be running');
-  });
-  await Promise.any(answers).catch(() => {
-    const admitted = `this node was added as a learner, which delays the upgrade: run holdfast remove ${record.name}, and empty its data directory`;
-    if (cause !== undefined) throw refusal(cause, hasState ? undefined : admitted);
-  });
+export async function isOldMember(ports: ClientPorts, target: Target): Promise<boolean> {
+  return !(await serves(ports, target, pingProtocol.id, pingProtocol.dialTimeoutMs));
 }
 
-/** For a node without data, whose request was not understood at `address`. @throws {RequestError} VALIDATION */
-export async function refuseOldNode(ports: ClientPorts, address: string): Promise<void> {
-  const answers = await Promise.all([isOld(ports, { address }, 'peer'), isOld(ports, { address }, 'found')]);
-  if (answers.includes(true)) throw refusal(`the node at ${address}`);
+export function warnOfOldMember(log: Logger, { name, address }: Member): void {
+  log('warn', `refused member ${name} (${address}): it ${OLD_RELEASE}. ${WAYS_TO_UPGRADE}`);
+}
+
+/** Call it before this node changes any data. A node that is down or starting passes. @throws {RequestError} VALIDATION */
+export async function refuseOldNode(ports: ClientPorts, target: Target & { readonly name?: string }): Promise<void> {
+  if (!(await isOld(ports, target).catch(() => false))) return;
+  const who = target.name === undefined ? `the node at ${target.address}` : `member ${target.name} (${target.address})`;
+  throw invalid(`${who} ${OLD_RELEASE}`, `no data was changed. ${WAYS_TO_UPGRADE}`);
 }
 
 /** What a node of an old release prints when it tries to join. */
-export function oldJoiner(): RequestError {
+function oldJoiner(): RequestError {
   const problem = `this node is too old to join: start it with the newest release that the members run. ${WAYS_TO_UPGRADE}`;
   return new RequestError({ code: 'UPGRADE_REQUIRED', problem });
 }
 
-/** Answers old nodes that join, and old members that come back. Logs each start of such a member. */
+/** Answers nodes of 0.1.0 and 0.2.0, whose protocol IDs end in `/1`. Logs each start of such a member. */
 export function refuseOldCallers(
   ports: { readonly host: Host; readonly clock: Clock },
   directory: MemberDirectory,
@@ -82,40 +65,23 @@ export function refuseOldCallers(
     {
       ...ports,
       directory,
-      async handle({ bootCounter }, stream, member) {
+      handle({ bootCounter }, stream, member) {
         stream.send(peerHandshake.response, 'UPGRADE_REQUIRED');
-        if (bootCounters.get(member.nodeId) === bootCounter) return;
+        if (bootCounters.get(member.nodeId) !== bootCounter) warnOfOldMember(log, member);
         bootCounters.set(member.nodeId, bootCounter);
-        // 0.3.0 falls back to this ID if this node was still starting at its first dial.
-        if (await isOld(ports, member, 'raft-control'))
-          log('warn', `refused member ${member.name} (${member.address}): it ${OLD_RELEASE}. ${WAYS_TO_UPGRADE}`);
       },
     },
   ).start();
 }
 
-function machineVersionAt(ports: ClientPorts, member: Target, clusterId: string): Promise<number> {
-  return withStream(ports, peerQueryProtocol, member, async (stream) => {
-    const { json } = await stream.call(queryMethods.facts, { clusterId, query: { kind: 'facts' } });
-    return parseFacts(json).machineVersion ?? 0;
-  });
+async function isOld(ports: ClientPorts, target: Target): Promise<boolean> {
+  if (await serves(ports, target, peerQueryProtocol.id)) return isOldMember(ports, target);
+  return (await serves(ports, target, '/holdfast/peer/1')) || serves(ports, target, '/holdfast/found/1');
 }
 
-/** The old ID is dialed first: a node of 0.3.0 may begin to serve both between the two dials. */
-async function isOld(
-  ports: ClientPorts,
-  target: Target,
-  protocol: 'peer' | 'found' | 'raft-control',
-): Promise<boolean> {
-  const { dialTimeoutMs } = peerQueryProtocol;
-  /** Undefined if the node was not reached. */
-  const serves = (id: string): Promise<boolean | undefined> =>
-    withStream(ports, { id, dialTimeoutMs }, target, async () => true).catch((error: unknown) =>
-      isUnsupported(error) ? false : undefined,
-    );
-  return (await serves(`/holdfast/${protocol}/1`)) === true && (await serves(`/holdfast/${protocol}/2`)) === false;
-}
-
-function refusal(who: string, effect = 'no data was changed'): RequestError {
-  return invalid(`${who} ${OLD_RELEASE}`, `${effect}. ${WAYS_TO_UPGRADE}`);
+/** @throws {TransportError} if the node was not reached */
+function serves(ports: ClientPorts, target: Target, id: string, dialTimeoutMs = peerQueryProtocol.dialTimeoutMs) {
+  return withStream(ports, { id, dialTimeoutMs }, target, async () => true).catch((error: unknown) =>
+    isUnsupported(error) ? false : Promise.reject(error),
+  );
 }

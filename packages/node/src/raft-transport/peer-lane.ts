@@ -34,6 +34,8 @@ export interface PeerLanePorts {
   readonly random: () => number;
   readonly log: Logger;
   readonly hello: () => PeerHello;
+  /** Runs beside the handshake. The lane stays closed if it rejects. */
+  readonly checkPeer: (signal: AbortSignal) => Promise<void> | undefined;
   /** Whether dialling again makes sense now; else the lane waits for `connect`. */
   readonly mayRedial: () => boolean;
   /** May refuse the welcome (then nothing is sent) with a reason. */
@@ -122,14 +124,14 @@ export class PeerLane {
   async #dial(): Promise<void> {
     this.#release();
     this.#state = 'dialing';
-    const { host, clock, hello } = this.#ports;
+    const { host, clock, hello, checkPeer } = this.#ports;
     this.#abortDial = new AbortController();
     const { signal } = this.#abortDial;
     let stream: RpcStream;
     let answer: PeerWelcome | PeerRefusal;
     try {
       stream = await connect({ host, clock, signal }, laneProtocol(this.name), this.#member);
-      answer = await stream.call(peerHandshake, hello());
+      [answer] = await Promise.all([stream.call(peerHandshake, hello()), checkPeer(signal)]);
       if (typeof answer === 'string') void stream.close();
       else this.#channel = stream.detach();
     } catch (error) {

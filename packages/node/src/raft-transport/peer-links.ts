@@ -26,7 +26,7 @@ import {
   type PeerRefusal,
   peerHandshake,
 } from './peer-handshake.ts';
-import { PeerLink } from './peer-link.ts';
+import { PeerLink, type PeerLinkPorts } from './peer-link.ts';
 
 /** A lane on which nothing was sent for so long carries an empty frame: clocks, and proof of life. */
 const keepAliveMs = 1_000;
@@ -50,7 +50,7 @@ export interface RaftTap {
   received(from: NodeId, messages: readonly Message[], deliver: (messages: readonly Message[]) => void): void;
 }
 
-export interface PeerLinksOptions {
+export interface PeerLinksOptions extends Pick<PeerLinkPorts, 'isOld'> {
   readonly tap?: RaftTap | undefined;
   readonly host: Host;
   readonly clock: Clock;
@@ -275,6 +275,9 @@ export class PeerLinks {
     const member = directory.get(hello.from);
     if (member === undefined || member.peerId !== peerId || hello.from === self.nodeId) return 'NOT_A_MEMBER';
     const link = this.#links.get(hello.from);
+    // An upgraded peer may have a new address, at which the next dial must check it.
+    if (link?.isOld === true && hello.address !== null) directory.observeAddress(hello.from, hello.address);
+    if (link?.isOld === true) return 'UPGRADE_REQUIRED';
     // A restart at the same address does not wait for the old connection to time out.
     const refusal = admit?.(hello.from, hello, link?.isHeard === true && hello.address !== member.address);
     return refusal ?? (hello.bootCounter < (link?.bootCounter ?? 0) ? 'STALE_BOOT' : undefined);

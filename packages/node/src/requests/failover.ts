@@ -5,7 +5,6 @@ import {
   type Failure,
   type FailureCode,
   isQuick,
-  type Operation,
   type Query,
   quickWriteBytesMax,
   type ReplyTarget,
@@ -13,10 +12,8 @@ import {
   type RequestSink,
   timeouts,
   type ViewQuery,
-  type WriteSender,
 } from '@holdfast/protocol';
 import { isUnavailable } from './forwarding-connection.ts';
-import { scopeIgnored } from './forwarding-protocol.ts';
 
 const localAttemptMs = new Threshold('node.localAttemptMs', timeouts.failoverMs, [5, 300]);
 const PROBE_TIMEOUT_MS = 1_000;
@@ -83,8 +80,7 @@ export class Failover implements FailoverSink {
     const { local } = this.#ports;
     const remote = this.#remote();
     if (!isReplicated(query)) local.submitQuery(query, timeoutMs, target, number);
-    else if (remote !== undefined)
-      remote.submitQuery(query, timeoutMs, this.#orLocal(query, timeoutMs, target), number);
+    else if (remote !== undefined) remote.submitQuery(query, timeoutMs, target, number);
     else local.submitQuery(query, this.#localMs(timeoutMs, isQuick(query.type)), this.#observe(target), number);
   }
 
@@ -97,9 +93,8 @@ export class Failover implements FailoverSink {
   }
 
   /** Uses a peer until the local replica answers a probe. Resolves after an attempt to connect to one. */
-  async failOver(code: FailureCode): Promise<void> {
-    const { isEnabled, remote, log } = this.#ports;
-    if (!isEnabled()) return;
+  async #failOver(code: FailureCode): Promise<void> {
+    const { remote, log } = this.#ports;
     if (!this.#isSuspect) {
       this.#isSuspect = true;
       log('info', 'the local replica is unavailable; trying a peer for HTTP and Redis requests', { code });
@@ -118,22 +113,17 @@ export class Failover implements FailoverSink {
     return isCut ? localAttemptMs.value : timeoutMs;
   }
 
-  /** The failure is passed on after the connection attempt, so that the retry can use it. */
-  readonly #onFailure: OnFailure = (target, number, failure) => {
-    if (!isUnavailable(failure) || !this.#ports.isEnabled()) target.fail(number, failure);
-    else void this.failOver(failure.code).then(() => target.fail(number, failure));
-  };
-
-  /** Only the local replica is left for a query whose scope the peer does not understand. */
-  #orLocal(query: Query, timeoutMs: number, target: ReplyTarget): ReplyTarget {
-    return new Attempt(target, (_target, number, failure) => {
-      if (failure === scopeIgnored) this.#ports.local.submitQuery(query, timeoutMs, target, number);
-      else target.fail(number, failure);
-    });
-  }
-
+  /** A failure is passed on after the attempt to connect to a peer, so that the retry can use it. */
   #observe(target: ReplyTarget): ReplyTarget {
-    return new Attempt(target, this.#onFailure);
+    return {
+      sinceMs: target.sinceMs,
+      sender: target.sender,
+      reply: (number, operation, answer) => target.reply(number, operation, answer),
+      fail: (number, failure) => {
+        if (!isUnavailable(failure) || !this.#ports.isEnabled()) target.fail(number, failure);
+        else void this.#failOver(failure.code).then(() => target.fail(number, failure));
+      },
+    };
   }
 
   async #probe(): Promise<void> {
@@ -147,34 +137,6 @@ export class Failover implements FailoverSink {
       void remote.connect();
       this.#timer = clock.after(PROBE_INTERVAL_MS, () => void this.#probe());
     }
-  }
-}
-
-type OnFailure = (target: ReplyTarget, number: number, failure: Failure) => void;
-
-class Attempt implements ReplyTarget {
-  readonly #target: ReplyTarget;
-  readonly #onFailure: OnFailure;
-
-  constructor(target: ReplyTarget, onFailure: OnFailure) {
-    this.#target = target;
-    this.#onFailure = onFailure;
-  }
-
-  get sinceMs(): number | undefined {
-    return this.#target.sinceMs;
-  }
-
-  get sender(): WriteSender | undefined {
-    return this.#target.sender;
-  }
-
-  reply(number: number, operation: Operation, answer: object): void {
-    this.#target.reply(number, operation, answer);
-  }
-
-  fail(number: number, failure: Failure): void {
-    this.#onFailure(this.#target, number, failure);
   }
 }
 

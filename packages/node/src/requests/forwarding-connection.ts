@@ -33,7 +33,6 @@ interface Pending {
   readonly target: ReplyTarget;
   readonly number: number;
   readonly ifLost: Failure;
-  readonly isScoped: boolean;
   readonly timer: Timer;
 }
 
@@ -59,10 +58,9 @@ export class ForwardingConnection implements RequestSink, ReplyTarget {
     this.#clock = clock;
     this.#clusterId = clusterId;
     this.#logTimeMs = logTimeMs;
-    const isScoped = (id: number): boolean => this.#pending.get(id)?.isScoped === true;
     channel.onFrame = (frame) => {
       try {
-        deliverReply(frame, this, isScoped);
+        deliverReply(frame, this);
       } catch (error) {
         channel.abort(new Error(problemOf(error)));
       }
@@ -124,7 +122,7 @@ export class ForwardingConnection implements RequestSink, ReplyTarget {
     const id = this.#nextId++;
     this.#channel.send(encodeRequest(this.#clusterId, id, request));
     const timer = this.#clock.after(request.timeoutMs + timeouts.replyMarginMs, () => this.fail(id, ifLost));
-    this.#pending.set(id, { target, number, ifLost, isScoped: request.scope !== undefined, timer });
+    this.#pending.set(id, { target, number, ifLost, timer });
   }
 
   #take(id: number): Pending | undefined {

@@ -40,22 +40,17 @@ export const forwardingProtocol: Endpoint = {
 export const forwardedBytesMax = 64 * 1_048_576;
 export const congested: Failure = { code: 'OVERLOADED', problem: 'too many requests are being forwarded to a peer' };
 
-export const scopeIgnored: Failure = {
-  code: 'NOT_SUPPORTED',
-  problem: 'the peer cannot confine a query to this scope',
-};
-
 export interface ForwardedRequest {
   /** Null for a query. */
   readonly identity: RequestIdentity | null;
   readonly operationCode: number;
   readonly body: Uint8Array;
   readonly timeoutMs: number;
-  /** The log time at which the timeout of a write began. 0.3.0 does not send it. */
+  /** The log time at which the timeout of a write began. */
   readonly sinceLogTimeMs?: number | null | undefined;
-  /** Of a query's filter. Nodes before 0.5.0 ignore it, which their replies show. */
+  /** Of a query's filter. */
   readonly scope?: Scope | null | undefined;
-  /** For how long from then the write may enter the log. Nodes before 0.5.0 neither send nor heed it. */
+  /** For how long from then the write may enter the log. */
   readonly validMs?: number | null | undefined;
 }
 
@@ -103,7 +98,6 @@ export function encodeRequest(clusterId: string, number: number, request: Forwar
 /**
  * @param sinceMsOf when a write's timeout began by this node's clock. Undefined after a pause: only the sender knows
  *   whether the client still waits, so it must send the write again.
- * @param scopedTarget gets the answer to a query with a scope
  * @throws for a malformed frame, or one from another cluster or recovery epoch
  */
 export function submitRequest(
@@ -111,8 +105,7 @@ export function submitRequest(
   clusterId: string,
   sink: RequestSink,
   target: ReplyTarget,
-  sinceMsOf: (sinceLogTimeMs: number | undefined) => number | undefined,
-  scopedTarget = target,
+  sinceMsOf: (sinceLogTimeMs: number) => number | undefined,
 ): void {
   const request = requestFrame.decode(frame);
   const { clusterId: expected, number, operationCode, body, timeoutMs, identity } = request;
@@ -121,14 +114,13 @@ export function submitRequest(
     const query = decodeQuery(operationCode, body);
     const { scope } = request;
     if (scope && 'filter' in query) Object.assign(query.filter, { scope });
-    sink.submitQuery(query, timeoutMs, scope ? scopedTarget : target, number);
+    sink.submitQuery(query, timeoutMs, target, number);
   } else {
-    const sinceMs = sinceMsOf(request.sinceLogTimeMs ?? undefined);
+    const sinceMs = sinceMsOf(request.sinceLogTimeMs ?? 0);
     if (sinceMs === undefined) target.fail(number, { code: 'NOT_READY', problem: 'this node was paused' });
     else {
-      const { validMs } = request;
-      const validity = typeof validMs === 'number' && { sender: validUntil(sinceMs + validMs) };
-      sink.submitWrite(identity, operationCode, body, timeoutMs, { ...target, sinceMs, ...validity }, number);
+      const sender = validUntil(sinceMs + (request.validMs ?? 0));
+      sink.submitWrite(identity, operationCode, body, timeoutMs, { ...target, sinceMs, sender }, number);
     }
   }
 }
@@ -138,17 +130,12 @@ function validUntil(untilMs: number): WriteSender {
   return { validity: (nowMs) => (nowMs < untilMs ? untilMs : 'never') };
 }
 
-/** @param isScoped confirms that the request's scope was applied */
-export function encodeReply(number: number, operation: Operation, answer: object, isScoped?: true): Uint8Array {
+export function encodeReply(number: number, operation: Operation, answer: object): Uint8Array {
   // The encoded answer of an execution omits a long output.
   const output = 'output' in answer && answer.output instanceof Uint8Array ? answer.output : null;
-  return replyFrame.encode({
-    number,
-    operation,
-    body: encodeAnswer(operation, answer as Answers[Operation]),
-    output,
-    isScoped,
-  });
+  const body = encodeAnswer(operation, answer as Answers[Operation]);
+  // A node of 0.6.0 discards the reply to a query with a scope unless `isScoped` is set.
+  return replyFrame.encode({ number, operation, body, output, isScoped: true });
 }
 
 export function encodeRefusal(number: number, failure: Failure): Uint8Array {
@@ -161,14 +148,11 @@ export function encodeRefusal(number: number, failure: Failure): Uint8Array {
   });
 }
 
-/**
- * @param hasScope whether a request was sent with a scope
- * @throws for a malformed frame
- */
-export function deliverReply(frame: Uint8Array, target: ReplyTarget, hasScope?: (number: number) => boolean): void {
-  const { number, operation, body, output, isScoped } = replyFrame.decode(frame);
-  if (operation === null || (isScoped !== true && hasScope?.(number))) {
-    target.fail(number, operation === null ? decodeFailure(body) : scopeIgnored);
+/** @throws for a malformed frame */
+export function deliverReply(frame: Uint8Array, target: ReplyTarget): void {
+  const { number, operation, body, output } = replyFrame.decode(frame);
+  if (operation === null) {
+    target.fail(number, decodeFailure(body));
     return;
   }
   const answer = decodeAnswer(operation as Operation, body);

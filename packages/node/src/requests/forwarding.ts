@@ -89,37 +89,36 @@ export class Forwarding {
     const { clusterId, local } = this.#ports;
     if (!this.#admit(channel)) return;
     const queuedBytesMax = this.#queuedBytesMax;
-    const targetOf = (isScoped?: true): ReplyTarget => ({
+    const target: ReplyTarget = {
       reply: (number, operation, answer) => {
         try {
           // The sender treats OVERLOADED for a submitted write as an unknown outcome, and retries.
           const share = operation === 'get' && (answer as Session).data.length >= LARGE_BYTES ? LARGE_SHARE : 1;
           if (channel.queuedBytes > share * queuedBytesMax) channel.send(encodeRefusal(number, congested));
-          else channel.send(encodeReply(number, operation, answer, isScoped));
+          else channel.send(encodeReply(number, operation, answer));
         } catch (error) {
           channel.send(encodeRefusal(number, { code: 'INTERNAL', problem: problemOf(error) }));
         }
       },
       fail: (number, failure) => channel.send(encodeRefusal(number, failure)),
-    });
-    const [target, scopedTarget] = [targetOf(), targetOf(true)];
+    };
     this.#channels.add(channel);
     channel.frameBytesMax = limits.frameBytesMax;
     channel.onClose = () => this.#channels.delete(channel);
     channel.onFrame = (frame) => {
       try {
-        if (this.#admit(channel)) submitRequest(frame, clusterId, local, target, this.#sinceMsOf, scopedTarget);
+        if (this.#admit(channel)) submitRequest(frame, clusterId, local, target, this.#sinceMsOf);
       } catch (error) {
         channel.abort(new Error(problemOf(error)));
       }
     };
   }
 
-  readonly #sinceMsOf = (sinceLogTimeMs: number | undefined): number | undefined => {
+  readonly #sinceMsOf = (sinceLogTimeMs: number): number | undefined => {
     const { clock, logTimeMs, pauses } = this.#ports;
     const nowMs = clock.monotonicMs();
     if (pauses.delayMs(nowMs) > 0) return undefined;
-    return nowMs - (sinceLogTimeMs === undefined ? 0 : Math.max(0, logTimeMs() - sinceLogTimeMs));
+    return nowMs - Math.max(0, logTimeMs() - sinceLogTimeMs);
   };
 
   /** Checked for every request, since a member can be removed while it is connected. */

@@ -113,7 +113,7 @@ export class PeerQueries {
    * nothing was sent; TIMEOUT if no response came in time or the stream broke
    */
   async ask<K extends QueryKind>(nodeId: NodeId, query: Query<K>): Promise<ResponseOf<K>> {
-    return (await this.#call(this.#member(nodeId), query)).response;
+    return this.#call(this.#member(nodeId), query);
   }
 
   /**
@@ -121,13 +121,7 @@ export class PeerQueries {
    * distant peer needs most of it for those round trips.
    */
   async askSeparately<K extends QueryKind>(nodeId: NodeId, query: Query<K>): Promise<ResponseOf<K>> {
-    return (await this.#call(this.#member(nodeId), query, true)).response;
-  }
-
-  /** The latency of a trivial query, without the dial. @throws {RequestError} as `ask` */
-  async roundTripMs(nodeId: NodeId): Promise<number> {
-    const member = this.#member(nodeId);
-    return (await this.#call(member, { kind: 'confirm-member', nodeId, peerId: member.peerId })).tookMs;
+    return this.#call(this.#member(nodeId), query, true);
   }
 
   close(): void {
@@ -141,7 +135,7 @@ export class PeerQueries {
     throw new RequestError({ code: 'UNREACHABLE', addresses: [], problem: `node ${nodeId} is not a member` });
   }
 
-  async #call<K extends QueryKind>(member: Member, query: Query<K>, isSeparate = false) {
+  async #call<K extends QueryKind>(member: Member, query: Query<K>, isSeparate = false): Promise<ResponseOf<K>> {
     const { clock, clusterId } = this.#options;
     const method: Method<QueryFrame, ResponseOf<K>> = queryMethods[query.kind];
     const { timeoutMs } = method;
@@ -160,10 +154,8 @@ export class PeerQueries {
       if (stream.channel.remote.peerId !== member.peerId) {
         throw new RequestError({ code: 'UNREACHABLE', addresses: [member.address], problem: 'another node answered' });
       }
-      const sentAtMs = clock.monotonicMs();
-      const leftMs = isSeparate ? timeoutMs : Math.max(0, untilMs - sentAtMs);
-      const response = await stream.call(method, { clusterId, query }, leftMs);
-      return { response, tookMs: clock.monotonicMs() - sentAtMs };
+      const leftMs = isSeparate ? timeoutMs : Math.max(0, untilMs - clock.monotonicMs());
+      return await stream.call(method, { clusterId, query }, leftMs);
     } catch (cause) {
       if (cause instanceof RequestError) throw cause;
       // An orderly close would wait for data that may never leave.

@@ -17,8 +17,6 @@ function query<Q, R>(timeoutMs: number, request: Part<Q>, response: Part<R>): Qu
   return { request, response, timeoutMs };
 }
 
-type Published = readonly [channel: Uint8Array, message: Uint8Array, database: number | null];
-
 /** The node that Sentinels name. */
 export interface MasterChoice {
   /** Grows with every replacement. */
@@ -34,7 +32,7 @@ export interface SentinelReport {
   /** The nodes that the sender hears from and that are in service. */
   readonly inService?: readonly NodeId[] | undefined;
   readonly master?: MasterChoice | undefined;
-  /** By which clients know the master. Undefined before 0.4.0. */
+  /** By which clients know the master. */
   readonly names?: readonly string[] | undefined;
 }
 
@@ -56,10 +54,6 @@ const otherPort = mapped(
   (port: OtherPort | null) => port ?? undefined,
   (port) => port ?? null,
 );
-const published: Part<Published> = {
-  write: (value, to) => void to.push(...value),
-  read: (from) => [from.bytes('channel'), from.bytes('message'), from.integerOrNull('database')],
-};
 const numbered = members<NumberedPublication>({
   publisher: text,
   number: integer,
@@ -112,9 +106,6 @@ export const queries = {
   'publish-numbered': query(3_000, members({ messages: each(numbered) }), empty),
   /** The peer responds when it has forwarded the messages that it has accepted so far. */
   'flush-messages': query(2_000, empty, empty),
-  /** Messages to and from members of 0.5.0. These two queries alone must not be retried. */
-  'publish-in-database': query(3_000, members({ messages: each(published) }), empty),
-  'publish-to-shard': query(3_000, members({ messages: each(published) }), empty),
   /** A request to the peer's `SharedState`. */
   'redis-state': query(1_000, members({ body: bytes }), bytes),
 };

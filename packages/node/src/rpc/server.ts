@@ -37,7 +37,6 @@ function requireMember(directory: MemberDirectory | undefined, peerId: string): 
   const member = memberOf(directory, peerId);
   if (member !== undefined) return member;
   const hint = 'this request is restricted to cluster members';
-  // Releases before 0.6.0 recognize this text.
   const problem = `${peerId} is not a known member`;
   throw new RequestError({ code: 'NOT_AUTHORISED', problem, hint, reason: 'unknown-member' });
 }

@@ -3,8 +3,7 @@ import type { Clock } from '@holdfast/base';
 import type { NodeId } from '@holdfast/raft';
 import type { Host } from '@holdfast/transport';
 import type { MemberDirectory } from '../membership/member-directory.ts';
-import { isUnsupported, withStream } from '../rpc/client.ts';
-import type { PeerQueries } from '../rpc/peer-query.ts';
+import { withStream } from '../rpc/client.ts';
 import type { Protocol } from '../rpc/protocol.ts';
 import { boolean, each, integer, list, members, message, nested } from '../rpc/schema.ts';
 import { RpcServer } from '../rpc/server.ts';
@@ -16,7 +15,6 @@ const SILENCE_MS = 4_000;
 const DISTANCE_SECONDS = 60;
 /** The round trip to a distant member varies more. */
 const JITTER_FACTOR = 1.5;
-const UNSUPPORTED_RETRY_MS = 10_000;
 
 export interface PingReport {
   /** The sender's fsync latency. */
@@ -42,7 +40,7 @@ const response = message(
     handOversAtMs: nested(each(integer)),
   }),
 );
-const protocol: Protocol<object, 'members'> = {
+export const pingProtocol: Protocol<object, 'members'> = {
   id: '/holdfast/ping/1',
   callers: 'members',
   request: ping,
@@ -56,11 +54,10 @@ export interface PingPorts {
   readonly host: Host;
   readonly clock: Clock;
   readonly directory: MemberDirectory;
-  readonly queries: Pick<PeerQueries, 'roundTripMs'>;
 }
 
 export function pingServer(ports: PingPorts, report: () => PingReport): RpcServer<object, 'members'> {
-  return new RpcServer(protocol, {
+  return new RpcServer(pingProtocol, {
     ...ports,
     async handle(_first, stream, { nodeId }) {
       do stream.send(response, report());
@@ -71,7 +68,7 @@ export function pingServer(ports: PingPorts, report: () => PingReport): RpcServe
 
 /** Pings one peer for as long as it is connected. */
 export class Pinger {
-  /** Undefined while the peer is silent, or if its release has no pings. */
+  /** Undefined while the peer is silent. */
   report: PingReport | undefined;
   readonly delays = new RecentWaits();
   readonly #ports: PingPorts;
@@ -81,7 +78,7 @@ export class Pinger {
   #shortestMs: number[] = [];
   #sentAtMs: number[] = [];
   #stream: RpcStream | undefined;
-  #dialAtMs = Number.NEGATIVE_INFINITY;
+  #isRunning = false;
 
   constructor(ports: PingPorts, nodeId: NodeId) {
     this.#ports = ports;
@@ -103,7 +100,7 @@ export class Pinger {
   endSecond(): void {
     this.delays.endSecond();
     this.#shortestMs = [Number.POSITIVE_INFINITY, ...this.#shortestMs].slice(0, DISTANCE_SECONDS);
-    if (this.#ports.clock.monotonicMs() >= this.#dialAtMs) void this.#connect();
+    if (!this.#isRunning) void this.#connect();
   }
 
   close(): void {
@@ -111,16 +108,15 @@ export class Pinger {
   }
 
   async #connect(): Promise<void> {
-    const { host, clock, directory, queries } = this.#ports;
+    const { host, clock, directory } = this.#ports;
     const peer = directory.get(this.#nodeId);
     if (peer === undefined) return;
-    this.#dialAtMs = Number.POSITIVE_INFINITY;
+    this.#isRunning = true;
     const ports = { host, clock, signal: this.#closing.signal };
-    const isOldRelease = await withStream(ports, protocol, peer, (stream) => this.#read(stream)).catch(isUnsupported);
+    await withStream(ports, pingProtocol, peer, (stream) => this.#read(stream)).catch(() => {});
     this.#stream = undefined;
     this.report = undefined;
-    this.#dialAtMs = clock.monotonicMs() + (isOldRelease ? UNSUPPORTED_RETRY_MS : 0);
-    if (isOldRelease) this.#noteRoundTrip(await queries.roundTripMs(peer.nodeId).catch(() => Number.POSITIVE_INFINITY));
+    this.#isRunning = false;
   }
 
   async #read(stream: RpcStream): Promise<never> {
@@ -131,12 +127,8 @@ export class Pinger {
       this.report = await stream.receive(response, SILENCE_MS);
       const nowMs = this.#ports.clock.monotonicMs();
       const tookMs = nowMs - (this.#sentAtMs.shift() ?? nowMs);
-      this.#noteRoundTrip(tookMs);
+      this.#shortestMs[0] = Math.min(this.#shortestMs[0] ?? tookMs, tookMs);
       this.delays.add(tookMs - JITTER_FACTOR * this.roundTripMs);
     }
-  }
-
-  #noteRoundTrip(tookMs: number): void {
-    this.#shortestMs[0] = Math.min(this.#shortestMs[0] ?? tookMs, tookMs);
   }
 }

@@ -110,9 +110,8 @@ export class PacketLoss {
       await this.#ports.queries.askSeparately(nodeId, { kind: 'echo', padding: PADDING });
       return 'passed';
     } catch (error) {
-      const { code } = Object(error);
-      // The handshake has passed before a timeout. A node of 0.4.0 refuses the query after it has received all of it.
-      return code === 'TIMEOUT' ? 'dropped' : code === 'VALIDATION' ? 'passed' : 'unreachable';
+      // The handshake has passed before a timeout.
+      return Object(error).code === 'TIMEOUT' ? 'dropped' : 'unreachable';
     }
   }
 

@@ -32,8 +32,7 @@ import type { ClusterAccess, ReadPorts } from './cluster-access.ts';
 interface MessagePeers {
   /** Returns a name that no other publisher has. */
   newPublisher(): string;
-  /** @param isRepeat this node has had it before */
-  forward(publication: NumberedPublication, isRepeat: boolean): void;
+  forward(publication: NumberedPublication): void;
   /** Waits, for a bounded time, until the other nodes have forwarded the messages that they have accepted. */
   flushOthers(): Promise<void>;
 }
@@ -115,7 +114,7 @@ export class LocalAccess implements ClusterAccess {
   deliver(_requester: Requester, publication: Publication, id = this.#nextId()): void {
     const added = this.#shared.backlog.add(id, publication);
     // The node that took a duplicate first may have failed before it reached all others.
-    this.#peers.forward(added ?? { ...publication, ...id }, added === undefined);
+    this.#peers.forward(added ?? { ...publication, ...id });
   }
 
   flushOthers(): Promise<void> {

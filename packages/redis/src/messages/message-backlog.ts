@@ -11,8 +11,8 @@ const OVERHEAD_BYTES = 640;
 export interface NumberedPublication extends Publication, MessageId {}
 
 export interface BacklogReader {
-  /** Called before a message is delivered. One from a node of 0.5.0 has no ID. */
-  onMessage(id: MessageId | undefined): void;
+  /** Called before a message is delivered. */
+  onMessage(id: MessageId): void;
   onGap(): void;
 }
 
@@ -64,14 +64,9 @@ export class MessageBacklog {
     this.#newest = entry;
     this.#sizeBytes += bytesOf(publication);
     this.trim(entry.atMs);
-    this.#deliver(publication, publication);
+    for (const reader of this.readers) reader.onMessage(publication);
+    this.#channels.deliver(publication);
     return publication;
-  }
-
-  /** Such a message is not kept, because a proxy could not tell whether it has had it. */
-  addUnnumbered(publication: Publication): void {
-    this.#completeSinceMs = this.#clock.monotonicMs();
-    this.#deliver(undefined, publication);
   }
 
   /** A node has failed, perhaps with messages that it had not passed on. */
@@ -89,11 +84,6 @@ export class MessageBacklog {
       this.#completeSinceMs = Math.max(this.#completeSinceMs, atMs);
     }
     this.#newest = undefined;
-  }
-
-  #deliver(id: MessageId | undefined, publication: Publication): void {
-    for (const reader of this.readers) reader.onMessage(id);
-    this.#channels.deliver(publication);
   }
 }
 

@@ -114,9 +114,9 @@ export class MessageStream implements BufferHolder, BacklogReader {
     this.#channels[kind].add(subscriber, name);
   }
 
-  onMessage(id: MessageId | undefined): void {
+  onMessage(id: MessageId): void {
     this.#currentId = id;
-    this.#isDuplicate = id !== undefined && !this.#advance(id, 1);
+    this.#isDuplicate = !this.#advance(id, 1);
   }
 
   onGap(): void {

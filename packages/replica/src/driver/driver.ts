@@ -1,4 +1,4 @@
-import { decodeBatchHeader, sinceVersion, stampTime } from '@holdfast/protocol';
+import { decodeBatchHeader, stampTime } from '@holdfast/protocol';
 import {
   APPEND_THREAD,
   APPLY_THREAD,
@@ -20,7 +20,7 @@ import { OwnPromise, type Promised } from '../members/peer-memory.ts';
 import type { FrameFacts, ReplicaSettings } from '../replica-parts.ts';
 import type { Timer } from '../time/clock.ts';
 import type { ClusterClock } from '../time/cluster-clock.ts';
-import { admitForwarded } from '../writes/forwarded-proposals.ts';
+import { isKnownEntry } from '../writes/forwarded-proposals.ts';
 import type { ProposeOutcome } from '../writes/proposals.ts';
 import { CommitNotes } from './commit-notes.ts';
 import { DiskWatchdog } from './disk-watchdog.ts';
@@ -140,10 +140,8 @@ export class Driver {
         }
         if (message.type === 'MsgTimeoutNow' && this.#watchdog.isHung) continue;
         if (isPreVote(message) && clusterClock.awaitsClocks()) continue;
-        const mayBeOlder = isVoteRequest(message) && work.activeVersion() < sinceVersion.stepBack;
-        if (mayBeOlder && clusterClock.withholdsVote(times.logTimeMs)) continue;
         if (message.type === 'MsgProp') {
-          if (raft.isLeader && !admitForwarded(message, work.activeVersion(), times.logTimeMs)) continue;
+          if (raft.isLeader && !message.entries.every((entry) => isKnownEntry(entry, work.activeVersion()))) continue;
           if (work.holdsForwarded(message)) continue;
           if (raft.isLeader) this.#notes.await(from, raft.lastIndex + 1);
         }
@@ -391,8 +389,4 @@ function isSentByLeader({ type }: Message): boolean {
 
 function isPreVote({ type }: Message): boolean {
   return type === 'MsgPreVote' || type === 'MsgPreVoteResp';
-}
-
-function isVoteRequest({ type }: Message): boolean {
-  return type === 'MsgPreVote' || type === 'MsgVote';
 }

@@ -16,9 +16,6 @@ const PEER_CLOCK_MS = 10_000;
 const AGREEMENT_MS = 1_000;
 /** A start whose clocks disagree waits this long for those of the other voters. */
 const startWaitMs = new Threshold('replica.clockStartWaitMs', 5_000, [200, 2_000]);
-/** A start withholds its vote for at most this long, and only to protect a correction of at least the second amount. */
-const VOTE_WITHHELD_MS = 10_000;
-const PROTECTED_CORRECTION_MS = 60_000;
 
 interface ClockMembers {
   readonly nodeId: NodeId;
@@ -121,20 +118,6 @@ export class ClusterClock {
     if (hasAll || this.#undecidedMs(monotonicMs) === 0) return false;
     this.#delayedSinceMs ??= monotonicMs;
     return !startWaitMs.isReachedBy(monotonicMs - this.#delayedSinceMs);
-  }
-
-  /**
-   * Whether this starting node should ignore a candidate whose log time counts the correction as downtime, as that of
-   * release 0.4.0 does. The other nodes can then win the election. The candidate may be the only one that can win, so
-   * the wait is limited.
-   */
-  withholdsVote(candidateTimeMs: number): boolean {
-    if (this.#term !== 0) return false;
-    const monotonicMs = this.#monotonicMs();
-    const { startedAtMs, correctionMs } = this.#start(monotonicMs);
-    if (correctionMs < PROTECTED_CORRECTION_MS || candidateTimeMs < startedAtMs + correctionMs / 2) return false;
-    this.#delayedSinceMs ??= monotonicMs;
-    return monotonicMs - this.#delayedSinceMs < VOTE_WITHHELD_MS;
   }
 
   /** For the leader: the wall offset that a step of the clocks requires, if there has been one. */

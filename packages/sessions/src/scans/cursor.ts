@@ -37,7 +37,7 @@ function idOf(cursor: string): string | undefined {
 function checkOf(id: string, filter: ListFilter, secret: string): string {
   const conditions = Object.entries(filter)
     .filter(([, value]) => value !== undefined)
-    // Nodes of 0.4.0 have this condition for the scope of database 0, and a list may go on at such a node.
+    // Nodes of 0.6.0 have this condition for the scope of database 0, and a list may go on at such a node.
     .map(([name, value]): [string, unknown] => (name === 'scope' ? ['excludedPrefix', '\u0010'] : [name, value]))
     .sort(([left], [right]) => (left < right ? -1 : 1));
   const { bytes, length } = utf8(JSON.stringify([secret, conditions, id]));

@@ -77,8 +77,8 @@ export const lateWriteBugs: readonly PlantedBug[] = [
     patches: [
       {
         file: 'packages/node/src/requests/forwarding.ts',
-        find: ', this.#sinceMsOf,',
-        replace: ', () => this.#ports.clock.monotonicMs(),',
+        find: ', this.#sinceMsOf)',
+        replace: ', () => this.#ports.clock.monotonicMs())',
       },
     ],
     ...common,

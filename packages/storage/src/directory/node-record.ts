@@ -46,8 +46,8 @@ export interface NodeRecord {
   readonly advertise: string | null;
   /** Raised at every start. */
   readonly bootCounter: number;
-  /** `bootCounter` of the last start that ruled out running members of 0.2.0 or older. Earlier releases do not raise it. */
-  readonly checkedBoot?: number;
+  /** `bootCounter` of the last start that ruled out running members older than 0.6.0. Earlier releases do not raise it. */
+  readonly peersCheckedBoot?: number;
   /** False until the log was made: only then may a missing log be made. */
   readonly hasLog: boolean;
   /** The members it knew last, and the log index of that configuration: whom it asks when its own data is lost. */
