@@ -38,7 +38,7 @@ export class ServedCertificate {
    * @throws {RequestError} VALIDATION for one without the other, and for files that are of no use
    */
   static async read(
-    files: Partial<CertificateFiles>,
+    files: { readonly [Name in keyof CertificateFiles]?: string | undefined },
     port: Port,
     report: Logger,
   ): Promise<ServedCertificate | undefined> {

@@ -20,9 +20,9 @@ export interface NodeConfig {
    */
   readonly dataDirectory: string;
   /** Listen address as `host:port`; port 0 picks a free port. Default: the stored address, or 127.0.0.1:7400. */
-  readonly listen?: string;
+  readonly listen?: string | undefined;
   /** `host:port` advertised to other nodes and clients. Default: the listen address. */
-  readonly advertise?: string;
+  readonly advertise?: string | undefined;
   /** Addresses of members of the cluster to join. */
   readonly join: readonly string[];
   /**
@@ -30,105 +30,105 @@ export interface NodeConfig {
    * one. Ignored if the node is already a member. Without `expect` and `join`, the node bootstraps a single-node
    * cluster.
    */
-  readonly expect?: number;
+  readonly expect?: number | undefined;
   /**
    * The cluster's root secret. Required to listen on a non-loopback address. It is not stored: pass it at every start.
    */
-  readonly token?: Uint8Array;
+  readonly token?: Uint8Array | undefined;
   /** A second root secret, accepted during a rotation. */
-  readonly nextToken?: Uint8Array;
+  readonly nextToken?: Uint8Array | undefined;
   /** Which clients must authenticate: `remote` (default) exempts loopback connections, `always` does not. */
-  readonly auth?: 'remote' | 'always';
+  readonly auth?: 'remote' | 'always' | undefined;
   /**
    * After 10 seconds without a quorum, a node drops tokens. For this much longer, native clients may still use them for
    * stale reads by ID, even if they were revoked meanwhile. Default 0.
    */
-  readonly staleReadGraceMs?: number;
+  readonly staleReadGraceMs?: number | undefined;
   /** HTTP listener for probes, metrics, the session API and the dashboard. Default: disabled. */
-  readonly http?: NodeHttpSettings;
+  readonly http?: NodeHttpSettings | undefined;
   /** Redis protocol listener. A non-loopback address requires `token`. Default: disabled. */
-  readonly redis?: RedisSettings;
+  readonly redis?: RedisSettings | undefined;
   /** Takes the place of `redis.caches`, and needs no listener, because clients may come through proxies. */
-  readonly redisCaches?: RedisSettings['caches'];
+  readonly redisCaches?: RedisSettings['caches'] | undefined;
   /** Node name. Default: `node-` followed by eight characters of the peer id. */
-  readonly name?: string;
+  readonly name?: string | undefined;
   /** Host name that a node with an empty data directory takes as its default `name` and advertised host. */
-  readonly defaultHost?: string;
+  readonly defaultHost?: string | undefined;
   /**
    * Storage engine: `memory`, `disk`, or the path or package name of an engine module. Default: as stored, or `disk`.
    */
-  readonly backend?: string;
+  readonly backend?: string | undefined;
   /**
    * Key file for encryption at rest. Must be set when the data directory is created and at every later start. Default:
    * no encryption.
    */
-  readonly encryptionKeyFile?: string;
+  readonly encryptionKeyFile?: string | undefined;
   /** Compression codec for stored sessions; can be changed at any restart. Default: brotli. */
-  readonly compression?: Codec;
+  readonly compression?: Codec | undefined;
   /** Payloads smaller than this are not compressed. Default 1,024. */
-  readonly compressionThresholdBytes?: number;
+  readonly compressionThresholdBytes?: number | undefined;
   /** Number of shards, fixed when the cluster is bootstrapped. Default 64. */
-  readonly shards?: number;
+  readonly shards?: number | undefined;
   /**
    * Memory limit of the whole process, at least 192 MiB; `'auto'` is that of the container or machine. Near it, the node
    * shrinks its caches, disconnects the clients with the largest buffers, and refuses writes that add data. Default: 0,
    * no limit, because the memory of an embedding application counts too.
    */
-  readonly memoryBytesMax?: number | 'auto';
+  readonly memoryBytesMax?: number | 'auto' | undefined;
   /**
    * Maximum size of the in-memory session cache. A cache miss reads from the storage engine, which takes tens of
    * microseconds. Default: a third of the memory limit (a sixth below 1 GiB), at most 1 GiB.
    */
-  readonly sessionMemoryBytes?: number;
+  readonly sessionMemoryBytes?: number | undefined;
   /** Bytes of log retained for lagging followers. Default 64 MiB. */
-  readonly logKeepBytes?: number;
+  readonly logKeepBytes?: number | undefined;
   /**
    * Bytes of log retained for the next incremental backup, for at most a day. Past this limit, the next backup must be
    * a full backup. 0 disables retention. Default 1 GiB.
    */
-  readonly backupLogBytesMax?: number;
+  readonly backupLogBytesMax?: number | undefined;
   /** Reports the status of backups that the application takes from this node, for display in `status`. */
-  readonly backupStatus?: () => BackupStatus | null;
+  readonly backupStatus?: (() => BackupStatus | null) | undefined;
   /** Expected interval between backups, used to warn when one is overdue. */
-  readonly backupEveryMs?: number;
+  readonly backupEveryMs?: number | undefined;
   /** Bandwidth limit for snapshots sent to other members; 0 means unlimited. Default 256 MiB per second. */
-  readonly snapshotBytesPerSecond?: number;
+  readonly snapshotBytesPerSecond?: number | undefined;
   /**
    * Free disk space to reserve. Below it, writes that add data are rejected. 0 disables the reserve. Default: 64 MiB
    * or four log segments, whichever is more.
    */
-  readonly diskReserveBytes?: number;
+  readonly diskReserveBytes?: number | undefined;
   /** Interval between cleanups of expired sessions; 0 disables automatic cleanup. Default 10,000. */
-  readonly cleanupIntervalMs?: number;
+  readonly cleanupIntervalMs?: number | undefined;
   /** Keeps the cluster at its state machine version, so that nodes can be rolled back to the previous release. Default false. */
-  readonly holdUpgrade?: boolean;
+  readonly holdUpgrade?: boolean | undefined;
   /**
    * Raft tick interval. Heartbeats are sent every 2 ticks, and the election timeout is 10 to 19 ticks. Increase it if
    * network latency reaches tens of milliseconds. Must be the same on all nodes. Default 50.
    */
-  readonly tickMs?: number;
+  readonly tickMs?: number | undefined;
   /**
    * Lets the leader serve reads under a lease, without a quorum round trip. Relies on bounded clock drift. Set it on all
    * nodes, since it applies only while this node leads. Default false.
    */
-  readonly leaseReads?: boolean;
+  readonly leaseReads?: boolean | undefined;
   /**
    * What this node does while it is much slower than its peers. With `avoid`, the default, it transfers leadership and
    * advises its clients to move. With `report`, it only appears in the health checks and metrics.
    */
-  readonly slowNodePolicy?: 'avoid' | 'report';
+  readonly slowNodePolicy?: 'avoid' | 'report' | undefined;
   /**
    * Limit on writes accepted by the leader but not yet applied; further writes fail with OVERLOADED. Default 32 MiB.
    */
-  readonly uncommittedBytesMax?: number;
+  readonly uncommittedBytesMax?: number | undefined;
   /** Limit on committed entries queued for the state machine. Default 16 MiB. */
-  readonly unappliedBytesMax?: number;
+  readonly unappliedBytesMax?: number | undefined;
   /** A request that takes this long is recorded in the slow log. Default 100. */
-  readonly slowlogThresholdMs?: number;
+  readonly slowlogThresholdMs?: number | undefined;
   /** Descriptions of settings that the application could not apply. They are logged, and `doctor` shows them. */
-  readonly ignoredSettings?: readonly string[];
+  readonly ignoredSettings?: readonly string[] | undefined;
   /** Called once, before the node waits for its peers, with the function that takes each reload of the root secrets. */
-  readonly watchRootSecrets?: (onReload: (reload: SecretsReload) => void) => void;
+  readonly watchRootSecrets?: ((onReload: (reload: SecretsReload) => void) => void) | undefined;
   readonly log: Logger;
   /** Aborts startup. */
   readonly signal?: AbortSignal | undefined;

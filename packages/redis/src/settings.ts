@@ -3,24 +3,24 @@ export interface RedisSettings {
   /** `host:port`; port 0 picks a free one. */
   readonly listen: string;
   /** `host:port` announced to Redis clients. Required for stopping nodes to redirect their clients to this node. */
-  readonly advertise?: string;
+  readonly advertise?: string | undefined;
   /** PEM file with the TLS certificate and its chain; requires `keyFile`. Default: no TLS. */
-  readonly certificateFile?: string;
-  readonly keyFile?: string;
+  readonly certificateFile?: string | undefined;
+  readonly keyFile?: string | undefined;
   /** PEM file with CA certificates. Redis and Sentinel clients then need a certificate that one of them has issued. */
-  readonly clientCaFile?: string;
+  readonly clientCaFile?: string | undefined;
   /** Closes connections that are idle for this long, rounded up to seconds. Default 0: never. */
-  readonly idleTimeoutMs?: number;
+  readonly idleTimeoutMs?: number | undefined;
   /** Interval between checks for a renewed certificate, which is loaded without a restart. Default 10,000. */
-  readonly certificateCheckMs?: number;
+  readonly certificateCheckMs?: number | undefined;
   /** `host:port` of the Redis Sentinel listener. Default: disabled. */
-  readonly sentinel?: string;
+  readonly sentinel?: string | undefined;
   /** `host:port` at which clients reach the Sentinel port, if a port mapping changes it. */
-  readonly sentinelAdvertise?: string;
+  readonly sentinelAdvertise?: string | undefined;
   /** The master's name in the Sentinel port's listings. Default: `mymaster`. */
-  readonly sentinelName?: string;
+  readonly sentinelName?: string | undefined;
   /** Databases with eviction. The leader enforces them, so use the same value on all nodes. Default: no eviction. */
-  readonly caches?: readonly CacheSettings[];
+  readonly caches?: readonly CacheSettings[] | undefined;
 }
 
 /** A database whose keys may be evicted. */
