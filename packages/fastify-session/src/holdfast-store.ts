@@ -72,6 +72,21 @@ export class HoldfastStore implements FastifySessionStore {
     return deliver(this.#set(sessionId, session), callback);
   }
 
+  /**
+   * Like `set`, but fails with the code `ENOENT` if the session has since been destroyed or regenerated. @fastify/session
+   * calls it from version 11.2, in which a regenerated session keeps its id in the store and gets a new generation.
+   */
+  compareAndSet(sessionId: string, generation: string, session: Session): Promise<void>;
+  compareAndSet(sessionId: string, generation: string, session: Session, callback: Callback): void;
+  compareAndSet(
+    sessionId: string,
+    generation: string,
+    session: Session,
+    callback?: Callback,
+  ): Promise<void> | undefined {
+    return deliver(this.#set(sessionId, session, generation), callback);
+  }
+
   destroy(sessionId: string): Promise<void>;
   destroy(sessionId: string, callback: Callback): void;
   destroy(sessionId: string, callback?: Callback): Promise<void> | undefined {
@@ -97,12 +112,35 @@ export class HoldfastStore implements FastifySessionStore {
     return fields as unknown as Session;
   }
 
-  async #set(sessionId: string, session: Session): Promise<void> {
+  /** @param generation that the stored session must have, if any */
+  async #set(sessionId: string, session: Session, generation?: string): Promise<void> {
     prepareClassOf(session);
     const { [carrier]: carried, ...fields } = session as unknown as SessionFields;
     const ttlMs = ttlMsOf(fields, this.#options);
-    if (ttlMs !== null && ttlMs <= 0) return this.#store.destroy(sessionId);
-    const read = carried instanceof Carried ? carried.baseline : undefined;
-    await this.#store.save(sessionId, fields, ttlMs, this.#chains.of(session, sessionId, read), isSameCookie);
+    const isExpired = ttlMs !== null && ttlMs <= 0;
+    const chain = this.#chains.of(session, sessionId, carried instanceof Carried ? carried.baseline : undefined);
+    if (generation === undefined) {
+      await (isExpired
+        ? this.#store.destroy(sessionId)
+        : this.#store.save(sessionId, fields, ttlMs, chain, isSameCookie));
+      return;
+    }
+
+    const isExpected = (stored: SessionFields) => generationOf(stored, sessionId) === generation;
+    // Destroying an expired session could end a newer generation, so it is saved with the shortest time to live.
+    const leftMs = isExpired ? 1 : ttlMs;
+    // Each generation is a new session in the cluster, which drops the saves of earlier ones by itself.
+    const isChange = chain.baseline !== undefined && isExpected(fields);
+    const baseline = isChange
+      ? await this.#store.save(sessionId, fields, leftMs, chain, isSameCookie)
+      : await this.#store.recreate(sessionId, fields, leftMs, isExpected);
+    if (baseline === undefined)
+      throw Object.assign(new Error('the session has ended or was regenerated'), { code: 'ENOENT' });
+    if (!isChange) this.#chains.begin(session, baseline);
   }
+}
+
+/** A session from before version 11.2 of @fastify/session has its id as its generation. */
+function generationOf(fields: SessionFields, sessionId: string): unknown {
+  return Object(fields.__fastifySessionMetadata).generation ?? sessionId;
 }

@@ -58,10 +58,10 @@ describe('a Fastify application', () => {
     return { browser: new Browser(await listen(app.server)), requests };
   }
 
-  it('keeps what requests at the same time change, and keeps a logout, where MemoryStore does neither', async () => {
+  it('keeps what requests at the same time change, and keeps a logout, where MemoryStore loses a change', async () => {
     assert.deepEqual(await afterRaces(() => serve(new MemoryStore())), {
       changed: { user: 'ada', b: 1 },
-      afterLogout: { user: 'bob', a: 1 },
+      afterLogout: {},
     });
     const { store } = open();
     assert.deepEqual(await afterRaces(() => serve(store)), {
@@ -69,6 +69,34 @@ describe('a Fastify application', () => {
       afterLogout: {},
     });
   });
+
+  for (const options of [{}, { format: 'json' }, { conflict: 'last-write' }, { hashIds: true }] as const) {
+    it(`drops the save of a request from before a new login, with ${JSON.stringify(options)}`, async () => {
+      const userLimit = { sessions: 1, whenFull: 'reject' } as const;
+      const { store } = open({ ...options, user: ({ user }) => user as string | undefined, userLimit });
+      const { browser } = await serve(store);
+      for (const user of ['ada', 'ada', 'bob']) assert.equal((await browser.get(`/login/${user}`)).status, 200);
+      assert.deepEqual((await browser.get('/')).body, { user: 'bob' });
+
+      const sessionOf = (generation: string) =>
+        ({ cookie: { originalMaxAge: null }, user: generation, __fastifySessionMetadata: { generation } }) as never;
+      await store.set('s', { cookie: { originalMaxAge: null }, b: 1 } as never);
+      const late = (await store.get('s')) ?? assert.fail('no session');
+      await sleep(2);
+      const logins = await Promise.allSettled(['x', 'y'].map((next) => store.compareAndSet('s', 's', sessionOf(next))));
+      assert.deepEqual(
+        logins.map(({ status }) => status),
+        ['fulfilled', 'rejected'],
+      );
+      await assert.rejects(store.compareAndSet('s', 's', Object.assign(late, { a: 1 })), { code: 'ENOENT' });
+      const { user, a, b } = (await store.get('s')) ?? assert.fail('no session');
+      assert.deepEqual([user, a, b], ['x', undefined, undefined]);
+
+      assert.equal(await store.destroyByUser('x'), 1);
+      await assert.rejects(store.compareAndSet('s', 'x', sessionOf('z')), { code: 'ENOENT' });
+      assert.equal(await store.get('s'), null);
+    });
+  }
 
   it('writes nothing for requests that change nothing while the session is fresh, then moves its expiry', async () => {
     const { store, metadata } = open({ touchAfterMs: 2_000 });
@@ -213,7 +241,10 @@ describe('a Fastify application', () => {
       const failure = new Error('the other store is away');
       const fail = (...args: unknown[]) => (args.at(-1) as (error: Error) => void)(failure);
       const store = new HoldfastStore({ client: absentClient });
-      assert.deepEqual(await untakenOfFirstRequest(fastifySession, { get: fail, set: fail, destroy: fail }), [failure]);
+      assert.deepEqual(
+        await untakenOfFirstRequest(fastifySession, { get: fail, set: fail, compareAndSet: fail, destroy: fail }),
+        [failure],
+      );
       store.close();
     });
 

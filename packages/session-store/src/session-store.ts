@@ -1,5 +1,5 @@
 import type { RequestOptions } from '@holdfast/client';
-import { isInOtherDatabase, type Session } from '@holdfast/protocol';
+import { isInOtherDatabase, RequestError, type Session } from '@holdfast/protocol';
 import { Availability } from './availability.ts';
 import { Baseline } from './baseline.ts';
 import { ignorable } from './callback.ts';
@@ -17,7 +17,7 @@ import {
 } from './options.ts';
 import { type Prepare, SaveChain } from './save-chains.ts';
 import { SessionIds } from './session-ids.ts';
-import { SessionWrites } from './session-writes.ts';
+import { type SavedState, SessionWrites } from './session-writes.ts';
 import { SparedTouches } from './spared-touches.ts';
 import { type UserName, userNameOf } from './user-name.ts';
 
@@ -99,6 +99,20 @@ export class SessionStore {
     isSame?: IsSameField,
   ): Promise<Baseline | undefined> {
     return ignorable(this.#save(sessionId, session, ttlMs, base, isSame));
+  }
+
+  /**
+   * Replaces a session with a new one under the same id. Saves of requests that read the old session are dropped.
+   * @param isExpected tests the stored session, atomically with the replacement
+   * @returns the new baseline, or undefined if the session is missing or fails that test
+   */
+  recreate(
+    sessionId: string,
+    session: object,
+    ttlMs: number | null,
+    isExpected: (stored: SessionFields) => boolean,
+  ): Promise<Baseline | undefined> {
+    return ignorable(this.#recreate(sessionId, session, ttlMs, isExpected));
   }
 
   /** Resets the time to live; a null `ttlMs` keeps the current duration. Does nothing if the session does not exist. */
@@ -192,8 +206,7 @@ export class SessionStore {
     base: Baseline | SaveChain | undefined,
     isSame: IsSameField | undefined,
   ): Promise<Baseline | undefined> {
-    const fields = storedFields(session, this.#settings.serializer);
-    const state = { fields, user: this.#settings.userOf?.(session as SessionFields), ttlMs };
+    const state = this.#stateOf(session, ttlMs);
     const chain = chainOf(sessionId, base);
     const { creation } = chain;
     const saved = this.#inTurn(chain, (known) =>
@@ -204,6 +217,29 @@ export class SessionStore {
       this.#creations.track(creation, saved);
     }
     return saved;
+  }
+
+  async #recreate(
+    sessionId: string,
+    session: object,
+    ttlMs: number | null,
+    isExpected: (stored: SessionFields) => boolean,
+  ): Promise<Baseline | undefined> {
+    const state = this.#stateOf(session, ttlMs);
+    const untilMs = performance.now() + this.#settings.timeoutMs;
+    for (;;) {
+      const found = await this.#read(sessionId);
+      if (found === undefined || !isExpected(found.fields)) return undefined;
+      const timeoutMs = untilMs - performance.now();
+      if (timeoutMs <= 0) throw new RequestError({ code: 'TIMEOUT', timeoutMs: this.#settings.timeoutMs });
+      const baseline = await this.#writes.recreate(found.baseline, state, { timeoutMs });
+      if (baseline !== undefined) return baseline;
+    }
+  }
+
+  #stateOf(session: object, ttlMs: number | null): SavedState {
+    const fields = storedFields(session, this.#settings.serializer);
+    return { fields, user: this.#settings.userOf?.(session as SessionFields), ttlMs };
   }
 
   async #touch(

@@ -78,6 +78,32 @@ export class SessionWrites {
     };
   }
 
+  /** Deletes a session and creates it again, atomically. Returns undefined if it has changed since the baseline. */
+  async recreate(
+    baseline: Baseline,
+    { fields, user, ttlMs }: SavedState,
+    options: SendOptions,
+  ): Promise<Baseline | undefined> {
+    const id = this.#ids.of(baseline.id);
+    const data = this.#settings.format === 'json' ? JSON.stringify(fields) : fields;
+    const guards = [{ type: 'revision', id, revision: baseline.revision }] as const;
+    const store = { type: 'store', id, data, ...ttlOption(ttlMs), ...this.#lifetime() } as const;
+    const { results } = await this.#write(id, user, options, (labels, each) =>
+      this.#client.txn(
+        {
+          guards,
+          thenDo: [
+            { type: 'delete', ids: [id] },
+            { ...store, ...labels },
+          ],
+        },
+        each,
+      ),
+    );
+    const stored = results.at(-1);
+    return stored?.operation === 'store' ? new Baseline(baseline.id, stored.answer, () => fields) : undefined;
+  }
+
   /**
    * Reads a session whose first save was, or may have been, applied. If it is missing, it may have been destroyed since.
    * @param saved the fields of that save, if it is known to have been applied

@@ -10,7 +10,7 @@ export interface TestStore<S> {
 }
 
 /** Makes stores of one class, each with a prefix of its own. */
-export function storesOf<S, O extends { readonly client: StoreClient; readonly prefix?: string }>(
+export function storesOf<S, O extends { readonly client: StoreClient; readonly prefix?: string | undefined }>(
   Store: new (options: O) => S,
   nodes: { readonly client: Client },
 ): (options?: Omit<O, 'client' | 'prefix'>) => TestStore<S> {
