@@ -21,14 +21,14 @@ const declarations = `
 
 /** Options from the environment may be undefined, which the default `exactOptionalPropertyTypes` tells from absent. */
 const options = `
-  import { Client, type ClientOptions, type StoreOptions, type WatchOptions } from 'holdfast/client';
+  import { Client, type ClientOptions, type StoreOptions } from 'holdfast/client';
   import { Keyv5Holdfast } from 'holdfast/keyv';
   import type { NodeConfig } from 'holdfast/node';
   import type { SessionStoreOptions } from 'holdfast/session-store';
   new Client({ nodes: 'localhost', token: process.env.TOKEN });
   new Keyv5Holdfast({ nodes: 'localhost', token: process.env.TOKEN, prefix: process.env.PREFIX });
   type Unset<T> = { [K in keyof T]: {} extends Pick<T, K> ? undefined : T[K] };
-  type All = ClientOptions & StoreOptions & WatchOptions & SessionStoreOptions;
+  type All = ClientOptions & StoreOptions & SessionStoreOptions;
   export const accept = (a: Unset<All>, b: Unset<NodeConfig>): [All, NodeConfig] => [a, b];`;
 
 export const staticChecks: Readonly<Record<string, Toolchain>> = {
