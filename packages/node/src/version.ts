@@ -1,2 +1,2 @@
 /** Of this software, as its packages carry it. */
-export const version = '0.6.0';
+export const version = '0.7.0';
