@@ -1,14 +1,15 @@
 import assert from 'node:assert/strict';
 import { skip } from '../../base/test/skip.ts';
 import { comparable } from './comparable-reply.ts';
-import { commandsBy } from './random-commands.ts';
+import { type Command, commandsBy } from './random-commands.ts';
 import { type RedisNode, startRedisNode } from './redis-node.ts';
 import { isRedisInstalled, type RedisServer, startRedisServer } from './redis-server.ts';
 import { RespClient } from './resp-client.ts';
+import { withStateReads } from './whole-state.ts';
 
-/** Sends the same random commands to both servers. HOLDFAST_SEEDS selects other seeds. */
-describe('the replies of the Redis port of a follower', function () {
-  this.timeout(40_000);
+/** Sends the same random commands to both servers. HOLDFAST_SEEDS selects other seeds; multiples of 7 compare the whole state. */
+describe('the replies of the Redis port', function () {
+  this.timeout(90_000);
   let leader: RedisNode;
   let follower: RedisNode;
   let reference: RedisServer;
@@ -28,23 +29,30 @@ describe('the replies of the Redis port of a follower', function () {
     await leader?.[Symbol.asyncDispose]();
   });
 
-  for (const seed of process.env.HOLDFAST_SEEDS?.split(',').map(Number) ?? [1, 2, 3, 4]) {
+  for (const seed of process.env.HOLDFAST_SEEDS?.split(',').map(Number) ?? [1, 2, 3, 4, 7]) {
+    const readsState = seed % 7 === 0;
     const version = 2 + (seed % 2);
     for (const subject of ['keys', 'bits', 'collections'] as const) {
-      it(`are those of redis-server for ${subject} in RESP${version}, seed ${seed}`, async () => {
-        using ours = new RespClient(follower.port);
+      it(`are those of redis-server for ${subject} in RESP${version}, seed ${seed}${readsState ? ', as is the state after each' : ''}`, async () => {
+        using ours = new RespClient((readsState ? leader : follower).port);
         using theirs = new RespClient(reference.port);
         const send = (commands: readonly (readonly string[])[]) =>
           Promise.all([ours.send(commands), theirs.send(commands)]);
         await send([['HELLO', String(version)], ['FLUSHALL']]);
-        const commands = commandsBy({ seed, count: 1_000, subject, isBefore72 });
-        const length = [50, 7, 200, 20, 3][seed % 5] ?? 1;
+        const drawn = commandsBy({ seed, count: readsState ? 400 : 1_000, subject, isBefore72 });
+        const commands = readsState ? await withStateReads(drawn, theirs) : drawn;
+        const length = readsState ? 200 : ([50, 7, 200, 20, 3][seed % 5] ?? 1);
+        const isDrawn = new Set(drawn);
+        let last: Command | undefined;
         for (let from = 0; from < commands.length; from += length) {
           const pipeline = commands.slice(from, from + length);
           const replies = await send(pipeline.map(({ args }) => args));
           for (const [i, command] of pipeline.entries()) {
             const [actual, expected] = replies.map((all) => comparable(all[i] ?? '', command));
-            const sent = (command.parts ?? [command]).map(({ args }) => args.join(' ').slice(0, 80));
+            if (isDrawn.has(command)) last = command;
+            const sent = [...new Set([last ?? command, command])]
+              .flatMap((each) => each.parts ?? each)
+              .map(({ args }) => args.join(' ').slice(0, 80));
             assert.deepEqual(actual, expected, `command ${from + i}: ${sent.join('; ')}`);
           }
         }
