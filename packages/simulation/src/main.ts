@@ -33,7 +33,7 @@ async function replay({ seed, profile: options, isTraced, historyPath }: Replay)
   console.log(`seed ${seed}: every invariant held over ${(virtualMs / 1_000).toFixed(1)} virtual seconds`);
   console.log(`trace hash ${traceHash}`);
   console.log(
-    `nodes ${profile.nodes}, proxies ${profile.proxies}, workload ${profile.workload}, faults: ${[...profile.faults].join(' ') || 'none'}`,
+    `nodes ${profile.nodes}, proxies ${profile.proxies}, workload ${[profile.workload, ...profile.companions].join(' + ')}, faults: ${[...profile.faults].join(' ') || 'none'}`,
   );
   console.log(`recovered ${Math.round(recoveryMs ?? 0)} ms after the last fault; ${JSON.stringify(counts)}`);
   console.log(`threshold hits ${JSON.stringify(thresholdHits)}`);

@@ -26,7 +26,7 @@ export async function explain(result: RunResult, options: ProfileOptions): Promi
     `  ${problem.replaceAll('\n', '\n  ')}`,
     'machines:',
     ...violation.machines.map((line) => `  ${line}`),
-    `workload: ${profile.workload}`,
+    `workload: ${[profile.workload, ...profile.companions].join(' + ')}`,
     `faults: ${[...profile.faults].join(' ') || 'none'}`,
     `thresholds: ${JSON.stringify(profile.thresholds)}`,
     isSame ? `the last ${lines.length} lines:` : 'THE SAME SEED RAN OTHERWISE: the last lines are of another run:',

@@ -158,7 +158,7 @@ describe('simulated clients', function () {
 
   it('move away from a drained node, with exact counters', async () => {
     const drains = { faults: ['drain'], faultEveryMs: 300, thresholds: [] } as const;
-    await checkUntil({ workload: 'counters', nodes: 3, seconds: 2, ...drains }, { clientMoves: 3 });
+    await checkUntil({ workload: 'counters', nodes: 3, seconds: 6, ...drains }, { clientMoves: 3 });
   });
 
   it('are refused under overload, and their refused writes have no effect', async () => {

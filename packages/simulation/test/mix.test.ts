@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { readdirSync, readFileSync } from 'node:fs';
 import { definitionOf, operationCodes } from '@holdfast/protocol';
 import { commandGroups } from '@holdfast/redis/simulated';
-import { focusOf } from '../src/faults/focuses.ts';
+import { focusOf, SEEDS_PER_ROUND } from '../src/faults/focuses.ts';
 import { faultKinds, workloadKinds } from '../src/faults/kinds.ts';
 import { profileOf } from '../src/faults/profile.ts';
 import { Inputs } from '../src/mix/inputs.ts';
@@ -77,7 +77,7 @@ describe('the requests that the mix draws', () => {
 
 describe('consecutive default seeds', () => {
   it('focus on every workload and every kind of fault', () => {
-    const focuses = Array.from({ length: 200 }, (_, i) => focusOf(i + 1));
+    const focuses = Array.from({ length: SEEDS_PER_ROUND }, (_, i) => focusOf(i + 1));
     const used = new Set<string>(focuses.flatMap(({ workload, faults = [] }) => [workload, ...faults]));
     assert.deepEqual(
       [...workloadKinds, ...faultKinds].filter((name) => !used.has(name)),

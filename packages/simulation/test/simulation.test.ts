@@ -54,6 +54,7 @@ describe('a simulated cluster under all faults', function () {
         pagesFreed: 1,
         swept: 12,
         stalls: 1,
+        secondFaults: 1,
         checkedRestarts: 10,
       },
     );
@@ -114,6 +115,13 @@ describe('a simulated cluster under all faults', function () {
     await checkUntil(
       { workload: 'restores', nodes: 1, seconds: 10, faults: ['kill'] },
       { ...ofRestores, incrementalBackups: 1, restoredSessions: 20, logoutsOfMissingSessions: 1 },
+    );
+  });
+
+  it('keeps watches, scans and bulk deletions complete while nodes fail', async () => {
+    await checkUntil(
+      { workload: 'iterators', nodes: 3, proxies: 1, seconds: 2, faults: ['kill'] },
+      { watchedEvents: 20, iterations: 5 },
     );
   });
 

@@ -36,6 +36,9 @@ describe('a simulated cluster with lasting slowness', function () {
   it('serves quickly again while a node stays slow', () =>
     checkUntil({ ...options, faults: ['slow-node'] }, { latencyRecoveries: 1, slowHandOvers: 1 }));
 
+  it('fails no request while a majority is healthy', () =>
+    checkUntil({ ...options, faults: ['failing-node'] }, { hiddenFailures: 3 }));
+
   it('keeps its leader if another would be no faster', () => checkSeed(1, { ...options, faults: ['even-slowness'] }));
 
   it('keeps every invariant while a slow leader hands over', () =>

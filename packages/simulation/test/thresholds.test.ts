@@ -91,7 +91,7 @@ describe('thresholds in a simulated cluster', () => {
   it('are all reached', async function () {
     this.timeout(300_000);
     const { thresholdNames } = await loadSimulator();
-    const workloads = workloadKinds.filter((kind) => !['crowd', 'reads', 'notifications'].includes(kind));
+    const workloads = workloadKinds.filter((kind) => !['crowd', 'reads', 'notifications', 'iterators'].includes(kind));
     let unreached = thresholdNames();
     assert.ok(unreached.includes('replica.heartbeatPauseBytes'));
     const run = async (seed: number, options: ProfileOptions): Promise<void> => {

@@ -21,6 +21,7 @@ import { configOf, DATA_DIRECTORY, platformOf } from './platform.ts';
 
 /** How long the supervisor waits before it restarts a process that stopped by itself. */
 const RESTART_MS = 200;
+const REPAIRS = ['resumedSnapshots', 'lostStates', 'lostLogs', 'engineRepairs', 'slowHandOvers'] as const;
 
 /** How a node finds its cluster; undefined: it must not be started now. */
 export type StartArguments = Pick<NodeConfig, 'join' | 'expect'> | undefined;
@@ -329,6 +330,7 @@ export class Machine extends Hardware {
     trace.line(this.who, () => `${message} ${JSON.stringify(fields ?? {})}`);
     const counter = countLogged(counts, message);
     if (counter === 'failovers') this.#world.triggers.fire('failover', this.name);
+    if (REPAIRS.some((name) => name === counter)) this.#world.triggers.fire('repair', this.name);
     // A node that heals itself would hide the bug that lost its data.
     if ((counter === 'lostStates' || counter === 'lostLogs') && !this.#mayHaveLostData) {
       const problem = `${this.who}: ${message} ${JSON.stringify(fields ?? {})}`;

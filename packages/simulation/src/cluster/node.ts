@@ -77,6 +77,7 @@ export class RunningNode {
     checkLease(this.replica.raft, checker.committed);
     trace.note(seen.nodeId * 31 + seen.term * 131 + seen.commit * 8_191 + seen.applied * 65_537);
     if (this.replica.raft.lead !== this.#lead) this.#leaderChanged();
+    this.#world.time.noteEvent(this.replica);
     if (seen.applied !== applied) this.#checkTime();
   }
 

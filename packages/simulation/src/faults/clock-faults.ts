@@ -8,6 +8,8 @@ const JUMPS_MS = [-HOUR_MS, -5_000, -200, 200, 5_000, 2 * HOUR_MS, 365 * 24 * HO
 const STEP_RECORDED_MS = 15_000;
 /** The faults that set wall clocks. */
 const wallClockFaults = ['clock-jump', 'crash-after-step', 'skewed-start'] as const;
+/** After these, the machine with a wrong clock may be the only voter. */
+const shrinkingFaults = ['membership', 'removals', 'stalled-change'] as const;
 
 /** A fault with several steps would never reach its last if the next one began meanwhile. */
 const busyUntilMs = new WeakMap<World, number>();
@@ -120,10 +122,18 @@ export const clockFaults = {
     return undefined;
   },
 
+  /** An uptime and a wall clock that jump together look like a sleep, which only a majority of right clocks can refute. */
   'uptime-jump': ({ world, cluster }) => {
-    // An uptime and a wall clock that jump together are a sleep, as far as a node can tell.
-    if (wallClockFaults.some((kind) => world.profile.faults.has(kind))) return undefined;
-    world.random.nemesis.pick(cluster.machines).clock.jumpUptime(24 * HOUR_MS);
+    const { faults } = world.profile;
+    const { nemesis } = world.random;
+    if (wallClockFaults.some((kind) => faults.has(kind))) return undefined;
+    const isRefutable =
+      (cluster.leader?.node.replica.machine.conf.voters.length ?? 0) >= 3 &&
+      !shrinkingFaults.some((kind) => faults.has(kind)) &&
+      cluster.machines.every(({ clock }) => clock.wallErrorMs < HOUR_MS);
+    const { clock } = (nemesis.chance(0.8) && cluster.leader?.machine) || nemesis.pick(cluster.machines);
+    clock.jumpUptime(24 * HOUR_MS);
+    if (isRefutable) clock.jump(24 * HOUR_MS);
     return undefined;
   },
 } satisfies Record<string, Fault>;

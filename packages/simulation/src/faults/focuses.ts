@@ -1,8 +1,9 @@
 /**
  * Most bugs need a certain workload together with certain faults, which independent draws seldom combine. So each default
- * seed starts from such a combination, and adds faults and thresholds of its own.
+ * seed starts from such a combination, and adds workloads, faults and thresholds of its own.
  */
-import { type FaultKind, slowFaultKinds, type WorkloadKind } from './kinds.ts';
+import { Random } from '../world/random.ts';
+import { type FaultKind, slowFaultKinds, type WorkloadKind, workloadKinds } from './kinds.ts';
 
 type Size =
   | 'entries'
@@ -75,7 +76,6 @@ const slow = { nodes: 3, seconds: 20, faults: slowFaultKinds, faultEveryMs: 3_00
 /** The timed phase is most of the run. */
 const timed = { workload: 'counters', nodes: 3, seconds: 1, fixed: quick(10) } as const;
 
-/** Consecutive seeds take turns, so that a short search has them all. */
 const focuses: readonly Focus[] = [
   { ...alone, workload: 'sessions', faults: ['stream-reset', 'slow-disk'], faultEveryMs: 1_000 },
   { ...raft, faults: ['split-vote', 'deposal'] },
@@ -136,20 +136,18 @@ const focuses: readonly Focus[] = [
   { ...three, workload: 'overload', seconds: 1, faults: ['stream-reset'], faultEveryMs: 300, fixed: quick(1) },
   { ...raft, seconds: 8, faults: ['membership', 'stalled-change', 'clock-jump'], fixed: quick(1) },
   { ...raft, faults: ['isolation', 'one-way', 'kill', 'hung-disk'], faultEveryMs: 1_500 },
-  { ...three, workload: 'counters', faults: ['transfer', 'isolation', 'slow-disk', 'drain'] },
+  { ...three, workload: 'counters', faults: ['transfer', 'isolation', 'slow-disk', 'drain', 'uptime-jump'] },
   { ...three, workload: 'queues', faults: ['isolation', 'partition'], fixed: small(30) },
   { ...three, ...caching, seconds: 10, faults: ['delay', 'isolation', 'forwarding'], fixed: quick(1) },
   { ...alone, workload: 'boundaries', fixed: { entries: 80, inputBytesMax: 200_000 } },
   { ...busy, workload: 'strings' },
-  { workload: 'mix' },
   // Overwritten values are checked only between other faults, so those are rare here.
   { ...proxied, workload: 'late-writes', seconds: 15, faults: [], faultEveryMs: 60_000, fixed: { entries: 1 } },
   { ...timeouts, workload: 'strings' },
   { ...three, workload: 'counters', seconds: 20, faults: ['lag', 'timeout'], faultEveryMs: 4_000 },
   { ...busy, workload: 'sessions' },
-  { workload: 'restores' },
   { ...busy, workload: 'mix' },
-  { workload: 'crowd' },
+  { ...three, workload: 'crowd', seconds: 2, faults: ['transfer'] },
   {
     ...three,
     workload: 'restores',
@@ -170,10 +168,7 @@ const focuses: readonly Focus[] = [
   { ...proxied, ...caching, faults: [...outages, 'proxy-pause'], fixed: quick(1) },
   { ...proxied, workload: 'queues', faults: [...outages, 'drain'], fixed: quick(20) },
   { ...proxied, workload: 'notifications', faults: [...outages, 'isolation', 'drain'], fixed: quick(1) },
-  // Clusters of any size, with any faults, thresholds and inputs.
-  ...(['boundaries', 'collections', 'quotas', 'callers', 'sessions', 'tokens', 'caching', 'reads'] as const).map(
-    (workload) => ({ workload }),
-  ),
+  { ...proxied, workload: 'iterators', seconds: 6, faults: [...outages, 'drain'], fixed: quick(30) },
   {
     ...three,
     workload: 'sessions',
@@ -216,11 +211,22 @@ const focuses: readonly Focus[] = [
   { ...slow, workload: 'reads', fixed: { ...quick(50), leaseReads: true } },
   { ...timed, faults: ['slow-leaders'] },
   { ...slow, workload: 'late-writes', proxies: 2, faults: ['throttled-disk', 'starved-cpu'], fixed: quick(1) },
-  { ...timed, nodes: 5, faults: ['slow-node'] },
+  { ...timed, faults: ['failing-node'] },
+  { ...timed, faults: ['failing-node', 'message-moves'] },
+  { ...raft, faults: ['uptime-jump', 'transfer'], faultEveryMs: 1_500, fixed: quick(20) },
   { ...proxied, ...moves, workload: 'counters', fixed: quick(100) },
   { ...timed, faults: ['message-moves'], someThresholds: ['client.balanceMs'] },
 ];
 
+/** Each round of consecutive seeds has every focus once. Its other seeds draw everything, including the cluster's size. */
+export const SEEDS_PER_ROUND = focuses.length + 9;
+
+/** Each round has another order, so that short searches do not all miss the same focuses. */
 export function focusOf(seed: number): Focus {
-  return focuses[(seed - 1) % focuses.length] as Focus;
+  const random = new Random(Math.ceil(seed / SEEDS_PER_ROUND), 'focuses');
+  const order: number[] = [];
+  while (order.length < SEEDS_PER_ROUND) order.splice(random.below(order.length + 1), 0, order.length);
+  return (
+    focuses[order[seed % SEEDS_PER_ROUND] as number] ?? { workload: new Random(seed, 'workload').pick(workloadKinds) }
+  );
 }

@@ -5,7 +5,7 @@ export const proxyFaultKinds = ['proxy-crash', 'proxy-pause', 'proxy-partition']
 export const slowFaultKinds = ['throttled-disk', 'starved-cpu', 'slow-links', 'bandwidth'] as const;
 
 /** Phases before the other faults, which check latencies, terms or messages. They need three nodes or more. */
-export const timedFaultKinds = ['even-slowness', 'slow-node', 'slow-leaders', 'message-moves'] as const;
+export const timedFaultKinds = ['even-slowness', 'slow-node', 'slow-leaders', 'message-moves', 'failing-node'] as const;
 export type TimedFaultKind = (typeof timedFaultKinds)[number];
 
 /** Every kind of fault. A seed uses some of them: what one fault hides, another seed without it shows (swarm testing). */
@@ -70,6 +70,21 @@ export const faultKinds = [
 ] as const;
 export type FaultKind = (typeof faultKinds)[number];
 
+/** Faults that hit one given node at once, and so can interrupt its recovery from another. */
+export const secondFaultKinds: readonly FaultKind[] = [
+  'crash',
+  'kill',
+  'crash-at-effect',
+  'crash-many',
+  'pause',
+  'isolation',
+  'one-way',
+  'stream-reset',
+  'restart',
+  'drain',
+  'transfer',
+];
+
 /** Parts of the mix: see `mix/presets.ts`. */
 const presets = [
   'mix',
@@ -95,6 +110,7 @@ export const workloadKinds = [
   'caching',
   'late-writes',
   'notifications',
+  'iterators',
 ] as const;
 export type WorkloadKind = (typeof workloadKinds)[number];
 

@@ -18,7 +18,7 @@ export const unsettlingFaults: readonly FaultKind[] = [
   'upgrade',
 ];
 
-const ways = ['dead', 'dead', 'paused', 'stalled', 'broken', 'deaf', 'mute'] as const;
+export const ways = ['dead', 'dead', 'paused', 'stalled', 'broken', 'deaf', 'mute'] as const;
 type Way = (typeof ways)[number];
 const CUT_AGAIN_MS = 50;
 
@@ -50,7 +50,8 @@ export function loseMinority(target: Target): LostMinority | undefined {
   return { rest: [...rest], end };
 }
 
-function breakMachine(target: Target, machine: Machine, way: Way): () => void {
+/** @returns a function that ends it, but neither starts the node nor opens its links */
+export function breakMachine(target: Target, machine: Machine, way: Way): () => void {
   const { life, service } = machine;
   switch (way) {
     case 'dead':

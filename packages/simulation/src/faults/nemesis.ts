@@ -1,5 +1,6 @@
 import type { Machine } from '../cluster/machine.ts';
 import type { Random } from '../world/random.ts';
+import { recoverySteps, type TriggerKind } from '../world/triggers.ts';
 import { clockFaults } from './clock-faults.ts';
 import { copyFaults } from './copy-faults.ts';
 import { diskFaults } from './disk-faults.ts';
@@ -36,6 +37,10 @@ const faults: Readonly<Record<RecurringKind, Fault>> = {
 const DELAYS_MS = [0, 0.2, 2, 6];
 const AWAIT_MS = 300;
 const RARITY = 5;
+/** For each kind of recovery step. Every second fault causes further steps, so without a limit no request would be served. */
+const SECOND_FAULTS_MAX = 2;
+/** During the step, or just after it. */
+const SECOND_DELAYS_MS = [0.2, 3, 20, 200];
 /** A fault that recurs meets the recovery from its last time. */
 const RECURS_WITHIN_MS = [20, 300, 1_500];
 
@@ -51,10 +56,11 @@ export class Nemesis {
 
   /** @param everyMs mean time between two faults of one kind */
   start(kinds: Iterable<FaultKind>, everyMs: number): void {
-    const { rareFaults } = this.#target.world.profile;
+    const { rareFaults, secondFaults } = this.#target.world.profile;
     for (const kind of kinds) {
       if (isRecurring(kind)) this.#plan(kind, everyMs * (rareFaults.has(kind) ? RARITY : 1));
     }
+    if (secondFaults.length > 0) for (const step of recoverySteps) this.#interrupt(step, SECOND_FAULTS_MAX);
   }
 
   /** Ends every fault. */
@@ -77,6 +83,24 @@ export class Nemesis {
           ? this.#target.cluster.machines.find((machine) => machine.name === name)
           : undefined;
         scheduler.after(nemesis.between(0, nemesis.pick(DELAYS_MS)), () => this.#isOver || this.#begin(kind, aim));
+      });
+    });
+  }
+
+  /** Aims faults at some of the next nodes that take this step. */
+  #interrupt(step: TriggerKind, count: number): void {
+    const { scheduler, random, triggers, profile, counts } = this.#target.world;
+    const { nemesis } = random;
+    triggers.wait(step, profile.faultMs, (name) => {
+      if (this.#isOver || count === 0) return;
+      const aim = this.#target.cluster.machines.find((machine) => machine.name === name);
+      if (aim === undefined || counts.faults === 0 || nemesis.chance(0.4)) return this.#interrupt(step, count);
+      scheduler.after(nemesis.between(0, nemesis.pick(SECOND_DELAYS_MS)), () => {
+        if (this.#isOver) return;
+        counts.secondFaults += 1;
+        // The other side of the step may fail too.
+        this.#begin(nemesis.pick(profile.secondFaults.filter(isRecurring)), nemesis.chance(0.75) ? aim : undefined);
+        this.#interrupt(step, count - 1);
       });
     });
   }

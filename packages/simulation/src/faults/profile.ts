@@ -2,7 +2,15 @@ import { limits, machineVersionMax } from '@holdfast/protocol';
 import { Random } from '../world/random.ts';
 import { type TriggerKind, triggerKinds } from '../world/triggers.ts';
 import { type Focus, focusOf } from './focuses.ts';
-import { type FaultKind, faultKinds, isPreset, proxyFaultKinds, timedFaultKinds, type WorkloadKind } from './kinds.ts';
+import {
+  type FaultKind,
+  faultKinds,
+  isPreset,
+  proxyFaultKinds,
+  secondFaultKinds,
+  timedFaultKinds,
+  type WorkloadKind,
+} from './kinds.ts';
 import { drawThresholds, type ThresholdNumbers } from './thresholds.ts';
 
 /** What one seed is like. */
@@ -18,6 +26,8 @@ export interface Profile {
   readonly faults: ReadonlySet<FaultKind>;
   /** Those of them that are outside the focus, and happen less often. */
   readonly rareFaults: ReadonlySet<FaultKind>;
+  /** Those of them that are also aimed at the steps of a recovery. */
+  readonly secondFaults: readonly FaultKind[];
   /** Mean time between two faults of one kind. */
   readonly faultEveryMs: number;
   /** Faults last longer, often recur, and end link by link. */
@@ -49,6 +59,8 @@ export interface Profile {
   readonly leaselessMachines: readonly string[];
   readonly leasePromiseMs: number;
   readonly workload: WorkloadKind;
+  /** Further workloads, which run at the same time. */
+  readonly companions: readonly WorkloadKind[];
   /** About how many log entries the mix writes. */
   readonly entries: number;
   /** Nodes have a Redis listener. */
@@ -108,6 +120,12 @@ export const PROXIES_MAX = 3;
 const PROXY_CHANCE = 0.35;
 /** That a focus for three nodes runs on five. */
 const ENLARGED_CHANCE = 0.1;
+/** These keep to keys of their own, and inject few faults themselves. */
+const COMPANIONS: readonly WorkloadKind[] = ['queues', 'caching', 'notifications', 'iterators', 'tokens', 'quotas'];
+/** The checks of these also hold if their keys are flushed or restored. */
+const RESTORE_COMPANIONS: readonly WorkloadKind[] = ['caching', 'iterators', 'tokens'];
+/** The load of a companion grows with the length of the run. */
+const COMPANION_SECONDS_MAX = 10;
 const KIBIBYTE = 1_024;
 export const INPUT_BYTES_MAX = limits.valueBytesMax;
 
@@ -166,7 +184,10 @@ export function profileOf(seed: number, options: ProfileOptions = {}): Profile {
     // A stream for each, so that a new kind does not change the others. Few other faults reach the forwarding code.
     return new Random(seed, kind).chance(kind === 'forwarding' ? 0.5 * breadth : share);
   };
-  const faults = new Set(options.faults ?? [...faultKinds.filter(isDrawn), ...(focus.faults ?? [])]);
+  const swarm = new Random(seed, 'swarm');
+  const hasSecondFaults = options.faults === undefined && focus.faults?.length !== 0 && swarm.chance(0.5);
+  const secondFaults = hasSecondFaults ? [swarm.pick(secondFaultKinds), swarm.pick(secondFaultKinds)] : [];
+  const faults = new Set(options.faults ?? [...faultKinds.filter(isDrawn), ...(focus.faults ?? []), ...secondFaults]);
   const isTimed = timedFaultKinds.some((kind) => faults.has(kind));
   // A few kibibytes of log make trimming and whole states common; a lot makes them rare.
   const logSegmentBytes = random.pick([4, 4, 8, 32, 256]) * KIBIBYTE;
@@ -179,6 +200,12 @@ export function profileOf(seed: number, options: ProfileOptions = {}): Profile {
     random.stream('seconds').pick(SECONDS[workload] ?? (isPreset(workload) ? PRESET_SECONDS : BUSY_SECONDS));
   const someThresholds = (focus.someThresholds ?? []).filter((name) => new Random(seed, `some ${name}`).chance(0.5));
   const faultsPerRun = random.pick([10, 30, 30, 60]);
+  const isCombined = !isAimed && !isTimed && workload !== 'overload' && seconds <= COMPANION_SECONDS_MAX;
+  const companionShare = isCombined ? swarm.pick(focus.faults === undefined ? [0.2, 0.4] : [0, 0.1, 0.3]) : 0;
+  const companions = (workload === 'restores' ? RESTORE_COMPANIONS : COMPANIONS).filter(
+    // The workload of quotas writes several times as much as the others.
+    (kind) => kind !== workload && swarm.chance(kind === 'quotas' ? companionShare / seconds : companionShare),
+  );
   return {
     nodes,
     expect: random.stream('bootstrap').pick([0, 0, nodes, nodes, majority]) || undefined,
@@ -186,7 +213,9 @@ export function profileOf(seed: number, options: ProfileOptions = {}): Profile {
     faultMs: seconds * 1_000,
     faults,
     rareFaults: new Set([...faults].filter((kind) => focus.faults?.includes(kind) === false)),
+    secondFaults,
     workload,
+    companions,
     entries: (isPreset(workload) ? 450 : 150) / Math.max(2, nodes),
     redis: true,
     proxies,

@@ -29,8 +29,12 @@ export function throttledDisk({ random }: World, syncMs: number): Slowness {
 }
 
 /** The process handles no event for this share of the time: it waits for a core, or has one and computes. */
-export function shortOfCpu({ scheduler, random }: World, share: number, reason: 'starved' | 'busy'): Slowness {
-  const periodMs = random.nemesis.between(90, 170);
+export function shortOfCpu(
+  { scheduler, random }: World,
+  share: number,
+  reason: 'starved' | 'busy',
+  periodMs = random.nemesis.between(90, 170),
+): Slowness {
   return {
     description: `a process that is ${reason} for ${Math.round(share * periodMs)} of every ${Math.round(periodMs)} ms`,
     begin(machine) {
@@ -75,7 +79,7 @@ export function distance(world: World, roundTripMs: number): Slowness {
   return delayedPackets(world, `a distance of ${Math.round(roundTripMs)} ms`, delayMs);
 }
 
-function delayedPackets({ network }: World, description: string, delayMs: () => number): Slowness {
+export function delayedPackets({ network }: World, description: string, delayMs: () => number): Slowness {
   return {
     description,
     begin({ name }) {

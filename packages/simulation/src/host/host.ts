@@ -16,6 +16,8 @@ export interface Fabric extends Medium {
   listenerAt(address: string): SimulatedHost | undefined;
   /** Whether a dial to an address without a listener fails at once. Otherwise it times out. */
   refusesDial(): boolean;
+  /** A client or proxy dials another machine than before. */
+  onReconnect(machineName: string): void;
   channelPorts(protocol: string): ChannelPorts;
   unregister(host: SimulatedHost): void;
 }
@@ -56,6 +58,7 @@ export class SimulatedHost implements Host {
   readonly #handlers = new Map<string, (channel: Channel) => void>();
   readonly #topics = new Map<string, (message: Uint8Array, from: string) => void>();
   #gossipPeers: readonly string[] = [];
+  #lastDialled: string | undefined;
   #closed: Promise<void> | undefined;
 
   constructor(fabric: Fabric, endpoint: Endpoint, { peerId, ip, address }: HostIdentity) {
@@ -125,6 +128,8 @@ export class SimulatedHost implements Host {
         life.after(fabric.latencyMs(), () => reject(unreachable(address, 'connection refused')));
       });
     }
+    if (this.address === undefined && to !== (this.#lastDialled ?? to)) fabric.onReconnect(to);
+    this.#lastDialled = to;
     const connection = new Connection(fabric, this.endpoint, peer.endpoint);
     this.#track(connection);
     peer.#track(connection.far);

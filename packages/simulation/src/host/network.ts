@@ -124,6 +124,10 @@ export class Network implements Fabric {
     return this.#world.random.between(this.weather.delayMsMin, this.weather.delayMsMax);
   }
 
+  onReconnect(machineName: string): void {
+    this.#world.triggers?.fire('reconnect', machineName);
+  }
+
   channelPorts(protocol: string): ChannelPorts {
     const { random, trace, counts, triggers } = this.#world;
     const isRaftLane = protocol.includes('/raft-');

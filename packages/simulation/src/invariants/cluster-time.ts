@@ -76,7 +76,7 @@ export class ClusterTime {
   #earlyMs = 0;
   #lateMs = 0;
   #isInDoubt = false;
-  /** A first leader reads the clocks shortly after its election, so steps count until it next applies an entry. */
+  /** A first leader reads the clocks shortly after its election, so steps count until it has chosen its time. */
   readonly #clockReaders = new Map<Replica, () => void>();
 
   /** Wrong clocks at a start may have moved log time, so a workload cannot tell when its sessions expire. */
@@ -112,9 +112,10 @@ export class ClusterTime {
         const readClocks = (): void => {
           start.clocks = present.map(({ clock }) => clock.wallErrorsSince(own.startedAtMs));
           this.#isInDoubt ||= start.clocks.flat().some((errorMs) => Math.abs(errorMs) > WRONG_MS);
+          if (replica.clusterClock.term >= raft.term || !raft.isLeader) this.#clockReaders.delete(replica);
         };
-        readClocks();
         this.#clockReaders.set(replica, readClocks);
+        readClocks();
         this.#last?.starts.push(start);
         this.#isInDoubt ||= this.#history.length > 1;
       }
@@ -123,11 +124,13 @@ export class ClusterTime {
     this.#electedTerm = Math.max(this.#electedTerm, raft.term);
   }
 
-  /** After a node has applied entries. */
-  observe(replica: Replica): void {
-    const { machine } = replica;
+  /** After every event that has reached a node. */
+  noteEvent(replica: Replica): void {
     this.#clockReaders.get(replica)?.();
-    this.#clockReaders.delete(replica);
+  }
+
+  /** After a node has applied entries. */
+  observe({ machine }: Replica): void {
     this.#hasRunVersion5 ||= machine.version === sinceVersion.wallOffset;
     if (machine.appliedIndex <= this.#appliedIndex) return;
     this.#appliedIndex = machine.appliedIndex;

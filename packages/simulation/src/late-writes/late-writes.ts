@@ -4,6 +4,7 @@ import type { Life } from '../cluster/life.ts';
 import type { Machine } from '../cluster/machine.ts';
 import { WALL_START_MS } from '../cluster/machine-clock.ts';
 import { Violation } from '../invariants/violation.ts';
+import { ProxyMachine } from '../proxies/proxy-machine.ts';
 import { isProxy, type ProxyServer } from '../proxies/proxy-routes.ts';
 import type { Resp } from '../redis/resp-client.ts';
 import { connectRedis, type RedisServer } from '../redis/simulated-socket.ts';
@@ -11,6 +12,7 @@ import { ClientProcess } from '../workload/native-client.ts';
 import type { Scenario } from '../workload/scenario.ts';
 import type { Random } from '../world/random.ts';
 import type { World } from '../world/world.ts';
+import { abandonNatively } from './native-logouts.ts';
 import { Overwrites } from './overwrites.ts';
 
 /** The bound for any closed connection, a pause that is too short to be detected, and the error of log time. */
@@ -67,6 +69,8 @@ export class LateWrites implements Scenario {
     const overwrites = new Overwrites(this.#world, this.#machines, this.#random);
     do {
       const hasProxies = proxies.machines.length > 0;
+      await abandonNatively(this.#world, this.#machines, this.#random);
+      if (hasProxies && this.#random.chance(0.5)) await this.#startBehindSocket();
       if (hasProxies) await overwrites.round();
       await (hasProxies ? this.#random.pick(rounds)() : this.#freeze());
     } while (!this.#isOver);
@@ -78,7 +82,7 @@ export class LateWrites implements Scenario {
 
   async readAll(): Promise<void> {
     const { profile, isTimeInDoubt, scheduler } = this.#world;
-    if (isTimeInDoubt || profile.faults.has('clock-jump') || profile.faults.has('clock-drift')) return;
+    if (isTimeInDoubt || profile.faults.has('clock-drift')) return;
     const client = new ClientProcess(this.#world, this.#machines);
     const createdAtMs = async (id: string): Promise<number | undefined> => {
       const read = () => client.call({ type: 'meta', id, stale: false }, 5_000);
@@ -90,7 +94,8 @@ export class LateWrites implements Scenario {
       const atMs = await createdAtMs(id);
       if (atMs !== undefined) throw new Violation('no late write', `${id} returned at ${atMs} ms after: ${history}`);
     }
-    for (const [id, closedAtMs] of this.#closedAtMs) {
+    // Slewing toward a wrong clock moves creation times away from true time.
+    for (const [id, closedAtMs] of profile.faults.has('clock-jump') ? [] : this.#closedAtMs) {
       const lateMs = ((await createdAtMs(id)) ?? 0) - closedAtMs;
       if (lateMs > BOUND_MS)
         throw new Violation('no late write', `${id} was proposed ${Math.round(lateMs)} ms after its connection closed`);
@@ -157,6 +162,22 @@ export class LateWrites implements Scenario {
     await scheduler.sleep(pauseMs);
     life?.resume();
     await Promise.all([...writes, scheduler.sleep(500)]);
+  }
+
+  /** A proxy finds saves in the queue of its listener, whose clients have long given up and may have logged out elsewhere. */
+  async #startBehindSocket(): Promise<void> {
+    const proxy = new ProxyMachine(
+      this.#world,
+      'restarted',
+      this.#machines.map(({ hostAddress }) => hostAddress),
+    );
+    proxy.start(() => {
+      const id = this.#newId();
+      queueMicrotask(this.#sendRedis(proxy, id, 'save').close);
+      this.#loggedOut.set(id, 'a save that waited for a proxy to start');
+    });
+    await this.#world.scheduler.sleep(500);
+    await proxy.stop();
   }
 
   /** What the proxy has sent to one node arrives after what it has since sent to another. */
@@ -238,11 +259,23 @@ export class LateWrites implements Scenario {
     return isAnswered === true;
   }
 
-  /** SET is proposed by the node, and HSET is executed by the leader. */
+  /** A plain SET is proposed by the node, and the other saves are executed by the leader. */
   #sendRedis(machine: RedisServer, id: string, action: 'save' | 'logout'): Sent {
     const redis = connectRedis(machine);
-    const save = this.#random.chance(0.5) ? ['SET', id, 'ann'] : ['HSET', id, 'user', 'ann'];
-    const reply = redis.send(...(action === 'save' ? save : ['DEL', id]));
+    const set = ['SET', id, 'ann'];
+    const saves = [
+      [set],
+      [set],
+      [['HSET', id, 'user', 'ann']],
+      [['MSET', id, 'ann']],
+      [['EVAL', 'return redis.call(unpack(ARGV))', '0', ...set]],
+      [['MULTI'], set, ['EXEC']],
+    ];
+    const logouts = [[['DEL', id]], [['UNLINK', id]], [['PEXPIRE', id, '-1']]];
+    const commands = this.#random.pick(action === 'save' ? saves : logouts);
+    const reply = Promise.all(commands.map((command) => redis.send(...command))).then((replies) =>
+      replies.flat().at(-1),
+    );
     // An earlier save of the other type proves as well that the session exists.
     const isDone = (value: Resp): boolean =>
       value instanceof Error ? value.message.startsWith('WRONGTYPE') : value !== undefined;

@@ -3,6 +3,7 @@ import type { Machine } from '../cluster/machine.ts';
 import type { Window } from '../model/replies.ts';
 import type { World } from '../world/world.ts';
 import type { Inputs } from './inputs.ts';
+import type { Shape } from './shape.ts';
 
 /** What a caller of the mix works with. */
 export interface CallerPorts {
@@ -21,7 +22,7 @@ export interface CallerPorts {
 
 export interface Caller {
   /** Sends up to this many requests at once, and checks their replies. False if the cluster was unavailable. */
-  burst(size: number): Promise<boolean>;
+  burst(size: number, habits: Shape): Promise<boolean>;
   /** The next burst uses a new process or connection. */
   leave(): void;
   /** Leaves without waiting for replies. False if it has no process or connection. */

@@ -12,10 +12,11 @@ import type { World } from '../world/world.ts';
 import { flush, population } from './bulk-requests.ts';
 import type { Caller, CallerPorts } from './caller.ts';
 import { Inputs } from './inputs.ts';
-import { drawShape, type Shape } from './presets.ts';
+import { drawShape } from './presets.ts';
 import { RecordedCaller } from './recorded-caller.ts';
 import { RedisCaller } from './redis-caller.ts';
 import { SessionCaller } from './session-caller.ts';
+import { drawHabits, type Shape } from './shape.ts';
 
 type Identity = Pick<CallerPorts, 'principal' | 'token'>;
 
@@ -38,6 +39,11 @@ const WAVES_MAX = 60;
 const LEAD = 0.15;
 const ENTRIES_PER_CALLER = 12;
 const REQUESTS_PER_ENTRY = 10;
+/** Before each wave, a caller may change its habits, or fall silent for up to half of the run. */
+const NEW_HABITS_CHANCE = 0.1;
+const SILENCE_CHANCE = 0.01;
+/** About how many log entries a companion workload writes. */
+const COMPANION_ENTRIES = 40;
 const CALM_BURST = 8;
 const KEPT_REPLIES = 60;
 const REFUSALS_MAX = 30;
@@ -128,12 +134,12 @@ export class Mix implements Scenario {
       this.#databaseTokens[scope.db] ?? (await this.#createToken(`db${scope.db}`, { role: 'app', scope }));
     if (identity === root) return;
     this.#databaseTokens[scope.db] = identity;
-    const caller = new SessionCaller(this.#portsOf(this.#machines, identity, 'administrator'), [], 'http');
+    const caller = new SessionCaller(this.#portsOf(this.#machines, identity, 'administrator'), 'http');
     await caller.run([{ type: 'delete-by-user', user: this.#inputs.user() }]);
   }
 
   #auditor(machines = this.#machines): SessionCaller {
-    return new SessionCaller(this.#portsOf(machines, root, 'auditor'), [], 'http');
+    return new SessionCaller(this.#portsOf(machines, root, 'auditor'), 'http');
   }
 
   /** Uses the recovered cluster, and lists all sessions through every node. */
@@ -149,17 +155,16 @@ export class Mix implements Scenario {
 
   /** A recovered cluster has few reasons to refuse a request. */
   async #useCalmly(): Promise<void> {
-    const { operations, commands, forms } = this.#shape;
     const ports = this.#portsOf(this.#machines, this.#random.pick([root, ...this.#tokens]), 'latecomer');
-    for (const caller of [new SessionCaller(ports, operations, 'http'), new RedisCaller(ports, commands, forms)]) {
-      await caller.burst(CALM_BURST);
+    for (const caller of [new SessionCaller(ports, 'http'), new RedisCaller(ports)]) {
+      await caller.burst(CALM_BURST, this.#shape);
       caller.leave();
     }
   }
 
   /** A caller that chooses its request IDs never acknowledges a reply. It must be able to write all the same. */
   async #keepReplies(): Promise<void> {
-    const caller = new SessionCaller(this.#portsOf(this.#machines, root, 'auditor'), [], 'http with IDs');
+    const caller = new SessionCaller(this.#portsOf(this.#machines, root, 'auditor'), 'http with IDs');
     const thenDo = Array(10).fill(incrementCommand('kept', 'count', { create: true }));
     for (let [left, refusals] = [KEPT_REPLIES, 0]; left > 0; ) {
       if (await caller.run([{ type: 'txn', guards: [], thenDo, elseDo: [] }])) [left, refusals] = [left - 1, 0];
@@ -173,8 +178,10 @@ export class Mix implements Scenario {
 
   async #live(kind: Shape['callers'][number] | 'recorded', number: number): Promise<void> {
     const random = this.#random;
-    const { operations, commands, forms, scopedShare, pinnedShare, burstMax, rounds, leaveChance, abandonChance } =
-      this.#shape;
+    const { scopedShare, pinnedShare, rounds, keys } = this.#shape;
+    const { scheduler, profile } = this.#world;
+    let habits = drawHabits(random, this.#shape);
+    let silentUntilMs = 0;
     const isScoped = kind !== 'recorded' && random.chance(scopedShare);
     const identity = isScoped ? await this.#createToken(`${kind}-${number}`) : root;
     const machines = random.chance(pinnedShare)
@@ -183,11 +190,11 @@ export class Mix implements Scenario {
     const ports = this.#portsOf(machines, identity, `${kind} ${number}`);
     const newCaller = (): Caller => {
       if (kind === 'recorded') return new RecordedCaller(ports, this.history, number);
-      if (kind === 'redis') return new RedisCaller(ports, commands, forms);
-      return new SessionCaller(ports, operations, kind === 'http' && random.chance(0.3) ? 'http with IDs' : kind);
+      if (kind === 'redis') return new RedisCaller(ports);
+      return new SessionCaller(ports, kind === 'http' && random.chance(0.3) ? 'http with IDs' : kind);
     };
     // The native client sends the writes on one session one after the other.
-    const sizeMax = kind === 'native' ? Math.min(burstMax, this.#shape.keys) : burstMax;
+    const sizeMax = (): number => (kind === 'native' ? Math.min(habits.burstMax, keys) : habits.burstMax);
     let caller = newCaller();
     // Long bursts would only add to the refusals of an unavailable node.
     let isServed = true;
@@ -208,15 +215,15 @@ export class Mix implements Scenario {
         left > 0 && own === caller && !hasDeparted && !this.#isOver;
         left -= 1
       ) {
-        const giveUp = random.chance(abandonChance)
+        const giveUp = random.chance(habits.abandonChance)
           ? this.#world.scheduler.after(random.between(0, random.pick(GIVE_UP_MS)), () => abandon(own))
           : undefined;
-        isServed = await own.burst(this.#burstSize(isServed ? sizeMax : 3));
+        isServed = await own.burst(this.#burstSize(isServed ? sizeMax() : 3), habits);
         giveUp?.cancel();
         this.#readBack();
       }
       open.delete(own);
-      if (own !== caller || random.chance(leaveChance)) own.leave();
+      if (own !== caller || random.chance(habits.leaveChance)) own.leave();
     };
     for (let waited = 0; !this.#isOver && !hasDeparted; await this.#nextWave()) {
       if (open.has(caller)) {
@@ -226,6 +233,9 @@ export class Mix implements Scenario {
         isServed = false;
       }
       waited = 0;
+      if (random.chance(NEW_HABITS_CHANCE)) habits = drawHabits(random, this.#shape);
+      if (random.chance(SILENCE_CHANCE)) silentUntilMs = scheduler.nowMs + random.between(0, profile.faultMs / 2);
+      if (scheduler.nowMs < silentUntilMs) continue;
       // A run with few log entries has small waves rather than few.
       if (!random.chance(this.#world.profile.entries / (ENTRIES_PER_CALLER * this.#shape.callers.length))) continue;
       open.set(caller, work(caller));
@@ -240,7 +250,7 @@ export class Mix implements Scenario {
     if (id === undefined || revision === this.#readBackRevision || this.#isOver) return;
     this.#readBackRevision = revision;
     for (const machine of this.#machines.filter(({ node }) => node !== undefined)) {
-      const caller = new SessionCaller(this.#portsOf([machine], root, 'reader'), [], 'http');
+      const caller = new SessionCaller(this.#portsOf([machine], root, 'reader'), 'http');
       const read = caller.run([{ type: 'meta', id, stale: false }]);
       this.#readBacks.push(read.catch((error) => this.#world.fail(asViolation(error))));
     }
@@ -272,8 +282,8 @@ export class Mix implements Scenario {
   /** Spreads the run's log entries, which decide its cost, over its length. A new leader, process or route gets requests at once. */
   async #rest(): Promise<void> {
     const { triggers, profile, counts } = this.#world;
-    const isAhead = (lead = 0): boolean =>
-      counts.entries - this.#firstEntry > profile.entries * (this.#progress + lead);
+    const entries = profile.entries + COMPANION_ENTRIES * profile.companions.length;
+    const isAhead = (lead = 0): boolean => counts.entries - this.#firstEntry > entries * (this.#progress + lead);
     do {
       const restMs = this.#random.between(0, (2 * profile.faultMs) / WAVES_MAX);
       const steps: TriggerKind[] = ['election', this.#random.pick(['start', 'forward'] as const)];

@@ -2,31 +2,9 @@
 import { isPreset, type WorkloadKind } from '../faults/kinds.ts';
 import type { Profile } from '../faults/profile.ts';
 import type { Random } from '../world/random.ts';
-import type { Form } from './redis-caller.ts';
 import { type RedisCommand, redisCommands } from './redis-commands.ts';
 import { type SessionOperation, sessionRequests } from './session-requests.ts';
-
-export interface Shape {
-  readonly callers: readonly ('native' | 'http' | 'redis')[];
-  /** Requests are drawn from these, which may have repeats. */
-  readonly operations: readonly SessionOperation[];
-  readonly commands: readonly RedisCommand[];
-  readonly forms: readonly Form[];
-  readonly keys: number;
-  readonly hasBoundaries: boolean;
-  readonly hasQuota: boolean;
-  /** Of the callers: those with a token of their own, and those that stay with one node. */
-  readonly scopedShare: number;
-  readonly pinnedShare: number;
-  /** In each wave, a caller waits up to `spreadMs`, and then sends up to `rounds` bursts of up to `burstMax` requests. */
-  readonly spreadMs: number;
-  readonly rounds: number;
-  readonly burstMax: number;
-  /** That a caller starts a wave with a new process or connection. */
-  readonly leaveChance: number;
-  /** That a caller gives up a burst if its replies take a while. */
-  readonly abandonChance: number;
-}
+import type { Form, Shape } from './shape.ts';
 
 /** If one is lowered, a long burst would use up the run's log entries. */
 const BATCH_LIMITS = ['redis.openCommands', 'redis.runUnits', 'redis.runBytes'];
@@ -95,14 +73,15 @@ const presets: Partial<Record<WorkloadKind, Partial<Shape>>> = {
   tokens: { scopedShare: 0.7 },
 };
 
-export function drawShape(random: Random, { workload, thresholds, proxies }: Profile): Shape {
+export function drawShape(random: Random, { workload, companions, thresholds, proxies }: Profile): Shape {
   const subset = <T>(all: readonly T[], share = random.pick([0.2, 0.5, 1])): T[] =>
     all.filter(() => random.chance(share));
   const isAlone = isPreset(workload) || workload === 'restores';
   const groups = ['Keys', 'Expiry', ...subset(['Strings', 'Hashes', 'Lists', 'Sets', 'Sorted sets', 'Databases'], 0.4)];
   // The keys of another workload must stay.
+  const mayFlush = workload === 'restores' || (isAlone && companions.length === 0);
   const usable = redisCommands.filter(
-    ({ name, group }) => groups.includes(group) && (isAlone || !name.startsWith('flush')),
+    ({ name, group }) => groups.includes(group) && (mayFlush || !name.startsWith('flush')),
   );
   const creators = usable.filter(({ name }) => /^(append|incr|hset|rpush|sadd|zadd)$/.test(name));
   return {
@@ -128,7 +107,7 @@ export function drawShape(random: Random, { workload, thresholds, proxies }: Pro
     ],
     keys: random.pick([2, 3, 6, 12, 24]),
     hasBoundaries: false,
-    hasQuota: isAlone && random.chance(0.15),
+    hasQuota: isAlone && !companions.includes('quotas') && random.chance(0.15),
     // Only callers with tokens use the compromised proxy.
     scopedShare: random.pick(proxies > 0 ? [0.3, 0.6] : [0, 0.3, 0.6]),
     pinnedShare: random.pick([0, 0.5, 1]),

@@ -6,7 +6,7 @@ import { Violation } from '../invariants/violation.ts';
 import { show } from '../model/compare.ts';
 import { acknowledgedByReply, flushesIn } from '../model/deletions.ts';
 import type { Position } from '../model/history.ts';
-import { nameOfUnit } from '../model/ledger.ts';
+import { type Account, nameOfUnit } from '../model/ledger.ts';
 import { script, type Unit, type Words } from '../model/redis-units.ts';
 import { checkReply, type Watched } from '../model/replies.ts';
 import { isProxy } from '../proxies/proxy-routes.ts';
@@ -15,9 +15,8 @@ import { connectRedis, type RedisServer } from '../redis/simulated-socket.ts';
 import { chooseMachine } from '../workload/native-client.ts';
 import { beginWindow, type Caller, type CallerPorts } from './caller.ts';
 import { bytesOf } from './inputs.ts';
-import { drawCommand, type RedisCommand } from './redis-commands.ts';
-
-export type Form = 'command' | 'transaction' | 'watch' | 'script' | 'abandoned';
+import { drawCommand } from './redis-commands.ts';
+import type { Form, Shape } from './shape.ts';
 
 const writeNames = new Set(
   Object.values(commandGroups)
@@ -36,22 +35,20 @@ interface Session {
   database: number;
   /** Of its last answered unit. No later one may precede it. */
   position: Position;
+  /** Its units with an unknown outcome. None may take effect after a later one. */
+  readonly unknown: Account[];
 }
 
 /** A Redis connection that pipelines commands, transactions and scripts. */
 export class RedisCaller implements Caller {
   readonly #ports: CallerPorts;
-  readonly #commands: readonly RedisCommand[];
-  readonly #forms: readonly Form[];
   #session: Promise<Session | undefined> | undefined;
   #server: RedisServer | undefined;
   /** Where it has last given up. It continues through another proxy, if there is one. */
   #avoided: RedisServer | undefined;
 
-  constructor(ports: CallerPorts, commands: readonly RedisCommand[], forms: readonly Form[]) {
+  constructor(ports: CallerPorts) {
     this.#ports = ports;
-    this.#commands = commands;
-    this.#forms = forms;
   }
 
   leave(): void {
@@ -66,20 +63,20 @@ export class RedisCaller implements Caller {
     return true;
   }
 
-  async burst(size: number): Promise<boolean> {
+  async burst(size: number, habits: Shape): Promise<boolean> {
     const { world, inputs } = this.#ports;
     this.#session ??= this.#connect();
     const session = await this.#session;
     const sent: Promise<boolean>[] = [];
     for (let left = size; left > 0 && session !== undefined && !session.client.isClosed; left -= 1) {
-      const drawn = inputs.random.pick(this.#forms);
+      const drawn = inputs.random.pick(habits.forms);
       // WATCH waits for all earlier replies, so long bursts have it seldom.
       const form = drawn === 'watch' && !inputs.random.chance(6 / size) ? 'command' : drawn;
       if (inputs.random.chance(0.3 / size)) this.#select(session);
-      const watched = form === 'watch' ? await this.#watch(session) : new Map();
+      const watched = form === 'watch' ? await this.#watch(session, habits) : new Map();
       if (session.client.hasEnded) break;
       // A violation fails the run as an unhandled rejection, even while this burst waits.
-      sent.push(this.#send(session, form, this.#draw(form, session.database), watched));
+      sent.push(this.#send(session, form, this.#draw(habits, form, session.database), watched));
       if (inputs.random.chance(1 / size)) await world.scheduler.sleep(inputs.random.between(0, 3));
     }
     if (session !== undefined && inputs.random.chance(CLOSE_CHANCE))
@@ -102,7 +99,7 @@ export class RedisCaller implements Caller {
     const isUnchecked = isProxy(server) && server.isCompromised;
     const database = principal.scope?.db ?? Number(inputs.random.chance(0.1));
     const replies = await Promise.all([client.send('AUTH', token), client.send('SELECT', String(database))]);
-    if (replies.every((reply) => reply === 'OK')) return { client, isUnchecked, database, position: 0 };
+    if (replies.every((reply) => reply === 'OK')) return { client, isUnchecked, database, position: 0, unknown: [] };
     client.end();
     return undefined;
   }
@@ -116,7 +113,7 @@ export class RedisCaller implements Caller {
   }
 
   /** Leaves time for others to change the keys, and often changes them itself. */
-  async #watch(session: Session): Promise<Watched> {
+  async #watch(session: Session, habits: Shape): Promise<Watched> {
     const { client, database } = session;
     const { world, inputs, principal } = this.#ports;
     const keys = inputs.begin(principal.scope).some(1, 2, () => inputs.key());
@@ -128,7 +125,7 @@ export class RedisCaller implements Caller {
     await world.scheduler.sleep(periodMs - (world.scheduler.nowMs % periodMs));
     for (let left = inputs.random.below(3); left > 0 && !client.hasEnded; left -= 1) {
       const removal = ['del', bytesOf(inputs.random.pick(keys))];
-      const commands = inputs.random.chance(0.4) ? [removal] : this.#draw('command', database, keys);
+      const commands = inputs.random.chance(0.4) ? [removal] : this.#draw(habits, 'command', database, keys);
       void this.#send(session, 'command', commands);
     }
     // Watching a key again must not forget a change.
@@ -137,11 +134,11 @@ export class RedisCaller implements Caller {
     return new Map(isForbidden ? [] : keys.map((key) => [idOf(database, Buffer.from(key)), position]));
   }
 
-  #draw(form: Form, database: number, focus?: readonly string[]): Words[] {
+  #draw(habits: Shape, form: Form, database: number, focus?: readonly string[]): Words[] {
     const { inputs, principal } = this.#ports;
     inputs.begin(principal.scope, focus);
     const draw = (): Words => {
-      const command = inputs.random.pick(this.#commands);
+      const command = inputs.random.pick(habits.commands);
       return form === 'command' && command.group === 'Databases'
         ? ['get', bytesOf(inputs.key())]
         : drawCommand(inputs, command, database);
@@ -190,10 +187,12 @@ export class RedisCaller implements Caller {
       );
       world.model.oracle.acknowledged(acknowledgedByReply(unit, reply), window);
       const isWrite = !(reply instanceof Error) && commands.some(([command = '']) => writeNames.has(command));
+      if (isWrite) for (const earlier of session.unknown) earlier.fence(window.to);
       world.counts[isWrite ? 'acknowledged' : 'reads'] += 1;
       world.counts.redisAcknowledged += 1;
     } else {
       world.counts[status] += 1;
+      if (status === 'unknown') session.unknown.push(account);
       account.end(status === 'unknown', () => show(reply));
     }
     return status === 'answered';

@@ -26,11 +26,14 @@ import { checkAnswer, checkEvents, checkListing, type Window } from '../model/re
 import { withRequester } from '../redis/simulated-target.ts';
 import { ClientProcess, chooseMachine, type Outcome, outcomeOf } from '../workload/native-client.ts';
 import { beginWindow, type Caller, type CallerPorts } from './caller.ts';
-import { type SessionOperation, sessionRequests } from './session-requests.ts';
+import { sessionRequests } from './session-requests.ts';
+import type { Shape } from './shape.ts';
 
 const TIMEOUTS_MS = [10, 30, 100, 300, 1_000, 3_000, null];
 /** Failures that state what the session was like. */
 const verdicts = ['NOT_FOUND', 'CONFLICT', 'USER_LIMIT'];
+/** Writes that can create a session. */
+const creators = ['store', 'increment', 'regenerate', 'txn', 'load-members'];
 /** The cluster has forgotten something. */
 const expirations = ['COMPACTED', 'CLIENT_EXPIRED', 'RESULT_DROPPED'];
 
@@ -48,12 +51,11 @@ interface Call {
 /** An application that uses the native client, or calls a node's request service as the HTTP listener does. */
 export class SessionCaller implements Caller {
   readonly #ports: CallerPorts;
-  readonly #operations: readonly SessionOperation[];
   readonly #isHttp: boolean;
   readonly #choosesIds: boolean;
   /** Null stands for the default, which grows with the election timeout. */
   readonly #timeoutsMs: readonly (number | null)[];
-  /** Stores whose outcome is unknown. */
+  /** Writes whose outcome is unknown. */
   readonly #abandoned: Call[] = [];
   /** The writes with IDs of its own that have succeeded. */
   readonly #answered: { readonly request: Request; readonly requestId: string; readonly outcome: Outcome }[] = [];
@@ -63,9 +65,8 @@ export class SessionCaller implements Caller {
   #process: ClientProcess | undefined;
   #cursor: EventPlace | null = null;
 
-  constructor(ports: CallerPorts, operations: readonly SessionOperation[], kind: 'native' | 'http' | 'http with IDs') {
+  constructor(ports: CallerPorts, kind: 'native' | 'http' | 'http with IDs') {
     this.#ports = ports;
-    this.#operations = operations;
     this.#isHttp = kind !== 'native';
     this.#choosesIds = kind === 'http with IDs';
     this.#timeoutsMs = TIMEOUTS_MS.slice(ports.inputs.random.below(TIMEOUTS_MS.length));
@@ -85,10 +86,10 @@ export class SessionCaller implements Caller {
     return true;
   }
 
-  burst(size: number): Promise<boolean> {
+  burst(size: number, { operations }: Shape): Promise<boolean> {
     const { inputs, principal } = this.#ports;
     if (this.#answered.length > 0) void this.#repeatOldWrite();
-    const draw = (): Request => sessionRequests[inputs.random.pick(this.#operations)](inputs.begin(principal.scope));
+    const draw = (): Request => sessionRequests[inputs.random.pick(operations)](inputs.begin(principal.scope));
     return this.run(Array.from({ length: size }, draw));
   }
 
@@ -111,15 +112,20 @@ export class SessionCaller implements Caller {
     );
   }
 
-  /** Once a native client has deleted a session, no store that it had abandoned may bring it back. */
+  /** Once a native client has deleted a session, no write that it had abandoned may bring it back. */
   #fence(call: Call): void {
     const { request, outcome, process, window } = call;
-    if (request.type === 'store' && !outcome.ok && outcome.failure.code === 'OUTCOME_UNKNOWN')
-      this.#abandoned.push(call);
-    if (!outcome.ok || (request.type !== 'delete' && request.type !== 'take')) return;
-    for (const store of this.#abandoned) {
-      if (store.process === process && idsIn(store.request).some((id) => idsIn(request).includes(id)))
-        store.account?.fence(window.to);
+    if (!outcome.ok) {
+      if (creators.includes(request.type) && outcome.failure.code === 'OUTCOME_UNKNOWN') this.#abandoned.push(call);
+      return;
+    }
+    const deletions =
+      request.type === 'regenerate' ? [{ id: request.id }] : acknowledgedBy(request, outcome.answer, undefined);
+    for (const write of this.#abandoned.filter((other) => other.process === process)) {
+      // A deletion by user does not wait for writes that are still pending.
+      const user = write.request.type === 'store' && write.window.to < window.from ? write.request.user : null;
+      if (deletions.some((each) => ('id' in each ? idsIn(write.request).includes(each.id) : each.user === user)))
+        write.account?.fence(window.to);
     }
   }
 
@@ -179,7 +185,7 @@ export class SessionCaller implements Caller {
     const { world, machines, inputs, principal, token } = this.#ports;
     const timeoutMs = inputs.random.pick(this.#timeoutsMs) ?? undefined;
     if (!this.#isHttp) {
-      this.#process ??= new ClientProcess(world, machines, token);
+      this.#process ??= new ClientProcess(world, machines, token, inputs.random.pick([2, 1_024, 1_024]));
       return this.#process.call(request, timeoutMs, requestId);
     }
     const options = { ...(timeoutMs !== undefined && { timeoutMs }), ...(requestId && { requestId }) };

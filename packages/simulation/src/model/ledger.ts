@@ -84,7 +84,7 @@ export class Account {
     if (this.#calls !== 1) return;
     this.#fence = Math.min(this.#fence, position);
     if (this.#lastWrite > this.#fence)
-      throw new Violation('no late write', `${this.#describe()} has written after its client deleted the session`);
+      throw new Violation('no late write', `${this.#describe()} has written after a later request of its client`);
   }
 
   /** A node sends a request of its own, which equals this one. */

@@ -56,7 +56,7 @@ export class Model {
   /** The state machines that run now. They show what a restore has decided where it had a choice. */
   machines = (): readonly SessionMachine[] => [];
   /** As a watch reports them, without touches and expiries. */
-  readonly events: { readonly type: string; readonly id: string; readonly revision: number }[] = [];
+  readonly events: (Write['events'][number] & { readonly revision: number })[] = [];
   /** The revision at which watches have reported the expiry of a session, by its ID and own revision. */
   readonly expiries = new Map<string, number>();
   /** The rights that tokens were created with, by name. They count, whatever rights a request claims. */
@@ -244,7 +244,12 @@ export class Model {
   #withoutLast(command: ClientCommand | RefreshCommand, left: number): ClientCommand | RefreshCommand {
     if (command.type === 'delete-unchanged') return { ...command, sessions: command.sessions.slice(0, -left) };
     if (command.type !== 'delete') return command;
-    this.#accounts.get(nameOfCommand({ type: 'delete', ids: command.ids.slice(-left) }))?.allowOneMore();
+    const rest = { type: 'delete', ids: command.ids.slice(-left) } as const;
+    const name = nameOfCommand(rest);
+    // A caller may send an equal request for the first time before the rest is applied.
+    if (this.#accounts.has(nameOfCommand(command)) && !this.#accounts.has(name))
+      this.#accounts.set(name, new Account(() => show(rest)));
+    this.#accounts.get(name)?.allowOneMore();
     return { ...command, ids: command.ids.slice(0, -left) };
   }
 
@@ -330,7 +335,7 @@ export class Model {
   ): Position {
     this.#history.add(this.#history.at(), changes);
     this.oracle.written(named, changes, byUser);
-    for (const { type, id } of events) this.events.push({ type, id, revision });
+    for (const event of events) this.events.push({ ...event, revision });
     return this.#history.position;
   }
 }

@@ -1,13 +1,14 @@
 /** Checks what clients were told against the states that the cluster had during their calls. */
 import {
-  type Answers,
   type ClientCommand,
+  type EventPlace,
   isWrite,
   type ListFilter,
   type ListItem,
   type Request,
   type RequestOf,
   type Scope,
+  type SessionEvent,
 } from '@holdfast/protocol';
 import { Violation } from '../invariants/violation.ts';
 import type { Resp } from '../redis/resp-client.ts';
@@ -187,22 +188,24 @@ export function checkListing(
   throw unexplained({ count: filter, scope }, found, typeof found === 'number' ? { least, most } : 'each once', window);
 }
 
-/** Between two cursors, a watch reports the changes of the model, each once. @throws {Violation} */
+/** Between two cursors, a watch reports the changes of the model, each once and in order. @throws {Violation} */
 export function checkEvents(
   model: Model,
-  { from, filter }: RequestOf<'watch'>,
-  { events, next }: Answers['watch'],
+  { from, filter }: Pick<RequestOf<'watch'>, 'from' | 'filter'>,
+  { events, next }: { readonly events: readonly Omit<SessionEvent, 'data' | 'order'>[]; readonly next: EventPlace },
   scope?: Scope,
 ): void {
   if (from === null) return;
   const { id: only, prefix = '', user } = filter;
-  const isWanted = (id: string): boolean => (only ?? id) === id && id.startsWith(prefix) && isWithin(scope, id);
-  const lineOf = ({ revision, type, id }: Model['events'][number]): string => `${revision} ${type} ${id}`;
+  const isWanted = (id: string, owner: string | null): boolean =>
+    (user ?? owner) === owner && (only ?? id) === id && id.startsWith(prefix) && isWithin(scope, id);
+  const lineOf = ({ revision, type, id }: Omit<Model['events'][number], 'user'>): string => `${revision} ${type} ${id}`;
   const owed = model.events.filter(
-    ({ revision, id }) => revision >= from.revision && revision <= next.revision && isWanted(id),
+    ({ revision, id, user: owner }) => revision >= from.revision && revision <= next.revision && isWanted(id, owner),
   );
   let problem: string | undefined;
-  for (const event of events) {
+  for (const [index, event] of events.entries()) {
+    if (event.revision < (events[index - 1] ?? from).revision) problem = `goes back to ${lineOf(event)}`;
     const isModelled = event.type !== 'touch' && event.type !== 'expire';
     const at = owed.findIndex((other) => lineOf(other) === lineOf(event));
     if (at >= 0) owed.splice(at, 1);
@@ -212,12 +215,13 @@ export function checkEvents(
       if ((model.expiries.get(session) ?? event.revision) !== event.revision) problem = `repeats ${lineOf(event)}`;
       model.expiries.set(session, event.revision);
     }
-    if ((isModelled && at < 0) || isEarly || !isWanted(event.id)) problem = `reports ${lineOf(event)}`;
+    if ((isModelled && at < 0) || isEarly || !isWanted(event.id, event.metadata.user))
+      problem = `reports ${lineOf(event)}`;
   }
   // A cursor may lie within a revision.
   const missing = owed.find(
     ({ revision }) => revision < next.revision && (revision > from.revision || from.order === 0),
   );
-  if (missing !== undefined && user === undefined) problem = `omits ${lineOf(missing)}`;
+  if (missing !== undefined) problem = `omits ${lineOf(missing)}`;
   if (problem !== undefined) throw new Violation('events match changes', `a watch of ${show(filter)} ${show(problem)}`);
 }

@@ -42,7 +42,7 @@ class Refusal {
 export class Write {
   readonly changes = new Map<string, Session | undefined>();
   /** As a watch reports them, without touches and expiries. */
-  readonly events: { readonly type: string; readonly id: string }[] = [];
+  readonly events: { readonly type: string; readonly id: string; readonly user: string | null }[] = [];
   readonly #state: State;
   readonly #revision: number;
   readonly #scope: Scope | undefined;
@@ -79,9 +79,10 @@ export class Write {
   remove(ids: Iterable<string>): number {
     let deleted = 0;
     for (const id of ids) {
-      if (this.#get(id) === undefined) continue;
+      const session = this.#get(id);
+      if (session === undefined) continue;
       this.changes.set(id, undefined);
-      this.events.push({ type: 'delete', id });
+      this.events.push({ type: 'delete', id, user: session.user });
       deleted += 1;
     }
     return deleted;
@@ -287,7 +288,7 @@ export class Write {
 
   #put(id: string, session: Session): object {
     const after = { ...session, revision: this.#revision };
-    this.events.push({ type: this.#get(id) === undefined ? 'create' : 'update', id });
+    this.events.push({ type: this.#get(id) === undefined ? 'create' : 'update', id, user: after.user });
     this.changes.set(id, after);
     return metadataOf(after);
   }

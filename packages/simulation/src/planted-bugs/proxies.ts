@@ -105,4 +105,11 @@ export const proxyBugs: readonly PlantedBug[] = [
     foundBy: ['planned moves lose no message'],
     options: messageMoves,
   },
+  {
+    name: 'proxy: a move delivers old messages',
+    source: 'a restarted node knows no publisher, so its offsets are empty',
+    breaks: 'a new subscriber gets the whole backlog of the next node',
+    patches: [{ file: 'packages/redis/src/proxies/message-stream.ts', find: ' || atMs < subscribedAtMs', replace: '' }],
+    foundBy: ['no message from before a subscription'],
+  },
 ];

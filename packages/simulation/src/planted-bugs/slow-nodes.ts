@@ -1,6 +1,7 @@
 import type { PlantedBug } from './planted-bug.ts';
 
 const slowNode = 'packages/node/src/slowness/slow-node.ts';
+const leaving = 'packages/client/src/leaving.ts';
 const rule = 'packages/node/src/slowness/slow-rule.ts';
 
 /** Bugs that leave clients waiting for a slow node, or that move the leadership in vain. */
@@ -41,5 +42,19 @@ export const slowNodeBugs: readonly PlantedBug[] = [
     breaks: 'a leader at full load hands over',
     patches: [{ file: rule, find: 'const BUSY_FACTOR = ', replace: 'const BUSY_FACTOR = 0 * ' }],
     foundBy: ['hand-overs stay few'],
+  },
+  {
+    name: 'slow node: pending requests are stranded',
+    source: 'a throttled node may lose its clients before it finds itself slow',
+    breaks: 'requests stay on the old connection, while later ones are served by a healthy node',
+    patches: [
+      {
+        file: leaving,
+        find: "reason === 'slow' || (reason === 'voluntary' && connection.advice === 'slow')",
+        replace: "connection.advice === 'slow'",
+      },
+      { file: leaving, find: 'request.sentAtMs <= sentByMs', replace: 'false' },
+    ],
+    foundBy: ['pending requests follow a move', 'a minority fails no request'],
   },
 ];

@@ -79,4 +79,11 @@ export const timeBugs: readonly PlantedBug[] = [
     ],
     foundBy: ['sessions expire on time'],
   },
+  {
+    name: 'a leader trusts its own sleep',
+    source: 'a minority of the clocks must not move the time',
+    breaks: "every session ends if the leader's uptime and wall clock jump together",
+    patches: [{ file: 'packages/replica/src/time/cluster-clock.ts', find: 'sleptMs > AGREEMENT_MS', replace: 'false' }],
+    foundBy: ['sessions expire on time'],
+  },
 ];

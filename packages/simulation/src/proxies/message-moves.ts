@@ -8,10 +8,14 @@ import { connectRedis } from '../redis/simulated-socket.ts';
 import type { World } from '../world/world.ts';
 import { ProxyMachine } from './proxy-machine.ts';
 
-const MOVES = 4;
+const MOVES = 3;
 const FAILURES = 2;
 const DELIVERY_MS = 5_000;
 const POLL_MS = 20;
+/** A subscription may get the messages that reached a node up to a round trip before it. */
+const EARLIER_MS = 1_500;
+/** A message waits for a new subscription for a second at most. */
+const SUBSCRIBING_MS = 900;
 const lossless = 'planned moves lose no message';
 
 /** By the channel that each uses. */
@@ -44,11 +48,41 @@ export async function moveMessages(target: Target): Promise<void> {
     }
   };
   // A lowered backlog cannot bridge a move.
-  traffic.mayLose = 'redis.messageBacklogBytes' in world.profile.thresholds;
+  const hasShortBacklog = 'redis.messageBacklogBytes' in world.profile.thresholds;
+  traffic.mayLose = hasShortBacklog;
   await traffic.during(rounds(MOVES, 100, move));
   traffic.mayLose = true;
   await traffic.during(rounds(FAILURES, 400, fail));
+  await subscribeLate(target);
+  // Failures that have ended excuse no further loss.
+  traffic.mayLose = hasShortBacklog;
+  await traffic.during(rounds(1, 100, move));
   for (const proxy of proxies) await proxy.stop();
+}
+
+/** A new proxy subscribes at a restarted node, which knows no publisher, and moves to one that has the earlier messages. */
+async function subscribeLate(target: Target): Promise<void> {
+  const { world, cluster } = target;
+  const machine = world.random.nemesis.pick(installed(target));
+  await machine.stop();
+  machine.start();
+  await world.scheduler.sleep(EARLIER_MS);
+  await until(world, () => cluster.hasConverged);
+  const proxy = new ProxyMachine(world, 'late', [machine.hostAddress]);
+  proxy.start();
+  await until(world, () => proxy.redisPort !== undefined);
+  const client = connectRedis(proxy);
+  client.onPush = (push) => {
+    if (push[0] === 'pmessage')
+      world.fail(new Violation('no message from before a subscription', `a new subscriber gets ${push.at(-1)}`));
+  };
+  await client.send('HELLO', '3');
+  void client.send('PSUBSCRIBE', '*');
+  await world.scheduler.sleep(world.random.nemesis.between(100, 1_000));
+  await move(target, machine);
+  await world.scheduler.sleep(1_500);
+  await until(world, () => cluster.hasConverged);
+  await proxy.stop();
 }
 
 async function move({ world, operator }: Target, machine: Machine): Promise<void> {
@@ -81,8 +115,8 @@ async function until({ scheduler }: World, holds: () => boolean, withinMs = Numb
 interface Publisher {
   readonly proxy: ProxyMachine;
   sent: number;
-  /** The numbers of the messages that got a reply other than an error. */
-  readonly accepted: number[];
+  /** The messages that got a reply other than an error, with the losses that each inbox had counted when they were sent. */
+  readonly accepted: { readonly number: number; readonly losses: readonly number[] }[];
 }
 
 /** Each proxy has a publisher, a subscriber of channels and a subscriber of a pattern. */
@@ -108,17 +142,19 @@ class Traffic {
 
   /** Publishes until `work` ends, and then checks what has arrived. */
   async during(work: Promise<void>): Promise<void> {
-    const countedBefore = this.#inboxes.map(({ at, from }) => countedLosses(at, from.proxy));
     for (const { accepted } of this.#publishers) accepted.length = 0;
     this.#isRunning = true;
     const running = this.#publishers.map((publisher) => this.#publish(publisher));
+    running.push(this.#subscribeBriefly());
     await work;
     this.#isRunning = false;
     await Promise.all(running);
     const problems = (): string[] =>
       this.#inboxes.flatMap(({ at, from, numbers }, index) => {
-        if (this.mayLose && countedLosses(at, from.proxy) !== countedBefore[index]) return [];
-        const missing = from.accepted.filter((number) => !numbers.includes(number));
+        const owed = from.accepted.filter(
+          ({ losses }) => !this.mayLose || losses[index] === countedLosses(at, from.proxy),
+        );
+        const missing = owed.flatMap(({ number }) => (numbers.includes(number) ? [] : number));
         return missing.length === 0 ? [] : `a subscriber at ${at.name} lacks ${missing} from ${from.proxy.name}`;
       });
     await until(this.#world, () => problems().length === 0, DELIVERY_MS);
@@ -150,6 +186,37 @@ class Traffic {
     await until(world, () => isConfirmed);
   }
 
+  /** Subscribers come and go, and do not wait for the reply to SUBSCRIBE before they cause a message, as in Celery. */
+  async #subscribeBriefly(): Promise<void> {
+    const { scheduler, random } = this.#world;
+    for (; this.#isRunning; await scheduler.sleep(random.proxies.between(0, 400))) {
+      const { proxy } = random.proxies.pick(this.#publishers);
+      const [subscriber, publisher] = [connectRedis(proxy), connectRedis(proxy)];
+      const [subscribe, publish] = random.proxies.pick([
+        ['SUBSCRIBE', 'PUBLISH'],
+        ['PSUBSCRIBE', 'PUBLISH'],
+        ['SSUBSCRIBE', 'SPUBLISH'],
+      ] as const);
+      const [channel, text] = [random.proxies.pick(['plain', 'shard', 'brief']), `brief ${scheduler.nowMs}`];
+      let hasArrived = false;
+      subscriber.onPush = (push) => {
+        hasArrived ||= push.at(-1) === text;
+      };
+      await subscriber.send('HELLO', '3');
+      void subscriber.send(subscribe, channel);
+      await scheduler.sleep(0.2);
+      const sentAtMs = scheduler.nowMs;
+      const isOwed =
+        typeof (await publisher.send(publish, channel, text)) === 'number' &&
+        scheduler.nowMs < sentAtMs + SUBSCRIBING_MS &&
+        !this.mayLose;
+      await until(this.#world, () => hasArrived || !isOwed, DELIVERY_MS);
+      if (isOwed && !hasArrived)
+        this.#world.fail(new Violation(lossless, `a ${subscribe} at ${proxy.name} misses ${text}`));
+      for (const { end } of [subscriber, publisher]) end();
+    }
+  }
+
   async #publish(publisher: Publisher): Promise<void> {
     const { scheduler, random } = this.#world;
     for (let client = connectRedis(publisher.proxy); this.#isRunning; ) {
@@ -162,11 +229,12 @@ class Traffic {
   async #send(publisher: Publisher, client: RespClient): Promise<void> {
     const { proxies } = this.#world.random;
     const number = ++publisher.sent;
+    const losses = this.#inboxes.map(({ at, from }) => countedLosses(at, from.proxy));
     // The other forms wait for a leader, so few of their messages are under way while a node stops.
     const form = proxies.pick(Object.values(forms).slice(0, proxies.chance(0.8) ? 2 : undefined));
     const replies = await Promise.all(form(`${publisher.proxy.name} ${number}`).map((words) => client.send(...words)));
     if (replies.flat().every((reply) => reply !== undefined && !(reply instanceof Error)))
-      publisher.accepted.push(number);
+      publisher.accepted.push({ number, losses });
   }
 }
 

@@ -41,7 +41,8 @@ export class ProxyMachine implements ProxyServer {
     return this.#proxy?.counters;
   }
 
-  start(): void {
+  /** @param acceptQueued makes the process inherit its listener, and opens the connections that have waited there */
+  start(acceptQueued?: () => void): void {
     if (this.life !== undefined) return;
     const world = this.#world;
     const life = new Life(world.scheduler, undefined, () => {
@@ -53,9 +54,18 @@ export class ProxyMachine implements ProxyServer {
     const log: Logger = (_level, message, fields) =>
       life.isAlive && world.trace.line(this.name, () => `${message} ${JSON.stringify(fields ?? {})}`);
     // The clients of a node need no password on its own host, and the same clients come here.
-    const settings = { nodes: this.#nodes, log, localToken: this.isCompromised ? undefined : () => ROOT_SECRET };
+    const settings = {
+      nodes: this.#nodes,
+      log,
+      inheritsListener: acceptQueued !== undefined,
+      localToken: this.isCompromised ? undefined : () => ROOT_SECRET,
+    };
     RedisProxy.start(this.#platformOf(life), settings, RedisPort.unbound).then(
-      (proxy) => life.isAlive && this.#onListening(proxy),
+      (proxy) => {
+        if (!life.isAlive) return;
+        this.#onListening(proxy);
+        acceptQueued?.();
+      },
       (error) => world.fail(asViolation(error)),
     );
   }

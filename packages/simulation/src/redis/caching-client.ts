@@ -1,3 +1,4 @@
+import type { Position } from '../model/history.ts';
 import type { Random } from '../world/random.ts';
 import type { World } from '../world/world.ts';
 import type { Resp, RespClient } from './resp-client.ts';
@@ -13,6 +14,8 @@ const script = "return redis.call('get', ARGV[1])";
 
 export interface CacheEntry {
   readonly value: string | null;
+  /** In the model, when the reply arrived. */
+  readonly position: Position;
   /** When a linearizable read that began later returned another value. */
   staleAtMs?: number;
 }
@@ -56,15 +59,18 @@ export class CachingClient {
   /** In one of the ways that run on the local replica or on the leader. */
   read(key: string): Promise<void> {
     const client = this.#client;
-    const way = this.#random.pick(['get', 'get', 'multi', 'script', 'behind a write']);
+    const way = this.#random.pick(['get', 'get', 'mget', 'multi', 'script', 'behind a write']);
     if (way === 'behind a write') void client.send('INCR', 'uncached');
     if (this.mode.includes('OPTIN')) void client.send('CLIENT', 'CACHING', 'YES');
     if (way === 'multi') for (const command of [['MULTI'], ['PTTL', key], ['GET', key]]) void client.send(...command);
-    const last = way === 'multi' ? ['EXEC'] : way === 'script' ? ['EVAL', script, '0', key] : ['GET', key];
+    const last = { multi: ['EXEC'], script: ['EVAL', script, '0', key], mget: ['MGET', 'absent', key] }[way] ?? [
+      'GET',
+      key,
+    ];
     this.#world.counts.operations += 1;
     return client.send(...last).then((reply) => {
       const value = Array.isArray(reply) ? reply[1] : reply;
-      if (typeof value === 'string' || value === null) this.cache.set(key, { value });
+      if (typeof value === 'string' || value === null) this.#keep(key, value);
     });
   }
 
@@ -72,8 +78,18 @@ export class CachingClient {
   write(key: string, value: string): Promise<void> {
     this.#world.counts.operations += 1;
     return this.#client.send('SET', key, value).then((reply) => {
-      if (reply === 'OK' && this.mode.includes('NOLOOP') && this.cache.has(key)) this.cache.set(key, { value });
+      if (reply === 'OK' && this.mode.includes('NOLOOP') && this.cache.has(key)) this.#keep(key, value);
     });
+  }
+
+  /** Other clients may track the same keys and prefixes. */
+  leave(): void {
+    if (this.#random.chance(0.5)) void this.#client.send('CLIENT', 'TRACKING', 'OFF');
+    else this.#client.end();
+  }
+
+  #keep(key: string, value: string | null): void {
+    this.cache.set(key, { value, position: this.#world.model.history.position });
   }
 
   #invalidate([kind, keys]: readonly Resp[]): void {

@@ -1,3 +1,4 @@
+import type { Requester } from '@holdfast/frontend';
 import type { Machine } from '../cluster/machine.ts';
 import { Violation } from '../invariants/violation.ts';
 import type { Scenario } from '../workload/scenario.ts';
@@ -17,6 +18,8 @@ const auditIntervalMs = 200;
 /** The documented bound is the sum of these two. */
 const lagMs = 2_750;
 const holdMs = 250;
+
+const idOf = (key: string): string => `\u0010${cachedDatabase}:${key}`;
 
 /** Clients with caches read keys while they change. No cached value may stay stale beyond the bound. */
 export class CachingWorkload implements Scenario {
@@ -100,6 +103,10 @@ export class CachingWorkload implements Scenario {
         if (random.chance(0.5)) await this.#target.sleep(random.between(0, 6));
       }
       await Promise.all(sent);
+      if (random.chance(0.9)) return;
+      // It leaves, or stays connected and never reads again.
+      if (random.chance(0.5) && this.#clients.delete(client)) client.leave();
+      client = undefined;
     });
   }
 
@@ -108,11 +115,18 @@ export class CachingWorkload implements Scenario {
     const redis = new Connection(this.#world, this.#target);
     return this.#repeat(this.#target.pause, () => {
       const [key, value, ttlMs] = [this.#key(), `v${this.#values++}`, String(1 + random.below(1_000))];
-      if (random.chance(0.02)) return redis.send(['FLUSHDB']);
-      if (random.chance(0.25)) {
-        const id = `\u0010${cachedDatabase}:${key}`;
+      // The oracle of restores knows only the flushes of the mix.
+      if (random.chance(0.02) && this.#world.profile.workload !== 'restores') return redis.send(['FLUSHDB']);
+      if (random.chance(0.35)) {
+        const id = idOf(key);
+        const write = random.pick<(requester: Requester) => Promise<unknown>>([
+          (requester) => requester.store(id, value, { ttlMs: 60_000 }),
+          (requester) => requester.touch(id),
+          (requester) => requester.take(id),
+          (requester) => requester.regenerate(id, idOf(this.#key())),
+        ]);
         // It may or may not be written: the audit finds out.
-        return withRequester(random.pick(this.#machines), (requester) => requester.store(id, value)).catch(() => {});
+        return withRequester(random.pick(this.#machines), write).catch(() => {});
       }
       return redis.send(
         random.pick([
@@ -121,6 +135,13 @@ export class CachingWorkload implements Scenario {
           ['APPEND', key, value],
           ['PEXPIRE', key, ttlMs],
           ['DEL', key],
+          ['SETEX', key, '60', value],
+          random.pick([
+            ['PERSIST', key],
+            ['EXPIRE', key, '60'],
+            ['RENAME', key, this.#key()],
+            ['MSET', key, value, this.#key(), value],
+          ]),
         ]),
       );
     });
@@ -128,14 +149,19 @@ export class CachingWorkload implements Scenario {
 
   /** Reads all cached keys without a cache, and marks the entries that differ. Returns whether that succeeded. */
   async #audit(auditor: Connection): Promise<boolean> {
-    const entries = [...this.#clients].flatMap(({ cache }) => [...cache]);
+    const entries = [...this.#clients].flatMap(({ cache, mode }) => [...cache].map((item) => [...item, mode] as const));
+    const { history } = this.#world.model;
+    const state = history.at();
     const keys = [...new Set(entries.map(([key]) => key))];
     if (keys.length === 0) return true;
     const outcome = await auditor.send(['MGET', ...keys]);
     if (typeof outcome === 'string' || !Array.isArray(outcome.reply)) return false;
-    for (const [key, entry] of entries) {
+    for (const [key, entry, mode] of entries) {
       this.#world.counts.auditedCacheEntries += 1;
-      if (outcome.reply[keys.indexOf(key)] !== entry.value) entry.staleAtMs ??= this.#target.nowMs();
+      const [then, now] = [history.at(entry.position), state].map((each) => each.get(idOf(key)));
+      // With NOLOOP, the client itself may have changed the TTL.
+      const hasNewTtl = then && now && then.expiresAt !== now.expiresAt && !mode.includes('NOLOOP');
+      if (hasNewTtl || outcome.reply[keys.indexOf(key)] !== entry.value) entry.staleAtMs ??= this.#target.nowMs();
     }
     return true;
   }

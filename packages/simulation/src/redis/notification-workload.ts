@@ -1,5 +1,6 @@
 import type { Machine } from '../cluster/machine.ts';
 import { Violation } from '../invariants/violation.ts';
+import { Client } from '../workload/client.ts';
 import { chooseMachine } from '../workload/native-client.ts';
 import type { Scenario } from '../workload/scenario.ts';
 import type { Random } from '../world/random.ts';
@@ -23,6 +24,7 @@ interface Subscription {
   from?: number;
   /** Such as `del key`. */
   readonly notices: string[];
+  /** Messages, and the channels of expired keys. */
   readonly messages: Set<string>;
 }
 
@@ -38,6 +40,8 @@ export class NotificationWorkload implements Scenario {
   readonly #subscriptions: Subscription[] = [];
   /** Of its keys, and the name of its channel. */
   readonly #prefix: string;
+  /** The keys that had expired before the final cleanup. */
+  #expired = new Set<string>();
   #count = 0;
   #isOver = false;
 
@@ -61,6 +65,15 @@ export class NotificationWorkload implements Scenario {
   }
 
   async readAll(): Promise<void> {
+    const { model } = this.#world;
+    const state = model.history.at();
+    const deleted = new Set(model.events.flatMap(({ type, id }) => (type === 'delete' ? id : [])));
+    this.#expired = new Set(
+      model.events.flatMap(({ id }) => (id.startsWith(this.#prefix) && !deleted.has(id) && !state.get(id) ? id : [])),
+    );
+    const admin = new Client(this.#world, this.#machines, 1);
+    while ((await admin.ask({ type: 'cleanup' })) === undefined) await this.#target.sleep(100);
+    admin.close();
     const untilMs = this.#target.nowMs() + NOTIFIED_WITHIN_MS;
     for (const subscription of this.#subscriptions) {
       for (let missing = this.#check(subscription); missing !== undefined; missing = this.#check(subscription)) {
@@ -73,7 +86,9 @@ export class NotificationWorkload implements Scenario {
   }
 
   async #runSubscriber(): Promise<void> {
+    const leaveChance = this.#random.pick([0, 0, 0.3]);
     for (let client: RespClient | undefined; !this.#isOver; await this.#target.pause()) {
+      if (this.#random.chance(leaveChance)) client?.end();
       if (client?.isClosed === false && !client.hasEnded) continue;
       const server = this.#world.proxies.route(chooseMachine(this.#machines, this.#random));
       client = connectRedis(server);
@@ -93,9 +108,23 @@ export class NotificationWorkload implements Scenario {
     const redis = new Connection(this.#world, this.#target);
     for (; !this.#isOver; await this.#target.pause()) {
       const key = `${this.#prefix}${this.#count++}`;
-      await redis.send(random.chance(0.5) ? ['SET', key, 'ann'] : ['HSET', key, 'user', 'ann']);
+      await redis.send(
+        random.pick([
+          ['SET', key, 'ann'],
+          ['SET', key, 'ann', 'PX', '100'],
+          ['HSET', key, 'user', 'ann'],
+          ['RPUSH', key, 'ann'],
+        ]),
+      );
       await redis.send(['PUBLISH', this.#prefix, key]);
-      if (random.chance(0.5)) await redis.send(['DEL', key]);
+      if (random.chance(0.5))
+        await redis.send(
+          random.pick([
+            ['DEL', key],
+            ['UNLINK', key],
+            ['PEXPIRE', key, '-1'],
+          ]),
+        );
       if (random.chance(0.2)) await redis.send(['PUBSUB', 'NUMPAT']);
     }
   }
@@ -106,13 +135,15 @@ export class NotificationWorkload implements Scenario {
     if (kind !== 'pmessage') return;
     counts.notifications += 1;
     const { messages, notices, who } = subscription;
-    if (pattern !== this.#prefix) notices.push(`${message} ${String(channel).slice(KEYSPACE.length)}`);
-    else if (messages.size === messages.add(String(message)).size)
-      this.#world.fail(new Violation('messages are delivered at most once', `${who} delivers ${message} twice`));
+    const text = String(message === 'expired' ? channel : message);
+    if (pattern !== this.#prefix && message !== 'expired')
+      notices.push(`${message} ${String(channel).slice(KEYSPACE.length)}`);
+    else if (messages.size === messages.add(text).size)
+      this.#world.fail(new Violation('messages are delivered at most once', `${who} delivers ${text} twice`));
   }
 
   /** Returns the next change that it has yet to hear of. @throws {Violation} */
-  #check({ client, who, from = Number.POSITIVE_INFINITY, notices }: Subscription): string | undefined {
+  #check({ client, who, from = Number.POSITIVE_INFINITY, notices, messages }: Subscription): string | undefined {
     const changes = this.#world.model.events.flatMap(({ type, id }, at) =>
       id.startsWith(this.#prefix) ? { notice: `${type === 'delete' ? 'del' : 'set'} ${id}`, isOwed: at >= from } : [],
     );
@@ -123,6 +154,10 @@ export class NotificationWorkload implements Scenario {
       if (notice !== expected)
         throw new Violation(invariant, `a subscriber at ${who} hears of ${notice}; expected ${expected}`);
     }
-    return client.isClosed || client.hasEnded ? undefined : changes.slice(next).find(({ isOwed }) => isOwed)?.notice;
+    if (client.isClosed || client.hasEnded) return undefined;
+    const unreported = this.#world.model.events
+      .slice(from)
+      .find(({ id }) => this.#expired.has(id) && !messages.has(KEYSPACE + id));
+    return changes.slice(next).find(({ isOwed }) => isOwed)?.notice ?? (unreported && `expired ${unreported.id}`);
   }
 }

@@ -12,10 +12,20 @@ const handovers = 3;
 /** After the faults have ended. */
 const wakeWithinMs = 30_000;
 
+/** Each blocking command, with the push after which it returns the lowest number first. */
+const forms = [
+  ['BLPOP key timeout', 'RPUSH'],
+  ['BRPOP key:empty key timeout', 'LPUSH'],
+  ['BLMOVE key key:moved LEFT RIGHT timeout', 'RPUSH'],
+  ['BRPOPLPUSH key key:moved timeout', 'LPUSH'],
+  ['BLMPOP timeout 2 key:empty key LEFT', 'RPUSH'],
+  ['BZPOPMIN key key:empty timeout', 'ZADD'],
+  ['BZPOPMAX key timeout', 'ZADD -'],
+  ['BZMPOP timeout 1 key MIN', 'ZADD'],
+] as const;
+
 interface Pushes {
   readonly acknowledged: readonly string[];
-  /** A push with an unknown outcome may take effect late. */
-  readonly isOrdered: boolean;
   readonly isGivenUp: boolean;
 }
 
@@ -62,18 +72,27 @@ export class QueueWorkload implements Scenario {
     const machine = this.#world.proxies.route(random.pick(this.#machines));
     const count = random.pick([1, 1, 2, 4]);
     const isFilled = random.chance(0.2);
-    let pushes = isFilled ? await this.#fill(key, count) : undefined;
+    const [pop, push] = random.pick(forms);
+    const popWithin = (seconds: string): string[] => pop.replaceAll('key', key).replace('timeout', seconds).split(' ');
+    let pushes = isFilled ? await this.#fill(key, push, count) : undefined;
     if (pushes?.isGivenUp) return;
     const clients: RespClient[] = [];
     const pops: Promise<Resp>[] = [];
-    while (clients.length < count) {
+    const waitMs = random.between(0, random.pick([5, 500, 3_000]));
+    // One more client times out or leaves at about the time of the push, and must not take the others' wake-up with it.
+    const impatient = !isFilled && random.chance(0.4) ? random.below(count) : undefined;
+    const total = impatient === undefined ? count : count + 1;
+    while (clients.length < total) {
       const client = connectRedis(machine);
+      const patienceMs = clients.length === impatient ? Math.ceil(waitMs + random.between(1, 15)) : 0;
+      const leaves = patienceMs > 0 && random.chance(0.5);
+      if (leaves) void this.#target.sleep(patienceMs).then(client.end);
       clients.push(client);
-      pops.push(client.send('BLPOP', key, isFilled ? '0.001' : '0'));
+      pops.push(client.send(...popWithin(isFilled ? '0.001' : String(leaves ? 0 : patienceMs / 1_000))));
       await this.#target.sleep(random.between(0.2, 3));
     }
-    await this.#target.sleep(random.between(0, random.pick([5, 500, 3_000])));
-    pushes ??= await this.#fill(key, count);
+    await this.#target.sleep(waitMs);
+    pushes ??= await this.#fill(key, push, total);
     if (pushes.isGivenUp) for (const { end } of clients) end();
     const replies = await this.#untilWoken(Promise.all(pops), `${key} on ${machine.name}`);
     for (const { end } of clients) end();
@@ -81,23 +100,33 @@ export class QueueWorkload implements Scenario {
     const inDoubt = replies.filter((reply, at) =>
       reply instanceof Error ? isUnknownOutcome(reply) : reply === undefined && clients[at]?.isBroken,
     );
-    if (replies.includes(null))
+    if (replies.some((reply, at) => reply === null && at !== impatient))
       throw new Violation('blocked clients are woken', `${key}: a timeout despite an element`);
-    const received = replies.flatMap((reply) => (Array.isArray(reply) ? Number(reply[1]) : []));
-    if (pushes.isOrdered && received.some((element, at) => element < (received[at - 1] ?? 0))) {
+    const received = replies.flatMap((reply) =>
+      Array.isArray(reply) ? String(reply.flat(2)[1]) : typeof reply === 'string' ? reply : [],
+    );
+    // A push with an unknown outcome may take effect late.
+    const ordered = received.filter((element) => pushes.acknowledged.includes(element)).map(Number);
+    if (ordered.some((element, at) => element < (ordered[at - 1] ?? 0))) {
       throw new Violation('blocked clients are served in order', `${key}: they received ${received.join(' ')}`);
     }
-    await this.#checkDelivery(key, pushes, received.map(String), inDoubt.length);
+    await this.#checkDelivery(key, push.startsWith('Z') ? 'ZRANGE' : 'LRANGE', pushes, received, inDoubt.length);
   }
 
   /** Each element was delivered once or is still in the list, except one for each client that was left in doubt. */
-  async #checkDelivery(key: string, pushes: Pushes, received: readonly string[], inDoubt: number): Promise<void> {
+  async #checkDelivery(
+    key: string,
+    range: string,
+    pushes: Pushes,
+    received: readonly string[],
+    inDoubt: number,
+  ): Promise<void> {
     const redis = new Connection(this.#world, this.#target);
     let left: Resp;
     for (; !Array.isArray(left); await this.#target.sleep(50)) {
       // Clients stop before healing only if the cluster loses data with its quorum.
       if (this.#isOver && !this.#world.hasHealed) return;
-      const outcome = await redis.send(['LRANGE', key, '0', '-1']);
+      const outcome = await redis.send([range, key, '0', '-1']);
       if (typeof outcome !== 'string') left = outcome.reply;
     }
     const found = [...received, ...left];
@@ -108,22 +137,27 @@ export class QueueWorkload implements Scenario {
   }
 
   /** Pushes until that many elements are acknowledged. */
-  async #fill(key: string, count: number): Promise<Pushes> {
+  async #fill(key: string, push: string, count: number): Promise<Pushes> {
     const redis = new Connection(this.#world, this.#target);
     const acknowledged: string[] = [];
-    let isOrdered = true;
+    const [name = '', sign = ''] = push.split(' ');
     while (acknowledged.length < count) {
-      if (this.#isOver) return { acknowledged, isOrdered: false, isGivenUp: true };
+      if (this.#isOver) return { acknowledged, isGivenUp: true };
       const some = Math.min(count - acknowledged.length, this.#random.pick([1, 2]));
       const elements = Array.from({ length: some }, () => String(this.#count++));
-      const outcome = await redis.send(['RPUSH', key, ...elements]);
-      if (typeof outcome !== 'string' && typeof outcome.reply === 'number') acknowledged.push(...elements);
-      else {
-        isOrdered = false;
-        await this.#target.sleep(50);
-      }
+      const command = [
+        name,
+        key,
+        ...elements.flatMap((element) => (name === 'ZADD' ? [sign + element, element] : element)),
+      ];
+      const script = ['EVAL', 'return redis.call(unpack(ARGV))', '0', ...command];
+      const outcome = await redis.send(
+        ...this.#random.pick([[command], [command], [script], [command, ['TYPE', key]]]),
+      );
+      if (typeof outcome !== 'string' && typeof [outcome.reply].flat()[0] === 'number') acknowledged.push(...elements);
+      else await this.#target.sleep(50);
     }
-    return { acknowledged, isOrdered, isGivenUp: false };
+    return { acknowledged, isGivenUp: false };
   }
 
   async #untilWoken<T>(replies: Promise<T>, where: string): Promise<T> {

@@ -8,7 +8,9 @@ import type { RespClient } from './resp-client.ts';
 import { connectRedis } from './simulated-socket.ts';
 
 /** All clients send at the start of a period, so that few commands make many races. */
-const periodMs = 400;
+const periodMsMin = 400;
+/** Workloads that run together share this many periods. */
+const sharedPeriods = 8;
 const spreadMs = 8;
 
 export interface RedisTarget {
@@ -21,10 +23,11 @@ export interface RedisTarget {
 }
 
 export function simulatedTarget(
-  { scheduler, proxies }: World,
+  { scheduler, proxies, profile }: World,
   machines: readonly Machine[],
   random: Random,
 ): RedisTarget {
+  const periodMs = Math.max(periodMsMin, profile.companions.length > 0 ? profile.faultMs / sharedPeriods : 0);
   return {
     nowMs: () => scheduler.nowMs,
     sleep: (durationMs) => scheduler.sleep(durationMs),

@@ -28,76 +28,77 @@ const RATES = { checked: 16, unchecked: 4 };
 const SETTLED_MS = 70_000;
 const POLL_MS = 100;
 
-export const slowPhases: Readonly<Record<Exclude<TimedFaultKind, 'message-moves'>, (target: Target) => Promise<void>>> =
-  {
-    /** The node of the clients becomes slow. Often, the same clients go through that a second time. */
-    async 'slow-node'(target) {
-      const { world } = target;
-      const { nemesis } = world.random;
-      const first = nemesis.chance(0.6) ? leaderOf(target) : followerOf(target);
-      const clients = new TimedClients(world, first);
-      const healthy = await clients.run(3_000, RATES.checked);
-      await checkRecovery(target, first, clients, healthy);
-      if (nemesis.chance(0.5)) {
-        await clients.run(nemesis.between(5_000, nemesis.pick([8_000, 30_000])), RATES.unchecked);
-        const used = installed(target).find(({ address, hostAddress }) =>
-          [address, hostAddress].includes(clients.address),
-        );
-        await checkRecovery(target, nemesis.pick([leaderOf(target), used ?? first]), clients, healthy);
-      }
-      await clients.close();
-    },
+export const slowPhases: Readonly<
+  Record<Exclude<TimedFaultKind, 'message-moves' | 'failing-node'>, (target: Target) => Promise<void>>
+> = {
+  /** The node of the clients becomes slow. Often, the same clients go through that a second time. */
+  async 'slow-node'(target) {
+    const { world } = target;
+    const { nemesis } = world.random;
+    const first = nemesis.chance(0.6) ? leaderOf(target) : followerOf(target);
+    const clients = new TimedClients(world, first);
+    const healthy = await clients.run(3_000, RATES.checked);
+    await checkRecovery(target, first, clients, healthy);
+    if (nemesis.chance(0.5)) {
+      await clients.run(nemesis.between(5_000, nemesis.pick([8_000, 30_000])), RATES.unchecked);
+      const used = installed(target).find(({ address, hostAddress }) =>
+        [address, hostAddress].includes(clients.address),
+      );
+      await checkRecovery(target, nemesis.pick([leaderOf(target), used ?? first]), clients, healthy);
+    }
+    await clients.close();
+  },
 
-    /** Slowness that another leader would not cure must cost no term, neither when it begins nor when it ends. */
-    async 'even-slowness'(target) {
-      const { world } = target;
-      const { nemesis } = world.random;
-      const clients = new TimedClients(world, nemesis.pick(installed(target)));
-      await clients.run(2_000, RATES.unchecked);
-      const cases: [Machine[], Slowness][] = [
-        [installed(target), throttledDisk(world, nemesis.between(25, 300))],
-        [[leaderOf(target)], shortOfCpu(world, nemesis.between(0.6, 0.9), 'busy')],
-        [[followerOf(target)], distance(world, nemesis.between(30, 120))],
-      ];
-      for (const [machines, slowness] of cases) {
-        const term = termOf(target);
-        const ends = machines.map((machine) => slowDown(world, machine, slowness));
-        await clients.run(nemesis.between(6_000, RECOVERY_MS), RATES.unchecked);
-        for (const end of ends) end();
-        await clients.run(4_000, RATES.unchecked);
-        checkTerms(termOf(target) - term, 0, `${slowness.description} on ${machines.map(({ who }) => who)}`);
-      }
-      if (nemesis.chance(0.3)) await checkDistantLeader(target, clients);
-      await clients.close();
-    },
+  /** Slowness that another leader would not cure must cost no term, neither when it begins nor when it ends. */
+  async 'even-slowness'(target) {
+    const { world } = target;
+    const { nemesis } = world.random;
+    const clients = new TimedClients(world, nemesis.pick(installed(target)));
+    await clients.run(2_000, RATES.unchecked);
+    const cases: [Machine[], Slowness][] = [
+      [installed(target), throttledDisk(world, nemesis.between(25, 300))],
+      [[leaderOf(target)], shortOfCpu(world, nemesis.between(0.6, 0.9), 'busy')],
+      [[followerOf(target)], distance(world, nemesis.between(30, 120))],
+    ];
+    for (const [machines, slowness] of cases) {
+      const term = termOf(target);
+      const ends = machines.map((machine) => slowDown(world, machine, slowness));
+      await clients.run(nemesis.between(6_000, RECOVERY_MS), RATES.unchecked);
+      for (const end of ends) end();
+      await clients.run(4_000, RATES.unchecked);
+      checkTerms(termOf(target) - term, 0, `${slowness.description} on ${machines.map(({ who }) => who)}`);
+    }
+    if (nemesis.chance(0.3)) await checkDistantLeader(target, clients);
+    await clients.close();
+  },
 
-    /** Whichever node leads is slow. */
-    async 'slow-leaders'(target) {
-      const { world, cluster } = target;
-      const { scheduler, random } = world;
-      const slowness = random.nemesis.pick(slowHosts(world));
-      const clients = new TimedClients(world, followerOf(target));
-      await clients.run(2_000, RATES.unchecked);
-      const durationMs = random.nemesis.chance(0.1) ? 1.2 * HAND_OVER_WINDOW_MS : 50_000;
-      const load = clients.run(durationMs, RATES.unchecked / 2);
-      let slow = leaderOf(target);
-      let end = slowDown(world, slow, slowness);
-      const terms: number[] = [];
-      while (terms.push(termOf(target)) * POLL_MS < durationMs) {
-        await scheduler.sleep(POLL_MS);
-        const before = terms.at(-HAND_OVER_WINDOW_MS / POLL_MS) ?? terms[0] ?? 0;
-        checkTerms(termOf(target) - before, HAND_OVERS_MAX, `${slowness.description} on every leader`);
-        const leader = cluster.leader?.machine ?? slow;
-        if (leader === slow) continue;
-        end();
-        slow = leader;
-        end = slowDown(world, slow, slowness);
-      }
+  /** Whichever node leads is slow. */
+  async 'slow-leaders'(target) {
+    const { world, cluster } = target;
+    const { scheduler, random } = world;
+    const slowness = random.nemesis.pick(slowHosts(world));
+    const clients = new TimedClients(world, followerOf(target));
+    await clients.run(2_000, RATES.unchecked);
+    const durationMs = random.nemesis.chance(0.1) ? 1.2 * HAND_OVER_WINDOW_MS : 50_000;
+    const load = clients.run(durationMs, RATES.unchecked / 2);
+    let slow = leaderOf(target);
+    let end = slowDown(world, slow, slowness);
+    const terms: number[] = [];
+    while (terms.push(termOf(target)) * POLL_MS < durationMs) {
+      await scheduler.sleep(POLL_MS);
+      const before = terms.at(-HAND_OVER_WINDOW_MS / POLL_MS) ?? terms[0] ?? 0;
+      checkTerms(termOf(target) - before, HAND_OVERS_MAX, `${slowness.description} on every leader`);
+      const leader = cluster.leader?.machine ?? slow;
+      if (leader === slow) continue;
       end();
-      await load;
-      await clients.close();
-    },
-  };
+      slow = leader;
+      end = slowDown(world, slow, slowness);
+    }
+    end();
+    await load;
+    await clients.close();
+  },
+};
 
 function slowHosts(world: World): Slowness[] {
   const { nemesis } = world.random;

@@ -1,8 +1,10 @@
+import { isDeepStrictEqual } from 'node:util';
 import { incrementCommand, type Request } from '@holdfast/protocol';
 import type { Machine } from '../cluster/machine.ts';
 import { asViolation, Violation } from '../invariants/violation.ts';
+import { show } from '../model/compare.ts';
 import { ProxyMachine } from '../proxies/proxy-machine.ts';
-import type { RespClient } from '../redis/resp-client.ts';
+import type { Resp, RespClient } from '../redis/resp-client.ts';
 import { connectRedis } from '../redis/simulated-socket.ts';
 import { ClientProcess } from '../workload/native-client.ts';
 import type { World } from '../world/world.ts';
@@ -27,6 +29,7 @@ export class TimedClients {
   /** A pool, so that no command waits behind another. */
   readonly #idle: RespClient[] = [];
   #increments = 0;
+  #nativeWrites = 0;
 
   /** @param first the only node that they know at first */
   constructor(world: World, first: Machine) {
@@ -55,6 +58,37 @@ export class TimedClients {
     return Promise.all(timings);
   }
 
+  /** Opens a blocked, a subscribed and a watching connection. The function that it resolves to checks that they still work. */
+  async startWaiters(): Promise<() => Promise<void>> {
+    const { scheduler } = this.#world;
+    const key = `awaited:${scheduler.nowMs}`;
+    const [blocked, subscriber, watcher] = [
+      connectRedis(this.#proxy),
+      connectRedis(this.#proxy),
+      connectRedis(this.#proxy),
+    ];
+    const notices: Resp[] = [];
+    subscriber.onPush = ([kind, , notice]) => kind === 'message' && notices.push(notice);
+    void subscriber.send('HELLO', '3');
+    void subscriber.send('SUBSCRIBE', `__keyspace@0__:${key}`);
+    let popped: Resp;
+    void blocked.send('BLPOP', key, '0').then((reply) => {
+      popped = reply;
+    });
+    await Promise.all([watcher.send('WATCH', key), scheduler.sleep(300)]);
+    return async () => {
+      await this.#send('RPUSH', key, 'element');
+      // The wake-up, the pop and its notification are one request each.
+      const untilMs = scheduler.nowMs + 3 * TIMEOUT_MS;
+      while ((popped === undefined || notices.length < 2) && scheduler.nowMs < untilMs) await scheduler.sleep(500);
+      const [, , executed] = await Promise.all([watcher.send('MULTI'), watcher.send('DEL', key), watcher.send('EXEC')]);
+      const actual = { popped, notices, executed };
+      if (!isDeepStrictEqual(actual, { popped: [key, 'element'], notices: ['set', 'del'], executed: null }))
+        throw failed(`waiting for ${key}`, show(actual));
+      for (const { end } of [blocked, subscriber, watcher]) end();
+    };
+  }
+
   /** Also checks that no move has lost or repeated a write. */
   async close(): Promise<void> {
     const count = Number(await this.#send('GETDEL', REDIS_KEY));
@@ -76,9 +110,10 @@ export class TimedClients {
   #request(kind: RequestKind): Promise<unknown> {
     switch (kind) {
       case 'native write':
-        return this.#call(incrementCommand(NATIVE_KEY, 'count', { create: true }));
+        // A client sends the writes on one session one after the other.
+        return this.#call(incrementCommand(`${NATIVE_KEY} ${this.#nativeWrites++}`, 'count', { create: true }));
       case 'native read':
-        return this.#call({ type: 'meta', id: NATIVE_KEY, stale: false });
+        return this.#call({ type: 'meta', id: `${NATIVE_KEY} 0`, stale: false });
       case 'proxied write':
         this.#increments += 1;
         return this.#send('INCR', REDIS_KEY);
@@ -92,9 +127,9 @@ export class TimedClients {
     if (!outcome.ok) throw failed(request.type, JSON.stringify(outcome.failure));
   }
 
-  async #send(name: string, key: string): Promise<unknown> {
+  async #send(name: string, ...args: string[]): Promise<unknown> {
     const redis = this.#idle.pop() ?? connectRedis(this.#proxy);
-    const reply = await redis.send(name, key);
+    const reply = await redis.send(name, ...args);
     if (reply === undefined || reply instanceof Error) throw failed(name, reply?.message ?? 'a closed connection');
     this.#idle.push(redis);
     return reply;
@@ -102,5 +137,5 @@ export class TimedClients {
 }
 
 function failed(request: string, problem: string): Violation {
-  return new Violation('slowness fails no request', `${request} ends with ${problem}`);
+  return new Violation('a minority fails no request', `${request} ends with ${problem}`);
 }

@@ -38,10 +38,10 @@ export function outcomeOf<Answer>(call: Promise<Answer>): Promise<Outcome<Answer
 export class ClientProcess {
   /** Where it connected last. */
   address = '';
+  readonly client: NativeClient;
   readonly #world: World;
   readonly #life: Life;
   readonly #host: Host;
-  readonly #client: NativeClient;
   #openCalls = 0;
   /** The node that it used after its last successful call. */
   #node: string | undefined;
@@ -81,7 +81,7 @@ export class ClientProcess {
     const options = { nodes, token, leaderWrites, host: { dial } as Host, [environmentOption]: environment };
     this.#world = world;
     this.#host = host;
-    this.#client = new NativeClient({ ...options, inFlightMax, spread: machines.length > 1 && random.chance(0.3) });
+    this.client = new NativeClient({ ...options, inFlightMax, spread: machines.length > 1 && random.chance(0.3) });
     counts.clients += 1;
   }
 
@@ -100,7 +100,7 @@ export class ClientProcess {
       scheduler.nowMs + (timeoutMs ?? totalWaitMs(timeouts.requestMs, electionTimeoutMs(profile.tickMs)));
     this.#openCalls += 1;
     const options = { ...(timeoutMs !== undefined && { timeoutMs }), ...(requestId && { requestId }) };
-    const outcome = await outcomeOf(this.#client.execute(request, options));
+    const outcome = await outcomeOf(this.client.execute(request, options));
     this.#openCalls -= 1;
     if (outcome.ok) this.#countMove();
     if (!this.#life.isAlive && this.isIdle) this.close();
@@ -112,7 +112,7 @@ export class ClientProcess {
   }
 
   #countMove(): void {
-    const [node] = this.#client.knownNodes;
+    const [node] = this.client.knownNodes;
     if (node !== (this.#node ?? node)) this.#world.counts.clientMoves += 1;
     this.#node = node;
   }
@@ -125,6 +125,6 @@ export class ClientProcess {
   }
 
   close(): void {
-    void this.#client.close().then(() => this.#host.close());
+    void this.client.close().then(() => this.#host.close());
   }
 }

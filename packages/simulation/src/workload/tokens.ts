@@ -20,6 +20,7 @@ import type { Random } from '../world/random.ts';
 import type { World } from '../world/world.ts';
 import { Client } from './client.ts';
 import { ClientProcess, chooseMachine, outcomeOf } from './native-client.ts';
+import { holdPassively } from './passive-holder.ts';
 import { rotateRootSecret } from './root-rotation.ts';
 import type { Scenario } from './scenario.ts';
 
@@ -122,19 +123,28 @@ export class TokenWorkload implements Scenario {
     const token: Token = { text, info: created.answer as TokenInfo, state, revokedAtMs: Number.POSITIVE_INFINITY };
     const machine = chooseMachine(this.#machines, random);
     const native = new ClientProcess(this.#world, [machine], text);
+    const passively = (server: RedisServer): Use => holdPassively(this.#world, server, text, rights.prefix, random);
     const holders = [
       this.#hold(token, machine, this.#overNative(native), staleReadGraceMsOf(this.#world)).finally(() =>
         native.close(),
       ),
+      this.#hold(token, machine, passively(machine)),
       this.#hold(token, machine, this.#overRedis(token, machine)),
       this.#hold(token, machine, () => overHttp(machine, text)),
     ];
     const proxy = this.#world.proxies.route(machine, true);
-    if (isProxy(proxy)) holders.push(this.#holdAtProxy(token, proxy), this.#tryWrongPasswords(name, proxy));
+    if (isProxy(proxy))
+      holders.push(
+        this.#holdAtProxy(token, proxy, this.#overRedis(token, proxy)),
+        this.#holdAtProxy(token, proxy, passively(proxy)),
+        this.#tryWrongPasswords(name, proxy),
+      );
     this.#holders.push(...holders.map((holder) => holder.catch((error) => this.#world.fail(error))));
     await scheduler.sleep(random.between(0, USE_MS_MAX));
     if (validMs !== null) return false;
-    if (this.#world.profile.faults.size > 0 && random.chance(0.5)) this.#cutOff(machine);
+    // A cut lasts for longer than most other workloads.
+    if (this.#world.profile.workload === 'tokens' && this.#world.profile.faults.size > 0 && random.chance(0.5))
+      this.#cutOff(machine);
     token.state = 'ending';
     while (!this.#isOver) {
       if (typeof (await admin.submit({ type: 'revoke-token', name })) === 'string') await scheduler.sleep(RETRY_MS);
@@ -205,10 +215,9 @@ export class TokenWorkload implements Scenario {
   }
 
   /** A proxy has no token table, so a token ends for it once it is revoked, or has expired on every node. */
-  async #holdAtProxy(token: Token, proxy: ProxyServer): Promise<void> {
+  async #holdAtProxy(token: Token, proxy: ProxyServer, use: Use): Promise<void> {
     const { scheduler, counts, profile } = this.#world;
     const { name, prefix } = token.info;
-    const use = this.#overRedis(token, proxy);
     const graceMs = profile.thresholds['proxy.tokenGraceMs'] ?? PROXY_GRACE_MS;
     const boundMs =
       (profile.faults.size === 0 ? PROXY_KNOWN_MS : graceMs + DRIFT_MAX * KNOWN_MS) + 4 * profile.stallMsMax;

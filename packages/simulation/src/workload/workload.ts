@@ -1,6 +1,7 @@
 import type { Operation } from '@holdfast/linearizability';
 import { encodeValue, storeCommand } from '@holdfast/protocol';
 import type { Machine } from '../cluster/machine.ts';
+import type { WorkloadKind } from '../faults/kinds.ts';
 import { checkForOrphanPages } from '../invariants/orphan-pages.ts';
 import { checkSweep } from '../invariants/sweep.ts';
 import { Violation } from '../invariants/violation.ts';
@@ -11,6 +12,7 @@ import { NotificationWorkload } from '../redis/notification-workload.ts';
 import { QueueWorkload } from '../redis/queue-workload.ts';
 import type { World } from '../world/world.ts';
 import { Client } from './client.ts';
+import { Iterators } from './iterators.ts';
 import { Overload } from './overload.ts';
 import { Quotas } from './quotas.ts';
 import { Restores } from './restores.ts';
@@ -33,10 +35,10 @@ export class Workload {
   constructor(world: World, machines: readonly Machine[]) {
     this.#world = world;
     const mix = new Mix(world, machines);
-    const scenario = scenarioOf(world, machines, mix);
+    const kinds = [world.profile.workload, ...world.profile.companions];
     this.#mix = mix;
     this.operations = mix.history;
-    this.#scenarios = scenario === undefined ? [mix] : [scenario, mix];
+    this.#scenarios = [...kinds.flatMap((kind) => scenarioOf(kind, world, machines, mix) ?? []), mix];
   }
 
   start(): void {
@@ -92,9 +94,11 @@ export class Workload {
 }
 
 /** The workloads that check more than the model does. */
-function scenarioOf(world: World, machines: readonly Machine[], mix: Mix): Scenario | undefined {
-  const random = world.random.clients.stream('redis');
-  switch (world.profile.workload) {
+function scenarioOf(kind: WorkloadKind, world: World, machines: readonly Machine[], mix: Mix): Scenario | undefined {
+  const random = world.random.clients.stream(kind);
+  switch (kind) {
+    case 'iterators':
+      return new Iterators(world, machines, random);
     case 'queues':
       return new QueueWorkload(world, machines, random);
     case 'caching':

@@ -36,6 +36,13 @@ export function newCounts() {
     /** Stale reads that only `--stale-read-grace` has allowed. */
     readsInGrace: 0,
     faults: 0,
+    /** Those that were aimed at a step of a recovery. */
+    secondFaults: 0,
+    /** Failures of one node during which no request of a proxy or native client failed. */
+    hiddenFailures: 0,
+    /** Events of native watches, and scans and bulk deletions that ran to their end. */
+    watchedEvents: 0,
+    iterations: 0,
     entries: 0,
     /** Computations that took virtual time. */
     stalls: 0,

@@ -1,18 +1,10 @@
 import type { Scheduler } from './scheduler.ts';
 
+/** Steps with which the product recovers from a fault. In a `reconnect`, a native client or a proxy turns to another node. */
+export const recoverySteps = ['start', 'election', 'failover', 'snapshot', 'repair', 'reconnect'] as const;
+
 /** What a node can be in the middle of. Such steps last only milliseconds, so faults on timers would seldom meet them. */
-export const triggerKinds = [
-  'write',
-  'read',
-  'answer',
-  'sync',
-  'checkpoint',
-  'start',
-  'election',
-  'failover',
-  'forward',
-  'snapshot',
-] as const;
+export const triggerKinds = ['write', 'read', 'answer', 'sync', 'checkpoint', 'forward', ...recoverySteps] as const;
 export type TriggerKind = (typeof triggerKinds)[number];
 
 /** Lets faults and clients wait for a step of some node. */

@@ -1,0 +1,43 @@
+import type { Random } from '../world/random.ts';
+import type { RedisCommand } from './redis-commands.ts';
+import type { SessionOperation } from './session-requests.ts';
+
+export type Form = 'command' | 'transaction' | 'watch' | 'script' | 'abandoned';
+
+/** The callers of a mix, and what they send. */
+export interface Shape {
+  readonly callers: readonly ('native' | 'http' | 'redis')[];
+  /** Requests are drawn from these, which may have repeats. */
+  readonly operations: readonly SessionOperation[];
+  readonly commands: readonly RedisCommand[];
+  readonly forms: readonly Form[];
+  readonly keys: number;
+  readonly hasBoundaries: boolean;
+  readonly hasQuota: boolean;
+  /** Of the callers: those with a token of their own, and those that stay with one node. */
+  readonly scopedShare: number;
+  readonly pinnedShare: number;
+  /** In each wave, a caller waits up to `spreadMs`, and then sends up to `rounds` bursts of up to `burstMax` requests. */
+  readonly spreadMs: number;
+  readonly rounds: number;
+  readonly burstMax: number;
+  /** That a caller starts a wave with a new process or connection. */
+  readonly leaveChance: number;
+  /** That a caller gives up a burst if its replies take a while. */
+  readonly abandonChance: number;
+}
+
+/** What one caller does for a while. A caller that only reads, or only writes, repairs less of what a fault has left behind. */
+export function drawHabits(random: Random, shape: Shape): Shape {
+  if (random.chance(0.6)) return shape;
+  const few = <T>(all: readonly T[]): T[] => Array.from({ length: random.pick([1, 2, 5]) }, () => random.pick(all));
+  return {
+    ...shape,
+    operations: few(shape.operations),
+    commands: few(shape.commands),
+    forms: few(shape.forms),
+    burstMax: Math.min(shape.burstMax, random.pick([1, 3, 40])),
+    leaveChance: random.pick([0, 0, 1]),
+    abandonChance: random.pick([0, 0, 0.5]),
+  };
+}

@@ -1,0 +1,111 @@
+/** While a majority is healthy and reachable, proxies and native clients hide whatever happens to another node. */
+import type { Machine } from '../cluster/machine.ts';
+import { installed, type Target } from '../faults/fault.ts';
+import { breakMachine, ways } from '../faults/lost-minority.ts';
+import { delayedPackets, distance, shortOfCpu, slowDown, throttledDisk } from '../faults/slow-faults.ts';
+import { Violation } from '../invariants/violation.ts';
+import { TimedClients, type Timing } from './timed-clients.ts';
+
+const FAILURE_MS = 4_000;
+const REQUEST_MS_MAX = 5_000;
+/** A request that ends this soon was served by a healthy node. Earlier ones must then follow within the second time. */
+const FAST_MS = 50;
+const FOLLOW_MS = 1_200;
+const REQUESTS_PER_SECOND = 12;
+/** A process that runs for this long handles what has arrived, but hardly any response to what it then sends. */
+const TURN_MS = 1;
+
+type Failure = (target: Target, machine: Machine) => () => void;
+
+const starve: Failure = ({ world }, machine) => {
+  const { nemesis } = world.random;
+  const periodMs = nemesis.between(250, nemesis.pick([500, 500, 1_000]));
+  // A leader that runs so little can send its heartbeats, but needs seconds for each write.
+  const isSingleTurn = machine.node?.replica.raft.isLeader === false && nemesis.chance(0.7);
+  const share = isSingleTurn ? 1 - nemesis.between(0.1, TURN_MS) / periodMs : nemesis.between(0.5, 0.97);
+  return slowDown(world, machine, shortOfCpu(world, share, 'starved', periodMs));
+};
+/** Its responses come ever later, so its clients leave it while it still serves. It freezes just as one of them does. */
+const degrade: Failure = ({ world }, machine) => {
+  const { scheduler, random, triggers } = world;
+  const [sinceMs, delayMsMax] = [scheduler.nowMs, random.nemesis.between(130, 250)];
+  const delayMs = (): number => Math.min(delayMsMax, (scheduler.nowMs - sinceMs) / 5);
+  const end = slowDown(world, machine, delayedPackets(world, 'growing delays', delayMs));
+  scheduler.after(FAILURE_MS / 3, () => triggers.wait('reconnect', FAILURE_MS / 2, () => machine.life?.pause()));
+  return () => {
+    end();
+    machine.life?.resume();
+  };
+};
+const lose: Failure = (target, machine) => breakMachine(target, machine, target.world.random.nemesis.pick(ways));
+
+const failures: readonly Failure[] = [
+  lose,
+  lose,
+  lose,
+  ({ world }, machine) => slowDown(world, machine, throttledDisk(world, world.random.nemesis.between(20, 3_000))),
+  ({ world }, machine) => slowDown(world, machine, distance(world, world.random.nemesis.between(50, 1_000))),
+  (_, machine) => {
+    const stopped = machine.stop();
+    return () => void stopped.then(() => machine.start());
+  },
+];
+
+/** In each round, new clients start on a node that then fails. The node that they have moved to often fails next. */
+export async function failNodes(target: Target): Promise<void> {
+  const { world, cluster } = target;
+  const { nemesis } = world.random;
+  const someNode = (leaderShare: number): Machine => {
+    const followers = installed(target).filter((machine) => machine !== cluster.leader?.machine);
+    return (nemesis.chance(leaderShare) && cluster.leader?.machine) || nemesis.pick(followers);
+  };
+  for (const failure of [degrade, starve, nemesis.pick([degrade, ...failures])]) {
+    // Clients gain nothing by leaving a leader that still serves.
+    const first = someNode(failure === degrade ? 0 : 0.7);
+    const clients = new TimedClients(world, first);
+    await clients.run(300, REQUESTS_PER_SECOND);
+    await hide(target, clients, first, failure);
+    const used = installed(target).find(({ address, hostAddress }) => [address, hostAddress].includes(clients.address));
+    if (nemesis.chance(0.5)) await hide(target, clients, used ?? someNode(0.7), nemesis.pick([starve, ...failures]));
+    await clients.close();
+  }
+}
+
+async function hide(target: Target, clients: TimedClients, machine: Machine, failure: Failure): Promise<void> {
+  const { world, cluster } = target;
+  const { scheduler } = world;
+  const checkWaiters = await clients.startWaiters();
+  const runs = clients.run(FAILURE_MS, REQUESTS_PER_SECOND);
+  await new Promise((resolve) => world.triggers.wait('write', 300, resolve));
+  await scheduler.sleep(world.random.nemesis.between(0, 3));
+  world.trace.line('nemesis', () => `${machine.who} fails`);
+  const end = failure(target, machine);
+  const [timings] = await Promise.all([
+    runs,
+    scheduler.sleep(world.random.nemesis.between(0, 1_500)).then(checkWaiters),
+  ]);
+  checkDurations(timings);
+  end();
+  world.network.heal();
+  machine.start();
+  const isHealthy = (): boolean =>
+    cluster.hasConverged &&
+    cluster.running.every(({ node }, _, all) =>
+      all.every((peer) => peer.node === node || node.isLinkUp(peer.node.member.nodeId)),
+    );
+  do await scheduler.sleep(1_000);
+  while (!isHealthy());
+  world.counts.hiddenFailures += 1;
+}
+
+function checkDurations(timings: readonly Timing[]): void {
+  for (const { kind, sentAtMs, tookMs } of timings) {
+    const request = `a ${kind} from ${Math.round(sentAtMs)} ms takes ${Math.round(tookMs)} ms`;
+    if (tookMs > REQUEST_MS_MAX) throw new Violation('a minority fails no request', request);
+    const later = timings.filter(
+      (other) => other.kind === kind && other.sentAtMs > sentAtMs && other.sentAtMs < sentAtMs + tookMs - FOLLOW_MS,
+    );
+    if (later.length > 1 && later.slice(-2).every((other) => other.tookMs < FAST_MS))
+      throw new Violation('pending requests follow a move', `${request}, while later ones are fast`);
+  }
+}

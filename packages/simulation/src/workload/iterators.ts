@@ -1,0 +1,161 @@
+import type { Client as NativeClient, WatchEvent } from '@holdfast/client';
+import { isRequestError, isRetryable, type ListItem, parsePlace } from '@holdfast/protocol';
+import type { Machine } from '../cluster/machine.ts';
+import { Violation } from '../invariants/violation.ts';
+import { beginWindow } from '../mix/caller.ts';
+import { show } from '../model/compare.ts';
+import { checkEvents, checkListing, type Window } from '../model/replies.ts';
+import { Connection } from '../redis/connection.ts';
+import { type RedisTarget, simulatedTarget } from '../redis/simulated-target.ts';
+import type { Random } from '../world/random.ts';
+import type { World } from '../world/world.ts';
+import { ClientProcess, outcomeOf } from './native-client.ts';
+import type { Scenario } from './scenario.ts';
+
+const prefix = 'iterated:';
+const user = 'iris';
+const KEYS = 12;
+/** After the faults have ended. */
+const DELIVERY_MS = 20_000;
+const invariant = 'iterations omit nothing';
+
+/** Calls that span many requests, so that faults and other writes come between their steps: watches, scans and bulk deletions. */
+export class Iterators implements Scenario {
+  readonly #world: World;
+  readonly #machines: readonly Machine[];
+  readonly #random: Random;
+  readonly #target: RedisTarget;
+  readonly #watches = new Set<ReturnType<NativeClient['watch']>>();
+  #isOver = false;
+
+  constructor(world: World, machines: readonly Machine[], random: Random) {
+    this.#world = world;
+    this.#machines = machines;
+    this.#random = random;
+    this.#target = simulatedTarget(world, machines, random);
+  }
+
+  async run(): Promise<void> {
+    const repeat = async (step: (client: NativeClient) => Promise<unknown>): Promise<void> => {
+      const process = new ClientProcess(this.#world, this.#machines);
+      for (; !this.#isOver; await this.#target.pause()) await outcomeOf(step(process.client));
+      process.close();
+    };
+    // A node that admits only one or two watches would never get to the others.
+    const hasWatches = !('replica.waitingWatchesMax' in this.#world.profile.thresholds);
+    // Watches last until the final checks. A violation fails the run as an unhandled rejection.
+    for (const filter of [{}, this.#random.pick([{ prefix }, { user }, { user: 'ann' }])])
+      if (hasWatches) void repeat((client) => this.#watch(client, filter));
+    await Promise.all([
+      repeat((client) => Promise.all(Array.from({ length: KEYS / 2 }, () => outcomeOf(this.#store(client))))),
+      repeat((client) => (this.#random.chance(0.6) ? this.#list(client) : this.#delete(client))),
+      repeat(() => this.#scan()),
+    ]);
+  }
+
+  stop(): void {
+    this.#isOver = true;
+    // Clients stop before healing only if the cluster loses data with its quorum.
+    if (!this.#world.hasHealed) for (const watch of this.#watches) void watch.return();
+  }
+
+  async readAll(): Promise<void> {
+    const { revision = 0 } = this.#world.model.events.at(-1) ?? {};
+    const untilMs = this.#target.nowMs() + DELIVERY_MS;
+    for (const watch of this.#watches) {
+      while (this.#watches.has(watch) && parsePlace(watch.position ?? '').revision <= revision) {
+        if (this.#target.nowMs() > untilMs)
+          throw new Violation('events match changes', `a watch stays at ${watch.position}, before ${revision}`);
+        await this.#target.sleep(100);
+      }
+      await watch.return();
+    }
+  }
+
+  #store(client: NativeClient): Promise<unknown> {
+    return client.store(`${prefix}${this.#random.below(KEYS)}`, { at: this.#target.nowMs() }, { user });
+  }
+
+  /** Its consumer is sometimes slow, and sometimes resumes from the cursor of its last event. */
+  async #watch(client: NativeClient, filter: { prefix?: string; user?: string }): Promise<void> {
+    const { model, counts } = this.#world;
+    let watch = client.watch(filter);
+    const from = { revision: await watch.begin(), order: 0 };
+    if (this.#isOver) return;
+    const events: WatchEvent<unknown>[] = [];
+    let [cursor, isResumed] = [watch.position, false];
+    this.#watches.add(watch);
+    try {
+      for (let item = await watch.next(); !item.done; item = await watch.next()) {
+        events.push(item.value);
+        [cursor, isResumed] = [item.value.next, false];
+        if (this.#random.chance(0.03) && !this.#isOver) await this.#target.pause();
+        if (this.#random.chance(0.97) || this.#isOver) continue;
+        this.#watches.delete(watch);
+        [watch, isResumed] = [client.watch({ ...filter, from: cursor }), true];
+        this.#watches.add(watch);
+      }
+    } catch (error) {
+      // A watch retries only once it has had a response.
+      if (!isRequestError(error) || (error.code !== 'COMPACTED' && !(isResumed && isRetryable(error.failure))))
+        throw new Violation('events match changes', `a watch ends with ${error}`);
+    }
+    this.#watches.delete(watch);
+    counts.watchedEvents += events.length;
+    checkEvents(model, { from, filter }, { events, next: parsePlace(watch.position ?? cursor ?? '') });
+  }
+
+  async #list(client: NativeClient): Promise<void> {
+    const filter = this.#random.pick([{ prefix }, { user }]);
+    const endWindow = beginWindow(this.#world);
+    const items: ListItem[] = [];
+    for await (const item of client.listAll(filter, { pageSize: 2 })) {
+      items.push(item);
+      if (this.#random.chance(0.1)) await this.#target.pause();
+    }
+    checkListing(this.#world.model, filter, items, endWindow());
+  }
+
+  /** Another client keeps saving the sessions meanwhile, which must not keep them alive. */
+  async #delete(client: NativeClient): Promise<void> {
+    const filter = this.#random.pick([{ prefix }, { prefix }, { user }, { user, prefix }, null]);
+    const endWindow = beginWindow(this.#world);
+    await (filter === null ? client.deleteByUser(user) : client.deleteMatching(filter));
+    this.#checkNoneOmitted(`a deletion of ${show(filter ?? user)}`, [], endWindow());
+  }
+
+  /** A cursor is often passed to another node or proxy. */
+  async #scan(): Promise<void> {
+    const endWindow = beginWindow(this.#world);
+    const found: unknown[] = [];
+    const isKeys = this.#random.chance(0.2);
+    const count = String(1 + ([...this.#world.model.history.at().ids()].length >> 2));
+    let redis = new Connection(this.#world, this.#target);
+    for (let cursor: string | undefined; cursor !== '0'; ) {
+      if (this.#isOver) return;
+      if (this.#random.chance(0.2)) redis = new Connection(this.#world, this.#target);
+      const outcome = await redis.send(
+        isKeys ? ['KEYS', `${prefix}*`] : ['SCAN', cursor ?? '0', 'MATCH', `${prefix}*`, 'COUNT', count],
+      );
+      if (typeof outcome !== 'string' && Array.isArray(outcome.reply)) {
+        cursor = isKeys ? '0' : String(outcome.reply[0]);
+        found.push(...outcome.reply.flat());
+        if (this.#random.chance(0.8)) continue;
+      }
+      if (cursor !== '0') await this.#target.pause();
+    }
+    this.#checkNoneOmitted(isKeys ? 'KEYS' : 'SCAN', found, endWindow());
+  }
+
+  /** Every session that existed throughout a call must be among those that it has found. */
+  #checkNoneOmitted(call: string, found: readonly unknown[], { from, to }: Window): void {
+    const { model, counts } = this.#world;
+    const [before, after] = [model.history.at(from), model.history.at(to)];
+    counts.iterations += 1;
+    for (const id of before.ids()) {
+      const created = id.startsWith(prefix) ? before.get(id)?.createdRevision : undefined;
+      if (created !== undefined && created === after.get(id)?.createdRevision && !found.includes(id))
+        throw new Violation(invariant, `${call} omits ${id}`);
+    }
+  }
+}

@@ -1,0 +1,48 @@
+/** State other than sessions, which is written before the first fault and must outlast every phase of a run. */
+import { formatToken, type Request, tokenSecretBytes, verifierOf } from '@holdfast/protocol';
+import type { Cluster } from '../cluster/cluster.ts';
+import { Violation } from '../invariants/violation.ts';
+import { matches, show } from '../model/compare.ts';
+import type { World } from '../world/world.ts';
+import { ClientProcess } from './native-client.ts';
+
+const scope = { prefix: 'lasting/', db: 1 };
+const quota = { ...scope, sessionsMax: 7, sizeBytesMax: 70_000, evictAfterMs: 700 };
+
+/** Creates two tokens, revokes one, and sets a quota. Resolves to the check for the end of the run, unless a write fails. */
+export async function writeLastingState(world: World, cluster: Cluster): Promise<(() => Promise<void>) | undefined> {
+  const random = world.random.clients.stream('lasting state');
+  const send = async (request: Request, requestId?: string): Promise<boolean> => {
+    const client = new ClientProcess(
+      world,
+      cluster.running.map(({ machine }) => machine),
+    );
+    return (await client.call(request, undefined, requestId).finally(() => client.close())).ok;
+  };
+  const creation = (name: string): Request => {
+    const verifier = verifierOf(Buffer.from(formatToken(name, random.bytes(tokenSecretBytes))));
+    return { type: 'create-token', name, role: 'read', ...scope, validMs: null, ...verifier };
+  };
+  const revoked = creation('revoked');
+  const requestId = `${Buffer.from(random.bytes(16)).toString('hex')}:${world.model.history.at().timeMs}:1`;
+  const written = await Promise.all([
+    send(creation('kept')),
+    send(revoked, requestId),
+    send({ type: 'set-quota', ...quota }),
+  ]);
+  if (written.includes(false) || !(await send({ type: 'revoke-token', name: 'revoked' }))) return undefined;
+  return async () => {
+    // Whether the cluster still knows this request or refuses it, it must not create the token again.
+    await send(revoked, requestId);
+    for (const { machine, node } of cluster.running) {
+      const { tokens, quotas } = node.replica.machine;
+      const actual = {
+        kept: tokens.get('kept') ?? null,
+        revoked: tokens.get('revoked') ?? null,
+        quota: quotas.list().find(({ prefix }) => prefix === scope.prefix) ?? null,
+      };
+      if (!matches({ kept: { role: 'read', ...scope, expiresAt: null }, revoked: null, quota }, actual))
+        throw new Violation('tokens and quotas last', `${machine.who} has ${show(actual)}`);
+    }
+  };
+}

@@ -1,0 +1,34 @@
+import { Violation } from '../invariants/violation.ts';
+import { show } from '../model/compare.ts';
+import { connectRedis, type RedisServer } from '../redis/simulated-socket.ts';
+import type { Random } from '../world/random.ts';
+import type { World } from '../world/world.ts';
+
+/**
+ * Opens a connection that only waits: for messages, notifications, invalidations or an element. It must hear of nothing outside
+ * its token's scope. It sends no command that could be refused, so its token counts as accepted for as long as it stays open.
+ */
+export function holdPassively(
+  world: World,
+  server: RedisServer,
+  token: string,
+  prefix: string,
+  random: Random,
+): () => Promise<'served' | 'unavailable'> {
+  const client = connectRedis(server);
+  const command = random.pick([
+    ['PSUBSCRIBE', '*'],
+    ['PSUBSCRIBE', '__key*'],
+    ['SUBSCRIBE', '__keyevent@0__:set', '__keyevent@0__:del', '__keyevent@0__:expired'],
+    ['CLIENT', 'TRACKING', 'ON', 'BCAST'],
+    ['BLPOP', `${prefix}empty`, '0'],
+  ]);
+  client.onPush = ([kind, ...rest]) => {
+    const subjects = kind === 'invalidate' ? [rest[0] ?? []].flat() : /message$/.test(String(kind)) ? [rest] : [];
+    if (subjects.some((subject) => !String(subject).includes(prefix)))
+      world.fail(new Violation('scopes hold', `${server.who} sends ${show(rest)} to a token for ${prefix}`));
+  };
+  const accepted = client.send('HELLO', '3', 'AUTH', 'default', token).then(Array.isArray);
+  void accepted.then((isAccepted) => (isAccepted ? void client.send(...command) : client.end()));
+  return async () => ((await accepted) && !client.isClosed && !server.life?.isPaused ? 'served' : 'unavailable');
+}
