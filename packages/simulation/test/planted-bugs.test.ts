@@ -3,6 +3,9 @@ import { patchedSources } from '../src/patching/bundle.ts';
 import { findBug, isFoundBy } from '../src/planted-bugs/find-bug.ts';
 import { plantedBugs } from '../src/planted-bugs/planted-bugs.ts';
 
+/** Nearly every such seed finds the bugs below, and costs less than a default one. */
+const options = { workload: 'counters', nodes: 3, seconds: 1, faults: ['crash-many'], thresholds: [] } as const;
+
 describe('planted bugs', () => {
   it('each fit the sources as they are', () => {
     for (const { name, patches, setting = [] } of plantedBugs) {
@@ -23,14 +26,14 @@ describe('planted bugs', () => {
     const [some] = plantedBugs;
     assert.ok(some !== undefined);
     const patches = some.patches.map(({ file, find }) => ({ file, find, replace: `${find} ` }));
-    assert.equal((await findBug({ ...some, patches }, 1)).found, undefined);
+    assert.equal((await findBug({ ...some, options, patches }, 1)).found, undefined);
   });
 
   it('count only when the same seed holds without them', async function () {
     this.timeout(180_000);
     const [some] = plantedBugs;
     assert.ok(some !== undefined);
-    const { found, unproven } = await findBug({ ...some, setting: some.patches, patches: [] }, 2);
+    const { found, unproven } = await findBug({ ...some, options, setting: some.patches, patches: [] }, 2);
     assert.equal(found, undefined);
     assert.ok(unproven.length > 0);
   });
@@ -41,7 +44,7 @@ describe('planted bugs', () => {
       this.timeout(180_000);
       const bug = plantedBugs.find((planted) => planted.name === name);
       assert.ok(bug !== undefined);
-      const { found } = await findBug(bug, 20);
+      const { found } = await findBug({ ...bug, options }, 20);
       assert.ok(found !== undefined && isFoundBy(bug, found.invariant), JSON.stringify(found));
     });
   }
