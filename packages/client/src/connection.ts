@@ -96,8 +96,6 @@ export class Connection {
   readonly isAnonymous: boolean;
   /** It has carried a request that any node could serve. */
   hasMovableWork = false;
-  /** It has carried a subscription or a message in the operations of 0.5.0, which cannot resume elsewhere. */
-  hasMessages = false;
   /** The backups that have begun here and not ended. They keep a draining connection open. */
   backups = 0;
   readonly liveness: Liveness;
@@ -335,7 +333,6 @@ export class Connection {
 
   #noteUse({ operation }: OpenRequest): void {
     this.hasMovableWork ||= isMovable(operation);
-    this.hasMessages ||= operation === 'redis-subscribe' || operation === 'redis-publish';
     if (operation === 'backup-begin') this.backups++;
   }
 

@@ -106,7 +106,7 @@ export class NodeChoice {
       candidates: [...new Set([...preferred, ...(mayBeDistant ? equals : [])])],
       isBetter: async (other) => {
         const [ownMs, otherMs] = await Promise.all([this.#readMs(current, PROBES), this.#readMs(other, PROBES)]);
-        if (current.hasMessages || !Number.isFinite(ownMs + otherMs)) return false;
+        if (!Number.isFinite(ownMs + otherMs)) return false;
         if (!preferred.includes(other.address)) return isMuchFurther(current, otherMs);
         return !isMuchFurther(other, ownMs) && !other.liveness.isOutrunBy(ownMs);
       },
@@ -118,9 +118,8 @@ export class NodeChoice {
     return connection.advice !== null && connection === this.#link.connection;
   }
 
-  /** Leaving a node of 0.5.0 can lose or reorder published messages, which balance is not worth. */
   #isBalanceDue(connection: Connection): boolean {
-    if (!this.#link.nodes.spreads || connection !== this.#link.connection || connection.hasMessages) return false;
+    if (!this.#link.nodes.spreads || connection !== this.#link.connection) return false;
     const nowMs = this.#environment.clock.monotonicMs();
     this.#balanceAtMs ??= nowMs + jittered(this.#environment, FIRST_REVIEW_SHARE * balanceMs.value);
     if (nowMs < this.#balanceAtMs) return false;

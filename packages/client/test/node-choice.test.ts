@@ -216,19 +216,15 @@ describe('the choice of a node', () => {
     await check();
   });
 
-  it('returns to its preferred node only if it spreads, and does not publish without numbers', () =>
+  it('returns to its preferred node only if it spreads', () =>
     withThresholds({ 'client.balanceMs': 50 }, async () => {
       one.refusal = { code: 'NOT_READY', problem: 'starting' };
-      const [plain, publisher] = [clientOf([one, three]), clientOf([one, three], spreading)];
-      const { decide } = three;
-      three.decide = (got) => (got.request.type === 'get' ? decide(got) : { answer: { receivers: 0 } });
-      const bytes = Buffer.from('m');
-      await publisher.execute({ type: 'redis-publish', database: 0, isSharded: false, channel: bytes, message: bytes });
+      const plain = clientOf([one, three]);
       const client = clientOf([one, two], spreading);
       await Promise.all([client.get('a'), plain.get('a')]);
       one.refusal = undefined;
       await sendUntil(
-        (id) => Promise.all([client.get(id), plain.get('stays'), publisher.get('stays')]),
+        (id) => Promise.all([client.get(id), plain.get('stays')]),
         () => one.got.length > 20,
       );
       assert.ok(one.got.every(({ request }) => 'id' in request && request.id !== 'stays'));
