@@ -78,7 +78,7 @@ export interface TestProxy {
 }
 
 /** The address from which `connectFromAfar` connects. The proxy is told another one. */
-const farHost = '127.0.0.2';
+export const farHost = '127.0.0.2';
 
 export class TestCluster implements AsyncDisposable {
   readonly rootSecret = randomBytes(32).toString('hex');

@@ -77,7 +77,9 @@ export class ClientSocket {
   regulate(isStarved: boolean, isCatchingUp: boolean): void {
     const { isCongested, reader } = this;
     const aheadBytesMax = isCongested ? pipelineBytesMax : isCatchingUp ? catchUpBytesMax : readAheadBytes;
-    const hasRoom = isStarved || (reader.isTrusted && reader.waitingBytes < aheadBytesMax);
+    // The close of a client that has given up may also wait behind an AUTH that is still being verified.
+    const mayReadAhead = reader.isTrusted || (isCatchingUp && !isCongested);
+    const hasRoom = isStarved || (mayReadAhead && reader.waitingBytes < aheadBytesMax);
     if (hasRoom && !this.#isReading) this.#socket.resume();
     else if (!hasRoom) this.#socket.pause();
     this.#isReading = hasRoom;
