@@ -57,6 +57,7 @@ export async function bundleLibrary(entries, external, directory) {
     conditions: ['@holdfast/source'],
     external,
     plugins: [embeddedLua, levelBuilds, importedBuiltins],
+    inject: [join(import.meta.dirname, 'node-globals.mjs')],
     metafile: true,
   });
   const files = new Map();

@@ -4,8 +4,9 @@ import type { Toolchain } from './project.ts';
 
 const test = `
   test('stores and reads a session', async () => {
-    const client = new Client({ nodes: ['127.0.0.1:7400'], timeoutMs: 60_000 });
-    await client.store('test', { user: 'åda', bytes: new Uint8Array(3) });
+    const client = new Client({ nodes: ['127.0.0.1:7400'], timeoutMs: 60_000, allowExitOnIdle: true });
+    await client.store('test', { bytes: new Uint8Array(3) });
+    await client.txn({ thenDo: [{ type: 'patch', id: 'test', set: { user: 'åda' } }] });
     const { data } = await client.get('test');
     expect([data.user, data.bytes.length]).toEqual(['åda', 3]);
     await expect(client.store('test', 1, { ifAbsent: true })).rejects.toBeInstanceOf(RequestError);

@@ -1,4 +1,3 @@
-import { isUint8Array } from 'node:util/types';
 import { credentialsMax, type Extensions, invalid } from '@holdfast/protocol';
 import type { Host } from '@holdfast/transport';
 import { type Environment, environmentOption, systemEnvironment } from './environment.ts';
@@ -127,9 +126,9 @@ function credentialsOf(given: Credentials): Uint8Array[] {
 
 function tokenBytes(token: unknown): Uint8Array {
   const bytes = typeof token === 'string' ? Buffer.from(token.trim()) : token;
-  if (isUint8Array(bytes) && bytes.length > 0) return bytes;
+  if (bytes instanceof Uint8Array && bytes.length > 0) return bytes;
   // Its value is nobody's to see.
-  const isEmpty = isUint8Array(bytes);
+  const isEmpty = bytes instanceof Uint8Array;
   const problem = isEmpty ? 'the token is empty' : 'the token must be a string or a Uint8Array';
   throw invalid(problem, 'pass an access token or the root secret, or omit the token option');
 }

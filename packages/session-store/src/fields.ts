@@ -1,7 +1,6 @@
 /** Fields of a session between the form of the application and the form that is stored. */
 
 import { isDeepStrictEqual } from 'node:util';
-import { isUint8Array } from 'node:util/types';
 import { fieldPath } from '@holdfast/protocol';
 import { invalid, type Serializer, type SessionFields } from './options.ts';
 
@@ -28,7 +27,7 @@ export function storedFields(session: object, serializer: Serializer | undefined
 
 /** @throws {RequestError} VALIDATION when the data was not stored as fields, or not by this serializer */
 export function sessionFields(stored: unknown, serializer: Serializer | undefined, id: string): SessionFields {
-  if (typeof stored !== 'object' || stored === null || Array.isArray(stored) || isUint8Array(stored)) {
+  if (typeof stored !== 'object' || stored === null || Array.isArray(stored) || stored instanceof Uint8Array) {
     throw invalid(`the data of ${id} is not an object`, 'use a prefix that no other application writes to');
   }
   if (serializer === undefined) return stored as SessionFields;

@@ -1,4 +1,3 @@
-import { isUint8Array } from 'node:util/types';
 import type { ByteStream } from './byte-stream.ts';
 import { FrameReader } from './frame-reader.ts';
 import { queueMicrotask } from './timers.ts';
@@ -78,7 +77,7 @@ export class FrameReceiver {
 
   #receive(data: Uint8Array | Iterable<Uint8Array>): void {
     if (this.#stopped) return;
-    if (isUint8Array(data)) this.reader.push(data);
+    if (data instanceof Uint8Array) this.reader.push(data);
     else for (const chunk of data) this.reader.push(chunk);
     if (!this.#delivering) this.#continue();
   }

@@ -1,4 +1,3 @@
-import { isUint8Array } from 'node:util/types';
 import type { Client } from '@holdfast/client';
 import { type AnyClient, KeyStore, type KeyStoreOptions, readMany, ttlMsOf } from '@holdfast/key-store';
 import { invalid } from '@holdfast/protocol';
@@ -69,7 +68,7 @@ function bytesOf(value: unknown): unknown {
 /** What unstorage parses: text. Bytes that were set raw are given as their text, as files would be. */
 function textOf(value: unknown): string | null {
   if (value === undefined) return null;
-  if (isUint8Array(value)) return Buffer.from(value).toString();
+  if (value instanceof Uint8Array) return Buffer.from(value).toString();
   return typeof value === 'string' ? value : JSON.stringify(value);
 }
 

@@ -1,5 +1,4 @@
 /** Reads the values of a decoded array one after the other, each checked for its type. */
-import { isUint8Array } from 'node:util/types';
 import { malformed } from './pack.ts';
 
 /**
@@ -61,13 +60,13 @@ export class Fields {
 
   bytes(name: string): Uint8Array {
     const value = this.#values[this.#at++];
-    if (!isUint8Array(value)) throw this.wrong(name, 'bytes');
+    if (!(value instanceof Uint8Array)) throw this.wrong(name, 'bytes');
     return value;
   }
 
   bytesOrNull(name: string): Uint8Array | null {
     const value = this.#values[this.#at++];
-    if (value !== null && !isUint8Array(value)) throw this.wrong(name, 'bytes or nothing');
+    if (value !== null && !(value instanceof Uint8Array)) throw this.wrong(name, 'bytes or nothing');
     return value;
   }
 

@@ -3,7 +3,6 @@
  * with VALIDATION or TOO_LARGE.
  */
 
-import { isUint8Array } from 'node:util/types';
 import { formatDuration } from '@holdfast/base';
 import { excerpt, utf8Bytes } from '../bytes/text.ts';
 import { invalid, type RequestError, tooLarge } from '../errors.ts';
@@ -67,7 +66,7 @@ export function checkObject(value: unknown, what: string): void {
 }
 
 export function checkBytes(value: unknown, what: string): void {
-  if (!isUint8Array(value)) throw wrongType(value, what, 'bytes (a Uint8Array)');
+  if (!(value instanceof Uint8Array)) throw wrongType(value, what, 'bytes (a Uint8Array)');
 }
 
 /** Names the type only: the value itself may be a secret. */
