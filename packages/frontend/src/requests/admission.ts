@@ -50,6 +50,7 @@ export interface Share {
 export class Admission {
   /** The memory of the writes that wait with native connections. */
   waitingBytes = 0;
+  waitingShares = 0;
   /** The writes that followers have forwarded to this node since the last call. */
   takeForwardedCount = (): number => 0;
   readonly #clock: Clock;
@@ -64,7 +65,6 @@ export class Admission {
   #served = 0;
   #inFlight = 0;
   #activeShares = 0;
-  #waitingShares = 0;
   #sampledAtMs = Number.NEGATIVE_INFINITY;
 
   /** @param bytesShare the part of the limit on bytes that applies to this process */
@@ -90,12 +90,12 @@ export class Admission {
     // The leader's own writes complete soonest, so its window would grow at the expense of the followers' clients.
     const perMs = Math.max(this.#servedPerMs.value - this.#forwardedPerMs.value, this.#servedPerMs.value / 2);
     const window = Math.max(windowMin.value, perMs * sampleMs.value);
-    const part = window / Math.max(this.#waitingShares, this.#activeShares + (inFlight === 0 ? 1 : 0));
-    return Math.max(part - inFlight, (window - this.#inFlight) / Math.max(1, this.#waitingShares));
+    const part = window / Math.max(this.waitingShares, this.#activeShares + (inFlight === 0 ? 1 : 0));
+    return Math.max(part - inFlight, (window - this.#inFlight) / Math.max(1, this.waitingShares));
   }
 
   setWaiting(share: Share, isWaiting: boolean): void {
-    this.#waitingShares += Number(isWaiting) - Number(share.isWaiting);
+    this.waitingShares += Number(isWaiting) - Number(share.isWaiting);
     share.isWaiting = isWaiting;
   }
 

@@ -15,6 +15,8 @@ import type { Admission, Share } from './admission.ts';
 
 /** Of all connections. Beyond it, writes wait in their clients, which retry them. */
 const waitingBytesMax = new Threshold('frontend.waitingBytes', 16 * 1_048_576, [1_024, 16_384]);
+/** Beyond this share of it, a connection holds only the writes of the last sample. */
+const CROWDED_SHARE = 1 / 16;
 /** What a waiting write takes in memory besides its bytes, about. */
 const OVERHEAD_BYTES = 512;
 /** A write that had to wait starts only with this many samples left, or half its timeout, since latency varies under load. */
@@ -76,13 +78,26 @@ export class WriteQueue implements Share {
     else if (this.hasRoom || write.timeoutMs <= 2 * sampleMs.value) {
       if (write.timeoutMs < admission.latencyMs) write.target.fail(write.number, tooLate);
       else this.#start(write, write.timeoutMs);
-    } else if (waitingBytesMax.isExceededBy(admission.waitingBytes)) write.target.fail(write.number, full);
+    } else if (this.#isFull(write)) write.target.fail(write.number, full);
     else {
       admission.waitingBytes += OVERHEAD_BYTES + write.sizeBytes;
       this.#waiting.push(write);
       admission.setWaiting(this, true);
       this.#timer ??= this.#ports.clock.after(sampleMs.value, this.#advance);
     }
+  }
+
+  /**
+   * Many clients together can leave seconds of writes here before any of them has a queue of its own, so none would notice
+   * the overload. A refusal makes a client send fewer writes at once. Proxies slow their own clients down instead.
+   */
+  #isFull({ operation, sender }: QueuedWrite): boolean {
+    const { admission, clock } = this.#ports;
+    const oldest = this.#waiting[0];
+    const waitedMs = oldest === undefined ? 0 : clock.monotonicMs() - (oldest.deadlineMs - oldest.timeoutMs);
+    const isCrowded = admission.waitingShares > 1 && admission.latencyMs > 0;
+    const isBehind = isCrowded && waitedMs > sampleMs.value && sender === undefined && !isDeletion(operation);
+    return waitingBytesMax.isExceededBy(admission.waitingBytes / (isBehind ? CROWDED_SHARE : 1));
   }
 
   /** Drops the writes that have not started. */
