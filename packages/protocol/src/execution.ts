@@ -62,6 +62,8 @@ export interface LeaderView {
   readonly isFull: boolean;
   /** A backup may soon bring missing sessions back: a write to a missing key must be logged as its deletion. */
   readonly recordsMisses?: boolean;
+  /** The size of the unapplied entries and results that precede this request. */
+  backlogBytes?(): number;
   /** Why the active state machine version cannot write this ID; undefined if it can. */
   refuseId?(id: string): Failure | undefined;
   /** Why a quota would refuse these changes; undefined if none would. */

@@ -23,11 +23,6 @@ const CONNECT_RETRY_MS = 1_000;
 /** See `Meters.turn`. */
 const METER_TURN_MS = 10_000;
 const PROBE_MS = 1_000;
-/**
- * Large writes may wait at the node, where they fill the 12 MiB that a native connection has in flight. With 3 MiB of them
- * and the longest value, small requests still pass.
- */
-const BYTES_SHARE = 3 / 4;
 const noPeers = { reachable: () => [], request: () => Promise.reject(new Error('a proxy has no peers')) };
 
 /** Creates the Redis listener. The simulator uses `RedisPort.unbound`, and passes its connections to `accept`. */
@@ -72,7 +67,6 @@ export class RedisProxy {
       randomBytes,
       meter: meters.requests,
       log,
-      bytesShare: BYTES_SHARE,
     });
     this.#requests = requests;
     this.#authenticator = new ProxyAuthenticator(context, settings, upstreams, requests.audit);

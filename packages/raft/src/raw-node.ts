@@ -189,6 +189,11 @@ export class RawNode {
     step(this.#core, createMessage('MsgSnapStatus', this.id, { from: id, reject: !delivered }));
   }
 
+  /** The size of the entries that this leader has appended and not yet applied. */
+  get uncommittedBytes(): number {
+    return this.#core.uncommittedBytes;
+  }
+
   hasReady(): boolean {
     const core = this.#core;
     return (

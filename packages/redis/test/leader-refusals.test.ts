@@ -277,14 +277,14 @@ describe('large writes of many connections', () => {
 
   it('wait for each other, so that none times out in flight, and small ones pass them', async () => {
     const ended: number[] = [];
-    assert.deepEqual(await refuse({ code: 'VALIDATION', problem: 'refused', hint: '' }, (i) => ended.push(i)), [5, 21]);
-    assert.deepEqual(ended, [0, 1, 2, 3, 20, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19]);
+    assert.deepEqual(await refuse({ code: 'VALIDATION', problem: 'refused', hint: '' }, (i) => ended.push(i)), [4, 21]);
+    assert.deepEqual(ended, [0, 1, 2, 20, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19]);
   });
 
   it('fail together in an outage', async () => {
     const replies: string[] = [];
     const problem = 'no quorum; nothing was written';
-    assert.deepEqual(await refuse({ code: 'NO_QUORUM', problem }, (_, reply) => replies.push(reply)), [5, 5]);
+    assert.deepEqual(await refuse({ code: 'NO_QUORUM', problem }, (_, reply) => replies.push(reply)), [4, 4]);
     assert.deepEqual(replies, Array(21).fill(`ReplyError: LOADING ${problem}`));
     const { message } = withoutRetry(new ReplyError(`LOADING ${problem}`));
     assert.equal(message, 'ERR no quorum; nothing was written by this command');

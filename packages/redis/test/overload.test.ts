@@ -93,13 +93,14 @@ describe('slow Redis runs', () => {
     const clock = new ManualClock();
     const runs = new SlowRuns();
     const events: string[] = [];
-    const add = (name: string, costMs: number | undefined, tookMs = costMs ?? 1): void =>
+    const add = (name: string, costMs: number | undefined, tookMs = costMs ?? 1, sizeBytes = 0): void =>
       runs.add({
         costMs: () => costMs,
-        bypass: () => void events.push(`${name} bypassed`),
-        start() {
+        sizeBytes,
+        refuse: () => assert.fail(),
+        start(finish) {
           events.push(`${name} at ${clock.monotonicMs()}`);
-          return new Promise<void>((resolve) => clock.after(tookMs, resolve));
+          clock.after(tookMs, finish);
         },
       });
     return { clock, runs, events, add };
@@ -122,6 +123,23 @@ describe('slow Redis runs', () => {
     assert.deepEqual(events, ['a at 0', 'b at 60', 'c at 120']);
   });
 
+  it('do not wait for large writes, nor large writes for them', async () => {
+    const { clock, events, add } = newQueue();
+    for (const name of ['slow', 'slow too']) add(name, 60);
+    for (const name of ['large', 'large too']) add(name, 0, 500, 8_000_000);
+    await clock.pass(1_000);
+    assert.deepEqual(events, ['slow at 0', 'large at 0', 'slow too at 60', 'large too at 500']);
+  });
+
+  it('pass a burst of slow, large writes that has begun', async () => {
+    const { clock, events, add } = newQueue();
+    for (let count = 0; count < 30; count += 1) add('large', 60, 100, 8_000_000);
+    await clock.pass(250);
+    add('short', 10);
+    await clock.pass(100);
+    assert.equal(events[3], 'short at 300');
+  });
+
   it('wait for as long as it takes', async () => {
     const { clock, events, add } = newQueue();
     for (const name of ['a', 'b', 'c']) add(name, 60, 2_600);
@@ -131,21 +149,24 @@ describe('slow Redis runs', () => {
 
   it('stop taking turns once their new script proves fast', async () => {
     const { clock, runs } = newQueue();
-    const counts = { started: 0, bypassed: 0 };
+    const startsMs: number[] = [];
     for (let connection = 0; connection < 500; connection += 1) {
       const history = { lastRunMs: undefined };
       runs.add({
         costMs: () => runs.costMs(history, 'limiter'),
-        async start() {
-          counts.started += 1;
-          await new Promise<void>((resolve) => clock.after(20, resolve));
-          runs.record(history, 'limiter', 0);
+        sizeBytes: 0,
+        refuse: () => assert.fail(),
+        start(finish) {
+          startsMs.push(clock.monotonicMs());
+          clock.after(20, () => {
+            runs.record(history, 'limiter', 0);
+            finish();
+          });
         },
-        bypass: () => void counts.bypassed++,
       });
     }
     await clock.pass(6_000);
-    assert.deepEqual(counts, { started: 1, bypassed: 499 });
+    assert.deepEqual(startsMs, [0, ...Array(499).fill(20)]);
   });
 
   it('are recognized by their connection or their script', () => {

@@ -53,7 +53,8 @@ function newNode() {
 describe('the writes of many proxies on one node', () => {
   for (const [name, write, limit] of [
     ['slow scripts', slowScript, 1],
-    ['large values', largeValue, 4],
+    ['large values', largeValue, 3],
+    ['large results', { runKind: { name: 'setbit', script: undefined, resultBytes: 1_048_576 } }, 3],
   ] as const) {
     it(`share one limit on ${name}, and keep their order when they are handed back`, async () => {
       const node = newNode();

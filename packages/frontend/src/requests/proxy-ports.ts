@@ -25,6 +25,8 @@ export interface ProxyConnection {
 interface RunKind {
   readonly name: string;
   readonly script: string | undefined;
+  /** The size of its result, if the leader has reported that. */
+  readonly resultBytes?: number | undefined;
 }
 
 export type ProxiedCommand = RedisCommand & { readonly runKind?: RunKind | undefined };

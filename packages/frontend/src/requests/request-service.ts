@@ -50,8 +50,6 @@ export interface RequestServicePorts extends RecorderPorts {
   readonly log: Logger;
   /** Default: no memory budget and no descriptor limit. */
   readonly resources?: Resources;
-  /** See `Admission`. */
-  readonly bytesShare?: number;
   readonly electionTimeoutMs?: number;
   readonly route: (service: RequestService) => RequestRoute;
 }
@@ -140,7 +138,7 @@ export class RequestService {
     this.clock = clock;
     this.meter = meter;
     this.resources = ports.resources ?? new Resources({ clock, log });
-    this.admission = new Admission(clock, ports.bytesShare);
+    this.admission = new Admission(clock);
     this.pauses = new PauseWatch(clock);
     this.#soon = ports.soon;
     this.log = log;

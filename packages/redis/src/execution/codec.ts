@@ -24,12 +24,15 @@ const writer = new ReplyWriter();
 type CommandOf = (name: Buffer, args: readonly Buffer[]) => KeyCommand;
 
 export function encodeInput({ name, role, address, scope }: Principal, units: readonly Unit[]): Uint8Array {
-  return encodeArray([[name, role, address, scope === undefined ? null : [scope.prefix, scope.db]], packUnits(units)]);
+  return encodeArray([
+    [name, role, address, scope === undefined ? null : [scope.prefix, scope.db]],
+    ...packUnits(units),
+  ]);
 }
 
 /** What a proxy sends. This and the output are part of the client protocol. */
 export function encodeUnits(units: readonly Unit[]): Uint8Array {
-  return encodeArray([packUnits(units)]);
+  return encodeArray(packUnits(units));
 }
 
 function packUnits(units: readonly Unit[]): Packed[] {
@@ -40,12 +43,13 @@ function packUnits(units: readonly Unit[]): Packed[] {
     if (number === undefined) numbers.set(arg, numbers.size);
     return number ?? arg;
   };
-  return units.map(({ version, watched, calls, tracking }) => [
+  const packed = units.map(({ version, watched, calls, tracking }) => [
     version,
     watched?.map(({ id, revision, expiresAt }) => [id, revision, expiresAt]) ?? null,
     calls.map(({ database, args }) => [database, ...args.map(packArgument)]),
     ...(tracking === undefined ? [] : [tracking]),
   ]);
+  return units[0]?.resultBytes === undefined ? [packed] : [packed, units[0].resultBytes];
 }
 
 /** @throws {ReplyError} for a command that the principal may not use */
@@ -75,7 +79,7 @@ function readUnits(fields: Fields, requester: Requester, commandOf: CommandOf): 
     const command = commandOf(name, args);
     return new Call(requester, command, args, idsOfKeys(command, args, database), database);
   };
-  return rows(fields, (unit) => ({
+  const units = rows<Unit>(fields, (unit) => ({
     version: unit.integer('version') === 3 ? 3 : 2,
     watched: unit.skipNull()
       ? undefined
@@ -87,6 +91,8 @@ function readUnits(fields: Fields, requester: Requester, commandOf: CommandOf): 
     calls: rows(unit, readCall),
     tracking: unit.left > 0 ? unit.choice('tracking', ['shared', 'exclusive']) : undefined,
   }));
+  if (units[0] !== undefined && fields.left > 0) units[0].resultBytes = fields.integer('resultBytes');
+  return units;
 }
 
 /**
@@ -128,6 +134,15 @@ export function decodeOutput(output: Uint8Array): Outcome[] {
     publications: sharded === undefined ? outcome.publications : interleave(outcome.publications, sharded),
     tookMs,
   }));
+}
+
+/** An output without outcomes: nothing was written, and the request must be admitted for a result of this size. */
+export function encodeDeferral(tookMs: number, resultBytes: number): Uint8Array {
+  return encodeArray([[], tookMs, [], resultBytes]);
+}
+
+export function resultBytesOf(deferral: Uint8Array): number {
+  return Number(decodeArray(deferral, 'a deferral')[3]);
 }
 
 /** The `tookMs` of an output. That of a fast run is not decoded. */

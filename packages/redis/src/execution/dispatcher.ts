@@ -1,5 +1,5 @@
 import { PassingMap, Threshold } from '@holdfast/base';
-import type { Requester, SizedWrite } from '@holdfast/frontend';
+import type { Requester } from '@holdfast/frontend';
 import {
   describe,
   type EffectsAnswer,
@@ -11,7 +11,7 @@ import {
 import type { ClusterAccess, ReadPorts } from '../access/cluster-access.ts';
 import { deleteMany } from '../commands/many-keys.ts';
 import { ok, ReplyError } from '../protocol/reply.ts';
-import { decodeOutput } from './codec.ts';
+import { decodeOutput, resultBytesOf } from './codec.ts';
 import { Abort } from './interruptions.ts';
 import type { ExecutionEnvironment } from './keyspace.ts';
 import { plainRefresh } from './plain-expiry.ts';
@@ -26,7 +26,7 @@ import {
   Unavailable,
 } from './problems.ts';
 import { writeEffects } from './requests.ts';
-import { type SlowRuns, scriptOf } from './slow-runs.ts';
+import { type LeaderRun, type SlowRuns, scriptOf } from './slow-runs.ts';
 import { isRead, type OnOutcomes, type Outcome, type Run, soleCall, type Unit } from './unit.ts';
 
 /** One request has at most this many units and bytes, unless its first unit alone is larger. */
@@ -35,6 +35,7 @@ export const runBytes = new Threshold('redis.runBytes', 524_288, [16, 256]);
 
 const succeeded: Outcome = { reply: ok };
 const oneSucceeded = [succeeded];
+const noTime = (): number => 0;
 
 /** Decides where a run is executed, for all connections of a node. */
 export class Dispatcher {
@@ -62,38 +63,41 @@ export class Dispatcher {
   submit(run: Run): void {
     const { units } = run;
     if (units.every(isRead)) this.#cluster.read(run, this.#readPorts);
-    else if (units.some(this.#hasScript)) this.#sendToLeader(run, admit);
-    else admit(run, this.#write);
+    else this.#write(run);
   }
 
   readonly #hasScript = ({ calls }: Unit): boolean => calls.some(this.#cluster.mayRunScript);
 
-  readonly #write = (run: Run): void => {
-    const { requester, units, done } = run;
+  #write(run: Run): void {
+    const { requester, units, sizeBytes } = run;
     const stores = plainStores(units);
     const write = stores?.length === 1 ? stores[0] : plainRefresh(requester, units);
-    if (write !== undefined) {
-      requester.send(write, {
-        reply: (_, __, answer) => done(stores ? oneSucceeded : [{ reply: Number((answer as RefreshAnswer).isFound) }]),
-        fail: (_, failure) => this.#writeFailed(run, new RequestError(failure), stores === undefined),
-      });
-    } else if (stores === undefined) this.#sendToLeader(run);
-    else {
-      writeEffects(requester, stores).then(
-        () => done(units.map(() => succeeded)),
-        (error) => this.#writeFailed(run, error, true),
-      );
-    }
-  };
-
-  /** @param mayExecute if the commands themselves were refused, executing them gives the replies */
-  #writeFailed(run: Run, error: unknown, mayExecute: boolean): void {
-    if (mayExecute && isOwnFault(error)) this.#sendToLeader(run);
-    else run.done(failed(run.units, error));
+    const start: LeaderRun['start'] = (finish) => {
+      const done: OnOutcomes = (outcomes) => {
+        finish(outageIn(outcomes));
+        run.done(outcomes);
+      };
+      const fail = (error: unknown): void => {
+        if (stores?.length === 1 || !isOwnFault(error)) done(failed(units, error));
+        else {
+          // The commands themselves were refused, so executing them gives the replies.
+          finish();
+          this.#sendToLeader(run);
+        }
+      };
+      if (write !== undefined) {
+        requester.send(write, {
+          reply: (_, __, answer) =>
+            done(stores ? oneSucceeded : [{ reply: Number((answer as RefreshAnswer).isFound) }]),
+          fail: (_, failure) => fail(new RequestError(failure)),
+        });
+      } else if (stores) writeEffects(requester, stores).then(() => done(units.map(() => succeeded)), fail);
+    };
+    if (write === undefined && stores === undefined) this.#sendToLeader(run);
+    else this.#slowRuns.add({ sizeBytes, costMs: noTime, start, refuse: (error) => run.done(failed(units, error)) });
   }
 
-  /** @param whenDue for scripts, which must not hold bytes in `Admission` while they wait for their turn */
-  #sendToLeader(given: Run, whenDue: typeof admit = (run, send) => send(run)): void {
+  #sendToLeader(given: Run): void {
     const { units, history = { lastRunMs: undefined } } = given;
     const script = scriptOf(units, this.#cluster.mayRunScript);
     const done: OnOutcomes = (outcomes) => {
@@ -106,19 +110,13 @@ export class Dispatcher {
       given.done(outcomes);
     };
     const run = { ...given, done };
-    this.#slowRuns.add({
-      costMs: () => this.#slowRuns.costMs(history, script),
-      start: () => executeRuns(this.#cluster, [run]),
-      bypass: () => whenDue(run, (admitted) => this.#join(admitted)),
-    });
+    const costMs = () => this.#slowRuns.costMs(history, script);
+    if (costMs() === 0 && !units.some(({ tracking }) => tracking === 'exclusive')) this.#join(run);
+    else this.#execute([run], costMs);
   }
 
   /** Joins the runs of one token that begin with the same key, so that a hot key is decoded and logged once for all. */
   #join(run: Run): void {
-    if (run.units.some(({ tracking }) => tracking === 'exclusive')) {
-      void executeRuns(this.#cluster, [run]);
-      return;
-    }
     const { name, role, scope } = run.requester.principal;
     const key = `${name}\n${role}\n${scope?.db}\n${scope?.prefix}\n${run.units[0]?.calls[0]?.key}`;
     const group = this.#groups.get(key);
@@ -130,63 +128,61 @@ export class Dispatcher {
     this.#groups.set(key, runs);
     this.#soon(() => {
       this.#groups.delete(key);
-      void executeRuns(this.#cluster, runs);
+      this.#execute(runs, noTime);
     });
   }
-}
 
-/** Sends the run once the node has room for its bytes. */
-function admit(run: Run, send: (run: Run) => void): void {
-  const { requester, units, sizeBytes, history } = run;
-  const { admission } = requester.service;
-  const done: OnOutcomes = (outcomes) => {
-    const reply = outcomes[0]?.reply;
-    admission.leave(write, reply instanceof Unavailable ? reply : undefined);
-    run.done(outcomes);
-  };
-  const write: SizedWrite = {
-    sizeBytes,
-    start: () => send({ requester, units, sizeBytes, history, done }),
-    refuse: (error) => run.done(failed(units, error)),
-  };
-  admission.enter(write);
-}
-
-/** A request may execute only its first units. The runs that it did not reach go into the next one. */
-async function executeRuns(cluster: ClusterAccess, runs: Run[]): Promise<void> {
-  for (let first = runs[0]; first !== undefined; first = runs[0]) {
-    const units = firstUnits(runs);
-    const outcomes = await executeOnLeader(cluster, first.requester, units).catch((error) => failed(units, error));
-    if (outcomes[0]?.reply instanceof LateWrite) {
-      // The runs of the other connections are sent again.
-      for (const run of runs.splice(0)) {
-        if (run.requester.isLate()) run.done(run.units.map(() => ({ reply: new LateWrite() })));
-        else runs.push(run);
-      }
-      continue;
-    }
-    for (let at = 0; at < outcomes.length; ) {
-      const run = runs.shift();
-      if (run === undefined) break;
-      run.done(outcomes.slice(at, at + run.units.length));
-      at += run.units.length;
-    }
+  /** A request may execute only its first units, or none. The runs that it did not reach go into the next one. */
+  #execute(runs: Run[], costMs: LeaderRun['costMs']): void {
+    const { units, requestBytes } = firstUnits(runs);
+    const [run, unit] = [runs[0], units[0]];
+    if (run === undefined || unit === undefined) return;
+    const settle: OnOutcomes = (outcomes) => this.#execute(settleRuns(runs, outcomes), costMs);
+    const start: LeaderRun['start'] = async (finish) => {
+      const outcomes = await executeOnLeader(this.#cluster, run.requester, units).catch((error) =>
+        failed(units, error),
+      );
+      // The runs record their times first, because the queue chooses by them.
+      settle(outcomes);
+      finish(outageIn(outcomes));
+    };
+    unit.resultBytes ??= 0;
+    const sizeBytes = Math.max(requestBytes, unit.resultBytes);
+    this.#slowRuns.add({ sizeBytes, costMs, start, refuse: (error) => settle(failed(units, error)) });
   }
 }
 
-function firstUnits(runs: readonly Run[]): Unit[] {
-  const units: Unit[] = [];
-  let sizeBytes = 0;
+function outageIn([first]: readonly Outcome[]): Unavailable | undefined {
+  return first?.reply instanceof Unavailable ? first.reply : undefined;
+}
+
+/** Returns the runs that must be sent again. If the request was late, those are the runs of the other connections. */
+function settleRuns(runs: readonly Run[], outcomes: readonly Outcome[]): Run[] {
+  const isLate = outcomes[0]?.reply instanceof LateWrite;
+  const left: Run[] = [];
+  let at = 0;
   for (const run of runs) {
-    sizeBytes += run.sizeBytes;
-    const count = units.length + run.units.length;
-    if (units.length > 0 && (runBytes.isExceededBy(sizeBytes) || runUnits.isExceededBy(count))) break;
-    units.push(...run.units);
+    if (isLate ? !run.requester.isLate() : at >= outcomes.length) left.push(run);
+    else run.done(isLate ? failed(run.units, new LateWrite()) : outcomes.slice(at, at + run.units.length));
+    at += run.units.length;
   }
-  return units;
+  return left;
 }
 
-/** Returns the outcomes of the first units, at least one. */
+function firstUnits(runs: readonly Run[]): { units: Unit[]; requestBytes: number } {
+  const units: Unit[] = [];
+  let requestBytes = 0;
+  for (const run of runs) {
+    const count = units.length + run.units.length;
+    if (units.length > 0 && (runBytes.isExceededBy(requestBytes + run.sizeBytes) || runUnits.isExceededBy(count)))
+      break;
+    units.push(...run.units);
+    requestBytes += run.sizeBytes;
+  }
+  return { units, requestBytes };
+}
+
+/** Returns the outcomes of the first units. There is at least one, unless the leader has raised `Unit.resultBytes`. */
 export async function executeOnLeader(
   cluster: ClusterAccess,
   requester: Requester,
@@ -198,7 +194,9 @@ export async function executeOnLeader(
     const others = units.flatMap(({ calls: [call] }) => (call && call.requester !== requester ? call.requester : []));
     const { output } = await requester.request<EffectsAnswer>({ type: 'execute', ...counts, input }, others);
     if (output === null) throw new OutcomeUnknown();
-    return decodeOutput(output);
+    const outcomes = decodeOutput(output);
+    if (outcomes.length === 0 && units[0] !== undefined) units[0].resultBytes = resultBytesOf(output);
+    return outcomes;
   } catch (error) {
     if (isResultDropped(error)) throw new OutcomeUnknown();
     if (!isRequestError(error)) throw error;

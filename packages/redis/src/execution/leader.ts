@@ -15,13 +15,13 @@ import { executableOf } from '../commands/table.ts';
 import { valueBytesWithin } from '../memory-limits.ts';
 import { writtenKeys } from '../protocol/limits.ts';
 import { typeOf } from '../values/value.ts';
-import { decodeInput, encodeOutput } from './codec.ts';
+import { decodeInput, encodeDeferral, encodeOutput } from './codec.ts';
 import { Abort, type Listing, ListingNeeded } from './interruptions.ts';
 import type { ExecutionEnvironment } from './keyspace.ts';
 import { afterPause, mustPause } from './pacing.ts';
 import { pastByteLimit, pastKeyLimit, replyErrorOf } from './problems.ts';
 import { executeRun, type RunContext } from './run.ts';
-import { slowRunMs } from './slow-runs.ts';
+import { mustDefer, slowRunMs } from './slow-runs.ts';
 import { afterNotice, isSlowToDecode, StallNoticePending } from './stalls.ts';
 import type { Unit } from './unit.ts';
 
@@ -122,6 +122,8 @@ function effectsOf(units: readonly Unit[], context: RunContext): Effects | Listi
     if (sizeBytes > limits.commandBytesMax) throw pastByteLimit();
     const overQuota = context.view.leader?.refuseQuota?.(operations);
     if (overQuota !== undefined) throw new RequestError(overQuota);
+    if (mustDefer(units, sizeBytes, context.view.leader?.backlogBytes?.() ?? 0))
+      return { operations: [], causes: [], output: encodeDeferral(tookMs, sizeBytes) };
     return { operations, causes, output, flushes: keyspace.flushes };
   });
 }

@@ -1,6 +1,5 @@
-/** Keeps the connections whose commands are slow on the leader from delaying all others. */
+/** Keeps the connections whose commands are slow to execute or large to log from delaying all others. */
 import { Threshold } from '@holdfast/base';
-import { FairQueue, type QueueItem } from '@holdfast/frontend';
 import { BoundedCache } from '../bounded-cache.ts';
 import type { Call } from '../commands/call.ts';
 import { shaOf } from '../lua/engine.ts';
@@ -12,25 +11,59 @@ export const slowRunMs = new Threshold('redis.slowRunMs', 5, [1, 2]);
 /** The slow runs that one node has in flight are expected to take this long together, unless there is only one. */
 const budgetMs = new Threshold('redis.slowRunBudgetMs', 50, [1, 5]);
 const scriptsMax = 4_096;
+/**
+ * The bytes that a node or proxy has in flight, beyond which only runs within an equal part of them start. With the longest
+ * value on top, this leaves room for small writes in the replica, and in the 12 MiB of a proxy's native connection.
+ */
+const budgetBytes = new Threshold('frontend.admissionBytes', 3 * 1_048_576, [64, 4_096]);
+/** As shares of that budget: a run of up to 4 KiB does not count, and a result of up to 32 KiB is never deferred. */
+const SMALL_RUN_SHARE = 1 / 768;
+const SMALL_RESULT_SHARE = 1 / 96;
 
-export interface LeaderRun extends QueueItem {
+export interface LeaderRun {
+  /** Of its request, or of its result if that is known to be larger. */
+  readonly sizeBytes: number;
   /** The current estimate, from `SlowRuns.costMs`. It changes when another connection runs the same script. */
   readonly costMs: () => number | undefined;
-  readonly start: () => Promise<unknown>;
-  /** Sends it without a turn, because it is not slow. */
-  readonly bypass: () => void;
+  /** Must lead to one call of `finish`, with the error if the run found no quorum. */
+  readonly start: (finish: (outage?: unknown) => void) => void;
+  readonly refuse: (outage: unknown) => void;
+  /** The queue assigns it. A run that is added with one gets that position back. */
+  position?: { readonly finishTime: number; readonly arrival: number } | undefined;
+}
+
+export function isSmallRun(sizeBytes: number): boolean {
+  return sizeBytes <= SMALL_RUN_SHARE * budgetBytes.value;
 }
 
 /**
- * The leader executes runs one at a time, in order of arrival. So a node sends it only a few slow runs at once, and the
- * others wait here, where connections take turns, and shorter runs get more of them (self-clocked fair queueing). Runs that
- * are not slow go straight to the leader. A run is judged by the last one of its connection, and of its script.
+ * Whether the leader discards a result, because its log is busy and the request was admitted for less than half of that size.
+ * Each deferral therefore doubles the admitted size at least, so a request is deferred only a few times.
+ */
+export function mustDefer(units: readonly Unit[], resultBytes: number, backlogBytes: number): boolean {
+  const admittedBytes = units[0]?.resultBytes;
+  if (admittedBytes === undefined || backlogBytes < budgetBytes.value / 2) return false;
+  let requestBytes = 0;
+  for (const { calls } of units) for (const { args } of calls) for (const { length } of args) requestBytes += length;
+  return resultBytes > Math.max(2 * admittedBytes, 2 * requestBytes, SMALL_RESULT_SHARE * budgetBytes.value);
+}
+
+/**
+ * The leader executes and logs runs in order of arrival. So a node sends it only a few slow or large runs at once. The
+ * others wait here, where no timeout runs, connections take turns, and cheaper runs get more of them (fair queueing). Small,
+ * fast runs go straight to the leader. A run's time is judged by the last one of its connection, and of its script.
  * A node has one such queue, for its own connections and for all proxies.
  */
 export class SlowRuns {
   readonly #scriptsMs = new BoundedCache<string, number>(scriptsMax, () => 1);
-  readonly #waiting = new FairQueue<LeaderRun>();
+  /** In order of position. */
+  #waiting: LeaderRun[] = [];
+  #virtualTime = 0;
+  #arrivals = 0;
   #inFlightMs = 0;
+  #inFlightBytes = 0;
+  #largeInFlight = 0;
+  #isAdvancing = false;
 
   /** 0 unless the run is expected to be slow, and undefined for a new script on a new connection. */
   costMs({ lastRunMs }: RunHistory, script: string | undefined): number | undefined {
@@ -50,37 +83,75 @@ export class SlowRuns {
 
   /** A run of unknown cost is next, but runs alone. */
   add(run: LeaderRun): void {
-    const costMs = run.costMs();
-    if (costMs === 0) {
-      run.bypass();
+    const partBytes = budgetBytes.value / (this.#largeInFlight + this.#waiting.length + 1);
+    if (run.costMs() === 0 && (isSmallRun(run.sizeBytes) || run.sizeBytes <= partBytes)) {
+      this.#start(run);
       return;
     }
-    // One measurement that a pause has lengthened must not cost a connection several turns.
-    this.#waiting.add(run, Math.min(costMs ?? 0, budgetMs.value));
+    run.position ??= { finishTime: this.#virtualTime + shareOf(run), arrival: this.#arrivals++ };
+    const { finishTime, arrival } = run.position;
+    const isAhead = ({ position }: LeaderRun): boolean =>
+      position !== undefined && (position.finishTime - finishTime || position.arrival - arrival) < 0;
+    this.#waiting.splice(this.#waiting.findLastIndex(isAhead) + 1, 0, run);
     this.#advance();
   }
 
   /** For a run that has not started. */
   withdraw(run: LeaderRun): void {
-    this.#waiting.remove((other) => other === run);
+    this.#waiting = this.#waiting.filter((other) => other !== run);
   }
 
   #advance(): void {
-    for (let run = this.#waiting.first; run !== undefined; run = this.#waiting.first) {
-      const costMs = run.costMs() ?? budgetMs.value;
-      if (this.#inFlightMs > 0 && budgetMs.isExceededBy(this.#inFlightMs + costMs)) return;
-      this.#waiting.shift();
-      this.#inFlightMs += costMs;
-      void run.start().then(() => this.#finish(costMs));
+    // A run that fails at once finishes before `start` returns.
+    if (this.#isAdvancing) return;
+    this.#isAdvancing = true;
+    try {
+      for (let run = this.#next(); run !== undefined; run = this.#next()) {
+        this.#virtualTime += shareOf(run) / this.#waiting.length;
+        this.withdraw(run);
+        this.#start(run);
+      }
+    } finally {
+      this.#isAdvancing = false;
     }
   }
 
-  #finish(costMs: number): void {
-    this.#inFlightMs -= costMs;
-    const fast = this.#waiting.remove((run) => run.costMs() === 0);
-    this.#advance();
-    for (const run of fast) run.bypass();
+  /** Slow runs keep their order, and so do large ones, but neither kind waits for the other to start. */
+  #next(): LeaderRun | undefined {
+    const hasBytes = !budgetBytes.isReachedBy(this.#inFlightBytes);
+    let hasTime = true;
+    return this.#waiting.find((run) => {
+      const costMs = run.costMs() ?? budgetMs.value;
+      const fits = hasBytes || isSmallRun(run.sizeBytes);
+      if (costMs === 0) return fits;
+      // One slow run always starts, or a large one might never find both budgets free.
+      hasTime &&= this.#inFlightMs === 0 || (fits && !budgetMs.isExceededBy(this.#inFlightMs + costMs));
+      return hasTime;
+    });
   }
+
+  #start(run: LeaderRun): void {
+    const costMs = run.costMs() ?? budgetMs.value;
+    const sizeBytes = isSmallRun(run.sizeBytes) ? 0 : run.sizeBytes;
+    this.#count(costMs, sizeBytes);
+    run.start((outage) => {
+      this.#count(-costMs, -sizeBytes);
+      // Otherwise each waiting run would time out in turn.
+      if (outage !== undefined && sizeBytes > 0) for (const waiting of this.#waiting.splice(0)) waiting.refuse(outage);
+      if (costMs + sizeBytes > 0) this.#advance();
+    });
+  }
+
+  #count(costMs: number, sizeBytes: number): void {
+    this.#inFlightMs += costMs;
+    this.#inFlightBytes += sizeBytes;
+    this.#largeInFlight += Math.sign(sizeBytes);
+  }
+}
+
+/** Of the budget that a run needs most. One measurement that a pause has lengthened must not cost it several turns. */
+function shareOf({ costMs, sizeBytes }: LeaderRun): number {
+  return Math.max(Math.min(1, (costMs() ?? 0) / budgetMs.value), sizeBytes / budgetBytes.value);
 }
 
 /** The SHA-1 of the first script in these units. */

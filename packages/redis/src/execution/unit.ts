@@ -13,6 +13,11 @@ export interface Unit {
   readonly version: ProtocolVersion;
   /** Its outcome must have `reads`. `exclusive`: its write must not share a revision with that of another connection. */
   readonly tracking?: 'shared' | 'exclusive' | undefined;
+  /**
+   * In the first unit of a request: the size of effects and replies for which the request was admitted, or 0 if that is not
+   * known yet. The leader may defer a much larger result. Without it, the leader logs a result of any size.
+   */
+  resultBytes?: number;
 }
 
 /** For client-side caching. */

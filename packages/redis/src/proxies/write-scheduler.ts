@@ -1,5 +1,5 @@
 /**
- * Puts the slow and the large writes of a proxy into the node's `SlowRuns` and `Admission`, where they take turns with those
+ * Puts the slow and the large writes of a proxy into the node's `SlowRuns`, where they take turns with those
  * of other proxies and of the node's own Redis connections.
  *
  * A proxy's write cannot wait there for as long as it takes: it would time out with an unknown outcome, and the proxy can
@@ -7,17 +7,11 @@
  * write again, and it then returns to its position in the queue.
  */
 import { Threshold, type Timer } from '@holdfast/base';
-import {
-  isSmallWrite,
-  type ProxiedWrite,
-  type QueueItem,
-  type RequestService,
-  type SizedWrite,
-} from '@holdfast/frontend';
+import type { ProxiedWrite, RequestService } from '@holdfast/frontend';
 import { type EffectsAnswer, type Failure, limits, notExecuted } from '@holdfast/protocol';
 import { BoundedCache } from '../bounded-cache.ts';
 import { tookMsOf } from '../execution/codec.ts';
-import type { LeaderRun, SlowRuns } from '../execution/slow-runs.ts';
+import { isSmallRun, type LeaderRun, type SlowRuns } from '../execution/slow-runs.ts';
 import type { RunHistory } from '../execution/unit.ts';
 
 /** How long a small write waits. Other writes of its proxy may depend on it, as they do when its client has gone. */
@@ -38,16 +32,16 @@ interface Held {
 
 /** The writes of one connection of a proxy. */
 export class WriteScheduler {
-  readonly #requests: Pick<RequestService, 'clock' | 'admission'>;
+  readonly #requests: Pick<RequestService, 'clock'>;
   readonly #slowRuns: SlowRuns;
   /** A node cannot tell a proxy's clients apart, so each script or command stands for a connection. */
   readonly #histories = new BoundedCache<string, RunHistory>(HISTORIES_MAX, () => 1);
   /** Oldest first. */
   readonly #held = new Map<ProxiedWrite, Held>();
   /** A write comes back under a new request ID, so it is recognized by its script or command, or by its size. */
-  readonly #handedBack: (QueueItem & { readonly key: string | number })[] = [];
+  readonly #handedBack: (Pick<LeaderRun, 'position'> & { readonly key: string | number })[] = [];
 
-  constructor(requests: Pick<RequestService, 'clock' | 'admission'>, slowRuns: SlowRuns) {
+  constructor(requests: Pick<RequestService, 'clock'>, slowRuns: SlowRuns) {
     this.#requests = requests;
     this.#slowRuns = slowRuns;
   }
@@ -57,7 +51,7 @@ export class WriteScheduler {
       if (write.sequence - sequence < limits.clientWindow / 2) break;
       handBack();
     }
-    if (write.runKind === undefined) this.#admit(write);
+    if (write.runKind === undefined) this.#admit(write, '', () => 0);
     else this.#addRun(write, write.runKind.name, write.runKind.script);
   }
 
@@ -72,50 +66,37 @@ export class WriteScheduler {
       runs.record(history, script, tookMsOf(answer.output));
       if (history.lastRunMs !== undefined) this.#histories.set(key, history);
     };
-    if (runs.costMs(history, script) === 0) {
-      this.#admit(write, record);
-      return;
-    }
-    const run: LeaderRun = {
-      costMs: () => runs.costMs(history, script),
-      start: () => new Promise<void>((resolve) => this.#release(write).start((answer) => resolve(record(answer)))),
-      bypass: () => this.#admit(this.#release(write), record),
-    };
-    this.#hold(write, script ?? name, run, () => runs.withdraw(run));
-    runs.add(run);
+    this.#admit(write, script ?? name, () => runs.costMs(history, script), record);
   }
 
-  #admit(write: ProxiedWrite, onEnd?: (answer?: object) => void): void {
-    const { sizeBytes, operation } = write;
-    if (isSmallWrite(sizeBytes) || !sized.has(operation)) {
+  #admit(write: ProxiedWrite, name: string, costMs: LeaderRun['costMs'], onEnd?: (answer?: object) => void): void {
+    const resultBytes = Math.min(write.runKind?.resultBytes ?? 0, limits.commandBytesMax);
+    const sizeBytes = sized.has(write.operation) ? Math.max(write.sizeBytes, resultBytes) : 0;
+    if (isSmallRun(sizeBytes) && costMs() === 0) {
       write.start(onEnd);
       return;
     }
-    const { admission } = this.#requests;
-    const end = (answer?: object): void => {
-      onEnd?.(answer);
-      admission.leave(large);
-    };
-    const large: SizedWrite = {
-      sizeBytes,
-      start: () => this.#release(write).start(end),
-      refuse: () => this.#release(write).handBack(outage),
-    };
-    this.#hold(write, sizeBytes, large, () => admission.withdraw(large));
-    admission.enter(large);
+    const start: LeaderRun['start'] = (finish) =>
+      this.#release(write).start((answer) => {
+        onEnd?.(answer);
+        finish();
+      });
+    const run: LeaderRun = { sizeBytes, costMs, start, refuse: () => this.#release(write).handBack(outage) };
+    this.#hold(write, isSmallRun(sizeBytes) ? name : sizeBytes, run);
+    this.#slowRuns.add(run);
   }
 
-  /** Prepares a write for a queue, in which `item` stands for it. */
-  #hold(write: ProxiedWrite, key: string | number, item: QueueItem, withdraw: () => void): void {
+  /** Prepares a write for the queue, in which `item` stands for it. */
+  #hold(write: ProxiedWrite, key: string | number, item: LeaderRun): void {
     const at = this.#handedBack.findIndex((earlier) => earlier.key === key);
     if (at >= 0) item.position = this.#handedBack.splice(at, 1)[0]?.position;
     const handBack = (): void => {
       holdMs.hits += 1;
-      withdraw();
+      this.#slowRuns.withdraw(item);
       if (this.#handedBack.push({ key, position: item.position }) > limits.clientWindow) this.#handedBack.shift();
       this.#release(write).handBack(notItsTurn);
     };
-    // A write may wait in both queues, and must then still have the time to complete.
+    // After its wait, a write must still have the time to complete.
     const waitMs = Math.min(holdMs.value * (1 + write.sizeBytes / HOLD_BYTES), write.timeoutMs / 3);
     this.#held.set(write, { handBack, timer: this.#requests.clock.after(waitMs, handBack) });
   }

@@ -31,6 +31,8 @@ import { PipelinedView, WHOLE_LOG } from './pipelined-view.ts';
 /** A round starts no further batch after this long, or with this many bytes of effects. */
 const roundMs = new Threshold('replica.roundMs', 50, [0, 5]);
 const roundBytes = new Threshold('replica.roundBytes', 4 * 1_048_576, [64, 2_048]);
+/** Results up to this share of `roundBytes` still join a batch that has filled its round. */
+const SMALL_SHARE = 1 / 64;
 /** A command's head and identity, and the body of a deferral. */
 const COMMAND_OVERHEAD_BYTES = 96;
 const LIST_PAGE = 5_000;
@@ -97,6 +99,7 @@ export class ExecutionRound {
     const leader: LeaderView = {
       isFull: ports.isFull(),
       recordsMisses: this.#machine.restores.recordsMisses,
+      backlogBytes: () => raft.uncommittedBytes + this.#sizeBytes,
       refuseId: (id) => refuseAmbiguousId(this.#machine.version, id),
       refuseQuota: (operations) => this.#overlay.quotaRefusal(operations),
       listIds: (prefix) => this.#listIds(prefix),
@@ -119,7 +122,9 @@ export class ExecutionRound {
   }
 
   get isOver(): boolean {
-    return this.#hasUsed(this.#ports.clock.monotonicMs() - this.#startedAtMs);
+    return (
+      roundBytes.isReachedBy(this.#sizeBytes) || this.#hasUsed(this.#ports.clock.monotonicMs() - this.#startedAtMs)
+    );
   }
 
   /** A deferred request loses its place, so one slow request does not cause the rest of its batch to be deferred. */
@@ -128,7 +133,7 @@ export class ExecutionRound {
   }
 
   #hasUsed(elapsedMs: number): boolean {
-    return this.#sizeBytes > 0 && (roundBytes.isReachedBy(this.#sizeBytes) || roundMs.isReachedBy(elapsedMs));
+    return this.#sizeBytes > 0 && roundMs.isReachedBy(elapsedMs);
   }
 
   /**
@@ -164,13 +169,14 @@ export class ExecutionRound {
         const nowMs = this.#ports.clock.monotonicMs();
         this.#longestMs = Math.max(this.#longestMs, nowMs - this.#executedAtMs);
         this.#executedAtMs = nowMs;
+        const hasRoom = !roundBytes.isReachedBy(this.#sizeBytes) || encoded.length <= SMALL_SHARE * roundBytes.value;
         this.#sizeBytes += encoded.length;
         const announced = this.#flushesOf(effects);
         const sizeBytes = announced.reduce(
           (sum, { body }) => sum + COMMAND_OVERHEAD_BYTES + body.length,
           encoded.length,
         );
-        if (sizeBytes <= freeBytes) {
+        if (hasRoom && sizeBytes <= freeBytes) {
           flushes.push(...announced);
           this.#lastEffects = effects.operations;
           this.#position += 1;

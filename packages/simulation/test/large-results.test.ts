@@ -1,0 +1,48 @@
+import assert from 'node:assert/strict';
+import { withThresholds } from '@holdfast/base';
+import { ProxyMachine } from '../src/proxies/proxy-machine.ts';
+import { connectRedis, type RedisServer } from '../src/redis/simulated-socket.ts';
+import { ScriptedCluster } from './scripted-cluster.ts';
+
+const VALUE_BYTES = 20_000;
+const value = 'v'.repeat(VALUE_BYTES);
+const keys = Array.from({ length: 30 }, (_, at) => `large:${at}`);
+
+describe('thirty short commands that each log more than a node admits', () => {
+  for (const route of ['the leader', 'a follower', 'five proxies'])
+    it(`take turns through ${route}, run once, and let a logout pass`, () =>
+      withThresholds({ 'frontend.admissionBytes': 16_384 }, async () => {
+        const cluster = await new ScriptedCluster({ redis: true }).grow(3);
+        const { machine, replica } = cluster.needLeader();
+        let servers: RedisServer[] = [
+          route === 'a follower' ? (cluster.followers[0] ?? assert.fail()).machine : machine,
+        ];
+        if (route === 'five proxies') {
+          const proxies = [1, 2, 3, 4, 5].map((at) => new ProxyMachine(cluster.world, `p${at}`, [machine.hostAddress]));
+          for (const proxy of proxies) proxy.start();
+          await cluster.until(() => proxies.every(({ redisPort }) => redisPort !== undefined));
+          servers = proxies;
+        }
+        const send = (at: number, ...command: string[]) =>
+          connectRedis(servers[at % servers.length] ?? assert.fail()).send(...command);
+        await cluster.complete(Promise.all(keys.map((key, at) => send(at, 'SET', key, value))));
+
+        for (const [name, argument, expected] of [
+          ['APPEND', 'x', VALUE_BYTES + 1],
+          ['GETEX', 'PERSIST', `${value}x`],
+        ] as const) {
+          const replies: unknown[] = [];
+          for (const [at, key] of keys.entries())
+            void send(at, name, key, argument).then((reply) => replies.push(reply));
+          const logout = send(0, 'DEL', 'session').then((reply) => [reply, replies.length < 15]);
+          let backlogBytes = 0;
+          await cluster.until(() => {
+            backlogBytes = Math.max(backlogBytes, replica.raft.uncommittedBytes);
+            return replies.length === keys.length;
+          });
+          assert.ok(backlogBytes > VALUE_BYTES && backlogBytes < 3 * VALUE_BYTES, `${name}: ${backlogBytes} bytes`);
+          assert.ok(replies.every((reply) => reply === expected));
+          assert.deepEqual(await logout, [0, true]);
+        }
+      }));
+});
