@@ -1,4 +1,4 @@
-// npm run prove -- overload [--seconds 30] [--only NAME,NAME]
+// npm run prove -- overload [--seconds 30] [--only NAME,NAME] [--commands NAME,NAME]
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { availableParallelism } from 'node:os';
@@ -11,7 +11,7 @@ import { addThreeNodes } from '../redis-node.ts';
 import { until } from '../waiting.ts';
 import { type Setup, scenarios } from './scenarios.ts';
 
-const { seconds, only } = integerOptions({ seconds: 30 }, ['only']);
+const { seconds, only, commands } = integerOptions({ seconds: 30 }, ['only', 'commands']);
 const selected = chosen('only', only, scenarios);
 
 /**
@@ -40,6 +40,7 @@ const setup: Setup = {
   redisPorts: nodes.map(({ redisPort }) => redisPort),
   processIds: nodes.flatMap(({ pid }) => pid ?? []),
   seconds,
+  commands,
   doctor: () => findingsOf(nodes[0] ?? members[0]),
 };
 const failed: string[] = [];

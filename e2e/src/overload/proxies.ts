@@ -48,6 +48,17 @@ async function logoutsBeside(noise: Noise, ports: readonly number[], seconds: nu
   return failed === 0 && logouts.ok === logouts.sent ? logouts : undefined;
 }
 
+/** They share one new process. */
+export async function startProxies(
+  count: number,
+  nodes: readonly string[],
+): Promise<AsyncDisposable & { ports: number[] }> {
+  const child = fork(new URL('proxies-main.ts', import.meta.url), [String(count), ...nodes]);
+  const ended = once(child, 'exit').then(() => Promise.reject(new Error('the proxies did not start')));
+  const [ports] = await Promise.race([once(child, 'message'), ended]);
+  return { ports, [Symbol.asyncDispose]: async () => void child.kill() };
+}
+
 /** @param leaderPort proxies send their writes to the leader, so the direct connections go there too */
 export async function compareRoutes(
   noise: Noise,
@@ -55,23 +66,18 @@ export async function compareRoutes(
   leaderPort: number,
   seconds: number,
 ): Promise<boolean> {
-  const child = fork(new URL('proxies-main.ts', import.meta.url), [String(proxies), ...nodes]);
-  try {
-    const ended = once(child, 'exit').then(() => Promise.reject(new Error('the proxies did not start')));
-    const ports: number[] = (await Promise.race([once(child, 'message'), ended]))[0];
-    // A proxy connects to the leader with its first write.
-    await (await openLoop(logoutTarget(ports), 50, proxies / 25)).settled(10_000);
-    print('  directly');
-    const direct = await logoutsBeside(noise, [leaderPort], seconds);
-    print(`  through ${proxies} proxies`);
-    const proxied = await logoutsBeside(noise, ports, seconds);
-    if (direct === undefined || proxied === undefined) return false;
-    // The p99 of so few logouts is one checkpoint or collection, so it gets a wider margin.
-    return (
-      proxied.percentileMs(0.5) <= 1.5 * direct.percentileMs(0.5) + 50 &&
-      proxied.percentileMs(0.99) <= Math.max(1_000, 2 * direct.percentileMs(0.99))
-    );
-  } finally {
-    child.kill();
-  }
+  await using started = await startProxies(proxies, nodes);
+  const { ports } = started;
+  // A proxy connects to the leader with its first write.
+  await (await openLoop(logoutTarget(ports), 50, proxies / 25)).settled(10_000);
+  print('  directly');
+  const direct = await logoutsBeside(noise, [leaderPort], seconds);
+  print(`  through ${proxies} proxies`);
+  const proxied = await logoutsBeside(noise, ports, seconds);
+  if (direct === undefined || proxied === undefined) return false;
+  // The p99 of so few logouts is one checkpoint or collection, so it gets a wider margin.
+  return (
+    proxied.percentileMs(0.5) <= 1.5 * direct.percentileMs(0.5) + 50 &&
+    proxied.percentileMs(0.99) <= Math.max(1_000, 2 * direct.percentileMs(0.99))
+  );
 }

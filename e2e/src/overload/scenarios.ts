@@ -6,6 +6,7 @@ import { cpuUsOf } from '../cpu.ts';
 import { isSmoke } from '../proofs/criteria.ts';
 import { seconds as inSeconds, print } from '../proofs/telling.ts';
 import { sleep } from '../waiting.ts';
+import { largeResults } from './large-results.ts';
 import { closedLoop, openLoop, Tally } from './load.ts';
 import type { LogoutTimes } from './logouts-worker.ts';
 import { compareRoutes, largeValues, type Noise } from './proxies.ts';
@@ -27,6 +28,8 @@ export interface Setup {
   readonly processIds: readonly number[];
   /** Of an overload. */
   readonly seconds: number;
+  /** For `large-results`: the names of its commands, separated by commas. Default: all. */
+  readonly commands: string | undefined;
   /** The codes of the findings of `holdfast doctor`. */
   readonly doctor: () => Promise<string[]>;
 }
@@ -290,6 +293,7 @@ export const scenarios: Readonly<Record<string, (setup: Setup) => Promise<boolea
   'proxy-scripts': (setup) => noisyProxies(setup, 1),
   'proxy-values': (setup) => noisyProxies(setup, 0),
   'proxy-mixed': (setup) => noisyProxies(setup, 0.5),
+  'large-results': ({ addresses, commands }) => largeResults(addresses, commands),
   greedy: greedyClients,
   'native-bulk': nativeBulk,
   'redis-bulk': ({ redisPorts }) => redisBulk(redisPorts[0] ?? 0, 1),

@@ -1,0 +1,106 @@
+/** Thirty connections send a short command with a large result at once, while users save and log out through another proxy. */
+import { Redis } from 'ioredis';
+import { Client } from '../../../packages/client/src/index.ts';
+import { isSmoke } from '../proofs/criteria.ts';
+import { chosen } from '../proofs/options.ts';
+import { print, seconds } from '../proofs/telling.ts';
+import { sleep } from '../waiting.ts';
+import { type Kind, kinds, largeCommands, type Sender } from './large-commands.ts';
+import { Tally } from './load.ts';
+import { startProxies } from './proxies.ts';
+import { encodeCommand, RedisConnection, type Result } from './targets.ts';
+
+const CONNECTIONS = isSmoke ? 4 : 30;
+const USERS = 8;
+const SIZES_MIB = isSmoke ? [1] : [1, 8];
+/** Leaves room to grow below the limit for a value. */
+const SPARE_BYTES = 1_024;
+
+async function saveAndLogOut(port: number, key: string, tally: Tally, isOver: () => boolean): Promise<void> {
+  const connection = await RedisConnection.open(port);
+  const visit = [
+    ['SET', key, 'data'],
+    ['DEL', key],
+    ['HSET', key, 'cart', 'data'],
+    ['DEL', key],
+  ];
+  for (let step = 0; step % visit.length > 0 || !isOver(); step += 1) {
+    const done = tally.expect(performance.now());
+    done(
+      await new Promise<Result>((resolve) =>
+        connection.send(encodeCommand(...(visit[step % visit.length] ?? [])), resolve),
+      ),
+    );
+    await sleep(20);
+  }
+  connection.close();
+}
+
+async function createSources({ redis, client }: Sender, value: string): Promise<void> {
+  await redis.del(...kinds);
+  await redis.set('string', value);
+  await redis.rpush('list', value);
+  await redis.sadd('set', value);
+  await redis.zadd('zset', 0, value);
+  // With a second member, removing the first is more than a deletion of the key.
+  await redis.zadd('ranking', 0, value, 1, 'x');
+  await redis.hset('hash', 'field', value);
+  await client.store('session', { value });
+}
+
+async function prepare({ redis, key }: Sender, needs: Kind | undefined, sizeBytes: number): Promise<void> {
+  await redis.del(`${key}:new`);
+  await redis.pipeline().select(1).del(key).select(0).exec();
+  if (needs === undefined) await redis.del(key);
+  else if (
+    (await redis.type(key)) !== (await redis.type(needs)) ||
+    Number(await redis.memory('USAGE', key)) < sizeBytes / 2
+  )
+    await redis.copy(needs, key, 'REPLACE');
+}
+
+export async function largeResults(addresses: readonly string[], commands: string | undefined): Promise<boolean> {
+  const selected = chosen('commands', commands, largeCommands);
+  await using noisy = await startProxies(1, addresses);
+  await using quiet = await startProxies(1, addresses);
+  const senders = Array.from({ length: CONNECTIONS }, (_, at) => ({
+    redis: new Redis(noisy.ports[0] ?? 0, '127.0.0.1', { autoResendUnfulfilledCommands: false }),
+    client: new Client({ nodes: addresses }),
+    key: `large:${at}`,
+  }));
+  let holds = true;
+  try {
+    for (const mebibytes of SIZES_MIB) {
+      const sizeBytes = mebibytes * 1_048_576 - SPARE_BYTES;
+      await createSources(senders[0] as Sender, 'v'.repeat(sizeBytes));
+      for (const [name, { needs, send }] of selected) {
+        for (const sender of senders) await prepare(sender, needs, sizeBytes);
+        const [tally, startMs] = [new Tally(), performance.now()];
+        let isOver = false;
+        const users = Array.from({ length: USERS }, (_, at) =>
+          saveAndLogOut(quiet.ports[0] ?? 0, `user:${at}`, tally, () => isOver),
+        );
+        const errors: unknown[] = [];
+        await Promise.all(
+          senders.map((sender) =>
+            send(sender, sizeBytes).then(
+              () => {},
+              (error) => errors.push(error),
+            ),
+          ),
+        );
+        isOver = true;
+        const load = `${seconds(performance.now() - startMs)}, ${errors.length} failed`;
+        await Promise.all(users);
+        print(`  ${name}, ${mebibytes} MiB: ${load}; users: ${tally}`);
+        if (errors.length > 0) print(`    ${errors[0]}`);
+        holds &&= errors.length === 0 && tally.ok === tally.sent;
+      }
+    }
+    for (const sender of senders) await prepare(sender, undefined, 0);
+    return holds;
+  } finally {
+    for (const { redis } of senders) redis.disconnect();
+    await Promise.all(senders.map(({ client }) => client.close()));
+  }
+}
