@@ -52,7 +52,8 @@ export class Relay implements RequestRoute {
       await new Promise<void>((resolve) => clock.after(CATCH_UP_POLL_MS, resolve));
     const spareMs = deadlineMs - clock.monotonicMs() - timeouts.attemptMsMin;
     if (spareMs < 0) return outgoing.fail(stuck);
-    outgoing.start(spareMs, (nowMs) => {
+    // A leader that defers is busy, so a late attempt would end as unknown. After a refusal, the pipeline starts afresh.
+    outgoing.start(spareMs / 2, (nowMs) => {
       if (outgoing.isLate(nowMs)) outgoing.fail(lateWrite);
       else settle(outgoing, request, upstream.request(request, { timeoutMs: deadlineMs - nowMs, signal }));
     });

@@ -31,6 +31,7 @@ export interface RequestRoute {
   send(outgoing: OutgoingRequest, timeoutMs: number, repeated?: Ticket): void;
 }
 
+const EMPTY_MSGPACK_ARRAY = 0x90;
 const deferred: Failure = { code: 'OVERLOADED', problem: 'the write was deferred repeatedly, and nothing was written' };
 
 /** A request of a Redis or HTTP listener, with the rules that hold on every route. */
@@ -94,7 +95,8 @@ export class OutgoingRequest implements WriteSender {
       return;
     }
     this.onEnd?.();
-    for (const sender of this.senders) sender.onProgress(nowMs);
+    // An output that begins with an empty array has executed no command, so its clients are still waiting.
+    if (answer?.output?.[1] !== EMPTY_MSGPACK_ARRAY) for (const sender of this.senders) sender.onProgress(nowMs);
     if (answer === undefined) this.#target.fail(0, { code: 'NOT_FOUND', id: '' });
     else this.#target.reply(0, operation, answer);
   }
