@@ -78,6 +78,13 @@ describe('node descriptors', () => {
     assert.deepEqual(heard.slice(3), [2_500, 2_750, 3_000, 3_250, 3_500]);
   });
 
+  it('leave no timer if the leader changes while the node stops', () => {
+    node.start();
+    node.close();
+    node.changed();
+    assert.equal(clock.pending, 0);
+  });
+
   it('show every member, this node among them', async () => {
     node.start();
     say('peer-2', descriptor(2), 1);

@@ -73,6 +73,7 @@ export class NodeDescriptors {
   readonly #topic: string;
   readonly #heard = new Map<NodeId, Heard>();
   #sequence = 0;
+  #isClosed = false;
   #publishedAtMs = Number.NEGATIVE_INFINITY;
   #timer: Timer | undefined;
   #unsubscribe: (() => void) | undefined;
@@ -92,12 +93,14 @@ export class NodeDescriptors {
   }
 
   close(): void {
+    this.#isClosed = true;
     this.#timer?.cancel();
     this.#unsubscribe?.();
   }
 
   /** Something in the own descriptor changed that others should see soon: role, term. */
   changed(): void {
+    if (this.#isClosed) return;
     const { clock } = this.#options;
     const waitMs = this.#publishedAtMs + publishPauseMs - clock.monotonicMs();
     this.#timer?.cancel();
