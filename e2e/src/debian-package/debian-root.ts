@@ -17,6 +17,11 @@ export async function run(words: readonly string[], options: SpawnOptionsWithout
   return stdout.trim();
 }
 
+/** Runs the words that follow in the network of a host, and with its name. */
+function onHost(host: string, hostName = host): string[] {
+  return ['nsenter', `--net=/run/netns/${host}`, 'unshare', '--uts', 'sh', '-ec', 'hostname "$0"; exec "$@"', hostName];
+}
+
 export class DebianRoot {
   readonly path: string;
 
@@ -48,9 +53,14 @@ export class DebianRoot {
     return readFile(join(this.path, file), 'utf8');
   }
 
-  /** Runs a script on n1. */
-  shell(script: string, user = 'root'): Promise<string> {
-    return run([...this.#as(user), 'env', '-i', PATH, 'sh', '-ec', script]);
+  /** A command from the installed manual. */
+  async documented(page: string, command: RegExp): Promise<string> {
+    const text = await this.read(`/usr/share/doc/holdfast/docs/operating/${page}`);
+    return command.exec(text)?.[0] ?? assert.fail(`${page} has no ${command}`);
+  }
+
+  shell(script: string, user = 'root', host = 'n1'): Promise<string> {
+    return run([...onHost(host), ...this.#as(user), 'env', '-i', PATH, 'sh', '-ec', script]);
   }
 
   start(words: readonly string[], user: string): Program {
@@ -58,11 +68,11 @@ export class DebianRoot {
   }
 
   /** Runs the command of the installed unit, with its user and settings. Each host has its own state directory. */
-  async startNode(host: string): Promise<Program> {
+  async startNode(host: string, hostName = host): Promise<Program> {
     const directory = `/var/lib/holdfast/${host}`;
-    const { user, words } = await this.#service('holdfast.service', host, directory);
+    const { user, words } = await this.#service('holdfast.service', hostName, directory);
     await this.shell(`install -d -m 0700 -o ${user} ${directory}`);
-    return new Program(['nsenter', `--net=/run/netns/${host}`, ...this.#as(user), 'env', '-i', PATH, ...words]);
+    return new Program([...onHost(host, hostName), ...this.#as(user), 'env', '-i', PATH, ...words]);
   }
 
   /** Listens as the socket unit does, on n1. The first connection starts the proxy. */

@@ -5,9 +5,11 @@ import { Redis } from 'ioredis';
 import { Program } from '../program.ts';
 import { sleep, until } from '../waiting.ts';
 import { DebianRoot, hosts } from './debian-root.ts';
+import { installCertificate, newSecret, rotateAll } from './rotations.ts';
 
 const WAIT_MS = 120_000;
 const LOAD_CLIENTS = 8;
+const RESTART_ROUNDS = 10;
 const root = await DebianRoot.enter(process.argv[2] ?? assert.fail('no root'));
 /** For a machine that is short of CPU time. Empty: the default. */
 const electionTimeout = process.argv[3] ?? '';
@@ -16,7 +18,7 @@ const nodes = new Map<string, Program>();
 const apt = (words: string): Promise<string> => root.shell(`DEBIAN_FRONTEND=noninteractive apt-get --yes ${words}`);
 const holdfast = (words: string): Promise<string> =>
   root.shell(
-    `holdfast ${words} --node n1:7400,n2:7400,n3:7400 --token-file /etc/holdfast/token --timeout 1m`,
+    `holdfast ${words} --node n1:7400,n2:7400,n3:7400 --timeout 1m`,
     'holdfast',
   );
 const chunks = async (): Promise<string[]> => (await root.shell('ls /usr/lib/holdfast/command')).split('\n');
@@ -39,19 +41,51 @@ async function install(): Promise<void> {
     printf '#!/bin/sh\\necho "$*" >> /srv/systemctl.log\\n' > /usr/bin/systemctl && chmod +x /usr/bin/systemctl`);
   await apt('install /srv/first/*.deb');
   assert.equal(await root.shell('stat -c "%a %U" /etc/holdfast/backup.env'), '600 root');
-  await root.shell(`od -An -N32 -tx1 /dev/urandom | tr -d ' \\n' > /srv/token
+  await installCertificate(root, 'holdfast');
+  await root.shell(`${newSecret('/srv/token')}
+    holdfast key create /srv/keys && chown holdfast /srv/keys
+    printf 'HOLDFAST_%s\\n' ENCRYPTION_KEY_FILE=/srv/keys HTTP_CERT=/srv/tls.pem HTTP_KEY=/srv/tls.pem >> /etc/holdfast/holdfast.env
     install -m 0400 -o holdfast /srv/token /etc/holdfast/token
     install -d -o holdfast /srv/backups /srv/manual
     printf 'HOLDFAST_BACKUP_DIR=/srv/backups\\nHOLDFAST_BACKUP_EVERY=10s\\n' >> /etc/holdfast/holdfast.env
     echo HOLDFAST_ELECTION_TIMEOUT=${electionTimeout} >> /etc/holdfast/holdfast.env
     echo '# edited' | tee -a /etc/holdfast/proxy.env /etc/holdfast/backup.env`);
-  await Promise.all(hosts.map(startNode));
+  await Promise.all(hosts.map((host) => startNode(host)));
 }
 
-async function startNode(host: string): Promise<void> {
-  const node = await root.startNode(host);
+async function startNode(host: string, hostName = host): Promise<void> {
+  const node = await root.startNode(host, hostName);
   nodes.set(host, node);
   await node.printed(/^ready /m, WAIT_MS);
+}
+
+/** Runs the manual's restart line on all hosts at once, and plays the part of systemd. */
+async function restartAll(nameAtBoot?: string): Promise<void> {
+  const drain = await root.documented('deploying.md', /^holdfast drain .*(?= && systemctl restart holdfast$)/m);
+  const down = new Set<string>();
+  const restart = async (host: string): Promise<void> => {
+    await root.shell(drain, 'root', host);
+    assert.deepEqual([...down], [], `${host} was approved while another voter was down`);
+    down.add(host);
+    await nodes.get(host)?.stop();
+    await startNode(host, nameAtBoot);
+    down.delete(host);
+  };
+  await Promise.all(hosts.map(restart));
+}
+
+async function maintain(): Promise<void> {
+  await assert.rejects(root.shell('holdfast status', 'nobody'), /hint: run the command with sudo/);
+  await rotateAll(root);
+  const members = await holdfast('members');
+  await restartAll('localhost');
+  assert.equal(await holdfast('members'), members);
+  console.log('each node kept its name and address through a boot as localhost');
+  for (let round = 1; round <= RESTART_ROUNDS; round++) {
+    const beganMs = performance.now();
+    await restartAll();
+    console.log(`simultaneous restart ${round}: one voter at a time, ${Math.round(performance.now() - beganMs)} ms`);
+  }
 }
 
 /** Clients that neither reconnect nor retry. @returns a function that stops them, and counts their requests */
@@ -90,15 +124,11 @@ async function upgrade(redis: Redis, proxy: Program): Promise<void> {
   assert.deepEqual(kept, ['main.js', 'node-thread-main.js']);
   assert.equal(await root.shell('cat /etc/holdfast/*.env'), settings);
   await checkOldProcesses(redis, [...nodes.values(), proxy]);
-  await holdfast('backup create /srv/manual/backup');
-  await root.shell('holdfast backup verify /srv/manual/backup', 'holdfast');
+  await holdfast('backup create /srv/manual/backup --encryption-key-file /srv/keys');
+  await root.shell('holdfast backup verify /srv/manual/backup --encryption-key-file /srv/keys', 'holdfast');
   console.log(`the upgrade deleted ${before.length - kept.length} chunks; scripts and backups work before the restart`);
 
-  for (const [host, node] of nodes) {
-    await until(`${host} is drained`, () => holdfast(`drain ${host}`).catch(() => false), WAIT_MS, 1_000);
-    await node.stop();
-    await startNode(host);
-  }
+  await restartAll();
   const { version } = JSON.parse(await root.shell('holdfast version --json'));
   const isUpgraded = async (): Promise<boolean> => (await holdfast('status')).split(version).length > hosts.length;
   await until(`all nodes run ${version}`, isUpgraded, WAIT_MS, 1_000);
@@ -132,12 +162,13 @@ console.log('three nodes and a proxy, which shares its host with n1, serve from 
 
 const stopLoad = startLoad(connect);
 await upgrade(redis, proxy);
+await maintain();
 await purge(redis, proxy);
 console.log(`${await stopLoad()} requests, of which none failed`);
 
 await Promise.all([...nodes.values()].map((node) => node.stop()));
 await apt('install /srv/next/*.deb');
-await Promise.all(hosts.map(startNode));
+await Promise.all(hosts.map((host) => startNode(host)));
 assert.match(await holdfast('get before'), /the upgrade/);
 console.log('a new installation finds the data\nholds');
 // The other processes end with the namespace.

@@ -3,10 +3,10 @@ import type { ProgramProof } from './proof.ts';
 
 export const releaseProofs: Readonly<Record<string, ProgramProof>> = {
   'debian-package': {
-    does: 'Runs the archive and the package in a Debian root without Node.js, and upgrades and purges it under load. Needs root.',
+    does: 'Runs the archive and the package in a Debian root without Node.js, and under load upgrades it, rotates its secrets, restarts all hosts at once ten times, and purges it. Needs root.',
     passesIf:
-      'no request fails, scripts and backups work before the restart, the data stays, and lintian reports no error',
-    minutes: 6,
+      'no request fails, two voters are never down together, doctor names each unreadable file within a minute, scripts and backups work before the restart, the data stays, and lintian reports no error',
+    minutes: 10,
     program: 'e2e/src/debian-package/main.ts',
   },
   'old-directories': {
