@@ -46,7 +46,10 @@ export async function rotateAll(root: DebianRoot): Promise<void> {
   await assert.rejects(root.shell('holdfast key rotate --timeout 1m'), /cannot read the file/);
   const { keyId } = JSON.parse(await root.shell('chown holdfast /srv/keys; holdfast key add /srv/keys --json'));
   const { items } = JSON.parse(await root.shell('holdfast key rotate --json --timeout 1m'));
-  assert.deepEqual(items, hosts.map((node) => ({ node, newest: keyId, inUse: [keyId] })));
+  assert.deepEqual(
+    items,
+    hosts.map((node) => ({ node, newest: keyId, inUse: [keyId] })),
+  );
   await untilClear();
 
   await installCertificate(root, 'root');

@@ -17,10 +17,7 @@ const nodes = new Map<string, Program>();
 
 const apt = (words: string): Promise<string> => root.shell(`DEBIAN_FRONTEND=noninteractive apt-get --yes ${words}`);
 const holdfast = (words: string): Promise<string> =>
-  root.shell(
-    `holdfast ${words} --node n1:7400,n2:7400,n3:7400 --timeout 1m`,
-    'holdfast',
-  );
+  root.shell(`holdfast ${words} --node n1:7400,n2:7400,n3:7400 --timeout 1m`, 'holdfast');
 const chunks = async (): Promise<string[]> => (await root.shell('ls /usr/lib/holdfast/command')).split('\n');
 
 async function runArchive(): Promise<void> {

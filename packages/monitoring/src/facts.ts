@@ -88,6 +88,8 @@ const factTypes = {
   diskReserveDisabled: 'boolean',
   cleanupDisabled: 'boolean',
   electionTimeoutMs: 'number',
+  /** The limits of the cache databases, in a form that members can compare. */
+  redisCaches: 'string',
 
   /** Shares of the last ten seconds: the main thread was not idle; it had a core; it executed slow commands. */
   busyShare: 'number',

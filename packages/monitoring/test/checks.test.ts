@@ -82,6 +82,11 @@ describe('health checks', () => {
       ['fsync', 'fsync-high', { fsyncP99Ms: 80 }],
       ['memory', 'memory-overcommitted', { facts: { memoryLimitBytes: 100, sessionMemoryLimitBytes: 100 } }],
       ['memory', 'memory-overcommitted', { facts: { memoryStep: 'ok', memoryBudgetBytes: 2, memoryLimitBytes: 1 } }],
+      [
+        'memory',
+        'memory-overcommitted',
+        { facts: { memoryStep: 'ok', memoryBudgetBytes: 9, sessionMemoryLimitBytes: 7 } },
+      ],
       ['backups', 'backup-unscheduled'],
       ['settings', 'lease-reads', { facts: { leaseReads: true } }],
       ['settings', 'encryption-partial', { facts: { encryptedAtRest: true } }, { facts: { encryptedAtRest: false } }],
@@ -96,6 +101,12 @@ describe('health checks', () => {
 
   it('warn if only some nodes use lease reads', () => {
     assert.deepEqual(codesOf({ facts: { leaseReads: true } }, { facts: { leaseReads: false } }), ['settings-differ']);
+  });
+
+  it('warn if nodes differ in their cache databases, unless one does not report them', () => {
+    const cached = { facts: { redisCaches: '1:1000:' } };
+    assert.deepEqual(codesOf(cached, { facts: { redisCaches: '' } }), ['settings-differ']);
+    assert.deepEqual(codesOf(cached, cached, {}), []);
   });
 
   it('do not pass without data from a running node', () => {

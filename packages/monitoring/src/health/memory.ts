@@ -31,6 +31,10 @@ function budget(node: JudgedNode): Found[] {
     const text = `--max-memory on ${node.name} exceeds its ${formatBytes(memoryLimitBytes)} of memory, so the kernel may kill it. Lower the option.`;
     found.push(notice('memory-overcommitted', text));
   }
+  if ((node.facts?.sessionMemoryLimitBytes ?? 0) > (2 / 3) * memoryBudgetBytes) {
+    const text = `--session-memory on ${node.name} is capped at two thirds of its ${formatBytes(memoryBudgetBytes)} memory budget. Lower the option, or raise --max-memory.`;
+    found.push(notice('memory-overcommitted', text));
+  }
   if (disconnectedClients > 0) {
     const clients = disconnectedClients === 1 ? 'a client' : `${disconnectedClients} clients`;
     const text = `${node.name} disconnected ${clients} in the last minute to free the memory of their buffers. Its log names them.`;

@@ -47,6 +47,12 @@ function riskySettings({ nodes }: JudgedCluster): Found[] {
     const text = `The election timeout is ${each}, which causes needless elections. Use the same --election-timeout on all nodes.`;
     found.push(warning('settings-differ', 'node settings are inconsistent', text));
   }
+  const [first, ...others] = nodes.filter(({ facts }) => facts?.redisCaches !== undefined);
+  const differing = names(others.filter(({ facts }) => facts?.redisCaches !== first?.facts?.redisCaches));
+  if (differing) {
+    const text = `--redis-cache on ${differing} differs from that on ${first?.name}, and only the leader's is in effect. Use the same setting on all nodes.`;
+    found.push(warning('settings-differ', 'node settings are inconsistent', text));
+  }
   const unencrypted = where('encryptedAtRest', false);
   if (unencrypted && where('encryptedAtRest', true)) {
     const text = `Data is encrypted at rest except on ${unencrypted}. Replace each such node with an encrypted one.`;

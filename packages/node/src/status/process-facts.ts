@@ -19,6 +19,10 @@ export function processFacts({ clock, process }: Platform, config: NodeConfig): 
       memoryLimitBytes: process.machineMemoryBytes(),
       sessionMemoryLimitBytes: config.sessionMemoryBytes,
       electionTimeoutMs: electionTimeoutMs(config.tickMs),
+      redisCaches: (config.redisCaches ?? config.redis?.caches ?? [])
+        .map(({ database, sizeBytesMax, unusedMsMax }) => [database, sizeBytesMax, unusedMsMax].join(':'))
+        .sort()
+        .join(),
       leaseReads: config.leaseReads === true,
       encryptedAtRest: config.encryptionKeyFile !== undefined,
       diskReserveDisabled: config.diskReserveBytes === 0,
