@@ -165,6 +165,7 @@ console.log(`${await stopLoad()} requests, of which none failed`);
 
 await Promise.all([...nodes.values()].map((node) => node.stop()));
 await apt('install /srv/next/*.deb');
+await root.shell('echo HOLDFAST_ENCRYPTION_KEY_FILE=/srv/keys >> /etc/holdfast/holdfast.env');
 await Promise.all(hosts.map((host) => startNode(host)));
 assert.match(await holdfast('get before'), /the upgrade/);
 console.log('a new installation finds the data\nholds');
