@@ -1,4 +1,6 @@
 import assert from 'node:assert/strict';
+import { mock } from 'node:test';
+import { RedisPeers } from '../../node/src/gateways/redis-peers.ts';
 import { ProxyMachine } from '../src/proxies/proxy-machine.ts';
 import { connectRedis, type RedisServer } from '../src/redis/simulated-socket.ts';
 import { ScriptedCluster, type ScriptedNode } from './scripted-cluster.ts';
@@ -42,6 +44,21 @@ describe('messages through a proxy that changes nodes', () => {
     assert.ok(cluster.nowMs - frozenAtMs < 1_200, `${cluster.nowMs - frozenAtMs} ms of simulated time`);
     await cluster.run(100);
     assert.deepEqual(messages, ['before', 'after']);
+  });
+
+  it('wait for nodes that respond, but are slow to forward earlier ones', async () => {
+    const proxy = await proxyOf(follower);
+    await send(proxy, 'PUBLISH', 'news', 'before');
+    let isForwarded = false;
+    const flush = mock.method(RedisPeers.prototype, 'flushOthers', async () => {
+      await cluster.world.scheduler.sleep(900);
+      isForwarded = true;
+    });
+    follower.machine.crash();
+    await cluster.boot(follower);
+    await cluster.run(3_000);
+    await send(proxy, 'PUBLISH', 'news', 'after').finally(() => flush.mock.restore());
+    assert.ok(isForwarded);
   });
 
   it('include none from before the subscription, although its first node did not know their publisher', async () => {

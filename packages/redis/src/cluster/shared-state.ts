@@ -73,6 +73,12 @@ export class SharedState {
     return this.#announcement;
   }
 
+  /** Sends each peer a request that costs nothing to answer. */
+  async hasSilentPeer(): Promise<boolean> {
+    await this.#peers.broadcast(['has-scripts', []]);
+    return this.#peers.reachable.some((nodeId) => this.#peers.of(nodeId).isSilent);
+  }
+
   /** Answers the request of a peer. */
   answer(from: number, body: Uint8Array): Uint8Array {
     const fields = fieldsOf(body);

@@ -16,7 +16,7 @@ import type { Publication } from '../messages/channels.ts';
 import { checkDatabase } from './checked-units.ts';
 import { MessageStream, noPage } from './message-stream.ts';
 
-/** All later commands of a connection wait behind its PUBLISH, so other nodes get only this long to forward messages. */
+/** Beside a silent node, the others get this long to forward messages. All commands behind a PUBLISH wait for it. */
 const FLUSH_MS = 300;
 const PUBLISHER_LENGTH = 16;
 const [publishVerb, shardVerb] = [Buffer.from('publish'), Buffer.from('spublish')];
@@ -88,14 +88,16 @@ export class MessageService {
     this.#streams.delete(connection);
   }
 
-  /** A publisher that comes from another node must not overtake its messages there, unless that node is silent. */
+  /** A publisher that comes from another node must not overtake its messages there, unless a node is silent. */
   async #awaitEarlier(publisher: string, first: number): Promise<void> {
     const { shared, backend } = this.#port;
     if (first === 1) return;
     let isFlushed = false;
     const flushed = this.#access.flushOthers().then(() => (isFlushed = true));
+    const hasSilentPeer = shared.hasSilentPeer();
     await waitAtMost(backend.requests.clock, FLUSH_MS, flushed);
-    if (!isFlushed && shared.backlog.offsets.of(publisher) < first - 1) shared.backlog.noteGap();
+    if (isFlushed || !(await hasSilentPeer)) await flushed;
+    else if (shared.backlog.offsets.of(publisher) < first - 1) shared.backlog.noteGap();
   }
 
   #streamOf(connection: ProxyConnection, id: number): MessageStream | undefined {
