@@ -10,6 +10,7 @@ import { Program } from '../program.ts';
 import { print, seconds } from '../proofs/telling.ts';
 import { expressSteps, keyvSteps, type Measure } from './bulk-steps.ts';
 
+const BATCH_KEYS = 10_000;
 const installed = join(cache, '../bulk-calls');
 const valkey = join(installed, 'conda/bin/valkey-server');
 
@@ -36,10 +37,20 @@ export async function valkeyTimes(keys: string[], directory: string): Promise<Ma
     .finally(() => client.destroy());
   const { default: KeyvRedis } = createRequire(`${installed}/`)('@keyv/redis');
   const store = new KeyvRedis(url, { namespace: 'cache', throwOnErrors: true });
+  // With 300,000 keys in one call, its `getMany` overflows the stack.
+  for (const name of ['getMany', 'hasMany', 'deleteMany']) store[name] = inBatches(store[name].bind(store));
   await keyvSteps(store, keys, timed('keyv 5'))
     .catch(report)
     .finally(() => store.disconnect(true));
   return times;
+}
+
+function inBatches(call: (keys: string[]) => Promise<unknown>): (keys: string[]) => Promise<unknown[]> {
+  return async (keys) => {
+    const results: unknown[] = [];
+    for (let at = 0; at < keys.length; at += BATCH_KEYS) results.push(await call(keys.slice(at, at + BATCH_KEYS)));
+    return results.flat();
+  };
 }
 
 /** A failure of another project's store leaves its remaining times empty. */
