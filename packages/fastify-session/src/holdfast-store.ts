@@ -22,6 +22,8 @@ type Session = Parameters<FastifySessionStore['set']>[1];
 
 /** The field in which a session carries what of it the store has: @fastify/session copies fields, and nothing else. */
 const carrier = '@holdfast';
+/** The field in which @fastify/session keeps a session's generation. */
+const metadataField = '__fastifySessionMetadata';
 
 /** Of no consequence to JSON: a field with it is left out. */
 class Carried {
@@ -126,14 +128,14 @@ export class HoldfastStore implements FastifySessionStore {
       return;
     }
 
-    const isExpected = (stored: SessionFields) => generationOf(stored, sessionId) === generation;
+    const isExpected = (metadata: unknown) => generationOf(metadata, sessionId) === generation;
     // Destroying an expired session could end a newer generation, so it is saved with the shortest time to live.
     const leftMs = isExpired ? 1 : ttlMs;
     // Each generation is a new session in the cluster, which drops the saves of earlier ones by itself.
-    const isChange = chain.baseline !== undefined && isExpected(fields);
+    const isChange = chain.baseline !== undefined && isExpected(fields[metadataField]);
     const baseline = isChange
       ? await this.#store.save(sessionId, fields, leftMs, chain, isSameCookie)
-      : await this.#store.recreate(sessionId, fields, leftMs, isExpected);
+      : await this.#store.recreate(sessionId, fields, leftMs, metadataField, isExpected);
     if (baseline === undefined)
       throw Object.assign(new Error('the session has ended or was regenerated'), { code: 'ENOENT' });
     if (!isChange) this.#chains.begin(session, baseline);
@@ -141,6 +143,6 @@ export class HoldfastStore implements FastifySessionStore {
 }
 
 /** A session from before version 11.2 of @fastify/session has its id as its generation. */
-function generationOf(fields: SessionFields, sessionId: string): unknown {
-  return Object(fields.__fastifySessionMetadata).generation ?? sessionId;
+function generationOf(metadata: unknown, sessionId: string): unknown {
+  return Object(metadata).generation ?? sessionId;
 }

@@ -4,7 +4,8 @@ import { createRequire } from 'node:module';
 import { setTimeout as sleep } from 'node:timers/promises';
 import fastifyCookie from '@fastify/cookie';
 import { fastifySession, MemoryStore, type SessionStore } from '@fastify/session';
-import { RequestError } from '@holdfast/protocol';
+import { Client } from '@holdfast/client';
+import { RequestError, type TxnAnswer } from '@holdfast/protocol';
 import { fastify } from 'fastify';
 import { useLocalCluster } from '../../node/test/local-cluster.ts';
 import { absentClient, clientUntilLost, untakenDuring, untakenOf } from '../../session-store/test/absent-client.ts';
@@ -97,6 +98,22 @@ describe('a Fastify application', () => {
       assert.equal(await store.get('s'), null);
     });
   }
+
+  /** Logs in twice. The second login regenerates the stored session, with transactions that pass through `around`. */
+  async function logInAgain(around: (send: () => Promise<TxnAnswer>, id: string) => Promise<TxnAnswer>, options = {}) {
+    await using client = new Client({ nodes: nodes.cluster.addresses });
+    client.txn = (transaction, each) =>
+      around(() => nodes.client.txn(transaction, each), String(transaction.guards?.[0]?.id));
+    const { browser } = await serve(new HoldfastStore({ client, prefix: 'again:', timeoutMs: 20_000, ...options }));
+    for (const user of ['ada', 'bob']) assert.equal((await browser.get(`/login/${user}`)).status, 200);
+    assert.deepEqual((await browser.get('/')).body, { user: 'bob' });
+  }
+
+  it('regenerates a session that another request keeps saving', async () => {
+    let saves = 0;
+    for (const options of [{}, { serializer: JSON }])
+      await logInAgain((send, id) => nodes.client.patch(id, { set: { a: String(++saves) } }).then(send), options);
+  });
 
   it('writes nothing for requests that change nothing while the session is fresh, then moves its expiry', async () => {
     const { store, metadata } = open({ touchAfterMs: 2_000 });

@@ -103,16 +103,17 @@ export class SessionStore {
 
   /**
    * Replaces a session with a new one under the same id. Saves of requests that read the old session are dropped.
-   * @param isExpected tests the stored session, atomically with the replacement
+   * @param isExpected tests the stored value of `field`, atomically with the replacement
    * @returns the new baseline, or undefined if the session is missing or fails that test
    */
   recreate(
     sessionId: string,
     session: object,
     ttlMs: number | null,
-    isExpected: (stored: SessionFields) => boolean,
+    field: string,
+    isExpected: (value: unknown) => boolean,
   ): Promise<Baseline | undefined> {
-    return ignorable(this.#recreate(sessionId, session, ttlMs, isExpected));
+    return ignorable(this.#recreate(sessionId, session, ttlMs, field, isExpected));
   }
 
   /** Resets the time to live; a null `ttlMs` keeps the current duration. Does nothing if the session does not exist. */
@@ -223,16 +224,17 @@ export class SessionStore {
     sessionId: string,
     session: object,
     ttlMs: number | null,
-    isExpected: (stored: SessionFields) => boolean,
+    field: string,
+    isExpected: (value: unknown) => boolean,
   ): Promise<Baseline | undefined> {
     const state = this.#stateOf(session, ttlMs);
     const untilMs = performance.now() + this.#settings.timeoutMs;
     for (;;) {
       const found = await this.#read(sessionId);
-      if (found === undefined || !isExpected(found.fields)) return undefined;
+      if (found === undefined || !isExpected(found.fields[field])) return undefined;
       const timeoutMs = untilMs - performance.now();
       if (timeoutMs <= 0) throw new RequestError({ code: 'TIMEOUT', timeoutMs: this.#settings.timeoutMs });
-      const baseline = await this.#writes.recreate(found.baseline, state, { timeoutMs });
+      const baseline = await this.#writes.recreate(found.baseline, field, state, { timeoutMs });
       if (baseline !== undefined) return baseline;
     }
   }

@@ -6,6 +6,7 @@ import {
   limits,
   type SaveAnswer,
   type SessionMetadata,
+  type TxnGuard,
   type UserLimit,
 } from '@holdfast/protocol';
 import type { Availability } from './availability.ts';
@@ -78,15 +79,21 @@ export class SessionWrites {
     };
   }
 
-  /** Deletes a session and creates it again, atomically. Returns undefined if it has changed since the baseline. */
+  /** Deletes a session and creates it again, atomically. Returns undefined if `field` may have changed since the baseline. */
   async recreate(
     baseline: Baseline,
+    field: string,
     { fields, user, ttlMs }: SavedState,
     options: SendOptions,
   ): Promise<Baseline | undefined> {
     const id = this.#ids.of(baseline.id);
-    const data = this.#settings.format === 'json' ? JSON.stringify(fields) : fields;
-    const guards = [{ type: 'revision', id, revision: baseline.revision }] as const;
+    const isText = this.#settings.format === 'json';
+    const data = isText ? JSON.stringify(fields) : fields;
+    // Saves of other fields must not keep the old session alive, so the revision is compared only if the field cannot be.
+    const value = isText ? undefined : baseline.fields[field];
+    const guards: TxnGuard[] = [
+      value === undefined ? { type: 'revision', id, revision: baseline.revision } : { type: 'field', id, field, value },
+    ];
     const store = { type: 'store', id, data, ...ttlOption(ttlMs), ...this.#lifetime() } as const;
     const { results } = await this.#write(id, user, options, (labels, each) =>
       this.#client.txn(
