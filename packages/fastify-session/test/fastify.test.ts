@@ -115,6 +115,12 @@ describe('a Fastify application', () => {
       await logInAgain((send, id) => nodes.client.patch(id, { set: { a: String(++saves) } }).then(send), options);
   });
 
+  it('completes a login whose result the cluster has dropped', async () => {
+    const dropped = new RequestError({ code: 'RESULT_DROPPED', problem: 'applied' });
+    for (const options of [{}, { format: 'json' }])
+      await logInAgain((send) => send().then(() => Promise.reject(dropped)), options);
+  });
+
   it('writes nothing for requests that change nothing while the session is fresh, then moves its expiry', async () => {
     const { store, metadata } = open({ touchAfterMs: 2_000 });
     const { browser } = await serve(store);

@@ -5,7 +5,7 @@ import { Baseline } from './baseline.ts';
 import { ignorable } from './callback.ts';
 import { Creations } from './creations.ts';
 import { absenceOf, failureOf, isResultDropped } from './errors.ts';
-import { type IsSameField, type StoredFields, sessionFields, storedFields } from './fields.ts';
+import { type IsSameField, isSameField, type StoredFields, sessionFields, storedFields } from './fields.ts';
 import { jsonTextClient } from './json-text-client.ts';
 import {
   type SavedEvent,
@@ -188,9 +188,9 @@ export class SessionStore {
     this.#availability.close();
   }
 
-  async #read(sessionId: string): Promise<ReadSession | undefined> {
+  async #read(sessionId: string, timeoutMs = this.#settings.timeoutMs): Promise<ReadSession | undefined> {
     const id = this.#ids.of(sessionId);
-    const session = await this.#load(id);
+    const session = await this.#load(id, timeoutMs);
     if (session === undefined) return undefined;
     const stored = () => this.#client.decodeValue(session.data);
     const fields = sessionFields(stored(), this.#settings.serializer, id);
@@ -228,14 +228,27 @@ export class SessionStore {
     isExpected: (value: unknown) => boolean,
   ): Promise<Baseline | undefined> {
     const state = this.#stateOf(session, ttlMs);
-    const untilMs = performance.now() + this.#settings.timeoutMs;
-    for (;;) {
-      const found = await this.#read(sessionId);
-      if (found === undefined || !isExpected(found.fields[field])) return undefined;
-      const timeoutMs = untilMs - performance.now();
-      if (timeoutMs <= 0) throw new RequestError({ code: 'TIMEOUT', timeoutMs: this.#settings.timeoutMs });
-      const baseline = await this.#writes.recreate(found.baseline, field, state, { timeoutMs });
-      if (baseline !== undefined) return baseline;
+    const { timeoutMs, serializer } = this.#settings;
+    const untilMs = performance.now() + timeoutMs;
+    const leftMs = (): number => {
+      const ms = untilMs - performance.now();
+      if (ms <= 0) throw new RequestError({ code: 'TIMEOUT', timeoutMs });
+      return ms;
+    };
+    for (let mayBeReplaced = false; ; ) {
+      const found = await this.#read(sessionId, leftMs());
+      if (found === undefined) return undefined;
+      if (!isExpected(found.fields[field])) {
+        const isOwn = mayBeReplaced && isSameField(field, found.baseline.fields, state.fields, serializer, undefined);
+        return isOwn ? found.baseline : undefined;
+      }
+      try {
+        const baseline = await this.#writes.recreate(found.baseline, field, state, { timeoutMs: leftMs() });
+        if (baseline !== undefined) return baseline;
+      } catch (error) {
+        if (!isResultDropped(error)) throw error;
+        mayBeReplaced = true;
+      }
     }
   }
 
@@ -270,9 +283,8 @@ export class SessionStore {
     }
   }
 
-  async #load(id: string): Promise<Session | undefined> {
+  async #load(id: string, timeoutMs: number): Promise<Session | undefined> {
     const isStaleAllowed = this.#settings.onUnavailable === 'stale-read';
-    const { timeoutMs } = this.#settings;
     if (!isStaleAllowed) return this.#availability.watch(this.#client.getRaw(id, { timeoutMs }));
     if (this.#availability.isAvailable) {
       try {
