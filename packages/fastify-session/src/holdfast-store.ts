@@ -75,8 +75,8 @@ export class HoldfastStore implements FastifySessionStore {
   }
 
   /**
-   * Like `set`, but fails with the code `ENOENT` if the session has since been destroyed or regenerated. @fastify/session
-   * calls it from version 11.2, in which a regenerated session keeps its id in the store and gets a new generation.
+   * Like `set`, but a change fails with the code `ENOENT` if the session has since been destroyed or regenerated.
+   * It is for @fastify/session from version 11.2, in which a regenerated session keeps its id and gets a new generation.
    */
   compareAndSet(sessionId: string, generation: string, session: Session): Promise<void>;
   compareAndSet(sessionId: string, generation: string, session: Session, callback: Callback): void;
