@@ -140,6 +140,24 @@ describe('a write whose client gives up', () => {
     assert.equal(await ask(leader.machine, 'EXISTS', 's'), 0);
   });
 
+  it('undoes no logout through the proxy of a starved follower, which writes to the leader itself', async () => {
+    await start(500);
+    const proxy = await proxyOf(follower);
+    for (let writes = 0; writes < 3; writes += 1) await ask(proxy, 'SET', 'other', '1').then(() => cluster.run(100));
+    // Through the follower, the write would be held up twice: in a pause that is too short to be detected, and as a proposal.
+    cluster.holds = (from, _, { type }) => from === follower.nodeId && type === 'MsgProp';
+    const life = follower.machine.life ?? assert.fail();
+    for (let atMs = 0; atMs < 1_200; atMs += 240) {
+      cluster.world.scheduler.after(atMs, () => life.pause());
+      cluster.world.scheduler.after(atMs + 230, () => life.resume());
+    }
+    await abandon(proxy, 1_000, 'SET', 's', 'ann');
+    assert.equal(await ask(leader.machine, 'DEL', 's'), 1);
+    cluster.release();
+    await cluster.run(2_000);
+    assert.equal(await ask(leader.machine, 'EXISTS', 's'), 0);
+  });
+
   it('is dropped if its proxy has died during the pause', async () => {
     await start(2_000);
     const proxy = await proxyOf(leader);
