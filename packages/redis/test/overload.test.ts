@@ -169,6 +169,17 @@ describe('slow Redis runs', () => {
     assert.deepEqual(startsMs, [0, ...Array(499).fill(20)]);
   });
 
+  it('join a long queue without a search of it', () => {
+    const { runs } = newQueue();
+    let estimates = 0;
+    const costMs = (): number => {
+      estimates += 1;
+      return 60;
+    };
+    for (let count = 0; count < 1_000; count += 1) runs.add({ costMs, sizeBytes: 0, start() {}, refuse() {} });
+    assert.ok(estimates < 10_000, `${estimates} estimates`);
+  });
+
   it('are recognized by their connection or their script', () => {
     const { runs } = newQueue();
     const [known, fresh] = [{ lastRunMs: undefined }, { lastRunMs: undefined }];

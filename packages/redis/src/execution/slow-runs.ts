@@ -93,7 +93,7 @@ export class SlowRuns {
     const isAhead = ({ position }: LeaderRun): boolean =>
       position !== undefined && (position.finishTime - finishTime || position.arrival - arrival) < 0;
     this.#waiting.splice(this.#waiting.findLastIndex(isAhead) + 1, 0, run);
-    this.#advance();
+    if (this.#fits(run, run.costMs())) this.#advance();
   }
 
   /** For a run that has not started. */
@@ -118,16 +118,20 @@ export class SlowRuns {
 
   /** Slow runs keep their order, and so do large ones, but neither kind waits for the other to start. */
   #next(): LeaderRun | undefined {
-    const hasBytes = !budgetBytes.isReachedBy(this.#inFlightBytes);
     let hasTime = true;
     return this.#waiting.find((run) => {
-      const costMs = run.costMs() ?? budgetMs.value;
-      const fits = hasBytes || isSmallRun(run.sizeBytes);
-      if (costMs === 0) return fits;
-      // One slow run always starts, or a large one might never find both budgets free.
-      hasTime &&= this.#inFlightMs === 0 || (fits && !budgetMs.isExceededBy(this.#inFlightMs + costMs));
+      const costMs = run.costMs();
+      if (costMs === 0) return this.#fits(run, costMs);
+      hasTime &&= this.#fits(run, costMs);
       return hasTime;
     });
+  }
+
+  #fits({ sizeBytes }: LeaderRun, costMs = budgetMs.value): boolean {
+    const hasBytes = isSmallRun(sizeBytes) || !budgetBytes.isReachedBy(this.#inFlightBytes);
+    if (costMs === 0) return hasBytes;
+    // One slow run always starts, or a large one might never find both budgets free.
+    return this.#inFlightMs === 0 || (hasBytes && !budgetMs.isExceededBy(this.#inFlightMs + costMs));
   }
 
   #start(run: LeaderRun): void {
