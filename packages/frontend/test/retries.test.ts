@@ -9,9 +9,8 @@ import {
   type RequestIdentity,
   type RequestSink,
 } from '@holdfast/protocol';
-import { encodeDeferral, encodeOutput } from '../../redis/src/execution/codec.ts';
 import { ManualClock } from '../../replica/test/manual-clock.ts';
-import { localPrincipal, Requester, type RequestService, Sender } from '../src/index.ts';
+import { localPrincipal, Requester, type RequestService } from '../src/index.ts';
 import { attachSink, testService } from './test-service.ts';
 
 const unknown: Failure = { code: 'OUTCOME_UNKNOWN', requestId: '' };
@@ -113,22 +112,6 @@ describe('a request that the node retries', () => {
     }
     await rejected;
     assert.deepEqual([attempts.length, attempts.at(-1)?.identity.sequence], [10, 10]);
-  });
-
-  it('counts a client as waiting while the leader has only reported the size of its result', async () => {
-    const isLateAfter = async (output: Uint8Array): Promise<boolean> => {
-      const sender = new Sender(service.pauses, clock.monotonicMs());
-      const waiting = new Requester(service, localPrincipal('test'), 3_000, sender);
-      const execution = waiting.request({ type: 'execute', commands: 1, reads: 0, input: new Uint8Array(1) });
-      await clock.pass(600);
-      attempts.at(-1)?.target.reply(0, 'effects' as Operation, { outcome: 'applied', output });
-      await execution;
-      await clock.pass(400);
-      sender.onClose(clock.monotonicMs(), false);
-      return waiting.isLate();
-    };
-    assert.equal(await isLateAfter(encodeDeferral(0, 1_048_576)), true);
-    assert.equal(await isLateAfter(encodeOutput([{ reply: 1 }], [])), false);
   });
 
   it('can be repeated with its request id, and its reply stays cached until then', async () => {

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { mock } from 'node:test';
 import type { Clock } from '@holdfast/base';
-import { localPrincipal, Requester } from '@holdfast/frontend';
+import { localPrincipal, Requester, Sender } from '@holdfast/frontend';
 import {
   type CollectionKind,
   decodeArray,
@@ -11,11 +11,12 @@ import {
   type StateView,
 } from '@holdfast/protocol';
 import { testService } from '../../frontend/test/test-service.ts';
+import { ManualClock } from '../../replica/test/manual-clock.ts';
 import { newCollection } from '../../sessions/src/index.ts';
 import { Call } from '../src/commands/call.ts';
 import { idsOfKeys } from '../src/commands/key-places.ts';
 import { executableOf } from '../src/commands/table.ts';
-import { decodeOutput, encodeInput, encodeOutput } from '../src/execution/codec.ts';
+import { decodeOutput, encodeDeferral, encodeInput, encodeOutput } from '../src/execution/codec.ts';
 import { Keyspace } from '../src/execution/keyspace.ts';
 import { redisExecutor } from '../src/execution/leader.ts';
 import { OutcomeUnknown, withoutRetry } from '../src/execution/problems.ts';
@@ -102,6 +103,37 @@ describe('Redis writes that the cluster does not simply apply', () => {
       sent.map(({ sizeBytes }) => sizeBytes),
       Array(3).fill(sent[0]?.sizeBytes),
     );
+  });
+
+  it('leave their clients waiting until the leader has executed one of their commands', async () => {
+    /** Two clients share a request, which is answered after 600 ms, and close after 1 s. */
+    async function areLateAfter(output: Uint8Array): Promise<boolean[]> {
+      const time = new ManualClock();
+      const sent: ReplyTarget[] = [];
+      const replica = testService(
+        {
+          submitQuery: () => assert.fail('no query is sent'),
+          submitWrite: (_identity, _code, _body, _timeoutMs, target) => void sent.push(target),
+        },
+        { clock: time },
+      );
+      const dispatcher = testDispatcher(queueMicrotask, environment);
+      const senders = [1, 2].map(() => new Sender(replica.pauses, time.monotonicMs()));
+      for (const sender of senders) {
+        const requester = new Requester(replica, localPrincipal('test'), 3_000, sender);
+        dispatcher.submit({ requester, units: unitsOf(requester, ['INCR a']), sizeBytes: 0, done() {} });
+      }
+      await new Promise(setImmediate);
+      await time.pass(600);
+      sent[0]?.reply(0, 'effects' as Operation, { outcome: 'applied', output });
+      await new Promise(setImmediate);
+      await time.pass(400);
+      for (const sender of senders) sender.onClose(time.monotonicMs(), false);
+      return senders.map((sender) => sender.isLate(time.monotonicMs()));
+    }
+    assert.deepEqual(await areLateAfter(encodeDeferral(0, 1_048_576)), [true, true]);
+    assert.deepEqual(await areLateAfter(encodeOutput([{ reply: 1 }], [])), [false, true]);
+    assert.deepEqual(await areLateAfter(encodeOutput([{ reply: 1 }, { reply: 2 }], [])), [false, false]);
   });
 
   it('are not repeated if their reply was dropped', async () => {

@@ -31,7 +31,6 @@ export interface RequestRoute {
   send(outgoing: OutgoingRequest, timeoutMs: number, repeated?: Ticket): void;
 }
 
-const EMPTY_MSGPACK_ARRAY = 0x90;
 const deferred: Failure = { code: 'OVERLOADED', problem: 'the write was deferred repeatedly, and nothing was written' };
 
 /** A request of a Redis or HTTP listener, with the rules that hold on every route. */
@@ -95,8 +94,8 @@ export class OutgoingRequest implements WriteSender {
       return;
     }
     this.onEnd?.();
-    // An output that begins with an empty array has executed no command, so its clients are still waiting.
-    if (answer?.output?.[1] !== EMPTY_MSGPACK_ARRAY) for (const sender of this.senders) sender.onProgress(nowMs);
+    // The leader may execute only some commands, or none. The caller decodes the output, and reports their progress.
+    if (this.request.type !== 'execute') for (const sender of this.senders) sender.onProgress(nowMs);
     if (answer === undefined) this.#target.fail(0, { code: 'NOT_FOUND', id: '' });
     else this.#target.reply(0, operation, answer);
   }

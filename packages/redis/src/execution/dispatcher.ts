@@ -196,6 +196,9 @@ export async function executeOnLeader(
     if (output === null) throw new OutcomeUnknown();
     const outcomes = decodeOutput(output);
     if (outcomes.length === 0 && units[0] !== undefined) units[0].resultBytes = resultBytesOf(output);
+    const nowMs = requester.service.clock.monotonicMs();
+    for (const { calls } of units.slice(0, outcomes.length))
+      (calls[0]?.requester ?? requester).sender?.onProgress(nowMs);
     return outcomes;
   } catch (error) {
     if (isResultDropped(error)) throw new OutcomeUnknown();
