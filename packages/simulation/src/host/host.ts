@@ -16,7 +16,7 @@ export interface Fabric extends Medium {
   listenerAt(address: string): SimulatedHost | undefined;
   /** Whether a dial to an address without a listener fails at once. Otherwise it times out. */
   refusesDial(): boolean;
-  /** A client or proxy dials another machine than before. */
+  /** A client or proxy opens a connection after its first. */
   onReconnect(machineName: string): void;
   channelPorts(protocol: string): ChannelPorts;
   unregister(host: SimulatedHost): void;
@@ -58,7 +58,7 @@ export class SimulatedHost implements Host {
   readonly #handlers = new Map<string, (channel: Channel) => void>();
   readonly #topics = new Map<string, (message: Uint8Array, from: string) => void>();
   #gossipPeers: readonly string[] = [];
-  #lastDialled: string | undefined;
+  #hasDialled = false;
   #closed: Promise<void> | undefined;
 
   constructor(fabric: Fabric, endpoint: Endpoint, { peerId, ip, address }: HostIdentity) {
@@ -128,8 +128,8 @@ export class SimulatedHost implements Host {
         life.after(fabric.latencyMs(), () => reject(unreachable(address, 'connection refused')));
       });
     }
-    if (this.address === undefined && to !== (this.#lastDialled ?? to)) fabric.onReconnect(to);
-    this.#lastDialled = to;
+    if (this.address === undefined && this.#hasDialled) fabric.onReconnect(to);
+    this.#hasDialled = true;
     const connection = new Connection(fabric, this.endpoint, peer.endpoint);
     this.#track(connection);
     peer.#track(connection.far);

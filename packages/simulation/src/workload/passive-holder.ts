@@ -1,5 +1,6 @@
 import { Violation } from '../invariants/violation.ts';
 import { show } from '../model/compare.ts';
+import { isProxy } from '../proxies/proxy-routes.ts';
 import { connectRedis, type RedisServer } from '../redis/simulated-socket.ts';
 import type { Random } from '../world/random.ts';
 import type { World } from '../world/world.ts';
@@ -14,7 +15,7 @@ export function holdPassively(
   token: string,
   prefix: string,
   random: Random,
-): () => Promise<'served' | 'unavailable'> {
+): () => Promise<'served' | 'unavailable' | 'closed'> {
   const client = connectRedis(server);
   const command = random.pick([
     ['PSUBSCRIBE', '*'],
@@ -25,10 +26,15 @@ export function holdPassively(
   ]);
   client.onPush = ([kind, ...rest]) => {
     const subjects = kind === 'invalidate' ? [rest[0] ?? []].flat() : /message$/.test(String(kind)) ? [rest] : [];
+    // A compromised proxy passes on what it has learned with the tokens of its other clients.
+    if (isProxy(server) && server.isCompromised) return;
     if (subjects.some((subject) => !String(subject).includes(prefix)))
       world.fail(new Violation('scopes hold', `${server.who} sends ${show(rest)} to a token for ${prefix}`));
   };
   const accepted = client.send('HELLO', '3', 'AUTH', 'default', token).then(Array.isArray);
   void accepted.then((isAccepted) => (isAccepted ? void client.send(...command) : client.end()));
-  return async () => ((await accepted) && !client.isClosed && !server.life?.isPaused ? 'served' : 'unavailable');
+  return async () => {
+    if (!(await accepted) || client.isClosed) return 'closed';
+    return server.life?.isPaused ? 'unavailable' : 'served';
+  };
 }

@@ -49,7 +49,7 @@ interface Token {
 }
 
 /** `served`: the node accepted the token, whatever it answered. */
-type Response = 'served' | 'refused' | 'unavailable';
+type Response = 'served' | 'refused' | 'unavailable' | 'closed';
 type Use = (id: string, isWrite: boolean) => Promise<Response>;
 
 /**
@@ -199,6 +199,7 @@ export class TokenWorkload implements Scenario {
       const isInScope = this.#random.chance(0.85);
       const isWrite = this.#random.chance(writeChance);
       const response = await use(isInScope ? `${prefix}key` : 'tokens/forbidden', isWrite);
+      if (response === 'closed') return;
       counts.operations += 1;
       // A node that has just started estimates the time, until a leader corrects it.
       if (known !== undefined && token.info.expiresAt !== null && !hasEnded(token, known.node)) known = undefined;
@@ -236,6 +237,7 @@ export class TokenWorkload implements Scenario {
       if (nodes.some((node) => !hasEnded(token, node))) unknownAtMs = sentAtMs;
       const id = this.#random.chance(0.7) ? `${prefix}key` : 'tokens/forbidden';
       const response = await use(id, this.#random.chance(writeChance));
+      if (response === 'closed') return;
       counts.operations += 1;
       if (response === 'refused') {
         if (token.state === 'valid') throw new Violation('valid tokens are accepted', `${proxy.who} refuses ${name}`);
