@@ -223,7 +223,10 @@ describe('drain', () => {
     };
     return io;
   };
-  let drained = (): unknown => ({ node: 'n1' });
+  let drained: () => unknown;
+  beforeEach(() => {
+    drained = () => ({ node: 'n1' });
+  });
   const steps = (io: FakeIo) => io.requests.filter(({ request }) => request.type === 'step-down').length;
 
   it('hands leadership over when the node leads, and only then', async () => {
@@ -255,6 +258,15 @@ describe('drain', () => {
     const { exitCode, stderr, stdout } = await io.run('drain n1');
     assert.deepEqual([exitCode, stdout], [0, 'n1 may be stopped; 2 of 3 voters stay up\n']);
     assert.match(stderr, /readyz may still report ready/);
+  });
+
+  it('fails with a token that may not mark the node', async () => {
+    const io = cluster(node('n1', 'leader'), node('n2', 'follower'), node('n3', 'follower'));
+    drained = () => {
+      throw new RequestError({ code: 'FORBIDDEN', problem: 'the token is not an admin', hint: '' });
+    };
+    const { exitCode, stdout } = await io.run('drain n2');
+    assert.deepEqual([exitCode, stdout], [7, '']);
   });
 
   it('is refused when the others are no majority, or nobody has that name', async () => {

@@ -91,7 +91,7 @@ export class SafeDrain {
     return seen;
   }
 
-  /** A node that cannot be marked may still be stopped by hand, so only a drain that waits insists on the mark. */
+  /** A node that does not respond may still be stopped by hand, so only a drain that waits insists on the mark. */
   async #mark({ target }: Survey): Promise<boolean> {
     const { member, forMs, waits, report } = this.#request;
     this.#ownsMark ||= target?.condition !== 'drained';
@@ -101,7 +101,7 @@ export class SafeDrain {
     } catch (error) {
       if (!isRequestError(error)) throw error;
       if (error.code === 'FORBIDDEN') this.#ownsMark = false;
-      if (waits) throw error;
+      if (waits || error.code === 'FORBIDDEN') throw error;
       report(`warning: /readyz may still report ready, and other drains may count on this node: ${problemOf(error)}`);
       return false;
     }
