@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { type CheckReport, type ClusterStatus, RequestError } from '@holdfast/protocol';
+import { type CheckReport, type ClusterStatus, type Overview, RequestError } from '@holdfast/protocol';
 import { FakeIo, metadata } from './fake-io.ts';
 
 const status: ClusterStatus = {
@@ -267,6 +267,15 @@ describe('drain', () => {
     };
     const { exitCode, stdout } = await io.run('drain n2');
     assert.deepEqual([exitCode, stdout], [7, '']);
+  });
+
+  it('does not approve the unattended restart of a node that could not start again', async () => {
+    const io = cluster(node('n1', 'leader'), node('n2', 'follower'), node('n3', 'follower'));
+    const overview = { verdict: { findings: [{ code: 'reload-failed', text: 'n2 cannot reload its key file' }] } };
+    io.overview = () => overview as unknown as Overview;
+    const { exitCode, stderr } = await io.run('drain n2 --wait');
+    assert.equal(exitCode, 2);
+    assert.match(stderr, /n2 cannot reload its key file/);
   });
 
   it('is refused when the others are no majority, or nobody has that name', async () => {

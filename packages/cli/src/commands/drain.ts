@@ -8,6 +8,7 @@ import { SafeDrain } from '../drain/safe-drain.ts';
 import { printable } from '../format.ts';
 import type { Io } from '../io.ts';
 import { durationOption, usageError } from '../parse.ts';
+import { overviewOf } from '../verdict.ts';
 import { unknownMember } from './membership.ts';
 
 const DRAINED_MS = 600_000;
@@ -64,6 +65,11 @@ function drainAction(named: string, options: DrainOptions): ClientAction {
       return;
     }
     const report = (message: string) => (output.json ? undefined : output.hint(printable(message)));
+    for (const { code, text } of (await overviewOf(client))?.verdict.findings ?? []) {
+      if (code !== 'reload-failed' || !text.startsWith(`${node.name} `)) continue;
+      if (waitMs !== undefined) throw usageError(text, 'correct the file first, or drain without --wait');
+      report(`warning: ${text}`);
+    }
     const ports = {
       client,
       connectTo: (address: string) => connectTo(address, VOTER_TIMEOUT_MS),
