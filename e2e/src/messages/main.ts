@@ -105,7 +105,7 @@ async function measure(
 
 async function restart(name: string, site: Site, isDrained: boolean): Promise<void> {
   const { lost, failed } = await measure(name, site, options.rounds, async (node) => {
-    if (isDrained) await site.cluster.run('drain', node.name);
+    if (isDrained) await site.cluster.run('drain', node.name, '--timeout', '1m');
     await node.stop();
     await node.start(undefined, site.executable);
   });

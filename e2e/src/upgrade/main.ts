@@ -74,7 +74,7 @@ async function upgradesFrom(version: 3 | 4 | 5 | 6): Promise<void> {
 
   /** One node is killed, so that each release also replays the log of the other. */
   const replace = async (node: NodeProcess, flags: readonly string[], executable?: string): Promise<void> => {
-    if (node !== n2) await cluster.run('drain', node.name);
+    if (node !== n2) await cluster.run('drain', node.name, '--timeout', '1m');
     await (node === n2 ? node.kill() : node.stop());
     assert.doesNotMatch(node.stderr, /switched to/);
     if (executable === released) {

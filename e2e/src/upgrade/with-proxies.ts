@@ -87,7 +87,7 @@ export async function upgradesWithProxies(): Promise<void> {
   for (const node of nodes) {
     // The leader is killed under load, so that 0.6.0 replays a log that this release wrote.
     if (node === nodes.at(-1)) await node.kill();
-    else await processes.run('drain', node.name).then(() => node.stop());
+    else await processes.run('drain', node.name, '--timeout', '1m').then(() => node.stop());
     await succeed('downgrade', '--data', node.dataDirectory);
     await cluster.start(node, [], released);
   }
