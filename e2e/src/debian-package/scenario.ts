@@ -72,7 +72,7 @@ async function restartAll(nameAtBoot?: string): Promise<void> {
 }
 
 async function maintain(): Promise<void> {
-  await assert.rejects(root.shell('holdfast status', 'nobody'), /hint: run the command with sudo/);
+  assert.match(await root.shell('holdfast status 2>&1 || echo exit $?', 'nobody'), /with sudo.*exit 7/s);
   await rotateAll(root);
   const members = await holdfast('members');
   await restartAll('localhost');

@@ -1,9 +1,9 @@
 /** Lets client commands on a packaged host use the root secret of its node. */
 import { existsSync } from 'node:fs';
-import { readFile } from 'node:fs/promises';
+import { access, constants, readFile } from 'node:fs/promises';
 import { hostname } from 'node:os';
 import { join } from 'node:path';
-import { isRequestError } from '@holdfast/protocol';
+import { isRequestError, RequestError } from '@holdfast/protocol';
 import type { Io } from './io.ts';
 
 /** The package's token file, if all `nodes` belong to the packaged cluster, and the one that responds demands a token. */
@@ -13,6 +13,8 @@ export async function packageTokenFile(
   timeoutMs: number,
 ): Promise<string | undefined> {
   if (io.packageDirectory === undefined) return undefined;
+  // Whoever sets a variable such as HOLDFAST_TOKEN by mistake does not expect the rights of the root secret.
+  if (Object.entries(io.env).some(([name, value]) => value && name.startsWith('HOLDFAST_TOKEN'))) return undefined;
   const tokenFile = join(io.packageDirectory, 'token');
   if (!existsSync(tokenFile)) return undefined;
   const members = await readFile(join(io.packageDirectory, 'holdfast.env'), 'utf8').then(addressesIn, () => undefined);
@@ -22,8 +24,10 @@ export async function packageTokenFile(
     await client.execute<'status'>({ type: 'status' });
     return undefined;
   } catch (error) {
-    if (isRequestError(error) && error.code === 'NOT_AUTHORISED') return tokenFile;
-    throw error;
+    if (!isRequestError(error) || error.failure.code !== 'NOT_AUTHORISED') throw error;
+    const refusal = { ...error.failure, hint: 'run the command with sudo, or provide a token with --token-file' };
+    await access(tokenFile, constants.R_OK).catch(() => Promise.reject(new RequestError(refusal)));
+    return tokenFile;
   } finally {
     await client.close();
   }

@@ -14,9 +14,10 @@ describe("the package's secret", () => {
   });
 
   /** @returns the secrets that the command has used */
-  async function used(line: string, demandsToken = true): Promise<string> {
+  async function used(line: string, demandsToken = true, env = {}): Promise<string> {
     const io = new FakeIo();
     io.packageDirectory = directory;
+    io.env = env;
     io.answer = () => {
       if (!demandsToken || io.connections.at(-1)?.token !== undefined) return metadata;
       throw new RequestError({ code: 'NOT_AUTHORISED', problem: 'a token is required', hint: '' });
@@ -41,6 +42,7 @@ describe("the package's secret", () => {
     write('own', 'own');
     assert.equal(await used('touch s', false), '');
     assert.equal(await used(`touch s --token-file ${join(directory, 'own')}`), 'own');
+    assert.equal(await used('touch s', true, { HOLDFAST_TOKEN: 'own' }), '');
     assert.equal(await used('start --data d'), '');
   });
 
