@@ -26,14 +26,14 @@ describe('the off-site backup job', function () {
     const failing = `case "$1 $*" in copyto*"\${REFUSED:-nothing}" | "\${REFUSED:-nothing} "*) exit 5 ;; esac\nexec '${rclone}' "$@"`;
     await writeFile(join(bin, 'rclone'), `#!/bin/sh\n${failing}\n`, { mode: 0o755 });
     // It fails every report, as with nodes that are too old for one.
-    const holdfast = `[ "$2" != report ] || { printf '%s\\n' "$*"; exit 2; }\nexit "$BACKUP_STATUS"`;
+    const holdfast = `[ "$2" != report ] || { printf '%s\\n' "$*"; exit 2; }\nexit "$CREATE_STATUS"`;
     await writeFile(join(bin, 'holdfast'), `#!/bin/sh\n${holdfast}\n`, { mode: 0o755 });
   });
 
   function run(words: readonly string[], variables: NodeJS.ProcessEnv = {}): Promise<CommandResult> {
     const env = { PATH: `${bin}:/usr/bin:/bin`, HOME: directory, BACKUP_DIR: local, BACKUP_REMOTE: remote };
     return runProgram(['sh', offsiteScript, ...words], {
-      env: { ...env, TMPDIR: directory, BACKUP_SETTINGS: settings, BACKUP_STATUS: '0', ...variables },
+      env: { ...env, TMPDIR: directory, BACKUP_SETTINGS: settings, CREATE_STATUS: '0', ...variables },
     });
   }
 
@@ -136,7 +136,7 @@ describe('the off-site backup job', function () {
   it('reports a wrong setting, and a failed backup from the last stage', async () => {
     assert.match((await run([], { BACKUP_STALE_HOURS: '3h' })).stdout, /report --failed=BACKUP_STALE_HOURS is not/);
     await addChain(local, daysAgo(0));
-    for (const stage of ['take', 'copy']) assert.equal((await run(['stage', stage], { BACKUP_STATUS: '6' })).code, 0);
+    for (const stage of ['take', 'copy']) assert.equal((await run(['stage', stage], { CREATE_STATUS: '6' })).code, 0);
     const { code, stdout } = await run(['stage', 'report', '2h']);
     assert.deepEqual([code, stdout], [6, 'backup report --failed=no backup could be taken --stale-after=2h\n']);
     assert.deepEqual(await readdir(remote), []);
@@ -177,9 +177,16 @@ describe('the off-site backup job', function () {
     if (process.getuid?.() !== 0) skip(this, 'requires root');
     await chown(local, 1_234, 1_234);
     await addChain(local, daysAgo(0));
-    await run([], { BACKUP_STATUS: '6' });
+    await run([], { CREATE_STATUS: '6' });
     for (const name of await readdir(local, { recursive: true }))
       assert.equal((await stat(join(local, name))).uid, 1_234, name);
+  });
+
+  it('reports a misspelled setting, and still copies the backup', async () => {
+    await addChain(local, daysAgo(0));
+    const { code, stdout } = await run([], { BACKUP_KEEP_DAY: '365' });
+    assert.equal(code, 0);
+    assert.match(stdout, /--copied=.* --failed=.*BACKUP_KEEP_DAY is not a known setting/);
   });
 
   it('refuses wrong settings', async () => {
@@ -211,12 +218,12 @@ describe('the off-site backup job', function () {
       assert.equal(scrapes.difference([['HoldfastAbsent'], ...offsite]), undefined);
     };
     await addChain(local, daysAgo(0));
-    assert.equal((await run([], { BACKUP_STATUS: '6' })).code, 6);
+    assert.equal((await run([], { CREATE_STATUS: '6' })).code, 6);
     await assertFiring(3.5, true);
-    assert.equal((await run([], { BACKUP_STATUS: '0' })).code, 0);
+    assert.equal((await run([], { CREATE_STATUS: '0' })).code, 0);
     await rm(join(remote, daysAgo(0)), { recursive: true });
     const recorded = await readFile(metrics, 'utf8');
-    assert.equal((await run([], { BACKUP_STATUS: '0', REFUSED: '0001.manifest' })).code, 5);
+    assert.equal((await run([], { CREATE_STATUS: '0', REFUSED: '0001.manifest' })).code, 5);
     assert.equal(await readFile(metrics, 'utf8'), recorded);
     await assertFiring(3.5, false);
     await assertFiring(4.5, true);
