@@ -3,6 +3,7 @@
 import type { Client, WatchEvent, WatchOptions } from '@holdfast/client';
 import type { NodeConfig, RunningNode } from '@holdfast/node';
 import type { BackupStatus } from '@holdfast/protocol';
+import type { SettingsFile } from './start/settings-file.ts';
 
 /** Where text or bytes go. Writing never fails: a reader that went away is noticed elsewhere. */
 export interface OutputStream {
@@ -54,7 +55,9 @@ export interface SessionClient
 }
 
 /** What `start` hands to the node. Absent settings are the node's to choose. */
-export type NodeSettings = Omit<NodeConfig, 'backupStatus'>;
+export type NodeSettings = Omit<NodeConfig, 'backupStatus' | 'changedSettings'> & {
+  readonly settingsFile?: SettingsFile;
+};
 /** For the clients that `start` opens to its own node. */
 export type OwnClientSettings = Pick<NodeSettings, 'log'> & Pick<ConnectOptions, 'token'>;
 export type LogLevel = Parameters<NodeConfig['log']>[0];

@@ -3,7 +3,9 @@ import { parentPort, workerData } from 'node:worker_threads';
 import { type SecretsReload, startNode } from '@holdfast/node';
 import type { BackupStatus } from '@holdfast/protocol';
 import type { FromThread, ThreadError, ThreadSettings, ToThread } from './node-thread.ts';
+import { watchSettingsFile } from './start/settings-file.ts';
 
+const { settingsFile, ...settings } = workerData as ThreadSettings;
 const starting = new AbortController();
 let backup: BackupStatus | null = null;
 let reloadSecrets: ((reload: SecretsReload) => void) | undefined;
@@ -11,7 +13,8 @@ const tell = (message: FromThread) => parentPort?.postMessage(message);
 
 const running = startNode({
   memoryBytesMax: 'auto',
-  ...(workerData as ThreadSettings),
+  ...settings,
+  changedSettings: settingsFile && watchSettingsFile(settingsFile),
   signal: starting.signal,
   backupStatus: () => backup,
   watchRootSecrets: (onReload) => {

@@ -56,7 +56,7 @@ function words({ required, optional }: Option): number {
   return required || optional ? 1 : 0;
 }
 
-function variableOf(option: Option): string {
+export function variableOf(option: Option): string {
   return `HOLDFAST_${option.name().toUpperCase().replaceAll('-', '_')}`;
 }
 

@@ -5,6 +5,7 @@ import { hostname } from 'node:os';
 import { join } from 'node:path';
 import { isRequestError, RequestError } from '@holdfast/protocol';
 import type { Io } from './io.ts';
+import { variablesIn } from './start/settings-file.ts';
 
 /** The package's token file, if all `nodes` belong to the packaged cluster, and the one that responds demands a token. */
 export async function packageTokenFile(
@@ -33,13 +34,12 @@ export async function packageTokenFile(
   }
 }
 
-/** The addresses of the local node and of the members. As in systemd, the last assignment counts. */
+/** The addresses of the local node and of the members. */
 function addressesIn(settings: string): string[] {
-  const assignments = settings.matchAll(/^[ \t]*HOLDFAST_(\w+)[ \t]*=(.*)/gm);
-  const values = new Map(Array.from(assignments, ([, name, value = '']) => [name, value.replaceAll(/["'\s]/g, '')]));
-  const listen = values.get('LISTEN') || '[::]:7400';
+  const values = variablesIn(settings);
+  const listen = values.get('HOLDFAST_LISTEN') || '[::]:7400';
   const port = /^(?:\[::\]|0\.0\.0\.0):(\d+)$/.exec(listen)?.[1];
   const hosts = ['127.0.0.1', '[::1]', 'localhost', hostname()];
   const local = port === undefined ? [listen] : hosts.map((host) => `${host}:${port}`);
-  return [...local, ...['ADVERTISE', 'JOIN'].flatMap((name) => values.get(name)?.split(',') ?? [])];
+  return [...local, ...['HOLDFAST_ADVERTISE', 'HOLDFAST_JOIN'].flatMap((name) => values.get(name)?.split(',') ?? [])];
 }

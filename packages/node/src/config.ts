@@ -127,6 +127,8 @@ export interface NodeConfig {
   readonly slowlogThresholdMs?: number | undefined;
   /** Descriptions of settings that the application could not apply. They are logged, and `doctor` shows them. */
   readonly ignoredSettings?: readonly string[] | undefined;
+  /** Describes the settings that have changed since the start and need a restart, for display in `doctor`. */
+  readonly changedSettings?: (() => readonly string[]) | undefined;
   /** Called once, before the node waits for its peers, with the function that takes each reload of the root secrets. */
   readonly watchRootSecrets?: ((onReload: (reload: SecretsReload) => void) => void) | undefined;
   readonly log: Logger;

@@ -1,5 +1,7 @@
 /** `start`: runs one node until it is asked to stop. */
 
+import { readFile } from 'node:fs/promises';
+import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { BackupSchedule } from '@holdfast/backup';
 import { pathProblem } from '@holdfast/base';
@@ -10,11 +12,12 @@ import { asTyped } from '../command-name.ts';
 import { exitAfter } from '../exit-codes.ts';
 import type { Io, NodeSettings, OwnClientSettings, StartedNode, StopReason } from '../io.ts';
 import { takeLostPlace } from '../lost-place.ts';
-import { withVariables } from '../option-variables.ts';
+import { variableOf, withVariables } from '../option-variables.ts';
 import { definedOf, usageError } from '../parse.ts';
 import { type StartOptions, withStartOptions } from '../start/options.ts';
 import { rootSecretsOf } from '../start/root-secrets.ts';
 import { ineffectiveOptions, settingsOf } from '../start/settings.ts';
+import { malformedLines, type SettingsFile } from '../start/settings-file.ts';
 
 export function startCommand(io: Io): Command {
   return withStartOptions(newCommand(io, 'start'))
@@ -48,8 +51,11 @@ async function runNode(io: Io, options: StartOptions, ignoredVariables: readonly
   if (isHalf || (backupDir === undefined && backupKeep !== undefined)) throw halfASchedule();
   const secrets = rootSecretsOf(options.tokenFile, settings);
   const ignored = [...ignoredVariables, ...ineffectiveOptions(options)];
+  const settingsFile = await packageSettings(io, options);
+  if (settingsFile) ignored.push(...malformedLines(settingsFile, startCommand(io).options.map(variableOf)));
   const watched: NodeSettings = {
     ...settings,
+    ...(settingsFile && { settingsFile }),
     ...(ignored.length > 0 && { ignoredSettings: ignored }),
     ...(secrets && { watchRootSecrets: (onReload) => void secrets.follow(starting.signal, onReload) }),
   };
@@ -82,6 +88,14 @@ async function runNode(io: Io, options: StartOptions, ignoredVariables: readonly
 }
 
 const stopAfterFailureMs = 2_000;
+
+/** Undefined unless this is the packaged node, which is recognized by its token file. */
+async function packageSettings({ packageDirectory }: Io, options: StartOptions): Promise<SettingsFile | undefined> {
+  if (packageDirectory === undefined || options.tokenFile !== join(packageDirectory, 'token')) return undefined;
+  const path = join(packageDirectory, 'holdfast.env');
+  const text = await readFile(path, 'utf8').catch(() => undefined);
+  return text === undefined ? undefined : { path, text };
+}
 
 /** A `RequestError` explains itself. Any other error is a bug, which only its stack can locate. */
 function logUnexpected(log: NodeSettings['log'], error: unknown): void {

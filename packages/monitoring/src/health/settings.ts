@@ -21,7 +21,7 @@ function failedReloads({ name, facts }: JudgedNode): Found[] {
 function ignoredSettings(nodes: readonly JudgedNode[]): Found[] {
   return [...new Set(nodes.flatMap(({ facts }) => facts?.ignoredSettings ?? []))].map((problem) => {
     const affected = names(nodes.filter(({ facts }) => facts?.ignoredSettings?.includes(problem)));
-    const text = `On ${affected}, ${problem}. Correct or remove the setting, and restart.`;
+    const text = `On ${affected}, ${problem}. Restart once the setting is correct.`;
     return warning('setting-ignored', 'a setting is not in effect', text);
   });
 }

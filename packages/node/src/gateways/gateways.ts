@@ -82,7 +82,7 @@ export class Gateways {
     this.authenticator = createAuthenticator(clock, config, meters, this.requests.audit);
     for (const problem of config.ignoredSettings ?? []) this.reportIgnored(problem);
     meters.facts.provide('settings', () => ({
-      ignoredSettings: this.#ignoredSettings,
+      ignoredSettings: [...this.#ignoredSettings, ...(config.changedSettings?.() ?? [])],
       tokenFileProblem: this.#tokenFileProblem,
     }));
   }
