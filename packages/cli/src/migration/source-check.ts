@@ -12,12 +12,16 @@ const verdicts = {
   good: 'No problem was found.',
 };
 
+/** These name an option that Holdfast has too, so they do not make the source a worse fit. */
+const advisoryCodes = ['idle-timeout', 'client-certificates'];
+
 export function reportCheck(output: Output, check: SourceCheck, isStrict: boolean): void {
   const levels = check.findings.map(({ level }) => level);
   const verdict = (['problem', 'unknown', 'warning'] as const).find((level) => levels.includes(level)) ?? 'good';
   if (output.json) output.document({ verdict, ...check });
   else for (const line of [...linesOf(check), '', verdicts[verdict]]) output.line(printable(line));
-  if (verdict === 'problem' || (isStrict && verdict !== 'good')) throw new ExitWith(exitCodes.needsAttention);
+  const isDoubtful = check.findings.some(({ code }) => !advisoryCodes.includes(code));
+  if (verdict === 'problem' || (isStrict && isDoubtful)) throw new ExitWith(exitCodes.needsAttention);
 }
 
 function* linesOf({ address, uptimeMs, sampledKeys, size, findings }: SourceCheck): Generator<string> {
