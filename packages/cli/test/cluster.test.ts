@@ -260,6 +260,16 @@ describe('drain', () => {
     assert.match(stderr, /readyz may still report ready/);
   });
 
+  it('warns with --json too', async () => {
+    drained = () => {
+      throw new RequestError({ code: 'NOT_SUPPORTED', problem: 'operation 85' });
+    };
+    const io = cluster(node('n1', 'leader'), node('n2', 'follower'), node('n3', 'follower'));
+    const { stderr, stdout } = await io.run('drain n2 --json');
+    assert.equal(JSON.parse(stdout).node, 'n2');
+    assert.match(stderr, /^warning: .*readyz may still report ready/);
+  });
+
   it('fails with a token that may not mark the node', async () => {
     const io = cluster(node('n1', 'leader'), node('n2', 'follower'), node('n3', 'follower'));
     drained = () => {

@@ -64,7 +64,12 @@ function drainAction(named: string, options: DrainOptions): ClientAction {
       else output.line(`${printable(node.name)} is no longer draining`);
       return;
     }
-    const report = (message: string) => (output.json ? undefined : output.hint(printable(message)));
+    // With --json, warnings wait for success, so that the error document is all that a failure prints.
+    const warnings = new Set<string>();
+    const report = (message: string): void => {
+      if (!output.json) output.hint(printable(message));
+      else if (message.startsWith('warning: ')) warnings.add(message);
+    };
     for (const { code, text } of (await overviewOf(client))?.verdict.findings ?? []) {
       if (code !== 'reload-failed' || !text.startsWith(`${node.name} `)) continue;
       if (waitMs !== undefined) throw usageError(text, 'correct the file first, or drain without --wait');
@@ -83,6 +88,7 @@ function drainAction(named: string, options: DrainOptions): ClientAction {
       report,
       ...patience,
     }).run();
+    for (const warning of warnings) output.hint(printable(warning));
     const duration = formatDuration(options.for);
     if (isMarked)
       report(`/readyz reports not ready for ${duration}; stop the node once load balancers have removed it`);
