@@ -86,7 +86,7 @@ function addressed(text: string, overview: Overview | undefined): string {
   const { nodes = [] } = overview ?? {};
   const up = nodes.filter(({ state }) => state === 'up').map(({ address }) => address);
   if (up.length === nodes.length || !/^holdfast (?!start|recover|.* --node )/.test(text)) return text;
-  return `${text} ${nodeOption(up)}`;
+  return text.replaceAll(/ && holdfast |$/g, (next) => ` ${nodeOption(up)}${next}`);
 }
 
 /** Quoted where a shell would interpret an address, as it does the brackets of IPv6. */
