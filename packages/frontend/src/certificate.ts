@@ -18,17 +18,20 @@ type Chain = readonly [X509Certificate, ...X509Certificate[]];
 export interface Validity {
   readonly notBeforeMs: number;
   readonly notAfterMs: number;
+  readonly isClientCa?: true;
 }
 
 export class Certificate {
   /** The contents of the files, as `node:tls` takes them. */
   readonly pem: { readonly cert: Buffer; readonly key: Buffer; readonly ca: string | undefined };
   readonly #chain: Chain;
+  readonly #clientCas: readonly X509Certificate[];
   readonly #file: string;
 
-  private constructor(pem: Certificate['pem'], chain: Chain, file: string) {
+  private constructor(pem: Certificate['pem'], chain: Chain, clientCas: readonly X509Certificate[], file: string) {
     this.pem = pem;
     this.#chain = chain;
+    this.#clientCas = clientCas;
     this.#file = file;
   }
 
@@ -49,11 +52,10 @@ export class Certificate {
       );
     }
     // Parsed here, because Node.js would skip a damaged CA without an error.
-    const ca =
-      clientCaFile === undefined ? undefined : certificatesIn(await readPem(clientCaFile), clientCaFile).join('');
-    const pem = { cert, key, ca };
+    const cas = clientCaFile === undefined ? undefined : certificatesIn(await readPem(clientCaFile), clientCaFile);
+    const pem = { cert, key, ca: cas?.join('') };
     parse(() => createSecureContext(pem), `${certificateFile} cannot be used for TLS`, 'issue a new certificate');
-    return new Certificate(pem, chain, certificateFile);
+    return new Certificate(pem, chain, cas ?? [], certificateFile);
   }
 
   equals({ pem: { cert, key, ca } }: Certificate): boolean {
@@ -64,25 +66,31 @@ export class Certificate {
     return this.#chain[0].checkHost(name) !== undefined;
   }
 
-  /** The validity of the certificate in the chain that is not valid yet, or else of the one that expires first. */
-  validityAt(timeMs: number): Validity & { readonly isLeaf: boolean } {
-    const all = this.#chain.map(({ validFrom, validTo }, at) => ({
-      notBeforeMs: Date.parse(validFrom),
-      notAfterMs: Date.parse(validTo),
-      isLeaf: at === 0,
-    }));
-    const earliest = all.reduce((first, each) => (each.notAfterMs < first.notAfterMs ? each : first));
-    return all.find(({ notBeforeMs }) => timeMs < notBeforeMs) ?? earliest;
+  /** Covers the chain and the client CAs. */
+  validityAt(timeMs: number): Validity {
+    const cas = this.#clientCas.map((ca): Validity => ({ ...validityOf(ca), isClientCa: true }));
+    return mostUrgent([...this.#chain.map(validityOf), ...cas], timeMs);
   }
 
   /** Why clients would refuse it at that time; undefined when it is valid. */
   problemAt(timeMs: number): string | undefined {
-    const { notBeforeMs, notAfterMs, isLeaf } = this.validityAt(timeMs);
+    const chain = this.#chain.map((each, at) => ({ ...validityOf(each), isLeaf: at === 0 }));
+    const { notBeforeMs, notAfterMs, isLeaf } = mostUrgent(chain, timeMs);
     const subject = `${isLeaf ? 'the' : 'an intermediate'} certificate in ${this.#file}`;
     if (timeMs > notAfterMs) return `${subject} expired at ${formatTime(notAfterMs)}`;
     if (timeMs < notBeforeMs) return `${subject} is not valid until ${formatTime(notBeforeMs)}`;
     return undefined;
   }
+}
+
+function validityOf({ validFrom, validTo }: X509Certificate): Validity {
+  return { notBeforeMs: Date.parse(validFrom), notAfterMs: Date.parse(validTo) };
+}
+
+/** The certificate that is not valid yet, or else the one that expires first. */
+function mostUrgent<T extends Validity>(all: readonly T[], timeMs: number): T {
+  const earliest = all.reduce((first, each) => (each.notAfterMs < first.notAfterMs ? each : first));
+  return all.find(({ notBeforeMs }) => timeMs < notBeforeMs) ?? earliest;
 }
 
 function certificatesIn(bytes: Buffer, file: string): Chain {

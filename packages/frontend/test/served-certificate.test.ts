@@ -62,6 +62,15 @@ describe('a served certificate', () => {
     assert.equal(served.reloadProblem, undefined);
   });
 
+  it('reports an expired CA of clients, and still loads the others in its file', async () => {
+    issueBy(root);
+    using served = await serve();
+    const both = new TestCa('next').cert + expired.cert;
+    write('ca.pem', both);
+    while (served.current.pem.ca !== both) await sleep(5);
+    assert.deepEqual([served.validity.notAfterMs, served.validity.isClientCa], [1_700_003_600_000, true]);
+  });
+
   it('names a file that is truncated or not PEM', async () => {
     for (const name of ['cert.pem', 'ca.pem']) {
       const chain = issueBy(root);

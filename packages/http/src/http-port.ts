@@ -105,6 +105,7 @@ export class HttpPort {
     backend.meters.facts.provide('http-certificate', () => ({
       httpCertificateNotBeforeMs: certificate?.validity.notBeforeMs,
       httpCertificateNotAfterMs: certificate?.validity.notAfterMs,
+      httpCertificateIsClientCa: certificate?.validity.isClientCa,
       httpCertificateProblem: certificate?.reloadProblem,
     }));
     return new HttpPort(server, sockets, address);

@@ -29,6 +29,9 @@ const factTypes = {
   httpCertificateNotAfterMs: 'number',
   redisCertificateNotBeforeMs: 'number',
   redisCertificateNotAfterMs: 'number',
+  /** Whether those dates belong to a client CA, and not to the listener's own chain. */
+  httpCertificateIsClientCa: 'boolean',
+  redisCertificateIsClientCa: 'boolean',
 
   /** Advertised addresses of running members, this one included, by the result of a TCP connect from this node. */
   reachableAddresses: 'strings',

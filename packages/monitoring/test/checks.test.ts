@@ -55,6 +55,11 @@ describe('health checks', () => {
     assert.deepEqual([valid(-80, 10), valid(-300, 15), valid(-1, 1)], [['certificate-expiring'], [], []]);
   });
 
+  it('name the option of an expired client CA', () => {
+    const facts = { httpCertificateNotBeforeMs: 0, httpCertificateNotAfterMs: 1, httpCertificateIsClientCa: true };
+    assert.match(checkOf('certificates', { facts }).findings[0]?.text ?? '', /^A CA in --http-client-ca on n1 expired/);
+  });
+
   it('report an unreachable address, unless only its owner fails to reach it', () => {
     const fails = { facts: { unreachableAddresses: ['n1:7400'] } };
     const succeeds = { facts: { reachableAddresses: ['n1:7400'] } };

@@ -9,6 +9,7 @@ const listeners = { http: 'HTTP', redis: 'Redis' } as const;
 
 interface Served {
   readonly label: string;
+  readonly remedy: string;
   readonly notBeforeMs: number;
   readonly notAfterMs: number;
 }
@@ -35,12 +36,15 @@ function servedBy({ name, facts }: JudgedNode): Served[] {
     const notBeforeMs = facts?.[`${listener}CertificateNotBeforeMs`];
     const notAfterMs = facts?.[`${listener}CertificateNotAfterMs`];
     if (notBeforeMs === undefined || notAfterMs === undefined) return [];
-    return [{ label: `The ${listeners[listener]} certificate on ${name}`, notBeforeMs, notAfterMs }];
+    const [label, remedy] = facts?.[`${listener}CertificateIsClientCa`]
+      ? [`A CA in --${listener}-client-ca on ${name}`, 'Replace it, or remove it if no client needs it']
+      : [`The ${listeners[listener]} certificate on ${name}`, 'Replace the certificate and key files'];
+    return [{ label, remedy, notBeforeMs, notAfterMs }];
   });
 }
 
-function validity({ label, notBeforeMs, notAfterMs }: Served, atMs: number): Found[] {
-  const advice = 'Replace the certificate and key files; no restart is needed.';
+function validity({ label, remedy, notBeforeMs, notAfterMs }: Served, atMs: number): Found[] {
+  const advice = `${remedy}; no restart is needed.`;
   const invalid = (text: string) => [warning('certificate-invalid', 'a TLS certificate is invalid', text)];
   if (atMs > notAfterMs) return invalid(`${label} expired ${duration(atMs - notAfterMs)} ago. ${advice}`);
   if (atMs < notBeforeMs)

@@ -163,6 +163,7 @@ export class Gateways {
       redisAddress: redis.advertise ?? reachedAt(port.address, advertised ?? nodeListen),
       redisCertificateNotBeforeMs: port.certificate?.validity.notBeforeMs,
       redisCertificateNotAfterMs: port.certificate?.validity.notAfterMs,
+      redisCertificateIsClientCa: port.certificate?.validity.isClientCa,
       redisCertificateProblem: port.certificate?.reloadProblem,
     }));
     if (redis.sentinel === undefined) return;
