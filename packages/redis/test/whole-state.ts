@@ -41,7 +41,7 @@ export async function withStateReads(commands: readonly Command[], reference: Re
     if (!isInTransaction) trial.push({ args: ['EVAL', listReads, '0', reachesAll ? '15' : '1'] });
   }
   const replies = await reference.send([...trial.map(({ args }) => args), ['UNWATCH'], ['FLUSHALL']]);
-  return trial.flatMap((command, at) => {
+  return trial.flatMap<Command>((command, at) => {
     if (command.args[1] !== listReads) return command;
     const [, ...reads] = replies[at] ?? [];
     return reads.map(([, ...words]) => ({ args: words.map((word) => String(word).slice(1)) }));
