@@ -1,6 +1,7 @@
 import { type Principal, rootPrincipal } from '@holdfast/frontend';
 import type { Operation } from '@holdfast/linearizability';
 import { formatToken, incrementCommand, limits, type Scope, tokenSecretBytes, verifierOf } from '@holdfast/protocol';
+import { idOf } from '@holdfast/redis/values';
 import type { Machine } from '../cluster/machine.ts';
 import { ROOT_SECRET } from '../cluster/platform.ts';
 import { asViolation, Violation } from '../invariants/violation.ts';
@@ -146,11 +147,25 @@ export class Mix implements Scenario {
   async readAll(): Promise<void> {
     this.#isCalm = true;
     await this.#useCalmly();
+    if (this.#tokens.length > 0) await this.#shareRequestId();
     for (const machine of this.#machines.filter(({ node }) => node !== undefined)) {
       const caller = this.#auditor([machine]);
       while (!(await caller.run([listOfAll]))) await this.#world.scheduler.sleep(100);
     }
     if (this.#world.profile.workload === 'callers') await this.#keepReplies();
+  }
+
+  /** Each scope has request IDs of its own, so one ID must write once in every scope. */
+  async #shareRequestId(): Promise<void> {
+    const requestId = this.#auditor().newRequestId();
+    const byScope = new Map([root, ...this.#tokens].map((each) => [JSON.stringify(each.principal.scope), each]));
+    for (const identity of byScope.values()) {
+      const { db = 0, prefix = '' } = identity.principal.scope ?? {};
+      const kind = this.#random.pick(['native', 'http'] as const);
+      const caller = new SessionCaller(this.#portsOf(this.#machines, identity, 'tenant'), kind);
+      await caller.run([incrementCommand(idOf(db, Buffer.from(`${prefix}id`)), 'count', { create: true })], requestId);
+      caller.leave();
+    }
   }
 
   /** A recovered cluster has few reasons to refuse a request. */

@@ -94,8 +94,8 @@ export class SessionCaller implements Caller {
   }
 
   /** Resolves to whether the cluster has answered most of them. */
-  async run(requests: readonly Request[]): Promise<boolean> {
-    const calls = await Promise.all(requests.filter(isValid).map((request) => this.#call(request)));
+  async run(requests: readonly Request[], requestId?: string): Promise<boolean> {
+    const calls = await Promise.all(requests.filter(isValid).map((request) => this.#call(request, requestId)));
     // The native client keeps the requests on one session in order, after each write.
     const written = new Map<string, Position>();
     for (const call of calls) {
@@ -138,7 +138,7 @@ export class SessionCaller implements Caller {
       throw new Violation('commands once', `${requestId} returned ${show(outcome)}, and then ${show(again)}`);
   }
 
-  #newRequestId(): string {
+  newRequestId(): string {
     const { random, state } = this.#ports.inputs;
     if (this.#idPrefix === undefined) {
       // The mix that follows a recovery draws the same bytes again, so the time keeps the client ID unique.
@@ -150,7 +150,7 @@ export class SessionCaller implements Caller {
   }
 
   /** Undefined if an equal write is pending. */
-  async #call(given: Request): Promise<Call | undefined> {
+  async #call(given: Request, givenId: string | undefined): Promise<Call | undefined> {
     const { world, inputs, principal, name } = this.#ports;
     const request = given.type === 'watch' ? { ...given, from: this.#cursor } : given;
     const account = isWrite(request)
@@ -160,7 +160,7 @@ export class SessionCaller implements Caller {
     world.counts.operations += 1;
     world.trace.line(name, () => `sends ${show(request)}`);
     const endWindow = beginWindow(world);
-    const requestId = this.#choosesIds && account !== undefined ? this.#newRequestId() : undefined;
+    const requestId = this.#choosesIds && account !== undefined ? this.newRequestId() : givenId;
     const sent = request.type === 'list' ? this.#listAll(request) : this.#send(request, requestId);
     const process = this.#process;
     let outcome = await sent;

@@ -15,6 +15,8 @@ const WRITERS = 2;
 const KEYSPACE = '__keyspace@0__:';
 /** After the faults have ended. */
 const NOTIFIED_WITHIN_MS = 20_000;
+/** Longer than a proxy's request for changes, and shorter than its grace period for tokens. */
+const OUTAGE_MS = 8_000;
 const invariant = 'notifications match changes';
 
 interface Subscription {
@@ -65,7 +67,8 @@ export class NotificationWorkload implements Scenario {
   }
 
   async readAll(): Promise<void> {
-    const { model } = this.#world;
+    const { model, profile } = this.#world;
+    if (profile.faults.has('proxy-partition')) await this.#cutOffProxies();
     const state = model.history.at();
     const deleted = new Set(model.events.flatMap(({ type, id }) => (type === 'delete' ? id : [])));
     this.#expired = new Set(
@@ -83,6 +86,18 @@ export class NotificationWorkload implements Scenario {
       }
       subscription.client.end();
     }
+  }
+
+  /** A key changes while the proxies reach no node. Few partitions during the run outlast a request's retries. */
+  async #cutOffProxies(): Promise<void> {
+    const { network, proxies } = this.#world;
+    for (const proxy of proxies.honest) {
+      const state = this.#random.pick(['stalled', 'broken'] as const);
+      for (const { name } of this.#machines) network.setLink(name, proxy.name, state);
+    }
+    await connectRedis(chooseMachine(this.#machines, this.#random)).send('SET', `${this.#prefix}outage`, 'ann');
+    await this.#target.sleep(OUTAGE_MS);
+    network.heal();
   }
 
   async #runSubscriber(): Promise<void> {
