@@ -87,6 +87,16 @@ describe('proposals', () => {
     assert.deepEqual([copies.flat(), target.outcome(1)], [[72_000, 2, 130_000, 1], 'OUTCOME_UNKNOWN']);
   });
 
+  it('expire with a short native attempt, whose batch is then proposed again without it', () => {
+    submit(1, { timeoutMs: 160 });
+    submit(2, { timeoutMs: 5_000 });
+    proposals.flush();
+    nowMs = 160;
+    proposals.onTick();
+    const copies = proposed.flatMap(({ header, commands }) => [header.timeMs, commands.length]);
+    assert.deepEqual(copies, [70_160, 2, 75_000, 1]);
+  });
+
   it('are left out of their batch if a pause has used up their timeout', () => {
     nowMs = 5_000;
     proposals.submit(identity(1), 1, bytes(10), 3_000, Object.assign(new RecordingTarget(), { sinceMs: 0 }), 1);

@@ -12,7 +12,7 @@ const lateMs = new Threshold('frontend.lateWriteMs', timeouts.closedClientMs, [1
 /** A request may have waited this long in its socket, during a pause that was too short to be detected. */
 const UNDETECTED_MS = 250;
 /** After a short timeout, a proposal is valid for at least this long. */
-const renewalMs = new Threshold('frontend.renewalMs', 250, [100, 200]);
+export const renewalMs = new Threshold('frontend.renewalMs', 250, [100, 200]);
 
 export const lateWrite: Failure = {
   code: 'UNREACHABLE',

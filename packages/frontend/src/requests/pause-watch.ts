@@ -4,6 +4,9 @@ import { timeouts } from '@holdfast/protocol';
 /** The time between two ticks, without the time spent computing, from which the process counts as paused. */
 const pauseMs = new Threshold('frontend.pauseMs', 350, [150, 300]);
 const TICK_MS = 100;
+/** A tick is late after this time, not counting computation. The next one follows soon, once the waiting input is read. */
+const LATE_TICK_MS = 120;
+const AFTER_LATE_TICK_MS = 20;
 /** While the node catches up, a tick takes this share of the pause, because a longer pause leaves more data in transit. */
 const CATCH_UP_TICK_SHARE = 0.01;
 /**
@@ -58,6 +61,8 @@ export class PauseWatch {
   #timer: Timer | undefined;
   #tickAtMs = 0;
   #tickCpuMs = 0;
+  /** When the timer was set, and the gap before that tick if it was late. */
+  #armed = { atMs: 0, cpuMs: 0, gapMs: 0 };
   #catchUp: CatchUp | undefined;
   #held: HeldWrite[] = [];
 
@@ -89,8 +94,12 @@ export class PauseWatch {
   }
 
   start(): void {
-    this.#mark(this.#clock.monotonicMs());
-    this.#timer = this.#clock.after(this.#catchUp?.tickMs ?? TICK_MS, () => this.#tick());
+    const nowMs = this.#clock.monotonicMs();
+    const gapMs = this.#lateGapMs(nowMs);
+    this.#mark(nowMs);
+    this.#armed = { atMs: nowMs, cpuMs: this.#tickCpuMs, gapMs };
+    const tickMs = this.#catchUp?.tickMs ?? (gapMs > 0 ? AFTER_LATE_TICK_MS : TICK_MS);
+    this.#timer = this.#clock.after(tickMs, () => this.#tick());
   }
 
   stop(): void {
@@ -114,6 +123,18 @@ export class PauseWatch {
     // The code that the pause interrupted runs before the next tick.
     if (this.#timer !== undefined && nowMs - this.#tickAtMs >= pauseMs.value) this.#onGap(nowMs);
     return this.#catchUp === undefined ? 0 : nowMs - this.#catchUp.sinceMs;
+  }
+
+  /** How long the input that is read now may have waited in the latest pause, even one too short for a catch-up. */
+  unreadMs(nowMs: number): number {
+    return this.#armed.gapMs + this.#lateGapMs(nowMs);
+  }
+
+  #lateGapMs(nowMs: number): number {
+    const gapMs = nowMs - this.#armed.atMs;
+    if (this.#timer === undefined || gapMs < LATE_TICK_MS) return 0;
+    const idleMs = gapMs - ((this.#clock.cpuMs?.() ?? 0) - this.#armed.cpuMs);
+    return idleMs < LATE_TICK_MS ? 0 : idleMs;
   }
 
   /** Call only while `delayMs` is positive. */

@@ -1,6 +1,6 @@
 import { PassingMap } from '@holdfast/base';
-import type { WireRequest, WriteSender } from '@holdfast/protocol';
-import { proposalValidity, Sender } from './late-writes.ts';
+import { timeouts, type WireRequest, type WriteSender } from '@holdfast/protocol';
+import { proposalValidity, renewalMs, Sender } from './late-writes.ts';
 import type { PauseWatch } from './pause-watch.ts';
 
 /**
@@ -22,11 +22,18 @@ export class ProxySenders {
     this.#pauses.onProxyInput(body.length);
     this.#awaited.set(number, sender);
     this.#lowestUnanswered = Math.max(this.#lowestUnanswered, lowestUnanswered);
+    const unreadMs = this.#pauses.unreadMs(nowMs);
+    let firstUntilMs: number | undefined;
     return {
       validity: (atMs, leaderSinceMs = nowMs) => {
         if (this.#awaited.get(number) !== sender || sequence < this.#lowestUnanswered) return 'never';
+        if (sender.awaitsCatchUp(atMs)) return 'later';
         // A new leader gets the write at once, as it would if the proxy sent it there.
-        return sender.awaitsCatchUp(atMs) ? 'later' : proposalValidity(Math.max(nowMs, leaderSinceMs), atMs);
+        const validity = proposalValidity(Math.max(nowMs, leaderSinceMs), atMs);
+        if (validity !== nowMs + timeouts.firstValidityMs || unreadMs > timeouts.gaveUpMs) return validity;
+        // The client's timer ran during a short pause, so the first proposal expires sooner. It is never held back for that.
+        firstUntilMs ??= Math.min(validity, Math.max(validity - unreadMs, atMs + renewalMs.value));
+        return atMs < firstUntilMs ? firstUntilMs : 'later';
       },
     };
   }

@@ -230,6 +230,9 @@ export class RequestService {
           );
         }
         if (this.pauses.delayMs(submission.startedAtMs) >= timeoutMs) throw new RequestError(paused);
+        // A native client waits a margin longer than `timeoutMs`. Any more time in the socket shortens the attempt.
+        const marginMs = Math.min(timeouts.replyMarginMs, timeoutMs / 4);
+        const lostMs = sender ? 0 : Math.max(0, this.pauses.unreadMs(submission.startedAtMs) - marginMs);
         const identity = { clientId: client.clientId, bornMs: client.bornMs, sequence, lowestUnanswered };
         const enqueue = (replacement: ProxiedCommand | undefined): void => {
           const proposed = replacement === undefined ? body : encodeCommandBody(replacement);
@@ -245,7 +248,7 @@ export class RequestService {
               target: replacement || onEnd ? answeringAs(command.type, submission, onEnd) : submission,
               number,
               sender,
-              start: (leftMs, started) => propose(this.#member.local, write, leftMs, started),
+              start: (leftMs, started) => propose(this.#member.local, write, Math.max(0, leftMs - lostMs), started),
             });
           if (sender === undefined || this.proxies === undefined) start();
           else {

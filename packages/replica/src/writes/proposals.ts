@@ -35,7 +35,7 @@ const BUSY_BATCHES_IN_FLIGHT_MAX = 4;
 /** With so many commands under way the next batch is let grow, but for no longer than this and a tick. */
 const COMMANDS_OF_LOAD = 4;
 const GROW_MAX_MS = 10;
-/** However short its timeout, a command has this long to reach the log, because it expires with its whole batch. */
+/** A command expires with its whole batch. So if its sender limits each copy, a short timeout counts as this long. */
 const EXPIRY_MS_MIN = 1_000;
 
 /** What Raft says to a proposal. */
@@ -123,7 +123,8 @@ export class Proposals {
       return;
     }
     const sinceMs = target.sinceMs ?? this.#ports.nowMs();
-    const [deadlineMs, expiresAtMs] = [sinceMs + timeoutMs, sinceMs + Math.max(timeoutMs, EXPIRY_MS_MIN)];
+    const deadlineMs = sinceMs + timeoutMs;
+    const expiresAtMs = target.sender === undefined ? deadlineMs : Math.max(deadlineMs, sinceMs + EXPIRY_MS_MIN);
     this.#enqueue(command, { target, number, deadlineMs, expiresAtMs }, version);
     this.submitted += 1;
     this.#ports.wake();
