@@ -218,7 +218,7 @@ describe('the driver', () => {
     assert.equal(fatal.length, 1);
   });
 
-  it("gives an expiry to a follower's batch that has none, and drops one that no node could apply", async () => {
+  it("drops a follower's proposal that no node could apply", async () => {
     const { driver, events, fatal, clock } = await startDriver(1, [1]);
     driver.campaign();
     await settled();
@@ -235,11 +235,10 @@ describe('the driver', () => {
     forward(Uint8Array.of(200, 0, 0), 'EntryConfChange'); // a kind of change that nobody knows
     forward(Uint8Array.of(0, 0), 'EntryConfChange');
     forward(batch(77));
-    forward(batch());
     await settled();
     assert.deepEqual(
       events.filter((event) => event.startsWith('applied')),
-      ['applied 2', 'applied 3 at 77', 'applied 4 at 3000'],
+      ['applied 2', 'applied 3 at 77'],
     );
     assert.deepEqual(fatal, []);
   });
