@@ -62,7 +62,7 @@ export interface LeaderView {
   readonly isFull: boolean;
   /** A backup may soon bring missing sessions back: a write to a missing key must be logged as its deletion. */
   readonly recordsMisses?: boolean;
-  /** The size of the unapplied entries and results that precede this request. */
+  /** The size of the entries and results that this request waits for, or has waited for. */
   backlogBytes?(): number;
   /** Why the active state machine version cannot write this ID; undefined if it can. */
   refuseId?(id: string): Failure | undefined;

@@ -9,6 +9,20 @@ const value = 'v'.repeat(VALUE_BYTES);
 const keys = Array.from({ length: 30 }, (_, at) => `large:${at}`);
 
 describe('thirty short commands that each log more than a node admits', () => {
+  it('let a logout pass although each has a batch, and fills a round', () =>
+    withThresholds(
+      { 'frontend.admissionBytes': 16_384, 'replica.roundBytes': 16_384, 'replica.batchBytes': 64 },
+      async () => {
+        const cluster = await new ScriptedCluster({ redis: true }).grow(3);
+        const send = (...command: string[]) => connectRedis(cluster.needLeader().machine).send(...command);
+        let ahead = 0;
+        for (const key of keys) void send('SETRANGE', key, `${VALUE_BYTES}`, 'x').then(() => ahead++);
+        await cluster.until(() => ahead > 0);
+        assert.equal(await cluster.complete(send('DEL', 'session')), 0);
+        assert.ok(ahead <= 5, `${ahead} large writes went first`);
+      },
+    ));
+
   for (const route of ['the leader', 'a follower', 'five proxies'])
     it(`take turns through ${route}, run once, and let a logout pass`, () =>
       withThresholds({ 'frontend.admissionBytes': 16_384 }, async () => {

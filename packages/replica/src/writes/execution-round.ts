@@ -85,8 +85,11 @@ export class ExecutionRound {
   /** The last request's effects. The overlay needs them only if another request follows. */
   #lastEffects: Effects['operations'] = [];
 
-  /** @param pending makes the round pipelined; it must be up to date, and free of barriers */
-  constructor(ports: RoundPorts, pending?: PendingWrites) {
+  /**
+   * @param pending makes the round pipelined; it must be up to date, and free of barriers
+   * @param awaitedBytes of the earlier results that requests have waited for, even if those are applied by now
+   */
+  constructor(ports: RoundPorts, pending?: PendingWrites, awaitedBytes = 0) {
     const { raft, clock, clusterClock } = ports;
     this.#ports = ports;
     this.#machine = ports.machine();
@@ -99,7 +102,7 @@ export class ExecutionRound {
     const leader: LeaderView = {
       isFull: ports.isFull(),
       recordsMisses: this.#machine.restores.recordsMisses,
-      backlogBytes: () => raft.uncommittedBytes + this.#sizeBytes,
+      backlogBytes: () => Math.max(raft.uncommittedBytes, awaitedBytes) + this.#sizeBytes,
       refuseId: (id) => refuseAmbiguousId(this.#machine.version, id),
       refuseQuota: (operations) => this.#overlay.quotaRefusal(operations),
       listIds: (prefix) => this.#listIds(prefix),

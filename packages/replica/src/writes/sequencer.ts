@@ -51,6 +51,8 @@ export class Sequencer {
   readonly #others = new Map<string, HeldBatch>();
   readonly #pending: PendingWrites;
   #heldBytes = 0;
+  /** The size of all results since no request was waiting. */
+  #burstBytes = 0;
   #isExecuting = false;
 
   constructor(ports: SequencerPorts) {
@@ -163,7 +165,7 @@ export class Sequencer {
   async #runRound(pending?: PendingWrites): Promise<void> {
     const { raft, driver, machine, report } = this.#ports;
     const { term } = raft;
-    const round = new ExecutionRound(this.#ports, pending);
+    const round = new ExecutionRound(this.#ports, pending, this.#burstBytes);
     const entries = new Map<string, Uint8Array>();
     let sizeBytes = 0;
     this.#isExecuting = true;
@@ -207,6 +209,7 @@ export class Sequencer {
     this.#isExecuting = false;
     // Raft appends entries of its own, such as membership changes. The requests then wait for the next round.
     if (raft.term === term && raft.lastIndex === round.baseIndex) this.#appendEffects(entries, round);
+    this.#burstBytes = this.#requests.size === 0 ? 0 : this.#burstBytes + sizeBytes;
     this.#appendOthers();
   }
 
