@@ -38,7 +38,7 @@ describe('backups of an embedded node', () => {
         (error) =>
           isRequestError(error) &&
           error.failure.code === 'VALIDATION' &&
-          /such as \/.*\/gs:\/series\/2026/.test(error.failure.hint),
+          /backup inspect \/.*\/gs:\/series\/2026/.test(error.failure.hint),
       );
     } finally {
       await stop();
