@@ -58,16 +58,20 @@ describe('a slow node', function () {
     assert.match(findingAt(slow), /--slow-node-policy report/);
   });
 
-  it('steps down if its network is too slow for a transfer', async () => {
+  it('steps down if its network is too slow for a transfer, and is replaced without an election timeout', async () => {
     const cluster = await VirtualCluster.start();
     const [slow, other] = [machineIn(cluster, 'leader'), machineIn(cluster, 'follower')];
     await cluster.run(3_000);
+    let leaderlessMs = 0;
     // A sudden delay would cause an election. Writes keep the followers behind the leader's log.
     for (let step = 1; step <= 300; step++) {
       distance(cluster.world, Math.min(700, 20 * step)).begin(slow);
       void cluster.requester(other).store(`key${step}`, 1);
       await cluster.run(40);
+      if (!cluster.running.some(({ node }) => node.replica.raft.isLeader)) leaderlessMs += 40;
     }
+    // The request to campaign travels for 350 ms.
+    assert.ok(leaderlessMs < 500, `there was no leader for ${leaderlessMs} ms`);
     assert.notEqual(machineIn(cluster, 'leader').name, slow.name);
     assert.ok((await writeFor(cluster, other, 1)) < 50);
   });

@@ -142,7 +142,7 @@ function transferLeader(core: Core, { from: target }: Message, progress: Progres
   else sendAppend(core, target);
 }
 
-function askToCampaign(core: Core, target: NodeId): void {
+export function askToCampaign(core: Core, target: NodeId): void {
   core.lease.revoke();
   core.send('MsgTimeoutNow', target);
 }

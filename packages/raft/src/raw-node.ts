@@ -3,6 +3,7 @@ import { checkConfig, type RaftConfig } from './config.ts';
 import { Core, type SavedCore, type StepProblem } from './core.ts';
 import { entriesSizeBytes } from './entry-size.ts';
 import { broadcastHeartbeat } from './heartbeat.ts';
+import { askToCampaign } from './leader.ts';
 import { applyConfChange } from './membership.ts';
 import { createMessage, isLocal, isResponse } from './message.ts';
 import type { Progress } from './progress.ts';
@@ -174,9 +175,14 @@ export class RawNode {
     this.#local('MsgHup');
   }
 
-  /** Steps down without changing the term. Heartbeats stop, and the other voters elect a new leader. */
-  stepDown(): void {
-    if (this.isLeader) becomeFollower(this.#core, this.term, NONE);
+  /**
+   * Steps down without changing the term. Heartbeats stop, and the other voters elect a new leader.
+   * @param successor is asked to campaign at once. If its log is too short to win, an ordinary election follows.
+   */
+  stepDown(successor?: NodeId): void {
+    if (!this.isLeader) return;
+    if (successor !== undefined) askToCampaign(this.#core, successor);
+    becomeFollower(this.#core, this.term, NONE);
   }
 
   /** Reports that a message to this peer could not be sent. */

@@ -15,6 +15,14 @@ describe('stepping down on request', () => {
     assert.equal(raw.propose(bytes('a')).ok, false);
   });
 
+  it('has a successor elected without a tick', () => {
+    const cluster = new Cluster({ ...PRODUCT });
+    cluster.elect(1);
+    cluster.node(1).raw.stepDown(2);
+    cluster.settle();
+    assert.equal(cluster.node(2).raw.isLeader, true);
+  });
+
   it('changes nothing on a node that does not lead', () => {
     const cluster = new Cluster({ ...PRODUCT });
     cluster.elect(1);

@@ -106,6 +106,7 @@ export class SlowNode {
     // Unless the target has failed, this node is too slow to bring it up to date, and another attempt would end the same.
     if (outcome !== 'timeout' || !replica.raft.isLeader || !this.#ports.peers().includes(target)) return;
     log('warn', 'leadership transfer timed out: stepping down');
-    replica.raft.stepDown();
+    // The request to campaign arrives after the entries in transit, so the target can usually win.
+    replica.raft.stepDown(target);
   }
 }
