@@ -24,14 +24,14 @@ function newCrowd(servedPerStep: number) {
       roomBytes: 1,
       underWay: 0,
       writesUnderWay: 0,
-      heardAtMs: 0,
+      liveness: { heardAtMs: 0 },
       send: (batch: OpenRequest[]) => batch.forEach(send),
     };
     const replies: (() => void)[] = [];
 
     function onReply(request: OpenRequest, failure?: Failure): void {
       connection.underWay = --connection.writesUnderWay;
-      connection.heardAtMs = clock.monotonicMs();
+      connection.liveness.heardAtMs = clock.monotonicMs();
       ready.onReply(connection as unknown as Connection, request, { ok: !failure, failure } as WireReply);
       if (failure === undefined)
         counts.prompt += Number(request.deadlineMs - clock.monotonicMs() >= TIMEOUT_MS - 1_000);

@@ -68,7 +68,7 @@ describe('what is known of a change of members', () => {
 
 describe('a member that is removed', () => {
   it('is let go only when a majority would not need it if the leader were lost', async () => {
-    const cluster = await new ScriptedCluster({ seed: 10 }).grow(4);
+    const cluster = await new ScriptedCluster({ seed: 11 }).grow(4);
     const leader = cluster.needLeader();
     const { nodeId, replica } = leader;
     const [left] = cluster.followers;
