@@ -18,6 +18,23 @@ describe('a virtual cluster', function () {
     await cluster.settle();
   });
 
+  it('reinstalls two of three nodes without --expect 2 while the third is unreachable', async () => {
+    const cluster = await VirtualCluster.start({ expect: 2 });
+    const { operator, world } = cluster;
+    const leader = cluster.leader?.machine ?? assert.fail('no leader');
+    const followers = [...operator.wanted].filter((machine) => machine !== leader);
+    for (const machine of followers) operator.wanted.delete(machine);
+    await cluster.settle();
+    for (const machine of followers) {
+      world.network.setLink(machine.name, leader.name, 'broken');
+      operator.wanted.add(machine);
+    }
+    await cluster.run(15_000);
+    assert.ok(followers.every(({ member }) => member === undefined));
+    for (const { name } of followers) world.network.setLink(name, leader.name, 'open');
+    await cluster.settle();
+  });
+
   it('runs the same way although an earlier one has compiled its scripts', async () => {
     const run = async (): Promise<string> => {
       const cluster = await VirtualCluster.start({ nodes: 1, stallMsMax: 1 });

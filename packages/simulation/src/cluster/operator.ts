@@ -26,6 +26,7 @@ export class Operator {
   #initial: readonly Machine[] = [];
   /** Those whose last start had `--expect`. */
   readonly #expecting = new Set<Machine>();
+  readonly #reinstalled = new Set<Machine>();
   #busyUntilMs = 0;
   /** A machine other than the initial ones has been started. */
   #hasGrown = false;
@@ -75,6 +76,7 @@ export class Operator {
   /** The data of this machine is gone or not to be trusted: it comes back as another member, the old one is dropped. */
   reinstall(machine: Machine, options: { readonly keepsKey?: boolean } = {}): void {
     this.#world.trace.line('operator', () => `reinstalls ${machine.name}${options.keepsKey ? ' with its key' : ''}`);
+    this.#reinstalled.add(machine);
     machine.clear(options);
   }
 
@@ -106,7 +108,22 @@ export class Operator {
     const { profile, counts } = this.#world;
     if (this.#hasGrown || profile.expect === undefined) return false;
     if (counts.losslessRecoveries + counts.lossyRecoveries > 0) return false;
+    if (this.#risksSecondCluster(profile.expect)) return false;
     return this.wanted.size === this.#initial.length && this.#initial.every((machine) => this.wanted.has(machine));
+  }
+
+  /** As the manual warns, `--expect` nodes that have lost their disks bootstrap again if they reach no member. */
+  #risksSecondCluster(expect: number): boolean {
+    const { network } = this.#world;
+    const emptied = this.#initial.filter((machine) => this.#reinstalled.has(machine) && machine.member === undefined);
+    const members = this.#initial.filter(({ member }) => member !== undefined);
+    if (emptied.length < expect || members.length === 0) return false;
+    const reaches = (from: Machine, { name, node, life }: Machine): boolean =>
+      node !== undefined &&
+      life?.isPaused === false &&
+      !network.link(from.name, name).isBlocked &&
+      !network.link(name, from.name).isBlocked;
+    return emptied.filter((machine) => !members.some((member) => reaches(machine, member))).length >= expect;
   }
 
   #argumentsFor(machine: Machine): StartArguments {
