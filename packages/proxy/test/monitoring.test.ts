@@ -46,13 +46,13 @@ describe('the monitoring of proxies', () => {
     const redis = cluster.direct({ port: proxy.port, password: await cluster.createToken('jobs') });
     for (const line of ['XADD s', 'xadd s', 'MODULE LIST', 'WAITAOF 0 0 0', 'SENTINEL MASTERS', 'CLUSTER SLOTS'])
       await assert.rejects(redis.call(...(line.split(' ') as [string])));
-    await assert.rejects(redis.eval("redis.call('PFADD', 'p')", 0));
+    await assert.rejects(redis.eval("redis.call('LCS', 'p')", 0));
     assert.equal(await redis.eval("redis.pcall('HEXPIRE', 'h') return 1", 0), 1);
     await assert.rejects(cluster.direct({ password: cluster.rootSecret }).call('GEOADD', 'g'));
     assert.deepEqual(logged, [['XADD', 'jobs']]);
     await until('the check names them', async () => {
       const { checks } = (await cluster.root.execute<'overview'>({ type: 'overview' })).overview;
-      return JSON.stringify(checks ?? []).includes('sent GEOADD, HEXPIRE, PFADD and XADD,');
+      return JSON.stringify(checks ?? []).includes('sent GEOADD, HEXPIRE, LCS and XADD,');
     });
     const countsAt = async (address: string | undefined, ...names: string[]) => {
       const page = await scrape(address);

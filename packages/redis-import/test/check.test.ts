@@ -50,7 +50,7 @@ describe('import: the check of a source', function () {
     await t.source.pipeline().select(0).config('RESETSTAT').exec();
     assert.match(
       textOf(await checkSource(from(t.server))),
-      /streams.*\(s \(database 2.*\n.*HyperLogLogs.*\(p .*\n.*keys exceed.*\(l .*\n.*may exceed.*\(h /,
+      /streams.*\(s \(database 2.*\n.*keys exceed.*\(l .*\n.*may exceed.*\(h /,
     );
     assert.equal(codesOf(await checkSource(from(t.server, '/0'))), '');
     assert.equal(codesOf(await checkSource({ ...from(t.server), prefix: 'sess:' })), '');

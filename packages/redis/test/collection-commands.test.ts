@@ -98,7 +98,10 @@ describe('commands on collections', () => {
   });
 
   it('explain what is not supported', async () => {
-    await assert.rejects(redis.pfadd('b', 1), /ERR unknown command 'pfadd'.*does not support HyperLogLogs: use a set/);
+    await assert.rejects(
+      redis.geopos('b', 1),
+      /ERR unknown command 'geopos'.*does not support geospatial indexes: keep/,
+    );
     await assert.rejects(redis.eval("redis.call('XLEN', 'x')", 0), /does not support streams/);
   });
 });

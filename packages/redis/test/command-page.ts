@@ -47,6 +47,15 @@ replicates the whole string. Split a bitmap that changes often into keys of a fe
 limit as commands on collections.
 `;
 
+const hyperLogLogs = `## HyperLogLogs
+
+A HyperLogLog is a string in Redis's format and gives the same counts, so it keeps counting after an import or export.
+It grows to 12 KiB at about 1,700 distinct elements. A \`PFADD\` that returns 1 replicates the whole string.
+
+\`PFCOUNT\` does not store its result in the value, so it is a read that any node serves. It and \`PFMERGE\` read up to
+64 MiB, or about 5,400 full-sized keys. \`PFDEBUG\` and \`PFSELFTEST\` are not supported.
+`;
+
 const permissions = ['none', 'monitor', 'read', 'write', 'admin'] as const;
 type Entry = readonly [name: string, permission: (typeof permissions)[number]];
 
@@ -59,7 +68,7 @@ export function renderCommandPage(): string {
     });
     return `## ${title}\n\n${items.join('')}`;
   });
-  return [introduction, ...sections, collections, bitmaps].join('\n');
+  return [introduction, ...sections, collections, bitmaps, hyperLogLogs].join('\n');
 }
 
 /** A command, and its subcommands that need a different permission. */

@@ -33,7 +33,7 @@ interface OwnInputs {
 type Random = (below: number) => number;
 
 /** The same numbers for the same seed. */
-function randomBy(seed: number): Random {
+export function randomBy(seed: number): Random {
   let state = seed * 0x9e3779b1;
   return (below) => {
     state = (Math.imul(state ^ (state >>> 15), 0x2c1b3c6d) + 0x6d2b79f5) | 0;

@@ -33,7 +33,7 @@ export interface Observations {
 const harmless = new Set(
   `acl asking bgrewriteaof bgsave commandlog debug dump failover hotkeys lastsave latency lolwut migrate module monitor
   pfdebug pfselftest psync replconf replicaof restore restore-asking save sentinel shutdown slaveof sync waitaof host: post
-  ft._list ft.config ft.info hpttl httl pfcount xinfo xlen`.split(/\s+/),
+  ft._list ft.config ft.info hpttl httl xinfo xlen`.split(/\s+/),
 );
 const missingSubcommands = ['client|reply', 'function|load'];
 /** A script takes many times as long in Holdfast. */

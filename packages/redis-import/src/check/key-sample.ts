@@ -12,8 +12,6 @@ const durationMsMax = 2_000;
 const measuredMembers = 16;
 /** Assumed if MEMORY USAGE is denied. */
 const memberBytes = 64;
-/** A HyperLogLog is a string that begins with this, and with a byte for its encoding. */
-const hyperLogLogHeads = ['HYLL\x00', 'HYLL\x01'];
 
 export class KeySample {
   /** The reasons are `too-large`, `maybe-too-large`, and the keys of `missingFeatures`. */
@@ -61,10 +59,6 @@ export class KeySample {
       this.notes.set(database, entry.key, reasonOf(entry));
       if (!entry.isTooLarge) sizeBytes += entry.key.length + entry.bytes;
     }
-    const strings = sized.filter(({ type }) => type === 'string');
-    const heads = await this.#connection.callAll(strings.map(({ key }) => ['GETRANGE', key, 0, 4]));
-    for (const [i, { key }] of strings.entries())
-      if (hyperLogLogHeads.includes(String(heads[i]))) this.notes.set(database, key, 'hyperLogLog');
     return sizeBytes;
   }
 }

@@ -6,7 +6,7 @@ import { requireInteger } from './numbers-in-text.ts';
 import { requireAccess, requireKeys } from './permissions.ts';
 
 /** Writes that only read some of their keys. They store or delete the others, or call commands that do. */
-const readsSomeKeys = /^eval|^bitop$|^copy$|^sort$|store$/;
+const readsSomeKeys = /^eval|^bitop$|^copy$|^pfmerge$|^sort$|store$/;
 
 /** A string that replaces whatever its key holds. */
 interface PlainSet {

@@ -22,6 +22,7 @@ import { counters } from './counters.ts';
 import { databases } from './databases.ts';
 import type { Command } from './definition.ts';
 import { expiry } from './expiry.ts';
+import { hyperLogLogs } from './hyperloglogs.ts';
 import { keys } from './keys.ts';
 import { messages } from './messages.ts';
 import { scriptsOver } from './scripts.ts';
@@ -35,7 +36,7 @@ const commands = new Map<string, Command>();
 
 /** By heading in the manual. After a change, run `scripts/redis-commands.mjs`. */
 export const commandGroups: Readonly<Record<string, readonly Command[]>> = {
-  Strings: [...strings, ...counters, ...bitmaps],
+  Strings: [...strings, ...counters, ...bitmaps, ...hyperLogLogs],
   Hashes: hashes,
   Lists: [...lists, ...listSearch, ...blockingListPops],
   Sets: [...sets, ...setAlgebra],

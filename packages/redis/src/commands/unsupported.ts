@@ -24,7 +24,6 @@ export const missingFeatures = {
     commands: /^geo(add|dist|hash|pos|radius(bymember)?(_ro)?|search(store)?)$/,
     advice: 'keep them in Redis',
   },
-  hyperLogLog: { name: 'HyperLogLogs', commands: /^pf(add|count|merge)$/, advice: 'use a set, or keep them in Redis' },
   fieldExpiry: {
     name: 'hash field expiry',
     commands: /^h(p?expire(at|time)?|p?ttl|persist|[gs]etex)$/,
