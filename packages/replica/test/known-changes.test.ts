@@ -87,10 +87,13 @@ describe('a member that is removed', () => {
     assert.equal(isToldDone, false);
     assert.equal(replica.trust.admit(left.nodeId, claim), 'LEAVING');
     leader.machine.crash();
-    await cluster.until(() => cluster.leader !== undefined, 'the others need it for a leader, and have it');
+    // The removed member votes, but does not win the election itself.
+    cluster.holds = (from, _, { type }) => from === nodeId || (from === left.nodeId && type === 'MsgPreVote');
+    const isCommitted = () => cluster.leader?.node.replica.machine.conf.voters.includes(left.nodeId) === false;
+    await cluster.until(isCommitted, 'the others need it for a leader, and have it');
     cluster.holds = () => false;
     const { membership, trust } = cluster.needLeader().replica;
-    assert.notEqual(cluster.needLeader(), left, 'take another seed');
+    assert.notEqual(cluster.needLeader(), left);
     await cluster.complete(membership.remove(left.nodeId, 5_000));
     assert.equal(trust.admit(left.nodeId, claim), 'REMOVED');
   });

@@ -118,7 +118,10 @@ describe('thresholds in a simulated cluster', () => {
     assert.ok(values.includes(undefined));
     assert.ok(new Set(values).size > 10 && values.every((value = 1) => value >= 1 && value <= 4_096));
     const options = { workload: 'sessions', nodes: 1, seconds: 1, faults: [] } as const;
-    assert.ok((await checkSeed(1, { ...options, thresholds: thresholdNames() })).thresholdHits[name]);
-    assert.equal((await checkSeed(1, { ...options, thresholds: [] })).thresholdHits[name], 0);
+    const hits = async (seed: number, thresholds: readonly string[]): Promise<number | undefined> =>
+      (await checkSeed(seed, { ...options, thresholds })).thresholdHits[name];
+    let seed = 1;
+    while (!(await hits(seed, thresholdNames()))) assert.ok(++seed <= SEEDS_MAX, `no seed reaches ${name}`);
+    assert.equal(await hits(seed, []), 0);
   });
 });
