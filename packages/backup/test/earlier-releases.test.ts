@@ -19,6 +19,7 @@ const releases = [
   { name: 'second', heldVersion: 3 },
   { name: 'third', heldVersion: 4 },
   { name: 'fourth', heldVersion: 5 },
+  { name: 'sixth', heldVersion: 6 },
 ] as const;
 
 for (const { name, heldVersion } of releases) {

@@ -1,4 +1,4 @@
-/** The fixtures are the output of the encoders of release 0.3.0 for the values below. Never regenerate them. */
+/** The fixtures are the output of the encoders of release 0.6.0 for the values below. Only a release may record them. */
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { decodeArray, encodeArray, type Packed, type ReplyTarget, RequestError } from '@holdfast/protocol';
@@ -30,7 +30,7 @@ import { decodeDescriptor, encodeDescriptor } from '../src/status/node-descripto
 import { decodeFigures, encodeFigures } from '../src/status/node-figures.ts';
 
 const fixtures: Record<string, string> = JSON.parse(
-  readFileSync(new URL('fixtures/peer-frames-0.3.0.json', import.meta.url), 'utf8'),
+  readFileSync(new URL('fixtures/peer-frames-0.6.0.json', import.meta.url), 'utf8'),
 );
 const recorded = (name: string): Uint8Array => new Uint8Array(Buffer.from(fixtures[name] ?? assert.fail(name), 'hex'));
 const hex = (frame: Uint8Array | undefined): string => Buffer.from(frame ?? []).toString('hex');
@@ -73,7 +73,7 @@ function checkQuery<K extends QueryKind>(
   check<ResponseOf<K>>(`${name} response`, queryMethods[kind].response, response);
 }
 
-describe('peer frames have the bytes of 0.3.0, and may gain fields', () => {
+describe('peer frames have the bytes of 0.6.0, and may gain fields', () => {
   check('join hello', joinHandshake.request, { challenge: filled(32, 1), hasToken: true, useNextSecret: false });
   check('join hello, next secret', joinHandshake.request, {
     challenge: filled(32, 1),
@@ -132,16 +132,14 @@ describe('peer frames have the bytes of 0.3.0, and may gain fields', () => {
   checkQuery('redis-port', {}, null, 'redis-port, none');
   checkQuery('slowlog', { limit: 10, token: 'app', reset: false }, { json: '[]' });
   checkQuery('redis-state', { body }, proof);
-
-  it('Sentinel reports, to which the names were appended', () => {
-    const report = { ...endpoints, inService: [2, 3], master: { epoch: 4, nodeId: 2, address: endpoints.redis } };
-    const { encode, decode } = queryMethods['redis-endpoints'].response;
-    const named = { ...report, names: ['sessions'] };
-    const fieldsOf = (frame: Uint8Array) => decodeArray(frame, 'the report')[1] as Packed[];
-    assert.deepEqual(fieldsOf(encode(named)), [...fieldsOf(recorded('redis-endpoints response')), named.names]);
-    assert.deepEqual(decode(recorded('redis-endpoints response')), report);
-    assert.deepEqual(decode(encode(named)), named);
-  });
+  checkQuery('echo', { padding: body }, { padding: body });
+  checkQuery('packet-loss', { isOutOfService: true }, { hasWorkingPath: false });
+  checkQuery('flush-messages', {}, {});
+  const master = { epoch: 4, nodeId: 2, address: endpoints.redis };
+  const report = { ...endpoints, inService: [2, 3], master, names: ['sessions'] };
+  checkQuery('redis-endpoints', report, report);
+  const published = { publisher: 'p', number: 7, database: 1, isSharded: false, channel: Buffer.from('news') };
+  checkQuery('publish-numbered', { messages: [{ ...published, message: body }] }, {});
 
   it('nested records', () => {
     const members = [[2, 'peer-2', address, 'n2', 'later']];
@@ -173,9 +171,11 @@ describe('peer frames have the bytes of 0.3.0, and may gain fields', () => {
       hex(encodeRequest('cluster', 9, { ...write, identity: null, operationCode: 64 })),
       fixtures['forwarded query'],
     );
-    // A node of 0.6.0 requires the appended flag.
-    const scopedReply = encodeArray([...(decodeArray(recorded('forwarded reply'), 'the fixture') as Packed[]), true]);
-    assert.equal(hex(encodeReply(9, 'drain', { node: 'n2' })), hex(scopedReply));
+    assert.equal(hex(encodeReply(9, 'drain', { node: 'n2' })), fixtures['forwarded reply']);
+    const limited = { ...write, sinceLogTimeMs: 1.7e12, validMs: 200 };
+    assert.equal(hex(encodeRequest('cluster', 9, limited)), fixtures['forwarded write, with a validity']);
+    const scoped = { ...write, identity: null, operationCode: 64, scope: { prefix: 'a/', db: 1 } };
+    assert.equal(hex(encodeRequest('cluster', 9, scoped)), fixtures['forwarded query, with a scope']);
     assert.equal(hex(encodeRefusal(9, failure)), fixtures['forwarded refusal']);
     const calls: unknown[][] = [];
     const note = (...values: unknown[]): void => void calls.push(values);
@@ -196,13 +196,13 @@ describe('peer frames have the bytes of 0.3.0, and may gain fields', () => {
   it('gossip', () => {
     const backup = { timeMs: 1.6e12, runningMs: null, problem: 'failed', warning: null };
     const state = { appliedIndex: 900, term: 6, sessions: 10, wallMs: 1.7e12, bootCounter: 5, backup };
-    const descriptor = { ...member, ...state, role: 'leader', version: '0.3.0', disk: 'low' } as const;
+    const descriptor = { ...member, ...state, role: 'leader', version: '0.6.0', disk: 'low' } as const;
     assert.equal(hex(encodeDescriptor(descriptor, 9)), fixtures.descriptor);
     assert.deepEqual(decodeDescriptor(extended(recorded('descriptor'))), { descriptor, sequence: 9 });
     const metrics = decodeFigures(recorded('figures'));
     const { http, readP99Ms, redisClients } = metrics.figures;
     assert.deepEqual([http, readP99Ms, redisClients], ['10.0.0.2:8400', 1.5, 4]);
-    // Release 0.3.0 ignores trailing values here, so only the beginning must match.
+    // Release 0.6.0 ignores trailing values here, so only the beginning must match.
     const before = decodeArray(recorded('figures'), 'the fixture');
     assert.deepEqual(decodeArray(encodeFigures(metrics), 'the metrics').slice(0, before.length), before);
   });
