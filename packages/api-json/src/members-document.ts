@@ -28,6 +28,7 @@ const documents: Readonly<Record<CollectionKind, (member: CollectionMember, inde
   set: ({ name }) => ({ member: toJson(decodeStored(name)) }),
   list: ({ value }, index) => ({ index, value: toJson(decodeStored(value)) }),
   zset: ({ name, score }) => ({ member: bytesJson(name), score: toJson(score) }),
+  stream: ({ name, value }) => ({ name: toJson(name), value: toJson(value) }),
 };
 
 export function membersDocument(

@@ -4,7 +4,6 @@ import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import type { EmbeddedNode } from '@holdfast/node';
 import { downgradeNode } from '@holdfast/node/offline';
-import { machineVersionMax } from '@holdfast/protocol';
 import { unpackArchive } from '../../base/test/archive.ts';
 import { useRealNodes } from '../../node/test/real-nodes.ts';
 import { restoreBackup } from '../src/index.ts';
@@ -55,7 +54,7 @@ for (const { name, heldVersion } of releases) {
         assert.equal((await downgrade()).machineVersion, heldVersion);
         await checkLast(await start(kind, keys));
         await stopAll();
-        assert.equal((await downgrade()).machineVersion, machineVersionMax);
+        await assert.rejects(downgrade(), /switched to state machine version 7, which the previous release cannot run/);
 
         const node = await start(kind, keys);
         await checkLast(node);

@@ -1,8 +1,32 @@
-/** Hashes, sets, lists and sorted sets as the state machine stores them. */
+/** Hashes, sets, lists, sorted sets and streams as the state machine stores them. */
+import { sinceVersion } from './machine-versions.ts';
 
+/** The kinds whose members are the user's own. Those of a stream are the rows of `stream-rows.ts`. */
+export const basicKinds = ['hash', 'set', 'list', 'zset'] as const;
 /** The position in this list is stored and logged. */
-export const collectionKinds = ['hash', 'set', 'list', 'zset'] as const;
+export const collectionKinds = [...basicKinds, 'stream'] as const;
 export type CollectionKind = (typeof collectionKinds)[number];
+
+let known: readonly CollectionKind[] = collectionKinds;
+
+/** The kinds that decoders accept. */
+export function knownKinds(): readonly CollectionKind[] {
+  return known;
+}
+
+/**
+ * Runs synchronous code with the kinds of a state machine version. A log entry that names a later kind must fail at the
+ * same point, and with the same message, as on a node that has never heard of that kind.
+ */
+export function withKindsOf<T>(version: number, run: () => T): T {
+  const previous = known;
+  known = version < sinceVersion.streams ? basicKinds : collectionKinds;
+  try {
+    return run();
+  } finally {
+    known = previous;
+  }
+}
 
 /** Parts that a kind does not use are empty or 0. */
 export interface CollectionMember {
@@ -14,7 +38,7 @@ export interface CollectionMember {
   readonly score: number;
 }
 
-/** Lists have `insert` and `remove`. The other kinds have `put` and `delete`, and sorted sets also `remove`. */
+/** Lists have `insert` and `remove`. The other kinds have `put` and `delete`, and sorted sets and streams also `remove`. */
 export type MemberChange =
   | ({ readonly type: 'put' } & CollectionMember)
   | { readonly type: 'delete'; readonly name: Uint8Array }
@@ -31,9 +55,9 @@ export interface Collection {
   find(name: Uint8Array): CollectionMember | undefined;
   /** By rank, excluding `to`. Both bounds are clamped. Hashes and sets are ordered by a hash of the name. */
   range(from: number, to: number, isReverse?: boolean): Iterable<CollectionMember>;
-  /** The number of members of a sorted set that sort before a score, a name, or both. */
+  /** The number of members of a sorted set or stream that sort before a score, a name, or both. */
   countBelow(score: number | undefined, name: Uint8Array | undefined, orEqual: boolean): number;
-  /** Not for lists. The first and last cursor is 0. */
+  /** Not for lists or streams. The first and last cursor is 0. */
   scan(cursor: number, count: number): { readonly cursor: number; readonly items: readonly CollectionMember[] };
   apply(change: MemberChange): void;
 }

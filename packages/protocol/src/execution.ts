@@ -66,6 +66,8 @@ export interface LeaderView {
   backlogBytes?(): number;
   /** Why the active state machine version cannot write this ID; undefined if it can. */
   refuseId?(id: string): Failure | undefined;
+  /** The active state machine version. */
+  readonly version?: number;
   /** Why a quota would refuse these changes; undefined if none would. */
   refuseQuota?(operations: Effects['operations']): Failure | undefined;
   /**

@@ -89,4 +89,5 @@ export * from './overview/overview.ts';
 export type * from './overview/slow-log.ts';
 export * from './request-sink.ts';
 export * from './retry-policy.ts';
+export * from './stream-rows.ts';
 export * from './timeouts.ts';

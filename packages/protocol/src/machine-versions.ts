@@ -74,7 +74,20 @@ export const sinceVersion = {
   stepBack: 6,
   /** A frame between members names the term of the leader that its log time comes from. */
   timeTerm: 6,
+
+  // Version 7, release 0.7.0.
+  /** Streams are a kind of collection. */
+  streams: 7,
 } as const;
 
 /** The newest state machine version that this code can run. */
-export const machineVersionMax = 6;
+export const machineVersionMax = 7;
+
+/** Why a cluster at this version cannot store streams; undefined if it can. */
+export function refuseStreams(version: number): { code: 'NOT_SUPPORTED'; problem: string } | undefined {
+  if (version >= sinceVersion.streams) return undefined;
+  return {
+    code: 'NOT_SUPPORTED',
+    problem: `streams need state machine version ${sinceVersion.streams}, and the cluster is at ${version}: upgrade every node, and remove --hold-upgrade`,
+  };
+}

@@ -44,22 +44,22 @@ describe('the monitoring of proxies', () => {
       log: (_level, _message, fields) => void (fields?.command && logged.push([fields.command, fields.token])),
     });
     const redis = cluster.direct({ port: proxy.port, password: await cluster.createToken('jobs') });
-    for (const line of ['XADD s', 'xadd s', 'MODULE LIST', 'WAITAOF 0 0 0', 'SENTINEL MASTERS', 'CLUSTER SLOTS'])
+    for (const line of ['XDELEX s', 'xdelex s', 'MODULE LIST', 'WAITAOF 0 0 0', 'SENTINEL MASTERS', 'CLUSTER SLOTS'])
       await assert.rejects(redis.call(...(line.split(' ') as [string])));
     await assert.rejects(redis.eval("redis.call('LCS', 'p')", 0));
     assert.equal(await redis.eval("redis.pcall('HEXPIRE', 'h') return 1", 0), 1);
     await assert.rejects(cluster.direct({ password: cluster.rootSecret }).call('GEOADD', 'g'));
-    assert.deepEqual(logged, [['XADD', 'jobs']]);
+    assert.deepEqual(logged, [['XDELEX', 'jobs']]);
     await until('the check names them', async () => {
       const { checks } = (await cluster.root.execute<'overview'>({ type: 'overview' })).overview;
-      return JSON.stringify(checks ?? []).includes('sent GEOADD, HEXPIRE, LCS and XADD,');
+      return JSON.stringify(checks ?? []).includes('sent GEOADD, HEXPIRE, LCS and XDELEX,');
     });
     const countsAt = async (address: string | undefined, ...names: string[]) => {
       const page = await scrape(address);
       return names.map((name) => numberIn(page, `holdfast_redis_unsupported_commands_total{command="${name}"}`));
     };
-    assert.deepEqual(await countsAt(proxy.http, 'xadd', 'other'), [2, 3]);
-    assert.deepEqual(await countsAt(cluster.servers[0]?.node.http, 'xadd', 'geoadd', 'hexpire'), [0, 1, 1]);
+    assert.deepEqual(await countsAt(proxy.http, 'xdelex', 'other'), [2, 3]);
+    assert.deepEqual(await countsAt(cluster.servers[0]?.node.http, 'xdelex', 'geoadd', 'hexpire'), [0, 1, 1]);
     redis.disconnect();
   });
 

@@ -7,7 +7,8 @@ import { tcpKeepAlive } from '@holdfast/base';
 import { listenAt, OpenSockets, ServedCertificate } from '@holdfast/frontend';
 import { invalid, problemOf } from '@holdfast/protocol';
 import type { RedisBackend } from './backend.ts';
-import { Waiters } from './blocking/waiters.ts';
+import { PopWaiters } from './blocking/pop-waiters.ts';
+import { StreamWaiters } from './blocking/stream-waiters.ts';
 import type { PortFacts } from './connection/client-session.ts';
 import { Connection } from './connection/connection.ts';
 import { movingPush, movingSeconds } from './connection/moving.ts';
@@ -49,7 +50,7 @@ export class RedisPort {
   readonly #server: Server;
   readonly #sockets: OpenSockets;
   readonly #dispatcher: Dispatcher;
-  readonly #waiters: Waiters;
+  readonly #waiters: { readonly pops: PopWaiters; readonly streams: StreamWaiters };
   readonly #connections = new Map<number, Connection>();
   /** Those that have been told to move. */
   readonly #moving = new WeakSet<Connection>();
@@ -74,7 +75,10 @@ export class RedisPort {
     const tcpPort = (): number => (server.address() as AddressInfo | null)?.port ?? 0;
     this.facts = portFacts(backend, statistics, this.#connections, tcpPort);
     this.#dispatcher = new Dispatcher(backend.soon, environmentOf(this.facts), backend.cluster, this.facts.slowRuns);
-    this.#waiters = new Waiters(backend.requests, backend.cluster);
+    this.#waiters = {
+      pops: new PopWaiters(backend.requests, backend.cluster),
+      streams: new StreamWaiters(backend.requests, backend.cluster, this.#dispatcher),
+    };
   }
 
   /** @throws {RequestError} VALIDATION */

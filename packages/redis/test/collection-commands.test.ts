@@ -102,7 +102,7 @@ describe('commands on collections', () => {
       redis.geopos('b', 1),
       /ERR unknown command 'geopos'.*does not support geospatial indexes: keep/,
     );
-    await assert.rejects(redis.eval("redis.call('XLEN', 'x')", 0), /does not support streams/);
+    await assert.rejects(redis.eval("redis.call('GEOPOS', 'x')", 0), /does not support geospatial/);
   });
 });
 

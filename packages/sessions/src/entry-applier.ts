@@ -1,5 +1,12 @@
 import { Threshold } from '@holdfast/base';
-import { type BatchCommand, type Command, decodeBatch, type Failure, type RequestIdentity } from '@holdfast/protocol';
+import {
+  type BatchCommand,
+  type Command,
+  decodeBatch,
+  type Failure,
+  type RequestIdentity,
+  withKindsOf,
+} from '@holdfast/protocol';
 import type { ConfState, LogIndex, Term } from '@holdfast/raft';
 import type { ClientTable } from './clients/client-table.ts';
 import { type CommandRunner, decodeOrFailure } from './commands/command-runner.ts';
@@ -51,7 +58,11 @@ export class EntryApplier {
   }
 
   /** @throws {RequestError} before anything is applied, and the node must stop */
-  apply({ index, term, payload }: LogEntry, revisionMax: number, filter?: CommandFilter): Applied {
+  apply(entry: LogEntry, revisionMax: number, filter?: CommandFilter): Applied {
+    return withKindsOf(this.#parts.context.state.version, () => this.#apply(entry, revisionMax, filter));
+  }
+
+  #apply({ index, term, payload }: LogEntry, revisionMax: number, filter?: CommandFilter): Applied {
     this.#checkNext(index);
     if (payload.length === 0) {
       this.#advance(index, term);

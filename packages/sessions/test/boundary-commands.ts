@@ -1,9 +1,9 @@
 /** Random commands of every type that a client can cause, made of boundary IDs, names, values and sizes. */
 import {
+  basicKinds,
   type ClientCommand,
   type Command,
   checkCommand,
-  collectionKinds,
   encodeCommandBody,
   encodeValue,
   limits,
@@ -118,7 +118,7 @@ export class BoundaryCommands {
     }),
     'load-members': () => {
       const { id } = this.#current();
-      const kind = this.#random.pick(collectionKinds);
+      const kind = this.#random.pick(basicKinds);
       const members = this.#some(40, () => ({
         name: kind === 'list' ? new Uint8Array(0) : encodeValue(this.#inputs.name(1_100)),
         value: kind === 'hash' || kind === 'list' ? this.#value(1_100) : new Uint8Array(0),

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { type CollectionKind, collectionKinds, decodeValue, type MemberChange } from '@holdfast/protocol';
+import { basicKinds, type CollectionKind, decodeValue, type MemberChange } from '@holdfast/protocol';
 import { finish } from '../src/hash.ts';
 import { requireNativeData } from '../src/index.ts';
 import { addition, assertEmpty, collectionAt, edit, effects, nameIn } from './collection-harness.ts';
@@ -85,7 +85,7 @@ function assertMatches(node: Driven, id: string, model: Model, below: Below): vo
 }
 
 describe('collections against a model', () => {
-  for (const kind of collectionKinds) {
+  for (const kind of basicKinds) {
     for (const pageBytes of [128, 512]) {
       it(`a ${kind} with pages of ${pageBytes} bytes grows, shrinks, moves and leaves nothing behind`, async () => {
         let draws = pageBytes * 1_000_003;

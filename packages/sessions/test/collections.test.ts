@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import {
+  basicKinds,
   type Command,
-  collectionKinds,
   decodeValue,
   encodeValue,
   incrementCommand,
@@ -134,7 +134,7 @@ describe('collections stored as trees', () => {
     assertEmpty(node);
   });
 
-  for (const kind of collectionKinds) {
+  for (const kind of basicKinds) {
     it(`touch few pages to change a large ${kind}, and free it in steps`, async () => {
       const node = await openAtVersion(3);
       node.done(1, effects(edit('k', kind, null, additions(kind, 5_000), { pageBytes: 256 })));

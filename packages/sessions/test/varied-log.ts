@@ -1,7 +1,7 @@
 /** A reproducible log with every command. It is written against a live machine, so that commands find what they name. */
 import {
+  basicKinds,
   type Command,
-  collectionKinds,
   encodeBatch,
   encodeCommandBody,
   encodeValue,
@@ -80,7 +80,7 @@ class LogWriter {
 
   redis(): void {
     const { machine, log } = this.#node;
-    for (const kind of collectionKinds) {
+    for (const kind of basicKinds) {
       this.#run(effects(edit(kind, kind, null, additions(kind, 60), { ttlMs: DAY_MS })));
       const removal: MemberChange =
         kind === 'list' ? { type: 'remove', from: 3, to: 40 } : { type: 'delete', name: nameIn(kind, 'm7') };

@@ -12,7 +12,7 @@ export const limits = {
   valueItemsMax: 1_048_576,
   /** Top-level fields or members of data over 1 MiB. A change to one of them rewrites all. */
   largeValueMembersMax: 65_536,
-  /** A Redis hash, set, list or sorted set. */
+  /** A Redis hash, set, list or sorted set, or the rows of a stream. */
   collectionMembersMax: 10_000_000,
   collectionBytesMax: 1_024 * 1_048_576,
   /** Data that `take` returns. The reply is kept for retries, and must fit the frame of every client. */

@@ -16,7 +16,7 @@ export interface Expiring {
 
 export type Entry = Expiring & { readonly value: RedisValue };
 
-const addCommands = { string: 'SET', hash: 'HSET', set: 'SADD', list: 'RPUSH', zset: 'ZADD' } as const;
+const addCommands = { string: 'SET', hash: 'HSET', set: 'SADD', list: 'RPUSH', zset: 'ZADD', stream: 'XADD' } as const;
 /** Even, so that pairs stay together. */
 const argumentsMax = 2_000;
 /** Restarted by each page. The staging key of an export that is killed expires. */

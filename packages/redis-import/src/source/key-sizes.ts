@@ -12,7 +12,7 @@ export interface SizedKey {
   isTooLarge: boolean;
 }
 
-const countCommands: Readonly<Record<CollectionKind, string>> = {
+const countCommands: Readonly<Record<Exclude<CollectionKind, 'stream'>, string>> = {
   hash: 'HLEN',
   set: 'SCARD',
   list: 'LLEN',
@@ -21,7 +21,7 @@ const countCommands: Readonly<Record<CollectionKind, string>> = {
 /** Measuring every member of a large collection would block the source. */
 const samplesMax = 20_000;
 
-export function isCollection(entry: SizedKey): entry is SizedKey & { readonly type: CollectionKind } {
+export function isCollection(entry: SizedKey): entry is SizedKey & { readonly type: keyof typeof countCommands } {
   return Object.hasOwn(countCommands, entry.type);
 }
 

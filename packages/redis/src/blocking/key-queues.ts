@@ -14,10 +14,14 @@ export interface KeyQueue<Waiter> {
 export class KeyQueues<Waiter> {
   /** Their keys may have changed since their sizes were last read. */
   readonly changed = new Set<KeyQueue<Waiter>>();
-  readonly #byType = { list: new Map<string, KeyQueue<Waiter>>(), zset: new Map<string, KeyQueue<Waiter>>() };
+  readonly #byType: Record<BlockingPop['type'], Map<string, KeyQueue<Waiter>>> = {
+    list: new Map(),
+    zset: new Map(),
+    stream: new Map(),
+  };
 
   get isEmpty(): boolean {
-    return this.#byType.list.size + this.#byType.zset.size === 0;
+    return this.#byType.list.size + this.#byType.zset.size + this.#byType.stream.size === 0;
   }
 
   /** Returns one queue for each distinct key, and creates those that are missing. The caller must join them all. */
@@ -49,6 +53,7 @@ export class KeyQueues<Waiter> {
     const name = nameOf(id);
     this.markChanged(this.#byType.list.get(name));
     this.markChanged(this.#byType.zset.get(name));
+    this.markChanged(this.#byType.stream.get(name));
   }
 
   markAllChanged(): void {

@@ -18,7 +18,7 @@ export function planPops(sizes: ReadonlyMap<WaitQueue, number>, newcomers: reado
   /** The token whose batch may use a queue. Null: none, because one of its waiters is deferred. */
   const owners = new Map<WaitQueue, string | null>();
   for (const waiter of candidatesOf(sizes, newcomers)) {
-    const { call, count, sizeBytes } = waiter.request;
+    const { count, sizeBytes } = waiter.request;
     const source = waiter.queues.find((queue) => {
       const size = left.get(queue) ?? 0;
       // As in Redis, another type fails a new command but does not wake a blocked one.
@@ -27,8 +27,7 @@ export function planPops(sizes: ReadonlyMap<WaitQueue, number>, newcomers: reado
     if (source === undefined) continue;
     const size = left.get(source) ?? 0;
     if (size > 0) left.set(source, Math.max(0, size - count));
-    const { name, role, scope } = call.requester.principal;
-    const token = JSON.stringify([name, role, scope]);
+    const { token } = waiter;
     const batch = batches.get(token) ?? { waiters: [], sizeBytes: 0 };
     const isFull =
       batch.waiters.length > 0 &&

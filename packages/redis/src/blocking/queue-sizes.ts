@@ -11,8 +11,6 @@ import type { WaitQueue } from './waiter.ts';
 /** The size of a key that holds another type. */
 export const otherType = -1;
 
-const sizeCommands = { list: Buffer.from('llen'), zset: Buffer.from('zcard') };
-
 type Execute = (requester: Requester, units: readonly Unit[]) => Promise<readonly Outcome[]>;
 
 /** Reads each key with the token of its first waiter. */
@@ -37,7 +35,7 @@ export async function countWith(
 ): Promise<[WaitQueue, number][]> {
   const calls = queues.map(({ id, type }) => {
     const database = databaseOf(id);
-    const name = sizeCommands[type];
+    const name = Buffer.from(type === 'list' ? 'llen' : 'zcard');
     return new Call(requester, executableOf(name), [name, keyOf(database, id) ?? Buffer.alloc(0)], [id], database);
   });
   const [outcome] = await execute(requester, [{ calls, watched: [], version: 2 }]);

@@ -29,6 +29,8 @@ export class Waiter {
   readonly number: number;
   /** In the order in which the command names their keys. */
   readonly queues: readonly WaitQueue[];
+  /** Equal for waiters with the same rights, which may share a request. */
+  readonly token: string;
   /** Its keys were found to have no element for it. Until then it cannot time out. */
   isBlocked = false;
   isDone = false;
@@ -42,6 +44,8 @@ export class Waiter {
     this.request = request;
     this.number = number;
     this.queues = queues;
+    const { name, role, scope } = request.call.requester.principal;
+    this.token = JSON.stringify([name, role, scope]);
     if (Number.isFinite(request.timeoutMs)) this.#timeOutAt(clock, clock.monotonicMs() + request.timeoutMs);
   }
 

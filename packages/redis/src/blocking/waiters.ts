@@ -2,24 +2,23 @@ import { isLateWrite, type RequestService } from '@holdfast/frontend';
 import { isRequestError, type SessionChange } from '@holdfast/protocol';
 import type { ClusterAccess } from '../access/cluster-access.ts';
 import { executeOnLeader, runUnits } from '../execution/dispatcher.ts';
-import { replyErrorOf } from '../execution/problems.ts';
+import { Overloaded, replyErrorOf } from '../execution/problems.ts';
 import type { ChangeListener } from '../messages/change-feed.ts';
-import { EncodedReply, isError, type Reply } from '../protocol/reply.ts';
+import { EncodedReply, isError, nullList, type Reply } from '../protocol/reply.ts';
 import { KeyQueues } from './key-queues.ts';
-import { planPops } from './pop-plan.ts';
 import { type PopRequest, Waiter, type WaitQueue } from './waiter.ts';
 
 const overloadPauseMs = 100;
 
 /**
- * The blocking commands of one node. Waiting is local: the cluster sees only ordinary pops, which take effect at most once.
+ * Blocking commands of one node. Waiting is local: the cluster sees only ordinary pops, which take effect at most once.
  *
- * They are served in rounds, one at a time. A round reads the sizes of the keys that have changed or have a new waiter,
+ * They are served in rounds, one at a time. A round reads the keys that have changed or have a new waiter,
  * and sends pops for the elements found. A pop that loses to another node takes nothing, and its waiter keeps its position.
  */
-export class Waiters implements ChangeListener {
+export abstract class Waiters implements ChangeListener {
   readonly #service: RequestService;
-  readonly #cluster: ClusterAccess;
+  protected readonly cluster: ClusterAccess;
   readonly #queues = new KeyQueues<Waiter>();
   /** Not blocked yet, in the order of arrival. */
   readonly #newcomers = new Set<Waiter>();
@@ -29,16 +28,16 @@ export class Waiters implements ChangeListener {
 
   constructor(requests: RequestService, cluster: ClusterAccess) {
     this.#service = requests;
-    this.#cluster = cluster;
+    this.cluster = cluster;
   }
 
   /** The request is never done before this returns. */
   add(request: PopRequest): Waiter {
-    if (this.#queues.isEmpty) this.#cluster.changes.subscribe(this);
+    if (this.#queues.isEmpty) this.cluster.changes.subscribe(this);
     const onDone = (reply: Reply | undefined): void => {
       this.#newcomers.delete(waiter);
       this.#queues.leave(waiter, waiter.queues);
-      if (this.#queues.isEmpty) this.#cluster.changes.unsubscribe(this);
+      if (this.#queues.isEmpty) this.cluster.changes.unsubscribe(this);
       request.onDone(reply);
     };
     const queues = this.#queues.of(request);
@@ -72,38 +71,19 @@ export class Waiters implements ChangeListener {
   async #serve(): Promise<void> {
     while (this.#hasWork) {
       this.#isOverloaded = false;
-      await this.#runRound();
+      const { newcomers, queues } = this.#takeWork();
+      await this.runRound(newcomers, queues);
       if (this.#isOverloaded) await new Promise<void>((resolve) => this.#service.clock.after(overloadPauseMs, resolve));
     }
     this.#isServing = false;
   }
 
-  async #runRound(): Promise<void> {
-    const { newcomers, queues } = this.#takeWork();
-    let sizes: Map<WaitQueue, number>;
-    try {
-      sizes = await this.#readSizes(newcomers, queues);
-    } catch (error) {
-      // A node that cannot read would leave its waiters blocked while other nodes have elements for them.
-      const blocked = queues.flatMap(({ waiters }) => [...waiters].filter(({ isBlocked }) => isBlocked));
-      this.#fail(newcomers.concat(blocked), error, true);
-      for (const queue of queues) this.#queues.markChanged(queue);
-      return;
-    }
-    const { batches, deferred } = planPops(sizes, newcomers);
-    const chosen = new Set(batches.flat().concat(deferred));
-    const unserved = newcomers.filter((waiter) => !chosen.has(waiter));
-    for (const waiter of unserved) if (waiter.queues.every((queue) => sizes.get(queue) === 0)) this.#block(waiter);
-    const results = await Promise.all(batches.map((batch) => this.#pop(batch)));
-    // The elements that the other newcomers saw have gone to earlier waiters.
-    if (deferred.length === 0 && results.every(Boolean)) for (const waiter of unserved) this.#block(waiter);
-    // A pop that failed or was not sent leaves its element, and causes no change.
-    for (const [queue, size] of sizes) if (size > 0) this.#queues.markChanged(queue);
-  }
+  /** Ends or blocks waiters. A newcomer that is neither ended nor blocked is part of a later round too. */
+  protected abstract runRound(newcomers: readonly Waiter[], queues: readonly WaitQueue[]): Promise<void>;
 
-  #readSizes(newcomers: readonly Waiter[], queues: readonly WaitQueue[]): Promise<Map<WaitQueue, number>> {
-    const requesters = newcomers.map(({ request }) => request.call.requester);
-    return this.#cluster.queueSizes(queues, requesters);
+  /** Makes these queues part of a later round, even if their keys do not change. */
+  protected revisit(queues: readonly WaitQueue[]): void {
+    for (const queue of queues) this.#queues.markChanged(queue);
   }
 
   /** Limits each kind of work, so that neither starves. All keys of a newcomer are read together. */
@@ -123,38 +103,38 @@ export class Waiters implements ChangeListener {
   }
 
   /** Resolves to whether every pop was executed without an error. */
-  async #pop(batch: readonly Waiter[]): Promise<boolean> {
+  protected async pop(batch: readonly Waiter[]): Promise<boolean> {
     const waiters = batch.filter(({ isDone }) => !isDone);
     const requester = waiters[0]?.request.call.requester;
     if (requester === undefined) return false;
     const units = waiters.map(({ request: { call, version } }) => ({ calls: [call], watched: undefined, version }));
     for (const waiter of waiters) waiter.beginPop();
     try {
-      const outcomes = await executeOnLeader(this.#cluster, requester, units);
+      const outcomes = await executeOnLeader(this.cluster, requester, units);
       for (const [at, waiter] of waiters.entries()) {
         const reply = outcomes[at]?.reply;
         if (reply === undefined) continue;
-        if (isNull(reply)) this.#block(waiter);
+        if (isNull(reply)) this.block(waiter);
         else waiter.finish(reply);
       }
       return outcomes.length === batch.length && !outcomes.some(({ reply }) => isError(reply));
     } catch (error) {
       const isLate = ({ request }: Waiter): boolean => request.call.requester.isLate();
-      this.#fail(isLateWrite(error) ? waiters.filter(isLate) : waiters, error, false);
+      this.fail(isLateWrite(error) ? waiters.filter(isLate) : waiters, error, false);
       return false;
     } finally {
       for (const waiter of waiters) waiter.endPop();
     }
   }
 
-  #block(waiter: Waiter): void {
+  protected block(waiter: Waiter): void {
     this.#newcomers.delete(waiter);
     waiter.block();
   }
 
   /** Overload refuses only new commands. */
-  #fail(waiters: readonly Waiter[], error: unknown, isRead: boolean): void {
-    const isOverload = isRequestError(error) && error.code === 'OVERLOADED';
+  protected fail(waiters: readonly Waiter[], error: unknown, isRead: boolean): void {
+    const isOverload = error instanceof Overloaded || (isRequestError(error) && error.code === 'OVERLOADED');
     this.#isOverloaded ||= isOverload;
     const reply = replyErrorOf(error, isRead);
     for (const waiter of waiters) if (!isOverload || !waiter.isBlocked) waiter.finish(reply);
@@ -162,6 +142,7 @@ export class Waiters implements ChangeListener {
 }
 
 /** `_` in RESP3, `$-1` or `*-1` in RESP2. */
-function isNull(reply: Reply): boolean {
+export function isNull(reply: Reply): boolean {
+  if (reply === nullList) return true;
   return reply instanceof EncodedReply && /^(_|[$*]-)/.test(String.fromCharCode(...reply.bytes.subarray(0, 2)));
 }

@@ -16,7 +16,7 @@ interface PlainSet {
 
 /** What a blocking command waits for. */
 export interface BlockingPop {
-  readonly type: 'list' | 'zset';
+  readonly type: 'list' | 'zset' | 'stream';
   /** It pops from the first of these keys that has an element. */
   readonly ids: readonly string[];
   /** The number of elements that it takes at most. */
@@ -51,8 +51,11 @@ export interface KeyCommand extends Named {
   readonly plainSet?: (call: Call) => PlainSet | undefined;
   /** The same for a call that only gives its key a TTL. */
   readonly plainTtlMs?: (call: Call) => number | undefined;
-  /** Outside transactions and scripts, the command waits until `run` has a result other than null. @throws {ReplyError} */
-  readonly blocking?: (call: Call) => BlockingPop;
+  /**
+   * Outside transactions and scripts, the command waits until `run` has a result other than null. Undefined: this call does not.
+   * @throws {ReplyError}
+   */
+  readonly blocking?: (call: Call) => BlockingPop | undefined;
   /** Runs it in steps, for more keys than one atomic write holds. */
   readonly inParts?: (call: Call) => Promise<Reply>;
 }
@@ -111,6 +114,16 @@ export class Call {
   /** For one atomic write. */
   get hasTooManyKeys(): boolean {
     return writtenKeys.isExceededBy(this.keys.length);
+  }
+
+  /** Undefined unless it may wait. `run` reports invalid arguments. */
+  get blocking(): BlockingPop | undefined {
+    try {
+      return this.command.blocking?.(this);
+    } catch (error) {
+      if (error instanceof ReplyError) return undefined;
+      throw error;
+    }
   }
 
   get plainSet(): PlainSet | undefined {

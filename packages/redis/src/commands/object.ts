@@ -12,6 +12,7 @@ const largeEncodings = { hash: 'hashtable', set: 'hashtable', list: 'quicklist',
 const help = ['ENCODING <key>: the closest Redis encoding.', 'REFCOUNT <key>: always 1.'];
 
 function encodingOf(keyspace: Keyspace, id: string, type: ValueType): string {
+  if (type === 'stream') return type;
   if (type !== 'string') return (keyspace.valueBytes(id) ?? 0) <= listpackBytesMax ? 'listpack' : largeEncodings[type];
   const value = keyspace.string(id) ?? Buffer.alloc(0);
   if (integerIn(value) !== undefined) return 'int';

@@ -28,6 +28,11 @@ import { messages } from './messages.ts';
 import { scriptsOver } from './scripts.ts';
 import { server } from './server.ts';
 import { slowlog } from './slowlog.ts';
+import { streamEntries } from './streams/entries.ts';
+import { xgroup } from './streams/groups.ts';
+import { xinfo } from './streams/info.ts';
+import { pendingEntries } from './streams/pending.ts';
+import { streamProbe, streamReads } from './streams/reads.ts';
 import { strings } from './strings.ts';
 import { transactions } from './transactions.ts';
 import { replicasAt, wait } from './wait.ts';
@@ -41,6 +46,7 @@ export const commandGroups: Readonly<Record<string, readonly Command[]>> = {
   Lists: [...lists, ...listSearch, ...blockingListPops],
   Sets: [...sets, ...setAlgebra],
   'Sorted sets': [...sortedSets, ...sortedSetRanges, ...sortedSetAlgebra, ...blockingSortedSetPops],
+  Streams: [...streamEntries, ...streamReads, xgroup, ...pendingEntries, xinfo],
   Keys: [...keys, ...sort],
   Expiry: expiry,
   Databases: databases,
@@ -63,7 +69,7 @@ export function commandOf(name: Buffer): Command | undefined {
 
 /** The form of a command that runs on a keyspace. A node of a later release may forward one that is unknown here. */
 export function executableOf(name: Buffer): KeyCommand {
-  const command = commandOf(name) ?? (String(name) === replicasAt.name ? replicasAt : undefined);
+  const command = commandOf(name) ?? [replicasAt, streamProbe].find((internal) => internal.name === String(name));
   return command?.kind === 'keys' ? command : (atomicCommands.get(command?.name ?? '') ?? unknown);
 }
 

@@ -13,12 +13,6 @@ export interface MissingFeature {
 const digests = { name: 'digests', commands: /^digest$/, advice: 'compare the value itself, with IFEQ or IFNE' };
 
 export const missingFeatures = {
-  stream: {
-    name: 'streams',
-    commands:
-      /^x(ack|ackdel|add|autoclaim|claim|del|delex|group|info|len|pending|range|read|readgroup|revrange|setid|trim)$/,
-    advice: 'keep them in Redis, and with them job queues that use them, such as RQ and BullMQ',
-  },
   geo: {
     name: 'geospatial indexes',
     commands: /^geo(add|dist|hash|pos|radius(bymember)?(_ro)?|search(store)?)$/,
@@ -38,7 +32,7 @@ export const missingFeatures = {
   },
   rare: {
     name: 'some rare commands',
-    commands: /^(hgetdel|himport|increx|lcs|lmovem|sdiffcard|stralgo|sunioncard)$/,
+    commands: /^(hgetdel|himport|increx|lcs|lmovem|sdiffcard|stralgo|sunioncard|xackdel|xdelex)$/,
     advice: 'do the same in a transaction or script',
   },
 } satisfies Record<string, MissingFeature>;

@@ -26,7 +26,7 @@ const halfCloseMs = 250;
 export interface CommandRouterPorts {
   readonly requests: RequestService;
   readonly dispatcher: Dispatcher;
-  readonly waiters: Waiters;
+  readonly waiters: Readonly<Record<'pops' | 'streams', Waiters>>;
   /** Schedules a flush of the connection, which also resumes reading. */
   readonly wake: () => void;
   /** The node has closed the connection, or will after the pending replies. */
@@ -233,11 +233,12 @@ export class CommandRouter {
   #call(call: Call): void {
     const { inParts, blocking } = call.command;
     const { requestBytes } = this.#reader;
+    const pop = this.#session.transaction === undefined ? blocking?.(call) : undefined;
     if (this.#session.transaction !== undefined) {
       this.#session.transaction.add(call, requestBytes);
       this.#answer(queued);
-    } else if (blocking !== undefined) {
-      this.#block(call, blocking(call));
+    } else if (pop !== undefined) {
+      this.#block(call, pop);
     } else if (inParts !== undefined && call.hasTooManyKeys) {
       this.#alone(async () => inParts(call), [call]);
     } else {
@@ -263,7 +264,7 @@ export class CommandRouter {
       else this.#open(command)(reply);
     };
     this.#next = () => {
-      this.waiter = this.#ports.waiters.add({
+      this.waiter = this.#ports.waiters[pop.type === 'stream' ? 'streams' : 'pops'].add({
         ...pop,
         call,
         version: this.#session.version,

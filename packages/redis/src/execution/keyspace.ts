@@ -9,6 +9,7 @@ import { InlineHash, InlineSet } from '../values/inline-collections.ts';
 import { encodeSum } from '../values/numbers.ts';
 import { PagedHash, type PagedKey, PagedList, PagedSet, PagedSortedSet } from '../values/paged-collections.ts';
 import { PagedValue } from '../values/paged-value.ts';
+import type { StreamKey } from '../values/stream.ts';
 import {
   decodeValue,
   EncodedValue,
@@ -144,6 +145,11 @@ export class Keyspace {
 
   sortedSetAt(id: string): SortedSetValue {
     return new PagedSortedSet(this.#alwaysPaged(id, 'zset'));
+  }
+
+  streamAt(id: string): StreamKey {
+    const { value, apply, onRead } = this.#alwaysPaged(id, 'stream');
+    return { collection: value.collection, apply, onRead };
   }
 
   /** When a key that is there expires, by the cluster's time; null: never. */
@@ -315,7 +321,7 @@ export class Keyspace {
     return value.decoded;
   }
 
-  #alwaysPaged(id: string, kind: 'list' | 'zset'): PagedKey {
+  #alwaysPaged(id: string, kind: 'list' | 'zset' | 'stream'): PagedKey {
     const value = this.#typed(id, kind) as PagedValue | undefined;
     return this.#pagedKey(id, value ?? new PagedValue(this.view.newCollection(kind), null));
   }

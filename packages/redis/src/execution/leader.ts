@@ -8,7 +8,9 @@ import {
   type Executor,
   type LeaderView,
   limits,
+  machineVersionMax,
   RequestError,
+  refuseStreams,
   utf8Bytes,
 } from '@holdfast/protocol';
 import { executableOf } from '../commands/table.ts';
@@ -17,7 +19,7 @@ import { writtenKeys } from '../protocol/limits.ts';
 import { typeOf } from '../values/value.ts';
 import { decodeInput, encodeDeferral, encodeOutput } from './codec.ts';
 import { Abort, type Listing, ListingNeeded } from './interruptions.ts';
-import type { ExecutionEnvironment } from './keyspace.ts';
+import type { ExecutionEnvironment, Keyspace } from './keyspace.ts';
 import { afterPause, mustPause } from './pacing.ts';
 import { pastByteLimit, pastKeyLimit, replyErrorOf } from './problems.ts';
 import { executeRun, type RunContext } from './run.ts';
@@ -110,11 +112,12 @@ function effectsOf(units: readonly Unit[], context: RunContext): Effects | Listi
     for (const { id } of causes) sizeBytes += overheadBytes + utf8Bytes(id);
     for (const operation of operations) {
       checkCommand(operation.type === 'collection' ? { ...operation.store, data: nil } : operation);
+      checkKind(operation, context);
       for (const id of idsOf(operation)) {
         const refusal = context.view.leader?.refuseId?.(id);
         if (refusal !== undefined) throw new RequestError(refusal);
       }
-      if (context.view.leader?.isFull === true && grows(operation, context)) {
+      if (context.view.leader?.isFull === true && grows(operation, keyspace)) {
         throw new Abort('OOM the cluster is out of disk space or memory: only reads and deletions are served');
       }
       sizeBytes += overheadBytes + bytesOf(operation);
@@ -135,18 +138,31 @@ function changesState(operations: readonly Effect[], { view }: RunContext): bool
   );
 }
 
+function checkKind(operation: Effect, { view }: RunContext): void {
+  if (operation.type !== 'collection' || operation.kind !== 'stream') return;
+  const refusal = refuseStreams(view.leader?.version ?? machineVersionMax);
+  if (refusal !== undefined) throw new Abort(`ERR ${refusal.problem}; nothing was written`);
+}
+
 function idsOf(operation: Effect): readonly string[] {
   if (operation.type === 'collection') return [operation.store.id, operation.source ?? operation.store.id];
   return operation.type === 'delete' ? operation.ids : [operation.id];
 }
 
-function grows(operation: Effect, { view }: RunContext): boolean {
+function grows(operation: Effect, keyspace: Keyspace): boolean {
+  const { view } = keyspace;
   if (operation.type === 'store') {
     // Removing members from a small hash or set stores the rest again.
     const { id, data } = operation;
     return data.length >= (view.read(id, false)?.metadata.sizeBytes ?? 0) || typeOf(data) === 'string';
   }
   if (operation.type !== 'collection') return false;
+  if (operation.kind === 'stream' && operation.source !== null) {
+    // Removing entries also rewrites rows that count them.
+    return (
+      (keyspace.valueBytes(operation.store.id) ?? 0) > (view.read(operation.source, false)?.metadata.sizeBytes ?? 0)
+    );
+  }
   return [...decodeMemberChanges(operation.store.data)].some(({ type }) => type === 'put' || type === 'insert');
 }
 

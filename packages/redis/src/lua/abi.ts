@@ -92,7 +92,7 @@ export function encodeReply(reply: Reply, isResp3: boolean, parts: Uint8Array[] 
   else if (reply instanceof Status) scalar(tag.status, reply.text);
   else if (reply instanceof ReplyError) scalar(tag.error, reply.message);
   else if (Array.isArray(reply)) list(tag.array, reply);
-  else if (reply instanceof MapReply) list(isResp3 ? tag.map : tag.array, reply.items);
+  else if (reply instanceof MapReply) list(isResp3 ? tag.map : tag.array, isResp3 ? reply.items : reply.inResp2);
   else if (reply instanceof SetReply) list(isResp3 ? tag.set : tag.array, reply.items);
   else if (reply instanceof PairsReply) list(tag.array, isResp3 ? reply.pairs : reply.pairs.flat());
   else if (reply instanceof VerbatimText && isResp3) scalar(tag.verbatim, `\x03\0\0\0txt${reply.text}`);

@@ -15,7 +15,7 @@ const otherFlags = 'nKEm';
 
 /** The names that an event has in Redis, and the letters that ask for them. The log does not know the command. */
 const created = { name: 'new', flags: /n/ };
-const written = { name: 'set', flags: /[A$hslz]/ };
+const written = { name: 'set', flags: /[A$hslzt]/ };
 const notices: Readonly<Record<WatchEvent<unknown>['type'], readonly (typeof created)[]>> = {
   create: [created, written],
   update: [written],

@@ -74,8 +74,8 @@ export class ReplyWriter {
       if (version === 3) this.#line(`,${formatDouble(reply.value)}`);
       else this.#text('$', formatDouble(reply.value));
     } else if (reply instanceof MapReply) {
-      const { length } = reply.items;
-      this.#list(version === 3 ? '%' : '*', version === 3 ? length / 2 : length, reply.items, version);
+      if (version === 3) this.#list('%', reply.items.length / 2, reply.items, version);
+      else this.write(reply.inResp2, version);
     } else if (reply instanceof SetReply) {
       this.#list(version === 3 ? '~' : '*', reply.items.length, reply.items, version);
     } else if (reply instanceof PairsReply) {

@@ -44,11 +44,13 @@ export class DoubleReply {
   }
 }
 
-/** Keys and values by turns. RESP2 knows no maps, and tells them as one list. */
+/** Keys and values by turns. RESP2 knows no maps, and sends the list `inResp2`. */
 export class MapReply {
   readonly items: readonly Reply[];
-  constructor(items: readonly Reply[]) {
+  readonly inResp2: readonly Reply[];
+  constructor(items: readonly Reply[], inResp2 = items) {
     this.items = items;
+    this.inResp2 = inResp2;
   }
 }
 

@@ -250,7 +250,7 @@ function executing(principal: Principal, units: readonly Unit[]): ProxiedCommand
   const input = encodeInput(principal, units);
   const first = units[0]?.calls[0]?.command;
   // As on a node's own connections, the pops of blocked clients take no turns.
-  const isPop = first?.blocking !== undefined && units[0]?.watched === undefined;
+  const isPop = units[0]?.calls[0]?.blocking !== undefined && units[0]?.watched === undefined;
   const [script, resultBytes] = [scriptOf(units, isScript), units[0]?.resultBytes];
   const runKind = first === undefined || isPop ? undefined : { name: first.name, script, resultBytes };
   return { type: 'execute', commands: units.length, reads: units.filter(isRead).length, input, runKind };

@@ -38,7 +38,7 @@ export class PagedValue {
   members(sortedMax = orderedMembersMax): Iterable<CollectionMember> {
     const { kind, size, sizeBytes } = this.collection;
     const members = this.collection.range(0, size);
-    if (kind === 'list' || kind === 'zset' || size > sortedMax || sizeBytes > limits.commandBytesMax) return members;
+    if ((kind !== 'hash' && kind !== 'set') || size > sortedMax || sizeBytes > limits.commandBytesMax) return members;
     return [...members].sort((left, right) => left.score - right.score);
   }
 }

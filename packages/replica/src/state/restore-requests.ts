@@ -33,9 +33,10 @@ export class RestoreRequests {
 
   handles(operationCode: number): boolean {
     if (operationCode === operationCodes['restore-commit']) return true;
-    const isUpload =
-      operationCode === operationCodes['restore-chunk'] || operationCode === operationCodes['restore-begin'];
-    return isUpload && this.#ports.machine().version < sinceVersion.strictRestore;
+    if (operationCode === operationCodes['restore-chunk']) return this.#ports.machine().version < sinceVersion.streams;
+    return (
+      operationCode === operationCodes['restore-begin'] && this.#ports.machine().version < sinceVersion.strictRestore
+    );
   }
 
   submit(

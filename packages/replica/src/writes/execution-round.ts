@@ -103,6 +103,7 @@ export class ExecutionRound {
       isFull: ports.isFull(),
       recordsMisses: this.#machine.restores.recordsMisses,
       backlogBytes: () => Math.max(raft.uncommittedBytes, awaitedBytes) + this.#sizeBytes,
+      version: this.#machine.version,
       refuseId: (id) => refuseAmbiguousId(this.#machine.version, id),
       refuseQuota: (operations) => this.#overlay.quotaRefusal(operations),
       listIds: (prefix) => this.#listIds(prefix),

@@ -2,7 +2,7 @@
  * The data of a collection's own record: f64 collection ID, u8 kind, u16 page size, f64 next page number, f64 next
  * insertion number, and three root pages, each after its u16 length. A small collection needs no other record.
  */
-import { type CollectionKind, collectionKinds, passingBytes } from '@holdfast/protocol';
+import { type CollectionKind, collectionKinds, knownKinds, passingBytes } from '@holdfast/protocol';
 import { viewOf } from '../bytes.ts';
 import { firstEntry, Page, pageTypes } from './page.ts';
 
@@ -13,6 +13,7 @@ export const leafTypes: Readonly<Record<CollectionKind, number>> = {
   set: pageTypes.hashed,
   list: pageTypes.positional,
   zset: pageTypes.scored,
+  stream: pageTypes.scored,
 };
 
 export interface Head {
@@ -80,7 +81,7 @@ export function decodeHead(data: Uint8Array): Head {
 }
 
 export function collectionKindOf(head: Uint8Array): CollectionKind {
-  const kind = collectionKinds[head[headAt.kind] as number];
+  const kind = knownKinds()[head[headAt.kind] as number];
   if (kind === undefined) throw new Error('the record is not the head of a collection');
   return kind;
 }

@@ -1,10 +1,11 @@
 /**
  * A collection as native clients see it: a hash is a map, a set or list is an array, and a sorted set is an array of
- * [member, score] pairs. A hash or set gives the same value as if it were stored in one record.
+ * [member, score] pairs. A hash or set gives the same value as if it were stored in one record. A stream is an
+ * array of [ID, fields and values] pairs, without its consumer groups.
  */
 
 import { copyBytes } from '@holdfast/base';
-import { legacyLimits, limits, textAt, tooLarge } from '@holdfast/protocol';
+import { legacyLimits, limits, packedStreamEntries, textAt, tooLarge } from '@holdfast/protocol';
 import { viewOf } from '../bytes.ts';
 import type { SessionRecord } from '../types.ts';
 import { type Page, type Part, parts } from './page.ts';
@@ -42,7 +43,14 @@ function bytesMaxOf({ size }: PagedCollection): number {
   return size > limits.largeValueMembersMax ? legacyLimits.valueBytesMax : limits.valueBytesMax;
 }
 
-function encode({ kind, size, sizeBytes, members, pager }: PagedCollection): Uint8Array {
+function encode(collection: PagedCollection): Uint8Array {
+  if (collection.kind !== 'stream') return encodeMembers(collection);
+  const entries = [...packedStreamEntries(collection)];
+  const header = new Uint8Array(5);
+  return Buffer.concat([header.subarray(0, writeHeader(viewOf(header), false, entries.length)), ...entries]);
+}
+
+function encodeMembers({ kind, size, sizeBytes, members, pager }: PagedCollection): Uint8Array {
   const data = new Uint8Array(sizeBytes);
   const view = viewOf(data);
   let end = writeHeader(view, kind === 'hash', size);

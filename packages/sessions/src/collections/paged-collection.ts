@@ -1,7 +1,8 @@
 /**
- * The four kinds of collection on top of `Tree`. Hashes and sets are sorted by a hash of the name, which doubles as the
+ * The kinds of collection on top of `Tree`. Hashes and sets are sorted by a hash of the name, which doubles as the
  * scan cursor. A sorted set has a tree by score and an index by name. After a long range is removed, the index keeps
  * stale entries until the discarded leaves are reclaimed, so its entries count only if the tree by score has them too.
+ * A stream is sorted by name, under a score that derives from the name.
  */
 import {
   type Collection,
@@ -10,6 +11,8 @@ import {
   invalid,
   type MemberChange,
   passingCopy,
+  streamRowOverheadBytes,
+  streamRowScore,
 } from '@holdfast/protocol';
 import { murmur3 } from '../hash.ts';
 import { decodeHead, type Head, leafTypes, newHead } from './head.ts';
@@ -47,10 +50,11 @@ export class PagedCollection implements Collection {
     return this.members.count;
   }
 
-  /** As one MessagePack value. */
+  /** As one MessagePack value. For a stream, it is an upper bound. */
   get sizeBytes(): number {
     const { count, bytes } = this.members;
     const headerBytes = count <= 0x0f ? 1 : count <= 0xffff ? 3 : 5;
+    if (this.kind === 'stream') return headerBytes + bytes + count * streamRowOverheadBytes;
     return headerBytes + bytes + (this.kind === 'zset' ? count * scoredMemberBytes : 0);
   }
 
@@ -131,6 +135,7 @@ export class PagedCollection implements Collection {
     const { kind, size } = this;
     switch (change.type) {
       case 'put':
+        if (kind === 'stream') return true;
         return kind !== 'list' && !Number.isNaN(change.score) && (kind === 'hash') === change.value.length > 0;
       case 'delete':
         return kind !== 'list';
@@ -143,12 +148,14 @@ export class PagedCollection implements Collection {
 
   #put(member: CollectionMember): void {
     const { name, value } = member;
-    const hash = hashOf(name);
-    const found = this.#byName.bound(hash, name, true);
+    const key = this.#keyOf(name);
+    const found = this.#byName.bound(key, name, true);
     let { score } = member;
-    if (this.kind !== 'zset') score = found.isEqual ? found.leaf.scoreAt(found.at) : this.pager.head.nextSequence++;
+    if (this.kind === 'stream') score = key;
+    else if (this.kind !== 'zset')
+      score = found.isEqual ? found.leaf.scoreAt(found.at) : this.pager.head.nextSequence++;
     this.#delete(found, name);
-    const entry = { hash, score, name, value };
+    const entry = { hash: key, score, name, value };
     this.#byName.insert(found.isEqual ? found.count - 1 : found.count, entry);
     if (this.kind === 'zset') this.members.insert(this.countBelow(score, name, false), entry);
   }
@@ -166,7 +173,11 @@ export class PagedCollection implements Collection {
   }
 
   #lookUp(name: Uint8Array): Bound {
-    return this.#byName.bound(hashOf(name), name, true);
+    return this.#byName.bound(this.#keyOf(name), name, true);
+  }
+
+  #keyOf(name: Uint8Array): number {
+    return this.kind === 'stream' ? streamRowScore(name) : hashOf(name);
   }
 
   #isStale(score: number, name: Uint8Array): boolean {

@@ -6,6 +6,7 @@ import {
   RequestError,
   readFields,
   refuseAmbiguousText,
+  refuseStreams,
   sinceVersion,
   utf8Bytes,
 } from '@holdfast/protocol';
@@ -19,9 +20,11 @@ type Machine = Pick<SessionMachine, 'version' | 'get' | 'readPage'>;
 /** Why the active version must not be given this command; undefined if it may. */
 export function legacyRefusal(machine: Machine, operationCode: number, body: Uint8Array): Failure | undefined {
   const refusal = refuseAmbiguousText(machine.version, operationCode, body);
-  if (refusal !== undefined || machine.version >= sinceVersion.boundedFields) return refusal;
+  if (refusal !== undefined || machine.version >= sinceVersion.streams) return refusal;
   try {
-    if (!removesLongField(machine, operationCode, body)) return undefined;
+    if (loadsStream(operationCode, body)) return refuseStreams(machine.version);
+    if (machine.version >= sinceVersion.boundedFields || !removesLongField(machine, operationCode, body))
+      return undefined;
   } catch (error) {
     // The state machine gives the answer for a malformed command, and for data without fields.
     if (error instanceof RequestError) return undefined;
@@ -33,6 +36,14 @@ export function legacyRefusal(machine: Machine, operationCode: number, body: Uin
       `a last-write save would remove a field whose name is over ${fieldNameBytesMax} bytes, which state machine version ` +
       `${machine.version} cannot record: replace the session with store, or finish upgrading every member`,
   };
+}
+
+function loadsStream(operationCode: number, body: Uint8Array): boolean {
+  if (operationCode !== operationCodes['load-members'] && operationCode !== operationCodes['scoped-write'])
+    return false;
+  const command = decodeCommandBody(operationCode, body);
+  if (command.type === 'scoped-write') return loadsStream(command.operationCode, command.body);
+  return command.type === 'load-members' && command.kind === 'stream';
 }
 
 function removesLongField(machine: Machine, operationCode: number, body: Uint8Array): boolean {

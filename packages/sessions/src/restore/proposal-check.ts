@@ -3,6 +3,7 @@ import {
   type RestoreBeginCommand,
   type RestoreChunkCommand,
   type RestoreCommitCommand,
+  refuseStreams,
   sinceVersion,
 } from '@holdfast/protocol';
 import type { Row } from '../blocks/row.ts';
@@ -31,11 +32,14 @@ export class ProposalCheck {
     this.#ports = ports;
   }
 
-  /** Refuses a begin or chunk that the state machine refuses only from version 4. */
+  /** Refuses a begin or chunk that the state machine refuses only from version 4, and streams before version 7. */
   checkUpload(command: RestoreBeginCommand | RestoreChunkCommand): void {
     const { state, hashBytes } = this.#ports;
     if (command.type === 'restore-chunk') {
-      for (const record of decodeRestoreChunk(command.chunk, 1, hashBytes)) checkStructure(record);
+      for (const record of decodeRestoreChunk(command.chunk, 1, hashBytes)) {
+        const refusal = checkStructure(record) === 'stream' ? refuseStreams(state.version) : undefined;
+        if (refusal !== undefined) throw new RequestError(refusal);
+      }
       return;
     }
     const failure = refuseIfExhausted(state);

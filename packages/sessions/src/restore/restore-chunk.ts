@@ -1,5 +1,6 @@
 /** A restore chunk is a sequence of a snapshot's session items, each preceded by its u32 length. */
 import {
+  type CollectionKind,
   checkCommand,
   checkLegacyLimits,
   excerpt,
@@ -80,12 +81,13 @@ export function checkRecords(records: readonly SessionRecord[], version: number,
   return audit.checksum;
 }
 
-/** @throws {RequestError} VALIDATION */
-export function checkStructure(record: SessionRecord): void {
+/** Returns the kind, if the record is the head of a collection. @throws {RequestError} VALIDATION */
+export function checkStructure(record: SessionRecord): CollectionKind | undefined {
   checkCounters(record);
-  if (!isHiddenId(record.id) && record.collectionBytes === 0) return;
+  if (!isHiddenId(record.id) && record.collectionBytes === 0) return undefined;
   try {
-    summarize(record);
+    const summary = summarize(record);
+    return summary !== undefined && 'kind' in summary ? summary.kind : undefined;
   } catch (error) {
     throw invalidChunk(`a collection is malformed: ${problemOf(error)}`);
   }

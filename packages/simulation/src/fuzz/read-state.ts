@@ -1,9 +1,9 @@
 import {
   type BatchCommand,
+  basicKinds,
   type CollectionKind,
   type Command,
   collectionEffect,
-  collectionKinds,
   type Effect,
   encodeBatch,
   encodeCommandBody,
@@ -38,8 +38,8 @@ export async function stateReader(name: string): Promise<FuzzReader> {
     { type: 'allocate-member', peerId: 'p', nonce: 'n', ...member },
     { type: 'update-member', nodeId: 1, machineVersion: machineVersionMax, ...member },
     { type: 'set-version', version: machineVersionMax },
-    { type: 'effects', revision: null, operations: collectionKinds.map(treeOf), causes: [], output: new Uint8Array(0) },
-    ...Array.from({ length: SESSIONS - collectionKinds.length }, (_, i) => storeOf(i)),
+    { type: 'effects', revision: null, operations: basicKinds.map(treeOf), causes: [], output: new Uint8Array(0) },
+    ...Array.from({ length: SESSIONS - basicKinds.length }, (_, i) => storeOf(i)),
   ];
   for (const [i, command] of writes.entries()) {
     const identity = { clientId: new Uint8Array(16).fill(i % 5), bornMs: 1_000, sequence: 1 + i, lowestUnanswered: 1 };

@@ -1,7 +1,7 @@
 /** Draws every operation on sessions, with all its options. */
 import {
+  basicKinds,
   type CollectionMember,
-  collectionKinds,
   encodeValue,
   type Guard,
   type Labels,
@@ -130,7 +130,7 @@ export const sessionRequests: { readonly [T in SessionOperation]: Draw<T> } = {
   'load-members'(inputs) {
     const [id, baseId] = [inputs.key(), inputs.key((key) => inputs.session(key)?.tree !== undefined)];
     const base = inputs.option() ? { id: baseId, revision: inputs.revision(baseId) } : null;
-    const kind = (base && inputs.session(baseId)?.tree?.kind) ?? inputs.random.pick(collectionKinds);
+    const kind = (base && inputs.session(baseId)?.tree?.kind) ?? inputs.random.pick(basicKinds);
     const member = (name: string): CollectionMember => ({
       name: kind === 'list' ? none : kind === 'zset' ? Buffer.from(name) : encodeValue(name),
       value: kind === 'list' || kind === 'hash' ? encodeValue(inputs.value()) : none,

@@ -15,7 +15,7 @@ import {
   text,
   trailing,
 } from '../../bytes/parts.ts';
-import { collectionKinds } from '../../collection.ts';
+import { knownKinds } from '../../collection.ts';
 import { sinceVersion } from '../../machine-versions.ts';
 import { systemWrite } from '../definition.ts';
 import { type TxnOperation, txnOperation } from '../sessions/txn.ts';
@@ -111,7 +111,7 @@ const effect: Part<Effect> = {
   },
   read(from, name) {
     if (!from.skipNull()) return txnOperation.read(from, name) as SessionEffect;
-    const kind = from.choice('kind', collectionKinds);
+    const kind = from.choice('kind', knownKinds());
     const source = from.textOrNull('source');
     const pageBytes = from.integer('pageBytes');
     return collectionEffect(decodeStoreBody(from.bytes('body')), kind, source, pageBytes);

@@ -1,13 +1,14 @@
 import { decodeValue } from '../../bytes/decode-value.ts';
 import { encodeArray } from '../../bytes/pack.ts';
-import { choice, integer, integerOrNull, members, nestedOrNull, request, text, texts } from '../../bytes/parts.ts';
+import { integer, integerOrNull, members, nestedOrNull, request, text, texts } from '../../bytes/parts.ts';
 import { textOfBytes } from '../../bytes/text.ts';
-import { type CollectionKind, type CollectionMember, collectionKinds } from '../../collection.ts';
+import { type CollectionKind, type CollectionMember, knownKinds } from '../../collection.ts';
 import { invalid, tooLarge } from '../../errors.ts';
 import { checkData, checkValue } from '../../limits/check-client.ts';
 import { checkHowMany, checkId, checkTags, checkTtl } from '../../limits/check-values.ts';
 import { limits } from '../../limits/limits.ts';
 import { sinceVersion } from '../../machine-versions.ts';
+import { decodeStreamRow } from '../../stream-rows.ts';
 import { write } from '../definition.ts';
 import { collectionMembers } from '../shared/collection-member.ts';
 import type { SessionMetadata } from '../shared/session.ts';
@@ -43,7 +44,7 @@ export const loadMembers = write({
   request: request<LoadMembersCommand>('load-members', {
     id: text,
     ifRevision: integerOrNull,
-    kind: choice(...collectionKinds),
+    kind: { write: text.write, read: (from, name) => from.choice(name, knownKinds()) },
     base: nestedOrNull(members({ id: text, revision: integer })),
     ttlMs: integerOrNull,
     tags: texts,
@@ -55,10 +56,16 @@ export const loadMembers = write({
     checkTtl(command.ttlMs);
     checkTags([...command.tags, loadedTag({ revision: 0, expiresAt: null })]);
     checkHowMany(command.members.length, 'the request', 'member');
-    for (const member of command.members) checkMember(command.kind, member);
+    if (command.kind === 'stream') checkStreamRows(command);
+    else for (const member of command.members) checkMember(command.kind, member);
   },
   answer: metadataAnswer,
 });
+
+function checkStreamRows({ members, base }: LoadMembersCommand): void {
+  const types = members.map((member) => decodeStreamRow(member).type);
+  if (base === null && !types.includes('head')) throw invalid('the stream has no head', 'load it in the first step');
+}
 
 function checkMember(kind: CollectionKind, { name, value }: CollectionMember): void {
   if (kind === 'hash' || kind === 'list') {

@@ -1,6 +1,6 @@
 /**
  * Blocking pops. Each `run` is one attempt that never waits, which is all that a transaction or script gets. Otherwise
- * `blocking/waiters.ts` decides when to attempt it.
+ * `blocking/pop-waiters.ts` decides when to attempt it.
  */
 import type { Keyspace } from '../../execution/keyspace.ts';
 import { type Reply, ReplyError } from '../../protocol/reply.ts';
@@ -12,7 +12,7 @@ import { isSecondOf, multiPopOptions } from './arguments.ts';
 import { ends, lmove, lmpop, rpoplpush } from './lists.ts';
 import { extremes, zmpop } from './sorted-sets.ts';
 
-type PoppedType = BlockingPop['type'];
+type PoppedType = keyof typeof multiPops;
 
 const multiPops = { list: { run: lmpop, ends }, zset: { run: zmpop, ends: extremes } } as const;
 

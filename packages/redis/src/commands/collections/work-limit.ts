@@ -6,7 +6,7 @@ import { requestStall, stallTicksMax } from '../../execution/stalls.ts';
 import type { HashEntry, ScoredMember } from '../../values/collections.ts';
 import type { Call } from '../call.ts';
 
-export type Item = Buffer | HashEntry | ScoredMember;
+export type Item = Uint8Array | HashEntry | ScoredMember;
 
 /** What one command may read. */
 const visitedMembersMax = 250_000;

@@ -1,0 +1,249 @@
+/**
+ * The rows in which a Redis stream is stored. They are the members of a collection, sorted by name. A name is a u48 section
+ * and a key, so each section is one range of ranks:
+ *
+ * | section | row      | key  | value                                                              |
+ * | ------- | -------- | ---- | ------------------------------------------------------------------ |
+ * | 0       | head     |      | last ID, highest deleted ID, i64 entries added, i64 next number    |
+ * | 1       | entry    | ID   | fields and values, as a MessagePack array                          |
+ * | 2       | group    | name | i64 number, last delivered ID, i64 entries read                    |
+ * | 3g + 3  | consumer | name | i64 number, i64 time of its last attempt, i64 that of last success |
+ * | 3g + 4  | pending  | ID   | i64 time of delivery, i64 deliveries, name of the consumer         |
+ * | 3c + 5  | owned    | ID   |                                                                    |
+ *
+ * `g` is the number of a group, and `c` that of a consumer. An ID takes 16 bytes, and -1 stands for null. Numbers have fixed
+ * widths, so that updating a row never makes the stream grow.
+ */
+import { decodeArray, encodeArray, readLength } from './bytes/pack.ts';
+import { textOfBytes } from './bytes/text.ts';
+import type { Collection, CollectionMember } from './collection.ts';
+import { invalid } from './errors.ts';
+import { limits } from './limits/limits.ts';
+
+/** Milliseconds in the upper 64 bits, and a sequence number in the lower 64. */
+export type StreamId = bigint;
+export const streamIdMax: StreamId = 2n ** 128n - 1n;
+
+export const streamLimits = {
+  /** The fields and values of one entry, as stored. */
+  entryBytesMax: limits.valueBytesMax,
+  entryFieldsMax: 65_536,
+  /** Of a group or consumer. */
+  nameBytesMax: 1_024,
+} as const;
+
+/** Times are wall clock milliseconds. */
+interface RowContents {
+  /** Every stream has one, which keeps an empty stream alive. All groups and consumers have numbers below `nextNumber`. */
+  head: { lastId: StreamId; maxDeletedId: StreamId; entriesAdded: bigint; nextNumber: number };
+  /** Fields alternate with their values. */
+  entry: { id: StreamId; fields: readonly Buffer[] };
+  group: { name: Buffer; number: number; lastId: StreamId; entriesRead: bigint | null };
+  consumer: { group: number; name: Buffer; number: number; seenAt: number; activeAt: number | null };
+  pending: { group: number; id: StreamId; consumer: Buffer; deliveredAt: number; deliveries: bigint };
+  /** The index of pending entries by consumer. Each `pending` row has one. */
+  owned: { consumer: number; id: StreamId };
+}
+
+export type StreamRowType = keyof RowContents;
+export type StreamRow<T extends StreamRowType = StreamRowType> = {
+  [Type in T]: Readonly<{ type: Type } & RowContents[Type]>;
+}[T];
+
+/** What each row adds to the size of a stream besides its name and value. It also covers the ID as text in native data. */
+export const streamRowOverheadBytes = 22;
+
+const rowTypes = ['head', 'entry', 'group', 'consumer', 'pending', 'owned'] as const;
+const sectionBytes = 6;
+const idBytes = 16;
+const numberMax = 2 ** 46;
+const counterMax = 2n ** 63n - 1n;
+const none = Buffer.alloc(0);
+
+export function formatStreamId(id: StreamId): string {
+  return `${id >> 64n}-${BigInt.asUintN(64, id)}`;
+}
+
+/** @param owner the number of the group or consumer, for the rows that belong to one */
+export function streamSection(type: StreamRowType, owner = 0): number {
+  return rowTypes.indexOf(type) + 3 * owner;
+}
+
+export function streamRowName(section: number, key: StreamId | Buffer = none): Buffer {
+  const name = Buffer.allocUnsafe(sectionBytes + (typeof key === 'bigint' ? idBytes : key.length));
+  name.writeUIntBE(section, 0, sectionBytes);
+  if (typeof key === 'bigint') writeId(name, key, sectionBytes);
+  else name.set(key, sectionBytes);
+  return name;
+}
+
+/**
+ * The branches of a tree hold only scores. This one sorts like the name, and tells sections and milliseconds apart, so a
+ * search rarely has to load a leaf to break a tie. It is part of the replicated state.
+ */
+export function streamRowScore(name: Uint8Array): number {
+  return readLength(name, 0, sectionBytes) * 2 ** 43 + Math.min(readLength(name, sectionBytes, 8), 2 ** 42);
+}
+
+/** The number of rows before a section, or before an ID in it. The ID may be `streamIdMax + 1`. */
+export function streamRank(rows: Pick<Collection, 'countBelow'>, section: number, id?: StreamId): number {
+  const name = id !== undefined && id > streamIdMax ? streamRowName(section + 1) : streamRowName(section, id);
+  return rows.countBelow(streamRowScore(name), name, false);
+}
+
+/** The entries as MessagePack pairs of an ID and its fields. It never fails, because the state machine calls it. */
+export function* packedStreamEntries(rows: Collection): Generator<Uint8Array> {
+  const section = streamSection('entry');
+  for (const { name, value } of rows.range(streamRank(rows, section), streamRank(rows, section + 1))) {
+    if (name.length !== sectionBytes + idBytes) continue;
+    const id = formatStreamId(new RowReader(name, sectionBytes).id());
+    yield Buffer.concat([Uint8Array.of(0x92, 0xd9, id.length), Buffer.from(id), value]);
+  }
+}
+
+/** The caller checks `streamLimits`. The score is left to the collection. */
+export function encodeStreamRow(row: StreamRow): CollectionMember {
+  const member = (owner: number, key: StreamId | Buffer, ...value: Uint8Array[]): CollectionMember => ({
+    name: streamRowName(streamSection(row.type, owner), key),
+    value: Buffer.concat(value),
+    score: 0,
+  });
+  switch (row.type) {
+    case 'head':
+      return member(0, none, id128(row.lastId), id128(row.maxDeletedId), i64(row.entriesAdded), i64(row.nextNumber));
+    case 'entry':
+      return member(0, row.id, encodeArray(row.fields.map((bytes) => textOfBytes(bytes) ?? bytes)));
+    case 'group':
+      return member(0, row.name, i64(row.number), id128(row.lastId), i64(row.entriesRead));
+    case 'consumer':
+      return member(row.group, row.name, i64(row.number), i64(row.seenAt), i64(row.activeAt));
+    case 'pending':
+      return member(row.group, row.id, i64(row.deliveredAt), i64(row.deliveries), row.consumer);
+    case 'owned':
+      return member(row.consumer, row.id);
+  }
+}
+
+/** Rows can come from any client or backup, so this checks all that one row can show. @throws {RequestError} VALIDATION */
+export function decodeStreamRow(member: Pick<CollectionMember, 'name' | 'value'>): StreamRow {
+  const [key, value] = [new RowReader(member.name, sectionBytes), new RowReader(member.value, 0)];
+  const row = readRow(readLength(member.name, 0, sectionBytes), key, value);
+  demand(key.isAtEnd && value.isAtEnd, 'it is too long');
+  return row;
+}
+
+function readRow(section: number, key: RowReader, value: RowReader): StreamRow {
+  const owner = Math.max(0, Math.floor(section / 3) - 1);
+  const type = rowTypes[section - 3 * owner] as StreamRowType;
+  switch (type) {
+    case 'head': {
+      const ids = { lastId: value.id(), maxDeletedId: value.id() };
+      return { type, ...ids, entriesAdded: value.counter(), nextNumber: value.number(numberMax) };
+    }
+    case 'entry':
+      return { type, id: key.id(), fields: value.fields() };
+    case 'group': {
+      const group = { type, name: key.name(), number: value.number(numberMax), lastId: value.id() };
+      return { ...group, entriesRead: value.skipNull() ? null : value.counter() };
+    }
+    case 'consumer': {
+      const consumer = { type, group: owner, name: key.name(), number: value.number(numberMax) };
+      return { ...consumer, seenAt: value.number(), activeAt: value.skipNull() ? null : value.number() };
+    }
+    case 'pending': {
+      const [deliveredAt, deliveries] = [value.number(), value.counter()];
+      return { type, group: owner, id: key.id(), consumer: value.name(), deliveredAt, deliveries };
+    }
+    case 'owned':
+      return { type, consumer: owner, id: key.id() };
+  }
+}
+
+class RowReader {
+  readonly #bytes: Buffer;
+  #at = 0;
+
+  constructor(bytes: Uint8Array, start: number) {
+    this.#bytes = bufferOf(bytes);
+    this.#take(start);
+  }
+
+  get isAtEnd(): boolean {
+    return this.#at === this.#bytes.length;
+  }
+
+  id(): StreamId {
+    const at = this.#take(idBytes);
+    return (this.#bytes.readBigUInt64BE(at) << 64n) | this.#bytes.readBigUInt64BE(at + 8);
+  }
+
+  skipNull(): boolean {
+    const isNull = this.#bytes.readBigInt64BE(this.#take(8)) === -1n;
+    if (!isNull) this.#at -= 8;
+    return isNull;
+  }
+
+  counter(): bigint {
+    const value = this.#bytes.readBigInt64BE(this.#take(8));
+    demand(value >= 0n, 'a number is negative');
+    return value;
+  }
+
+  number(max = Number.MAX_SAFE_INTEGER): number {
+    const value = Number(this.counter());
+    demand(value <= max, 'a number is too large');
+    return value;
+  }
+
+  name(): Buffer {
+    return this.#rest('a name', streamLimits.nameBytesMax);
+  }
+
+  fields(): Buffer[] {
+    const packLimits = { depthMax: 1, itemsMax: 1 + 2 * streamLimits.entryFieldsMax };
+    const items = decodeArray(this.#rest('an entry', streamLimits.entryBytesMax), 'an entry of a stream', packLimits);
+    demand(items.length > 0 && items.length % 2 === 0, 'an entry does not consist of fields and values');
+    return items.map((item) => {
+      if (typeof item === 'string') return Buffer.from(item);
+      demand(item instanceof Uint8Array, 'a field or value is neither text nor bytes');
+      return bufferOf(item);
+    });
+  }
+
+  #rest(what: string, bytesMax: number): Buffer {
+    const length = this.#bytes.length - this.#at;
+    demand(length <= bytesMax, `${what} exceeds ${bytesMax} bytes`);
+    return this.#bytes.subarray(this.#take(length));
+  }
+
+  #take(length: number): number {
+    this.#at += length;
+    demand(this.#at <= this.#bytes.length, 'it ends too early');
+    return this.#at - length;
+  }
+}
+
+function demand(condition: boolean, problem: string): asserts condition {
+  if (!condition) throw invalid(`a row of a stream is malformed: ${problem}`, 'write streams with Redis commands');
+}
+
+function bufferOf(bytes: Uint8Array): Buffer {
+  return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
+}
+
+function writeId(to: Buffer, id: StreamId, at: number): void {
+  to.writeBigUInt64BE(BigInt.asUintN(64, id), to.writeBigUInt64BE(id >> 64n, at));
+}
+
+function id128(id: StreamId): Buffer {
+  const bytes = Buffer.allocUnsafe(idBytes);
+  writeId(bytes, id, 0);
+  return bytes;
+}
+
+/** A client can set a counter to its maximum, where it then stays. */
+function i64(value: bigint | number | null): Buffer {
+  const bytes = Buffer.allocUnsafe(8);
+  bytes.writeBigInt64BE(value === null ? -1n : value > counterMax ? counterMax : BigInt(value));
+  return bytes;
+}

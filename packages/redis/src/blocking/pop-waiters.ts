@@ -1,0 +1,33 @@
+import { planPops } from './pop-plan.ts';
+import type { Waiter, WaitQueue } from './waiter.ts';
+import { Waiters } from './waiters.ts';
+
+/** Blocked pops from lists and sorted sets. The sizes of their keys tell which of them can succeed. */
+export class PopWaiters extends Waiters {
+  protected async runRound(newcomers: readonly Waiter[], queues: readonly WaitQueue[]): Promise<void> {
+    let sizes: Map<WaitQueue, number>;
+    try {
+      sizes = await this.#readSizes(newcomers, queues);
+    } catch (error) {
+      // A node that cannot read would leave its waiters blocked while other nodes have elements for them.
+      const blocked = queues.flatMap(({ waiters }) => [...waiters].filter(({ isBlocked }) => isBlocked));
+      this.fail(newcomers.concat(blocked), error, true);
+      this.revisit(queues);
+      return;
+    }
+    const { batches, deferred } = planPops(sizes, newcomers);
+    const chosen = new Set(batches.flat().concat(deferred));
+    const unserved = newcomers.filter((waiter) => !chosen.has(waiter));
+    for (const waiter of unserved) if (waiter.queues.every((queue) => sizes.get(queue) === 0)) this.block(waiter);
+    const results = await Promise.all(batches.map((batch) => this.pop(batch)));
+    // The elements that the other newcomers saw have gone to earlier waiters.
+    if (deferred.length === 0 && results.every(Boolean)) for (const waiter of unserved) this.block(waiter);
+    // A pop that failed or was not sent leaves its element, and causes no change.
+    for (const [queue, size] of sizes) if (size > 0) this.revisit([queue]);
+  }
+
+  #readSizes(newcomers: readonly Waiter[], queues: readonly WaitQueue[]): Promise<Map<WaitQueue, number>> {
+    const requesters = newcomers.map(({ request }) => request.call.requester);
+    return this.cluster.queueSizes(queues, requesters);
+  }
+}

@@ -1,0 +1,169 @@
+import { createHash } from 'node:crypto';
+import type { RequestService } from '@holdfast/frontend';
+import type { ClusterAccess } from '../access/cluster-access.ts';
+import { Call } from '../commands/call.ts';
+import { positionsOf, readOptions, streamProbe } from '../commands/streams/reads.ts';
+import { type Dispatcher, runBytes, runUnits } from '../execution/dispatcher.ts';
+import { LateWrite, OutcomeUnknown, Overloaded } from '../execution/problems.ts';
+import type { Outcome } from '../execution/unit.ts';
+import { EncodedReply, isError, type Reply, ReplyError, type Status } from '../protocol/reply.ts';
+import type { Waiter, WaitQueue } from './waiter.ts';
+import { isNull, Waiters } from './waiters.ts';
+
+/** The read that tells a waiter what to do next. */
+interface Query {
+  readonly call: Call;
+  /** Equal for the readers of the same entries, or the consumers of the same group. */
+  readonly subject: string;
+}
+
+/** Waiters that get the reply to the query of the first. */
+type Sharers = readonly [Waiter, ...Waiter[]];
+
+const probeName = Buffer.from(streamProbe.name);
+
+/**
+ * Blocked XREAD and XREADGROUP. An XREAD resolves `$` once, and is then repeated whenever one of its keys changes, so no
+ * failover makes it skip an entry. An XREADGROUP is a write, and is sent only after a probe has found a reason.
+ */
+export class StreamWaiters extends Waiters {
+  readonly #dispatcher: Dispatcher;
+  readonly #queries = new WeakMap<Waiter, Query>();
+
+  constructor(requests: RequestService, cluster: ClusterAccess, dispatcher: Dispatcher) {
+    super(requests, cluster);
+    this.#dispatcher = dispatcher;
+  }
+
+  protected async runRound(newcomers: readonly Waiter[], queues: readonly WaitQueue[]): Promise<void> {
+    await Promise.allSettled(newcomers.map(({ request }) => this.cluster.changes.follow?.(request.call.requester)));
+    const blocked = queues.flatMap(({ waiters }) => [...waiters].filter(({ isBlocked }) => isBlocked));
+    const waiters = [...new Set([...blocked, ...newcomers])].filter(({ isDone }) => !isDone);
+    waiters.sort((a, b) => a.number - b.number);
+    const probes = new Map<Waiter, string>();
+    await Promise.all(groupBy(waiters, ({ token }) => token).map((own) => this.#query(own, probes)));
+    const batches = groupBy(this.#chooseConsumers(waiters, probes), ({ token }) => token);
+    await Promise.all(batches.map((batch) => this.pop(firstRun(batch))));
+  }
+
+  /** Executes the distinct queries of one token. @param probes receives the results for consumers */
+  async #query(waiters: readonly Waiter[], probes: Map<Waiter, string>): Promise<void> {
+    // A new consumer must also learn whether it exists.
+    const shared = groupBy(waiters, (waiter) =>
+      waiter.isBlocked || waiter.request.call.isRead ? this.#queryOf(waiter).subject : waiter,
+    );
+    while (shared[0] !== undefined) {
+      const { requester } = shared[0][0].request.call;
+      const run = firstRun(shared.map(([first]) => first));
+      const sizeBytes = run.reduce((sum, { request }) => sum + request.sizeBytes, 0);
+      const units = run.map((each) => ({
+        calls: [this.#queryOf(each).call],
+        watched: undefined,
+        version: each.request.version,
+      }));
+      const outcomes = await new Promise<readonly Outcome[]>((done) =>
+        this.#dispatcher.submit({ requester, units, sizeBytes, done }),
+      );
+      for (const { reply } of outcomes) for (const waiter of shared.shift() ?? []) this.#onReply(waiter, reply, probes);
+    }
+  }
+
+  #onReply(waiter: Waiter, reply: Reply, probes: Map<Waiter, string>): void {
+    if (isError(reply)) this.#onError(waiter, reply);
+    else if (!waiter.request.call.isRead) probes.set(waiter, lineOf(reply));
+    else if (this.#queryOf(waiter).call.command === streamProbe) this.#resolve(waiter, lineOf(reply).split(' '));
+    else if (isNull(reply)) this.block(waiter);
+    else waiter.finish(reply);
+  }
+
+  #onError(waiter: Waiter, error: Reply): void {
+    const { call } = waiter.request;
+    // As in Redis, an XREAD goes on waiting if its key gets another type.
+    if (waiter.isBlocked && call.isRead && waiter.queues.length === 1 && lineOf(error).startsWith('WRONGTYPE')) return;
+    // A read that goes through the leader can fail like a write, also because of another waiter's connection.
+    const mayRepeat = error instanceof OutcomeUnknown || (error instanceof LateWrite && !call.requester.isLate());
+    if (error instanceof Overloaded) this.fail([waiter], error, true);
+    else if (!mayRepeat) waiter.finish(error);
+    if (!waiter.isDone) this.revisit(waiter.queues);
+  }
+
+  /** Unless all its IDs were `$`, the waiter stays a newcomer, and reads in the next round. */
+  #resolve(waiter: Waiter, ids: readonly string[]): void {
+    const { call } = waiter.request;
+    const args = [...call.args.slice(0, -ids.length), ...ids.map((id) => Buffer.from(id))];
+    this.#setQuery(waiter, new Call(call.requester, call.command, args, call.keys, call.database));
+    if (positionsOf(call).every((text) => text === '$')) this.block(waiter);
+  }
+
+  /** No more than there are entries for, in the order of arrival, and those that must be created. */
+  #chooseConsumers(waiters: readonly Waiter[], probes: ReadonlyMap<Waiter, string>): Waiter[] {
+    const taken = new Map<string, number>();
+    return waiters.filter((waiter) => {
+      const [undelivered, consumer] = probes.get(waiter)?.split(' ') ?? [];
+      if (undelivered === undefined || waiter.isDone) return false;
+      const isNew = consumer === 'new' && !waiter.isBlocked;
+      // A read that fails or is not sent leaves its entries, and causes no change.
+      if (undelivered !== '0') this.revisit(waiter.queues);
+      else if (!isNew) this.block(waiter);
+      const { subject } = this.#queryOf(waiter);
+      const takenBefore = taken.get(subject) ?? 0;
+      taken.set(subject, takenBefore + waiter.request.count);
+      return isNew || takenBefore < Number(undelivered);
+    });
+  }
+
+  #queryOf(waiter: Waiter): Query {
+    const known = this.#queries.get(waiter);
+    if (known !== undefined) return known;
+    const { call } = waiter.request;
+    if (call.isRead && !positionsOf(call).some((text) => text === '$' || text === '+'))
+      return this.#setQuery(waiter, call);
+    const args = [probeName, ...call.args.slice(1)];
+    return this.#setQuery(waiter, new Call(call.requester, streamProbe, args, call.keys, call.database));
+  }
+
+  #setQuery(waiter: Waiter, call: Call): Query {
+    const { count, version } = waiter.request;
+    const reads = readOptions(call).reader?.group.toString('latin1') ?? [
+      call.command.name,
+      positionsOf(call),
+      count,
+      version,
+    ];
+    const query = {
+      call,
+      subject: createHash('sha256')
+        .update(JSON.stringify([call.keys, reads]))
+        .digest('base64'),
+    };
+    this.#queries.set(waiter, query);
+    return query;
+  }
+}
+
+function groupBy(waiters: readonly Waiter[], keyOf: (waiter: Waiter) => unknown): Sharers[] {
+  const groups = new Map<unknown, [Waiter, ...Waiter[]]>();
+  for (const waiter of waiters) {
+    const key = keyOf(waiter);
+    const group = groups.get(key);
+    if (group === undefined) groups.set(key, [waiter]);
+    else group.push(waiter);
+  }
+  return [...groups.values()];
+}
+
+/** As many as fit into one request, and at least one. */
+function firstRun(waiters: readonly Waiter[]): readonly Waiter[] {
+  let sizeBytes = 0;
+  const end = waiters.findIndex(({ request }, at) => {
+    sizeBytes += request.sizeBytes;
+    return at > 0 && (runUnits.isReachedBy(at) || runBytes.isExceededBy(sizeBytes));
+  });
+  return end < 0 ? waiters : waiters.slice(0, end);
+}
+
+/** The text of a status or error. */
+function lineOf(reply: Reply): string {
+  if (reply instanceof EncodedReply) return Buffer.from(reply.bytes.subarray(1, -2)).toString();
+  return reply instanceof ReplyError ? reply.message : (reply as Status).text;
+}

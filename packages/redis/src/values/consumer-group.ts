@@ -1,0 +1,139 @@
+import type { StreamId, StreamRow } from '@holdfast/protocol';
+import { required, type Section, type Stream } from './stream.ts';
+
+export type Consumer = StreamRow<'consumer'>;
+export type PendingEntry = StreamRow<'pending'>;
+
+/** A consumer group. It keeps the pending entries and their index by consumer in step. */
+export class ConsumerGroup {
+  readonly stream: Stream;
+  readonly consumers: Section<'consumer'>;
+  readonly pending: Section<'pending'>;
+  row: StreamRow<'group'>;
+  /** Saves a lookup for each further entry of the same consumer. */
+  #lastOwner: Consumer | undefined;
+
+  constructor(stream: Stream, row: StreamRow<'group'>) {
+    this.stream = stream;
+    this.row = row;
+    this.consumers = stream.section('consumer', row.number);
+    this.pending = stream.section('pending', row.number);
+  }
+
+  static find(stream: Stream, name: Buffer): ConsumerGroup | undefined {
+    const row = stream.groups.get(name);
+    return row && new ConsumerGroup(stream, row);
+  }
+
+  moveTo(lastId: StreamId, entriesRead: bigint | null): void {
+    this.row = { ...this.row, lastId, entriesRead };
+    this.stream.put(this.row);
+  }
+
+  /** Moves past the next entries of the stream. */
+  advance(entries: readonly StreamRow<'entry'>[]): void {
+    if (entries.length === 0) return;
+    const history = new StreamHistory(this.stream);
+    let { lastId, entriesRead } = this.row;
+    for (const { id } of entries) {
+      entriesRead = entriesRead === null || history.hasGapFrom(id) ? history.addedUpTo(id) : entriesRead + 1n;
+      lastId = id;
+    }
+    this.moveTo(lastId, entriesRead);
+  }
+
+  /** The number of entries that were added after the last delivered one. Null: deletions have made it unknown. */
+  lag(history: StreamHistory): bigint | null {
+    const { lastId, entriesRead } = this.row;
+    const { entriesAdded } = history.head;
+    if (entriesAdded === 0n) return 0n;
+    const read = entriesRead === null || history.hasGapFrom(lastId) ? history.addedUpTo(lastId) : entriesRead;
+    return read === null ? null : entriesAdded - read;
+  }
+
+  /** Records an attempt to read or claim, and creates the consumer if it is new. @param isActive it gets entries */
+  touchConsumer(name: Buffer, nowMs: number, isActive = false): Consumer {
+    const before = this.consumers.get(name);
+    const number = before?.number ?? this.stream.takeNumber();
+    const activeAt = isActive ? nowMs : (before?.activeAt ?? null);
+    const consumer: Consumer = { type: 'consumer', group: this.row.number, name, number, seenAt: nowMs, activeAt };
+    this.stream.put(consumer);
+    return consumer;
+  }
+
+  ownedBy({ number }: Consumer): Section<'owned'> {
+    return this.stream.section('owned', number);
+  }
+
+  *pendingOf(consumer: Consumer, selection: Parameters<Section<'owned'>['select']>[0]): Generator<PendingEntry> {
+    for (const { id } of this.ownedBy(consumer).select(selection)) yield required(this.pending.get(id));
+  }
+
+  /** Makes an entry pending for this consumer, and for no other. @param before its row, if it is pending already */
+  assign(
+    { id, deliveredAt, deliveries }: Pick<PendingEntry, 'id' | 'deliveredAt' | 'deliveries'>,
+    { name, number }: Consumer,
+    before: PendingEntry | undefined,
+  ): void {
+    this.stream.put({ type: 'pending', group: this.row.number, id, consumer: name, deliveredAt, deliveries });
+    if (before?.consumer.equals(name)) return;
+    if (before !== undefined) this.#disown(before);
+    this.stream.put({ type: 'owned', consumer: number, id });
+  }
+
+  acknowledge(entry: PendingEntry): void {
+    this.#disown(entry);
+    this.pending.delete(entry.id);
+  }
+
+  /** Returns the number of pending entries that it had. */
+  deleteConsumer(consumer: Consumer): number {
+    const owned = this.ownedBy(consumer);
+    const count = owned.count();
+    if (count === this.pending.count()) this.pending.removeFirst();
+    else for (const { id } of [...owned.select()]) this.pending.delete(id);
+    owned.removeFirst();
+    this.consumers.delete(consumer.name);
+    return count;
+  }
+
+  destroy(): void {
+    for (const consumer of [...this.consumers.select()]) this.ownedBy(consumer).removeFirst();
+    this.pending.removeFirst();
+    this.consumers.removeFirst();
+    this.stream.groups.delete(this.row.name);
+  }
+
+  #disown({ id, consumer }: PendingEntry): void {
+    if (!this.#lastOwner?.name.equals(consumer)) this.#lastOwner = this.consumers.get(consumer);
+    this.ownedBy(required(this.#lastOwner)).delete(id);
+  }
+}
+
+/** What a stream's counters tell about the entries that it has had. Like Redis, it draws no conclusions from their ranks. */
+export class StreamHistory {
+  readonly head: StreamRow<'head'>;
+  readonly length: number;
+  /** 0 in an empty stream. */
+  readonly firstId: StreamId;
+
+  constructor(stream: Stream) {
+    this.head = stream.head();
+    this.length = stream.entries.count();
+    this.firstId = stream.entries.first()?.id ?? 0n;
+  }
+
+  /** Whether XDEL may have left a gap among the remaining entries, at this ID or later. */
+  hasGapFrom(id: StreamId): boolean {
+    const { maxDeletedId } = this.head;
+    return this.length > 0 && maxDeletedId >= this.firstId && maxDeletedId >= id;
+  }
+
+  /** The number of entries that were ever added up to this ID. It is known only at the ends of the stream. */
+  addedUpTo(id: StreamId): bigint | null {
+    const { lastId, entriesAdded } = this.head;
+    if (entriesAdded === 0n || id === lastId || (id < lastId && this.length === 0)) return entriesAdded;
+    if (id > this.firstId || this.hasGapFrom(0n) || entriesAdded < this.length) return null;
+    return entriesAdded - BigInt(this.length) + (id === this.firstId ? 1n : 0n);
+  }
+}

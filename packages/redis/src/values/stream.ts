@@ -1,0 +1,188 @@
+/** A stream on top of its sorted rows, whose layout is in `stream-rows.ts` of the protocol package. */
+import {
+  type Collection,
+  type CollectionMember,
+  decodeStreamRow,
+  encodeStreamRow,
+  type MemberChange,
+  type StreamId,
+  type StreamRow,
+  type StreamRowType,
+  streamIdMax,
+  streamLimits,
+  streamRank,
+  streamRowName,
+  streamSection,
+} from '@holdfast/protocol';
+import { Abort } from '../execution/interruptions.ts';
+
+/** The memory of a decoded field or value besides its bytes, about. */
+const fieldOverheadBytes = 100;
+const emptyHead: StreamRow<'head'> = { type: 'head', lastId: 0n, maxDeletedId: 0n, entriesAdded: 0n, nextNumber: 0 };
+
+/** The rows of one key. There are none if the key is missing. */
+export interface StreamKey {
+  readonly collection: Pick<Collection, 'size' | 'sizeBytes' | 'has' | 'find' | 'range' | 'countBelow'>;
+  readonly apply: (change: MemberChange) => void;
+  /** Called with the memory of each row that is read. */
+  readonly onRead: (sizeBytes: number) => void;
+}
+
+/** Enforces the limits of one command. */
+interface Work {
+  visit(row: Uint8Array): unknown;
+  step(sizeBytes?: number): void;
+}
+
+/** Both IDs are inclusive. */
+interface Selection {
+  readonly start?: StreamId;
+  readonly end?: StreamId;
+  readonly count?: number;
+  readonly isReverse?: boolean;
+}
+
+/** The rows of one type and owner, sorted by their ID or name. */
+export class Section<T extends StreamRowType> {
+  readonly #key: StreamKey;
+  readonly #work: Work;
+  readonly #type: T;
+  readonly #number: number;
+
+  constructor(key: StreamKey, work: Work, type: T, owner?: number) {
+    this.#key = key;
+    this.#work = work;
+    this.#type = type;
+    this.#number = streamSection(type, owner);
+  }
+
+  /** The number of rows from this ID on, or of all. */
+  count(start?: StreamId): number {
+    return this.#rankOf(streamIdMax + 1n) - this.#rankOf(start);
+  }
+
+  has(key: StreamId | Buffer): boolean {
+    this.#work.step();
+    return this.#key.collection.has(streamRowName(this.#number, key));
+  }
+
+  get(key?: StreamId | Buffer): StreamRow<T> | undefined {
+    this.#work.step();
+    const member = this.#key.collection.find(streamRowName(this.#number, key));
+    return member && this.#decode(member);
+  }
+
+  /** The stream must not change during the iteration. */
+  *select({ start, end = streamIdMax, count = Infinity, isReverse = false }: Selection = {}): Generator<StreamRow<T>> {
+    let [from, to] = [this.#rankOf(start), this.#rankOf(end + 1n)];
+    if (isReverse) from = Math.max(from, to - count);
+    else to = Math.min(to, from + count);
+    if (from < to) for (const member of this.#key.collection.range(from, to, isReverse)) yield this.#decode(member);
+  }
+
+  first(start: StreamId = 0n): StreamRow<T> | undefined {
+    return this.select({ start, count: 1 }).next().value;
+  }
+
+  last(): StreamRow<T> | undefined {
+    return this.select({ count: 1, isReverse: true }).next().value;
+  }
+
+  delete(key: StreamId | Buffer): void {
+    this.#work.step();
+    this.#key.apply({ type: 'delete', name: streamRowName(this.#number, key) });
+  }
+
+  /** Removes the first rows, or all, without reading them. */
+  removeFirst(count = this.count()): void {
+    if (count <= 0) return;
+    const from = this.#rankOf(undefined);
+    this.#key.apply({ type: 'remove', from, to: from + count });
+  }
+
+  #rankOf(id: StreamId | undefined): number {
+    this.#work.step();
+    return streamRank(this.#key.collection, this.#number, id);
+  }
+
+  #decode(member: CollectionMember): StreamRow<T> {
+    this.#work.visit(member.value);
+    let row: StreamRow;
+    try {
+      row = decodeStreamRow(member);
+    } catch {
+      throw malformedStream();
+    }
+    if (row.type !== this.#type) throw malformedStream();
+    const fieldBytes = row.type === 'entry' ? fieldOverheadBytes * row.fields.length : 0;
+    this.#work.step(fieldBytes);
+    this.#key.onRead(member.name.length + member.value.length + fieldBytes);
+    return row as StreamRow & StreamRow<T>;
+  }
+}
+
+/** It caches nothing, because one command may name a key twice. */
+export class Stream {
+  readonly entries: Section<'entry'>;
+  readonly groups: Section<'group'>;
+  readonly #key: StreamKey;
+  readonly #work: Work;
+
+  constructor(key: StreamKey, work: Work) {
+    this.#key = key;
+    this.#work = work;
+    this.entries = this.section('entry');
+    this.groups = this.section('group');
+  }
+
+  get exists(): boolean {
+    return this.#key.collection.size > 0;
+  }
+
+  get meanRowBytes(): number {
+    return this.#key.collection.sizeBytes / this.#key.collection.size;
+  }
+
+  head(): StreamRow<'head'> {
+    return this.exists ? required(this.section('head').get()) : emptyHead;
+  }
+
+  /** @param owner the number of a group or consumer */
+  section<T extends StreamRowType>(type: T, owner?: number): Section<T> {
+    return new Section(this.#key, this.#work, type, owner);
+  }
+
+  /** Adds or replaces a row. @throws {Abort} past a limit */
+  put(row: StreamRow): void {
+    const { nameBytesMax, entryFieldsMax, entryBytesMax } = streamLimits;
+    if ('name' in row && row.name.length > nameBytesMax)
+      throw pastLimit(`the name of a ${row.type}`, `${nameBytesMax} bytes`, 'use a shorter one');
+    if (row.type === 'entry' && row.fields.length > 2 * entryFieldsMax)
+      throw pastLimit('a stream entry', `${entryFieldsMax} fields`, 'split it');
+    const member = encodeStreamRow(row);
+    if (member.value.length > entryBytesMax) throw pastLimit('a stream entry', `${entryBytesMax} bytes`, 'split it');
+    this.#work.step(member.value.length);
+    this.#key.apply({ type: 'put', ...member });
+  }
+
+  /** Returns the number for a new group or consumer. It creates a missing stream. */
+  takeNumber(): number {
+    const head = this.head();
+    this.put({ ...head, nextNumber: head.nextNumber + 1 });
+    return head.nextNumber;
+  }
+}
+
+/** For a row that other rows imply. Only a stream that was loaded or restored from forged rows lacks it. @throws {Abort} */
+export function required<Row>(row: Row | undefined): Row {
+  if (row === undefined) throw malformedStream();
+  return row;
+}
+
+function malformedStream(): Abort {
+  return new Abort('ERR the stream is malformed, and nothing was written: delete the key, or import it again');
+}
+
+function pastLimit(what: string, limit: string, advice: string): Abort {
+  return new Abort(`ERR ${what} is limited to ${limit}, and nothing was written: ${advice}`);
+}
