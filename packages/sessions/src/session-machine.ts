@@ -236,6 +236,10 @@ export class SessionMachine {
     return this.#records.memory;
   }
 
+  get tombstoneUsage(): TableStore['tombstoneUsage'] {
+    return this.#store.tombstoneUsage;
+  }
+
   get cache(): TableStore['caches'] {
     return this.#store.caches;
   }

@@ -95,7 +95,7 @@ describe('flush', () => {
     node.done(1_005, { type: 'mark' });
     engine.reads = 0;
     await machine.flush();
-    assert.ok(engine.reads <= 1, 'only the heads of the event log are looked up');
+    assert.ok(engine.reads <= 2, 'only their directory and the heads of the event log are read');
     assert.equal(await storedRows(engine, 'tombstones'), 0);
   });
 

@@ -2,8 +2,9 @@ import { ByteBuffer } from '@holdfast/base';
 import { RequestError } from '@holdfast/protocol';
 import type { Engine, EngineWrite } from '@holdfast/storage';
 import { firstWhere } from '../binary-search.ts';
-import { viewOf } from '../bytes.ts';
+import { copyOf, viewOf } from '../bytes.ts';
 import { blockKey } from '../engine/keys.ts';
+import { Directory } from './directory.ts';
 
 /** Local tuning: nodes may differ, and stored blocks stay readable when it changes. */
 export interface BlockOptions {
@@ -49,6 +50,8 @@ export class BlockIo {
   readonly engine: Engine;
   readonly options: BlockOptions;
   nextNumber = 0;
+  /** The total size of all reads, by which a job can pace itself. */
+  readBytes = 0;
   #filling = new Batch();
   #sent = new Batch();
   #written: Promise<void> = Promise.resolve();
@@ -72,8 +75,19 @@ export class BlockIo {
     const unwritten = this.#filling.blocks.get(number) ?? this.#sent.blocks.get(number);
     const value = unwritten?.slice() ?? this.engine.get(blockKey(number));
     if (value === undefined) throw this.engine.reportDamage(`block ${number} is missing`);
+    this.readBytes += value.length;
     const view = viewOf(value);
     return { number, bytes: new Uint8Array(view.buffer, view.byteOffset, view.byteLength), view };
+  }
+
+  /** @throws {StorageError} `ENGINE_DAMAGED` */
+  readDirectory(number: number): Directory {
+    const { bytes } = this.read(number);
+    try {
+      return new Directory(copyOf(bytes));
+    } catch (error) {
+      throw this.engine.reportDamage(`block ${number} is not a directory`, error);
+    }
   }
 
   readCached(number: number): Block {

@@ -72,7 +72,8 @@ export class Compactor {
   }
 
   #chooseInputs(isIdle: boolean): Run[] | undefined {
-    const { mergeWidth, segmentBytes } = this.#set.io.options;
+    const { mergeWidth } = this.#set;
+    const { segmentBytes } = this.#set.io.options;
     const runs = this.#set.runs.filter((run) => !run.isCompacting);
     const tiers: Run[][] = [];
     for (const run of runs) {

@@ -1,5 +1,5 @@
 /**
- * The directory of a segment describes its rows, which are numbered by ordinals. It stays in memory as it is stored:
+ * The directory of a segment describes its rows, which are numbered by ordinals. It is used in memory as it is stored:
  *
  *     header    u32 rows, u32 blocks, u32 postings, u32 bytes per row entry
  *     rows      u32 key hash, u32 end offset in the segment, f64 expiry if the table has any
@@ -18,9 +18,9 @@ export const ordinalBits = 14;
 export const ordinalMask = (1 << ordinalBits) - 1;
 const rowsMax = new Threshold('sessions.segmentRows', ordinalMask + 1, [2, 8]);
 const postingsMax = new Threshold('sessions.segmentPostings', 49_152, [1, 4]);
-const fenceBytesMax = 64;
+export const fenceBytesMax = 64;
 const headerBytes = 16;
-const entryBytes = { plain: 8, expiring: 16, block: 8, posting: 4 } as const;
+export const entryBytes = { plain: 8, expiring: 16, block: 8, posting: 4 } as const;
 
 export class Directory {
   readonly rows: number;
@@ -77,6 +77,10 @@ export class Directory {
 
   blockOf(ordinal: number): number {
     return firstWhere(1, this.blocks, (block) => this.firstOrdinalOf(block) > ordinal) - 1;
+  }
+
+  fenceOf(block: number): Uint8Array {
+    return this.#bytes.subarray(this.#fenceAt(block), this.#fenceAt(block + 1));
   }
 
   /** Compares the first key of a block with `key`. Undefined if the fence is too short to decide. */

@@ -5,11 +5,9 @@
  */
 import { decodeArray, encodeArray, Fields, RequestError } from '@holdfast/protocol';
 import type { Engine } from '@holdfast/storage';
-import { copyOf } from '../bytes.ts';
 import { bitmapKey, blockKey, rootKey } from '../engine/keys.ts';
 import type { Pacer } from '../pacer.ts';
 import type { BlockIo } from './block-io.ts';
-import { Directory } from './directory.ts';
 import { Run, type RunSet } from './run-set.ts';
 import { isSet, type Segment } from './segment.ts';
 
@@ -120,7 +118,7 @@ export class Manifest {
     const { engine } = this.#io;
     const lastBlock = fields.integer('directory');
     const liveRows = fields.integer('live rows');
-    const directory = this.#readDirectory(lastBlock);
+    const directory = this.#io.readDirectory(lastBlock);
     const segment = set.addSegment(run, lastBlock - directory.blocks, directory);
     const bitmap = liveRows === directory.rows ? undefined : engine.get(bitmapKey(segment.firstBlock));
     for (let ordinal = 0; ordinal < directory.rows; ordinal += 1) {
@@ -131,15 +129,7 @@ export class Manifest {
       throw engine.reportDamage(`the bitmap of segment ${segment.firstBlock} is missing or outdated`);
     }
     segment.committedRows = liveRows;
+    set.finishSegment(segment);
     return segment;
-  }
-
-  #readDirectory(number: number): Directory {
-    const { bytes } = this.#io.read(number);
-    try {
-      return new Directory(copyOf(bytes));
-    } catch (error) {
-      throw this.#io.engine.reportDamage(`block ${number} is not a directory`, error);
-    }
   }
 }

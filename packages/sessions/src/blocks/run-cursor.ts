@@ -1,6 +1,7 @@
 import { firstWhere } from '../binary-search.ts';
 import type { Pacer } from '../pacer.ts';
 import type { Block } from './block-io.ts';
+import type { Directory } from './directory.ts';
 import { type Cursor, noKey, Row } from './row.ts';
 import { isSet, type SegmentView } from './segment.ts';
 
@@ -13,6 +14,8 @@ export class RunCursor implements Cursor {
   readonly #labelHash: number | undefined;
   readonly #row = new Row();
   #segment = 0;
+  /** Of that segment, which may not keep it in memory. */
+  #directory: Directory | undefined;
   #ordinal = 0;
   #partition: number | undefined;
   #from = noKey;
@@ -31,7 +34,8 @@ export class RunCursor implements Cursor {
   seek(partition: number, from: Uint8Array): this {
     this.#segment = segmentFor(this.#run, partition, from);
     const segment = this.#run[this.#segment]?.segment;
-    this.#ordinal = segment?.directory.firstOrdinalOf(segment.blockFor(partition, from)) ?? 0;
+    this.#directory = segment?.directory;
+    this.#ordinal = this.#directory?.firstOrdinalOf(segment?.blockFor(partition, from, this.#directory) ?? 0) ?? 0;
     this.#partition = partition;
     this.#from = from;
     this.#blockEnd = 0;
@@ -41,7 +45,8 @@ export class RunCursor implements Cursor {
   next(): Row | undefined {
     for (; this.#segment < this.#run.length; this.#segment += 1) {
       const { segment, live } = this.#run[this.#segment] as SegmentView;
-      const { directory } = segment;
+      this.#directory ??= segment.directory;
+      const directory = this.#directory;
       if (this.#partition !== undefined && segment.partitionOf(0) > this.#partition) return undefined;
       for (let ordinal = this.#ordinal; ; ordinal += 1) {
         if (this.#labelHash !== undefined) ordinal = directory.nextWith(this.#labelHash, ordinal);
@@ -53,17 +58,18 @@ export class RunCursor implements Cursor {
         if (this.#block === undefined || ordinal >= this.#blockEnd) {
           const block = directory.blockOf(ordinal);
           if (this.#block?.number !== segment.firstBlock + block) {
-            this.#block = segment.readBlock(block, false);
+            this.#block = segment.readBlock(block, false, directory);
             this.#pacer.spend(0, this.#block.bytes.length);
           }
           this.#blockEnd = directory.firstOrdinalOf(block + 1);
         }
-        const row = segment.point(this.#row, this.#block, ordinal);
+        const row = segment.point(this.#row, this.#block, ordinal, directory);
         if (row.compareKey(this.#from) < 0) continue;
         this.#from = noKey;
         this.#ordinal = ordinal + 1;
         return row;
       }
+      this.#directory = undefined;
       this.#ordinal = 0;
       this.#blockEnd = 0;
     }
@@ -83,11 +89,11 @@ export function findInRuns(
     if (view === undefined) continue;
     const { segment, live } = view;
     const { directory } = segment;
-    const block = segment.blockFor(partition, key);
+    const block = segment.blockFor(partition, key, directory);
     const end = directory.firstOrdinalOf(block + 1);
     for (let ordinal = directory.firstOrdinalOf(block); ordinal < end; ordinal += 1) {
       if (directory.hashOf(ordinal) !== hash || !isSet(live, ordinal)) continue;
-      const row = segment.rowAt(ordinal);
+      const row = segment.rowAt(ordinal, directory);
       if (row.compareKey(key) === 0) return row;
     }
   }
@@ -95,5 +101,6 @@ export function findInRuns(
 }
 
 function segmentFor(run: RunView, partition: number, key: Uint8Array): number {
+  if (partition === 0 && key.length === 0) return 0;
   return firstWhere(1, run.length, (i) => (run[i] as SegmentView).segment.beginsAfter(0, partition, key)) - 1;
 }

@@ -63,6 +63,11 @@ export class RunSet {
     return this.#segments.filter((segment) => segment !== undefined);
   }
 
+  /** How many runs of similar size are merged. */
+  get mergeWidth(): number {
+    return this.io.options.mergeWidth;
+  }
+
   /** Reads a block only if the index has the hash. */
   find(hash: number, key: Uint8Array, from: number, to: number): Row | undefined {
     if (this.#index.size === 0) return undefined;
@@ -138,11 +143,20 @@ export class RunSet {
       return;
     }
     this.#index.replace(hash, source, segment.locationOf(ordinal));
-    this.#segmentOf(source).setLive(source & ordinalMask, false);
+    this.segmentOf(source).setLive(source & ordinalMask, false);
   }
+
+  /** Must follow the last `activate` of a segment, once its directory is stored. */
+  finishSegment(_segment: Segment): void {}
 
   /** Removes and returns the segments that have no live rows. */
   prune(): Segment[] {
+    const liveRows = this.segments.reduce((sum, segment) => sum + segment.liveRows, 0);
+    invariant(liveRows === this.#index.size, 'the index has one entry for each live row');
+    return this.removeEmptySegments();
+  }
+
+  protected removeEmptySegments(): Segment[] {
     const empty = this.segments.filter((segment) => segment.liveRows === 0);
     for (const { slot } of empty) {
       this.#segments[slot] = undefined;
@@ -150,8 +164,6 @@ export class RunSet {
     }
     for (const run of this.runs) run.segments = run.segments.filter((segment) => segment.liveRows > 0);
     this.runs = this.runs.filter((run) => run.segments.length > 0);
-    const liveRows = this.segments.reduce((sum, segment) => sum + segment.liveRows, 0);
-    invariant(liveRows === this.#index.size, 'the index has one entry for each live row');
     return empty;
   }
 
@@ -162,11 +174,11 @@ export class RunSet {
 
   #remove(hash: number, location: number): void {
     this.#index.remove(hash, location);
-    this.#segmentOf(location).setLive(location & ordinalMask, false);
+    this.segmentOf(location).setLive(location & ordinalMask, false);
   }
 
   #endsSearch(location: number): boolean {
-    const segment = this.#segmentOf(location);
+    const segment = this.segmentOf(location);
     const ordinal = location & ordinalMask;
     this.#found = segment.point(new Row(), this.#read(segment, segment.directory.blockOf(ordinal)), ordinal);
     if (this.#found.compareKey(this.#wantedKey, this.#wantedFrom, this.#wantedTo) === 0) return true;
@@ -185,7 +197,7 @@ export class RunSet {
     return block;
   }
 
-  #segmentOf(location: number): Segment {
+  protected segmentOf(location: number): Segment {
     const segment = this.#segments[location >>> ordinalBits];
     invariant(segment !== undefined, 'the index refers to existing segments');
     return segment;

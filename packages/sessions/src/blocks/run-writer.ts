@@ -69,6 +69,7 @@ export class RunWriter {
       set.activate(segment, ordinal, this.#sources[ordinal] as number);
       if (this.#pacer.spend(0.5)) await this.#pacer.pause();
     }
+    set.finishSegment(segment);
     this.#directory = new DirectoryBuilder(set.format);
     this.#sources = [];
   }
@@ -100,6 +101,6 @@ export class RunWriter {
     if (run === undefined || last === undefined || run.isCompacting) return undefined;
     // Small segments stay in separate runs, so that compaction combines them.
     if (run.sizeBytes / run.segments.length < this.#set.io.options.segmentBytes / 32) return undefined;
-    return last.rowAt(last.directory.rows - 1).compare(row) < 0 ? run : undefined;
+    return last.rowAt(last.rows - 1).compare(row) < 0 ? run : undefined;
   }
 }

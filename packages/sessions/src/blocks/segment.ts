@@ -22,10 +22,13 @@ export function isSet(bitmap: Uint8Array, ordinal: number): boolean {
 /** Consecutive blocks of sorted rows, followed by their directory. Only the bitmap of live rows ever changes. */
 export class Segment {
   readonly firstBlock: number;
-  readonly directory: Directory;
+  /** The block of the directory. */
+  readonly lastBlock: number;
+  readonly rows: number;
+  readonly sizeBytes: number;
   /** Its number in the locations of the index. */
   readonly slot: number;
-  readonly bounds = new ExpiryBounds();
+  bounds = new ExpiryBounds();
   live: Uint8Array;
   liveRows = 0;
   liveBytes = 0;
@@ -35,6 +38,7 @@ export class Segment {
   pins = 0;
   readonly #io: BlockIo;
   readonly #partitions: number;
+  #directory: Directory | undefined;
   #isBitmapShared = false;
 
   /** No row is live at first. */
@@ -43,17 +47,23 @@ export class Segment {
     this.#partitions = partitions;
     this.slot = slot;
     this.firstBlock = firstBlock;
-    this.directory = directory;
+    this.lastBlock = firstBlock + directory.blocks;
+    this.rows = directory.rows;
+    this.sizeBytes = directory.offsetOf(directory.rows);
+    this.#directory = directory;
     this.live = new Uint8Array(Math.ceil(directory.rows / 8));
     this.committedRows = directory.rows;
   }
 
-  get lastBlock(): number {
-    return this.firstBlock + this.directory.blocks;
+  /** After `unloadDirectory`, each access reads it. Loops therefore keep it, and pass it to the methods that take one. */
+  get directory(): Directory {
+    return this.#directory ?? this.#io.readDirectory(this.lastBlock);
   }
 
-  get sizeBytes(): number {
-    return this.directory.offsetOf(this.directory.rows);
+  /** Frees the directory and the expiry bounds, after which `due` finds nothing. */
+  unloadDirectory(): void {
+    this.#directory = undefined;
+    this.bounds = new ExpiryBounds();
   }
 
   locationOf(ordinal: number): number {
@@ -61,19 +71,18 @@ export class Segment {
   }
 
   partitionOf(ordinal: number): number {
-    return this.directory.hashOf(ordinal) % this.#partitions;
+    return this.#partitions === 1 ? 0 : this.directory.hashOf(ordinal) % this.#partitions;
   }
 
-  setLive(ordinal: number, isLive: boolean): void {
-    const { directory } = this;
-    invariant(ordinal < directory.rows && isSet(this.live, ordinal) !== isLive, 'a row is added and removed once');
+  setLive(ordinal: number, isLive: boolean, sizeBytes = this.directory.sizeOf(ordinal)): void {
+    invariant(ordinal < this.rows && isSet(this.live, ordinal) !== isLive, 'a row is added and removed once');
     if (this.#isBitmapShared && this.pins > 0) this.live = this.live.slice();
     this.#isBitmapShared = false;
     this.live[ordinal >>> 3] = (this.live[ordinal >>> 3] as number) ^ (1 << (ordinal & 7));
     const sign = isLive ? 1 : -1;
     this.liveRows += sign;
-    this.liveBytes += sign * directory.sizeOf(ordinal);
-    if (isLive) this.bounds.note(ordinal, directory.expiryOf(ordinal));
+    this.liveBytes += sign * sizeBytes;
+    if (isLive) this.bounds.note(ordinal, this.directory.expiryOf(ordinal));
   }
 
   pin(): SegmentView {
@@ -91,19 +100,18 @@ export class Segment {
   }
 
   /** Whether the first row of a block sorts after the given position. */
-  beginsAfter(block: number, partition: number, key: Uint8Array): boolean {
-    const ordinal = this.directory.firstOrdinalOf(block);
-    const order = this.partitionOf(ordinal) - partition || this.directory.compareFence(block, key);
-    return (order ?? this.rowAt(ordinal).compareKey(key)) > 0;
+  beginsAfter(block: number, partition: number, key: Uint8Array, directory = this.directory): boolean {
+    const ordinal = directory.firstOrdinalOf(block);
+    const order = this.partitionOf(ordinal) - partition || directory.compareFence(block, key);
+    return (order ?? this.rowAt(ordinal, directory).compareKey(key)) > 0;
   }
 
   /** The only block that can contain the given position. */
-  blockFor(partition: number, key: Uint8Array): number {
-    return firstWhere(1, this.directory.blocks, (block) => this.beginsAfter(block, partition, key)) - 1;
+  blockFor(partition: number, key: Uint8Array, directory = this.directory): number {
+    return firstWhere(1, directory.blocks, (block) => this.beginsAfter(block, partition, key, directory)) - 1;
   }
 
-  readBlock(block: number, isCached: boolean): Block {
-    const { directory } = this;
+  readBlock(block: number, isCached: boolean, directory = this.directory): Block {
     const number = this.firstBlock + block;
     const read = isCached ? this.#io.readCached(number) : this.#io.read(number);
     const end = directory.offsetOf(directory.firstOrdinalOf(block + 1));
@@ -116,13 +124,12 @@ export class Segment {
     return this.#io.read(this.lastBlock).bytes;
   }
 
-  rowAt(ordinal: number): Row {
-    return this.point(new Row(), this.readBlock(this.directory.blockOf(ordinal), true), ordinal);
+  rowAt(ordinal: number, directory = this.directory): Row {
+    return this.point(new Row(), this.readBlock(directory.blockOf(ordinal), true, directory), ordinal, directory);
   }
 
   /** Points `row` to a row of the block, and checks its key against the directory. */
-  point(row: Row, { number, bytes, view }: Block, ordinal: number): Row {
-    const { directory } = this;
+  point(row: Row, { number, bytes, view }: Block, ordinal: number, directory = this.directory): Row {
     const base = directory.offsetOf(directory.firstOrdinalOf(number - this.firstBlock));
     const start = directory.offsetOf(ordinal) - base;
     row.bytes = bytes;

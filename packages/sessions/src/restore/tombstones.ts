@@ -37,9 +37,13 @@ const encoded = new Uint8Array(timedTombstoneBytes);
 const encodedWithoutTime = encoded.subarray(0, tombstoneBytes);
 const encodedView = viewOf(encoded);
 
+export function tombstoneExpiryOf(view: DataView, valueAt: number): number {
+  return view.getFloat64(valueAt + untilAt);
+}
+
 export const tombstoneFormat: TableFormat = {
   partitions: 1,
-  expiryOf: (view, valueAt) => view.getFloat64(valueAt + untilAt),
+  expiryOf: tombstoneExpiryOf,
   discardsExpired: true,
 };
 

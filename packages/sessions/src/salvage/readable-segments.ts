@@ -65,6 +65,7 @@ export function loadReadableSegment(source: SegmentSource, fields: Fields): void
   const scan = new SegmentScan(source, segment, live);
   for (let block = 0; block < directory.blocks; block += 1) scan.add(block);
   scan.end(liveRows);
+  set.finishSegment(segment);
 }
 
 function directoryIn(bytes: Uint8Array): Directory | undefined {

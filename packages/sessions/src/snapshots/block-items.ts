@@ -59,11 +59,11 @@ async function* writeSegment(
     writer.end();
   };
   for (let number = 0; number < directory.blocks; number += 1) {
-    const block = segment.readBlock(number, false);
+    const block = segment.readBlock(number, false, directory);
     const [first, end] = [directory.firstOrdinalOf(number), directory.firstOrdinalOf(number + 1)];
     for (let ordinal = first; ordinal < end; ordinal += 1) {
       if (!isSet(live, ordinal)) continue;
-      segment.point(row, block, ordinal);
+      segment.point(row, block, ordinal, directory);
       audit?.(row);
     }
     add(itemKinds.block, end - first, block.bytes);
@@ -118,6 +118,7 @@ export class BlockLoader {
     for (let ordinal = 0; ordinal < directory.rows; ordinal += 1) {
       if (isSet(rest, ordinal)) set.activate(segment, ordinal, 0);
     }
+    set.finishSegment(segment);
     this.#firstBlock = this.#io.nextNumber;
   }
 }

@@ -9,7 +9,7 @@ import { MemberTable } from '../member-table.ts';
 import { Pacer } from '../pacer.ts';
 import { isAccessOf } from '../records/access-table.ts';
 import { isMoving, isStaged } from '../restore/restore-state.ts';
-import { tombstoneBytes } from '../restore/tombstones.ts';
+import { tombstoneBytes, tombstoneExpiryOf } from '../restore/tombstones.ts';
 import type { CheckpointView } from '../tables/table-store.ts';
 import { TokenTable } from '../token-table.ts';
 import type { MachineVersions } from '../versions.ts';
@@ -109,6 +109,8 @@ async function* readRows(
   }
   if (isStaged(state.restore)) yield* tables.system.scan(stagedRange, pacer, systemItem(itemKinds.staged, writer));
   yield* tables.tombstones.scan({}, pacer, (row) => {
+    // Nodes remove expired tombstones at different times, but must write the same rows.
+    if (tombstoneExpiryOf(row.view, row.valueAt) <= state.logTimeMs) return;
     const isTimed = row.end - row.valueAt > tombstoneBytes;
     emit(isTimed ? itemKinds.timedTombstone : itemKinds.tombstone, writeFixedItem, row);
   });

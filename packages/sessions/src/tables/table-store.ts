@@ -1,14 +1,16 @@
 import { sinceVersion } from '@holdfast/protocol';
 import type { Engine, EngineWrite } from '@holdfast/storage';
 import { BlockIo, type BlockOptions } from '../blocks/block-io.ts';
+import { entryBytes } from '../blocks/directory.ts';
 import { type EncodedState, Manifest, type Root } from '../blocks/manifest.ts';
 import type { RunSet } from '../blocks/run-set.ts';
+import { SparseRunSet } from '../blocks/sparse-run-set.ts';
 import { spilledClientFormat } from '../clients/spilled-format.ts';
 import type { HashBytes } from '../hash.ts';
 import { encodeState, type MachineState } from '../machine-state.ts';
 import { Pacer } from '../pacer.ts';
 import { sessionFormat } from '../records/session-format.ts';
-import { tombstoneFormat } from '../restore/tombstones.ts';
+import { timedTombstoneBytes, tombstoneFormat } from '../restore/tombstones.ts';
 import { keyOf, type StoredTable, Table } from './table.ts';
 import { TableCaches } from './table-caches.ts';
 import type { TableFormat } from './table-parts.ts';
@@ -18,6 +20,8 @@ import { writeChanges } from './write-changes.ts';
 const defaultMemoryBytes = 256 * 1_048_576;
 /** Bytes that compaction may move for each byte that a checkpoint wrote. */
 const compactionFactor = 2;
+/** Tombstones are merged more often, and every run that waits for its merge slows their lookups. */
+const tombstoneWeight = 3;
 
 /** In the order of the root record. `system` holds clients, events and the chunks of a restore. */
 const tableNames = [
@@ -48,6 +52,14 @@ export interface TableStoreOptions {
   readonly yieldTurn?: () => Promise<void>;
 }
 
+/** Estimates for one node. A tombstone that has expired or was replaced counts until a checkpoint removes it. */
+export interface TombstoneUsage {
+  readonly count: number;
+  /** In the engine, before compression. */
+  readonly storedBytes: number;
+  readonly memoryBytes: number;
+}
+
 /** The last checkpoint, frozen until it is closed. */
 export interface CheckpointView {
   readonly state: Uint8Array;
@@ -62,6 +74,7 @@ export class TableStore {
   readonly pacer: Pacer;
   readonly caches: TableCaches<TableName>;
   readonly #manifest: Manifest;
+  readonly #tombstoneRuns: SparseRunSet;
   readonly #specs: Readonly<Record<TableName, readonly [format: TableFormat, cacheShare: number]>>;
   #committed: { readonly state: EncodedState; readonly tables: StoredTables } | undefined;
   /** By table: bytes written by checkpoints since the last compaction step. */
@@ -72,6 +85,8 @@ export class TableStore {
     this.io = new BlockIo(engine, options.blocks);
     this.pacer = new Pacer(yieldTurn, this.io.options.batchBytes);
     this.#manifest = new Manifest(this.io);
+    const sparse = { valueBytes: timedTombstoneBytes, cacheBytes: memoryBytes };
+    this.#tombstoneRuns = new SparseRunSet(this.io, tombstoneFormat, sparse);
     const sessions = sessionFormat(shards, options.hashBytes);
     const plain = { partitions: 1 };
     this.#specs = {
@@ -100,6 +115,18 @@ export class TableStore {
     return sizeBytes;
   }
 
+  get tombstoneUsage(): TombstoneUsage {
+    const { changes } = this.tables.tombstones;
+    const { segments, memoryBytes } = this.#tombstoneRuns;
+    const pending = changes.lists.reduce((sum, list) => sum + list.length, 0);
+    const storedBytes = segments.reduce((sum, { sizeBytes, rows }) => sum + sizeBytes + rows * entryBytes.expiring, 0);
+    return {
+      count: segments.reduce((sum, { liveRows }) => sum + liveRows, pending),
+      storedBytes,
+      memoryBytes: memoryBytes + changes.sizeBytes + (this.io.engine.kind === 'memory' ? storedBytes : 0),
+    };
+  }
+
   /** Whether the tables differ from the last checkpoint, or there is none. */
   get hasChanges(): boolean {
     const isReplaced = (name: TableName): boolean => this.tables[name].stored !== this.#committed?.tables[name].stored;
@@ -122,7 +149,7 @@ export class TableStore {
   }
 
   /** Replaces a table in constant time. Open views and a running checkpoint keep the old one. */
-  replace(name: TableName, by = this.#newTable(name)): void {
+  replace(name: Exclude<TableName, 'tombstones'>, by = this.#newTable(name)): void {
     this.tables[name].freezeViews();
     this.tables[name] = by;
     by.entries.memoryBytes = this.caches.bytesOf(name);
@@ -134,7 +161,8 @@ export class TableStore {
   }
 
   #newTable(name: TableName): Table {
-    return new Table(this.io, this.#specs[name][0], this.caches.bytesOf(name));
+    const stored = name === 'tombstones' ? this.#tombstoneRuns : undefined;
+    return new Table(this.io, this.#specs[name][0], this.caches.bytesOf(name), stored);
   }
 
   async load(root: Root): Promise<void> {
@@ -202,7 +230,8 @@ export class TableStore {
     return tableNames.flatMap((name) => {
       // No request scans them before the commit, and a dropped restore would waste the work.
       if (name === 'stagedSessions') return [];
-      const budgetBytes = compactionFactor * Math.max(this.#writtenBytes[name], this.io.options.segmentBytes);
+      const writtenBytes = this.#writtenBytes[name] * (name === 'tombstones' ? tombstoneWeight : 1);
+      const budgetBytes = compactionFactor * Math.max(writtenBytes, this.io.options.segmentBytes);
       const compactors = this.#committed?.tables[name].compactors ?? [];
       return compactors
         .filter((compactor) => compactor.hasWork(isIdle))

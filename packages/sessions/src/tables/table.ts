@@ -42,11 +42,11 @@ export class Table implements TableParts {
   readonly compactors: readonly Compactor[];
   readonly #unfrozen = new Set<TableView>();
 
-  constructor(io: BlockIo, format: TableFormat, memoryBytes: number) {
+  constructor(io: BlockIo, format: TableFormat, memoryBytes: number, stored = new RunSet(io, format)) {
     this.format = format;
     this.changes = new Changes(memoryBytes, format.partitions);
     this.entries = this.changes.entries;
-    this.stored = new RunSet(io, format);
+    this.stored = stored;
     this.overflow = new RunSet(io, { partitions: format.partitions });
     this.compactors = [new Compactor(this.stored), new Compactor(this.overflow)];
   }

@@ -1,0 +1,137 @@
+import { firstWhere } from '../binary-search.ts';
+import { hashIdAt, mix } from '../hash.ts';
+import type { BlockIo } from './block-io.ts';
+import { BloomFilter } from './bloom-filter.ts';
+import { type Directory, fenceBytesMax } from './directory.ts';
+import { compareRanges, Row } from './row.ts';
+import { findInRuns } from './run-cursor.ts';
+import { isSet, keyLengthBytes, type Segment } from './segment.ts';
+
+/** The memory of a string in an array, besides its characters. */
+const stringBytes = 28;
+
+/** A key with one character for each byte. Such strings sort like the keys, and take less memory than arrays. */
+export function sortKeyOf(key: Uint8Array): string {
+  return Buffer.from(key.buffer, key.byteOffset, key.length).toString('latin1');
+}
+
+/**
+ * Finds the rows of one segment without its directory. A Bloom filter rules out most absent keys, and the fences (the
+ * beginning of each block's first key) name the block to read. Both can shrink, which only costs more reads.
+ */
+export class SparseIndex {
+  readonly #io: BlockIo;
+  readonly #segment: Segment;
+  readonly #valueBytes: number;
+  readonly #filter: BloomFilter;
+  readonly #firstOrdinals: Uint16Array;
+  /** By block, according to the directory: the hash of its first key, and a hash of that and the sizes of its rows. */
+  readonly #firstHashes: Uint32Array;
+  readonly #layoutHashes: Int32Array;
+  /** Of every `#stride`th block. */
+  #fences: string[] = [];
+  #stride = 1;
+  #fenceBytes: number;
+  #firstKey: string | undefined;
+
+  /** @param valueBytes the usual size of a value. Blocks do not store it, so any other size takes the directory. */
+  constructor(io: BlockIo, segment: Segment, directory: Directory, valueBytes: number) {
+    this.#io = io;
+    this.#segment = segment;
+    this.#valueBytes = valueBytes;
+    this.#filter = new BloomFilter(directory.rows);
+    this.#firstOrdinals = new Uint16Array(directory.blocks);
+    this.#firstHashes = new Uint32Array(directory.blocks);
+    this.#layoutHashes = new Int32Array(directory.blocks);
+    for (let block = 0; block < directory.blocks; block += 1) {
+      const [first, end] = [directory.firstOrdinalOf(block), directory.firstOrdinalOf(block + 1)];
+      let layoutHash = directory.hashOf(first) | 0;
+      for (let ordinal = first; ordinal < end; ordinal += 1) {
+        this.#filter.add(directory.hashOf(ordinal));
+        layoutHash = mix(layoutHash, directory.sizeOf(ordinal));
+      }
+      this.#firstOrdinals[block] = first;
+      this.#firstHashes[block] = directory.hashOf(first);
+      this.#layoutHashes[block] = layoutHash;
+      this.#fences.push(sortKeyOf(directory.fenceOf(block)));
+    }
+    this.#fenceBytes = this.#measureFences();
+  }
+
+  /** The memory that `shrink` can free. One byte of the filter and the first fence always stay. */
+  get sizeBytes(): number {
+    return this.#filter.sizeBytes - 1 + this.#fenceBytes;
+  }
+
+  /** Halves the filter or the fences, whichever is larger. */
+  shrink(): void {
+    if (this.#filter.sizeBytes > this.#fenceBytes) {
+      this.#filter.halve();
+      return;
+    }
+    this.#fences = this.#fences.filter((_, i) => i % 2 === 0);
+    this.#stride *= 2;
+    this.#fenceBytes = this.#measureFences();
+  }
+
+  /** Whether the segment's first key sorts after this one. At most one call reads a block. */
+  beginsAfter(sortKey: string): boolean {
+    const fence = this.#fences[0] as string;
+    if (!isTooShort(fence, sortKey)) return fence > sortKey;
+    this.#firstKey ??= this.#readFirstKey(0);
+    return this.#firstKey > sortKey;
+  }
+
+  /** The live row with this key. */
+  find(hash: number, key: Uint8Array, sortKey: string): Row | undefined {
+    if (!this.#filter.mayHave(hash)) return undefined;
+    const segment = this.#segment;
+    const block = this.#blockFor(sortKey);
+    const { bytes, view } = this.#io.readCached(segment.firstBlock + block);
+    let found: Row | undefined;
+    let layoutHash = 0;
+    let at = 0;
+    for (let ordinal = this.#firstOrdinals[block] as number; at + keyLengthBytes <= bytes.length; ordinal += 1) {
+      const keyAt = at + keyLengthBytes;
+      const valueAt = keyAt + view.getUint16(at);
+      const end = valueAt + this.#valueBytes;
+      if (end > bytes.length) break;
+      layoutHash = mix(at === 0 ? hashIdAt(view, keyAt, valueAt) | 0 : layoutHash, end - at);
+      at = end;
+      // The keys of a block mostly begin alike, so their ends tell them apart sooner.
+      if (key.length > 0 && bytes[valueAt - 1] !== key[key.length - 1]) continue;
+      if (compareRanges(bytes, keyAt, valueAt, key, 0, key.length) !== 0 || !isSet(segment.live, ordinal)) continue;
+      const location = segment.locationOf(ordinal);
+      found = Object.assign(new Row(), { bytes, view, keyAt, valueAt, end, hash, location });
+    }
+    if (at === bytes.length && layoutHash === this.#layoutHashes[block]) return found;
+    // The block has values of another size, or is damaged. The directory tells which.
+    return findInRuns([[{ segment, live: segment.live }]], 0, hash, key);
+  }
+
+  #blockFor(sortKey: string): number {
+    const [fences, stride] = [this.#fences, this.#stride];
+    const isAfter = (block: number, fence?: string): boolean =>
+      (fence === undefined || isTooShort(fence, sortKey) ? this.#readFirstKey(block) : fence) > sortKey;
+    const first = stride * (firstWhere(1, fences.length, (i) => isAfter(i * stride, fences[i])) - 1);
+    return firstWhere(first + 1, Math.min(first + stride, this.#firstOrdinals.length), isAfter) - 1;
+  }
+
+  #readFirstKey(block: number): string {
+    const { number, bytes, view } = this.#io.readCached(this.#segment.firstBlock + block);
+    const end = keyLengthBytes + (bytes.length < keyLengthBytes ? 0 : view.getUint16(0));
+    if (end > bytes.length || hashIdAt(view, keyLengthBytes, end) !== this.#firstHashes[block]) {
+      throw this.#io.engine.reportDamage(`block ${number} does not match its directory`);
+    }
+    return sortKeyOf(bytes.subarray(keyLengthBytes, end));
+  }
+
+  #measureFences(): number {
+    return this.#fences.slice(1).reduce((sum, fence) => sum + stringBytes + fence.length, 0);
+  }
+}
+
+/** Whether a fence may have been cut before the byte that orders it and the key. */
+function isTooShort(fence: string, sortKey: string): boolean {
+  return fence.length === fenceBytesMax && sortKey.startsWith(fence);
+}

@@ -1,0 +1,162 @@
+import { Threshold } from '@holdfast/base';
+import { firstWhere } from '../binary-search.ts';
+import { never } from '../memory/expiry-bounds.ts';
+import type { Pacer } from '../pacer.ts';
+import type { BlockIo } from './block-io.ts';
+import { type Directory, ordinalMask } from './directory.ts';
+import type { Row, RowFormat } from './row.ts';
+import { type Run, RunSet } from './run-set.ts';
+import { isSet, keyLengthBytes, type Segment } from './segment.ts';
+import { SparseIndex, sortKeyOf } from './sparse-index.ts';
+
+/** The budget of the indexes beside a session cache of up to `baseCacheBytes`. It grows in proportion to a larger one. */
+const indexBytesMax = new Threshold('sessions.sparseIndexBytes', 8 * 1_048_576, [0, 16]);
+const baseCacheBytes = 64 * 1_048_576;
+/** Removing expired rows reads the directory, so it waits until this share of a segment has expired, or for this long. */
+const sweptShare = 1 / 8;
+const sweepDelayMs = new Threshold('sessions.segmentSweepDelayMs', 3_600_000, [0, 500]);
+/** A lookup searches every run, so runs are merged sooner than those with a hash index. */
+const mergeWidthMax = 4;
+/** The memory of a segment's objects, and of each block in its index. */
+const overheadBytes = { segment: 1_536, block: 10 } as const;
+
+/** When the first live row of a segment expires, and when `sweptShare` of them have. */
+type Expiries = readonly [firstMs: number, shareMs: number];
+
+export interface SparseOptions {
+  /** The usual size of a value. */
+  readonly valueBytes: number;
+  /** The size of the session cache, from which the budget derives. */
+  readonly cacheBytes: number;
+}
+
+/**
+ * Runs of one partition, for a table that may have far more rows than memory could index. They are stored like any others,
+ * but their directories stay on disk, and a `SparseIndex` for each segment replaces the hash index. Expired rows may
+ * outlast a checkpoint.
+ */
+export class SparseRunSet extends RunSet {
+  readonly #options: SparseOptions;
+  /** Both by slot. */
+  readonly #indexes: (SparseIndex | undefined)[] = [];
+  readonly #expiries: Expiries[] = [];
+  #indexBytes = 0;
+
+  constructor(io: BlockIo, format: RowFormat, options: SparseOptions) {
+    super(io, format);
+    this.#options = options;
+  }
+
+  override get mergeWidth(): number {
+    return Math.min(mergeWidthMax, super.mergeWidth);
+  }
+
+  /** An estimate: the indexes, and the few KiB that each segment takes outside their budget. */
+  get memoryBytes(): number {
+    const fixedBytesOf = ({ live, firstBlock, lastBlock }: Segment): number =>
+      overheadBytes.segment + live.length + overheadBytes.block * (lastBlock - firstBlock);
+    return this.segments.reduce((sum, segment) => sum + fixedBytesOf(segment), this.#indexBytes);
+  }
+
+  override find(hash: number, bytes: Uint8Array, from: number, to: number): Row | undefined {
+    if (this.runs.length === 0) return undefined;
+    const key = bytes.subarray(from, to);
+    const sortKey = sortKeyOf(key);
+    // Newest first, because the filters of older runs still have the dead rows of a key that is written often.
+    for (let run = this.runs.length - 1; run >= 0; run -= 1) {
+      const { segments } = this.runs[run] as Run;
+      const next = firstWhere(1, segments.length, (i) => this.#indexOf(segments[i] as Segment).beginsAfter(sortKey));
+      const row = this.#indexOf(segments[next - 1] as Segment).find(hash, key, sortKey);
+      if (row !== undefined) return row;
+    }
+    return undefined;
+  }
+
+  override has(): boolean {
+    return this.runs.length > 0;
+  }
+
+  override removeKey({ hash, bytes, keyAt, valueAt }: Row, _isPresent: boolean, pacer: Pacer): void {
+    const { readBytes } = this.io;
+    const row = this.find(hash, bytes, keyAt, valueAt);
+    pacer.spend(this.runs.length / 8, this.io.readBytes - readBytes);
+    if (row !== undefined) this.#remove(row.location, keyLengthBytes + row.end - row.keyAt);
+  }
+
+  override async removeExpired(timeMs: number, pacer: Pacer): Promise<void> {
+    for (const segment of this.segments) {
+      const [firstMs, shareMs] = this.#expiries[segment.slot] as Expiries;
+      if (!sweepDelayMs.isReachedBy(timeMs - firstMs) && timeMs < shareMs) continue;
+      const { directory } = segment;
+      for (let ordinal = 0; ordinal < directory.rows; ordinal += 1) {
+        if (!isSet(segment.live, ordinal) || directory.expiryOf(ordinal) > timeMs) continue;
+        segment.setLive(ordinal, false, directory.sizeOf(ordinal));
+      }
+      this.#expiries[segment.slot] = expiriesOf(segment, directory);
+      if (pacer.spend(directory.rows / 8)) await pacer.pause();
+    }
+  }
+
+  override addSegment(run: Run, firstBlock: number, directory: Directory): Segment {
+    const segment = super.addSegment(run, firstBlock, directory);
+    const index = new SparseIndex(this.io, segment, directory, this.#options.valueBytes);
+    this.#indexes[segment.slot] = index;
+    this.#indexBytes += index.sizeBytes;
+    const scale = Math.max(1, this.#options.cacheBytes / baseCacheBytes);
+    while (indexBytesMax.isExceededBy(this.#indexBytes / scale)) this.#shrinkIndexes();
+    return segment;
+  }
+
+  override activate(segment: Segment, ordinal: number, source: number): void {
+    segment.setLive(ordinal, true);
+    if (source !== 0) this.#remove(source, segment.directory.sizeOf(ordinal));
+  }
+
+  override finishSegment(segment: Segment): void {
+    this.#expiries[segment.slot] = expiriesOf(segment, segment.directory);
+    segment.unloadDirectory();
+  }
+
+  override prune(): Segment[] {
+    const empty = this.removeEmptySegments();
+    for (const segment of empty) {
+      this.#indexBytes -= this.#indexOf(segment).sizeBytes;
+      this.#indexes[segment.slot] = undefined;
+    }
+    return empty;
+  }
+
+  /** A lookup visits each run once, whatever its size, so memory saves the fewest reads in the run that has the most. */
+  #shrinkIndexes(): void {
+    const runs = this.runs.map(({ segments }) => {
+      const indexes = segments.map((segment) => this.#indexOf(segment));
+      return { indexes, sizeBytes: indexes.reduce((sum, index) => sum + index.sizeBytes, 0) };
+    });
+    const { indexes, sizeBytes } = runs.reduce((largest, run) => (run.sizeBytes > largest.sizeBytes ? run : largest));
+    // An eighth at a time keeps the pause short and the budget in use.
+    const targetBytes = this.#indexBytes - sizeBytes / 8;
+    for (const index of indexes.sort((left, right) => right.sizeBytes - left.sizeBytes)) {
+      this.#indexBytes -= index.sizeBytes;
+      index.shrink();
+      this.#indexBytes += index.sizeBytes;
+      if (this.#indexBytes <= targetBytes) return;
+    }
+  }
+
+  #remove(location: number, sizeBytes: number): void {
+    this.segmentOf(location).setLive(location & ordinalMask, false, sizeBytes);
+  }
+
+  #indexOf({ slot }: Segment): SparseIndex {
+    return this.#indexes[slot] as SparseIndex;
+  }
+}
+
+function expiriesOf({ live, liveRows }: Segment, directory: Directory): Expiries {
+  const times = new Float64Array(liveRows);
+  for (let ordinal = 0, count = 0; count < liveRows; ordinal += 1) {
+    if (isSet(live, ordinal)) times[count++] = directory.expiryOf(ordinal);
+  }
+  times.sort();
+  return [times[0] ?? never, times[Math.floor(liveRows * sweptShare)] ?? never];
+}
