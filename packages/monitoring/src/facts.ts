@@ -12,6 +12,8 @@ const factTypes = {
   memoryBudgetBytes: 'number',
   memoryUsedBytes: 'number',
   memoryStep: 'string',
+  tombstones: 'number',
+  tombstoneMemoryBytes: 'number',
 
   /** Of the listener that is closest to its limit. */
   connectionsListener: 'string',

@@ -42,6 +42,8 @@ export interface ReplicaGauges {
   /** What sessions in memory take, and may take: others are read from the engine. */
   readonly sessionMemoryBytes: number;
   readonly sessionMemoryBytesMax: number;
+  /** The records of deleted keys on this node. `storedBytes` is their size before compression. */
+  readonly tombstones: { readonly count: number; readonly storedBytes: number; readonly memoryBytes: number };
   /** Changes that the engine does not have yet. */
   readonly unwrittenBytes: number;
   /** Writes that were taken in here and are not applied yet. */

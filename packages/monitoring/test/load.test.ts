@@ -172,6 +172,14 @@ describe('a node under load', () => {
     for (const [change, codes] of steps) assert.deepEqual(codesWith(change), codes);
   });
 
+  it('does not advise deleting sessions when tombstones fill the memory', () => {
+    const full = { memoryStep: 'refusing-writes', memoryBudgetBytes: 1_000, memoryUsedBytes: 900, tombstones: 12 };
+    const textWith = (tombstoneMemoryBytes: number) =>
+      JSON.stringify(findings({ facts: { ...full, tombstoneMemoryBytes } }));
+    assert.match(textWith(20), /Delete sessions.*Tombstones of deleted keys \(12\) take 20 B/);
+    assert.match(textWith(600), /still work\. Tombstones of deleted keys \(12\) take 600 B.*Raise --max-memory/);
+  });
+
   it('finds a noisy client among 100,000 addresses, in bounded rows', () => {
     const { traffic } = node.meters.requests;
     for (let i = 0; i < 100_000; i += 1) {

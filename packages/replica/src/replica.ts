@@ -174,6 +174,7 @@ export class Replica {
       sessionBytes: totalSizeBytes,
       sessionMemoryBytes: usedBytes,
       sessionMemoryBytesMax: budgetBytes,
+      tombstones: machine.tombstoneUsage,
       unwrittenBytes: machine.dirtyBytes,
       waitingWriteBytes: this.#writes.proposals.sizeBytes,
       logBytes: this.#parts.stored.log.sizeBytes(),

@@ -127,6 +127,17 @@ const sessions: readonly Metric[] = [
     'Limit of the session cache (--session-memory).',
     ({ sessionMemoryBytesMax }) => sessionMemoryBytesMax,
   ),
+  gauge(
+    'holdfast_tombstones',
+    'Records of deleted keys, which keep a restore from undoing logouts.',
+    ({ tombstones }) => tombstones.count,
+  ),
+  gauge(
+    'holdfast_tombstone_stored_bytes',
+    'Size of the tombstones in the storage engine, before compression.',
+    ({ tombstones }) => tombstones.storedBytes,
+  ),
+  gauge('holdfast_tombstone_memory_bytes', 'Memory used for tombstones.', ({ tombstones }) => tombstones.memoryBytes),
 ];
 
 const disk: readonly Metric[] = [

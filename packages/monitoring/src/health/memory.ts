@@ -5,7 +5,8 @@ import { percent } from './wording.ts';
 
 /** For a node that has no budget, and so nothing that keeps it below its limit. */
 const UNMANAGED_SHARE_MAX = 0.9;
-const ADVICE = 'Delete sessions, or raise --max-memory.';
+/** Of the memory in use. On disk, tombstones stay below this, unless there are very many for the size of the node. */
+const TOMBSTONE_SHARE_MAX = 0.2;
 
 export const memory: Check = {
   name: 'memory',
@@ -20,10 +21,12 @@ function budget(node: JudgedNode): Found[] {
   const usage = `${node.name} uses ${percent(memoryShare(node) ?? 0)} of its ${formatBytes(memoryBudgetBytes)} memory budget`;
   const found: Found[] = [];
   if (memoryStep === 'refusing-writes') {
-    const text = `${usage}, so the cluster refuses writes that add data. Reads and deletes still work. ${ADVICE}`;
+    const text = `${usage}, so the cluster refuses writes that add data. Reads and deletes still work. ${advice(node)}`;
     found.push(bad('no-memory', 'Out of memory: sessions cannot be stored', text));
   } else if (memoryStep === 'disconnecting-clients') {
-    found.push(warning('memory-low', 'a node is low on memory', `${usage}, and will soon refuse writes. ${ADVICE}`));
+    found.push(
+      warning('memory-low', 'a node is low on memory', `${usage}, and will soon refuse writes. ${advice(node)}`),
+    );
   } else if (memoryStep === 'shrinking-caches') {
     found.push(notice('memory-tight', `${usage}, and has shrunk its caches. More reads go to the disk.`));
   }
@@ -41,6 +44,15 @@ function budget(node: JudgedNode): Found[] {
     found.push(warning('clients-disconnected', 'clients were disconnected to free memory', text));
   }
   return found;
+}
+
+function advice({ facts }: JudgedNode): string {
+  const { tombstones = 0, tombstoneMemoryBytes = 0, memoryUsedBytes = 0 } = facts ?? {};
+  const usage = `Tombstones of deleted keys (${tombstones}) take ${formatBytes(tombstoneMemoryBytes)}`;
+  if (tombstoneMemoryBytes > TOMBSTONE_SHARE_MAX * memoryUsedBytes) {
+    return `${usage}, normally for seven days, and deleting keys adds more. Raise --max-memory. If the node has --backend memory, replace it with one that keeps them on disk.`;
+  }
+  return `Delete sessions, or raise --max-memory.${tombstones > 0 ? ` ${usage}.` : ''}`;
 }
 
 function unmanaged(node: JudgedNode): Found[] {

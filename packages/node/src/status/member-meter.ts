@@ -33,6 +33,10 @@ export class MemberMeter {
     this.#ports = ports;
     const { meters } = ports;
     meters.facts.provide('clock', () => ({ clockErrorMs: this.#clockErrorMs() }));
+    meters.facts.provide('tombstones', () => {
+      const { count, memoryBytes } = ports.replica.machine.tombstoneUsage;
+      return { tombstones: count, tombstoneMemoryBytes: memoryBytes };
+    });
     meters.facts.provide('proxies', () => ({ proxies: ports.clients.proxies }));
   }
 

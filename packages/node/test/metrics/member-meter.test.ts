@@ -19,7 +19,7 @@ describe('how a member stands', () => {
       replica: {
         gauges: () => ({}),
         raft: { lead: 0 },
-        machine: { tokens: none, quotas: none },
+        machine: { tokens: none, quotas: none, tombstoneUsage: {} },
         clusterClock: { peerOffsetMs: () => undefined },
       },
       view: { members: () => ({ items }) },

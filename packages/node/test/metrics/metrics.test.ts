@@ -12,6 +12,7 @@ describe('/metrics', () => {
     await client.store('session-1', { user: 'ada' }, { ttlMs: 60_000 });
     await client.get('session-1');
     await client.get('session-2');
+    await client.regenerate('session-1', 'session-3');
   });
   after(() => nodes.stop());
 
@@ -22,6 +23,7 @@ describe('/metrics', () => {
     assert.equal(numberIn(page, 'holdfast_read_duration_seconds_count'), 2);
     assert.equal(numberIn(page, 'holdfast_read_duration_seconds_bucket{le="+Inf"}'), 2);
     assert.equal(numberIn(page, 'holdfast_sessions'), 1);
+    assert.ok(numberIn(page, 'holdfast_tombstones') > 0 && numberIn(page, 'holdfast_tombstone_memory_bytes') > 0);
     assert.equal(numberIn(page, 'holdfast_voters_up'), 2);
     assert.ok(numberIn(page, 'holdfast_log_sync_duration_seconds_sum') > 0);
   });

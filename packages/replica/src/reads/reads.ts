@@ -61,7 +61,11 @@ export class Reads {
       watches: this.watches,
       backups: state.backups,
       nowMs: () => clusterClock.nowMs(),
-      engineStats: () => stored.engine.stats(),
+      engineStats: async () => {
+        const { count, storedBytes, memoryBytes } = machine().tombstoneUsage;
+        const tombstones = { tombstones: count, tombstoneStoredBytes: storedBytes, tombstoneMemoryBytes: memoryBytes };
+        return { ...(await stored.engine.stats()), ...tombstones };
+      },
       keys: (rotate) => state.keys.report(rotate),
     });
   }
