@@ -15,7 +15,7 @@ export const manual = {
   /** "About 40" is taken as at most 48. */
   tombstoneBytes: idBytes + 48,
   /** From "Logouts". */
-  tombstoneMemoryBytes: 50,
+  tombstoneMemoryBytes: 3,
   logBytes: (5 * 64 + 20 * 16 + 1_024) * MEBIBYTE,
   incrementalBytesMin: 16 * MEBIBYTE,
 } as const;
@@ -26,7 +26,7 @@ export interface Tombstones {
   readonly sizeBytes: number;
 }
 
-/** No request reports tombstones, so this reads the engine of a node that has stopped. */
+/** `stats` only estimates the tombstones, so this reads the engine of a node that has stopped. */
 export async function tombstonesOf(dataDirectory: string): Promise<Tombstones> {
   const directory = join(dataDirectory, 'engine');
   const engine = await openEngine({ backend: 'disk', directory });
