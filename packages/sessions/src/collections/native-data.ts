@@ -8,6 +8,7 @@ import { copyBytes } from '@holdfast/base';
 import { legacyLimits, limits, packedStreamEntries, textAt, tooLarge } from '@holdfast/protocol';
 import { viewOf } from '../bytes.ts';
 import type { SessionRecord } from '../types.ts';
+import { collectionKindOf } from './head.ts';
 import { type Page, type Part, parts } from './page.ts';
 import { openCollection, type PagedCollection } from './paged-collection.ts';
 import type { ReadPage } from './pager.ts';
@@ -17,6 +18,8 @@ type Stored = Pick<SessionRecord, 'data' | 'collectionBytes'>;
 /** Up to this length, a loop copies faster than a native call. No page size moves so few bytes to an overflow page. */
 const shortBytesMax = 32;
 const radix = 1_024;
+/** Encoding an entry of a stream counts as this many members, because its ID must be formatted. */
+const streamRowWeight = 8;
 
 /** The data of any session. Null for a collection that exceeds the limits of one value. */
 export function nativeData({ data, collectionBytes }: Stored, read: ReadPage): Uint8Array | null {
@@ -34,9 +37,15 @@ export function requireNativeData({ data, collectionBytes }: Stored, read: ReadP
   throw tooLarge(what, collectionBytes, bytesMaxOf(collection));
 }
 
-/** 0 for a session that is not a collection. */
+export function isStream({ data, collectionBytes }: Stored): boolean {
+  return collectionBytes > 0 && collectionKindOf(data) === 'stream';
+}
+
+/** For the work budget. 0 for a session that is not a collection. */
 export function memberCountOf(record: Stored, read: ReadPage): number {
-  return record.collectionBytes === 0 ? 0 : openCollection(record.data, read).size;
+  if (record.collectionBytes === 0) return 0;
+  const { kind, size } = openCollection(record.data, read);
+  return kind === 'stream' ? streamRowWeight * size : size;
 }
 
 function bytesMaxOf({ size }: PagedCollection): number {

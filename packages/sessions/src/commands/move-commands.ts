@@ -2,12 +2,13 @@
 
 import { limits, type RequestOf, type Session, tooLarge } from '@holdfast/protocol';
 import { copyOf } from '../bytes.ts';
-import { requireNativeData } from '../collections/native-data.ts';
+import { isStream, memberCountOf, requireNativeData } from '../collections/native-data.ts';
 import { hashId } from '../hash.ts';
 import { isLive, logicalBytes, metadataOf, plain } from '../records/session-record.ts';
 import type { Reply } from '../types.ts';
 import { type Context, conflict, done, notFound } from './context.ts';
 import { allChanged } from './field-revisions.ts';
+import { parseBytes } from './work-meter.ts';
 
 /** Under its new id it is a later session: a save based on the old one must not reach it, if ids come back. */
 export function runRegenerate({ state, changes, times }: Context, { id, newId }: RequestOf<'regenerate'>): Reply {
@@ -30,11 +31,13 @@ export function runRegenerate({ state, changes, times }: Context, { id, newId }:
   return done('regenerate', changes.put(there, moved));
 }
 
-export function runTake({ changes, pages, times }: Context, { id }: RequestOf<'take'>): Reply {
+export function runTake({ changes, pages, times, work }: Context, { id }: RequestOf<'take'>): Reply {
   const record = changes.get(id, hashId(id));
   if (record === undefined || !isLive(record, times.timeMs)) return notFound(id);
   const sizeBytes = logicalBytes(record);
   if (sizeBytes > limits.takeBytesMax) throw tooLarge('the data to take', sizeBytes, limits.takeBytesMax);
+  // Other collections are charged for the data in their event.
+  if (isStream(record)) work.charge(parseBytes * memberCountOf(record, pages.read));
   const answer: Session = { id, data: copyOf(requireNativeData(record, pages.read)), metadata: metadataOf(record) };
   changes.remove(record);
   return done('take', answer);

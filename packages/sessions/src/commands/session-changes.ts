@@ -1,7 +1,7 @@
 import { Threshold } from '@holdfast/base';
 import { limits, type SessionMetadata } from '@holdfast/protocol';
 import type { PageStore } from '../collections/hidden-records.ts';
-import { memberCountOf, nativeData } from '../collections/native-data.ts';
+import { isStream, memberCountOf, nativeData } from '../collections/native-data.ts';
 import type { Reclaimer } from '../collections/reclaimer.ts';
 import type { EventLog } from '../events/event-log.ts';
 import type { RecentChanges } from '../events/recent-changes.ts';
@@ -201,6 +201,8 @@ export class AppliedChanges implements SessionChanges {
     const sizeBytes = logicalBytes(record);
     if (eventDataBytes.isExceededBy(this.#eventBytes + sizeBytes)) return null;
     if (this.#assembledBytes + collectionBytes > limits.valueBytesMax) return null;
+    // A stream is no session, and its entries are slow to assemble.
+    if (isStream(record)) return null;
     const data = nativeData(record, this.#ports.pages.read);
     // A draft may have dropped it.
     if (data?.length !== sizeBytes) return null;
