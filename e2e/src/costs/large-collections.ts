@@ -10,8 +10,11 @@ import { addNode, redisOf } from '../redis-node.ts';
 import { sleep } from '../waiting.ts';
 import { quantile, timed } from './timing.ts';
 
-type Command = readonly [name: string, ...argumentsAfterKey: (string | number)[]];
+type Command = readonly [name: string, ...args: (string | number)[]];
+/** Commands without their key. */
 type Operations = Readonly<Record<'add' | 'read' | 'remove', (member: string, rank: number) => Command>>;
+/** A whole command on a key of `size` members. Its reply must not be empty. */
+type Step = (key: string, size: number, round: number) => Command;
 
 const smallSize = 100;
 const rounds = 300;
@@ -38,6 +41,44 @@ export async function proveLargeCollections(size: number): Promise<void> {
   }
   print(`resident memory per member:\n${markdownTable(table, 1)}`);
   assertSpeed(holds, 'a large collection is too slow');
+  await proveLargeStreams(size);
+}
+
+/** Entry `n` has the ID `n-0`. Each round adds and delivers one entry, and acknowledges and trims one. */
+const streamSteps: Readonly<Record<string, Step>> = {
+  add: (key, size, round) => ['XADD', key, size + round + 1, 'field', memberOf(round)],
+  read: (key, size, round) => ['XREAD', 'COUNT', 1, 'STREAMS', key, round + Math.floor(Math.random() * size)],
+  deliver: (key) => ['XREADGROUP', 'GROUP', 'group', 'consumer', 'COUNT', 1, 'STREAMS', key, '>'],
+  acknowledge: (key, size, round) => ['XACK', key, 'group', 1 + round * Math.max(1, Math.floor(size / rounds))],
+  trim: (key, size) => ['XTRIM', key, 'MAXLEN', size],
+};
+
+export async function proveLargeStreams(size: number): Promise<void> {
+  print(`stream of ${size} entries, all of them pending`);
+  await using cluster = await ClusterProcess.start(0);
+  using redis = redisOf(await addNode(cluster));
+  for (const [key, count] of Object.entries({ small: smallSize, large: size })) {
+    await redis.xgroup('CREATE', key, 'group', 0, 'MKSTREAM');
+    for (let from = 0; from < count; from += loadBatch) {
+      const batch = redis.pipeline();
+      for (let id = from + 1; id <= Math.min(count, from + loadBatch); id += 1)
+        batch.xadd(key, id, 'field', memberOf(id));
+      await batch.xreadgroup('GROUP', 'group', 'consumer', 'STREAMS', key, '>').exec();
+    }
+    assert.deepEqual([await redis.xlen(key), (await redis.xpending(key, 'group'))[0]], [count, count]);
+  }
+  assertSpeed((await compare(redis, Object.entries(streamSteps), size)) <= 3, 'a large stream is too slow');
+}
+
+function stepsOf(operations: Operations): [string, Step][] {
+  return Object.entries(operations).map(([name, commandOf]) => {
+    const step: Step = (key, size, round) => {
+      const rank = Math.floor(Math.random() * size);
+      const [command, ...args] = commandOf(memberOf(name === 'read' ? rank : size + round), rank);
+      return [command, key, ...args];
+    };
+    return [name, step];
+  });
 }
 
 /** On one fresh node, so that neither replication nor memory freed earlier hides a cost. */
@@ -51,7 +92,7 @@ async function measure(operations: Operations, size: number): Promise<{ passes: 
   await fill([redis], 'small', operations, smallSize);
   const before = pids.map((pid) => memoryOf(pid));
   await fill([redis, reference.redis], 'large', operations, size);
-  const ratio = await compare(redis, operations, size);
+  const ratio = await compare(redis, stepsOf(operations), size);
   const memberBytes = pids.map((pid, i) => Math.round((memoryOf(pid) - (before[i] ?? 0)) / size));
 
   const waitsMs: number[] = [];
@@ -73,8 +114,8 @@ async function fill(clients: readonly Redis[], key: string, { add }: Operations,
 }
 
 /** Alternates between the two keys, so that both see the same background load. Returns the worst ratio. */
-async function compare(redis: Redis, operations: Operations, size: number): Promise<number> {
-  const steps = Object.entries(operations).map(([name, commandOf]) => ({
+async function compare(redis: Redis, named: readonly [string, Step][], size: number): Promise<number> {
+  const steps = named.map(([name, commandOf]) => ({
     name,
     commandOf,
     small: [] as number[],
@@ -86,9 +127,8 @@ async function compare(redis: Redis, operations: Operations, size: number): Prom
       ['large', size],
     ] as const) {
       for (const step of steps) {
-        const rank = Math.floor(Math.random() * count);
-        const [command, ...args] = step.commandOf(memberOf(step.name === 'read' ? rank : count + round), rank);
-        await timed(step[key], async () => assert.ok(await redis.call(command, key, ...args)));
+        const [command, ...args] = step.commandOf(key, count, round);
+        await timed(step[key], async () => assert.ok(await redis.call(command, ...args)));
       }
     }
   }

@@ -48,7 +48,8 @@ async function fromOldChart(user: Workspace): Promise<string> {
   await user.assertRolledOut(3, '0.6.0');
   await using load = await user.startProxyLoad('0.6.0');
   const before = await user.belongings('holdfast', 'holdfast-keys');
-  await user.run(replaced(block('Upgrade'), '--reset-then-reuse-values', '--reuse-values'), { TAG: '0.7.0' });
+  const hold = "--set-string 'extraEnv[0].name=HOLDFAST_HOLD_UPGRADE,extraEnv[0].value=true'";
+  await user.run(replaced(block('Upgrade'), '--reset-then-reuse-values', `--reuse-values ${hold}`), { TAG: '0.7.0' });
   await user.assertRolledOut(3, '0.7.0');
   await user.run(block('Roll back'));
   await user.assertRolledOut(3, '0.6.0');

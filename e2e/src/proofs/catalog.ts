@@ -380,9 +380,16 @@ export const catalog: Readonly<Record<string, SizedProof | ProgramProof>> = {
   'large-collections': {
     does: 'Adds, reads and removes one member among SIZE and among 100, for each type. Prints memory beside Redis.',
     passesIf: 'the large collection takes at most 3 times as long, and deleting it delays no client by 250 ms',
-    minutes: 2,
+    minutes: 4,
     size: 1_000_000,
     load: async () => (await import('../costs/large-collections.ts')).proveLargeCollections,
+  },
+  'large-streams': {
+    does: 'The last part of large-collections: adds, reads, delivers, acknowledges and trims among SIZE pending entries and among 100.',
+    passesIf: 'the large stream takes at most 3 times as long',
+    minutes: 2,
+    size: 1_000_000,
+    load: async () => (await import('../costs/large-collections.ts')).proveLargeStreams,
   },
   'power-cuts': {
     does: 'Cuts power to one node SIZE times, and half as often to all, on ext4 under load. Needs root.',

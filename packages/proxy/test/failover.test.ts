@@ -82,6 +82,17 @@ describe('a proxy whose connections to the nodes fail', () => {
     assert.deepEqual(await popped, ['jobs', 'job']);
   });
 
+  it('serves blocked readers of a stream with an entry that came meanwhile', async () => {
+    await direct.multi().xadd('events', 1, 'f', 'old').xgroup('CREATE', 'events', 'g', '$').exec();
+    const replies = [
+      proxy.connect().xread('BLOCK', 0, 'STREAMS', 'events', '$'),
+      proxy.connect().xreadgroup('GROUP', 'g', 'c', 'BLOCK', 0, 'STREAMS', 'events', '>'),
+    ];
+    await until('they are blocked', async () => /blocked_clients:2/.test(await redis.info('clients')));
+    await whileCutOff(() => direct.xadd('events', 2, 'f', 'new'));
+    for (const reply of replies) assert.deepEqual(await reply, [['events', [['2-0', ['f', 'new']]]]]);
+  });
+
   it('reports every keyspace event once, also those that came meanwhile', async () => {
     const events = await subscriber('psubscribe', '__keyspace@0__:*');
     await direct.set('key', 1);

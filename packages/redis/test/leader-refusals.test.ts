@@ -5,10 +5,12 @@ import { localPrincipal, Requester, Sender } from '@holdfast/frontend';
 import {
   type CollectionKind,
   decodeArray,
+  encodeStreamRow,
   type Failure,
   type Operation,
   type ReplyTarget,
   type StateView,
+  type StreamRow,
 } from '@holdfast/protocol';
 import { testService } from '../../frontend/test/test-service.ts';
 import { ManualClock } from '../../replica/test/manual-clock.ts';
@@ -218,6 +220,27 @@ describe('the Redis executor', () => {
       outcomes.push(`${reply.split(' ')[0]} ${operations}`);
     }
     assert.deepEqual(outcomes, ['OK 1', 'OK 1', 'OOM 0', 'OOM 0', 'OOM 0']);
+  });
+
+  it('lets a stream be trimmed and acknowledged, but not grow, while the cluster is full', async () => {
+    const name = Buffer.from('n');
+    const rows: StreamRow[] = [
+      { type: 'head', lastId: 1n, maxDeletedId: 0n, entriesAdded: 1n, nextNumber: 2 },
+      { type: 'entry', id: 1n, fields: [name, name] },
+      { type: 'group', name, number: 0, lastId: 1n, entriesRead: null },
+      { type: 'consumer', group: 0, name, number: 1, seenAt: 0, activeAt: null },
+      { type: 'pending', group: 0, id: 1n, consumer: name, deliveredAt: 0, deliveries: 1n },
+      { type: 'owned', consumer: 1, id: 1n },
+    ];
+    const read = () => {
+      const collection = newCollection('stream', 4_096);
+      for (const row of rows) collection.apply({ type: 'put', ...encodeStreamRow(row) });
+      return { collection, collectionKind: 'stream', metadata: { sizeBytes: collection.sizeBytes, expiresAt: null } };
+    };
+    for (const line of ['XTRIM s MAXLEN 0', 'XDEL s 0-1', 'XACK s n 0-1', 'XREADGROUP GROUP n n STREAMS s 0'])
+      assert.deepEqual(await execute([line], { isFull: true }, read), [['OK'], 1], line);
+    for (const line of ['XADD s * f v', 'XGROUP CREATE s other 0'])
+      assert.match(String(await execute([line], { isFull: true }, read)), /^OOM .*,0$/, line);
   });
 
   it('stops a script that builds more values than it could log, before they exhaust the memory', async () => {

@@ -1,13 +1,16 @@
 /** Nodes of two releases apply one log during an upgrade and after a rollback, so they must compute the same bytes. */
+
 import assert from 'node:assert/strict';
 import { withThresholds } from '@holdfast/base';
-import { operationCodes } from '@holdfast/protocol';
+import { type Command, encodeCommandBody, encodeStreamRow, operationCodes, sinceVersion } from '@holdfast/protocol';
 import { skip } from '../../base/test/skip.ts';
 import { proxyWrites } from '../../protocol/src/operations/proxy/writes.ts';
 import { systemWrites, writes } from '../../protocol/src/operations/table.ts';
-import { type LogEntry, previousVersion, SessionMachine } from '../src/index.ts';
-import { each, options, takeSnapshot } from './harness.ts';
+import { type LogEntry, legacyRefusal, previousVersion, SessionMachine } from '../src/index.ts';
+import { edit, effects } from './collection-harness.ts';
+import { each, openAtVersion, options, takeSnapshot } from './harness.ts';
 import { hasHistory, loadPreviousRelease, previousCommit, type Release } from './previous-release.ts';
+import { backUp } from './restore-harness.ts';
 import { TinyEngine } from './tiny-engine.ts';
 import { variedLog } from './varied-log.ts';
 
@@ -61,6 +64,30 @@ describe('the state machine of the previous release', function () {
     }
     return outcomes;
   }
+
+  it('refuses entries that name a stream with the same failures, which a node does not propose', async () => {
+    const head = encodeStreamRow({ type: 'head', lastId: 0n, maxDeletedId: 0n, entriesAdded: 0n, nextNumber: 0 });
+    const create = effects(edit('s', 'stream', null, [{ type: 'put', ...head }]));
+    const source = await openAtVersion(sinceVersion.streams);
+    source.done(1, create);
+    const [chunk = assert.fail()] = await backUp(source);
+    const upload = { type: 'restore-chunk', restoreId: 'r', number: 0, chunk } as const;
+    const key = { id: 's', ifRevision: null, base: null, ttlMs: null, tags: [] };
+    const load: Command = { type: 'load-members', ...key, kind: 'stream', members: [head] };
+    const wrapped = { operationCode: operationCodes[load.type], body: encodeCommandBody(load) };
+    const scoped: Command = { type: 'scoped-write', prefix: 's', db: 0, users: [], ...wrapped };
+    for (const version of [3, previousVersion]) {
+      const node = await openAtVersion(version);
+      node.done(1, { type: 'restore-begin', restoreId: 'r', mode: 'replace', deletedAfter: null });
+      for (const command of [create, load, scoped, upload]) assert.equal(node.apply(1, command).ok, false);
+      await replay(node.log.entries);
+      assert.throws(() => node.machine.restores.proposalCheck.checkUpload(upload), /streams need/);
+      for (const command of [load, scoped] as readonly Command[]) {
+        const refusal = legacyRefusal(node.machine, operationCodes[command.type], encodeCommandBody(command));
+        assert.equal(refusal?.code, 'NOT_SUPPORTED');
+      }
+    }
+  });
 
   for (const [seed, { title, versions, limits }] of logs.entries())
     it(`gives the same replies and snapshots for a log of every write, ${title}`, async () => {
