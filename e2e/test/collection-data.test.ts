@@ -9,9 +9,11 @@ import { useTemporaryDirectory } from '../../packages/base/test/temporary-direct
 import { type RedisNode, startRedisNode } from '../../packages/redis/test/redis-node.ts';
 import {
   addToCollections,
+  addToStream,
   collectionTypes,
   numbered,
   readCollections,
+  readStream,
 } from '../../packages/redis/test/sample-collections.ts';
 import { Driver } from '../../packages/replica/src/driver/driver.ts';
 import { commandJson } from '../src/backup-commands.ts';
@@ -20,15 +22,23 @@ import { until } from '../src/waiting.ts';
 
 const secret = randomBytes(12).toString('hex');
 const sizes = { 'small:': 3, 'large:': 600 };
-const keys = Object.keys(sizes).flatMap((prefix) => collectionTypes.map((type) => prefix + type));
+const keys = Object.keys(sizes).flatMap((prefix) => [...collectionTypes, 'stream'].map((type) => prefix + type));
 
 async function fill(redis: Redis, generation = 0): Promise<void> {
-  for (const [prefix, size] of Object.entries(sizes))
-    await addToCollections(redis, prefix, numbered(`${secret}:${generation}:`, size));
+  for (const [prefix, size] of Object.entries(sizes)) {
+    const members = numbered(`${secret}:${generation}:`, size);
+    await addToCollections(redis, prefix, members);
+    await addToStream(redis, `${prefix}stream`, members, `group${generation}`);
+  }
 }
 
 function read(redis: Redis): Promise<string[][][]> {
-  return Promise.all(Object.keys(sizes).map((prefix) => readCollections(redis, prefix)));
+  return Promise.all(
+    Object.keys(sizes).map(async (prefix) => [
+      ...(await readCollections(redis, prefix)),
+      await readStream(redis, `${prefix}stream`),
+    ]),
+  );
 }
 
 describe('small and large collections on an encrypted node', () => {
@@ -102,6 +112,9 @@ describe('small and large collections on an encrypted node', () => {
     assert.deepEqual(await readCollections(scoped, 'small:'), await readCollections(redis, 'small:'));
     for (const command of [
       'HGETALL large:hash',
+      'XREAD STREAMS small:stream large:stream 0 0',
+      'XINFO STREAM large:stream',
+      'PFMERGE small:x large:x',
       'SUNIONSTORE small:x large:set',
       'LMOVE small:list large:list LEFT LEFT',
       'LMPOP 2 small:x large:list LEFT',

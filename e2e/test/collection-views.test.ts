@@ -14,6 +14,10 @@ describe('views of collections', () => {
     JSON.parse(await (await fetch(`http://${server.node.http}/v1/sessions/${id}/members?${query}`)).text());
 
   before(async () => {
+    await redis.xadd('stream', '1-1', 'f', hostile);
+    await redis.xadd('stream', '2-0', 'f', Buffer.from([0xff, 0]));
+    await redis.xgroup('CREATE', 'stream', 'workers', 0);
+    await redis.xreadgroup('GROUP', 'workers', 'ann', 'STREAMS', 'stream', '>');
     await addToCollections(redis, 'small:', [Buffer.from([0xff, 0])]);
     await addToCollections(redis, 'large:', [
       hostile,
@@ -45,6 +49,21 @@ describe('views of collections', () => {
     }
     await redis.rpush('wide', 'x'.repeat(1_100_000), 'y');
     assert.equal((await get('wide')).nextOffset, 1);
+  });
+
+  it('HTTP and the CLI show the entries of a stream, and none of its other rows', async () => {
+    const [first, last] = [await get('stream', 'limit=1'), await get('stream', 'offset=1')];
+    assert.deepEqual([first.type, first.count, first.nextOffset, last.nextOffset], ['stream', 2, 1, null]);
+    const entries = [
+      { id: '1-1', fields: ['f', hostile] },
+      { id: '2-0', fields: ['f', binary] },
+    ];
+    assert.deepEqual([...first.items, ...last.items], entries);
+    assert.deepEqual((await get('stream', 'offset=3')).items, []);
+    const whole = await (await fetch(`http://${server.node.http}/v1/sessions/stream`)).text();
+    assert.deepEqual(JSON.parse(whole).data, entries.map(Object.values));
+    const { stdout } = await holdfast(['collection', 'stream', '--offset', '1', '--node', server.node.address]);
+    assert.equal(stdout, '2-0\t["f",{"base64":"/wA="}]\n');
   });
 
   it('HTTP refuses a string, a missing key and an oversized page', async () => {
@@ -79,6 +98,10 @@ describe('views of collections', () => {
       await page.getByText('Sorted set of 300 members, showing 51 to 100').waitFor();
       await click('Previous');
       await page.getByText('<img src=x>\\u001b[2J\\t\\u202e').waitFor();
+      assert.equal(await page.locator('img').count(), 0);
+      await page.goto(`http://${server.node.http}/#/sessions/stream`);
+      await click('Show data');
+      await page.getByText('Stream of 2 entries, showing 1 to 2').waitFor();
       assert.equal(await page.locator('img').count(), 0);
     });
   });

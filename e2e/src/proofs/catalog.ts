@@ -355,9 +355,17 @@ export const catalog: Readonly<Record<string, SizedProof | ProgramProof>> = {
     size: 1_000_000,
     load: async () => (await import('../redis-migration/round-trip.ts')).proveRedisRoundTrip,
   },
+  'queue-round-trip': {
+    does: 'Imports SIZE BullMQ jobs, SIZE pending entries of a stream and some HyperLogLogs from Valkey, works off a part, and exports them again. Installs these programs.',
+    passesIf: 'each job and entry is handled exactly once, both servers count alike, and the export reports its losses',
+    minutes: 2,
+    size: 2_000,
+    load: async () => (await import('../redis-migration/queue-round-trip.ts')).proveQueueRoundTrip,
+  },
   'import-check': {
     does: 'Runs import --check against Valkey after jobs of RQ and BullMQ, also with CONFIG and INFO denied; after sessions with a replica and an exporter; and on SIZE keys. Installs these programs.',
-    passesIf: 'it names the streams, finds nothing after sessions, and takes under 10 s with no command of 50 ms',
+    passesIf:
+      'it only warns of the queues, finds nothing after sessions, and takes under 10 s with no command of 50 ms',
     minutes: 2,
     size: 1_000_000,
     load: async () => (await import('../redis-migration/import-check.ts')).proveImportCheck,

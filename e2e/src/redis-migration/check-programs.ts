@@ -1,9 +1,11 @@
-/** The real programs that use the server which `import --check` examines. */
+/** The real programs that use the server which an import examines or copies. */
 import { spawnSync } from 'node:child_process';
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { RespClient } from '../../../packages/redis/test/resp-client.ts';
 import { cache } from '../applications/install.ts';
+import { freePort } from '../free-port.ts';
 import { Program } from '../program.ts';
 import { requires } from '../proofs/criteria.ts';
 
@@ -28,18 +30,38 @@ assert [job.return_value() for job in jobs] == list(range(5))`;
 const bullmq = `
 const { Queue, Worker } = require('bullmq');
 const connection = { host: '127.0.0.1', port: Number(process.argv[1]) };
-let left = 20;
+let left = Number(process.argv[2] ?? 20);
 new Queue('mail', { connection }).addBulk(Array.from({ length: left }, () => ({ name: 'send', data: {} })));
 new Worker('mail', async () => 'sent', { connection }).on('completed', () => --left || process.exit());`;
 
+export const bullmqCommand = [process.execPath, '-e', bullmq];
+
 /** Each takes a port, and runs some jobs to their end. */
 export const queues = [
-  { name: 'RQ', command: ['python', '-c', rq], stream: /rq:results:/ },
-  { name: 'BullMQ', command: [process.execPath, '-e', bullmq], stream: /bull:mail:events/ },
+  { name: 'RQ', command: ['python', '-c', rq] },
+  { name: 'BullMQ', command: bullmqCommand },
 ];
 
 export function start(...command: string[]): Program {
   return new Program(command, { cwd: directory, env });
+}
+
+export interface Valkey extends AsyncDisposable {
+  readonly port: number;
+  /** Returns the last reply. */
+  send(...commands: (string | string[])[]): Promise<string>;
+}
+
+export async function startValkey(...flags: string[]): Promise<Valkey> {
+  const port = await freePort();
+  const settings = `--bind 127.0.0.1 --port ${port} --enable-debug-command local --repl-diskless-sync-delay 0`;
+  const server = start('valkey-server', ...settings.split(' '), '--save', '', ...flags);
+  await server.printed(/Ready to accept/);
+  const send: Valkey['send'] = async (...commands) => {
+    using client = new RespClient(port);
+    return String((await client.send(commands.map((one) => (Array.isArray(one) ? one : one.split(' '))))).at(-1));
+  };
+  return { port, send, [Symbol.asyncDispose]: () => server.kill() };
 }
 
 export async function install(): Promise<void> {

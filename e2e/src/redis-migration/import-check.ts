@@ -1,29 +1,10 @@
 /** Runs `holdfast import --check` against Valkey after real workloads, as a restricted user, and on many keys. */
 import assert from 'node:assert/strict';
-import { RespClient } from '../../../packages/redis/test/resp-client.ts';
 import { holdfast } from '../cluster-process.ts';
 import { freePort } from '../free-port.ts';
 import { assertSpeed } from '../proofs/criteria.ts';
 import { print, seconds } from '../proofs/telling.ts';
-import { exporter, install, queues, start } from './check-programs.ts';
-
-interface Valkey extends AsyncDisposable {
-  readonly port: number;
-  /** Returns the last reply. */
-  send(...commands: (string | string[])[]): Promise<string>;
-}
-
-async function startValkey(...flags: string[]): Promise<Valkey> {
-  const port = await freePort();
-  const settings = `--bind 127.0.0.1 --port ${port} --enable-debug-command local --repl-diskless-sync-delay 0`;
-  const server = start('valkey-server', ...settings.split(' '), '--save', '', ...flags);
-  await server.printed(/Ready to accept/);
-  const send: Valkey['send'] = async (...commands) => {
-    using client = new RespClient(port);
-    return String((await client.send(commands.map((one) => (Array.isArray(one) ? one : one.split(' '))))).at(-1));
-  };
-  return { port, send, [Symbol.asyncDispose]: () => server.kill() };
-}
+import { bullmqCommand, exporter, install, queues, start, startValkey, type Valkey } from './check-programs.ts';
 
 async function check(title: string, { port }: Valkey, exitCode: number, login = ''): Promise<string> {
   const startMs = performance.now();
@@ -38,20 +19,24 @@ async function check(title: string, { port }: Valkey, exitCode: number, login = 
 export async function proveImportCheck(keys: number): Promise<void> {
   await install();
   for (const queue of queues) await afterJobs(queue);
+  await afterManyJobs();
   await afterSessions();
   await onManyKeys(keys);
 }
 
-async function afterJobs({ name, command, stream }: (typeof queues)[number]): Promise<void> {
+async function afterJobs({ name, command }: (typeof queues)[number]): Promise<void> {
   await using server = await startValkey();
   await start(...command, String(server.port)).succeeded();
-  const report = await check(name, server, 10);
-  assert.match(report, /PROBLEM .*streams.*XADD/);
-  assert.match(report, stream);
+  assert.match(await check(name, server, 0), /WARNING +Streams are in use/);
   await server.send('ACL SETUSER managed on >pw ~* +@all -config -info -slowlog -memory -client -pubsub');
-  const blind = await check(`${name}, without CONFIG, INFO, SLOWLOG and MEMORY`, server, 10, 'managed:pw@');
-  assert.match(blind, stream);
+  const blind = await check(`${name}, without CONFIG, INFO, SLOWLOG and MEMORY`, server, 0, 'managed:pw@');
   assert.match(blind, /UNKNOWN .*INFO.*UNKNOWN .*CONFIG/s);
+}
+
+async function afterManyJobs(): Promise<void> {
+  await using server = await startValkey();
+  await start(...bullmqCommand, String(server.port), '5100').succeeded();
+  assert.match(await check('BullMQ with 5,100 completed jobs', server, 0), /removeOnComplete.*bull:mail:completed/);
 }
 
 async function afterSessions(): Promise<void> {

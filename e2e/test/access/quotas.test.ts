@@ -25,6 +25,9 @@ describe('quotas, through a follower', function () {
       ['incr', 'a:new'],
       ['hset', 'a:new', 'f', 'x'],
       ['zadd', 'a:new', '1', 'x'],
+      ['xadd', 'a:new', '*', 'f', 'x'],
+      ['xgroup', 'create', 'a:new', 'g', '$', 'mkstream'],
+      ['pfadd', 'a:new', 'x'],
       ['copy', 'a:list', 'a:new'],
       ['mset', 'a:native', 'x', 'a:new', 'x'],
       ['eval', "redis.call('del', 'a:list') redis.call('mset', 'a:1', 1, 'a:2', 2)", '0'],
@@ -39,6 +42,17 @@ describe('quotas, through a follower', function () {
     await redis.rename('a:list', 'a:renamed');
     await redis.rpush('a:renamed', 'y');
     assert.deepEqual((await redis.keys('*')).sort(), ['a:regenerated', 'a:renamed']);
+  });
+
+  it('stop a stream from growing, and let it be acknowledged and trimmed', async () => {
+    const { redis } = await tenant('stream', { sizeBytesMax: 10_000 });
+    const add = (id: string) => redis.xadd('stream:s', id, 'f', 'x'.repeat(6_000));
+    await add('1');
+    await redis.xgroup('CREATE', 'stream:s', 'g', 0);
+    await redis.xreadgroup('GROUP', 'g', 'ann', 'STREAMS', 'stream:s', '>');
+    await assert.rejects(add('2'), /OOM the write exceeds the quota/);
+    assert.deepEqual([await redis.xack('stream:s', 'g', '1'), await redis.xtrim('stream:s', 'MAXLEN', 0)], [1, 1]);
+    assert.equal(await add('2'), '2-0');
   });
 
   it('refuse only the commands of a pipeline that do not fit', async () => {

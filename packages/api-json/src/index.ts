@@ -1,7 +1,7 @@
 /** The JSON of the command line and of the HTTP API: what people write, and what they get. */
 export * from './documents.ts';
 export { hasTimes, inLogTime } from './filter-times.ts';
-export { membersDocument } from './members-document.ts';
+export { membersDocument, readMembersDocument } from './members-document.ts';
 export * from './parse-units.ts';
 export { readJson } from './read-json.ts';
 export { asObject, checkShape, type JsonObject } from './shape.ts';

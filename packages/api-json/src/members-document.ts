@@ -3,6 +3,8 @@ import {
   type CollectionKind,
   type CollectionMember,
   decodeStored,
+  decodeStreamRow,
+  formatStreamId,
   type RequestOf,
   textOfBytes,
 } from '@holdfast/protocol';
@@ -28,8 +30,20 @@ const documents: Readonly<Record<CollectionKind, (member: CollectionMember, inde
   set: ({ name }) => ({ member: toJson(decodeStored(name)) }),
   list: ({ value }, index) => ({ index, value: toJson(decodeStored(value)) }),
   zset: ({ name, score }) => ({ member: bytesJson(name), score: toJson(score) }),
-  stream: ({ name, value }) => ({ name: toJson(name), value: toJson(value) }),
+  stream(member) {
+    const row = decodeStreamRow(member);
+    return row.type === 'entry' ? { id: formatStreamId(row.id), fields: row.fields.map(bytesJson) } : {};
+  },
 };
+
+/** The members of a stream are its entries. Only a node that has returned a stream is known to accept `entriesOnly`. */
+export async function readMembersDocument(
+  query: RequestOf<'read-members'>,
+  read: (query: RequestOf<'read-members'>) => Promise<Answers['read-members']>,
+): Promise<MembersDocument> {
+  const page = await read(query);
+  return membersDocument(query, page.kind === 'stream' ? await read({ ...query, entriesOnly: true }) : page);
+}
 
 export function membersDocument(
   { id, offset }: RequestOf<'read-members'>,

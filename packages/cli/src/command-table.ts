@@ -49,7 +49,7 @@ export const commandTable: readonly CommandEntry[] = [
   },
   {
     name: 'collection',
-    summary: 'page through a hash, set, list or sorted set',
+    summary: 'page through a hash, set, list, sorted set or stream',
     elsewhere: ['hgetall', 'smembers', 'lrange', 'zrange'],
     load: async (io) => (await import('./commands/collection.ts')).collectionCommand(io),
   },

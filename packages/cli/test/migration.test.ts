@@ -67,20 +67,20 @@ describe('import and export against a node', () => {
     assert.deepEqual([(await io.run(`import ${url()} --check`)).exitCode, io.connections], [0, []]);
     const strict = await new FakeIo().run(`import ${url()} --check --strict --json`);
     assert.deepEqual([strict.exitCode, JSON.parse(strict.stdout).verdict], [10, 'warning']);
-    await t.source.xadd('\x1b[2J', '*', 'f', 'v');
+    await t.source.multi().geoadd('places', 1, 1, 'a').setrange('\x1b[2J', 9_000_000, 'x').exec();
     const { exitCode, stdout } = await new FakeIo().run(`import ${url()} --check`);
-    assert.match(`${exitCode} ${stdout}`, /^10 .*\nPROBLEM .*streams.*XADD.*\\u001b\[2J.*RQ and BullMQ/s);
+    assert.match(`${exitCode} ${stdout}`, /^10 .*\nPROBLEM .*geospatial.*GEOADD.*Keep them in Redis.*\\u001b\[2J/s);
     const imported = await connected().run(`import ${url()} --strict --prefix k`);
-    assert.match(`${imported.exitCode} ${imported.stderr}`, /^0 .*warning: Holdfast does not support streams/s);
+    assert.match(`${imported.exitCode} ${imported.stderr}`, /^0 .*warning: Holdfast does not support geospatial/s);
   });
 
   it('exits with 10 under --strict if a key is skipped', async () => {
-    await t.source.multi().set('k', '1').xadd('stream', '*', 'f', 'v').exec();
+    await t.source.multi().set('k', '1').setrange('large', 9_000_000, 'x').exec();
     assert.equal((await connected().run(`import ${url()}`)).exitCode, 0);
     assert.equal((await connected().run(`import ${url()} --strict --prefix k`)).exitCode, 0);
     const imported = await connected().run(`import ${url()} --strict`);
     assert.equal(imported.exitCode, 10);
-    assert.match(imported.stderr, /not taken, stream: 1 \(stream\)/);
+    assert.match(imported.stderr, /not taken, larger than 8 MiB: 1 \(large\)/);
 
     await t.client.store('empty', []);
     const exported = await connected().run(`export ${url()} --strict --replace`);
@@ -109,6 +109,17 @@ describe('import and export against a node', () => {
     const { copied, safe } = JSON.parse((await run(`export ${url()}/2 --prefix app: --json`)).stdout);
     assert.deepEqual([copied, safe], [2, true]);
     assert.equal((await run('export --json --db 2 --prefix app:')).stdout.match(/\n/g)?.length, 2);
+  });
+
+  it('prints the entries of small and large streams as JSON', async () => {
+    const entries = [1, 2, 3].map((ms) => [`${ms}-0`, ['f', 'x'.repeat(3_000_000)]] as const);
+    await t.target.xgroup('CREATE', 'stream', 'workers', 0, 'MKSTREAM');
+    for (const added of [[], entries]) {
+      for (const [id, fields] of added) await t.target.xadd('stream', id, ...fields);
+      const { type, data } = JSON.parse((await connected().run('export --json')).stdout);
+      assert.deepEqual([type, data], ['stream', added]);
+    }
+    assert.match((await connected().run(`export ${url()} --replace-streams`)).stderr, /needs --replace/);
   });
 
   it('prints every session as one line of JSON, and streams large collections', async () => {

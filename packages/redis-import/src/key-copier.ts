@@ -1,6 +1,7 @@
 /** The pipeline from source to cluster: sequential reads feed concurrent writes. */
 
-import { isRequestError } from '@holdfast/protocol';
+import { isRequestError, problemOf } from '@holdfast/protocol';
+import { databaseOf, keyOf } from '@holdfast/redis/values';
 import { batches } from './batches.ts';
 import { ignoring, readSession } from './cluster-client.ts';
 import type { ImportContext } from './context.ts';
@@ -8,8 +9,9 @@ import { pageSize } from './migration.ts';
 import { scanKeys } from './redis/scan.ts';
 import { tryIdOf } from './scope.ts';
 import { SourceCollection } from './source/collection.ts';
-import { collectionTooLarge, type SourceKey } from './source/key-reader.ts';
+import { collectionTooLarge, hasMembers, type SourceKey } from './source/key-reader.ts';
 import type { Source } from './source/source.ts';
+import { keptBytesMax, SourceStream } from './source/stream.ts';
 import type { SessionWriter, WriteResult } from './target/session-writer.ts';
 import { forEachConcurrently } from './task-pool.ts';
 
@@ -17,13 +19,14 @@ type Pages = AsyncIterable<readonly Buffer[]> | Iterable<readonly Buffer[]>;
 
 const concurrentGroups = 8;
 const groupSize = 64;
-const largeBytes = 1_048_576;
 
 export class KeyCopier {
   readonly #context: ImportContext;
   readonly #source: Source;
   readonly #writer: SessionWriter;
   readonly #onCopied: (count: number) => void;
+  /** The keys that were last read as streams, by their IDs. */
+  readonly #streams = new Set<string>();
 
   constructor(context: ImportContext, source: Source, writer: SessionWriter, onCopied: (count: number) => void) {
     this.#context = context;
@@ -42,6 +45,12 @@ export class KeyCopier {
     return this.#copy(database, batches(keys, pageSize), false, false);
   }
 
+  /** Change tracking reports neither deliveries and acknowledgments, nor changes to groups or to a stream's last ID. */
+  async copyStreamsAgain(database: number): Promise<void> {
+    const keys = [...this.#streams].flatMap((id) => (databaseOf(id) === database && keyOf(database, id)) || []);
+    if (keys.length > 0) await this.copyChanged(database, keys);
+  }
+
   /** Like `copyChanged`, for keys whose deletion has passed the safety checks. */
   deleteMissing(database: number, keys: readonly Buffer[]): Promise<void> {
     return this.#copy(database, batches(keys, pageSize), false, true);
@@ -56,8 +65,7 @@ export class KeyCopier {
     // Reading pauses while a large collection is written, so that they do not accumulate in memory.
     async function* smallGroups(groups: AsyncIterable<SourceKey[]>): AsyncGenerator<SourceKey[]> {
       for await (const group of groups) {
-        if (group.some(({ data }) => data instanceof SourceCollection && data.sizeBytes > largeBytes))
-          await write(group);
+        if (group.some(({ data }) => hasMembers(data) && data.sizeBytes > keptBytesMax)) await write(group);
         else yield group;
       }
     }
@@ -88,6 +96,8 @@ export class KeyCopier {
     if (id === undefined) {
       return skipped.set(database, key, isPresent(found) ? 'with a name of more than 32 KiB' : undefined);
     }
+    const wasCounted = this.#streams.delete(id);
+    if (found.data instanceof SourceStream) this.#streams.add(id);
     const result = applicationWrites.has(id)
       ? 'kept'
       : await this.#writeInAnyForm(id, found, isFirstCopy).catch((error) => refusalOf(error, found));
@@ -96,7 +106,8 @@ export class KeyCopier {
       return skipped.set(database, key, isPresent(found) ? result.reason : undefined);
     }
     skipped.set(database, key, result === 'foreign' ? 'already imported from another source' : skipReason);
-    if (result !== 'foreign' && result !== 'absent') outcomes[result] += 1;
+    const isRepeat = wasCounted && (result === 'unchanged' || result === 'kept');
+    if (result !== 'foreign' && result !== 'absent' && !isRepeat) outcomes[result] += 1;
     if (isPresent(found) && applicationWrites.has(id)) applicationWrites.onBothSides.set(id, Buffer.from(key));
     if (result === 'kept' && !isPresent(found)) await this.#reportIfUndeleted(database, key, id);
   }
@@ -127,13 +138,12 @@ export class KeyCopier {
 /** Rethrows the error unless the cluster refused only this key. */
 function refusalOf(error: unknown, { data }: SourceKey): { readonly reason: string | undefined } {
   const code = isRequestError(error) ? error.code : undefined;
-  if (code === 'NOT_SUPPORTED') return { reason: 'unsupported until the cluster upgrade is complete' };
+  // A node from before streams cannot decode the request.
+  const isUnknownKind = code === 'VALIDATION' && data instanceof SourceStream && /\bkind\b/.test(problemOf(error));
+  if (code === 'NOT_SUPPORTED' || isUnknownKind) return { reason: 'unsupported until the cluster upgrade is complete' };
   if (code !== 'TOO_LARGE') throw error;
   return {
-    reason:
-      data instanceof SourceCollection
-        ? collectionTooLarge.skipReason
-        : 'too large until the cluster upgrade is complete',
+    reason: hasMembers(data) ? collectionTooLarge.skipReason : 'too large until the cluster upgrade is complete',
   };
 }
 

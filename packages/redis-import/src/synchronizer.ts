@@ -49,7 +49,7 @@ export class Synchronizer {
     if (!tracker.isActive || (isFinal && this.#server.swaps === undefined)) tracker.needsFullSync = true;
     for (let pass = 0; pass < passesMax; pass += 1) {
       if (tracker.needsFullSync) await this.#fullSync();
-      await this.#copyChanges();
+      await this.#copyChanges(isFinal);
       if (!tracker.needsFullSync) break;
     }
     await this.#context.applicationWrites.poll();
@@ -85,7 +85,7 @@ export class Synchronizer {
     this.#progress.phase = 'following';
   }
 
-  async #copyChanges(): Promise<void> {
+  async #copyChanges(isFinal: boolean): Promise<void> {
     const { connection, tracker } = this.#source;
     const startedMs = Date.now();
     await tracker.flush();
@@ -101,7 +101,9 @@ export class Synchronizer {
       await this.#refreshDatabases();
       for (const database of this.#databases) await this.#copier.copyChanged(database, keys);
     }
-    if (tracker.isActive && !tracker.needsFullSync) this.upToDateAtMs = startedMs;
+    if (!tracker.isActive || tracker.needsFullSync) return;
+    if (isFinal) for (const database of this.#databases) await this.#copier.copyStreamsAgain(database);
+    if (!tracker.needsFullSync) this.upToDateAtMs = startedMs;
   }
 
   async #refreshDatabases(): Promise<Map<number, number>> {

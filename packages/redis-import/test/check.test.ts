@@ -34,27 +34,35 @@ describe('import: the check of a source', function () {
   });
 
   it('names commands that left no key, also from scripts, and a real import says the same', async () => {
-    await t.source.eval("redis.call('XADD', 's', '*', 'a', 1) redis.call('DEL', 's')", 0);
+    await t.source.eval("redis.call('GEOADD', 's', 1, 1, 'a') redis.call('DEL', 's')", 0);
     await t.source.swapdb(4, 5);
     const check = await checkSource(from(t.server));
-    assert.match(textOf(check), /streams\. Calls: XADD \(1\)\.\n.*Calls: SWAPDB \(1\)/);
+    assert.match(textOf(check), /indexes\. Calls: GEOADD \(1\)\.\n.*Calls: SWAPDB \(1\)/);
     assert.deepEqual(
       (await t.run()).warnings,
       check.findings.map(({ text, advice }) => `${text} ${advice}`),
     );
   });
 
-  it('finds types and sizes that the statistics do not show, within the selected keys', async () => {
+  it('finds sizes that the statistics do not show, within the selected keys', async () => {
     const large = Buffer.alloc(8 * 1_048_576 + 1);
     await t.source.multi().select(2).xadd('s', '*', 'a', 1).pfadd('p', 1).set('l', large).hset('h', 1, large).exec();
     await t.source.pipeline().select(0).config('RESETSTAT').exec();
     assert.match(
       textOf(await checkSource(from(t.server))),
-      /streams.*\(s \(database 2.*\n.*keys exceed.*\(l .*\n.*may exceed.*\(h /,
+      /^Some keys exceed.*\(l \(database 2.*\n.*may exceed.*\(h /,
     );
     assert.equal(codesOf(await checkSource(from(t.server, '/0'))), '');
     assert.equal(codesOf(await checkSource({ ...from(t.server), prefix: 'sess:' })), '');
     assert.equal(codesOf(await checkSource({ ...from(t.server), prefix: 'sess:*' })), 'unknown no-keys');
+  });
+
+  it('only warns of queues, and of many finished jobs', async () => {
+    await t.source.multi().xadd('bull:q:events', '*', 'a', 1).hset('bull:q:1', 'a', 1).pfadd('p', 1).exec();
+    await t.source.zadd('bull:q:completed', ...Array.from({ length: 5_000 }, (_, i) => [i, i]).flat());
+    assert.equal(codesOf(await checkSource(from(t.server))), 'warning queues');
+    await t.source.zadd('bull:q:completed', 0, 'another');
+    assert.match(textOf(await checkSource(from(t.server))), /removeOnComplete.*Keys found: 1 \(bull:q:completed\)/);
   });
 
   it('warns of an idle timeout', async () => {

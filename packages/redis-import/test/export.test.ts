@@ -98,8 +98,9 @@ describe('export', () => {
   });
 
   it('returns to the Redis that it was imported from, without undoing logouts', async () => {
-    await redis().multi().set('a', '1').rpush('b', '1').xadd('stream', '*', 'f', 'v').exec();
+    await redis().multi().set('a', '1').rpush('b', '1').exec();
     await t.run();
+    await redis().xadd('stream', '*', 'f', 'v');
     await holdfast().del('a');
     const { deleted, skipped, altered, warnings } = await t.export({ replace: true });
     assert.deepEqual([deleted, skipped, altered], [1, [], []]);

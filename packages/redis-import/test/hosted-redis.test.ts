@@ -82,7 +82,7 @@ describe('import and export: hosted services', () => {
     const { findings } = await checkSource(from(service));
     assert.deepEqual(
       findings.flatMap(({ text }) => /Calls: (.*)\./.exec(text)?.[1] ?? []),
-      ['XGROUP CREATE (1)', 'FT.SEARCH (1), CL.THROTTLE (1)', 'CLIENT REPLY (1)'],
+      ['FT.SEARCH (1), CL.THROTTLE (1)', 'CLIENT REPLY (1)'],
     );
   });
 
@@ -90,7 +90,7 @@ describe('import and export: hosted services', () => {
     using service = await proxy((line) => line.startsWith('CONFIG') && ['QUIT']);
     await redis().xadd('stream', '*', 'a', 'b');
     const { findings } = await checkSource(from(service));
-    assert.match(findings.map(({ text }) => text).join(), /streams.*denies CONFIG/);
+    assert.match(findings.map(({ text }) => text).join(), /Streams.*denies CONFIG/);
   });
 
   it('an export works without COMMAND, beside the key of ElastiCache, with its safeguards', async () => {

@@ -28,11 +28,8 @@ describe('import: copying', () => {
     await t.source.multi().select(3).set('a:third', '3').select(0).exec();
 
     const { outcomes, skipped, isExact } = await t.run({ prefix: 'a:' });
-    assert.deepEqual(outcomes, { created: 5, updated: 0, deleted: 0, unchanged: 0, kept: 0 });
-    assert.deepEqual(skipped.map(({ reason, keys }) => [reason, ...keys]).sort(), [
-      ['larger than 8 MiB', 'a:large'],
-      ['stream', 'a:[stream]'],
-    ]);
+    assert.deepEqual(outcomes, { created: 6, updated: 0, deleted: 0, unchanged: 0, kept: 0 });
+    assert.deepEqual(skipped.map(({ reason, keys }) => [reason, ...keys]).sort(), [['larger than 8 MiB', 'a:large']]);
     assert.ok(isExact);
     assert.equal(await t.target.get('a:text'), 'Ada');
     assert.deepEqual(await t.target.getBuffer(Buffer.concat([Buffer.from('a:'), bytes])), bytes);
@@ -124,20 +121,20 @@ describe('import: copying', () => {
     };
 
     it(`deletes and reports the copy of a key that outgrows the limit or changes type, ${mode}`, async () => {
+      const large = Buffer.alloc(8_400_000);
       await t.source
         .multi()
         .mset('grows', '1', 'stream', '1', 'set', '1')
         .hset('hash', 'a', '1')
-        .xadd('fixed', '*', 'x', '1')
+        .xadd('fixed', '*', 'x', large)
         .exec();
-      const large = Buffer.alloc(8_400_000);
       const { skipped } = await importAround(() =>
         t.source
           .multi()
           .append('grows', large)
           .hset('hash', 'b', large)
           .del('stream', 'set')
-          .xadd('stream', '*', 'x', '1')
+          .xadd('stream', '*', 'x', large)
           .sadd('set', 'x')
           .set('fixed', '1')
           .exec(),

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { readdirSync, readFileSync, truncateSync, writeFileSync } from 'node:fs';
-import { type Command, decodeValue, encodeValue } from '@holdfast/protocol';
+import { type Command, decodeValue, encodeStreamRow, encodeValue } from '@holdfast/protocol';
 import { checksum, Keyring, MasterKey, openEngine } from '@holdfast/storage';
 import { Random } from '../../base/test/random.ts';
 import { bitmapKey, blockKey } from '../../sessions/src/engine/keys.ts';
@@ -108,6 +108,31 @@ describe('salvaging a data directory', function () {
     assert.deepEqual([assertReported(survivor, ids.slice(1)), survivor.losses.sessions], [[], []]);
     assert.equal(survivor.machine.get('session:0'), undefined);
     await survivor.close();
+  });
+
+  it('drops a damaged stream as a whole, and keeps one that only the log holds', async () => {
+    const head = encodeStreamRow({ type: 'head', lastId: 900n, maxDeletedId: 0n, entriesAdded: 900n, nextNumber: 0 });
+    const load = (id: string): Command => {
+      const entries = Array.from({ length: 900 }, (_, i) =>
+        encodeStreamRow({ type: 'entry', id: BigInt(i + 1), fields: [Buffer.from('f'), Buffer.from(`${id} ${i}`)] }),
+      );
+      return effects(
+        edit(
+          id,
+          'stream',
+          null,
+          [head, ...entries].map((row) => ({ type: 'put', ...row })),
+        ),
+      );
+    };
+    const { ports } = await directoryWith([[load('damaged')], ...padding], [load('sound')], undefined, false, 7);
+    await overwriteText(ports, 'damaged 450');
+    const survivor = await salvageSurvivor(ports, record);
+    assert.ok(survivor.losses.sessions.some(({ id }) => id === 'damaged'));
+    await recovered(ports, survivor, async (machine) => {
+      const { kind, size } = collectionAt({ machine } as Driven, 'sound');
+      assert.deepEqual([machine.get('damaged'), kind, size], [undefined, 'stream', 901]);
+    });
   });
 
   it('replays the log around lost sessions, so that Redis writes to other keys succeed', async () => {

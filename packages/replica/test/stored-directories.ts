@@ -62,8 +62,9 @@ export async function directoryWith(
   tail: Request[] = [],
   keyring?: Keyring,
   keepsLog = false,
+  version = 3,
 ) {
-  const node = await openAtVersion(3);
+  const node = await openAtVersion(version);
   for (const commands of [...checkpoints, [store('last')]])
     assert.ok(node.applyAll(1, commands).replies.every(({ ok }) => ok));
   const { appliedIndex, revision } = node.machine;

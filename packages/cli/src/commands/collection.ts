@@ -1,4 +1,4 @@
-import { membersDocument } from '@holdfast/api-json';
+import { readMembersDocument } from '@holdfast/api-json';
 import { checkQuery, limits } from '@holdfast/protocol';
 import type { Command } from 'commander';
 import { type ClusterOptions, clusterCommand, withClient } from '../command.ts';
@@ -14,7 +14,7 @@ interface CollectionOptions extends ClusterOptions {
 
 export function collectionCommand(io: Io): Command {
   return clusterCommand(io, 'collection')
-    .description('Prints one page of a hash, set, list or sorted set. Does not count as an access.')
+    .description('Prints one page of a hash, set, list, sorted set or stream. Does not count as an access.')
     .argument('<id>', 'session id')
     .option('--offset <n>', 'number of members to skip', integerOption('--offset', 0, Number.MAX_SAFE_INTEGER), 0)
     .option('--limit <n>', 'maximum number of members per page', integerOption('--limit', 1, limits.listLimitMax), 50)
@@ -24,7 +24,7 @@ export function collectionCommand(io: Io): Command {
       const query = { type: 'read-members', id, offset, limit, stale } as const;
       checkQuery(query);
       await withClient(io, options, async (client, output) => {
-        const page = membersDocument(query, await client.execute<'read-members'>(query));
+        const page = await readMembersDocument(query, (each) => client.execute<'read-members'>(each));
         if (output.json) return output.document(page);
         const { type, count, items, nextOffset } = page;
         const head = Object.keys(items[0] ?? {}).map((name) => name.toUpperCase());

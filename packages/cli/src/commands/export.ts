@@ -23,6 +23,7 @@ import { integerOption, usageError } from '../parse.ts';
 interface ExportFlags extends MigrationFlags {
   readonly db?: number;
   readonly replace?: true;
+  readonly replaceStreams?: true;
   readonly allowMassDelete?: true;
 }
 
@@ -39,6 +40,7 @@ export function exportCommand(io: Io): Command {
     .option('--db <n>', 'export only this database', integerOption('--db', 0, 15))
     .option('--follow', followHelp)
     .option('--replace', 'export even if Redis holds data; its other keys in the selection are deleted')
+    .option('--replace-streams', 'with --replace, also overwrite and delete streams, such as those of job queues')
     .option('--allow-mass-delete', 'do not ask or warn if --replace deletes most keys of Redis')
     .option('--strict', 'exit with 10 unless the copy is complete and the cutover is safe');
   return withTlsOptions(command).action((url: string | undefined, flags: ExportFlags) =>
@@ -49,7 +51,7 @@ export function exportCommand(io: Io): Command {
 async function exportJson(io: Io, flags: ExportFlags): Promise<void> {
   if (flags.json !== true) throw usageError('export needs a Redis URL or --json', forms);
   if (flags.follow) throw usageError('--follow needs a Redis URL', 'holdfast watch prints changes as JSON lines');
-  if (flags.replace ?? flags.redisCa ?? flags.redisCert ?? flags.redisKey)
+  if (flags.replace ?? flags.replaceStreams ?? flags.redisCa ?? flags.redisCert ?? flags.redisKey)
     throw usageError('--replace and the TLS options need a Redis URL', forms);
   await withClient(io, flags, async (client) => {
     const reader = await SessionReader.open(client, scopeOf(flags.db, flags.prefix));
@@ -66,8 +68,10 @@ async function exportToRedis(io: Io, url: string, flags: ExportFlags): Promise<v
   const database = flags.db ?? address.database;
   if ((address.database ?? database) !== database)
     throw usageError('--db and the URL name different databases', 'keys keep their database; name it only once');
+  if (flags.replaceStreams && !flags.replace)
+    throw usageError('--replace-streams needs --replace', 'pass both options');
   const migration = new Migration(io, flags);
-  const { replace, allowMassDelete } = flags;
+  const { replace, replaceStreams, allowMassDelete } = flags;
   const mayAsk = replace === true && flags.json !== true && io.stdin.isTTY && io.stdout.isTTY && io.stderr.isTTY;
   // Until the question is answered, Ctrl-C ends the process at once.
   const ask = async (massDeletion: string | undefined): Promise<void> => {
@@ -76,7 +80,13 @@ async function exportToRedis(io: Io, url: string, flags: ExportFlags): Promise<v
   };
   if (!mayAsk) migration.handleSignals();
   await withClient(io, flags, async (client, output) => {
-    const settings = { target: { ...address, database }, replace, allowMassDelete, confirm: mayAsk ? ask : undefined };
+    const settings = {
+      target: { ...address, database },
+      replace,
+      replaceStreams,
+      allowMassDelete,
+      confirm: mayAsk ? ask : undefined,
+    };
     const report = await migration.run((options) => runExport(client, { ...options, ...settings }));
     print(output, report);
     migration.exit(report.obstacles.length === 0);

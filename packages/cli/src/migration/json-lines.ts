@@ -74,9 +74,14 @@ async function writeCollection(
 ): Promise<boolean> {
   const [open, close] = first.kind === 'hash' ? '{}' : '[]';
   await write(`${head},"data":${open}`);
-  const isWhole = await reader.eachPage(id, first, (page) =>
-    write((page === first ? '' : ',') + membersJson(id, page)),
-  );
+  let separator = '';
+  const isWhole = await reader.eachPage(id, first, async (page) => {
+    const members = membersJson(id, page);
+    // A page of a stream may have no entries.
+    if (members === '') return;
+    await write(separator + members);
+    separator = ',';
+  });
   const isExact = isWhole && first.revision === metadata.revision;
   await write(`${close}${isExact ? '' : ',"exact":false'}}\n`);
   return isExact;
@@ -89,8 +94,10 @@ function membersJson(id: string, page: MemberPage): string {
     return page.items.map(({ name, value }) => `${json(name)}:${json(value)}`).join(',');
   }
   const query = { type: 'read-members', id, offset: 0, limit: page.items.length, stale: false } as const;
-  const members = membersDocument(query, page).items.map(({ member, value, score }) =>
-    page.kind === 'zset' ? [member, score] : (member ?? value),
-  );
+  const { items } = membersDocument(query, page);
+  const members =
+    page.kind === 'stream'
+      ? items.filter((item) => 'fields' in item).map((entry) => [entry.id, entry.fields])
+      : items.map(({ member, value, score }) => (page.kind === 'zset' ? [member, score] : (member ?? value)));
   return JSON.stringify(members).slice(1, -1);
 }

@@ -41,6 +41,8 @@ export const schemas = {
     'value?': is(any, 'Value of a hash field or list element'),
     'member?': is(any, 'Member of a set or sorted set'),
     'score?': is({ type: ['number', 'string'] }, 'Score in a sorted set: a number, `inf` or `-inf`'),
+    'id?': is(text, 'ID of a stream entry'),
+    'fields?': is(listOf(any), 'Fields of a stream entry, each followed by its value'),
   }),
   Count: object({ count: integer }),
   Cleanup: object({ removed: integer, removedSinceLastCleanup: integer }),

@@ -1,6 +1,6 @@
 /** What can be asked of one session. */
 
-import { membersDocument } from '@holdfast/api-json';
+import { readMembersDocument } from '@holdfast/api-json';
 import {
   type FieldChanges,
   type IncrementSettings,
@@ -113,12 +113,12 @@ export const oneSession: readonly Operation[] = [
     name: 'getMembers',
     method: 'GET',
     path: `${path}/members`,
-    summary: 'Returns one page of a hash, set, list or sorted set without recording an access',
+    summary: 'Returns one page of a hash, set, list, sorted set or stream without recording an access',
     query: { offset: integer, limit: integer, stale: flag },
     answers: { 'application/json': 'MemberPage' },
     async run({ requester, id, query: { offset = 0, limit = 50, stale = false }, options }) {
       const query = { type: 'read-members', id, offset, limit, stale } as const;
-      return json(membersDocument(query, await requester.execute<'read-members'>(query, options)));
+      return json(await readMembersDocument(query, (each) => requester.execute<'read-members'>(each, options)));
     },
   }),
   operation({

@@ -98,7 +98,7 @@ async function examine(connection: RedisConnection, scope: Scope, isEncrypted: b
     calls: callsOf(info),
     isScoped: !isEverything(scope),
     databases,
-    notes: sample.notes.list(),
+    notes: [...sample.notes.list(), ...sample.backlogs.list()],
     hasSentinels: Number(valueIn(sentinels)) > 0,
     policy: info.get('maxmemory_policy') ?? valueIn(policy),
     keyEvents: valueIn(keyEvents),

@@ -2,6 +2,7 @@
 import { commandOf, missingFeatureOf, missingFeatures } from '@holdfast/redis/commands';
 import { databasesMax } from '@holdfast/redis/values';
 import type { NotedKeys } from '../key-notes.ts';
+import { finishedJobsMax } from './key-sample.ts';
 
 export interface SourceFinding {
   /** `problem`: it will not work. `warning`: it works differently, or may not work. `unknown`: the server hides it. */
@@ -33,7 +34,7 @@ export interface Observations {
 const harmless = new Set(
   `acl asking bgrewriteaof bgsave commandlog debug dump failover hotkeys lastsave latency lolwut migrate module monitor
   pfdebug pfselftest psync replconf replicaof restore restore-asking save sentinel shutdown slaveof sync waitaof host: post
-  ft._list ft.config ft.info hpttl httl xinfo xlen`.split(/\s+/),
+  ft._list ft.config ft.info hpttl httl`.split(/\s+/),
 );
 const missingSubcommands = ['client|reply', 'function|load'];
 /** A script takes many times as long in Holdfast. */
@@ -44,7 +45,7 @@ export function finding(level: SourceFinding['level'], code: string, text: strin
 }
 
 export function findingsOf(seen: Observations): SourceFinding[] {
-  return [features, sizes, eviction, messages, scripts, connections].flatMap((rule) => [...rule(seen)]);
+  return [features, sizes, eviction, messages, queues, scripts, connections].flatMap((rule) => [...rule(seen)]);
 }
 
 function* features({ info, calls, notes, databases, isScoped }: Observations): Generator<SourceFinding> {
@@ -116,6 +117,21 @@ function* messages({ info, calls, hasSentinels, keyEvents }: Observations): Gene
   yield keyEvents === undefined
     ? finding('unknown', 'notifications', 'The server denies CONFIG GET, so keyspace notifications may be on.', advice)
     : finding('warning', 'notifications', `Keyspace notifications are on (${keyEvents}).`, advice);
+}
+
+function* queues({ calls, notes }: Observations): Generator<SourceFinding> {
+  if (calls.get('xadd')) {
+    const text = `Streams are in use, with ${calls.get('xadd')} calls of XADD. They work, but a job queue such as BullMQ or RQ is much slower than on Redis.`;
+    const advice =
+      'Expect hundreds of jobs a second at most, and slower sessions beside a busy queue. Give such a queue its own server.';
+    yield finding('warning', 'queues', text, advice);
+  }
+  const backlogs = keysWith(notes, 'finished-jobs');
+  if (backlogs === '') return;
+  const text =
+    `A BullMQ queue keeps over ${finishedJobsMax} finished jobs. If you set or lower removeOnComplete or removeOnFail, one ` +
+    `script deletes the excess. Holdfast may abort that script, and a job that succeeded then ends as failed.${backlogs}`;
+  yield finding('warning', 'finished-jobs', text, 'First remove old jobs in batches, with queue.clean(0, 1000).');
 }
 
 function* scripts({ calls, slowestScriptMs }: Observations): Generator<SourceFinding> {

@@ -12,10 +12,13 @@ const durationMsMax = 2_000;
 const measuredMembers = 16;
 /** Assumed if MEMORY USAGE is denied. */
 const memberBytes = 64;
+/** About as many as one script can delete within its limits. */
+export const finishedJobsMax = 5_000;
 
 export class KeySample {
-  /** The reasons are `too-large`, `maybe-too-large`, and the keys of `missingFeatures`. */
+  /** The reasons are `too-large`, `maybe-too-large` and `module`. */
   readonly notes = new KeyNotes();
+  readonly backlogs = new KeyNotes();
   measuredKeys = 0;
   /** Extrapolated to all keys with the prefix. */
   keys = 0;
@@ -52,6 +55,7 @@ export class KeySample {
 
   async #measure(database: number, keys: readonly Buffer[]): Promise<number> {
     const sized = await measureKeys(this.#connection, keys, measuredMembers);
+    await this.#findFinishedJobs(database, sized);
     let sizeBytes = 0;
     for (const entry of sized) {
       this.hasGuessedSizes ||= !Number.isFinite(entry.bytes);
@@ -61,13 +65,22 @@ export class KeySample {
     }
     return sizeBytes;
   }
+
+  /** A sample easily misses the sets of a BullMQ queue, but not the hashes of its many jobs, named PREFIX:QUEUE:ID. */
+  async #findFinishedJobs(database: number, sized: readonly SizedKey[]): Promise<void> {
+    const prefixes = sized.flatMap(({ key, type }) => (type === 'hash' && /^.*:/.exec(String(key))?.[0]) || []);
+    const sets = [...new Set(prefixes)].flatMap((prefix) => [`${prefix}completed`, `${prefix}failed`]);
+    const counts = await this.#connection.pipeline(sets.map((key) => ['ZCARD', key]));
+    for (const [i, key] of sets.entries())
+      if (Number(counts[i]) > finishedJobsMax) this.backlogs.set(database, key, 'finished-jobs');
+  }
 }
 
 function reasonOf(entry: SizedKey): string | undefined {
   const { key, type, bytes, elements, isTooLarge } = entry;
   if (isTooLarge || tryIdOf(0, key) === undefined) return 'too-large';
   if (type === 'string' || type === 'none') return undefined;
-  if (!isCollection(entry)) return type === 'stream' ? 'stream' : 'module';
+  if (!isCollection(entry)) return 'module';
   // The memory that Redis uses for a collection is more than its size.
   const bytesMax = Math.min(limits.collectionBytesMax, Math.max(1, elements) * limits.valueBytesMax);
   return bytes > bytesMax ? 'maybe-too-large' : undefined;

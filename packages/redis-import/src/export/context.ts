@@ -3,6 +3,7 @@ import type { KeyNotes } from '../key-notes.ts';
 import type { Scope } from '../scope.ts';
 import type { ExportOptions } from './options.ts';
 import type { SessionReader } from './session-reader.ts';
+import type { StreamGuard } from './stream-guard.ts';
 import type { TargetGuard } from './target-guard.ts';
 
 /** The state of an export that survives reconnections. */
@@ -12,6 +13,7 @@ export interface ExportContext {
   readonly scope: Scope;
   readonly reader: SessionReader;
   readonly guard: TargetGuard;
+  readonly streams: StreamGuard;
   readonly outcomes: { copied: number; deleted: number };
   /** `inexact`: large collections that changed while they were read. */
   readonly notes: Readonly<Record<'skipped' | 'inexact' | 'converted' | 'unlabeled', KeyNotes>>;

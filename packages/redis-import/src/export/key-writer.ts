@@ -14,9 +14,11 @@ export interface Expiring {
   readonly expiresAt: number | null;
 }
 
-export type Entry = Expiring & { readonly value: RedisValue };
+/** Its commands build the value. */
+export type Entry = Expiring & { readonly commands: readonly RedisCommand[] };
+type Send = (commands: readonly RedisCommand[]) => Promise<readonly RedisReply[]>;
 
-const addCommands = { string: 'SET', hash: 'HSET', set: 'SADD', list: 'RPUSH', zset: 'ZADD', stream: 'XADD' } as const;
+const addCommands = { string: 'SET', hash: 'HSET', set: 'SADD', list: 'RPUSH', zset: 'ZADD' } as const;
 /** Even, so that pairs stay together. */
 const argumentsMax = 2_000;
 /** Restarted by each page. The staging key of an export that is killed expires. */
@@ -38,33 +40,38 @@ export class KeyWriter {
     this.#clock = new RedisClock(connection);
   }
 
-  async write(entries: readonly Entry[]): Promise<void> {
-    if (entries.length === 0) return;
+  /** @returns the replies to the commands of each entry */
+  async write(entries: readonly Entry[]): Promise<(readonly RedisReply[])[]> {
+    if (entries.length === 0) return [];
     const skewMs = await this.#skewMs();
-    const commands: RedisCommand[] = [];
-    for (const { key, value, expiresAt } of entries) {
-      if (value.type !== 'string') commands.push(['UNLINK', key]);
-      commands.push(...add(key, value));
-      if (expiresAt !== null) commands.push(['PEXPIREAT', key, expiresAt + skewMs]);
-    }
-    await this.#transaction(commands);
+    const all: RedisCommand[] = [];
+    const ranges = entries.map(({ key, commands, expiresAt }) => {
+      if (commands[0]?.[0] !== 'SET') all.push(['UNLINK', key]);
+      const range = [all.length, all.length + commands.length];
+      all.push(...commands);
+      if (expiresAt !== null) all.push(['PEXPIREAT', key, expiresAt + skewMs]);
+      return range;
+    });
+    const replies = await this.#transaction(all);
+    return ranges.map((range) => replies.slice(...range));
   }
 
   /** Builds a collection under a staging key, and then moves it into place. @param fill adds at least one page */
   async writeInPages<T>(
     { key, expiresAt }: Expiring,
-    fill: (addPage: (page: RedisValue) => Promise<void>) => Promise<T>,
+    fill: (staging: Buffer, addPage: Send) => Promise<T>,
   ): Promise<T> {
     const connection = this.#connection;
     const staging = Buffer.concat([this.#prefix, Buffer.from(`holdfast-export-staging:${randomUUID()}`)]);
     let isFirst = true;
-    const send = async (commands: readonly RedisCommand[]) => {
-      const [isIntact] = await this.#transaction([['PEXPIRE', staging, stagingTtlMs], ...commands], key);
+    const send: Send = async (commands) => {
+      const [isIntact, ...replies] = await this.#transaction([['PEXPIRE', staging, stagingTtlMs], ...commands], key);
       if (!isFirst && isIntact !== 1) throw new RedisUnavailable(connection.address, 'it lost a partly copied key');
       isFirst = false;
+      return replies;
     };
     try {
-      const result = await fill((page) => send([...add(staging, page), ['PEXPIRE', staging, stagingTtlMs]]));
+      const result = await fill(staging, (commands) => send([...commands, ['PEXPIRE', staging, stagingTtlMs]]));
       // Without this check, a lost staging key would let the next transaction delete the old copy and then fail.
       await send([]);
       const expiry = expiresAt === null ? ['PERSIST', key] : ['PEXPIREAT', key, expiresAt + (await this.#skewMs())];
@@ -100,7 +107,7 @@ export class KeyWriter {
       return await this.#connection.transaction(commands);
     } catch (error) {
       const sizeOf = (command: RedisCommand) =>
-        Math.max(...command.map((word) => (Buffer.isBuffer(word) ? word.length : 0)));
+        command.reduce<number>((most, word) => Math.max(most, Buffer.isBuffer(word) ? word.length : 0), 0);
       const largest = commands.reduce((left, right) => (sizeOf(right) > sizeOf(left) ? right : left));
       if (!(error instanceof RedisUnavailable) || sizeOf(largest) < bulkLimitBytesMin) throw error;
       const key = String(stagedKey ?? largest[1]).slice(0, 100);
@@ -113,7 +120,7 @@ export class KeyWriter {
   }
 }
 
-function* add(key: Buffer, { type, args }: RedisValue): Generator<RedisCommand> {
+export function* commandsOf(key: Buffer, { type, args }: RedisValue): Generator<RedisCommand> {
   for (let start = 0; start < args.length; start += argumentsMax)
     yield [addCommands[type], key, ...args.slice(start, start + argumentsMax)];
 }

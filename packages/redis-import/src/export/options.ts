@@ -6,6 +6,8 @@ export interface ExportOptions extends MigrationOptions {
   readonly target: RedisAddress;
   /** Overwrite and delete keys of the target that an export did not write. */
   readonly replace?: boolean | undefined;
+  /** With `replace`: streams too. */
+  readonly replaceStreams?: boolean | undefined;
   /** Skips the check, and the warning, for a `replace` that deletes most keys. */
   readonly allowMassDelete?: boolean | undefined;
   /** Called before the first write, with that warning if there is one. It rejects to cancel the export. */

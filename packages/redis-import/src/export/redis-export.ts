@@ -15,6 +15,7 @@ import { findMassDeletion } from './mass-deletion.ts';
 import type { ExportOptions, ExportReport } from './options.ts';
 import { missingDatabase } from './session-copier.ts';
 import { SessionReader } from './session-reader.ts';
+import { StreamGuard } from './stream-guard.ts';
 import { TargetGuard } from './target-guard.ts';
 
 /**
@@ -27,6 +28,7 @@ export async function runExport(client: ClusterClient, options: ExportOptions): 
   const reader = await SessionReader.open(client, scope);
   const { clusterId } = await client.execute<'status'>({ type: 'status' });
   const guard = new TargetGuard(JSON.stringify([clusterId, scope.database, options.prefix ?? '']));
+  const streams = new StreamGuard(guard, options.replaceStreams === true);
   const { warnings, warn } = collectWarnings(options);
   const outcomes = { copied: 0, deleted: 0 };
   const notes = {
@@ -35,7 +37,7 @@ export async function runExport(client: ClusterClient, options: ExportOptions): 
     converted: new KeyNotes(),
     unlabeled: new KeyNotes(),
   };
-  const context = { client, options, scope, reader, guard, outcomes, notes, warn };
+  const context = { client, options, scope, reader, guard, streams, outcomes, notes, warn };
 
   let hasStarted = false;
   const attempt = async (): Promise<SyncResult> => {
@@ -48,6 +50,7 @@ export async function runExport(client: ClusterClient, options: ExportOptions): 
       await guard.check(connection);
       if (!hasStarted) {
         await checkTarget(context, connection);
+        await streams.inspect(connection, scope, reader);
         const isChecked = options.replace === true && options.allowMassDelete !== true;
         const massDeletion = isChecked ? await findMassDeletion(context, connection) : undefined;
         if (massDeletion !== undefined) warn(massDeletion);
@@ -58,7 +61,7 @@ export async function runExport(client: ClusterClient, options: ExportOptions): 
       return await new Exporter(context, connection).run();
     } finally {
       // Without a receipt, the next export only needs --replace.
-      if (hasStarted) await guard.leaveReceipt(connection).catch(() => {});
+      if (hasStarted) await guard.leaveReceipt(connection, streams.ownsAll).catch(() => {});
       connection.close();
     }
   };

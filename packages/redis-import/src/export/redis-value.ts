@@ -14,7 +14,7 @@ import type { Argument } from '../redis/connection.ts';
 import type { MemberPage, SessionReader } from './session-reader.ts';
 
 export interface RedisValue {
-  readonly type: 'string' | CollectionKind;
+  readonly type: 'string' | Exclude<CollectionKind, 'stream'>;
   /** What follows the key in SET, HSET, SADD, RPUSH or ZADD. */
   readonly args: readonly Argument[];
   /** Native numbers, objects or the like became text, or an array lost its duplicates. */
@@ -23,6 +23,7 @@ export interface RedisValue {
 
 export type Content =
   | { readonly kind: 'value'; readonly value: RedisValue }
+  | { readonly kind: 'stream'; readonly rows: MemberPage['items'] }
   /** A collection that takes several pages. */
   | { readonly kind: 'large'; readonly first: MemberPage }
   | { readonly kind: 'absent'; readonly skipReason?: string };
@@ -34,17 +35,19 @@ export async function contentOf(reader: SessionReader, { id, data }: ListItem): 
   if (data !== null && typeOf(data) === 'string')
     return { kind: 'value', value: { type: 'string', args: [decodeText(data)], isConverted: isNative(data) } };
   if (data !== null && typeOf(data) === 'hash') return hashOf(data);
-  // Sets, lists and sorted sets all look like arrays. Only their pages name the type.
+  // Sets, lists, sorted sets and streams all look like arrays. Only their pages name the type.
   const first = await reader.members(id);
   if (first === undefined) {
     const isGone = (await reader.metadata(id)) === undefined;
     return isGone ? { kind: 'absent' } : { kind: 'absent', skipReason: 'malformed array' };
   }
   if (first.size === 0) return empty;
-  return first.items.length < first.size ? { kind: 'large', first } : { kind: 'value', value: valueOfPage(first) };
+  const { kind, items, size } = first;
+  if (items.length < size) return { kind: 'large', first };
+  return kind === 'stream' ? { kind, rows: items } : { kind: 'value', value: valueOfPage(kind, items) };
 }
 
-export function valueOfPage({ kind, items }: MemberPage): RedisValue {
+export function valueOfPage(kind: RedisValue['type'], items: MemberPage['items']): RedisValue {
   const args: Argument[] = [];
   let isConverted = false;
   for (const { name, value, score } of items) {

@@ -7,9 +7,10 @@ import type { RedisConnection } from '../redis/connection.ts';
 import { tryIdOf } from '../scope.ts';
 import type { Change } from './change-feed.ts';
 import type { ExportContext } from './context.ts';
-import { type Entry, KeyWriter } from './key-writer.ts';
+import { commandsOf, type Entry, KeyWriter } from './key-writer.ts';
 import { type Content, contentOf, hasLabels, valueOfPage } from './redis-value.ts';
 import type { MemberPage, RedisKey } from './session-reader.ts';
+import { StreamCommands } from './stream-commands.ts';
 
 /** Without metadata, the session does not exist. */
 type Located = RedisKey & { readonly id: string; readonly metadata: SessionMetadata | undefined };
@@ -17,7 +18,7 @@ type Read = Located & { readonly content: Content };
 
 /** A larger session is read on its own. */
 const batchBytesMax = 1_048_576;
-const copiedTypes = new Set(['string', 'hash', 'set', 'list', 'zset', 'none']);
+const copiedTypes = new Set(['string', 'hash', 'set', 'list', 'zset', 'stream', 'none']);
 /** Checkpoints, locks and staging sessions. */
 const importRecord = new RegExp(`^${databaseSign}import(-lock|-staging)?:`);
 const conversion = 'native values converted to strings or sets';
@@ -69,17 +70,20 @@ export class SessionCopier {
    * that expires before the copy reaches it would otherwise leave its old key behind.
    */
   async sweep(database: number, keys: readonly Buffer[]): Promise<void> {
-    const { reader, outcomes, warn } = this.#context;
+    const { reader, streams, outcomes, warn } = this.#context;
     const found = await Promise.all(
       keys.map(async (key): Promise<Located> => {
         const id = tryIdOf(database, key);
         return { database, key, id: id ?? '', metadata: id === undefined ? undefined : await reader.metadata(id) };
       }),
     );
-    const stale = found.flatMap(({ key, metadata }) => (metadata === undefined ? key : []));
+    const missing = found.filter(({ metadata }) => metadata === undefined);
+    const spared = await streams.protectedAmong(this.#connection, missing);
+    if (spared.size > 0) warn('streams that only Redis has are left unchanged; --replace-streams deletes them');
+    const stale = missing.flatMap((each) => (spared.has(each) ? [] : each.key));
     const types = await this.#connection.callAll(stale.map((key) => ['TYPE', key]));
     const isCopy = types.map((type) => copiedTypes.has(String(type)));
-    if (isCopy.includes(false)) warn('streams and module keys in Redis are left unchanged');
+    if (isCopy.includes(false)) warn('module keys in Redis are left unchanged');
     outcomes.deleted += await this.#writer.delete(stale.filter((_, i) => isCopy[i]));
     await this.#setExpiry(found);
   }
@@ -114,34 +118,50 @@ export class SessionCopier {
 
   /** A skipped session is written like a missing one, so that no stale copy remains. */
   async #write(reads: readonly Read[]): Promise<void> {
-    const { outcomes } = this.#context;
+    const { outcomes, notes, guard, streams } = this.#context;
     for await (const group of this.#byDatabase(reads)) {
-      const entries: Entry[] = [];
+      const entries: (Entry & RedisKey & { readonly stream?: StreamCommands })[] = [];
       const gone: Buffer[] = [];
       for (const read of group) {
-        const { key, content } = read;
+        const { id, database, key, content } = read;
+        const entry = { database, key, expiresAt: expiryOf(read) };
         this.#note(read);
-        if (content.kind === 'value') entries.push({ key, value: content.value, expiresAt: expiryOf(read) });
+        if (isStream(content)) streams.written.add(id);
+        if (content.kind === 'value') entries.push({ ...entry, commands: [...commandsOf(key, content.value)] });
         else if (content.kind === 'absent') gone.push(key);
-        else await this.#writeLarge(read, content.first);
+        else if (content.kind === 'large') await this.#writeLarge(read, content.first);
+        else {
+          const stream = new StreamCommands(guard.version);
+          entries.push({ ...entry, stream, commands: [...stream.add(key, content.rows), ...stream.end(key)] });
+        }
       }
       outcomes.deleted += await this.#writer.delete(gone);
-      await this.#writer.write(entries);
+      const replies = await this.#writer.write(entries);
+      for (const [i, { stream, commands, database, key }] of entries.entries())
+        if (stream !== undefined) notes.converted.set(database, key, stream.lossesAfter(commands, replies[i] ?? []));
+      for (const { id, content } of group) if (!isStream(content)) streams.written.delete(id);
       outcomes.copied += group.length - gone.length;
     }
   }
 
   async #writeLarge(read: Read, first: MemberPage): Promise<void> {
-    const { reader, notes } = this.#context;
+    const { reader, notes, guard } = this.#context;
     const { id, database, key } = read;
-    const isExact = await this.#writer.writeInPages({ key, expiresAt: expiryOf(read) }, (addPage) =>
-      reader.eachPage(id, first, async (page) => {
-        const value = valueOfPage(page);
-        if (value.isConverted) notes.converted.set(database, key, conversion);
+    const stream = new StreamCommands(guard.version);
+    const isExact = await this.#writer.writeInPages({ key, expiresAt: expiryOf(read) }, async (staging, addPage) => {
+      const isWhole = await reader.eachPage(id, first, async ({ kind, items }) => {
         await this.#onStep();
-        await addPage(value);
-      }),
-    );
+        if (kind === 'stream') {
+          const commands = [...stream.add(staging, items)];
+          return notes.converted.set(database, key, stream.lossesAfter(commands, await addPage(commands)));
+        }
+        const value = valueOfPage(kind, items);
+        if (value.isConverted) notes.converted.set(database, key, conversion);
+        await addPage([...commandsOf(staging, value)]);
+      });
+      if (first.kind === 'stream') await addPage([...stream.end(staging)]);
+      return isWhole;
+    });
     if (isExact) return;
     // A change has an event, which repeats the copy.
     if ((await reader.metadata(id)) === undefined) await this.#writer.delete([key]);
@@ -157,11 +177,16 @@ export class SessionCopier {
     unlabeled.set(database, key, isLabeled ? 'user, tags and lifetime dropped' : undefined);
   }
 
-  /** Selects each database in turn, and yields its keys. */
-  async *#byDatabase<T extends RedisKey>(keys: readonly T[]): AsyncGenerator<T[]> {
+  /** Selects each database in turn, and yields those of its keys that may be changed. */
+  async *#byDatabase<T extends Located>(keys: readonly T[]): AsyncGenerator<T[]> {
+    const { streams, notes } = this.#context;
     for (const database of new Set(keys.map((key) => key.database))) {
       if (!(await this.#connection.select(database))) throw missingDatabase(this.#connection.address, database);
-      yield keys.filter((key) => key.database === database);
+      const group = keys.filter((key) => key.database === database);
+      const spared = await streams.protectedAmong(this.#connection, group);
+      for (const { key, metadata } of spared)
+        notes.skipped.set(database, key, metadata && 'a stream in Redis, which only --replace-streams overwrites');
+      yield group.filter((key) => !spared.has(key));
     }
   }
 }
@@ -171,6 +196,10 @@ export function missingDatabase(address: string, database: number): Error {
     `Redis at ${address} has no database ${database}, which holds keys in Holdfast`,
     `set databases to at least ${database + 1} in redis.conf, or export one database with --db`,
   );
+}
+
+function isStream(content: Content): boolean {
+  return (content.kind === 'large' ? content.first : content).kind === 'stream';
 }
 
 function expiryOf({ metadata }: Located): number | null {

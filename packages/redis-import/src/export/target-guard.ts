@@ -26,7 +26,9 @@ const harmlessCommands = new Set(
   bgrewriteaof bgsave lastsave psync replconf save sync wait discard exec multi unwatch watch eval evalsha script
   psubscribe publish punsubscribe subscribe unsubscribe dbsize exists keys object pexpiretime pttl scan ttl type
   get getrange mget strlen hexists hget hgetall hkeys hlen hmget hscan hvals lindex llen lrange
-  scard sismember smembers sscan zcard zcount zrange zrangebyscore zscan zscore`.split(/\s+/),
+  scard sismember smembers sscan zcard zcount zrange zrangebyscore zscan zscore xinfo xlen xpending xrange xread xrevrange`.split(
+    /\s+/,
+  ),
 );
 
 /** It outlives connections, so that writes during an outage are noticed too. */
@@ -37,6 +39,8 @@ export class TargetGuard {
   /** Write commands sent since `#last`. Redis may have rejected or lost some. */
   #sent = 0;
   hasForeignWrites = false;
+  /** Of Redis, such as 6.2. */
+  version = 0;
   /** What the server's statistics do not show. */
   readonly blindSpots = new Set<string>();
 
@@ -69,36 +73,39 @@ export class TargetGuard {
   /**
    * Records that only this export has written since it began. The record is a script that is never run: the script cache
    * accepts it when memory is full, does not show among the keys, and is lost in a restart just as the statistics are.
+   * @param ownsStreams also record that no selected stream is the target's own
    */
-  async leaveReceipt(connection: RedisConnection): Promise<void> {
+  async leaveReceipt(connection: RedisConnection, ownsStreams: boolean): Promise<void> {
     await this.check(connection).catch((error: unknown) => {
       if (!(error instanceof RedisFull)) throw error;
     });
     if (this.hasForeignWrites || this.blindSpots.size > 0) return;
-    await connection.tryCall(['SCRIPT', 'LOAD', this.#receipt]);
+    await connection.tryCall(['SCRIPT', 'LOAD', this.#receipt('export')]);
+    if (ownsStreams) await connection.tryCall(['SCRIPT', 'LOAD', this.#receipt('streams')]);
   }
 
   /** Whether, as of the last check, nothing has been written since the same export left its receipt. */
-  async hasReceipt(connection: RedisConnection): Promise<boolean> {
-    const reply = await connection.tryCall(['SCRIPT', 'EXISTS', sha1(this.#receipt)]);
+  async hasReceipt(connection: RedisConnection, subject: 'export' | 'streams' = 'export'): Promise<boolean> {
+    const reply = await connection.tryCall(['SCRIPT', 'EXISTS', sha1(this.#receipt(subject))]);
     return this.blindSpots.size === 0 && Array.isArray(reply) && reply[0] === 1;
   }
 
-  get #receipt(): string {
-    return `return 'holdfast export ${sha1(JSON.stringify([this.#exportName, this.#last?.runId, this.#last?.writes]))}'`;
+  #receipt(subject: string): string {
+    return `return 'holdfast ${subject} ${sha1(JSON.stringify([this.#exportName, this.#last?.runId, this.#last?.writes]))}'`;
   }
 
   async #read(connection: RedisConnection): Promise<Counters> {
     this.#isWrite ??= await readWriteCommands(connection);
     const info = await readInfo(connection, 'server', 'stats', 'commandstats');
     if (info === undefined) throw invalid(`Redis at ${connection.address} rejected INFO`, 'grant the Redis user +info');
+    this.version = Number.parseFloat(info.get('redis_version') ?? '');
     const calls = callsOf(info);
     if (calls.size === 0) this.blindSpots.add(unseenWrites);
     if (!info.has('evicted_keys')) this.blindSpots.add(unseenEvictions);
     let [writes, flushes] = [0, 0];
     for (const [name, count] of calls) {
       if (flushCommands.has(name)) flushes += count;
-      else if (this.#isWrite(name)) writes += count;
+      else if (this.#isWrite(name.replace(/^xgroup\|.*/, 'xgroup'))) writes += count;
     }
     return { runId: info.get('run_id'), writes, flushes, evictions: Number(info.get('evicted_keys') ?? 0) };
   }
@@ -110,6 +117,8 @@ async function readWriteCommands(connection: RedisConnection): Promise<(command:
   const writes = new Set(
     commands.flatMap(([name, , flags]) => (flags.includes('write') ? String(name).toLowerCase() : [])),
   );
+  // From Redis 7 on, only its subcommands are flagged.
+  if (writes.size > 0) writes.add('xgroup');
   // The fallback knows neither subcommands nor modules.
   return (command) => (writes.size > 0 ? writes.has(command) : !harmlessCommands.has(command) && !/\W/.test(command));
 }

@@ -3,7 +3,7 @@
  * evictions, so only one batch of bounded size is in flight.
  */
 
-import { limits } from '@holdfast/protocol';
+import { isRequestError, limits } from '@holdfast/protocol';
 import { encodeText, ReplyError } from '@holdfast/redis/values';
 import { batches } from '../batches.ts';
 import { RedisClock } from '../clocks.ts';
@@ -12,11 +12,15 @@ import { RedisUnavailable } from '../redis/errors.ts';
 import type { RedisReply } from '../redis/reply-reader.ts';
 import { SourceCollection } from './collection.ts';
 import { isCollection, measureKeys, type SizedKey } from './key-sizes.ts';
+import { describeStream, SourceStream } from './stream.ts';
+
+/** What is written in steps. */
+export type SourceMembers = SourceCollection | SourceStream;
 
 export interface SourceKey {
   readonly key: Buffer;
   /** Absent if the key does not exist or is skipped. */
-  readonly data?: Uint8Array | SourceCollection;
+  readonly data?: Uint8Array | SourceMembers;
   /** Unix time in milliseconds on the source's clock; null: no expiry. */
   readonly expiresAt: number | null;
   readonly skipReason?: string;
@@ -36,6 +40,7 @@ const pageLengthMax = 5_000;
 const attemptsMax = 10;
 const tooLarge: Content = { skipReason: 'larger than 8 MiB' };
 export const collectionTooLarge: Content = { skipReason: 'over the size limit of collections' };
+const unreadableStream: Content = { skipReason: 'stream, which needs Redis 6 and +xinfo +xrange +xpending' };
 const noSuchKey = -2;
 
 export class KeyReader implements SourceClock {
@@ -104,6 +109,7 @@ export class KeyReader implements SourceClock {
 
   /** Undefined if the key no longer matches its measurement. */
   async #content(entry: SizedKey, reply: RedisReply): Promise<Content | undefined> {
+    if (entry.type === 'stream') return reply === 'stream' ? this.#stream(entry) : undefined;
     if (Buffer.isBuffer(reply)) return reply.length > entry.bytes ? undefined : { data: encodeText(reply) };
     if (!isCollection(entry)) return undefined;
     const collection = new SourceCollection(entry.type);
@@ -122,12 +128,29 @@ export class KeyReader implements SourceClock {
     return collection.size === 0 ? undefined : { data: collection.data };
   }
 
+  async #stream(entry: SizedKey): Promise<Content | undefined> {
+    const description = await this.#connection.tryCall(describeStream(entry.key));
+    if (description instanceof ReplyError)
+      return /^WRONGTYPE|no such key/.test(description.message) ? undefined : unreadableStream;
+    const stream = new SourceStream(this.#connection, this.#clock, entry.key, description, pageLength(entry));
+    try {
+      return { data: await stream.load() };
+    } catch (error) {
+      if (!isRequestError(error)) throw error;
+      return error.code === 'TOO_LARGE' ? collectionTooLarge : unreadableStream;
+    }
+  }
+
   async #hasExpiringField(key: Buffer, fieldsAndValues: readonly Buffer[]): Promise<boolean> {
     if (!this.#hasFieldExpiry || fieldsAndValues.length === 0) return false;
     const fields = fieldsAndValues.filter((_, i) => i % 2 === 0);
     const ttls = await this.#connection.call(['HPTTL', key, 'FIELDS', fields.length, ...fields]);
     return Array.isArray(ttls) && ttls.some((ttl) => ttl !== null && Number(ttl) >= 0);
   }
+}
+
+export function hasMembers(data: SourceKey['data']): data is SourceMembers {
+  return data !== undefined && !(data instanceof Uint8Array);
 }
 
 function isReadable(entry: SizedKey): boolean {
@@ -148,6 +171,8 @@ function readCommand(entry: SizedKey, cursor = '0'): RedisCommand {
   const { key, type, bytes } = entry;
   // The range is inclusive: one extra byte reveals that the string has grown.
   if (type === 'string') return ['GETRANGE', key, 0, bytes];
+  // A stream's own commands are sent separately, because a source that denies them must not fail the whole batch.
+  if (type === 'stream') return ['TYPE', key];
   if (!needsScan(entry)) {
     if (type === 'list') return ['LRANGE', key, 0, -1];
     if (type === 'zset') return ['ZRANGE', key, 0, -1, 'WITHSCORES'];

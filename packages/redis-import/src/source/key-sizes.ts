@@ -1,6 +1,8 @@
 /** Measures keys before their values are requested. */
 import { type CollectionKind, limits } from '@holdfast/protocol';
+import { ReplyError } from '@holdfast/redis/values';
 import type { RedisConnection } from '../redis/connection.ts';
+import { commandError } from '../redis/errors.ts';
 
 export interface SizedKey {
   readonly key: Buffer;
@@ -12,16 +14,17 @@ export interface SizedKey {
   isTooLarge: boolean;
 }
 
-const countCommands: Readonly<Record<Exclude<CollectionKind, 'stream'>, string>> = {
+const countCommands: Readonly<Record<CollectionKind, string>> = {
   hash: 'HLEN',
   set: 'SCARD',
   list: 'LLEN',
   zset: 'ZCARD',
+  stream: 'XLEN',
 };
 /** Measuring every member of a large collection would block the source. */
 const samplesMax = 20_000;
 
-export function isCollection(entry: SizedKey): entry is SizedKey & { readonly type: keyof typeof countCommands } {
+export function isCollection(entry: SizedKey): entry is SizedKey & { readonly type: CollectionKind } {
   return Object.hasOwn(countCommands, entry.type);
 }
 
@@ -41,9 +44,13 @@ export async function measureKeys(
   for (const [i, entry] of others.entries()) entry.type = String(types[i]);
 
   const collections = others.filter(isCollection);
-  const counts = await connection.callAll(collections.map(({ key, type }) => [countCommands[type], key]));
+  const counts = await connection.pipeline(collections.map(({ key, type }) => [countCommands[type], key]));
   for (const [i, entry] of collections.entries()) {
-    entry.elements = Number(counts[i]) || 0;
+    const count = counts[i];
+    // A stream that may not be read is skipped later.
+    if (count instanceof ReplyError && entry.type !== 'stream' && !count.message.startsWith('WRONGTYPE'))
+      throw commandError(connection.address, countCommands[entry.type], count);
+    entry.elements = Number(count) || 0;
     entry.isTooLarge = entry.elements > limits.collectionMembersMax;
   }
 

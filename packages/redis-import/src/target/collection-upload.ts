@@ -3,7 +3,7 @@ import { randomUUID } from 'node:crypto';
 import { type CollectionMember, isRequestError, RequestError, type RequestOf } from '@holdfast/protocol';
 import { databaseSign } from '@holdfast/redis/values';
 import { type ClusterClient, requestOptions } from '../cluster-client.ts';
-import type { SourceCollection } from '../source/collection.ts';
+import type { SourceMembers } from '../source/key-reader.ts';
 
 type Load = RequestOf<'load-members'>;
 type Destination = Pick<Load, 'id' | 'ifRevision' | 'ttlMs' | 'tags'>;
@@ -19,7 +19,7 @@ const stagingTtlMs = 120_000;
  */
 export async function uploadCollection(
   client: ClusterClient,
-  collection: SourceCollection,
+  collection: SourceMembers,
   destination: () => Destination,
 ): Promise<boolean> {
   const stagingId = `${databaseSign}import-staging:${randomUUID()}`;
@@ -32,7 +32,7 @@ export async function uploadCollection(
       requestOptions,
     );
   try {
-    for (const member of collection.members()) {
+    for await (const member of collection.members()) {
       const memberBytes = member.name.length + member.value.length;
       if (members.length === stepMembersMax || (members.length > 0 && sizeBytes + memberBytes > stepBytesMax)) {
         const { revision } = await send({

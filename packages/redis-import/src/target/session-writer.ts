@@ -11,8 +11,7 @@ import {
 import { type ClusterClient, ignoring, readSession, requestOptions } from '../cluster-client.ts';
 import type { Outcome } from '../options.ts';
 import type { Ownership } from '../ownership.ts';
-import { SourceCollection } from '../source/collection.ts';
-import type { SourceClock, SourceKey } from '../source/key-reader.ts';
+import { hasMembers, type SourceClock, type SourceKey, type SourceMembers } from '../source/key-reader.ts';
 import { uploadCollection } from './collection-upload.ts';
 import type { ImportLock } from './import-lock.ts';
 import { deletionTag, digestOf, isUnmodified, isUnmodifiedCollection, markerOf, tagOf } from './marker.ts';
@@ -20,7 +19,7 @@ import { deletionTag, digestOf, isUnmodified, isUnmodifiedCollection, markerOf, 
 /** `absent`: the key exists on neither side. `foreign`: the session came from another source. */
 export type WriteResult = Outcome | 'absent' | 'foreign';
 
-type CollectionKey = SourceKey & { readonly data: SourceCollection };
+type CollectionKey = SourceKey & { readonly data: SourceMembers };
 
 /** A TTL starts when the write is applied. A copy that would outlive its key by more than this is rewritten. */
 const expiryLagMsMax = 3_000;
@@ -101,15 +100,16 @@ export class SessionWriter {
   }
 
   #isLiveCollection(key: SourceKey): key is CollectionKey {
-    return key.data instanceof SourceCollection && !this.#hasExpired(key.expiresAt);
+    return hasMembers(key.data) && !this.#hasExpired(key.expiresAt);
   }
 
   /** False if the session is not at this revision. */
   async #upload(id: string, ifRevision: number | null, { data, expiresAt }: CollectionKey): Promise<boolean> {
-    const { content } = data;
+    // The digest of a collection sorts its members, so it comes first. That of a large stream is renewed by the upload.
+    void data.content;
     return uploadCollection(this.#client, data, () => {
       this.#lock.assertHeld();
-      return { id, ifRevision, ...this.#attributes(id, content, expiresAt) };
+      return { id, ifRevision, ...this.#attributes(id, data.content, expiresAt) };
     });
   }
 
@@ -145,6 +145,6 @@ export class SessionWriter {
   }
 }
 
-function contentOf(data: Uint8Array | SourceCollection): Uint8Array {
-  return data instanceof SourceCollection ? data.content : data;
+function contentOf(data: Uint8Array | SourceMembers): Uint8Array {
+  return hasMembers(data) ? data.content : data;
 }

@@ -7,6 +7,8 @@ import {
   readFields,
   readLength,
   scanValue,
+  streamRank,
+  streamSection,
   valueLimits,
 } from '@holdfast/protocol';
 import { openCollection, type SessionMachine, type SessionRecord } from '@holdfast/sessions';
@@ -21,14 +23,13 @@ const empty = new Uint8Array(0);
 export function memberPage(
   machine: SessionMachine,
   record: SessionRecord,
-  { offset, limit }: RequestOf<'read-members'>,
+  { offset, limit, entriesOnly }: RequestOf<'read-members'>,
 ): Answers['read-members'] {
   // Reading a page invalidates the record.
   const { revision } = record;
+  const tree = record.collectionBytes > 0 ? openCollection(record.data, machine.readPage) : undefined;
   const members =
-    record.collectionBytes > 0
-      ? openCollection(record.data, machine.readPage)
-      : inlineMembers(new Uint8Array(record.data));
+    entriesOnly && tree?.kind === 'stream' ? entriesOf(tree) : (tree ?? inlineMembers(new Uint8Array(record.data)));
   const items: CollectionMember[] = [];
   let sizeBytes = 0;
   for (const item of members.range(offset, offset + limit)) {
@@ -39,6 +40,12 @@ export function memberPage(
   return { kind: members.kind, size: members.size, revision, items };
 }
 
+function entriesOf(stream: Collection): Members {
+  const [start, end] = [streamRank(stream, streamSection('entry')), streamRank(stream, streamSection('group'))];
+  const rankOf = (index: number): number => Math.min(start + index, end);
+  return { kind: 'stream', size: end - start, range: (from, to) => stream.range(rankOf(from), rankOf(to)) };
+}
+
 /** A small hash is stored as a MessagePack map, and a small set as an array. */
 function inlineMembers(data: Uint8Array): Members {
   const token = data[0] ?? 0;
@@ -46,7 +53,7 @@ function inlineMembers(data: Uint8Array): Members {
   if (token >> 4 === 0x9) return inlineSet(data.subarray(1), token & 0x0f);
   if (token === 0xdc) return inlineSet(data.subarray(3), readLength(data, 1, 2));
   if (token === 0xdd) return inlineSet(data.subarray(5), readLength(data, 1, 4));
-  throw invalid('the session is not a hash, set, list or sorted set', 'read it with get');
+  throw invalid('the session is not a hash, set, list, sorted set or stream', 'read it with get');
 }
 
 function inlineHash(data: Uint8Array): Members {

@@ -1,4 +1,4 @@
-import { answer, boolean, choice, integer, request, text } from '../../bytes/parts.ts';
+import { answer, boolean, choice, integer, request, text, trailing } from '../../bytes/parts.ts';
 import { type CollectionKind, type CollectionMember, collectionKinds } from '../../collection.ts';
 import { checkCount, checkHowMany, checkId } from '../../limits/check-values.ts';
 import { limits } from '../../limits/limits.ts';
@@ -12,6 +12,8 @@ export interface ReadMembersQuery {
   readonly offset: number;
   readonly limit: number;
   readonly stale: boolean;
+  /** Of a stream's rows, count and return only the entries. Nodes from before streams refuse this field. */
+  readonly entriesOnly?: boolean | undefined;
 }
 
 export interface MemberPage {
@@ -30,7 +32,13 @@ export const readMembers = query({
   access: 'read',
   keys: 'named',
   idsOf: ({ id }: ReadMembersQuery) => [id],
-  request: request<ReadMembersQuery>('read-members', { id: text, offset: integer, limit: integer, stale: boolean }),
+  request: request<ReadMembersQuery>('read-members', {
+    id: text,
+    offset: integer,
+    limit: integer,
+    stale: boolean,
+    entriesOnly: trailing(boolean),
+  }),
   check({ id, offset, limit }) {
     checkId(id);
     checkCount(offset, 'the offset');

@@ -62,7 +62,7 @@ export async function readData(id: string): Promise<unknown> {
 }
 
 export interface MemberPage {
-  readonly type: 'hash' | 'set' | 'list' | 'zset';
+  readonly type: 'hash' | 'set' | 'list' | 'zset' | 'stream';
   readonly count: number;
   readonly items: readonly object[];
   readonly nextOffset: number | null;

@@ -23,8 +23,8 @@ export function percent(share: number): string {
 }
 
 /** `1 node`, `2 nodes`. */
-export function many(value: number, what: string): string {
-  return `${count(value)} ${what}${value === 1 ? '' : 's'}`;
+export function many(value: number, what: string, plural = `${what}s`): string {
+  return `${count(value)} ${value === 1 ? what : plural}`;
 }
 
 /** As the command line writes sizes. */

@@ -78,7 +78,7 @@ export function sessionPage(id: string): Page {
 
 /** A small hash or set may be the object or array of a native client, which reads better as JSON. */
 function needsTable({ type, nextOffset }: MemberPage): boolean {
-  return type === 'list' || type === 'zset' || nextOffset !== null;
+  return (type !== 'hash' && type !== 'set') || nextOffset !== null;
 }
 
 function concealed(reveal: () => unknown): Child {

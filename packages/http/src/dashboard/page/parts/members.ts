@@ -4,7 +4,7 @@ import { button, type Child, piece } from '../markup/piece.ts';
 import { table } from './table.ts';
 
 const charactersMax = 1_000;
-const typeNames = { hash: 'Hash', set: 'Set', list: 'List', zset: 'Sorted set' } as const;
+const typeNames = { hash: 'Hash', set: 'Set', list: 'List', zset: 'Sorted set', stream: 'Stream' } as const;
 
 /** @param offsets of this page, and of the pages that led to it: large members make a page shorter */
 export function members(
@@ -14,8 +14,9 @@ export function members(
 ): Child {
   const offset = offsets.at(-1) ?? 0;
   const range = items.length === 0 ? 'none on this page' : `showing ${offset + 1} to ${offset + items.length}`;
+  const total = type === 'stream' ? many(count, 'entry', 'entries') : many(count, 'member');
   const columns = Object.keys(items[0] ?? {}).map((name) => ({
-    name: name.charAt(0).toUpperCase() + name.slice(1),
+    name: name === 'id' ? 'ID' : name.charAt(0).toUpperCase() + name.slice(1),
     isFigure: name === 'score',
   }));
   const rows = items.map((item, i) => ({ key: String(i), cells: Object.values(item).map(cellOf) }));
@@ -25,7 +26,7 @@ export function members(
     piece(
       'div',
       { class: 'above' },
-      piece('p', { role: 'status' }, `${typeNames[type]} of ${many(count, 'member')}, ${range}`),
+      piece('p', { role: 'status' }, `${typeNames[type]} of ${total}, ${range}`),
       piece(
         'div',
         { class: 'buttons' },

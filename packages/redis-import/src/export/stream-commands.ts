@@ -1,0 +1,80 @@
+/** Turns the rows of one stream into the commands that build it in Redis. */
+import { type CollectionMember, decodeStreamRow, formatStreamId, type StreamRow } from '@holdfast/protocol';
+import type { RedisCommand } from '../redis/connection.ts';
+import type { RedisReply } from '../redis/reply-reader.ts';
+
+/** Pages of a stream that changes meanwhile may repeat or miss rows. The commands are valid even then. */
+export class StreamCommands {
+  readonly #losses = new Set<string>();
+  readonly #version: number;
+  readonly #groups = new Map<number, Buffer>();
+  /** Until it is written, which must follow the entries and precede the groups. */
+  #head: StreamRow<'head'> | undefined;
+  #lastName: Uint8Array = new Uint8Array(0);
+  #lastId = 0n;
+  #entries = 0n;
+
+  /** @param version of Redis, such as 6.2 */
+  constructor(version: number) {
+    this.#version = version;
+  }
+
+  *add(key: Buffer, members: readonly CollectionMember[]): Generator<RedisCommand> {
+    for (const member of members) {
+      if (Buffer.compare(member.name, this.#lastName) <= 0) continue;
+      this.#lastName = member.name;
+      yield* this.#commandsOf(key, decodeStreamRow(member));
+    }
+  }
+
+  /** Follows the last row. */
+  *end(key: Buffer): Generator<RedisCommand> {
+    if (this.#head === undefined) return;
+    const { lastId, maxDeletedId, entriesAdded } = this.#head;
+    this.#head = undefined;
+    const counters = [
+      'ENTRIESADDED',
+      String(max(entriesAdded, this.#entries)),
+      'MAXDELETEDID',
+      formatStreamId(maxDeletedId),
+    ];
+    yield ['XSETID', key, formatStreamId(max(lastId, this.#lastId)), ...(this.#version < 7 ? [] : counters)];
+  }
+
+  /** Describes what Redis could not take so far. It ignores the claim of an entry that the stream no longer has. */
+  lossesAfter(commands: readonly RedisCommand[], replies: readonly RedisReply[]): string | undefined {
+    if (commands.some(([name], i) => name === 'XCLAIM' && String(replies[i]) === ''))
+      this.#losses.add('pending IDs of deleted entries dropped');
+    return [...this.#losses].join(', and ') || undefined;
+  }
+
+  *#commandsOf(key: Buffer, row: StreamRow): Generator<RedisCommand> {
+    const group = 'group' in row ? this.#groups.get(row.group) : undefined;
+    if (row.type === 'head') {
+      this.#head = row;
+      // Only this creates a stream without using up an ID.
+      yield ['XGROUP', 'CREATE', key, 'export', 0, 'MKSTREAM'];
+      yield ['XGROUP', 'DESTROY', key, 'export'];
+    } else if (row.type === 'entry') {
+      this.#lastId = row.id;
+      this.#entries += 1n;
+      yield ['XADD', key, formatStreamId(row.id), ...row.fields];
+    } else if (row.type === 'group') {
+      yield* this.end(key);
+      this.#groups.set(row.number, Buffer.from(row.name));
+      const counter = this.#version < 7 ? [] : ['ENTRIESREAD', String(row.entriesRead ?? -1)];
+      yield ['XGROUP', 'CREATE', key, row.name, formatStreamId(row.lastId), ...counter];
+    } else if (row.type === 'consumer' && group !== undefined) {
+      this.#losses.add('idle times of consumers reset');
+      // Reading its empty history creates the consumer. XGROUP CREATECONSUMER would need Redis 6.2.
+      yield ['XREADGROUP', 'GROUP', group, row.name, 'STREAMS', key, 0];
+    } else if (row.type === 'pending' && group !== undefined) {
+      const delivery = ['TIME', row.deliveredAt, 'RETRYCOUNT', String(row.deliveries)];
+      yield ['XCLAIM', key, group, row.consumer, 0, formatStreamId(row.id), ...delivery, 'FORCE', 'JUSTID'];
+    }
+  }
+}
+
+function max(left: bigint, right: bigint): bigint {
+  return left > right ? left : right;
+}
