@@ -176,6 +176,8 @@ describe('bytes from outside', () => {
     ['the token that is never used', [0x91, 0xc1]],
     ['text that is not UTF-8', [0x91, 0xa2, 0xc3, 0x28]],
     ['half of a surrogate pair', [0x91, 0xa3, 0xed, 0xa0, 0x80]],
+    ['long text that ends within a character', [0x91, 0xda, 4, 0, ...Array(1_023).fill(65), 0xc3]],
+    ['half of a surrogate pair in long text', [0x91, 0xda, 4, 0, ...Array(1_021).fill(65), 0xed, 0xa0, 0x80]],
     ['bytes after the end', [0x90, 0x90]],
     ['something that is no array', [0x05]],
     ['nothing', []],

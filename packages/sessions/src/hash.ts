@@ -6,6 +6,8 @@ export type HashBytes = (bytes: Uint8Array, seed: number) => number;
 
 /** MurmurHash3, x86, 32 bits (Austin Appleby, public domain), over `bytes` up to `length`. */
 export function murmur3(bytes: Uint8Array, length: number, seed: number): number {
+  // A view reads whole words, but creating it pays off only for long input.
+  if (length > 256) return hashIdAt(new DataView(bytes.buffer, bytes.byteOffset, length), 0, length, seed);
   let hash = seed | 0;
   const blocksEnd = length & ~3;
   for (let i = 0; i < blocksEnd; i += 4) {

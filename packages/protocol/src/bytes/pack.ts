@@ -4,12 +4,16 @@
  * run code, reach a prototype, allocate more than the bytes deserve, or differ between two versions of Node.
  */
 
+import { isUtf8 as isUtf8Natively } from 'node:buffer';
 import { invalid, type RequestError } from '../errors.ts';
 import { unpackerOf } from './legacy-text.ts';
 import { Packer } from './packer.ts';
 import { textOfBytes } from './text.ts';
 
 export type Packed = null | boolean | number | string | Uint8Array | readonly Packed[];
+
+/** For shorter text, a native call costs more than it saves. */
+const NATIVE_CHECK_BYTES = 512;
 
 const packer = new Packer({ useRecords: false, moreTypes: false });
 
@@ -156,6 +160,7 @@ export function readLength(bytes: Uint8Array, at: number, size: number): number 
 }
 
 function isUtf8(bytes: Uint8Array, from: number, to: number): boolean {
+  if (to - from >= NATIVE_CHECK_BYTES) return isUtf8Natively(bytes.subarray(from, to));
   let i = from;
   for (; i + 4 <= to; i += 4) {
     if (((bytes[i] ?? 0) | (bytes[i + 1] ?? 0) | (bytes[i + 2] ?? 0) | (bytes[i + 3] ?? 0)) >= 0x80) break;
