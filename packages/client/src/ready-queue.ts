@@ -57,7 +57,11 @@ export class ReadyQueue {
   }
 
   push(request: OpenRequest): void {
-    this.#requests.push(request);
+    // A write that a node has pushed back does not wait a second time behind those that were never sent.
+    const isPushedBack = request.sequence > 0 && Number.isFinite(this.#window);
+    const at = isPushedBack ? this.#requests.findIndex(({ sequence }) => sequence === 0) : -1;
+    if (at < 0) this.#requests.push(request);
+    else this.#requests.splice(at, 0, request);
   }
 
   putFirst(requests: readonly OpenRequest[]): void {
@@ -99,12 +103,12 @@ export class ReadyQueue {
   sendTo(connection: Connection, inFlightMax: number, admit: (request: OpenRequest) => boolean): void {
     if (this.#requests.length === 0 || !connection.isFree) return;
     const nowMs = this.#clock.monotonicMs();
-    const ready = this.#requests;
     const batch: OpenRequest[] = [];
     const held: OpenRequest[] = [];
     const late: OpenRequest[] = [];
     let room = Math.min(inFlightMax - connection.underWay, this.#roomWhileShedding(connection));
     room = Math.min(room, this.#window - connection.writesUnderWay);
+    const ready = this.#inSendingOrder(Math.ceil(room), nowMs);
     let roomBytes = connection.roomBytes;
     let at = 0;
     for (; at < ready.length && room > 0 && roomBytes > 0; at++) {
@@ -124,6 +128,24 @@ export class ReadyQueue {
     for (const { timeoutMs } of late) this.#shedder.missed(timeoutMs);
     this.#refuse(late, tooLate);
     this.#shed(nowMs);
+  }
+
+  /**
+   * While a node pushes back and the queue still grows, the newest writes go first (adaptive LIFO), because in order all
+   * would be slow. Deletions, retries and writes that have used half their timeout stay ahead, so a burst still completes.
+   */
+  #inSendingOrder(room: number, nowMs: number): OpenRequest[] {
+    const isOverloaded = Number.isFinite(this.#window) && (this.#shedder.isGrowing || this.#shedder.isShedding);
+    if (!isOverloaded || room <= 0) return this.#requests;
+    const urgent: OpenRequest[] = [];
+    const others: OpenRequest[] = [];
+    for (const request of this.#requests) {
+      // A write that names no session, such as a user's logout everywhere, may concern any of the others.
+      if (request.ids.length === 0) return this.#requests;
+      const { sequence, operation, deadlineMs, timeoutMs } = request;
+      (sequence > 0 || deadlineMs - nowMs < timeoutMs / 2 || isDeletion(operation) ? urgent : others).push(request);
+    }
+    return urgent.concat(others.splice(Math.max(0, this.#requests.length - room)), others);
   }
 
   #roomWhileShedding(connection: Connection): number {

@@ -41,6 +41,7 @@ function newCrowd(servedPerStep: number) {
 
     function send(request: OpenRequest): void {
       connection.underWay = ++connection.writesUnderWay;
+      request.sequence = 1;
       request.sentAtMs = clock.monotonicMs();
       const { deadlineMs } = request;
       const end = (failure?: Failure): void => void replies.push(() => onReply(request, failure));
@@ -61,6 +62,8 @@ function newCrowd(servedPerStep: number) {
       const write = {
         operation: 'store',
         isWrite: true,
+        ids: ['session'],
+        sequence: 0,
         body: [],
         timeoutMs: TIMEOUT_MS,
         deadlineMs: clock.monotonicMs() + TIMEOUT_MS,
@@ -93,10 +96,24 @@ describe('many native clients of one node', () => {
       assert.ok(share >= 0.9, `${share} of the capacity`);
     });
 
-  it('lose nothing of a burst that fits their timeout', async () => {
+  it('complete writes promptly before they can tell an overload from a burst', async () => {
     const { counts, run } = newCrowd(64);
-    await run(6, 500);
-    await run(0, 5_000);
+    await run(3, 1_600);
+    counts.prompt = 0;
+    await run(3, 1_000);
     assert.equal(counts.refused, 0);
+    assert.ok(counts.prompt >= (0.8 * 64_000) / STEP_MS, `${counts.prompt} writes`);
   });
+
+  for (const [load, durationMs] of [
+    [6, 500],
+    [3, 1_500],
+    [1.5, 6_000],
+  ] as const)
+    it(`lose nothing of ${load} times the capacity for ${durationMs} ms, which fits their timeout`, async () => {
+      const { counts, run } = newCrowd(64);
+      await run(load, durationMs);
+      await run(0, 5_000);
+      assert.equal(counts.refused, 0);
+    });
 });

@@ -58,6 +58,8 @@ export class MovingAverage {
 export class LoadShedder {
   /** The timeout that the queue cannot meet; 0 while there is none. Requests with a longer one are not shed. */
   failingTimeoutMs = 0;
+  /** More arrived in the last sample than was served. */
+  isGrowing = false;
   readonly #servedPerMs = new MovingAverage();
   /** The most that has waited: before this sample, and until now. */
   #earlierPeak = 0;
@@ -133,8 +135,8 @@ export class LoadShedder {
     this.#servedPerMs.add(this.#served / elapsedMs, elapsedMs);
     const servable = this.#servedPerMs.value * (timeoutMs - neededMs);
     const mayResume = timeoutMs <= this.#shedTimeoutMs && nowMs - this.#shedAtMs < RESUME_TIMEOUTS * timeoutMs;
-    const isOutgrowing =
-      this.#peak > this.#earlierPeak + GROWTH_MIN * this.#served && (mayResume || waiting > servable);
+    this.isGrowing = this.#peak > this.#earlierPeak + GROWTH_MIN * this.#served;
+    const isOutgrowing = this.isGrowing && (mayResume || waiting > servable);
     const failingMs = isOutgrowing ? timeoutMs : this.#missedTimeoutMs;
     this.#failingSamples = failingMs > 0 ? this.#failingSamples + 1 : 0;
     const hasStood = mayResume || nowMs - this.#backlogSinceMs >= failingMs / 2;
@@ -162,6 +164,7 @@ export class LoadShedder {
   #reset(nowMs: number): void {
     this.failingTimeoutMs = 0;
     this.#failingSamples = 0;
+    this.isGrowing = false;
     this.#servedPerMs.reset();
     this.#peak = 0;
     this.#startSample(nowMs);
