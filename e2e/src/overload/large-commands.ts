@@ -53,23 +53,34 @@ function native(send: (client: Client, id: string) => Promise<unknown>): LargeCo
   return { needs: 'session', send: ({ client, key }) => send(client, key) };
 }
 
-/** Commands that keep their value come before those that use it up, which saves copies. */
+/** Commands that create or keep a value come before those that use it up, which saves copies. */
 export const largeCommands: Readonly<Record<string, LargeCommand>> = {
   // For comparison: its request is as large as its effect.
   set: { needs: undefined, send: ({ redis, key }, sizeBytes) => redis.set(key, Buffer.alloc(sizeBytes, 'v')) },
-  ...commands('string', 'append $key x', 'getex $key ex 900', 'getset $key x', 'getdel $key'),
+  ...commands('string', 'append $key x', 'getex $key ex 900', 'getset $key x'),
+  setbit: command('setbit $key $bits 1'),
+  getdel: command('getdel $key', 'string'),
+  setrange: command('setrange $key $bytes x'),
   'set-get': command('set $key x get', 'string'),
-  ...commands('string', 'rename $key $key:new', 'renamenx $key $key:new', 'move $key 1'),
-  ...commands(undefined, 'setbit $key $bits 1', 'setrange $key $bytes x', 'bitfield $key set u8 $bits 1'),
-  ...commands(undefined, 'bitop not $key string', 'copy string $key', 'sort list alpha store $key'),
+  bitfield: command('bitfield $key set u8 $bits 1'),
+  rename: command('rename $key $key:new', 'string'),
+  bitop: command('bitop not $key string'),
+  renamenx: command('renamenx $key $key:new', 'string'),
+  copy: command('copy string $key'),
+  move: command('move $key 1', 'string'),
+  sort: command('sort list alpha store $key'),
   ...commands('list', 'lmove $key $key left right', 'blmove $key $key left right 0', 'rpoplpush $key $key'),
   ...commands('list', 'brpoplpush $key $key 0', 'lpop $key', 'rpop $key', 'lmpop 1 $key left'),
   ...commands('list', 'blpop $key 0', 'brpop $key 0', 'blmpop 0 1 $key left'),
   ...commands(undefined, 'sunionstore $key set', 'sinterstore $key set', 'sdiffstore $key set'),
   ...commands('set', 'spop $key'),
-  ...commands(undefined, 'zunionstore $key 1 zset', 'zinterstore $key 1 zset', 'zdiffstore $key 1 zset'),
-  ...commands(undefined, 'zrangestore $key zset 0 -1'),
-  ...commands('zset', 'zpopmin $key', 'zpopmax $key', 'zmpop 1 $key min'),
+  zunionstore: command('zunionstore $key 1 zset'),
+  zpopmin: command('zpopmin $key', 'zset'),
+  zinterstore: command('zinterstore $key 1 zset'),
+  zpopmax: command('zpopmax $key', 'zset'),
+  zdiffstore: command('zdiffstore $key 1 zset'),
+  zmpop: command('zmpop 1 $key min', 'zset'),
+  zrangestore: command('zrangestore $key zset 0 -1'),
   ...commands('zset', 'bzpopmin $key 0', 'bzpopmax $key 0', 'bzmpop 0 1 $key min'),
   ...commands('ranking', 'zremrangebyrank $key 0 0', 'zremrangebyscore $key 0 0', 'zremrangebylex $key - (w'),
   'script-effect': command("eval redis.call('setrange',KEYS[1],ARGV[1],'x') 1 $key $bytes"),

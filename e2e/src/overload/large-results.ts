@@ -1,6 +1,7 @@
 /** Thirty connections send a short command with a large result at once, while users save and log out through another proxy. */
 import { Redis } from 'ioredis';
 import { Client } from '../../../packages/client/src/index.ts';
+import { cpuUsOf } from '../cpu.ts';
 import { isSmoke } from '../proofs/criteria.ts';
 import { chosen } from '../proofs/options.ts';
 import { print, seconds } from '../proofs/telling.ts';
@@ -8,11 +9,12 @@ import { sleep } from '../waiting.ts';
 import { type Kind, kinds, largeCommands, type Sender } from './large-commands.ts';
 import { Tally } from './load.ts';
 import { startProxies } from './proxies.ts';
+import type { Setup } from './scenarios.ts';
 import { encodeCommand, RedisConnection, type Result } from './targets.ts';
 
 const CONNECTIONS = isSmoke ? 4 : 30;
 const USERS = 8;
-const SIZES_MIB = isSmoke ? [1] : [1, 8];
+const SIZES_MIB: Readonly<Record<string, number>> = isSmoke ? { 1: 1 } : { 1: 1, 8: 8 };
 /** Leaves room to grow below the limit for a value. */
 const SPARE_BYTES = 1_024;
 
@@ -24,7 +26,8 @@ async function saveAndLogOut(port: number, key: string, tally: Tally, isOver: ()
     ['HSET', key, 'cart', 'data'],
     ['DEL', key],
   ];
-  for (let step = 0; step % visit.length > 0 || !isOver(); step += 1) {
+  // An unknown outcome closes the connection, so later requests would only inflate the count.
+  for (let step = 0; tally.unknown === 0 && (step % visit.length > 0 || !isOver()); step += 1) {
     const done = tally.expect(performance.now());
     done(
       await new Promise<Result>((resolve) =>
@@ -59,7 +62,7 @@ async function prepare({ redis, key }: Sender, needs: Kind | undefined, sizeByte
     await redis.copy(needs, key, 'REPLACE');
 }
 
-export async function largeResults(addresses: readonly string[], commands: string | undefined): Promise<boolean> {
+export async function largeResults({ addresses, processIds, commands, sizes }: Setup): Promise<boolean> {
   const selected = chosen('commands', commands, largeCommands);
   await using noisy = await startProxies(1, addresses);
   await using quiet = await startProxies(1, addresses);
@@ -68,14 +71,15 @@ export async function largeResults(addresses: readonly string[], commands: strin
     client: new Client({ nodes: addresses }),
     key: `large:${at}`,
   }));
+  const cpuMs = (): number => (cpuUsOf(processIds) ?? Number.NaN) / 1_000;
   let holds = true;
   try {
-    for (const mebibytes of SIZES_MIB) {
+    for (const [, mebibytes] of chosen('sizes', sizes, SIZES_MIB)) {
       const sizeBytes = mebibytes * 1_048_576 - SPARE_BYTES;
       await createSources(senders[0] as Sender, 'v'.repeat(sizeBytes));
       for (const [name, { needs, send }] of selected) {
         for (const sender of senders) await prepare(sender, needs, sizeBytes);
-        const [tally, startMs] = [new Tally(), performance.now()];
+        const [tally, startMs, startCpuMs] = [new Tally(), performance.now(), cpuMs()];
         let isOver = false;
         const users = Array.from({ length: USERS }, (_, at) =>
           saveAndLogOut(quiet.ports[0] ?? 0, `user:${at}`, tally, () => isOver),
@@ -90,10 +94,11 @@ export async function largeResults(addresses: readonly string[], commands: strin
           ),
         );
         isOver = true;
-        const load = `${seconds(performance.now() - startMs)}, ${errors.length} failed`;
+        const load = `${seconds(performance.now() - startMs)} (nodes' CPU ${seconds(cpuMs() - startCpuMs)}), ${errors.length} failed`;
         await Promise.all(users);
         print(`  ${name}, ${mebibytes} MiB: ${load}; users: ${tally}`);
-        if (errors.length > 0) print(`    ${errors[0]}`);
+        for (const text of new Set(errors.map((error) => `${error}`.replace(/request \S+:\d+/, 'a request'))))
+          print(`    ${text}`);
         holds &&= errors.length === 0 && tally.ok === tally.sent;
       }
     }

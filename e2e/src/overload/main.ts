@@ -1,4 +1,4 @@
-// npm run prove -- overload [--seconds 30] [--only NAME,NAME] [--commands NAME,NAME]
+// npm run prove -- overload [--seconds 30] [--only NAME,NAME] [--commands NAME,NAME] [--sizes 1,8]
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { availableParallelism } from 'node:os';
@@ -11,7 +11,7 @@ import { addThreeNodes } from '../redis-node.ts';
 import { until } from '../waiting.ts';
 import { type Setup, scenarios } from './scenarios.ts';
 
-const { seconds, only, commands } = integerOptions({ seconds: 30 }, ['only', 'commands']);
+const { seconds, only, commands, sizes } = integerOptions({ seconds: 30 }, ['only', 'commands', 'sizes']);
 const selected = chosen('only', only, scenarios);
 
 /**
@@ -41,6 +41,7 @@ const setup: Setup = {
   processIds: nodes.flatMap(({ pid }) => pid ?? []),
   seconds,
   commands,
+  sizes,
   doctor: () => findingsOf(nodes[0] ?? members[0]),
 };
 const failed: string[] = [];

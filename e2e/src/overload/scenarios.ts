@@ -30,6 +30,8 @@ export interface Setup {
   readonly seconds: number;
   /** For `large-results`: the names of its commands, separated by commas. Default: all. */
   readonly commands: string | undefined;
+  /** For `large-results`: `1` or `8`, in MiB. Default: both. */
+  readonly sizes: string | undefined;
   /** The codes of the findings of `holdfast doctor`. */
   readonly doctor: () => Promise<string[]>;
 }
@@ -293,7 +295,7 @@ export const scenarios: Readonly<Record<string, (setup: Setup) => Promise<boolea
   'proxy-scripts': (setup) => noisyProxies(setup, 1),
   'proxy-values': (setup) => noisyProxies(setup, 0),
   'proxy-mixed': (setup) => noisyProxies(setup, 0.5),
-  'large-results': ({ addresses, commands }) => largeResults(addresses, commands),
+  'large-results': largeResults,
   greedy: greedyClients,
   'native-bulk': nativeBulk,
   'redis-bulk': ({ redisPorts }) => redisBulk(redisPorts[0] ?? 0, 1),
