@@ -153,6 +153,8 @@ export interface LocalState {
   observe(observer: ChangeObserver | undefined): number;
   /** Removes the sessions that have expired by then. False: some remain during a mass expiry, hidden from reads. */
   removeExpired(untilMs: number): Promise<boolean>;
+  /** The size of a session's record, without the pages of a collection. It loads no data, and is 0 if unknown. */
+  storedBytes(id: string): number;
   /** Of a recent event. */
   causeOf(id: string, revision: number): ChangeCause | undefined;
   /** The applied index, the state machine version there, and how many replicas besides the leader are certain to have it. */

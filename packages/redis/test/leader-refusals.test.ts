@@ -18,7 +18,7 @@ import { newCollection } from '../../sessions/src/index.ts';
 import { Call } from '../src/commands/call.ts';
 import { idsOfKeys } from '../src/commands/key-places.ts';
 import { executableOf } from '../src/commands/table.ts';
-import { decodeOutput, encodeDeferral, encodeInput, encodeOutput } from '../src/execution/codec.ts';
+import { decodeOutput, encodeDeferral, encodeInput, encodeOutput, resultBytesOf } from '../src/execution/codec.ts';
 import { Keyspace } from '../src/execution/keyspace.ts';
 import { redisExecutor } from '../src/execution/leader.ts';
 import { OutcomeUnknown, withoutRetry } from '../src/execution/problems.ts';
@@ -170,6 +170,50 @@ describe('the Redis executor', () => {
       operations.length,
     ];
   }
+
+  describe('with values of 5 MiB', () => {
+    const data = encodeValue(Buffer.alloc(5 * 1_048_576));
+    async function run(lines: string[], resultBytes: number, backlogBytes: number) {
+      const read = mock.fn((id: string, withData: boolean) =>
+        id.startsWith('large')
+          ? { data: withData ? data : undefined, metadata: { sizeBytes: data.length, expiresAt: null } }
+          : null,
+      );
+      const requestStall = mock.fn(() => true);
+      const view = {
+        nowMs: 0,
+        read,
+        leader: { requestStall, backlogBytes: () => backlogBytes },
+      } as unknown as StateView;
+      const input = encodeInput(
+        stub.principal,
+        unitsOf(stub, lines).map((unit) => ({ ...unit, resultBytes })),
+      );
+      const { output } = (await redisExecutor(stub.service, environment)(input, view)) ?? assert.fail();
+      const replies = decodeOutput(output).map(({ reply }) => reply);
+      return { output, replies, reads: read.mock.callCount(), stalls: requestStall.mock.callCount() };
+    }
+
+    it('defers a request at its first value while the log is busy, and executes it once it is admitted', async () => {
+      for (const line of [
+        'BITOP OR a large1 large2',
+        "EVAL for i=1,2 do redis.pcall('bitop','not','a','large'..i) end",
+      ]) {
+        const { output, replies, reads } = await run([line], 0, data.length);
+        assert.deepEqual([replies, resultBytesOf(output), reads], [[], data.length, 1], line);
+        assert.equal((await run([line], data.length, data.length)).replies.length, 1, line);
+      }
+    });
+
+    it('defers neither their deletion nor the commands before them', async () => {
+      assert.deepEqual((await run(['DEL large1', 'INCR a', 'APPEND large2 x'], 0, data.length)).replies.length, 2);
+    });
+
+    it('warns its followers before it rewrites one', async () => {
+      assert.ok((await run(['APPEND large x'], 0, 0)).stalls > 0);
+      assert.equal((await run(['DEL large', 'APPEND a x'], 0, 0)).stalls, 0);
+    });
+  });
 
   it('logs a write to a missing key as its deletion after a salvage, and no read', async () => {
     const writes = [

@@ -137,7 +137,7 @@ describe('slow Redis runs', () => {
     await clock.pass(250);
     add('short', 10);
     await clock.pass(100);
-    assert.equal(events[3], 'short at 300');
+    assert.equal(events[3], 'short at 250');
   });
 
   it('wait for as long as it takes', async () => {

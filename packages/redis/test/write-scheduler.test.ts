@@ -55,6 +55,7 @@ describe('the writes of many proxies on one node', () => {
     ['slow scripts', slowScript, 1],
     ['large values', largeValue, 3],
     ['large results', { runKind: { name: 'setbit', script: undefined, resultBytes: 1_048_576 } }, 3],
+    ['rewrites of large values', { operation: 'redis-expire', rewrittenBytes: 1_048_576 }, 3],
   ] as const) {
     it(`share one limit on ${name}, and keep their order when they are handed back`, async () => {
       const node = newNode();
@@ -90,6 +91,16 @@ describe('the writes of many proxies on one node', () => {
     await node.clock.pass(3_000);
     for (const [name, write] of Object.entries({ slowScript, sort, logout, limiter })) send(name, write);
     assert.deepEqual(node.started.slice(3), ['slowScript', 'logout', 'limiter']);
+  });
+
+  it('let a small command that was slow once pass a slow one with a very large result', async () => {
+    const node = newNode();
+    const send = node.newProxy();
+    const union = { runKind: { name: 'zunionstore', script: undefined, resultBytes: 8_000_000 }, tookMs: 60 };
+    for (const write of [union, { ...logout, tookMs: 6 }]) send('first', write);
+    await node.clock.pass(3_000);
+    for (const [name, write] of Object.entries({ union, second: union, logout })) send(name, write);
+    assert.deepEqual(node.started.slice(2), ['union', 'logout']);
   });
 
   it('are handed back before a busy proxy runs out of request IDs', () => {

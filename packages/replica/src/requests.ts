@@ -105,6 +105,15 @@ export class Requests implements RequestSink<StateQuery>, LocalState {
     return this.#ports.sweeper.catchUp(untilMs);
   }
 
+  storedBytes(id: string): number {
+    try {
+      return this.#ports.notReady() === undefined ? this.#ports.machine().storedBytes(id) : 0;
+    } catch {
+      // Applying the write reads the same record, and reports the damage.
+      return 0;
+    }
+  }
+
   causeOf(id: string, revision: number): ChangeCause | undefined {
     return this.#ports.machine().recent.causeOf(id, revision);
   }

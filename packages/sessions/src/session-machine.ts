@@ -24,6 +24,7 @@ import { encodeState, factsOf, type MachineState, type StateFacts } from './mach
 import type { Rest } from './pacer.ts';
 import { Quotas } from './quotas/quotas.ts';
 import { Contents } from './records/contents.ts';
+import { LazyRecords } from './records/lazy-records.ts';
 import type { RecordStore } from './records/record-store.ts';
 import { heldIndices } from './restore/backup-holds.ts';
 import { RestoreStaging } from './restore/restore-staging.ts';
@@ -55,6 +56,7 @@ export class SessionMachine {
   readonly #reading: ReadingPorts;
   readonly #state: MachineState;
   readonly #records: RecordStore;
+  readonly #lazyRecords: LazyRecords;
   readonly #events: EventLog;
   readonly #context: Context;
   readonly #applier: EntryApplier;
@@ -81,6 +83,7 @@ export class SessionMachine {
     const contents = new Contents(store, state);
     const { records, rosters } = contents.live;
     this.#records = records;
+    this.#lazyRecords = new LazyRecords(records);
     this.#events = new EventLog(state.revision, events);
     const staging = new RestoreStaging(store.tables.system);
     const kept = { state, records, rosters, events: this.#events, contents, ...deletionRecords(store, state) };
@@ -265,6 +268,12 @@ export class SessionMachine {
    */
   get(id: string): SessionRecord | undefined {
     return isHiddenId(id) ? undefined : this.#records.look(id, hashId(id));
+  }
+
+  /** The size of a session's data, which it does not load. Like `get`, it invalidates the records returned before. */
+  storedBytes(id: string): number {
+    if (this.#records.table.entries.hasNew) this.#records.tidy();
+    return this.#lazyRecords.get(id, hashId(id))?.sizeBytes ?? 0;
   }
 
   /** Like `get`, it invalidates the records returned before. */

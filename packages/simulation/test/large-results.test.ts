@@ -1,7 +1,9 @@
 import assert from 'node:assert/strict';
 import { withThresholds } from '@holdfast/base';
+import { encodeValue, isShed, storeCommand } from '@holdfast/protocol';
 import { ProxyMachine } from '../src/proxies/proxy-machine.ts';
 import { connectRedis, type RedisServer } from '../src/redis/simulated-socket.ts';
+import { ClientProcess } from '../src/workload/native-client.ts';
 import { ScriptedCluster } from './scripted-cluster.ts';
 
 const VALUE_BYTES = 20_000;
@@ -65,5 +67,35 @@ describe('thirty short commands that each log more than a node admits', () => {
           assert.ok(replies.every((reply) => reply === expected));
           assert.deepEqual(await logout, [0, true]);
         }
+      }));
+});
+
+describe('thirty short commands that each rewrite a large session', () => {
+  for (const route of ['native', 'Redis'])
+    it(`take turns as ${route} writes, let a logout pass, and have a definite outcome`, () =>
+      withThresholds({ 'frontend.admissionBytes': 16_384 }, async () => {
+        const cluster = await new ScriptedCluster({ redis: route === 'Redis' }).grow(3);
+        const { machine, replica } = cluster.needLeader();
+        const client = new ClientProcess(cluster.world, [machine]);
+        const store = (id: string) => client.call(storeCommand(id, encodeValue({ value }), {}), 5_000);
+        await cluster.complete(Promise.all(keys.map(store)));
+        for (const follower of cluster.followers)
+          cluster.world.network.link(machine.name, follower.machine.name).lagMs = () => 50;
+        const touch = async (id: string): Promise<boolean> => {
+          if (route === 'Redis') return (await connectRedis(machine).send('EXPIRE', id, '900')) === 1;
+          const outcome = await client.call({ type: 'touch', id, ttlMs: 900_000 }, 2_000);
+          assert.ok(outcome.ok || isShed(outcome.failure), JSON.stringify(outcome));
+          return outcome.ok;
+        };
+        const touched = (): boolean[] => keys.map((id) => replica.machine.get(id)?.expiresAt !== null);
+        const results = Promise.all(keys.map(touch));
+        await cluster.until(() => touched().includes(true));
+        assert.ok((await cluster.complete(client.call({ type: 'delete', ids: ['session'] }, 5_000))).ok);
+        assert.ok(touched().filter(Boolean).length <= 5, 'the logout has waited');
+        const succeeded = await cluster.complete(results);
+        await cluster.run(500);
+        assert.deepEqual(touched(), succeeded);
+        // Only the native writes have a timeout, and it is too short for all of them.
+        assert.equal(succeeded.includes(false), route === 'native');
       }));
 });

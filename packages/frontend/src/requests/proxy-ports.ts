@@ -31,16 +31,19 @@ interface RunKind {
 
 export type ProxiedCommand = RedisCommand & { readonly runKind?: RunKind | undefined };
 
-/** A write of a proxy that has been authorized. */
+/** An authorized write of a proxy, or one of a native client that rewrites stored sessions. */
 export interface ProxiedWrite {
   readonly operation: string;
   readonly runKind: RunKind | undefined;
   readonly sequence: number;
   readonly sizeBytes: number;
+  /** See `RequestService.rewrittenBytes`. */
+  readonly rewrittenBytes?: number;
+  readonly isNative?: boolean;
   readonly timeoutMs: number;
   /** @param onEnd gets the answer, or nothing if the write fails */
   start(onEnd?: (answer?: object) => void): void;
-  /** Refuses it without counting an error, because the proxy sends it again. */
+  /** Refuses it. That counts as an error only for a native client, because a proxy sends it again. */
   handBack(failure: Failure): void;
 }
 

@@ -11,6 +11,7 @@ import {
   encodeCommandBody,
   type Failure,
   failureOf,
+  idsOf,
   invalid,
   isProxyRequest,
   type LocalState,
@@ -86,6 +87,8 @@ interface PreparedWrite {
   readonly scoped: { readonly scope: NonNullable<Principal['scope']>; readonly command: ClientCommand } | undefined;
 }
 
+/** These log only their request, but every node then copies the whole session. */
+const rewrites: ReadonlySet<string> = new Set(['touch', 'persist', 'patch', 'save', 'increment', 'regenerate', 'txn']);
 const LATE_WARNING_EVERY_MS = 10_000;
 
 const starting: Failure = { code: 'NOT_READY', problem: 'this node is starting' };
@@ -101,6 +104,7 @@ const noState: AttachedMember['state'] = {
   removeExpired: () => Promise.resolve(true),
   visitIds: () => Promise.reject(new RequestError(starting)),
   totals: () => Promise.reject(new RequestError(starting)),
+  storedBytes: () => 0,
   causeOf: () => undefined,
   committed: () => ({ index: 0, version: 0, replicas: 0 }),
   wallOffsetMs: () => 0,
@@ -193,6 +197,13 @@ export class RequestService {
     this.pauses.stop();
   }
 
+  /** The size of the stored sessions that applying a write will copy, as far as this node knows. */
+  rewrittenBytes(command: ListenerWrite): number {
+    if (command.type === 'refresh') return this.state.storedBytes(command.id);
+    if (!rewrites.has(command.type)) return 0;
+    return idsOf(command as ClientCommand).reduce((sum, id) => sum + this.state.storedBytes(id), 0);
+  }
+
   /** For a native connection, which closes it at its end. */
   newWriteQueue(): WriteQueue {
     return new WriteQueue({ admission: this.admission, clock: this.clock, soon: this.#soon });
@@ -250,16 +261,19 @@ export class RequestService {
               sender,
               start: (leftMs, started) => propose(this.#member.local, write, Math.max(0, leftMs - lostMs), started),
             });
-          if (sender === undefined || this.proxies === undefined) start();
+          const rewrittenBytes = this.rewrittenBytes(replacement ?? command);
+          if ((sender === undefined && rewrittenBytes === 0) || this.proxies === undefined) start();
           else {
             this.proxies.schedule(client, {
               operation: command.type,
               runKind: replacement?.runKind,
               sequence,
               sizeBytes: body.length,
+              rewrittenBytes,
+              isNative: sender === undefined,
               timeoutMs,
               start,
-              handBack: (failure) => target.fail(number, failure),
+              handBack: (failure) => (sender === undefined ? submission : target).fail(number, failure),
             });
           }
         };

@@ -26,7 +26,7 @@ import {
   Unavailable,
 } from './problems.ts';
 import { writeEffects } from './requests.ts';
-import { type LeaderRun, type SlowRuns, scriptOf } from './slow-runs.ts';
+import { isLargeValue, type LeaderRun, type SlowRuns, scriptOf } from './slow-runs.ts';
 import { isRead, type OnOutcomes, type Outcome, type Run, soleCall, type Unit } from './unit.ts';
 
 /** One request has at most this many units and bytes, unless its first unit alone is larger. */
@@ -69,9 +69,11 @@ export class Dispatcher {
   readonly #hasScript = ({ calls }: Unit): boolean => calls.some(this.#cluster.mayRunScript);
 
   #write(run: Run): void {
-    const { requester, units, sizeBytes } = run;
+    const { requester, units } = run;
     const stores = plainStores(units);
     const write = stores?.length === 1 ? stores[0] : plainRefresh(requester, units);
+    const storedBytes = write === undefined ? 0 : requester.service.rewrittenBytes(write);
+    const sizeBytes = isLargeValue(storedBytes) ? storedBytes : run.sizeBytes;
     const start: LeaderRun['start'] = (finish) => {
       const done: OnOutcomes = (outcomes) => {
         finish(outageIn(outcomes));

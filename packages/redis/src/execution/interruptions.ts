@@ -7,6 +7,16 @@ export class Abort extends ReplyError {}
 /** A local read that fails with this is repeated on the leader, which may take longer after warning its followers. */
 export class WorkTimeExceeded extends Abort {}
 
+/** The leader defers the request, which must be admitted for values of this size. */
+export class AdmissionNeeded extends Abort {
+  readonly sizeBytes: number;
+
+  constructor(sizeBytes: number) {
+    super('ERR the write must wait for other large writes');
+    this.sizeBytes = sizeBytes;
+  }
+}
+
 export interface Listing {
   /** Equal for equal searches. */
   readonly name: string;

@@ -21,7 +21,7 @@ import {
 } from '../values/value.ts';
 import { type Abort, type Listing, ListingNeeded } from './interruptions.ts';
 import { copyOf, Key, sizeOf, treesOf } from './key.ts';
-import { MemoryUse, type ValueLimits } from './memory-use.ts';
+import { MemoryUse, type OnGrowth, type ValueLimits } from './memory-use.ts';
 import { type Plan, planOf } from './plan.ts';
 import { pastByteLimit, pastMemberLimit, wrongType } from './problems.ts';
 import { requestStall } from './stalls.ts';
@@ -74,12 +74,12 @@ export class Keyspace {
   #changedMembers = 0;
   #treeChanges = 0;
 
-  constructor(view: StateView, environment: ExecutionEnvironment, listings?: Listings) {
+  constructor(view: StateView, environment: ExecutionEnvironment, listings?: Listings, onGrowth?: OnGrowth) {
     this.view = view;
     this.nowMs = view.nowMs;
     this.environment = environment;
     this.#listings = listings;
-    this.#memory = new MemoryUse(environment.valueBytesMax);
+    this.#memory = new MemoryUse(environment.valueBytesMax, onGrowth);
   }
 
   /** Approximate size of the values used so far. */

@@ -18,20 +18,22 @@ import { valueBytesWithin } from '../memory-limits.ts';
 import { writtenKeys } from '../protocol/limits.ts';
 import { typeOf } from '../values/value.ts';
 import { decodeInput, encodeDeferral, encodeOutput } from './codec.ts';
-import { Abort, type Listing, ListingNeeded } from './interruptions.ts';
+import { Abort, AdmissionNeeded, type Listing, ListingNeeded } from './interruptions.ts';
 import type { ExecutionEnvironment, Keyspace } from './keyspace.ts';
 import { afterPause, mustPause } from './pacing.ts';
 import { pastByteLimit, pastKeyLimit, replyErrorOf } from './problems.ts';
 import { executeRun, type RunContext } from './run.ts';
-import { mustDefer, slowRunMs } from './slow-runs.ts';
-import { afterNotice, isSlowToDecode, StallNoticePending } from './stalls.ts';
-import type { Unit } from './unit.ts';
+import { isLargeValue, mustDefer, slowRunMs } from './slow-runs.ts';
+import { afterNotice, isSlowToDecode, requestStall, StallNoticePending } from './stalls.ts';
+import type { Outcome, Unit } from './unit.ts';
 
 /** All writes of the cluster wait while a unit lists keys. */
 const listingMsMax = 1_500;
 const listedKeysMax = 100_000;
 /** What an operation, a cause or the command itself takes besides ids, data and labels, at most. */
 const overheadBytes = 48;
+/** Executing and applying a write to values of this size can outlast the election timeout on a busy host. */
+const stallBytes = 4 * 1_048_576;
 /** Stands in for member changes, to which the limits of one value do not apply. */
 const nil = Uint8Array.of(0xc0);
 
@@ -94,13 +96,23 @@ function attempt(units: readonly Unit[], context: RunContext): Effects | Listing
     return effectsOf(units, context);
   } catch (error) {
     if (error instanceof StallNoticePending) return error;
+    if (error instanceof AdmissionNeeded)
+      return { operations: [], causes: [], output: encodeDeferral(0, error.sizeBytes) };
     throw error;
   }
 }
 
 function effectsOf(units: readonly Unit[], context: RunContext): Effects | ListingNeeded {
   const startMs = context.clock.monotonicMs();
-  return executeRun(units, context, (outcomes, keyspace) => {
+  const { view } = context;
+  // All writes wait while the leader sizes a burst, so the first execution of a request ends at its first large value.
+  const onGrowth = (sizeBytes: number): void => {
+    const isUnsized = isLargeValue(sizeBytes) && units[0]?.resultBytes === 0;
+    if (isUnsized && mustDefer(units, sizeBytes, view.leader?.backlogBytes?.() ?? 0))
+      throw new AdmissionNeeded(sizeBytes);
+    if (sizeBytes >= stallBytes) requestStall(view);
+  };
+  const finish = (outcomes: readonly Outcome[], keyspace: Keyspace): Effects => {
     const plan = keyspace.plan();
     const { causes } = plan;
     const operations = plan.endings.length === 0 ? plan.operations : [...plan.endings, ...plan.operations];
@@ -128,7 +140,8 @@ function effectsOf(units: readonly Unit[], context: RunContext): Effects | Listi
     if (mustDefer(units, sizeBytes, context.view.leader?.backlogBytes?.() ?? 0))
       return { operations: [], causes: [], output: encodeDeferral(tookMs, sizeBytes) };
     return { operations, causes, output, flushes: keyspace.flushes };
-  });
+  };
+  return executeRun(units, context, finish, onGrowth);
 }
 
 /** Only the deletion of an absent key takes no revision. */

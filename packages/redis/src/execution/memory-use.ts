@@ -14,6 +14,9 @@ export interface ValueLimits {
   readonly affordableBytes: () => number;
 }
 
+/** Called whenever the values that a keyspace has read or written have doubled. It may throw to end the execution. */
+export type OnGrowth = (sizeBytes: number) => void;
+
 /** Any command on one value works, however little memory is free. */
 const alwaysAllowedBytes = limits.valueBytesMax + 1_048_576;
 
@@ -23,10 +26,13 @@ export class MemoryUse {
   #newBytes = 0;
   #deletedBytes = 0;
   readonly #limits: ValueLimits | undefined;
+  readonly #onGrowth: OnGrowth | undefined;
+  #reportedBytes = 0;
   #affordableBytes: number | undefined;
 
   /** @param limits deleted values are exempt from them: deletions must work when memory is low */
-  constructor(limits?: ValueLimits) {
+  constructor(limits?: ValueLimits, onGrowth?: OnGrowth) {
+    this.#onGrowth = onGrowth;
     this.#limits = limits;
   }
 
@@ -41,6 +47,10 @@ export class MemoryUse {
     this.sizeBytes += sizeBytes;
     if (this.sizeBytes > valueBytesMax) throw tooMuch(valueBytesMax);
     const heldBytes = this.sizeBytes - this.#deletedBytes;
+    if (heldBytes > 2 * this.#reportedBytes) {
+      this.#reportedBytes = heldBytes;
+      this.#onGrowth?.(heldBytes);
+    }
     if (heldBytes <= alwaysAllowedBytes || this.#limits === undefined) return;
     if (heldBytes > this.#limits.sizeBytesMax) throw tooMuch(this.#limits.sizeBytesMax);
     this.#affordableBytes ??= heldBytes + this.#limits.affordableBytes();

@@ -6,8 +6,9 @@ import { workOf } from '../commands/collections/work-limit.ts';
 import { replyBytesMax } from '../protocol/limits.ts';
 import { nullList, type Reply, ReplyError } from '../protocol/reply.ts';
 import { replyBytes } from '../protocol/reply-size.ts';
-import { Abort, ListingNeeded } from './interruptions.ts';
+import { Abort, AdmissionNeeded, ListingNeeded } from './interruptions.ts';
 import { type ExecutionEnvironment, Keyspace, type Listings } from './keyspace.ts';
+import type { OnGrowth } from './memory-use.ts';
 import { paced, waivePause } from './pacing.ts';
 import { pastByteLimit, pastKeyLimit, replyErrorOf } from './problems.ts';
 import { recordExecution } from './slow-units.ts';
@@ -36,19 +37,20 @@ export interface RunContext {
  * Executes the first units, at least one. Nothing is ever undone: after an abort, or if the result is past a limit, fewer
  * units are executed on a fresh keyspace. A unit that fails alone gets the error as its reply, and writes nothing.
  * @param finish builds the result, and throws if that is past a limit
- * @throws {StallNoticePending} on the leader only
+ * @throws {StallNoticePending | AdmissionNeeded} on the leader only
  * @throws {StallNoticeNeeded} in a local read only
  */
 export function executeRun<Result>(
   units: readonly Unit[],
   context: RunContext,
   finish: (outcomes: readonly Outcome[], keyspace: Keyspace) => Result,
+  onGrowth?: OnGrowth,
 ): Result | ListingNeeded {
   const { view, clock, environment, listings } = context;
   const untilMs = clock.monotonicMs() + sliceMs;
   const aborted: Outcome[] = [];
   for (let count = units.length; ; ) {
-    const keyspace = new Keyspace(view, environment, listings);
+    const keyspace = new Keyspace(view, environment, listings, onGrowth);
     const outcomes = [...aborted];
     let isExecuted = false;
     try {
@@ -61,7 +63,7 @@ export function executeRun<Result>(
       count = isExecuted ? completed >> 1 : completed;
       if (error instanceof ListingNeeded) {
         if (outcomes.length === 0) return error;
-      } else if (error instanceof StallNoticePending || error instanceof StallNoticeNeeded) {
+      } else if ([StallNoticePending, StallNoticeNeeded, AdmissionNeeded].some((type) => error instanceof type)) {
         if (outcomes.length === 0) throw error;
       } else if (count === 0) {
         const unit = units[aborted.length];
@@ -85,7 +87,7 @@ function executeSlice(units: readonly Unit[], keyspace: Keyspace, clock: Clock, 
       reply = executeUnit(unit, keyspace, clock);
     } catch (error) {
       // Only the first unit fails for good: a later one is executed again.
-      const isFinal = error instanceof Abort && unit === units[0];
+      const isFinal = error instanceof Abort && !(error instanceof AdmissionNeeded) && unit === units[0];
       recordExecution(unit, clock.monotonicMs() - startMs, isFinal ? error : undefined);
       throw error;
     }

@@ -19,6 +19,8 @@ const budgetBytes = new Threshold('frontend.admissionBytes', 3 * 1_048_576, [64,
 /** As shares of that budget: a run of up to 4 KiB does not count, and a result of up to 32 KiB is never deferred. */
 const SMALL_RUN_SHARE = 1 / 768;
 const SMALL_RESULT_SHARE = 1 / 96;
+/** From 768 KiB, a value counts even if a write only reads it, or rewrites it without logging it. */
+const LARGE_VALUE_SHARE = 1 / 4;
 
 export interface LeaderRun {
   /** Of its request, or of its result if that is known to be larger. */
@@ -34,6 +36,10 @@ export interface LeaderRun {
 
 export function isSmallRun(sizeBytes: number): boolean {
   return sizeBytes <= SMALL_RUN_SHARE * budgetBytes.value;
+}
+
+export function isLargeValue(sizeBytes: number): boolean {
+  return sizeBytes >= LARGE_VALUE_SHARE * budgetBytes.value;
 }
 
 /**
@@ -93,7 +99,7 @@ export class SlowRuns {
     const isAhead = ({ position }: LeaderRun): boolean =>
       position !== undefined && (position.finishTime - finishTime || position.arrival - arrival) < 0;
     this.#waiting.splice(this.#waiting.findLastIndex(isAhead) + 1, 0, run);
-    if (this.#fits(run, run.costMs())) this.#advance();
+    if (this.#fits(run, chargedMs(run))) this.#advance();
   }
 
   /** For a run that has not started. */
@@ -120,7 +126,7 @@ export class SlowRuns {
   #next(): LeaderRun | undefined {
     let hasTime = true;
     return this.#waiting.find((run) => {
-      const costMs = run.costMs();
+      const costMs = chargedMs(run);
       if (costMs === 0) return this.#fits(run, costMs);
       hasTime &&= this.#fits(run, costMs);
       return hasTime;
@@ -135,7 +141,7 @@ export class SlowRuns {
   }
 
   #start(run: LeaderRun): void {
-    const costMs = run.costMs() ?? budgetMs.value;
+    const costMs = chargedMs(run) ?? budgetMs.value;
     const sizeBytes = isSmallRun(run.sizeBytes) ? 0 : run.sizeBytes;
     this.#count(costMs, sizeBytes);
     run.start((outage) => {
@@ -151,6 +157,11 @@ export class SlowRuns {
     this.#inFlightBytes += sizeBytes;
     this.#largeInFlight += Math.sign(sizeBytes);
   }
+}
+
+/** A run that fills the byte budget is limited by that alone, so that small, slow runs need not wait for its replication. */
+function chargedMs({ costMs, sizeBytes }: LeaderRun): number | undefined {
+  return sizeBytes > budgetBytes.value ? 0 : costMs();
 }
 
 /** Of the budget that a run needs most. One measurement that a pause has lengthened must not cost it several turns. */

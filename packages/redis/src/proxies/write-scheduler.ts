@@ -5,19 +5,24 @@
  * A proxy's write cannot wait there for as long as it takes: it would time out with an unknown outcome, and the proxy can
  * number only a window of writes beyond it. So the node hands it back as not executed. Proxies of all releases send such a
  * write again, and it then returns to its position in the queue.
+ *
+ * Native writes that rewrite large sessions take the same turns. Their clients report a refusal, so these wait for as long
+ * as their timeout allows.
  */
 import { Threshold, type Timer } from '@holdfast/base';
 import type { ProxiedWrite, RequestService } from '@holdfast/frontend';
 import { type EffectsAnswer, type Failure, limits, notExecuted } from '@holdfast/protocol';
 import { BoundedCache } from '../bounded-cache.ts';
 import { tookMsOf } from '../execution/codec.ts';
-import { isSmallRun, type LeaderRun, type SlowRuns } from '../execution/slow-runs.ts';
+import { isLargeValue, isSmallRun, type LeaderRun, type SlowRuns } from '../execution/slow-runs.ts';
 import type { RunHistory } from '../execution/unit.ts';
 
 /** How long a small write waits. Other writes of its proxy may depend on it, as they do when its client has gone. */
 const holdMs = new Threshold('redis.proxyHoldMs', 250, [1, 10]);
 /** Sending a large write again is expensive, so it waits that long again for each this many bytes. */
 const HOLD_BYTES = 16_384;
+/** A native write starts only with this much time left, or half its timeout. */
+const NATIVE_MARGIN_MS = 1_000;
 const HISTORIES_MAX = 64;
 
 /** The operations that carry values. */
@@ -30,7 +35,7 @@ interface Held {
   readonly timer: Timer;
 }
 
-/** The writes of one connection of a proxy. */
+/** The writes of one connection of a proxy or native client. */
 export class WriteScheduler {
   readonly #requests: Pick<RequestService, 'clock'>;
   readonly #slowRuns: SlowRuns;
@@ -48,7 +53,7 @@ export class WriteScheduler {
 
   add(write: ProxiedWrite): void {
     for (const [{ sequence }, { handBack }] of this.#held) {
-      if (write.sequence - sequence < limits.clientWindow / 2) break;
+      if (write.isNative || write.sequence - sequence < limits.clientWindow / 2) break;
       handBack();
     }
     if (write.runKind === undefined) this.#admit(write, '', () => 0);
@@ -71,7 +76,9 @@ export class WriteScheduler {
 
   #admit(write: ProxiedWrite, name: string, costMs: LeaderRun['costMs'], onEnd?: (answer?: object) => void): void {
     const resultBytes = Math.min(write.runKind?.resultBytes ?? 0, limits.commandBytesMax);
-    const sizeBytes = sized.has(write.operation) ? Math.max(write.sizeBytes, resultBytes) : 0;
+    const loggedBytes = sized.has(write.operation) ? Math.max(write.sizeBytes, resultBytes) : 0;
+    const { rewrittenBytes = 0 } = write;
+    const sizeBytes = isLargeValue(rewrittenBytes) ? rewrittenBytes : loggedBytes;
     if (isSmallRun(sizeBytes) && costMs() === 0) {
       write.start(onEnd);
       return;
@@ -97,7 +104,9 @@ export class WriteScheduler {
       this.#release(write).handBack(notItsTurn);
     };
     // After its wait, a write must still have the time to complete.
-    const waitMs = Math.min(holdMs.value * (1 + write.sizeBytes / HOLD_BYTES), write.timeoutMs / 3);
+    const waitMs = write.isNative
+      ? Math.max(write.timeoutMs - NATIVE_MARGIN_MS, write.timeoutMs / 2)
+      : Math.min(holdMs.value * (1 + write.sizeBytes / HOLD_BYTES), write.timeoutMs / 3);
     this.#held.set(write, { handBack, timer: this.#requests.clock.after(waitMs, handBack) });
   }
 
