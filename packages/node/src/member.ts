@@ -46,6 +46,7 @@ export class Member {
       ...parts,
       environment: { ...environment, report: log },
       executor: redisExecutor(parts.requests, {
+        scripts: parts.redis?.shared.scripts,
         random: environment.random,
         tickMs: parts.settings.tickMs,
         collectionPageBytes: instruments?.collectionPageBytes,

@@ -78,6 +78,8 @@ export const sinceVersion = {
   // Version 7, release 0.7.0.
   /** Streams are a kind of collection. */
   streams: 7,
+  /** Every member understands requests that omit the texts of scripts. No log entry changes. */
+  omittedScripts: 7,
 } as const;
 
 /** The newest state machine version that this code can run. */

@@ -39,7 +39,7 @@ export class Relay implements RequestRoute {
     else settle(outgoing, request, upstream.request(request, { timeoutMs: waitMs }));
   }
 
-  async #write(upstream: Upstream, outgoing: OutgoingRequest, request: Request, timeoutMs: number): Promise<void> {
+  async #write(upstream: Upstream, outgoing: OutgoingRequest, first: Request, timeoutMs: number): Promise<void> {
     const { clock } = this.#context;
     const deadlineMs = clock.monotonicMs() + timeoutMs;
     const earlier = this.#fence.orphans(timeoutMs);
@@ -54,6 +54,7 @@ export class Relay implements RequestRoute {
     if (spareMs < 0) return outgoing.fail(stuck);
     // A leader that defers is busy, so a late attempt would end as unknown. After a refusal, the pipeline starts afresh.
     outgoing.start(spareMs / 2, (nowMs) => {
+      const request = outgoing.request.type === 'execute' ? publicFormOf(outgoing.request) : first;
       if (outgoing.isLate(nowMs)) outgoing.fail(lateWrite);
       else settle(outgoing, request, upstream.request(request, { timeoutMs: deadlineMs - nowMs, signal }));
     });

@@ -44,6 +44,7 @@ export function portFacts(
 export function environmentOf(facts: PortFacts): ExecutionEnvironment {
   const { backend } = facts;
   return {
+    scripts: backend.shared.scripts,
     random: backend.random,
     valueBytesMax: valueBytesWithin(backend.requests.resources.memory),
     subscriberCount: (publication) => backend.shared.counts.receivers(publication),

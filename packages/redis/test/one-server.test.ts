@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { Redis } from 'ioredis';
 import { until } from '../../../e2e/src/waiting.ts';
-import { shaOf } from '../src/lua/engine.ts';
+import { shaOf } from '../src/lua/script-text.ts';
 import { type RedisNode, startRedisNode } from './redis-node.ts';
 
 describe('several nodes as one Redis server', function () {

@@ -5,7 +5,7 @@ import { localPrincipal, type Principal } from '@holdfast/frontend';
 import { ManualClock } from '../../replica/test/manual-clock.ts';
 import { SharedState } from '../src/cluster/shared-state.ts';
 import { afterPause, paced } from '../src/execution/pacing.ts';
-import { shaOf } from '../src/lua/engine.ts';
+import { shaOf } from '../src/lua/script-text.ts';
 
 const stoppedClock: Clock = { monotonicMs: () => 0, wallMs: () => 0, after: () => ({ cancel() {} }) };
 const root = localPrincipal('test');

@@ -35,7 +35,8 @@ const deferred: Failure = { code: 'OVERLOADED', problem: 'the write was deferred
 
 /** A request of a Redis or HTTP listener, with the rules that hold on every route. */
 export class OutgoingRequest implements WriteSender {
-  readonly request: ListenerRequest;
+  /** A deferral may replace it: see `ExecuteCommand.fallbackInput`. */
+  request: ListenerRequest;
   readonly principal: Principal;
   /** The clients whose commands it carries. The node's own work has none. */
   readonly senders: Sender[];
@@ -89,6 +90,8 @@ export class OutgoingRequest implements WriteSender {
   reply(operation: Operation, answer: Partial<EffectsAnswer> | undefined): void {
     const nowMs = this.#clock.monotonicMs();
     if (answer?.outcome === 'retry') {
+      if ('fallbackInput' in this.request && this.request.fallbackInput !== undefined)
+        this.request = { ...this.request, input: this.request.fallbackInput(), fallbackInput: undefined };
       if (nowMs < this.#deferredUntilMs) this.#submit?.(nowMs);
       else this.fail(deferred);
       return;

@@ -8,8 +8,9 @@ import { executableOf } from '../commands/table.ts';
 import { decodeOutput, encodeUnits } from '../execution/codec.ts';
 import { executeOnLeader, failed } from '../execution/dispatcher.ts';
 import { Abort } from '../execution/interruptions.ts';
+import { includeScripts, omitScripts } from '../execution/omitted-scripts.ts';
 import { forwardGet, plainGets } from '../execution/plain-gets.ts';
-import { isScript, isScriptBySha } from '../execution/slow-units.ts';
+import { namesScript } from '../execution/slow-units.ts';
 import type { Outcome, Run, Unit } from '../execution/unit.ts';
 import type { ChangeSource } from '../messages/change-feed.ts';
 import type { Publication } from '../messages/channels.ts';
@@ -57,7 +58,7 @@ export class RemoteAccess implements ClusterAccess {
   }
 
   /** A node may have the script that a proxy lacks. */
-  readonly mayRunScript = (call: Call): boolean => isScript(call) || isScriptBySha(call);
+  readonly mayRunScript = namesScript;
 
   watch(requester: Requester, ids: readonly string[]): Promise<Answers['redis-watch']> {
     return requester.request({ type: 'redis-watch', ids });
@@ -153,11 +154,13 @@ export class RemoteAccess implements ClusterAccess {
 /** Undefined: only the leader can execute the first unit. */
 async function readOnNode(requester: Requester, units: readonly Unit[]): Promise<readonly Outcome[] | undefined> {
   try {
+    const omitsScripts = omitScripts(requester, units);
     const { output } = await requester.request<Answers['redis-read']>({
       type: 'redis-read',
       units: encodeUnits(units),
     });
-    return output === null ? undefined : decodeOutput(output);
+    const outcomes = output === null ? undefined : decodeOutput(output);
+    return omitsScripts && outcomes?.length === 0 ? readOnNode(requester, includeScripts(units)) : outcomes;
   } catch (error) {
     // One reply that is too large must not fail the other commands of its pipeline.
     if (!isRequestError(error) || error.code !== 'TOO_LARGE') throw error;

@@ -1,5 +1,5 @@
 import { BoundedCache } from '../bounded-cache.ts';
-import { shaOf } from '../lua/engine.ts';
+import { cachedText, shaOf } from '../lua/script-text.ts';
 import type { Peers } from './peers.ts';
 
 const cacheBytesMax = 16 * 1_048_576;
@@ -32,8 +32,8 @@ export class ScriptCache {
   }
 
   add(source: Uint8Array, isLoaded = false): void {
-    // Not from Node's buffer pool, of which a short text would retain a whole slab.
-    (isLoaded ? this.#loaded : this.#texts).set(shaOf(source), Buffer.from(new Uint8Array(source).buffer));
+    const text = cachedText(source);
+    (isLoaded ? this.#loaded : this.#texts).set(shaOf(text), text);
   }
 
   clear(): void {

@@ -6,7 +6,8 @@ import type { ClientSession } from '../connection/client-session.ts';
 import type { Keyspace } from '../execution/keyspace.ts';
 import { afterPause, paced } from '../execution/pacing.ts';
 import { requestStall } from '../execution/stalls.ts';
-import { lua, type ScriptEnvironment, shaOf } from '../lua/engine.ts';
+import { lua, type ScriptEnvironment } from '../lua/engine.ts';
+import { shaOf } from '../lua/script-text.ts';
 import { flagsOf } from '../lua/shebang.ts';
 import { TimeLimit } from '../lua/time-limit.ts';
 import { ok, type Reply, ReplyError } from '../protocol/reply.ts';
@@ -37,7 +38,9 @@ function keyCountOf(call: Call): number {
 function bindText(args: readonly Buffer[], session: ClientSession): readonly Buffer[] | Promise<readonly Buffer[]> {
   const { scripts } = session.port.shared;
   const source = args[1] ?? Buffer.alloc(0);
-  if (source.length > scriptBytesMax || scripts.get(shaOf(source)) !== undefined) return args;
+  if (source.length > scriptBytesMax) return args;
+  const cached = scripts.get(shaOf(source));
+  if (cached !== undefined) return args.with(1, cached);
   return compile(source, session)
     .then(() => scripts.add(source))
     .then(
@@ -137,9 +140,14 @@ function run(source: Buffer, keyspace: Keyspace, call: Call, commandOf: (name: B
   const limit =
     timeLimits.get(keyspace) ?? new TimeLimit(clock, keyspace.environment.tickMs, () => requestStall(keyspace.view));
   timeLimits.set(keyspace, limit);
+  const { scripts, random } = keyspace.environment;
+  const cached = scripts?.get(shaOf(source));
   const environment: ScriptEnvironment = {
     limit,
-    random: keyspace.environment.random,
+    random,
+    onCompiled: () => {
+      if (cached === undefined) scripts?.add(source);
+    },
     call: (args) => {
       if (declaresNoWrites && args[0] !== undefined && commandOf(args[0])?.access === 'write') {
         throw new ReplyError('ERR Write commands are not allowed from read-only scripts.');
@@ -151,7 +159,7 @@ function run(source: Buffer, keyspace: Keyspace, call: Call, commandOf: (name: B
       return command && permits(call, command, args);
     },
   };
-  return paced(clock, () => lua.run(source, call.args.slice(3), keyCount, environment));
+  return paced(clock, () => lua.run(cached ?? source, call.args.slice(3), keyCount, environment));
 }
 
 function permits({ requester: { principal }, database }: Call, command: Command, args: readonly Buffer[]): boolean {

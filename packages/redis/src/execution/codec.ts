@@ -8,6 +8,7 @@ import { argumentsMax } from '../protocol/limits.ts';
 import { EncodedReply, nullList, type Reply } from '../protocol/reply.ts';
 import { type ProtocolVersion, ReplyWriter } from '../protocol/reply-writer.ts';
 import { Abort } from './interruptions.ts';
+import { argumentsBySha } from './omitted-scripts.ts';
 import { pastByteLimit } from './problems.ts';
 import type { Outcome, ReadSet, Unit } from './unit.ts';
 
@@ -43,13 +44,15 @@ function packUnits(units: readonly Unit[]): Packed[] {
     if (number === undefined) numbers.set(arg, numbers.size);
     return number ?? arg;
   };
+  const { resultBytes, omitsScripts } = units[0] ?? {};
   const packed = units.map(({ version, watched, calls, tracking }) => [
     version,
     watched?.map(({ id, revision, expiresAt }) => [id, revision, expiresAt]) ?? null,
-    calls.map(({ database, args }) => [database, ...args.map(packArgument)]),
+    calls.map((call) => [call.database, ...(omitsScripts ? argumentsBySha(call) : call.args).map(packArgument)]),
     ...(tracking === undefined ? [] : [tracking]),
   ]);
-  return units[0]?.resultBytes === undefined ? [packed] : [packed, units[0].resultBytes];
+  if (omitsScripts) return [packed, resultBytes ?? null, true];
+  return resultBytes === undefined ? [packed] : [packed, resultBytes];
 }
 
 /** @throws {ReplyError} for a command that the principal may not use */
@@ -91,7 +94,9 @@ function readUnits(fields: Fields, requester: Requester, commandOf: CommandOf): 
     calls: rows(unit, readCall),
     tracking: unit.left > 0 ? unit.choice('tracking', ['shared', 'exclusive']) : undefined,
   }));
-  if (units[0] !== undefined && fields.left > 0) units[0].resultBytes = fields.integer('resultBytes');
+  if (units[0] === undefined) return units;
+  if (fields.left > 0 && !fields.skipNull()) units[0].resultBytes = fields.integer('resultBytes');
+  if (fields.left > 0) units[0].omitsScripts = fields.boolean('omitsScripts');
   return units;
 }
 

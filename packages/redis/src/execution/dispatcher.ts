@@ -14,6 +14,7 @@ import { ok, ReplyError } from '../protocol/reply.ts';
 import { decodeOutput, resultBytesOf } from './codec.ts';
 import { Abort } from './interruptions.ts';
 import type { ExecutionEnvironment } from './keyspace.ts';
+import { includeScripts, omitScripts } from './omitted-scripts.ts';
 import { plainRefresh } from './plain-expiry.ts';
 import { plainStores } from './plain-strings.ts';
 import {
@@ -191,10 +192,16 @@ export async function executeOnLeader(
   units: readonly Unit[],
 ): Promise<readonly Outcome[]> {
   try {
+    const fallbackInput = omitScripts(requester, units)
+      ? () => cluster.encode(requester.principal, includeScripts(units))
+      : undefined;
     const input = cluster.encode(requester.principal, units);
     const counts = { commands: units.length, reads: units.filter(isRead).length };
     const others = units.flatMap(({ calls: [call] }) => (call && call.requester !== requester ? call.requester : []));
-    const { output } = await requester.request<EffectsAnswer>({ type: 'execute', ...counts, input }, others);
+    const { output } = await requester.request<EffectsAnswer>(
+      { type: 'execute', ...counts, input, fallbackInput },
+      others,
+    );
     if (output === null) throw new OutcomeUnknown();
     const outcomes = decodeOutput(output);
     if (outcomes.length === 0 && units[0] !== undefined) units[0].resultBytes = resultBytesOf(output);

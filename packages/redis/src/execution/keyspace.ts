@@ -1,6 +1,7 @@
 import type { Requester } from '@holdfast/frontend';
 import type { ChangeCause, FlushCommand, MemberChange, SessionMetadata, StateView } from '@holdfast/protocol';
 import { collectionPageBytes, IdMap, limits, memberChangeBytes } from '@holdfast/protocol';
+import type { ScriptCache } from '../cluster/script-cache.ts';
 import type { Publication } from '../messages/channels.ts';
 import { changedMembers } from '../protocol/limits.ts';
 import { ReplyError } from '../protocol/reply.ts';
@@ -39,6 +40,8 @@ export interface ExecutionEnvironment {
   readonly collectionPageBytes?: number | undefined;
   /** Of the values that one unit reads, and of its reply, if the node's memory budget lowers these limits. */
   readonly valueBytesMax?: ValueLimits | undefined;
+  /** Keeps the scripts that this node runs, so that later requests can omit their texts. */
+  readonly scripts?: ScriptCache | undefined;
   readonly random: () => number;
   readonly subscriberCount: (publication: Publication) => number;
   /** The reply of this node to INFO with these arguments. */

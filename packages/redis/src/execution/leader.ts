@@ -20,6 +20,7 @@ import { typeOf } from '../values/value.ts';
 import { decodeInput, encodeDeferral, encodeOutput } from './codec.ts';
 import { Abort, AdmissionNeeded, type Listing, ListingNeeded } from './interruptions.ts';
 import type { ExecutionEnvironment, Keyspace } from './keyspace.ts';
+import { restoreScripts } from './omitted-scripts.ts';
 import { afterPause, mustPause } from './pacing.ts';
 import { pastByteLimit, pastKeyLimit, replyErrorOf } from './problems.ts';
 import { executeRun, type RunContext } from './run.ts';
@@ -36,18 +37,22 @@ const overheadBytes = 48;
 const stallBytes = 4 * 1_048_576;
 /** Stands in for member changes, to which the limits of one value do not apply. */
 const nil = Uint8Array.of(0xc0);
+const lacksScript: Effects = { operations: [], causes: [], output: new Uint8Array(0), isDeferred: true };
 
 export function redisExecutor(service: RequestService, given: ExecutionEnvironment): Executor {
   const environment = { ...given, valueBytesMax: valueBytesWithin(service.resources.memory) };
   const run: Executor = (input, view) => {
-    const decode = (): Unit[] => decodeInput(input, service, executableOf);
+    const decode = () => restoreScripts(decodeInput(input, service, executableOf), environment.scripts, executableOf);
     const context = { view, clock: service.clock, environment };
     const isPending = view.leader?.isPending;
-    if (!isSlowToDecode(input))
-      return isPending === undefined ? withWaiting(decode(), context) : withoutWaiting(decode(), context, isPending);
+    if (!isSlowToDecode(input)) {
+      const units = decode();
+      if (units === undefined) return lacksScript;
+      return isPending === undefined ? withWaiting(units, context) : withoutWaiting(units, context, isPending);
+    }
     if (isPending !== undefined) return undefined;
     return afterNotice(service, input, decode).then((units) =>
-      afterNotice(service, input, () => withWaiting(units, context)),
+      units === undefined ? lacksScript : afterNotice(service, input, () => withWaiting(units, context)),
     );
   };
   return (input, view) => {

@@ -2,8 +2,7 @@
 import { Threshold } from '@holdfast/base';
 import { BoundedCache } from '../bounded-cache.ts';
 import type { Call } from '../commands/call.ts';
-import { shaOf } from '../lua/engine.ts';
-import { isScript } from './slow-units.ts';
+import { scriptShaOf } from './slow-units.ts';
 import type { RunHistory, Unit } from './unit.ts';
 
 /** A run that takes this long on the leader is slow. */
@@ -172,5 +171,5 @@ function shareOf({ costMs, sizeBytes }: LeaderRun): number {
 /** The SHA-1 of the first script in these units. */
 export function scriptOf(units: readonly Unit[], mayRunScript: (call: Call) => boolean): string | undefined {
   const call = units.find(({ calls }) => calls.some(mayRunScript))?.calls.find(mayRunScript);
-  return call && (isScript(call) ? shaOf(call.bytes(1)) : call.bytes(1).toString('latin1', 0, 40).toLowerCase());
+  return call && scriptShaOf(call);
 }

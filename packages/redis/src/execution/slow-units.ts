@@ -1,7 +1,7 @@
 /** Accounts for the time that units take to execute, on the node that executes them. */
 import type { SlowRequest } from '@holdfast/monitoring';
 import type { Call } from '../commands/call.ts';
-import { shaOf } from '../lua/engine.ts';
+import { shaOf } from '../lua/script-text.ts';
 import { EncodedReply, isError, type Reply, type ReplyError } from '../protocol/reply.ts';
 import { replyBytes } from '../protocol/reply-size.ts';
 import { Abort } from './interruptions.ts';
@@ -32,9 +32,9 @@ export function describeCalls(
   name: string,
   calls: readonly Call[],
 ): Pick<SlowRequest, 'protocol' | 'operation' | 'id' | 'script'> {
-  const script = calls.find(isScript);
+  const script = calls.find(namesScript);
   const id = (script ?? calls.find(({ keys }) => keys.length > 0))?.keys[0];
-  return { protocol: 'redis', operation: name.toUpperCase(), id, script: script && shaOf(script.bytes(1)) };
+  return { protocol: 'redis', operation: name.toUpperCase(), id, script: script && scriptShaOf(script) };
 }
 
 /** Scripts choose their own error messages, which may hold values, so only known prefixes are kept. */
@@ -45,7 +45,7 @@ export function outcomeOf(reply: Reply): string {
   return /^(LOADING|OOM|NOPERM|NOSCRIPT|WRONGTYPE|EXECABORT) /.exec(text)?.[1] ?? 'ERR';
 }
 
-/** EVALSHA has become EVAL by now, unless its script is unknown. */
+/** EVALSHA has become EVAL by now, unless its script is unknown or omitted. */
 export function isScript({ command: { name } }: Call): boolean {
   return name === 'eval' || name === 'eval_ro';
 }
@@ -53,4 +53,14 @@ export function isScript({ command: { name } }: Call): boolean {
 /** Whether the call still names its script by the SHA-1. */
 export function isScriptBySha({ command: { name } }: Call): boolean {
   return name === 'evalsha' || name === 'evalsha_ro';
+}
+
+export function namesScript(call: Call): boolean {
+  return isScript(call) || isScriptBySha(call);
+}
+
+/** Undefined if the argument of an EVALSHA is not a SHA-1. */
+export function scriptShaOf(call: Call): string | undefined {
+  if (isScript(call)) return shaOf(call.bytes(1));
+  return /^[\da-f]{40}$/.exec(call.bytes(1).toString('latin1', 0, 41).toLowerCase())?.[0];
 }

@@ -18,6 +18,8 @@ export interface Unit {
    * known yet. The leader may defer a much larger result. Without it, the leader logs a result of any size.
    */
   resultBytes?: number;
+  /** In the first unit of a request: nothing is executed unless the script of every EVALSHA is in the receiver's cache. */
+  omitsScripts?: boolean;
 }
 
 /** For client-side caching. */

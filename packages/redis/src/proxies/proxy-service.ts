@@ -37,8 +37,9 @@ import { authorize } from '../connection/refusal.ts';
 import { encodeInput, encodeOutput } from '../execution/codec.ts';
 import type { ExecutionEnvironment } from '../execution/keyspace.ts';
 import { readLocally } from '../execution/local-reads.ts';
+import { restoreScripts } from '../execution/omitted-scripts.ts';
 import { scriptOf } from '../execution/slow-runs.ts';
-import { describeCalls, isScript, isScriptBySha } from '../execution/slow-units.ts';
+import { describeCalls, isScriptBySha, namesScript } from '../execution/slow-units.ts';
 import { afterNotice, isSlowToDecode } from '../execution/stalls.ts';
 import { isRead, type Unit } from '../execution/unit.ts';
 import { environmentOf } from '../port-facts.ts';
@@ -93,7 +94,8 @@ export class ProxyService implements ProxyHandler {
 
   #execution(requester: Requester, encoded: Uint8Array): ProxiedCommand | Promise<ProxiedCommand> {
     const units = checkedUnits(encoded, requester);
-    if (!units.some(({ calls }) => calls.some(isScriptBySha))) return executing(requester.principal, units);
+    if (units[0]?.omitsScripts || !units.some(({ calls }) => calls.some(isScriptBySha)))
+      return executing(requester.principal, units);
     return this.#withScripts(units).then((bound) => executing(requester.principal, bound));
   }
 
@@ -188,8 +190,14 @@ export class ProxyService implements ProxyHandler {
   }
 
   async #read(requester: Requester, query: RequestOf<'redis-read'>, timeoutMs: number): Promise<Answers['redis-read']> {
-    const decode = () => this.#withScripts(checkedUnits(query.units, requester));
+    const decode = async () => {
+      const sent = checkedUnits(query.units, requester);
+      return sent[0]?.omitsScripts
+        ? restoreScripts(sent, this.#environment.scripts, executableOf)
+        : this.#withScripts(sent);
+    };
     const units = await (isSlowToDecode(query.units) ? afterNotice(this.#requests, query.units, decode) : decode());
+    if (units === undefined) return { output: encodeOutput([], []) };
     if (!units.every(isRead)) throw invalid('the request has a command that may write', 'send it with redis-write');
     const outcomes = await readLocally(units, {
       clock: this.#requests.clock,
@@ -251,7 +259,7 @@ function executing(principal: Principal, units: readonly Unit[]): ProxiedCommand
   const first = units[0]?.calls[0]?.command;
   // As on a node's own connections, the pops of blocked clients take no turns.
   const isPop = units[0]?.calls[0]?.blocking !== undefined && units[0]?.watched === undefined;
-  const [script, resultBytes] = [scriptOf(units, isScript), units[0]?.resultBytes];
+  const [script, resultBytes] = [scriptOf(units, namesScript), units[0]?.resultBytes];
   const runKind = first === undefined || isPop ? undefined : { name: first.name, script, resultBytes };
   return { type: 'execute', commands: units.length, reads: units.filter(isRead).length, input, runKind };
 }

@@ -180,7 +180,7 @@ export class ExecutionRound {
           (sum, { body }) => sum + COMMAND_OVERHEAD_BYTES + body.length,
           encoded.length,
         );
-        if (hasRoom && sizeBytes <= freeBytes) {
+        if (hasRoom && sizeBytes <= freeBytes && !effects.isDeferred) {
           flushes.push(...announced);
           this.#lastEffects = effects.operations;
           this.#position += 1;

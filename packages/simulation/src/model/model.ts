@@ -19,7 +19,7 @@ import { type Deletion, idsNamedBy, possiblyByUser } from './deletions.ts';
 import { History, isWithin, type Position } from './history.ts';
 import { Account, nameOfCommand, nameOfUnit } from './ledger.ts';
 import { describeKey, keyOfSession, PlainKeyspace } from './plain-keyspace.ts';
-import { isSameReply, respOf, script, service, type Unit, UnitRun } from './redis-units.ts';
+import { isSameReply, respOf, script, service, type Unit, UnitRun, withScriptText } from './redis-units.ts';
 import { type Restore, RestoreOracle, type RevisionOf } from './restore-oracle.ts';
 import { type Expected, Write } from './session-writes.ts';
 
@@ -309,13 +309,12 @@ export class Model {
     if (input === undefined) return undefined;
     const units: Unit[] = [];
     for (const { calls, watched, version } of decodeInput(input, service, executableOf)) {
-      const commands = calls.map(({ command, args }) => [
-        command.name,
-        ...args.slice(1).map((arg) => arg.toString('latin1')),
-      ]);
+      const commands = calls.map(({ command, args }) =>
+        withScriptText([command.name, ...args.slice(1).map((arg) => arg.toString('latin1'))]),
+      );
       const [first] = calls;
       const isForeign = commands.some(
-        ([name = '', text]) => (/^eval(_ro)?$/.test(name) && text !== script) || name === 'publish',
+        ([name = '', text]) => (name.startsWith('eval') && text !== script) || name === 'publish',
       );
       if (first === undefined || version !== 2 || isForeign) return undefined;
       const { requester, database } = first;

@@ -1,4 +1,5 @@
 /** Runs the product's Redis commands one at a time on a plain keyspace, and compares their replies with the node's. */
+import { createHash } from 'node:crypto';
 import type { Principal, Requester, RequestService } from '@holdfast/frontend';
 import { Call, executableOf, idsOfKeys, type Keyspace, type Reply, ReplyWriter } from '@holdfast/redis/simulated';
 import { ReplyError } from '@holdfast/redis/values';
@@ -25,6 +26,13 @@ while at <= #ARGV do
 end
 for i = 1, ARGV[2] == 'get' and 20000 or 0 do end
 return replies`;
+const scriptSha = createHash('sha1').update(script).digest('hex');
+
+/** Requests between nodes may name the script by its SHA-1. */
+export function withScriptText(words: Words): Words {
+  const [name = '', sha, ...rest] = words;
+  return name.startsWith('evalsha') && sha === scriptSha ? [name.replace('sha', ''), script, ...rest] : words;
+}
 
 /** As much of a node as commands on keys use. */
 export const service = {

@@ -32,6 +32,8 @@ export interface ExecuteCommand {
   readonly reads: number;
   /** Only the executor interprets it. */
   readonly input: Uint8Array;
+  /** Not encoded: the input to send after a deferral, if `input` omits something that the leader may lack. */
+  readonly fallbackInput?: (() => Uint8Array) | undefined;
 }
 
 /** An unconditional change of one key. */
@@ -45,12 +47,14 @@ export interface Effects {
   readonly causes: readonly { readonly id: string; readonly cause: ChangeCause }[];
   /** Not encoded: the leader logs these commands after the effects. */
   readonly flushes?: readonly FlushCommand[] | undefined;
+  /** Not encoded: the leader logs a deferral instead. */
+  readonly isDeferred?: boolean;
   /** Returned to the proposing node. */
   readonly output: Uint8Array;
 }
 
 /** Applied atomically, under one revision. */
-export interface EffectsCommand extends Omit<Effects, 'flushes'> {
+export interface EffectsCommand extends Omit<Effects, 'flushes' | 'isDeferred'> {
   readonly type: 'effects';
   /**
    * The state's revision that they were computed from. Without `dependencies`, nothing is applied at any other.
@@ -153,6 +157,10 @@ export const execute = systemWrite({
   type: 'execute',
   code: 142,
   since: sinceVersion.redisExecution,
-  request: request<ExecuteCommand>('execute', { commands: integer, reads: integer, input: bytes }),
+  request: request<Omit<ExecuteCommand, 'fallbackInput'>>('execute', {
+    commands: integer,
+    reads: integer,
+    input: bytes,
+  }),
   answer: effects.answer,
 });

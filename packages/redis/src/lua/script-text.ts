@@ -1,0 +1,19 @@
+import { createHash } from 'node:crypto';
+
+const shas = new WeakMap<Uint8Array, string>();
+
+/** A copy of a script's text for a cache. It is hashed only once, and requests may name it by its SHA-1. */
+export function cachedText(source: Uint8Array): Buffer {
+  // Not from Node's buffer pool, of which a short text would retain a whole slab.
+  const text = Buffer.from(new Uint8Array(source).buffer);
+  shas.set(text, shaOf(source));
+  return text;
+}
+
+export function isCachedText(source: Uint8Array): boolean {
+  return shas.has(source);
+}
+
+export function shaOf(source: Uint8Array): string {
+  return shas.get(source) ?? createHash('sha1').update(source).digest('hex');
+}
