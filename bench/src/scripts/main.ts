@@ -24,7 +24,7 @@ const usage = `usage: npm run bench:scripts -- [options]
 
   --beside DIR      also measure another built clone; the two take turns in both orders
   --rows NAMES      some of ${allRows.join()}
-  --seconds N       for each row and clone, after a warm-up of the same length (default: 6)
+  --seconds N       for each row and clone, after a warm-up of the same length (default: 5)
   --directory DIR   where the servers keep their data
 `;
 
@@ -126,7 +126,7 @@ async function main(): Promise<number> {
     return 0;
   }
   const rows = names('--rows', options.rows ?? allRows.join(), allRows);
-  const seconds = number('--seconds', options.seconds ?? '6', 1, 600);
+  const seconds = number('--seconds', options.seconds ?? '5', 1, 600);
   await installLibraries();
   console.log(machineLine());
   try {
