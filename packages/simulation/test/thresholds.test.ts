@@ -42,6 +42,7 @@ const RARE: Readonly<Record<string, ProfileOptions>> = {
   'redis.localNoticeMs': { workload: 'strings', nodes: 1 },
   'sessions.longOutputBytes': { workload: 'boundaries', nodes: 1 },
   'redis.slowRunMs': { workload: 'strings' },
+  'redis.sentScriptBytes': { workload: 'strings' },
   'redis.slowRunBudgetMs': { workload: 'strings', thresholds: ['redis.slowRunMs', 'redis.slowRunBudgetMs'] },
   'redis.proxyHoldMs': {
     workload: 'strings',
