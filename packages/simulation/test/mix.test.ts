@@ -66,11 +66,16 @@ describe('the requests that the mix draws', () => {
     for (const { kind, name } of Object.values(commandGroups).flat())
       assert.ok(kind !== 'keys' || name.startsWith('eval') || drawn.has(name), `${name} is never drawn`);
     const directory = new URL('../../redis/src/commands/', import.meta.url);
-    const files = readdirSync(new URL('collections/', directory)).map((file) => `collections/${file}`);
+    const files = ['collections/', 'streams/'].flatMap((path) =>
+      readdirSync(new URL(path, directory)).map((file) => path + file),
+    );
     for (const file of [...files, 'strings.ts', 'expiry.ts', 'keys.ts']) {
-      // BYRANK is the default order of ZRANGE, and no option.
+      // BYRANK is the default order of ZRANGE, and no option. HELP uses no key, and ID is part of a message.
       for (const [, option = ''] of readFileSync(new URL(file, directory), 'utf8').matchAll(/'([A-Z]{2,})'/g))
-        assert.ok(option === 'BYRANK' || drawn.has(option), `${option} of ${file} is never drawn`);
+        assert.ok(
+          ['BYRANK', 'HELP', 'ID'].includes(option) || drawn.has(option),
+          `${option} of ${file} is never drawn`,
+        );
     }
   });
 });

@@ -125,6 +125,13 @@ describe('a simulated cluster under all faults', function () {
     );
   });
 
+  it('hands the entries of streams to blocked clients through an upgrade', async () => {
+    await checkUntil(
+      { workload: 'streams', nodes: 3, proxies: 1, seconds: 2, faults: ['upgrade'] },
+      { streamDeliveries: 10 },
+    );
+  });
+
   it('withholds responses for longer than blocked clients and their pops wait', async () => {
     await checkUntil({ workload: 'queues', nodes: 1, seconds: 30, faults: ['timeout'] }, { outages: 3, unknown: 1 });
   });

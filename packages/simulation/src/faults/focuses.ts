@@ -2,11 +2,13 @@
  * Most bugs need a certain workload together with certain faults, which independent draws seldom combine. So each default
  * seed starts from such a combination, and adds workloads, faults and thresholds of its own.
  */
+import { sinceVersion } from '@holdfast/protocol';
 import { Random } from '../world/random.ts';
 import { type FaultKind, slowFaultKinds, type WorkloadKind, workloadKinds } from './kinds.ts';
 
 type Size =
   | 'entries'
+  | 'firstVersion'
   | 'tickMs'
   | 'engineWriteMsMax'
   | 'cleanupIntervalMs'
@@ -216,6 +218,15 @@ const focuses: readonly Focus[] = [
   { ...raft, faults: ['uptime-jump', 'transfer'], faultEveryMs: 1_500, fixed: quick(20) },
   { ...proxied, ...moves, workload: 'counters', fixed: quick(100) },
   { ...timed, faults: ['message-moves'], someThresholds: ['client.balanceMs'] },
+  { ...busy, workload: 'streams', seconds: 6, fixed: quick(200) },
+  { ...proxied, workload: 'streams', faults: [...outages, 'drain', 'isolation'], fixed: small(30) },
+  {
+    ...three,
+    workload: 'streams',
+    faults: ['upgrade', 'transfer'],
+    faultEveryMs: 700,
+    fixed: { ...quick(40), firstVersion: sinceVersion.streams - 1 },
+  },
 ];
 
 /** Each round of consecutive seeds has every focus once. Its other seeds draw everything, including the cluster's size. */

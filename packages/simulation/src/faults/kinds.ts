@@ -106,6 +106,7 @@ export const workloadKinds = [
   'quotas',
   'overload',
   'queues',
+  'streams',
   'tokens',
   'caching',
   'late-writes',

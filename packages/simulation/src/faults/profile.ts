@@ -121,7 +121,15 @@ const PROXY_CHANCE = 0.35;
 /** That a focus for three nodes runs on five. */
 const ENLARGED_CHANCE = 0.1;
 /** These keep to keys of their own, and inject few faults themselves. */
-const COMPANIONS: readonly WorkloadKind[] = ['queues', 'caching', 'notifications', 'iterators', 'tokens', 'quotas'];
+const COMPANIONS: readonly WorkloadKind[] = [
+  'queues',
+  'streams',
+  'caching',
+  'notifications',
+  'iterators',
+  'tokens',
+  'quotas',
+];
 /** The checks of these also hold if their keys are flushed or restored. */
 const RESTORE_COMPANIONS: readonly WorkloadKind[] = ['caching', 'iterators', 'tokens'];
 /** The load of a companion grows with the length of the run. */
@@ -237,7 +245,7 @@ export function profileOf(seed: number, options: ProfileOptions = {}): Profile {
     leaselessMachines: leases.pick([[], [], [], ['m2'], ['m1', 'm3']]),
     leasePromiseMs: leases.pick([20, 80, 80, 300]),
     // The proxy of a timed phase would have to wait for the upgrade.
-    firstVersion: faults.has('upgrade') && !isTimed ? machineVersionMax - 1 - random.below(3) : machineVersionMax,
+    firstVersion: faults.has('upgrade') && !isTimed ? machineVersionMax - 1 - random.below(4) : machineVersionMax,
     pageBytes: random.pick([128, 128, 256]),
     hasDiskEngine: random.chance(0.75),
     blockBytes: random.pick([256, 512, 2_048]),

@@ -5,6 +5,7 @@ import { engineReader } from './read-engine.ts';
 import { logReader } from './read-log.ts';
 import { snapshotReader } from './read-snapshot.ts';
 import { stateReader } from './read-state.ts';
+import { hyperLogLogReader, streamReader } from './read-values.ts';
 import type { FuzzReader } from './reader.ts';
 
 /** Every reader of stored bytes that is fuzzed; a new one is added here. */
@@ -21,5 +22,8 @@ export async function fuzzReaders(random: Random): Promise<readonly FuzzReader[]
     await backupReader('backup', random),
     await backupReader('sealed backup', random, keyring),
     await logRangeReader('part of the log', random),
+    streamReader('stream rows'),
+    hyperLogLogReader('sparse HyperLogLog', 40),
+    hyperLogLogReader('dense HyperLogLog', 4_000),
   ];
 }

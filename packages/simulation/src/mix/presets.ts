@@ -58,6 +58,17 @@ const presets: Partial<Record<WorkloadKind, Partial<Shape>>> = {
     burstMax: 2,
     rounds: 3,
   },
+  streams: {
+    callers: ['native', ...times(4, 'redis' as const)],
+    operations: ['get', 'meta', 'read-members', 'list', 'watch', 'touch', 'regenerate'],
+    commands: [
+      ...times(2, named(/ Streams$/)).flat(),
+      ...named(/^(pf\w+|del|rename|copy|pexpire) /),
+      ...times(6, named(/^(xadd|xgroup|xreadgroup) /)).flat(),
+    ],
+    keys: 4,
+    burstMax: 12,
+  },
   restores: {
     callers: ['native', 'http', 'redis', 'redis', 'native', 'http'],
     operations: [
@@ -77,13 +88,17 @@ export function drawShape(random: Random, { workload, companions, thresholds, pr
   const subset = <T>(all: readonly T[], share = random.pick([0.2, 0.5, 1])): T[] =>
     all.filter(() => random.chance(share));
   const isAlone = isPreset(workload) || workload === 'restores';
-  const groups = ['Keys', 'Expiry', ...subset(['Strings', 'Hashes', 'Lists', 'Sets', 'Sorted sets', 'Databases'], 0.4)];
+  const groups = [
+    'Keys',
+    'Expiry',
+    ...subset(['Strings', 'Hashes', 'Lists', 'Sets', 'Sorted sets', 'Streams', 'Databases'], 0.4),
+  ];
   // The keys of another workload must stay.
   const mayFlush = workload === 'restores' || (isAlone && companions.length === 0);
   const usable = redisCommands.filter(
     ({ name, group }) => groups.includes(group) && (mayFlush || !name.startsWith('flush')),
   );
-  const creators = usable.filter(({ name }) => /^(append|incr|hset|rpush|sadd|zadd)$/.test(name));
+  const creators = usable.filter(({ name }) => /^(append|incr|hset|rpush|sadd|zadd|xadd)$/.test(name));
   return {
     callers: [
       random.pick(['http', 'redis']),

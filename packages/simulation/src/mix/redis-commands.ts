@@ -1,10 +1,12 @@
 /** Draws every Redis command on keys, with all its options. */
+import { decodeStreamRow, formatStreamId } from '@holdfast/protocol';
 import { commandGroups } from '@holdfast/redis/simulated';
 import { idOf, typeOf } from '@holdfast/redis/values';
 import type { Words } from '../model/redis-units.ts';
 import { bytesOf, type Inputs } from './inputs.ts';
 
 const expiry = 'EX s|PX ms|EXAT at|PXAT atms';
+const trim = 'MAXLEN n|MAXLEN = 12|MINID id|MAXLEN ~ n LIMIT by';
 const zcombine = '2 k k [WEIGHTS n n] [AGGREGATE SUM|AGGREGATE MIN|AGGREGATE MAX]';
 
 /**
@@ -33,6 +35,8 @@ const syntax: Readonly<Record<string, string>> = {
   bitop: '(AND any k k|OR any k k|XOR any k k|NOT any k)',
   bitfield: 'k [OVERFLOW SAT|OVERFLOW FAIL] (SET|INCRBY) (u8|i16) n by [GET u8 n]',
   bitfield_ro: 'k GET (u8|i16) n',
+  pfadd: 'hll [m|v v|names]',
+  'pfcount pfmerge': 'hll [hll] [hll]',
   'incrby decrby': 'k by',
   incrbyfloat: 'k score',
   'hset hmset': 'k m v [m v|pairs]',
@@ -79,6 +83,22 @@ const syntax: Readonly<Record<string, string>> = {
   'zunionstore zinterstore': `any ${zcombine}`,
   zdiff: '2 k k [WITHSCORES]',
   zdiffstore: 'any 2 k k',
+  xadd: `k [NOMKSTREAM] [${trim}] (*|*|id|9-*) m v [m v]`,
+  xtrim: `k (${trim})`,
+  xlen: 'k',
+  xdel: 'k id [id]',
+  xrange: 'k (-|id) (+|id) [COUNT n]',
+  xrevrange: 'k (+|id) (-|id) [COUNT n]',
+  xsetid: 'k id [ENTRIESADDED by] [MAXDELETEDID id]',
+  // A blocked read of `$` or in a group is not atomic, so the workload `streams` checks those.
+  xread: '[COUNT n] (STREAMS k +|STREAMS k k 0 $|BLOCK 5 STREAMS k k id id|BLOCK 200 STREAMS k id)',
+  xreadgroup: 'GROUP g m [COUNT n] [NOACK] STREAMS (k >|k >|k 0|k k > id)',
+  xgroup: `(CREATE k g 0 MKSTREAM|CREATE k g 0|CREATE k g $|SETID k g id ENTRIESREAD n|DESTROY k g|CREATECONSUMER k g m|DELCONSUMER k g m)`,
+  xack: 'k g id [id id]',
+  xpending: 'k g [- + n|IDLE 0 id + n m]',
+  xclaim: 'k g m (0|by) id [id] [IDLE by|TIME atms] [RETRYCOUNT n] [FORCE] [JUSTID] [LASTID id]',
+  xautoclaim: 'k g m (0|by) (0|id) [COUNT n] [JUSTID]',
+  xinfo: '(STREAM k|STREAM k FULL|GROUPS k|CONSUMERS k g)',
   sort: 'k [BY lookup|ALPHA] [LIMIT n n] [GET lookup] [ASC|DESC] [STORE any]',
   sort_ro: 'k [BY lookup|ALPHA] [GET lookup]',
   copy: 'k k [DB db] [REPLACE]',
@@ -101,6 +121,7 @@ const types: Readonly<Record<string, string>> = {
   Lists: 'list',
   Sets: 'set',
   'Sorted sets': 'zset',
+  Streams: 'stream',
 };
 
 export interface RedisCommand {
@@ -127,6 +148,10 @@ export const redisCommands: readonly RedisCommand[] = Object.entries(syntax).fla
 
 const draws: Readonly<Record<string, (inputs: Inputs) => string | number | Words>> = {
   any: (inputs) => bytesOf(inputs.key()),
+  hll: (inputs) =>
+    bytesOf(inputs.key((key) => Buffer.from(inputs.session(key)?.data.subarray(0, 9) ?? 'HYLL').includes('HYLL'))),
+  g: ({ random }) => random.pick(['mail', 'mail', 'audit']),
+  id: (inputs) => inputs.random.pick([`9-${inputs.random.below(5)}`, ...entryIds(inputs)]),
   v: (inputs) => inputs.bytes(),
   m: (inputs) => bytesOf(inputs.name()),
   names: (inputs) => inputs.wideNames().slice(0, 16).map(bytesOf),
@@ -150,6 +175,13 @@ const draws: Readonly<Record<string, (inputs: Inputs) => string | number | Words
   pattern: ({ random }) => random.pick(['*', 'a/*', '*1']),
   lookup: ({ random }) => random.pick(['a/*', 'b/*', 'a/*->1']),
 };
+
+/** Of one of the streams that exist now. */
+function entryIds(inputs: Inputs): string[] {
+  const tree = inputs.session(inputs.key((key) => inputs.session(key)?.tree?.kind === 'stream'))?.tree;
+  const rows = tree?.kind === 'stream' ? tree.members.map(decodeStreamRow) : [];
+  return rows.flatMap((row) => ('id' in row ? formatStreamId(row.id) : []));
+}
 
 export function drawCommand(inputs: Inputs, { name, group, parts }: RedisCommand, database: number): Words {
   const suits = (key: string): boolean => {

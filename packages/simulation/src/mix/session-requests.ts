@@ -1,7 +1,8 @@
 /** Draws every operation on sessions, with all its options. */
 import {
-  basicKinds,
   type CollectionMember,
+  collectionKinds,
+  encodeStreamRow,
   encodeValue,
   type Guard,
   type Labels,
@@ -41,6 +42,15 @@ function changes(inputs: Inputs, mayUnset: boolean): Pick<RequestOf<'patch'>, 's
   const unset = mayUnset && inputs.option() ? [inputs.name()].filter((name) => !Object.hasOwn(set, name)) : [];
   const { type: _, id: __, ifRevision: ___, ...changed } = patchCommand('', { set, unset });
   return changed;
+}
+
+function streamRows(inputs: Inputs, withHead: boolean): CollectionMember[] {
+  const head = encodeStreamRow({ type: 'head', lastId: 9n, maxDeletedId: 0n, entriesAdded: 9n, nextNumber: 0 });
+  const entries = inputs.some(1, 8, () => {
+    const fields = [inputs.name(), inputs.value()].map((text) => Buffer.from(text));
+    return encodeStreamRow({ type: 'entry', id: BigInt(1 + inputs.random.below(9)), fields });
+  });
+  return withHead ? [head, ...entries] : entries;
 }
 
 function labels(inputs: Inputs): Labels {
@@ -130,13 +140,14 @@ export const sessionRequests: { readonly [T in SessionOperation]: Draw<T> } = {
   'load-members'(inputs) {
     const [id, baseId] = [inputs.key(), inputs.key((key) => inputs.session(key)?.tree !== undefined)];
     const base = inputs.option() ? { id: baseId, revision: inputs.revision(baseId) } : null;
-    const kind = (base && inputs.session(baseId)?.tree?.kind) ?? inputs.random.pick(basicKinds);
+    const kind = (base && inputs.session(baseId)?.tree?.kind) ?? inputs.random.pick(collectionKinds);
     const member = (name: string): CollectionMember => ({
       name: kind === 'list' ? none : kind === 'zset' ? Buffer.from(name) : encodeValue(name),
       value: kind === 'list' || kind === 'hash' ? encodeValue(inputs.value()) : none,
       score: kind === 'zset' ? inputs.random.below(3) : 0,
     });
-    const members = inputs.some(1, 8, () => member(inputs.name()));
+    const members =
+      kind === 'stream' ? streamRows(inputs, base === null) : inputs.some(1, 8, () => member(inputs.name()));
     const ifRevision = inputs.session(id) === undefined ? null : inputs.revision(id);
     return { type: 'load-members', id, ifRevision, kind, base, ttlMs: ttl(inputs), tags: tags(inputs), members };
   },

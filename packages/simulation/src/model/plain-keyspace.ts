@@ -1,9 +1,10 @@
 /** The keyspace on which the model runs Redis commands. It has no pages, caches, limits, watches or effects. */
-import { limits } from '@holdfast/protocol';
+import { type CollectionMember, limits, streamRowOverheadBytes } from '@holdfast/protocol';
 import {
   encodeSum,
   InlineHash,
   InlineSet,
+  type Keyspace,
   type Listing,
   type ListValue,
   type ScoredMember,
@@ -11,6 +12,7 @@ import {
 } from '@holdfast/redis/simulated';
 import { decodeText, decodeValue, encodeText, ReplyError, typeOf } from '@holdfast/redis/values';
 import type { Session, State } from './history.ts';
+import { changeMembers } from './trees.ts';
 
 type Hash = Map<string, Uint8Array>;
 /** A string is kept as MessagePack, because an increment preserves a native number. */
@@ -19,6 +21,7 @@ type Value =
   | { readonly type: 'hash'; readonly content: Hash }
   | { readonly type: 'set'; readonly content: Set<string> }
   | { readonly type: 'list'; readonly content: Buffer[] }
+  | { readonly type: 'stream'; readonly content: CollectionMember[] }
   | { readonly type: 'zset'; readonly content: ScoredMember[] };
 type Content<T extends Value['type']> = Extract<Value, { type: T }>['content'];
 
@@ -100,6 +103,18 @@ export class PlainKeyspace {
     return new PlainSortedSet(content, () => this.#changed(id, { type: 'zset', content }, content.length));
   }
 
+  streamAt(id: string): ReturnType<Keyspace['streamAt']> {
+    const content = this.#content(id, 'stream') ?? [];
+    return {
+      collection: new PlainRows(content, () => {}),
+      onRead: () => {},
+      apply: (change) => {
+        changeMembers('stream', content, [change]);
+        this.#changed(id, { type: 'stream', content }, content.length);
+      },
+    };
+  }
+
   /** @param expiresAt undefined: as before */
   set(id: string, bytes: Buffer, expiresAt?: number | null): void {
     const value = { type: 'string', content: encodeText(bytes) } as const;
@@ -173,6 +188,7 @@ export function keyOfSession(session: Session | undefined): Key | undefined {
 
 function valueOfSession({ data, tree }: Session): Value {
   if (tree?.kind === 'list') return { type: 'list', content: tree.members.map(({ value }) => decodeText(value)) };
+  if (tree?.kind === 'stream') return { type: 'stream', content: [...tree.members] };
   if (tree?.kind === 'zset')
     return { type: 'zset', content: tree.members.map(({ name, score }) => ({ member: Buffer.from(name), score })) };
   const type = typeOf(data);
@@ -194,6 +210,7 @@ function itemsOf({ type, content }: Value): string[] {
   if (type === 'hash') return Array.from(content, ([name, data]) => `${name}=${text(data)}`).sort();
   if (type === 'set') return [...content].sort();
   if (type === 'list') return content.map((element) => element.toString('latin1'));
+  if (type === 'stream') return content.map(({ name, value }) => Buffer.concat([name, value]).toString('latin1'));
   return content.map(({ member, score }) => `${member.toString('latin1')}=${score}`);
 }
 
@@ -233,6 +250,30 @@ class PlainList<Item> {
     const { length } = this.items.splice(Math.max(0, from), to - Math.max(0, from));
     if (length > 0) this.#onChange();
     return length;
+  }
+}
+
+/** The rows of a stream. They are sorted by name alone, so a score that sorts differently shows. */
+class PlainRows extends PlainList<CollectionMember> {
+  /** Decides how much `~` trims. */
+  get sizeBytes(): number {
+    const headerBytes = this.size < 16 ? 1 : 3;
+    return this.items.reduce(
+      (sum, row) => sum + row.name.length + row.value.length + streamRowOverheadBytes,
+      headerBytes,
+    );
+  }
+
+  find(name: Uint8Array): CollectionMember | undefined {
+    return this.items.find((row) => Buffer.compare(row.name, name) === 0);
+  }
+
+  has(name: Uint8Array): boolean {
+    return this.find(name) !== undefined;
+  }
+
+  countBelow(_score: unknown, name: Uint8Array, orEqual: boolean): number {
+    return this.items.filter((row) => Buffer.compare(row.name, name) < Number(orEqual)).length;
   }
 }
 

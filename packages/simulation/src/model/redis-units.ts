@@ -51,6 +51,8 @@ const candidates: Readonly<Record<string, (key: string) => Words>> = {
   zrandmember: (key) => ['zrange', key, '0', '-1', 'WITHSCORES'],
   randomkey: () => ['keys', '*'],
 };
+/** The columns that hold idle times, in the rows of XPENDING and XINFO CONSUMERS. */
+const idleTimes: Readonly<Record<string, readonly number[]>> = { xpending: [2], CONSUMERS: [5, 7] };
 const writer = new ReplyWriter();
 
 export function respOf(reply: Reply): Resp {
@@ -102,6 +104,8 @@ export class UnitRun {
     }
     if (unordered.test(name)) return isSameReply(leaves(actual).sort(), leaves(expected).sort()) ? actual : expected;
     if (name === 'memory' || name === 'object') return typeof actual === typeof expected ? actual : expected;
+    const idleColumns = this.#isTimeExact ? undefined : idleTimes[name === 'xinfo' ? key : name];
+    if (idleColumns && isSameReply(without(idleColumns, actual), without(idleColumns, expected))) return actual;
     const isLater = !this.#isTimeExact && /^p?ttl$/.test(name) && Number(actual) >= 0;
     return isLater && Number(actual) <= Number(expected) ? actual : expected;
   }
@@ -135,6 +139,11 @@ export function isSameReply(one: Resp, other: Resp): boolean {
   if (one instanceof Error && other instanceof Error) return one.message.split(' ')[0] === other.message.split(' ')[0];
   if (!Array.isArray(one) || !Array.isArray(other)) return one === other;
   return one.length === other.length && one.every((item, i) => isSameReply(item, other[i]));
+}
+
+function without(columns: readonly number[], rows: Resp): Resp {
+  const isKept = (item: Resp, at: number): boolean => typeof item !== 'number' || !columns.includes(at);
+  return Array.isArray(rows) ? rows.map((row) => (Array.isArray(row) ? row.filter(isKept) : row)) : rows;
 }
 
 function leaves(reply: Resp): Resp[] {

@@ -1,17 +1,33 @@
 /** Collections that the product stores as trees of pages, as plain arrays. */
-import type { CollectionKind, CollectionMember, MemberChange } from '@holdfast/protocol';
+import {
+  type CollectionKind,
+  type CollectionMember,
+  decodeStreamRow,
+  encodeValue,
+  formatStreamId,
+  type MemberChange,
+} from '@holdfast/protocol';
 import { encodeText } from '@holdfast/redis/values';
 import type { Session } from './history.ts';
 
 const none = new Uint8Array(0);
 
-/** Copies the bytes of the changes. */
 export function changeTree(
   kind: CollectionKind,
   before: readonly CollectionMember[],
   changes: Iterable<MemberChange>,
 ): Pick<Session, 'data' | 'tree'> {
   const members = [...before];
+  changeMembers(kind, members, changes);
+  return { tree: { kind, members }, data: nativeData(kind, kind === 'stream' ? entriesOf(members) : members) };
+}
+
+/** Copies the bytes of the changes. */
+export function changeMembers(
+  kind: CollectionKind,
+  members: CollectionMember[],
+  changes: Iterable<MemberChange>,
+): void {
   for (const change of changes) {
     if (change.type === 'remove') members.splice(change.from, change.to - change.from);
     else if (change.type === 'insert')
@@ -24,9 +40,19 @@ export function changeTree(
           : [];
       members.splice(at < 0 ? members.length : at, 1, ...added);
       if (kind === 'zset') members.sort((a, b) => a.score - b.score || Buffer.compare(a.name, b.name));
+      if (kind === 'stream') members.sort((a, b) => Buffer.compare(a.name, b.name));
     }
   }
-  return { tree: { kind, members }, data: nativeData(kind, members) };
+}
+
+/** Each value is a pair of an ID and its fields. */
+function entriesOf(rows: readonly CollectionMember[]): CollectionMember[] {
+  return rows.flatMap((member) => {
+    const row = decodeStreamRow(member);
+    if (row.type !== 'entry') return [];
+    const value = Buffer.concat([Uint8Array.of(0x92), encodeValue(formatStreamId(row.id)), member.value]);
+    return { name: none, value, score: 0 };
+  });
 }
 
 /** As MessagePack: a map, an array, or an array of pairs of member and score. */

@@ -22,6 +22,7 @@ import { restoreBugs } from './restores.ts';
 import { sessionBugs } from './sessions.ts';
 import { slowNodeBugs } from './slow-nodes.ts';
 import { storageBugs } from './storage.ts';
+import { streamBugs } from './streams.ts';
 import { timeBugs } from './time.ts';
 import { unaimedBugs } from './unaimed.ts';
 
@@ -48,6 +49,7 @@ export const plantedBugs: readonly PlantedBug[] = [
   ...slowNodeBugs,
   ...collectionBugs,
   ...blockingPopBugs,
+  ...streamBugs,
   ...quotaBugs,
   ...edgeBugs,
   ...timeBugs,

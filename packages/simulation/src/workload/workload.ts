@@ -10,6 +10,7 @@ import { Mix } from '../mix/mix.ts';
 import { CachingWorkload } from '../redis/caching-workload.ts';
 import { NotificationWorkload } from '../redis/notification-workload.ts';
 import { QueueWorkload } from '../redis/queue-workload.ts';
+import { StreamWorkload } from '../redis/stream-workload.ts';
 import type { World } from '../world/world.ts';
 import { Client } from './client.ts';
 import { Iterators } from './iterators.ts';
@@ -101,6 +102,8 @@ function scenarioOf(kind: WorkloadKind, world: World, machines: readonly Machine
       return new Iterators(world, machines, random);
     case 'queues':
       return new QueueWorkload(world, machines, random);
+    case 'streams':
+      return new StreamWorkload(world, machines, random);
     case 'caching':
       return new CachingWorkload(world, machines, random);
     case 'notifications':

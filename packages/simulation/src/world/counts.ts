@@ -29,6 +29,8 @@ export function newCounts() {
     unknownProxyWrites: 0,
     /** Keyspace notifications and messages that subscribers got. */
     notifications: 0,
+    /** Entries that blocked readers and consumers of streams got. */
+    streamDeliveries: 0,
     tokensCreated: 0,
     tokenRefusals: 0,
     /** Uses of a token, long after its revocation, that a node could neither refuse nor serve. */

@@ -1,0 +1,190 @@
+import { sinceVersion } from '@holdfast/protocol';
+import type { Machine } from '../cluster/machine.ts';
+import { Violation } from '../invariants/violation.ts';
+import { show } from '../model/compare.ts';
+import type { Scenario } from '../workload/scenario.ts';
+import type { Random } from '../world/random.ts';
+import type { World } from '../world/world.ts';
+import { Connection, type RedisOutcome } from './connection.ts';
+import type { Resp } from './resp-client.ts';
+import { type RedisTarget, simulatedTarget } from './simulated-target.ts';
+
+const RETRY_MS = 150;
+/** After the faults have ended. */
+const WAKE_WITHIN_MS = 50_000;
+
+/** An entry's ID, its field and its value, separated by commas. */
+type Entry = string;
+
+/** What one consumer got. Undefined: its outcome is unknown. */
+type Delivery = readonly Entry[] | undefined;
+
+/**
+ * Hands the entries of streams to blocked readers and consumer groups. Each round has a stream of its own, where no later
+ * entry can hide a missed wake-up. The checks use neither the model's keys nor the product's commands to compute a result.
+ */
+export class StreamWorkload implements Scenario {
+  readonly #world: World;
+  readonly #machines: readonly Machine[];
+  readonly #target: RedisTarget;
+  readonly #random: Random;
+  readonly #waiting = new Map<Connection, string>();
+  #count = 0;
+  #stoppedAtMs = Number.POSITIVE_INFINITY;
+  #isDataLost = false;
+
+  constructor(world: World, machines: readonly Machine[], random: Random) {
+    this.#world = world;
+    this.#machines = machines;
+    this.#random = random;
+    this.#target = simulatedTarget(world, machines, random);
+  }
+
+  async run(): Promise<void> {
+    const { nowMs, sleep, pause } = this.#target;
+    const repeat = async (): Promise<true> => {
+      for (await pause(); nowMs() < this.#stoppedAtMs; await pause()) await this.#round();
+      return true;
+    };
+    const rounds = repeat();
+    while (!(await Promise.race([rounds, sleep(1_000)])) && !this.#isDataLost) {
+      if (nowMs() > this.#stoppedAtMs + WAKE_WITHIN_MS)
+        throw new Violation('blocked clients are woken', `clients still wait for ${show([...this.#waiting.values()])}`);
+    }
+  }
+
+  stop(): void {
+    this.#stoppedAtMs = this.#target.nowMs();
+    // Clients stop before healing only if the cluster loses data with its quorum.
+    this.#isDataLost = !this.#world.hasHealed;
+  }
+
+  async readAll(): Promise<void> {}
+
+  async #round(): Promise<void> {
+    const random = this.#random;
+    const key = `stream:${this.#target.nowMs()}:${this.#count++}`;
+    const count = random.pick([1, 2, 4]);
+    const producer = new Connection(this.#world, this.#target);
+    // Most clients wait on the same node, where they share reads.
+    const machines = [...this.#machines, ...Array<Machine>(8).fill(random.pick(this.#machines))];
+    const connect = () => new Connection(this.#world, simulatedTarget(this.#world, machines, random));
+    // These wait before the stream exists, and so also across the switch to a version with streams.
+    const readers = [1, 1, 100].map((limit) => this.#follow(connect(), key, limit, count));
+    const groups = ['mail', 'audit'].slice(random.below(3));
+    for (const group of groups) await this.#retry(producer, `XGROUP CREATE ${key} ${group} 0 MKSTREAM`);
+    const consumers = groups.map((group) =>
+      Promise.all(Array.from({ length: count }, (_, name) => this.#consume(connect(), key, group, name))),
+    );
+    await this.#target.sleep(random.between(0, random.pick([5, 500, 2_000])));
+    const added: Entry[] = [];
+    while (added.length < count) added.push(await this.#add(producer, key));
+    const [followed, deliveries] = await Promise.all([Promise.all(readers), Promise.all(consumers)]);
+    if (random.chance(0.3)) await this.#readNewest(connect(), producer, key, added);
+
+    const pending: Resp[] = [];
+    for (const group of groups) pending.push(await this.#retry(producer, `XPENDING ${key} ${group} - + 1000`));
+    const stored = ((await this.#retry(producer, `XRANGE ${key} - +`)) as Resp[]).map(String);
+    checkEntries(key, stored, added, followed);
+    for (const [at, delivered] of deliveries.entries()) checkGroup(key, stored, delivered, pending[at] as Resp[][]);
+    this.#world.counts.streamDeliveries += [followed, deliveries].flat(3).filter(Boolean).length;
+  }
+
+  /** Tries new values until one is acknowledged. */
+  async #add(redis: Connection, key: string): Promise<Entry> {
+    for (; ; await this.#target.sleep(RETRY_MS)) {
+      const value = this.#count++;
+      const command = `XADD ${key} * n ${value}`;
+      const script = `EVAL return(redis.call(unpack(ARGV))) 0 ${command}`;
+      const outcome = await this.#send(redis, ...this.#random.pick([[command], [script], [command, `XLEN ${key}`]]));
+      if (typeof outcome === 'string') continue;
+      if (!this.#hasStreams) throw new Violation('streams wait for the upgrade', `${command} has succeeded`);
+      return `${[outcome.reply].flat()[0]},n,${value}`;
+    }
+  }
+
+  /** Reads from the beginning, and after each reply or failure continues behind its last entry. */
+  async #follow(redis: Connection, key: string, limit: number, count: number): Promise<Entry[]> {
+    const entries: Entry[] = [];
+    while (entries.length < count) {
+      const after = idOf(entries.at(-1) ?? '0');
+      const streams = this.#random.pick([`${key} ${after}`, `${key}:empty ${key} $ ${after}`]);
+      entries.push(...entriesIn(await this.#retry(redis, `XREAD COUNT ${limit} BLOCK 0 STREAMS ${streams}`)));
+    }
+    return entries;
+  }
+
+  /** Takes one entry. Some consumers time out first, and must not take an entry or a wake-up with them. */
+  async #consume(redis: Connection, key: string, group: string, name: number): Promise<Delivery> {
+    for (; ; await this.#target.sleep(RETRY_MS)) {
+      const timeoutMs = this.#random.pick([0, 0, 0, 2, 10]);
+      const command = `XREADGROUP GROUP ${group} ${name} COUNT 1 BLOCK ${timeoutMs} STREAMS ${key} >`;
+      const outcome = await this.#send(redis, command);
+      if (outcome === 'info') return undefined;
+      if (outcome !== 'fail') return outcome.reply === null && timeoutMs > 0 ? [] : entriesIn(outcome.reply);
+      // A lowered limit on changed members refuses every delivery.
+      if (this.#random.chance(0.2)) return [];
+    }
+  }
+
+  /** A client cannot know when `$` is resolved, so entries are added until the reader gets one. */
+  async #readNewest(reader: Connection, producer: Connection, key: string, added: Entry[]): Promise<void> {
+    const earlier = [...added];
+    const read = this.#retry(reader, `XREAD BLOCK 0 STREAMS ${key} $`).then(entriesIn);
+    while (!(await Promise.race([read, this.#target.sleep(400)]))) added.push(await this.#add(producer, key));
+    const old = (await read).find((entry) => earlier.includes(entry));
+    if (old !== undefined) throw new Violation('entries arrive once and in order', `${key}: $ returns ${old}`);
+  }
+
+  async #retry(redis: Connection, command: string): Promise<Resp> {
+    for (; ; await this.#target.sleep(RETRY_MS)) {
+      const outcome = await this.#send(redis, command);
+      if (typeof outcome !== 'string') return outcome.reply;
+    }
+  }
+
+  /** Never resolves after a loss of data, which ends the round without a check. */
+  async #send(redis: Connection, ...commands: readonly string[]): Promise<RedisOutcome> {
+    this.#waiting.set(redis, commands.join());
+    const outcome = await redis.send(...commands.map((command) => command.split(' ')));
+    if (this.#isDataLost) return new Promise(() => {});
+    if (typeof outcome === 'string') return outcome;
+    this.#waiting.delete(redis);
+    const error = [outcome.reply].flat().find((item) => item instanceof Error);
+    if (error === undefined || error.message.startsWith('BUSYGROUP')) return outcome;
+    throw new Violation('valid writes succeed', `${commands} returns ${show(error)}`);
+  }
+
+  get #hasStreams(): boolean {
+    return this.#world.model.history.at().version >= sinceVersion.streams;
+  }
+}
+
+function idOf(entry: Entry): string {
+  return entry.split(',')[0] ?? '';
+}
+
+/** For a read that has no timeout, or has not reached it. */
+function entriesIn(reply: Resp): Entry[] {
+  const entries = (reply as [string, Resp[]][] | null)?.flatMap(([, all]) => all.map(String)) ?? [];
+  if (entries.length === 0) throw new Violation('blocked clients are woken', `a read ends with ${show(reply)}`);
+  return entries;
+}
+
+/** The stream holds no value twice and all acknowledged entries in their order, and each reader has seen a prefix of it. */
+function checkEntries(key: string, stored: Entry[], added: Entry[], followed: Entry[][]): void {
+  const isComplete = String(stored.filter((entry) => added.includes(entry))) === String(added);
+  const isUnique = new Set(stored.map((entry) => entry.split(',')[2])).size === stored.length;
+  if (isComplete && isUnique && followed.every((seen) => seen.every((entry, at) => entry === stored[at]))) return;
+  throw new Violation('entries arrive once and in order', show({ key, stored, added, followed }));
+}
+
+/** A prefix of the stream is pending, each entry after one delivery, for the consumer that got it or was left in doubt. */
+function checkGroup(key: string, stored: Entry[], deliveries: Delivery[], pending: Resp[][]): void {
+  const isPrefix = pending.every(([id, , , count], at) => id === idOf(stored[at] ?? '') && count === 1);
+  const isOwned = deliveries.every((delivered, name) => {
+    const owned = stored.filter((_, at) => pending[at]?.[1] === String(name));
+    return owned.length <= 1 && String(owned) === String(delivered ?? owned);
+  });
+  if (!isPrefix || !isOwned) throw new Violation('one delivery per group', show({ key, stored, deliveries, pending }));
+}
