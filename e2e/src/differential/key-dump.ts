@@ -7,11 +7,12 @@ import type { Resp, RespClient } from '../../../packages/redis/test/resp-client.
 /** Those that the random commands select. */
 const DATABASES = ['0', '1'];
 const readers: Readonly<Record<string, readonly string[]>> = {
-  '+string': ['GET'],
-  '+hash': ['HGETALL'],
-  '+set': ['SMEMBERS'],
-  '+list': ['LRANGE', '0', '-1'],
-  '+zset': ['ZRANGE', '0', '-1', 'WITHSCORES'],
+  '+string': ['GET', 'key'],
+  '+hash': ['HGETALL', 'key'],
+  '+set': ['SMEMBERS', 'key'],
+  '+list': ['LRANGE', 'key', '0', '-1'],
+  '+zset': ['ZRANGE', 'key', '0', '-1', 'WITHSCORES'],
+  '+stream': ['XINFO', 'STREAM', 'key', 'FULL', 'COUNT', '0'],
 };
 
 /** A long text becomes its ends, its length and a hash, so that a difference can be printed. */
@@ -34,8 +35,8 @@ export async function dumpKeys(connection: RespClient, keys?: readonly string[])
     for (const key of keys ?? (await allKeys(connection))) {
       const type = await call(connection, ['TYPE', key]);
       if (type === '+none' && keys !== undefined) continue;
-      const [name = '', ...rest] = readers[String(type)] ?? assert.fail(`a listed key has the type ${type}`);
-      const args = [name, key, ...rest];
+      const reader = readers[String(type)] ?? assert.fail(`a listed key has the type ${type}`);
+      const args = reader.with(reader.indexOf('key'), key);
       const value = comparable(await call(connection, args), { args });
       const expires = (await call(connection, ['TTL', key])) !== ':-1';
       dump[`${database} ${abridged(key)}`] = [type, expires ? 'expires' : 'persists', abridged(value)];

@@ -7,7 +7,7 @@ import type { RoundContext } from './round-context.ts';
 const KEY_BYTES_MAX = 32_768;
 const TEXT_BYTES_MAX = 66_000;
 /** As many as the commands use. */
-const KEYS = 20;
+const KEYS = 24;
 const BYTE_ORDER_MARK = '\xef\xbb\xbf';
 
 export async function runRedisWorkload(context: RoundContext, name: string): Promise<void> {
@@ -28,7 +28,7 @@ export async function runRedisWorkload(context: RoundContext, name: string): Pro
   const own = { key, texts: Array.from({ length: 12 }, () => latin1(random.pick([300, TEXT_BYTES_MAX]))) };
   using twin = new RedisTwin(context, random, keys);
   while (!context.isOver()) {
-    const subject = random.pick(['keys', 'collections'] as const);
+    const subject = random.pick(['keys', 'collections', 'streams'] as const);
     const workload = { seed: 1 + random.below(2 ** 20), count: 100, subject, isBefore72: context.isBefore72, own };
     const units = unitsOf(commandsBy(workload));
     while (units.length > 0 && !context.isOver()) await twin.pipeline(units.splice(0, random.pick([1, 3, 20])));

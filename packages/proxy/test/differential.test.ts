@@ -14,6 +14,7 @@ describe('the replies of a proxy to random commands', () => {
   for (const [subject, version] of [
     ['keys', '2'],
     ['collections', '3'],
+    ['streams', '3'],
   ] as const) {
     it(`are those of redis-server for ${subject} in RESP${version}`, async function () {
       if (!isRedisInstalled) skip(this, 'requires redis-server');

@@ -69,3 +69,27 @@ export const exactCollectionForms = forms(`
 `);
 
 export const redis72Forms = forms('ZRANK z m WITHSCORE|ZREVRANK z m WITHSCORE');
+
+export const growingStreamForms = forms(`
+  XADD st next f v|XADD st next f v m m|XADD st 3-* m m|XGROUP CREATE st group 0 MKSTREAM
+  XREADGROUP GROUP group consumer COUNT 2 STREAMS st >
+`);
+
+/** None depends on the time, or on how much `~` trims. Before 7.2, XSETID also accepts an ID below a deleted one. */
+export const streamForms = forms(`
+  XADD st id f v|XADD st NOMKSTREAM next f v|XADD st MAXLEN r next f v|XADD st MINID = id next f v|XADD st next f v f
+  XTRIM st MAXLEN r|XTRIM st MINID id|XTRIM st MAXLEN 5 LIMIT i|XTRIM st MAXLEN ~ 9999 LIMIT i|XDEL st id id|XLEN st
+  XRANGE st - +|XRANGE st edge edge|XRANGE st edge + COUNT i|XREVRANGE st edge edge|XREVRANGE st + edge COUNT i
+  XREAD STREAMS st id|XREAD COUNT i STREAMS st st id $|XREAD COUNT 2 STREAMS st st 0 0|XREAD STREAMS st >
+  XSETID st 3-9|XSETID st 3-9 ENTRIESADDED r MAXDELETEDID id|XINFO STREAM st|XINFO STREAM st FULL COUNT r|XINFO GROUPS st
+  XGROUP CREATE st group $|XGROUP CREATE st group id ENTRIESREAD i|XGROUP SETID st group id|XGROUP DESTROY st group
+  XGROUP SETID st group $ ENTRIESREAD i|XGROUP DELCONSUMER st group consumer|XINFO CONSUMERS st group
+  XREADGROUP GROUP group consumer NOACK COUNT i STREAMS st >|XREADGROUP GROUP group consumer STREAMS st st > id
+  XREADGROUP GROUP group consumer COUNT i STREAMS st 0|XACK st group id id id|XPENDING st group
+  XPENDING st group edge edge r|XPENDING st group IDLE 0 - + 9 consumer|XPENDING st group IDLE 9000000 - + 9
+  XCLAIM st group consumer 0 id id id|XCLAIM st group consumer 0 id id FORCE JUSTID LASTID id
+  XCLAIM st group consumer 0 id id RETRYCOUNT i IDLE 5|XCLAIM st group consumer 9000000 id id
+  XAUTOCLAIM st group consumer 0 edge COUNT i|XAUTOCLAIM st group consumer 0 0 JUSTID|XAUTOCLAIM st group consumer 9000000 -
+  DEL st|TYPE st|EXPIRE st t|TTL st|RENAME st st|COPY st st REPLACE|GET st|LLEN st|XLEN hll|PFCOUNT st|DEL st hll
+  PFADD hll m|PFADD hll members|PFADD hll|PFCOUNT hll|PFCOUNT hll hll|PFMERGE hll hll hll|GET hll
+`);

@@ -32,7 +32,7 @@ describe('the replies of the Redis port', function () {
   for (const seed of process.env.HOLDFAST_SEEDS?.split(',').map(Number) ?? [1, 2, 3, 4, 7]) {
     const readsState = seed % 7 === 0;
     const version = 2 + (seed % 2);
-    for (const subject of ['keys', 'bits', 'collections'] as const) {
+    for (const subject of ['keys', 'bits', 'collections', 'streams'] as const) {
       it(`are those of redis-server for ${subject} in RESP${version}, seed ${seed}${readsState ? ', as is the state after each' : ''}`, async () => {
         using ours = new RespClient((readsState ? leader : follower).port);
         using theirs = new RespClient(reference.port);

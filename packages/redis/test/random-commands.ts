@@ -4,8 +4,10 @@ import {
   collectionForms,
   exactCollectionForms,
   growingForms,
+  growingStreamForms,
   keyForms,
   redis72Forms,
+  streamForms,
 } from './command-forms.ts';
 
 export interface Command {
@@ -17,7 +19,7 @@ export interface Command {
 interface Workload {
   readonly seed: number;
   readonly count: number;
-  readonly subject: 'keys' | 'bits' | 'collections';
+  readonly subject: 'keys' | 'bits' | 'collections' | 'streams';
   readonly isBefore72: boolean;
   /** For one of several clients of a server. Its commands use only its own keys, and do not watch them. */
   readonly own?: OwnInputs;
@@ -46,6 +48,7 @@ const values = ['', 'a', 'text', '10', '-7', '007', '3.5', ' 1', unicode, '92233
 /** Binary members, and members that do not fit in a page. */
 const rareMembers = [...values, '\xff\xfe', '\x11a', 'x'.repeat(1_500), 'x'.repeat(9_000)];
 const rareScores = ['inf', '-inf', '+Infinity', '1e3', '0x10', '.5', '1700000000000'];
+const rareIds = ['0', '2', '0-0', '1-', 'x', '-1', '2-18446744073709551615', '18446744073709551616-0'];
 const wrongArguments = [
   '',
   'x',
@@ -95,6 +98,7 @@ function placeholders(random: Random, own: OwnInputs | undefined): Readonly<Reco
   const score = () => (random(30) === 0 ? pick(random, rareScores) : String((random(81) - 40) / 4));
   const many = (one: () => string | string[]) => () =>
     Array.from({ length: 1 + random(pick(random, [5, 60, 400])) }, one).flat();
+  const id = () => (random(25) === 0 ? pick(random, rareIds) : `${pick(random, [1, 2, 3, 3, 3])}-${random(10)}`);
   return {
     k: () => named(`key:${random(6)}`),
     number: () => named('number'),
@@ -124,6 +128,13 @@ function placeholders(random: Random, own: OwnInputs | undefined): Readonly<Reco
     int: () => pick(random, ['i', 'u']) + pick(random, [1, 4, 8, 16, 33, 63, 64]),
     position: () => pick(random, [`#${random(4)}`, String(random(40))]),
     operand: () => String(pick(random, [1n, -1n]) * (2n ** pick(random, [0n, 3n, 7n, 16n, 62n]) - BigInt(random(2)))),
+    st: () => named(`stream:${random(2)}`),
+    hll: () => named(`hll:${random(2)}`),
+    id,
+    next: () => `${1 + random(3)}-*`,
+    edge: () => (random(4) === 0 ? pick(random, ['-', '+']) : pick(random, ['', '(']) + id()),
+    group: () => pick(random, ['mail', 'mail', 'mail', '\xff\0']),
+    consumer: () => pick(random, ['ann', 'bob', '', unicode]),
     members: many(member),
     fields: many(() => [member(), member()]),
     scored: many(() => [score(), member()]),
@@ -133,6 +144,7 @@ function placeholders(random: Random, own: OwnInputs | undefined): Readonly<Reco
 
 function randomForm(random: Random, { subject, isBefore72, own }: Workload): readonly string[] {
   if (subject === 'bits') return pick(random, bitForms);
+  if (subject === 'streams') return pick(random, random(5) < 2 ? growingStreamForms : streamForms);
   if (subject === 'keys') return pick(random, random(8) === 0 ? bitForms : keyForms);
   if (random(6) === 0) return pick(random, growingForms);
   if (random(5) === 0) return pick(random, exactCollectionForms);
@@ -161,8 +173,10 @@ export function commandsBy(workload: Workload): readonly Command[] {
     const parts = Array.from({ length: 1 + random(5) }, () =>
       random(10) === 0 ? fill(['SELECT', String(random(2))]) : plain(),
     );
+    // A Lua table does not keep the order of a map.
+    const hasMaps = parts.some(({ args: [name = ''] }) => /^X(READ|INFO)/.test(name));
     const calls = parts.flatMap(({ args }) => [String(args.length), ...args]);
-    return { args: ['EVAL', `redis.setresp(${2 + random(2)}) ${script}`, '0', ...calls], parts };
+    return { args: ['EVAL', `redis.setresp(${hasMaps ? 2 : 2 + random(2)}) ${script}`, '0', ...calls], parts };
   };
   const one = () => (random(10) === 0 ? scripted() : plain());
   const commands: Command[] = [];

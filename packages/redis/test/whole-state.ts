@@ -17,7 +17,7 @@ for database = tonumber(ARGV[1]), 0, -1 do
   end
   for _, key in ipairs(keys) do
     local reader = readers[redis.call('TYPE', key).ok]
-    table.insert(reads, {reader[1], key, unpack(reader, 2)})
+    table.insert(reads, reader and {reader[1], key, unpack(reader, 2)} or {'XINFO', 'STREAM', key, 'FULL', 'COUNT', '0'})
     table.insert(reads, {'TTL', key})
   end
 end
