@@ -39,8 +39,9 @@ export const releaseProofs: Readonly<Record<string, ProgramProof>> = {
     requires: 'DIR',
   },
   upgrade: {
-    does: 'Upgrades from 0.6.0, built in DIR, at versions 6 to 3: holds, catches up, rolls back and switches, under load; then with proxies of both releases, which needs systemd-socket-activate.',
-    passesIf: 'no acknowledged native or Redis write is lost, and the replicas agree after every restart',
+    does: 'Upgrades from 0.6.0, built in DIR, at versions 6 to 3: holds, catches up, rolls back and switches, under load; also without a hold, and with proxies of both releases, which needs systemd-socket-activate.',
+    passesIf:
+      'no acknowledged native or Redis write is lost, the replicas agree after every restart, and streams are refused until the switch',
     minutes: 5,
     program: 'e2e/src/upgrade/main.ts',
     requires: 'DIR',

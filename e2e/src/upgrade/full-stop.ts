@@ -11,11 +11,12 @@ import { freePort } from '../free-port.ts';
 import { Program } from '../program.ts';
 import { print } from '../proofs/telling.ts';
 import { sleep, until } from '../waiting.ts';
+import { untilSwitched } from './loaded-cluster.ts';
 import { RedisWriter } from './redis-writer.ts';
 import {
   hasListeners,
-  hasNewestVersion,
   hasPeerProtocol,
+  hasProxy,
   hasRowLayout,
   isPrevious,
   released,
@@ -47,11 +48,10 @@ await redis?.stop();
 if (!isPrevious) await refusesRunningCluster();
 await Promise.all([n1.stop(), n2.kill(), n3.stop()]);
 await Promise.all([start(n1), start(n2)]);
-if (!hasNewestVersion) await waitsForLastMember();
+await waitsForLastMember();
 if (!isPrevious) await refusesLastMember();
 await start(n3);
-for (const node of hasNewestVersion ? [] : [n1, n2, n3])
-  await until('the switch is logged', async () => /switched to state machine version 6/.test(node.stderr), TIMEOUT_MS);
+await untilSwitched([n1, n2, n3]);
 // A node that could not read its directory would have rejoined under a new id.
 assert.deepEqual(JSON.parse(await run('members', '--json')), JSON.parse(members));
 for (const { stderr } of [n1, n2, n3]) assert.doesNotMatch(stderr, /damaged|rebuilding/);
@@ -60,8 +60,8 @@ await run('check');
 print(`full stop: ${expected.length} sessions and ${(await redis?.verify()) ?? 0} Redis writes are on every node`);
 
 await servesReleasedClients();
-if (hasNewestVersion) await withProxy(released, servesReleasedProxy);
-else await refusesReleasedJoiner();
+if (hasProxy) await withProxy(released, servesReleasedProxy);
+await refusesReleasedJoiner();
 await Promise.all([n1.stop(), n2.stop(), n3.stop()]);
 await restoresBackup();
 

@@ -3,6 +3,7 @@ import { randomBytes } from 'node:crypto';
 import { watch } from 'node:fs';
 import { join } from 'node:path';
 import { Client } from '@holdfast/client';
+import { machineVersionMax } from '@holdfast/protocol';
 import { AcknowledgedWriter, missingSessions } from '../acknowledged-writer.ts';
 import { type ClusterProcess, holdfast, NodeProcess } from '../cluster-process.ts';
 import { freePort } from '../free-port.ts';
@@ -52,6 +53,10 @@ export class LoadedCluster implements AsyncDisposable {
   async start(node: NodeProcess, flags: readonly string[], executable?: string): Promise<void> {
     await node.start([...commonFlags(this.#redisAddresses.get(node)), ...flags], executable);
     await this.settle();
+  }
+
+  redisAddress(node: NodeProcess): string {
+    return this.#redisAddresses.get(node) ?? assert.fail(`${node.name} is not a member`);
   }
 
   /** Adds a writer for each proxy. */
@@ -127,6 +132,11 @@ export class LoadedCluster implements AsyncDisposable {
     const { equal, nodes } = await this.#admin.check();
     assert.ok(equal && nodes.every(({ shardHashes }) => shardHashes !== null), JSON.stringify(nodes));
   }
+}
+
+export async function untilSwitched(nodes: readonly NodeProcess[]): Promise<void> {
+  const line = `switched to state machine version ${machineVersionMax}`;
+  await until('the switch is logged', async () => nodes.every(({ stderr }) => stderr.includes(line)), TIMEOUT_MS);
 }
 
 function commonFlags(redisAddress = ''): string[] {

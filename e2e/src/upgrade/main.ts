@@ -1,7 +1,7 @@
 /**
  * A rolling upgrade, a rollback and a second upgrade, all under load. The part `v6` starts from the previous release's
- * state machine version. `v5` to `v3` start from clusters that it holds at earlier ones, and end with the switch.
- * The part `proxies` follows the manual.
+ * state machine version. `v5` to `v3` start from clusters that it holds at earlier ones. All end with the switch, which
+ * `unheld` reaches without `--hold-upgrade`. The part `proxies` follows the manual.
  */
 import assert from 'node:assert/strict';
 import { rename } from 'node:fs/promises';
@@ -12,8 +12,9 @@ import { ClusterProcess, holdfast, NodeProcess } from '../cluster-process.ts';
 import { freePort } from '../free-port.ts';
 import { print } from '../proofs/telling.ts';
 import { until } from '../waiting.ts';
-import { LoadedCluster, TIMEOUT_MS } from './loaded-cluster.ts';
+import { LoadedCluster, TIMEOUT_MS, untilSwitched } from './loaded-cluster.ts';
 import { isPrevious, released } from './release.ts';
+import { refusesStreams, servesStreams } from './streams.ts';
 import { upgradesWithProxies } from './with-proxies.ts';
 
 const HOLD = ['--hold-upgrade'];
@@ -24,6 +25,7 @@ assert.ok(isPrevious, 'only version 0.6.0 can be upgraded node by node: use the 
 const parts: Readonly<Record<string, () => Promise<void>>> = {
   bootstrap: bootstrapsBesideRelease,
   proxies: upgradesWithProxies,
+  unheld: upgradesWithoutHold,
   v6: () => upgradesFrom(6),
   v5: () => upgradesFrom(5),
   v4: () => upgradesFrom(4),
@@ -47,25 +49,45 @@ async function bootstrapsBesideRelease(): Promise<void> {
     await using client = new Client({ nodes: addresses.slice(2), leaderWrites: false, timeoutMs: TIMEOUT_MS });
     await client.store('a', 1);
     assert.ok((await client.check()).equal);
+    for (const { stderr } of mixed.nodes) assert.doesNotMatch(stderr, /switched to/);
     for (const [i, node] of mixed.nodes.slice(0, oldNodes).entries()) {
       await node.stop();
       await node.start(flags(i));
     }
+    await untilSwitched(mixed.nodes);
     assert.ok((await client.check()).equal);
-    for (const { stderr } of mixed.nodes) assert.doesNotMatch(stderr, /switched to/);
   }
   print('bootstrap: nodes of both releases form a cluster together, and agree on its state');
 }
 
+async function upgradesWithoutHold(): Promise<void> {
+  await using processes = await ClusterProcess.start(0);
+  await using cluster = await LoadedCluster.start(processes, [], released);
+  for (const node of processes.nodes) {
+    await cluster.run('drain', node.name, '--timeout', '1m');
+    await node.stop();
+    await cluster.start(node, []);
+    if (node === processes.nodes.at(-1)) break;
+    // Under a leader of each release.
+    for (const leader of [node, ...processes.nodes.slice(-1)]) {
+      await cluster.leadBy(leader);
+      await refusesStreams(cluster.redisAddress(node));
+    }
+  }
+  await untilSwitched(processes.nodes);
+  await servesStreams(processes.nodes.map((node) => cluster.redisAddress(node)));
+  await cluster.settle();
+  print(`without a hold, streams work after the last restart: ${await cluster.verify()}`);
+}
+
 async function upgradesFrom(version: 3 | 4 | 5 | 6): Promise<void> {
   await using processes = await ClusterProcess.start(0);
-  const hold = version < 6 ? HOLD : [];
   if (version !== 6) {
     const archive = new URL(`../../../packages/backup/test/fixtures/${fixtures[version]}.json.br`, import.meta.url);
     await unpackArchive(archive, processes.directory);
     await rename(join(processes.directory, 'plain'), join(processes.directory, 'n1'));
   }
-  await using cluster = await LoadedCluster.start(processes, hold, released);
+  await using cluster = await LoadedCluster.start(processes, HOLD, released);
   const [n1, n2, n3] = processes.nodes;
   assert.ok(n1 && n2 && n3);
   const verify = async (phase: string) => print(`version ${version}, ${phase}: ${await cluster.verify()}`);
@@ -88,38 +110,37 @@ async function upgradesFrom(version: 3 | 4 | 5 | 6): Promise<void> {
     if (node !== n3) await cluster.leadBy(node === n1 ? n3 : n2);
   };
 
-  await replace(n1, hold);
-  await cluster.catchUp(n1, hold);
-  await replace(n2, hold);
-  await cluster.catchUp(n3, hold, released);
+  await replace(n1, HOLD);
+  await cluster.catchUp(n1, HOLD);
+  await replace(n2, HOLD);
+  await cluster.catchUp(n3, HOLD, released);
   await verify('each release catches up from the log and from a snapshot of the other');
-  await replace(n3, hold);
+  await replace(n3, HOLD);
+  await refusesStreams(cluster.redisAddress(n2));
   await verify('upgrade');
 
-  for (const node of [n1, n2, n3]) await replace(node, hold, released);
+  for (const node of [n1, n2, n3]) await replace(node, HOLD, released);
   await verify('rollback');
 
-  for (const node of [n1, n2, n3]) await replace(node, node === n1 ? hold : []);
+  for (const node of [n1, n2, n3]) await replace(node, node === n1 ? HOLD : []);
   await verify('second upgrade');
-  if (version === 6) return;
 
   await until('status shows the hold of one node', isHeld, TIMEOUT_MS);
   assert.match((await holdfast(['doctor', '--json', '--node', n1.address])).stdout, /upgrade-held/);
   for (const { stderr } of [n1, n2, n3]) assert.doesNotMatch(stderr, /switched to/);
   await n1.stop();
   await cluster.start(n1, []);
-  for (const node of [n1, n2, n3])
-    await until(
-      'the switch is logged',
-      async () => /switched to state machine version 6/.test(node.stderr),
-      TIMEOUT_MS,
-    );
+  await untilSwitched(processes.nodes);
   assert.equal(await isHeld(), false);
+  await servesStreams(processes.nodes.map((node) => cluster.redisAddress(node)));
   await verify('switch');
 
   await n1.stop();
-  assert.equal((await holdfast(['downgrade', '--data', n1.dataDirectory])).code, 0);
-  await cluster.start(n1, [], released);
+  const { code, stderr } = await holdfast(['downgrade', '--data', n1.dataDirectory]);
+  assert.notEqual(code, 0);
+  assert.match(stderr, /version 7/);
+  await assert.rejects(cluster.start(n1, [], released), /ended with exit.*version 7/s);
+  await cluster.start(n1, []);
   await cluster.run('check');
-  await verify('rollback after the switch, and check passes');
+  await verify('a rollback after the switch is refused and harms nothing');
 }

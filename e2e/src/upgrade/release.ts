@@ -26,8 +26,7 @@ const { version = '0.1.0' } = JSON.parse(readFileSync(resolve(clone, 'package.js
 export const isPrevious = version === '0.6.0';
 /** Nodes of earlier releases have other protocol IDs. */
 export const hasPeerProtocol = !['0.1.0', '0.2.0'].includes(version);
-/** Its clusters are at the newest state machine version, so an upgrade needs no switch. */
-export const hasNewestVersion = ['0.5.0', '0.6.0'].includes(version);
+export const hasProxy = ['0.5.0', '0.6.0'].includes(version);
 
 /** Runs a command of the release, which must succeed. @returns its output */
 export async function runReleased(...args: string[]): Promise<string> {

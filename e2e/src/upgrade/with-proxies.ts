@@ -8,8 +8,9 @@ import { freePort } from '../free-port.ts';
 import { Program } from '../program.ts';
 import { requires } from '../proofs/criteria.ts';
 import { print } from '../proofs/telling.ts';
-import { LoadedCluster, TIMEOUT_MS } from './loaded-cluster.ts';
+import { LoadedCluster, TIMEOUT_MS, untilSwitched } from './loaded-cluster.ts';
 import { released, runReleased } from './release.ts';
+import { refusesStreams, servesStreams, toleratesStreams } from './streams.ts';
 
 /** The proxy of one application host, at an address that outlasts its releases. */
 class HostProxy implements AsyncDisposable {
@@ -71,13 +72,15 @@ export async function upgradesWithProxies(): Promise<void> {
   // Earlier than the page says, so that the nodes of each release serve the proxies of both.
   await early.upgrade();
   await cluster.settle();
+  await refusesStreams(early.address);
   for (const node of await leaderLast()) {
     await runReleased('drain', node.name, ...nodeFlags);
     await node.stop();
-    await cluster.start(node, []);
+    await cluster.start(node, ['--hold-upgrade']);
   }
   await late.upgrade();
   await cluster.settle();
+  await refusesStreams(late.address);
   await processes.run('check');
   await verify('upgrade, and check passes', JSON.parse(await succeed('version', '--json')).version);
 
@@ -95,4 +98,15 @@ export async function upgradesWithProxies(): Promise<void> {
   await cluster.settle();
   await runReleased('check', ...nodeFlags);
   await verify('rollback, also after a kill, and the check of 0.6.0 passes', '0.6.0');
+
+  await early.upgrade();
+  for (const node of await leaderLast()) {
+    await node.stop();
+    await cluster.start(node, []);
+  }
+  await untilSwitched(processes.nodes);
+  await servesStreams([early.address]);
+  await toleratesStreams(late.address, processes.addresses);
+  await cluster.settle();
+  print(`proxies, switch with a proxy of each release: ${await cluster.verify()}`);
 }
