@@ -1,0 +1,90 @@
+import assert from 'node:assert/strict';
+import { formatToken, sinceVersion, tokenSecretBytes, verifierOf } from '@holdfast/protocol';
+import type { Machine } from '../src/cluster/machine.ts';
+import { VirtualCluster } from '../src/cluster/virtual-cluster.ts';
+import { connectRedis } from '../src/redis/simulated-socket.ts';
+
+describe('streams in virtual time', function () {
+  this.timeout(60_000);
+  let cluster: VirtualCluster;
+  let leader: Machine;
+  let follower: Machine;
+
+  async function start(firstVersion: number = sinceVersion.streams): Promise<void> {
+    cluster = await VirtualCluster.start({ cleanupIntervalMs: 0, firstVersion });
+    leader = cluster.leader?.machine ?? assert.fail();
+    follower = cluster.running.find(({ machine }) => machine !== leader)?.machine ?? assert.fail();
+  }
+
+  const send = (line: string, client = connectRedis(follower)) => client.send(...line.split(' ')).then(String);
+  const ask = (...args: Parameters<typeof send>) => cluster.complete(send(...args));
+
+  it('keep readers and consumers blocked without log entries, and through an election', async () => {
+    await start();
+    await ask('XADD s 1 f old');
+    await ask('XGROUP CREATE s g $');
+    const numbers = Array.from({ length: 30 }, (_, i) => i + 2);
+    const readers = numbers.map(() => send('XREAD COUNT 1 BLOCK 0 STREAMS s $'));
+    const consumers = numbers.map((i) => send(`XREADGROUP GROUP g c${i} COUNT 1 BLOCK 0 STREAMS s >`));
+    await cluster.run(10_000);
+    const { raft } = leader.node?.replica ?? assert.fail();
+    const { lastIndex } = raft;
+    await cluster.run(10_000);
+    assert.equal(raft.lastIndex, lastIndex);
+    leader.kill();
+    for (const i of numbers) await ask(`XADD s ${i} f new`);
+    assert.deepEqual(new Set(await cluster.complete(Promise.all(readers))), new Set(['s,2-0,f,new']));
+    assert.deepEqual(
+      await cluster.complete(Promise.all(consumers)),
+      numbers.map((i) => `s,${i}-0,f,new`),
+    );
+  });
+
+  it('respect the scope of a token', async () => {
+    await start();
+    const token = formatToken('app', new Uint8Array(tokenSecretBytes));
+    const rights = { name: 'app', role: 'app', prefix: 'a:', db: null, validMs: null } as const;
+    await cluster.complete(
+      cluster.requester(leader).execute({ type: 'create-token', ...rights, ...verifierOf(Buffer.from(token)) }),
+    );
+    const app = connectRedis(follower);
+    await ask(`AUTH ${token}`, app);
+    for (const line of [
+      'XREAD BLOCK 0 STREAMS a:s b 0 0',
+      'XREADGROUP GROUP streams a:s NOACK STREAMS b >',
+      'XGROUP CREATE b a:g 0 MKSTREAM',
+      'XINFO STREAM b',
+      "EVAL return(redis.call('XREAD','STREAMS','b',0)) 0",
+    ])
+      assert.match(await ask(line, app), /NOPERM/, line);
+    const reply = send('XREAD BLOCK 0 STREAMS a:s $', app);
+    await cluster.run(100);
+    await ask('XADD a:s 1 f v');
+    assert.equal(await cluster.complete(reply), 'a:s,1-0,f,v');
+  });
+
+  it('shrink, but do not grow, over a quota', async () => {
+    await start();
+    for (const line of ['XADD s 1 f v', 'XADD s 2 f v', 'XGROUP CREATE s g 0', 'XREADGROUP GROUP g c STREAMS s >'])
+      await ask(line);
+    const quota = { prefix: 's', db: 0, sessionsMax: null, sizeBytesMax: 1, evictAfterMs: null };
+    await cluster.complete(cluster.requester(leader).execute({ type: 'set-quota', ...quota }));
+    await cluster.run(5_000);
+    assert.match(await ask('XADD s 3 f v'), /OOM/);
+    assert.equal(await ask('XREADGROUP GROUP g c STREAMS s 1'), 's,2-0,f,v');
+    for (const line of ['XACK s g 1', 'XDEL s 1', 'XTRIM s MAXLEN 0']) assert.equal(await ask(line), '1', line);
+  });
+
+  it('are refused with the reason before the cluster has switched', async () => {
+    await start(sinceVersion.streams - 1);
+    for (const line of [
+      'XGROUP CREATE s g 0 MKSTREAM',
+      "EVAL redis.call('SET','k',1)redis.call('XADD','s',1,'f','v') 0",
+    ])
+      assert.match(
+        await ask(line),
+        /streams need state machine version 7, and the cluster is at 6.*nothing was written/,
+      );
+    assert.deepEqual([await ask('EXISTS s k'), await ask('XREAD BLOCK 10 STREAMS s $')], ['0', 'null']);
+  });
+});
