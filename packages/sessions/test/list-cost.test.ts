@@ -21,6 +21,14 @@ describe('what a list reads of the engine', () => {
     assert.equal(node.engine.reads, 2);
   });
 
+  it('is no block whose sessions were all deleted since', async () => {
+    const ids = all.map((_, i) => `s${i}`).filter((id) => id !== 's777');
+    while (ids.length > 0) node.done(1_001, { type: 'delete', ids: ids.splice(0, 1_000) });
+    node.engine.reads = 0;
+    const { items, cursor } = await node.machine.list({ filter: {}, limit: 10, cursor: null });
+    assert.deepEqual([items.map(({ id }) => id), cursor, node.engine.reads], [['s777'], null, 1]);
+  });
+
   it('is only the blocks that have its tag', async () => {
     assert.equal(await node.machine.count({ tag: 'rare' }), 1);
     assert.equal(node.engine.reads, 1);

@@ -19,6 +19,7 @@ export class RunCursor implements Cursor {
   #ordinal = 0;
   #partition: number | undefined;
   #from = noKey;
+  #skipped: ReadonlySet<number> | undefined;
   #block: Block | undefined;
   /** The ordinal at which `#block` ends, or 0 if it must be looked up. */
   #blockEnd = 0;
@@ -30,8 +31,9 @@ export class RunCursor implements Cursor {
     this.#labelHash = labelHash;
   }
 
-  /** Restricts the cursor to one partition, starting at a key. */
-  seek(partition: number, from: Uint8Array): this {
+  /** Restricts the cursor to one partition, starting at a key. @param skipped the locations of rows to leave out */
+  seek(partition: number, from: Uint8Array, skipped?: ReadonlySet<number>): this {
+    this.#skipped = skipped?.size ? skipped : undefined;
     this.#segment = segmentFor(this.#run, partition, from);
     const segment = this.#run[this.#segment]?.segment;
     this.#directory = segment?.directory;
@@ -54,7 +56,7 @@ export class RunCursor implements Cursor {
         if (!isSet(live, ordinal)) continue;
         const order = this.#partition === undefined ? 0 : segment.partitionOf(ordinal) - this.#partition;
         if (order > 0) return undefined;
-        if (order < 0) continue;
+        if (order < 0 || this.#skipped?.has(segment.locationOf(ordinal))) continue;
         if (this.#block === undefined || ordinal >= this.#blockEnd) {
           const block = directory.blockOf(ordinal);
           if (this.#block?.number !== segment.firstBlock + block) {

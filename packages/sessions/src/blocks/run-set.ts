@@ -40,6 +40,8 @@ export class RunSet {
   readonly io: BlockIo;
   readonly format: RowFormat;
   runs: Run[] = [];
+  /** Increases with every change to the hash index. */
+  indexVersion = 0;
   /** Lookups retain this many bytes of the blocks that they read, until `releaseBlocks`. */
   retainedBytesMax = 0;
   readonly #retained = new Map<number, Block>();
@@ -138,6 +140,7 @@ export class RunSet {
   activate(segment: Segment, ordinal: number, source: number): void {
     const hash = segment.directory.hashOf(ordinal);
     segment.setLive(ordinal, true);
+    this.indexVersion += 1;
     if (source === 0) {
       this.#index.add(hash, segment.locationOf(ordinal));
       return;
@@ -173,6 +176,7 @@ export class RunSet {
   }
 
   #remove(hash: number, location: number): void {
+    this.indexVersion += 1;
     this.#index.remove(hash, location);
     this.segmentOf(location).setLive(location & ordinalMask, false);
   }

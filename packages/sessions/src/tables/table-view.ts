@@ -37,6 +37,8 @@ interface Frozen {
   readonly changes: ChangesView | undefined;
   readonly stored: readonly RunView[];
   readonly overflow: readonly RunView[];
+  /** Of the stored runs. Undefined during a checkpoint, when the marks of entries do not tell what is stored. */
+  readonly indexVersion: number | undefined;
 }
 
 /**
@@ -63,7 +65,12 @@ export class TableView {
     invariant(!this.#isClosed, 'a closed view is not read');
     const { changes, stored, overflow } = this.#table;
     this.#unfrozen?.delete(this);
-    this.#frozen ??= { changes: this.#unfrozen && changes.open(), stored: stored.pin(), overflow: overflow.pin() };
+    this.#frozen ??= {
+      changes: this.#unfrozen && changes.open(),
+      stored: stored.pin(),
+      overflow: overflow.pin(),
+      indexVersion: changes.isWriting ? undefined : stored.indexVersion,
+    };
     return this.#frozen;
   }
 
@@ -168,11 +175,30 @@ export class TableView {
   async #cursorIn(partition: number, range: ScanRange, runs: readonly RunCursor[], pacer: Pacer): Promise<MergeCursor> {
     const from = startOf(range, partition);
     const { to } = range;
-    const isInRange = (entries: Entries, place: Place) =>
-      entries.compareKey(place, from) >= 0 && (to === undefined || entries.compareKey(place, to) < 0);
+    const deleted = new Set<number>();
+    const isWanted = (entries: Entries, place: Place) =>
+      !this.#resolveDeletion(place, deleted) &&
+      entries.compareKey(place, from) >= 0 &&
+      (to === undefined || entries.compareKey(place, to) < 0);
     const lists = this.#frozen?.changes?.lists[partition];
-    const changed = lists === undefined ? [] : await changeCursors(this.#table, lists, pacer, isInRange);
-    return new MergeCursor([...changed, ...runs.map((run) => run.seek(partition, from))]);
+    const changed = lists === undefined ? [] : await changeCursors(this.#table, lists, pacer, isWanted);
+    return new MergeCursor([...changed, ...runs.map((run) => run.seek(partition, from, deleted))]);
+  }
+
+  /**
+   * Whether the entry is a deletion whose stored row, if any, the index identifies. That row's location is then added to
+   * `deleted`, so that a scan neither sorts the entry nor reads the row.
+   */
+  #resolveDeletion(place: Place, deleted: Set<number>): boolean {
+    const { changes, stored, format } = this.#table;
+    const { entries } = changes;
+    if (!entries.hasMark(place, marks.gone) || stored.indexVersion !== this.#frozen?.indexVersion) return false;
+    const hash = entries.hashOf(place);
+    // Unless the key is known to be stored, a row with its hash may belong to another key.
+    if (!entries.hasMark(place, marks.stored) || format.discardsExpired) return !stored.has(hash);
+    const location = stored.onlyLocation(hash);
+    if (location !== 0) deleted.add(location);
+    return location !== 0;
   }
 
   #isLive({ place }: Row): boolean {
