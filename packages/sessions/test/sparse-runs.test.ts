@@ -132,6 +132,16 @@ describe('tombstones on disk', () => {
     assert.equal(node.store.tombstoneUsage.count, count - 1);
   });
 
+  it('are reported as damaged if their directory names rows that it lacks', async () => {
+    const engine = filled.copy();
+    const segment = (await loadMachine(engine, small)).store.tables.tombstones.stored.segments[0] ?? assert.fail();
+    const value = Buffer.from(segment.readDirectory());
+    // The first ordinal of the second block.
+    value.writeUInt32BE(1e6, 16 + 16 * segment.rows + 8);
+    await engine.write([{ type: 'put', key: blockKey(segment.lastBlock), value }]);
+    await assert.rejects(loadMachine(engine, small), { code: 'ENGINE_DAMAGED' });
+  });
+
   it('are reported as damaged, and not as absent, if another block has replaced theirs', async () => {
     const engine = filled.copy();
     const node = await loadMachine(engine, small);

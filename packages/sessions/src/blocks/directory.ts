@@ -46,6 +46,9 @@ export class Directory {
     this.#postingsAt = this.#blocksAt + this.blocks * entryBytes.block;
     this.#fencesAt = this.#postingsAt + this.#postings * entryBytes.posting;
     if (this.#fenceAt(this.blocks) !== bytes.length) throw new RangeError('a directory has the wrong length');
+    for (let block = 0; block < this.blocks; block += 1) {
+      if (this.firstOrdinalOf(block) > this.rows) throw new RangeError('a block begins after the last row');
+    }
   }
 
   hashOf(ordinal: number): number {
