@@ -3,7 +3,7 @@ import { randomBytes } from 'node:crypto';
 import { watch } from 'node:fs';
 import { join } from 'node:path';
 import { Client } from '@holdfast/client';
-import { machineVersionMax } from '@holdfast/protocol';
+import { machineVersionMax } from '../../../packages/protocol/src/machine-versions.ts';
 import { AcknowledgedWriter, missingSessions } from '../acknowledged-writer.ts';
 import { type ClusterProcess, holdfast, NodeProcess } from '../cluster-process.ts';
 import { freePort } from '../free-port.ts';
