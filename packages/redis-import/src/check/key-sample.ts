@@ -12,7 +12,7 @@ const durationMsMax = 2_000;
 const measuredMembers = 16;
 /** Assumed if MEMORY USAGE is denied. */
 const memberBytes = 64;
-/** About as many as one script can delete within its limits. */
+/** A fifth of the keys that one script may write, because a job can have several, and time is limited too. */
 export const finishedJobsMax = 5_000;
 
 export class KeySample {
