@@ -19,6 +19,8 @@ import { textOfBytes } from './bytes/text.ts';
 import type { Collection, CollectionMember } from './collection.ts';
 import { invalid } from './errors.ts';
 import { limits } from './limits/limits.ts';
+import type { Effect } from './operations/internal/execute.ts';
+import { decodeMemberChanges } from './operations/shared/member-changes.ts';
 
 /** Milliseconds in the upper 64 bits, and a sequence number in the lower 64. */
 export type StreamId = bigint;
@@ -69,6 +71,12 @@ export function streamSection(type: StreamRowType, owner = 0): number {
   return rowTypes.indexOf(type) + 3 * owner;
 }
 
+function sectionOf(name: Uint8Array): { type: StreamRowType; owner: number } {
+  const section = readLength(name, 0, sectionBytes);
+  const owner = Math.max(0, Math.floor(section / 3) - 1);
+  return { type: rowTypes[section - 3 * owner] as StreamRowType, owner };
+}
+
 export function streamRowName(section: number, key: StreamId | Buffer = none): Buffer {
   const name = Buffer.allocUnsafe(sectionBytes + (typeof key === 'bigint' ? idBytes : key.length));
   name.writeUIntBE(section, 0, sectionBytes);
@@ -89,6 +97,18 @@ export function streamRowScore(name: Uint8Array): number {
 export function streamRank(rows: Pick<Collection, 'countBelow'>, section: number, id?: StreamId): number {
   const name = id !== undefined && id > streamIdMax ? streamRowName(section + 1) : streamRowName(section, id);
   return rows.countBelow(streamRowScore(name), name, false);
+}
+
+/**
+ * Whether an effect records a consumer's read or claim, and adds no entry. That makes a stream grow, but a queue cannot
+ * shrink without it. Quotas use this rule, so it is part of the state machine.
+ */
+export function isStreamDelivery(effect: Effect): boolean {
+  if (effect.type !== 'collection' || effect.kind !== 'stream' || effect.source !== effect.store.id) return false;
+  const written = new Set<StreamRowType>();
+  for (const change of decodeMemberChanges(effect.store.data))
+    if (change.type === 'put') written.add(sectionOf(change.name).type);
+  return written.has('consumer') && !written.has('entry');
 }
 
 /** The entries as MessagePack pairs of an ID and its fields. It never fails, because the state machine calls it. */
@@ -127,14 +147,13 @@ export function encodeStreamRow(row: StreamRow): CollectionMember {
 /** Rows can come from any client or backup, so this checks all that one row can show. @throws {RequestError} VALIDATION */
 export function decodeStreamRow(member: Pick<CollectionMember, 'name' | 'value'>): StreamRow {
   const [key, value] = [new RowReader(member.name, sectionBytes), new RowReader(member.value, 0)];
-  const row = readRow(readLength(member.name, 0, sectionBytes), key, value);
+  const row = readRow(member.name, key, value);
   demand(key.isAtEnd && value.isAtEnd, 'it is too long');
   return row;
 }
 
-function readRow(section: number, key: RowReader, value: RowReader): StreamRow {
-  const owner = Math.max(0, Math.floor(section / 3) - 1);
-  const type = rowTypes[section - 3 * owner] as StreamRowType;
+function readRow(name: Uint8Array, key: RowReader, value: RowReader): StreamRow {
+  const { type, owner } = sectionOf(name);
   switch (type) {
     case 'head': {
       const ids = { lastId: value.id(), maxDeletedId: value.id() };

@@ -7,6 +7,7 @@ import {
   decodeArray,
   encodeStreamRow,
   type Failure,
+  limits,
   type Operation,
   type ReplyTarget,
   type StateView,
@@ -266,25 +267,36 @@ describe('the Redis executor', () => {
     assert.deepEqual(outcomes, ['OK 1', 'OK 1', 'OOM 0', 'OOM 0', 'OOM 0']);
   });
 
-  it('lets a stream be trimmed and acknowledged, but not grow, while the cluster is full', async () => {
+  it('lets a stream be worked off, but not added to, while it or the cluster is full', async () => {
     const name = Buffer.from('n');
     const rows: StreamRow[] = [
-      { type: 'head', lastId: 1n, maxDeletedId: 0n, entriesAdded: 1n, nextNumber: 2 },
+      { type: 'head', lastId: 2n, maxDeletedId: 0n, entriesAdded: 2n, nextNumber: 2 },
       { type: 'entry', id: 1n, fields: [name, name] },
+      { type: 'entry', id: 2n, fields: [name, name] },
       { type: 'group', name, number: 0, lastId: 1n, entriesRead: null },
       { type: 'consumer', group: 0, name, number: 1, seenAt: 0, activeAt: null },
       { type: 'pending', group: 0, id: 1n, consumer: name, deliveredAt: 0, deliveries: 1n },
       { type: 'owned', consumer: 1, id: 1n },
     ];
+    let otherBytes = 0;
     const read = () => {
       const collection = newCollection('stream', 4_096);
+      collection.members.bytes += otherBytes;
       for (const row of rows) collection.apply({ type: 'put', ...encodeStreamRow(row) });
       return { collection, collectionKind: 'stream', metadata: { sizeBytes: collection.sizeBytes, expiresAt: null } };
     };
-    for (const line of ['XTRIM s MAXLEN 0', 'XDEL s 0-1', 'XACK s n 0-1', 'XREADGROUP GROUP n n STREAMS s 0'])
+    const deliveries = [
+      'XREADGROUP GROUP n n STREAMS s 0',
+      'XREADGROUP GROUP n new STREAMS s >',
+      'XCLAIM s n new 0 0-1',
+    ];
+    for (const line of ['XTRIM s MAXLEN 0', 'XDEL s 0-1', 'XACK s n 0-1', ...deliveries])
       assert.deepEqual(await execute([line], { isFull: true }, read), [['OK'], 1], line);
     for (const line of ['XADD s * f v', 'XGROUP CREATE s other 0'])
       assert.match(String(await execute([line], { isFull: true }, read)), /^OOM .*,0$/, line);
+    otherBytes = limits.collectionBytesMax - 1_048_576;
+    assert.match(String(await execute(['XADD s * f v'], {}, read)), /a stream is limited.*,0$/);
+    for (const line of deliveries) assert.deepEqual(await execute([line], {}, read), [['OK'], 1], line);
   });
 
   it('stops a script that builds more values than it could log, before they exhaust the memory', async () => {

@@ -75,6 +75,20 @@ describe('streams in virtual time', function () {
     for (const line of ['XACK s g 1', 'XDEL s 1', 'XTRIM s MAXLEN 0']) assert.equal(await ask(line), '1', line);
   });
 
+  it('are worked off by a new consumer after they have filled a quota, which still bounds the pending entries', async () => {
+    await start();
+    const quota = { prefix: 's', db: 0, sessionsMax: null, sizeBytesMax: 3_000, evictAfterMs: null };
+    await cluster.complete(cluster.requester(leader).execute({ type: 'set-quota', ...quota }));
+    await ask('XGROUP CREATE s g 0 MKSTREAM');
+    for (let i = 1; i < 60; i += 1) await ask(`XADD s ${i} f v`);
+    for (const line of ['XADD s * f v', 'XREADGROUP GROUP g c STREAMS s >']) assert.match(await ask(line), /OOM/);
+    for (let i = 1; i <= 5; i += 1) {
+      assert.equal(await ask('XREADGROUP GROUP g c COUNT 1 BLOCK 0 STREAMS s >'), `s,${i}-0,f,v`);
+      for (const line of [`XACK s g ${i}`, `XDEL s ${i}`]) assert.equal(await ask(line), '1');
+    }
+    assert.equal(await ask('XADD s 60 f v'), '60-0');
+  });
+
   it('are refused with the reason before the cluster has switched', async () => {
     await start(sinceVersion.streams - 1);
     for (const line of [

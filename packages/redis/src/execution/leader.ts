@@ -6,6 +6,7 @@ import {
   type Effect,
   type Effects,
   type Executor,
+  isStreamDelivery,
   type LeaderView,
   limits,
   machineVersionMax,
@@ -174,7 +175,7 @@ function grows(operation: Effect, keyspace: Keyspace): boolean {
     const { id, data } = operation;
     return data.length >= (view.read(id, false)?.metadata.sizeBytes ?? 0) || typeOf(data) === 'string';
   }
-  if (operation.type !== 'collection') return false;
+  if (operation.type !== 'collection' || isStreamDelivery(operation)) return false;
   if (operation.kind === 'stream' && operation.source !== null) {
     // Removing entries also rewrites rows that count them.
     return (

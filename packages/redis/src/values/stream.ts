@@ -4,6 +4,7 @@ import {
   type CollectionMember,
   decodeStreamRow,
   encodeStreamRow,
+  limits,
   type MemberChange,
   type StreamId,
   type StreamRow,
@@ -18,6 +19,8 @@ import { Abort } from '../execution/interruptions.ts';
 
 /** The memory of a decoded field or value besides its bytes, about. */
 const fieldOverheadBytes = 100;
+/** Entries may fill this share of a stream. The rest is for deliveries, without which a queue cannot be worked off. */
+const FULL_SHARE = 0.99;
 const emptyHead: StreamRow<'head'> = { type: 'head', lastId: 0n, maxDeletedId: 0n, entriesAdded: 0n, nextNumber: 0 };
 
 /** The rows of one key. There are none if the key is missing. */
@@ -163,6 +166,15 @@ export class Stream {
     if (member.value.length > entryBytesMax) throw pastLimit('a stream entry', `${entryBytesMax} bytes`, 'split it');
     this.#work.step(member.value.length);
     this.#key.apply({ type: 'put', ...member });
+  }
+
+  /** Call it after adding an entry. @throws {Abort} */
+  checkCapacity(): void {
+    const { size, sizeBytes } = this.#key.collection;
+    const rowsMax = FULL_SHARE * limits.collectionMembersMax;
+    const bytesMax = Math.floor(FULL_SHARE * limits.collectionBytesMax);
+    if (size > rowsMax || sizeBytes > bytesMax)
+      throw pastLimit('a stream', `${rowsMax} rows and ${bytesMax} bytes`, 'trim it');
   }
 
   /** Returns the number for a new group or consumer. It creates a missing stream. */

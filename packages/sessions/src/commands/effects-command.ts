@@ -2,6 +2,7 @@ import {
   type Effect,
   type EffectsDependencies,
   isRequestError,
+  isStreamDelivery,
   limits,
   RequestError,
   type RequestOf,
@@ -85,7 +86,8 @@ export function retryExecution(): Reply {
 export function checkEffects(context: Context, operations: readonly Effect[]): PagedCollection[] {
   const drafts = draftCollections(context, operations);
   if (context.state.quotas.all.length === 0) return drafts;
-  const refusal = chargeOfEffects(context, operations, drafts).refusal(context.pendingCharge);
+  const charge = chargeOfEffects(context, operations, drafts);
+  const refusal = charge.refusal(context.pendingCharge, operations.every(isStreamDelivery));
   if (refusal !== undefined) throw new RequestError(refusal);
   return drafts;
 }

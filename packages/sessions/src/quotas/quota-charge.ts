@@ -27,9 +27,10 @@ export class QuotaCharge {
   }
 
   /** @param pending changes that will be applied first */
-  refusal(pending?: QuotaCharge): Failure | undefined {
+  refusal(pending?: QuotaCharge, isDelivery = false): Failure | undefined {
     for (const [quota, change] of this.#changes) {
-      const refusal = quota.refusalOf(change, pending === undefined ? undefined : pending.#changes.get(quota));
+      const earlier = pending === undefined ? undefined : pending.#changes.get(quota);
+      const refusal = quota.refusalOf(change, earlier, isDelivery);
       if (refusal !== undefined) return refusal;
     }
     return undefined;

@@ -90,14 +90,16 @@ export class Quota implements QuotaUsage {
   /**
    * Only growth is refused, so a scope above its quota can still be rewritten and shrink.
    * @param pending changes that will be applied first
+   * @param isDelivery of stream entries. It may use a further tenth, so that a full queue can be worked off.
    */
-  refusalOf(change: UsageChange, pending: QuotaUsage | undefined): Failure | undefined {
+  refusalOf(change: UsageChange, pending: QuotaUsage | undefined, isDelivery: boolean): Failure | undefined {
     const { sessionsMax, sizeBytesMax } = this.limits;
     const mayUseReserve = change.sessions <= 0 || change.anonymous <= 0;
     const passes = (measure: keyof QuotaUsage, max: number | null): boolean =>
       max !== null &&
       change[measure] > 0 &&
-      this[measure] + (pending?.[measure] ?? 0) + change[measure] > quotaCeiling(this.limits, max, mayUseReserve);
+      this[measure] + (pending?.[measure] ?? 0) + change[measure] >
+        quotaCeiling(this.limits, max, mayUseReserve) + (isDelivery ? max / 10 : 0);
     if (passes('sessions', sessionsMax)) return this.#exceeded(`${sessionsMax} sessions`);
     return passes('sizeBytes', sizeBytesMax) ? this.#exceeded(`${sizeBytesMax} bytes`) : undefined;
   }

@@ -113,6 +113,7 @@ function xadd(keyspace: Keyspace, call: Call): Reply {
   stream.put({ ...head, lastId: id, entriesAdded: head.entriesAdded + 1n });
   stream.put({ type: 'entry', id, fields });
   trimStream(stream, options);
+  stream.checkCapacity();
   return formatStreamId(id);
 }
 
