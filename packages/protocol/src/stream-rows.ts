@@ -14,7 +14,7 @@
  * `g` is the number of a group, and `c` that of a consumer. An ID takes 16 bytes, and -1 stands for null. Numbers have fixed
  * widths, so that updating a row never makes the stream grow.
  */
-import { decodeArray, encodeArray, readLength } from './bytes/pack.ts';
+import { encodeArray, readLength, scan } from './bytes/pack.ts';
 import { textOfBytes } from './bytes/text.ts';
 import type { Collection, CollectionMember } from './collection.ts';
 import { invalid } from './errors.ts';
@@ -60,6 +60,10 @@ const sectionBytes = 6;
 const idBytes = 16;
 const numberMax = 2 ** 46;
 const counterMax = 2n ** 63n - 1n;
+/** The size of the length in MessagePack's bin and str formats. A fixstr has its length in the token. */
+const lengthBytesByToken: ReadonlyMap<number, number> = new Map(
+  [0xc4, 0xc5, 0xc6, 0xd9, 0xda, 0xdb].map((token, at) => [token, 2 ** (at % 3)]),
+);
 const none = Buffer.alloc(0);
 
 export function formatStreamId(id: StreamId): string {
@@ -152,6 +156,34 @@ export function decodeStreamRow(member: Pick<CollectionMember, 'name' | 'value'>
   return row;
 }
 
+/** The same checks without building the fields of an entry, of which one command can hold millions. */
+export function checkStreamRow(member: Pick<CollectionMember, 'name' | 'value'>): StreamRowType {
+  if (sectionOf(member.name).type !== 'entry') return decodeStreamRow(member).type;
+  demand(member.name.length === sectionBytes + idBytes, 'its ID has the wrong length');
+  visitFields(member.value, () => {});
+  return 'entry';
+}
+
+/** Checks the value of an entry, and passes the range of each field and value in it to `visit`. */
+function visitFields(bytes: Uint8Array, visit: (from: number, to: number) => void): void {
+  const { entryBytesMax, entryFieldsMax } = streamLimits;
+  demand(bytes.length <= entryBytesMax, `an entry exceeds ${entryBytesMax} bytes`);
+  const problem = scan(bytes, { depthMax: 1, itemsMax: 1 + 2 * entryFieldsMax });
+  demand(problem === undefined, problem ?? '');
+  const first = bytes[0] ?? 0;
+  demand(first >> 4 === 0x9 || first === 0xdc || first === 0xdd, 'an entry is not an array');
+  let count = 0;
+  for (let at = first === 0xdd ? 5 : first === 0xdc ? 3 : 1; at < bytes.length; count += 1) {
+    const token = bytes[at] ?? 0;
+    const lengthBytes = token >> 5 === 0b101 ? 0 : lengthBytesByToken.get(token);
+    demand(lengthBytes !== undefined, 'a field or value is neither text nor bytes');
+    const from = at + 1 + lengthBytes;
+    at = from + (lengthBytes === 0 ? token & 0x1f : readLength(bytes, at + 1, lengthBytes));
+    visit(from, at);
+  }
+  demand(count > 0 && count % 2 === 0, 'an entry does not consist of fields and values');
+}
+
 function readRow(name: Uint8Array, key: RowReader, value: RowReader): StreamRow {
   const { type, owner } = sectionOf(name);
   switch (type) {
@@ -183,7 +215,7 @@ class RowReader {
   #at = 0;
 
   constructor(bytes: Uint8Array, start: number) {
-    this.#bytes = bufferOf(bytes);
+    this.#bytes = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
     this.#take(start);
   }
 
@@ -215,24 +247,20 @@ class RowReader {
   }
 
   name(): Buffer {
-    return this.#rest('a name', streamLimits.nameBytesMax);
+    const name = this.#rest();
+    demand(name.length <= streamLimits.nameBytesMax, `a name exceeds ${streamLimits.nameBytesMax} bytes`);
+    return name;
   }
 
   fields(): Buffer[] {
-    const packLimits = { depthMax: 1, itemsMax: 1 + 2 * streamLimits.entryFieldsMax };
-    const items = decodeArray(this.#rest('an entry', streamLimits.entryBytesMax), 'an entry of a stream', packLimits);
-    demand(items.length > 0 && items.length % 2 === 0, 'an entry does not consist of fields and values');
-    return items.map((item) => {
-      if (typeof item === 'string') return Buffer.from(item);
-      demand(item instanceof Uint8Array, 'a field or value is neither text nor bytes');
-      return bufferOf(item);
-    });
+    const bytes = this.#rest();
+    const fields: Buffer[] = [];
+    visitFields(bytes, (from, to) => fields.push(bytes.subarray(from, to)));
+    return fields;
   }
 
-  #rest(what: string, bytesMax: number): Buffer {
-    const length = this.#bytes.length - this.#at;
-    demand(length <= bytesMax, `${what} exceeds ${bytesMax} bytes`);
-    return this.#bytes.subarray(this.#take(length));
+  #rest(): Buffer {
+    return this.#bytes.subarray(this.#take(this.#bytes.length - this.#at));
   }
 
   #take(length: number): number {
@@ -244,10 +272,6 @@ class RowReader {
 
 function demand(condition: boolean, problem: string): asserts condition {
   if (!condition) throw invalid(`a row of a stream is malformed: ${problem}`, 'write streams with Redis commands');
-}
-
-function bufferOf(bytes: Uint8Array): Buffer {
-  return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
 }
 
 function writeId(to: Buffer, id: StreamId, at: number): void {

@@ -8,7 +8,7 @@ import { checkData, checkValue } from '../../limits/check-client.ts';
 import { checkHowMany, checkId, checkTags, checkTtl } from '../../limits/check-values.ts';
 import { limits } from '../../limits/limits.ts';
 import { sinceVersion } from '../../machine-versions.ts';
-import { decodeStreamRow } from '../../stream-rows.ts';
+import { checkStreamRow } from '../../stream-rows.ts';
 import { write } from '../definition.ts';
 import { collectionMembers } from '../shared/collection-member.ts';
 import type { SessionMetadata } from '../shared/session.ts';
@@ -63,7 +63,7 @@ export const loadMembers = write({
 });
 
 function checkStreamRows({ members, base }: LoadMembersCommand): void {
-  const types = members.map((member) => decodeStreamRow(member).type);
+  const types = members.map(checkStreamRow);
   if (base === null && !types.includes('head')) throw invalid('the stream has no head', 'load it in the first step');
 }
 
