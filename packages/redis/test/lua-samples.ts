@@ -2,6 +2,8 @@
 export const luaSamples = String.raw`
 return {1, 2.9, -2.9, 'a', true, false, {}, {ok = 'fine'}, {err = 'MY problem'}, tostring, nil, 1}
 return 1, 2
+local t = {} for i, n in ipairs({2^31, 3e9 + 7, 1e12 + 1, 1e15 - 1, 1e15 + 1, -2^40}) do redis.call('set', 'wide', n) t[i] = redis.call('get', 'wide') end return t
+return {redis.pcall('get', 7), redis.pcall('get', true), redis.pcall('set', 'k', nil), redis.pcall('set', 'k', {})}
 return {2^53, 2^63, -2^63, 0/0, 1/0}
 return {10 / 2 .. '', tostring(1e15), tostring(0.00002), 2^31 .. '', 1700000000123 % 1000}
 return {{double = 2.5}, {big_number = '12345678901234567890'}, {map = {a = 1}}, {set = {b = true}}}

@@ -31,7 +31,9 @@ export function countedKeys(countAt: number, leadingKeys = countAt - 1): Pick<Ke
     keys: [1, leadingKeys, 1],
     movableKeys(args) {
       const count = Number(integerIn(args[countAt] ?? Buffer.alloc(0)) ?? 0);
-      return countAt + count < args.length ? Array.from({ length: count }, (_, i) => countAt + 1 + i) : [];
+      const places: number[] = [];
+      if (countAt + count < args.length) for (let i = 1; i <= count; i += 1) places.push(countAt + i);
+      return places;
     },
   };
 }

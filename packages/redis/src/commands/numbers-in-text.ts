@@ -1,4 +1,5 @@
 /** Numbers as Redis reads them in text: whole ones of 64 bits, without spaces, signs and zeros that say nothing. */
+import { textAt } from '@holdfast/protocol';
 import { ReplyError } from '../protocol/reply.ts';
 
 const notInteger = 'ERR value is not an integer or out of range';
@@ -10,9 +11,9 @@ const pattern = /^(?:0|-?[1-9]\d{0,18})$/;
 
 export function integerIn(bytes: Buffer): bigint | undefined {
   if (bytes.length > 20) return undefined;
-  const text = bytes.toString('latin1');
+  const text = textAt(bytes, 0, bytes.length) ?? '';
   if (!pattern.test(text)) return undefined;
-  const value = BigInt(text);
+  const value = BigInt(bytes.length <= 15 ? Number(text) : text);
   return value > integerMax || value < integerMin ? undefined : value;
 }
 

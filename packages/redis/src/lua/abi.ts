@@ -25,6 +25,7 @@ const tag = {
 } as const;
 const headerBytes = 5;
 const sharedBytesMax = 1_024;
+const smallIntegers = [0, 1].map(int64);
 
 export function encodeArguments(args: readonly Buffer[]): Buffer {
   const bytes = Buffer.allocUnsafe(args.reduce((sum, arg) => sum + 4 + arg.length, 4));
@@ -52,51 +53,74 @@ export function decodeArguments(bytes: Buffer): Buffer[] {
 export function decodeList(bytes: Buffer): (Buffer | bigint)[] {
   if (bytes[0] !== tag.array) throw new Error(`the Lua prelude failed: ${bytes.subarray(headerBytes)}`);
   const items: (Buffer | bigint)[] = [];
+  const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
   for (let at = headerBytes; at < bytes.length; ) {
     const start = at + headerBytes;
     const end = start + bytes.readUInt32LE(at + 1);
-    items.push(bytes[at] === tag.integer ? bytes.readBigInt64LE(start) : bytes.subarray(start, end));
+    items.push(bytes[at] === tag.integer ? view.getBigInt64(start, true) : bytes.subarray(start, end));
     at = end;
   }
   return items;
 }
 
+/** Bytes, or the header of a value as its length times 16 plus its tag. */
+export type Piece = Uint8Array | number;
+
+export function sizeOfPieces(pieces: readonly Piece[]): number {
+  return pieces.reduce<number>((sum, piece) => sum + (typeof piece === 'number' ? headerBytes : piece.length), 0);
+}
+
+export function writePieces(pieces: readonly Piece[], memory: Buffer, start: number): void {
+  let at = start;
+  for (const piece of pieces) {
+    if (typeof piece === 'number') {
+      memory[at] = piece % 16;
+      at = memory.writeUInt32LE(Math.floor(piece / 16), at + 1);
+    } else {
+      memory.set(piece, at);
+      at += piece.length;
+    }
+  }
+}
+
 /** Returns pieces: a reply that repeats a large value is not assembled outside the VM's bounded memory. */
-export function encodeReply(reply: Reply, isResp3: boolean, parts: Uint8Array[] = []): Uint8Array[] {
-  const header = (type: number, length: number): void => {
-    const bytes = Buffer.allocUnsafe(headerBytes);
-    bytes.writeUInt32LE(length, bytes.writeUInt8(type));
-    parts.push(bytes);
-  };
-  const scalar = (type: number, value: string | Uint8Array): void => {
-    const bytes = typeof value === 'string' ? Buffer.from(value) : value;
-    header(type, bytes.length);
-    parts.push(bytes);
-  };
-  const list = (type: number, items: readonly Reply[]): void => {
-    header(type, type === tag.map ? items.length / 2 : items.length);
-    for (const item of items) encodeReply(item, isResp3, parts);
-  };
-  if (typeof reply === 'string' || reply instanceof Uint8Array) scalar(tag.bulk, reply);
-  else if (typeof reply === 'number' || typeof reply === 'bigint') {
-    const bytes = Buffer.allocUnsafe(8);
-    // BigInt arithmetic is slow, and most integers are small.
-    if (reply >= 0 && reply < 2 ** 32) bytes.writeUInt32LE(0, bytes.writeUInt32LE(Number(reply)));
-    else bytes.writeBigInt64LE(BigInt(reply));
-    scalar(tag.integer, bytes);
-  } else if (reply instanceof DoubleReply && isResp3) {
+export function encodeReply(reply: Reply, isResp3: boolean, to: Piece[] = []): Piece[] {
+  if (typeof reply === 'string' || reply instanceof Uint8Array) scalar(tag.bulk, reply, to);
+  else if (typeof reply === 'number' || typeof reply === 'bigint')
+    scalar(tag.integer, smallIntegers[Number(reply)] ?? int64(reply), to);
+  else if (reply === null) to.push(tag.null);
+  else if (Array.isArray(reply)) list(tag.array, reply, isResp3, to);
+  else if (reply instanceof DoubleReply && isResp3) {
     const bytes = Buffer.allocUnsafe(8);
     bytes.writeDoubleLE(reply.value);
-    scalar(tag.double, bytes);
-  } else if (reply instanceof DoubleReply) scalar(tag.bulk, formatDouble(reply.value));
-  else if (reply instanceof Status) scalar(tag.status, reply.text);
-  else if (reply instanceof ReplyError) scalar(tag.error, reply.message);
-  else if (Array.isArray(reply)) list(tag.array, reply);
-  else if (reply instanceof MapReply) list(isResp3 ? tag.map : tag.array, isResp3 ? reply.items : reply.inResp2);
-  else if (reply instanceof SetReply) list(isResp3 ? tag.set : tag.array, reply.items);
-  else if (reply instanceof PairsReply) list(tag.array, isResp3 ? reply.pairs : reply.pairs.flat());
-  else if (reply instanceof VerbatimText && isResp3) scalar(tag.verbatim, `\x03\0\0\0txt${reply.text}`);
-  else if (reply instanceof VerbatimText) scalar(tag.bulk, reply.text);
-  else header(tag.null, 0);
-  return parts;
+    scalar(tag.double, bytes, to);
+  } else if (reply instanceof DoubleReply) scalar(tag.bulk, formatDouble(reply.value), to);
+  else if (reply instanceof Status) scalar(tag.status, reply.text, to);
+  else if (reply instanceof ReplyError) scalar(tag.error, reply.message, to);
+  else if (reply instanceof MapReply)
+    list(isResp3 ? tag.map : tag.array, isResp3 ? reply.items : reply.inResp2, isResp3, to);
+  else if (reply instanceof SetReply) list(isResp3 ? tag.set : tag.array, reply.items, isResp3, to);
+  else if (reply instanceof PairsReply) list(tag.array, isResp3 ? reply.pairs : reply.pairs.flat(), isResp3, to);
+  else if (reply instanceof VerbatimText && isResp3) scalar(tag.verbatim, `\x03\0\0\0txt${reply.text}`, to);
+  else if (reply instanceof VerbatimText) scalar(tag.bulk, reply.text, to);
+  else to.push(tag.null);
+  return to;
+}
+
+function scalar(type: number, value: string | Uint8Array, to: Piece[]): void {
+  const bytes = typeof value === 'string' ? Buffer.from(value) : value;
+  to.push(16 * bytes.length + type, bytes);
+}
+
+function list(type: number, items: readonly Reply[], isResp3: boolean, to: Piece[]): void {
+  to.push(16 * (type === tag.map ? items.length / 2 : items.length) + type);
+  for (const item of items) encodeReply(item, isResp3, to);
+}
+
+function int64(value: number | bigint): Buffer {
+  const bytes = Buffer.allocUnsafe(8);
+  // BigInt arithmetic is slow, and most integers are small.
+  if (value >= 0 && value < 2 ** 32) bytes.writeUInt32LE(0, bytes.writeUInt32LE(Number(value)));
+  else bytes.writeBigInt64LE(BigInt(value));
+  return bytes;
 }

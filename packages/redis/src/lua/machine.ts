@@ -10,7 +10,15 @@ import { createHash } from 'node:crypto';
 import { Abort, ListingNeeded } from '../execution/interruptions.ts';
 import { StallNoticePending } from '../execution/stalls.ts';
 import type { Reply } from '../protocol/reply.ts';
-import { decodeArguments, decodeList, encodeArguments, encodeReply } from './abi.ts';
+import {
+  decodeArguments,
+  decodeList,
+  encodeArguments,
+  encodeReply,
+  type Piece,
+  sizeOfPieces,
+  writePieces,
+} from './abi.ts';
 import { instrument } from './instrument.ts';
 import { readWasmFile } from './wasm-file.ts';
 
@@ -189,26 +197,24 @@ export class Machine {
     };
   }
 
-  #return(result: number, parts: readonly Uint8Array[]): void {
+  #return(result: number, pieces: readonly Piece[]): void {
     this.#host?.interrupt();
-    const [at, length] = this.#write(parts);
+    const [at, length] = this.#write(pieces);
     this.#memory.writeUInt32LE(length, this.#memory.writeUInt32LE(at, result));
   }
 
   #read(at: number, length: number): Buffer {
     assert(at >= 0 && length >= 0 && at + length <= this.#memory.length, 'the Lua VM returned an invalid address');
-    return Buffer.from(this.#memory.subarray(at, at + length));
+    const bytes = Buffer.allocUnsafe(length);
+    this.#memory.copy(bytes, 0, at, at + length);
+    return bytes;
   }
 
-  #write(parts: readonly Uint8Array[]): [at: number, length: number] {
-    const length = parts.reduce((sum, part) => sum + part.length, 0);
+  #write(pieces: readonly Piece[]): [at: number, length: number] {
+    const length = sizeOfPieces(pieces);
     if (length > this.#memory.length) outOfMemory();
     const start = this.#vm.alloc(length);
-    let at = start;
-    for (const part of parts) {
-      this.#memory.set(part, at);
-      at += part.length;
-    }
+    writePieces(pieces, this.#memory, start);
     return [start, length];
   }
 }

@@ -23,6 +23,8 @@ end
 
 local function number_text(n)
   if n % 1 == 0 and n > -2^31 and n < 2^31 then return format('%d', n) end
+  -- Formatting a float is slow in WebAssembly, and times in milliseconds are common.
+  if n % 1 == 0 and n > 0 and n < 1e15 then return format('%d%09d', (n - n % 1e9) / 1e9, n % 1e9) end
   if n % 1 == 0 and n >= -2^63 and n < 2^63 then return format('%.0f', n) end
   return helper('shortest', format('%.17g', n))
 end
@@ -39,16 +41,22 @@ local function spread(args, first, last)
   return args[first], spread(args, first + 1, last)
 end
 
+local function convert_and_call(count, args)
+  for i = 1, count do
+    local kind = type(args[i])
+    if kind == 'number' then args[i] = number_text(args[i])
+    elseif kind ~= 'string' then return {err = 'ERR Lua redis lib command arguments must be strings or integers'} end
+  end
+  return (command((count < 7990 and unpack or spread)(args, 1, count)))
+end
+
 local function caller(raises)
   return function(...)
-    local args, count, reply = {...}, select('#', ...), nil
-    for i = 1, count do
-      if type(args[i]) ~= 'string' then
-        if type(args[i]) == 'number' then args[i] = number_text(args[i])
-        else reply = {err = 'ERR Lua redis lib command arguments must be strings or integers'} end
-      end
-    end
-    reply = reply or command((count < 7990 and unpack or spread)(args, 1, count))
+    local count, name, key, third = select('#', ...), ...
+    local reply
+    if (count == 2 or count == 3 and type(third) == 'string') and type(name) == 'string' and type(key) == 'string' then
+      reply = command(...)
+    else reply = convert_and_call(count, {...}) end
     if raises and type(reply) == 'table' and reply.err then error(reply) end
     if resp == 3 then return without_false(reply) end
     return reply

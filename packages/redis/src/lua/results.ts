@@ -12,7 +12,8 @@ export function replyOf(items: readonly (Buffer | bigint)[], interrupt: () => vo
     if (kind === '_') return null;
     if (typeof value !== 'bigint') return textReply(kind, value);
     if (kind === '#') return new Resp3Reply(Buffer.from(value === 1n ? '#t' : '#f'), value);
-    const list = Array.from({ length: Number(value) }, next);
+    const list: Reply[] = [];
+    for (let left = Number(value); left > 0; left -= 1) list.push(next());
     if (kind === '*') return list;
     return kind === '%' ? new MapReply(list) : new SetReply(list);
   };
