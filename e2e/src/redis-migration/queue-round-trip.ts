@@ -63,7 +63,7 @@ export async function proveQueueRoundTrip(size: number): Promise<void> {
 
   await work('Holdfast', ours, part);
   for (const key of counters) await ours.pfadd(key, numbered('later', 500));
-  assert.match((await holdfast(['export', ...args, '--replace'])).stderr, /overwrite a stream.*--replace-streams/s);
+  assert.match((await holdfast(['export', ...args, '--replace'])).stderr, /left unchanged.*--replace-streams/s);
   await addToStream(ours, 'trimmed', numbered('', 3));
   await ours.xtrim('trimmed', 'MAXLEN', 0);
   const flags = ['--replace', '--replace-streams'];

@@ -130,20 +130,22 @@ describe('the migration of streams', function () {
     });
 
     it("changes Redis's own streams only with replaceStreams", async () => {
-      await send(t.source, 'XADD both 1 f v|XADD theirs 1 f v|SET stale x');
-      await send(t.target, 'XADD both 2 f v|XADD ours 1 f v');
+      await send(t.source, 'XADD both 1 f v|XADD theirs 1 f v|XADD text 1 f v|SET stale x');
+      await send(t.target, 'XADD both 2 f v|SET text x EX 600');
       const theirs = await readStream(t.source, 'both');
-      await assert.rejects(t.export({ replace: true }), saying(/both in database 0.*--replace-streams/));
-      assert.deepEqual((await t.source.keys('*')).sort(), ['both', 'stale', 'theirs']);
+      const first = await t.export({ replace: true });
+      assert.deepEqual([first.skipped.flatMap((note) => note.keys), await t.source.get('text')], [['both'], 'x']);
+      assert.match(first.warnings.join(), /--replace-streams/);
+      assert.deepEqual((await t.source.keys('*')).sort(), ['both', 'text', 'theirs']);
 
-      await t.target.del('both');
-      const writes = 'XADD both 3 f v|EXPIRE both 600|SET theirs x|DEL theirs|XADD ours 2 f v';
+      await send(t.target, 'DEL both|XADD ours 1 f v');
+      const writes = 'XADD both 3 f v|EXPIRE both 600|XADD theirs 2 f v|DEL theirs|XADD ours 2 f v';
       const { skipped, obstacles } = await t.followExport(() => send(t.target, writes), { replace: true });
       assert.deepEqual([skipped.flatMap((note) => note.keys), obstacles], [['both'], ['some sessions were skipped']]);
       for (const key of ['both', 'theirs'])
         assert.deepEqual([await readStream(t.source, key), await t.source.ttl(key)], [theirs, -1]);
       await assertEqual('ours');
-      await assert.rejects(t.export(), saying(/--replace-streams/));
+      assert.deepEqual((await t.export()).obstacles, ['some sessions were skipped']);
 
       assert.deepEqual((await t.export({ replace: true, replaceStreams: true })).obstacles, []);
       await assertEqual('both', 'theirs', 'ours');

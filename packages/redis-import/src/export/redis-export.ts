@@ -50,7 +50,7 @@ export async function runExport(client: ClusterClient, options: ExportOptions): 
       await guard.check(connection);
       if (!hasStarted) {
         await checkTarget(context, connection);
-        await streams.inspect(connection, scope, reader);
+        await streams.inspect(connection, scope);
         const isChecked = options.replace === true && options.allowMassDelete !== true;
         const massDeletion = isChecked ? await findMassDeletion(context, connection) : undefined;
         if (massDeletion !== undefined) warn(massDeletion);

@@ -22,6 +22,7 @@ const copiedTypes = new Set(['string', 'hash', 'set', 'list', 'zset', 'stream', 
 /** Checkpoints, locks and staging sessions. */
 const importRecord = new RegExp(`^${databaseSign}import(-lock|-staging)?:`);
 const conversion = 'native values converted to strings or sets';
+const sparedStreams = 'streams in Redis are left unchanged; --replace --replace-streams overwrites or deletes them';
 const absent: Content = { kind: 'absent' };
 
 export class SessionCopier {
@@ -79,7 +80,7 @@ export class SessionCopier {
     );
     const missing = found.filter(({ metadata }) => metadata === undefined);
     const spared = await streams.protectedAmong(this.#connection, missing);
-    if (spared.size > 0) warn('streams that only Redis has are left unchanged; --replace-streams deletes them');
+    if (spared.size > 0) warn(sparedStreams);
     const stale = missing.flatMap((each) => (spared.has(each) ? [] : each.key));
     const types = await this.#connection.callAll(stale.map((key) => ['TYPE', key]));
     const isCopy = types.map((type) => copiedTypes.has(String(type)));
@@ -109,7 +110,9 @@ export class SessionCopier {
       const expiresAt = expiryOf(key);
       return expiresAt === null ? [] : { ...key, expiresAt };
     });
-    for await (const group of this.#byDatabase(expiring)) {
+    for await (const all of this.#byDatabase(expiring)) {
+      const spared = await this.#context.streams.protectedAmong(this.#connection, all);
+      const group = all.filter((key) => !spared.has(key));
       const results = await this.#writer.setExpiry(group);
       failed.push(...group.filter((_, i) => !results[i]));
     }
@@ -119,7 +122,8 @@ export class SessionCopier {
   /** A skipped session is written like a missing one, so that no stale copy remains. */
   async #write(reads: readonly Read[]): Promise<void> {
     const { outcomes, notes, guard, streams } = this.#context;
-    for await (const group of this.#byDatabase(reads)) {
+    for await (const all of this.#byDatabase(reads)) {
+      const group = await this.#skipProtected(all);
       const entries: (Entry & RedisKey & { readonly stream?: StreamCommands })[] = [];
       const gone: Buffer[] = [];
       for (const read of group) {
@@ -142,6 +146,17 @@ export class SessionCopier {
       for (const { id, content } of group) if (!isStream(content)) streams.written.delete(id);
       outcomes.copied += group.length - gone.length;
     }
+  }
+
+  /** Leaves out what would delete one of the target's own streams, or replace it by a copy that may be outdated. */
+  async #skipProtected(reads: readonly Read[]): Promise<Read[]> {
+    const { streams, notes, warn } = this.#context;
+    const candidates = reads.filter(({ content }) => content.kind === 'absent' || isStream(content));
+    const spared = await streams.protectedAmong(this.#connection, candidates);
+    if (spared.size > 0) warn(sparedStreams);
+    for (const { database, key, metadata } of spared)
+      notes.skipped.set(database, key, metadata && 'a stream in Redis, which only --replace-streams overwrites');
+    return reads.filter((read) => !spared.has(read));
   }
 
   async #writeLarge(read: Read, first: MemberPage): Promise<void> {
@@ -177,16 +192,11 @@ export class SessionCopier {
     unlabeled.set(database, key, isLabeled ? 'user, tags and lifetime dropped' : undefined);
   }
 
-  /** Selects each database in turn, and yields those of its keys that may be changed. */
-  async *#byDatabase<T extends Located>(keys: readonly T[]): AsyncGenerator<T[]> {
-    const { streams, notes } = this.#context;
+  /** Selects each database in turn, and yields its keys. */
+  async *#byDatabase<T extends RedisKey>(keys: readonly T[]): AsyncGenerator<T[]> {
     for (const database of new Set(keys.map((key) => key.database))) {
       if (!(await this.#connection.select(database))) throw missingDatabase(this.#connection.address, database);
-      const group = keys.filter((key) => key.database === database);
-      const spared = await streams.protectedAmong(this.#connection, group);
-      for (const { key, metadata } of spared)
-        notes.skipped.set(database, key, metadata && 'a stream in Redis, which only --replace-streams overwrites');
-      yield group.filter((key) => !spared.has(key));
+      yield keys.filter((key) => key.database === database);
     }
   }
 }

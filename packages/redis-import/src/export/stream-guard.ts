@@ -1,13 +1,11 @@
 /**
  * Protects the target's own streams, because users may have left their job queues in Redis. Without `replaceStreams`, an
- * export changes only streams that it, or the same export before it, has written.
+ * export deletes a stream, or replaces it by another, only if it or the same export before it has written that stream.
  */
-import { invalid } from '@holdfast/protocol';
 import type { RedisConnection } from '../redis/connection.ts';
 import { scanKeys } from '../redis/scan.ts';
 import { countKeys } from '../redis/server.ts';
-import { databasesIn, type Scope, tryIdOf } from '../scope.ts';
-import type { SessionReader } from './session-reader.ts';
+import { databasesIn, type Scope } from '../scope.ts';
 import type { TargetGuard } from './target-guard.ts';
 
 export class StreamGuard {
@@ -27,32 +25,22 @@ export class StreamGuard {
     return this.#mayReplace || (this.#foundNone && !this.#guard.hasForeignWrites && this.#guard.blindSpots.size === 0);
   }
 
-  /** Runs before the first write. @throws {RequestError} VALIDATION if a session would overwrite a protected stream */
-  async inspect(connection: RedisConnection, scope: Scope, reader: SessionReader): Promise<void> {
+  /** Runs before the first write. */
+  async inspect(connection: RedisConnection, scope: Scope): Promise<void> {
     this.#foundNone = true;
     if (this.#mayReplace || (await this.#guard.hasReceipt(connection, 'streams'))) return;
     for (const database of (await countKeys(connection, scope.database)).keys()) {
       if (!databasesIn(scope).includes(database)) continue;
       await connection.select(database);
       for await (const page of scanKeys(connection, scope.prefix)) {
-        const streams = await streamsAmong(
-          connection,
-          page.map((key) => ({ key, id: tryIdOf(database, key) })),
-        );
-        this.#foundNone &&= streams.length === 0;
-        const sessions = await Promise.all(streams.map(({ id }) => id && reader.metadata(id)));
-        const name = streams.find((_, i) => sessions[i])?.key.toString('utf8', 0, 100);
-        if (name === undefined) continue;
-        throw invalid(
-          `the export would overwrite a stream in Redis at ${connection.address}: ${name} in database ${database}`,
-          'if nothing uses the streams in Redis any more, pass --replace --replace-streams, which also deletes those that ' +
-            'Holdfast lacks; otherwise leave them out with --prefix or --db',
-        );
+        const keys = page.map((key) => ({ key }));
+        this.#foundNone = (await streamsAmong(connection, keys)).length === 0;
+        if (!this.#foundNone) return;
       }
     }
   }
 
-  /** Those keys of the selected database that must stay as they are. */
+  /** Those keys of the selected database that are the target's own streams. */
   async protectedAmong<T extends { key: Buffer; id: string }>(
     connection: RedisConnection,
     keys: readonly T[],
