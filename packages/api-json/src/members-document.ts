@@ -6,6 +6,7 @@ import {
   decodeStreamRow,
   formatStreamId,
   type RequestOf,
+  readMemberPage,
   textOfBytes,
 } from '@holdfast/protocol';
 import { toJson } from './documents.ts';
@@ -36,13 +37,12 @@ const documents: Readonly<Record<CollectionKind, (member: CollectionMember, inde
   },
 };
 
-/** The members of a stream are its entries. Only a node that has returned a stream is known to accept `entriesOnly`. */
+/** The members of a stream are its entries. */
 export async function readMembersDocument(
   query: RequestOf<'read-members'>,
   read: (query: RequestOf<'read-members'>) => Promise<Answers['read-members']>,
 ): Promise<MembersDocument> {
-  const page = await read(query);
-  return membersDocument(query, page.kind === 'stream' ? await read({ ...query, entriesOnly: true }) : page);
+  return membersDocument(query, await readMemberPage({ ...query, entriesOnly: true }, read));
 }
 
 export function membersDocument(

@@ -58,6 +58,7 @@ export { type IncrementSettings, incrementCommand } from './operations/sessions/
 export type { ListItem } from './operations/sessions/list.ts';
 export { loadedTag } from './operations/sessions/load-members.ts';
 export { patchCommand } from './operations/sessions/patch.ts';
+export { readMemberPage } from './operations/sessions/read-members.ts';
 export { type ConflictPolicy, type SaveAnswer, type SaveSettings, saveCommand } from './operations/sessions/save.ts';
 export { type StoreSettings, storeCommand } from './operations/sessions/store.ts';
 export {

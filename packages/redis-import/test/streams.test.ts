@@ -120,13 +120,22 @@ describe('the migration of streams', function () {
       let pages = 0;
       await t.export(
         t.intercept(async (request) => {
-          if (request.type !== 'read-members' || request.offset === 0 || pages++ > 0) return request;
+          if (request.type !== 'read-members' || request.entriesOnly === undefined) return request;
+          if (request.offset === 0 || pages++ > 0) return request;
           await addToStream(t.target, 'large', awkward, 'more');
           // Rows are repeated if new ones sort before the offset.
           return { ...request, offset: request.offset - 5 };
         }),
       );
       await assertEqual('large');
+    });
+
+    it('fails for a client from before streams, which would otherwise delete the stream in Redis', async () => {
+      await send(t.target, 'XADD s 1 f v');
+      const old = t.intercept(async (request) =>
+        request.type === 'read-members' ? { ...request, entriesOnly: undefined } : request,
+      );
+      await assert.rejects(t.export(old), saying(/is a stream.*0\.7\.0/));
     });
 
     it("changes Redis's own streams only with replaceStreams", async () => {

@@ -7,6 +7,7 @@ import {
   type ListItem,
   limits,
   RequestError,
+  readMemberPage,
   type SessionMetadata,
 } from '@holdfast/protocol';
 import { databaseOf, idOf, keyOf, prefixesOf, typeOf } from '@holdfast/redis/values';
@@ -120,7 +121,8 @@ export class SessionReader {
   /** Undefined if the session is gone, or is not a collection. */
   members(id: string, offset = 0, limit: number = limits.listLimitMax): Promise<MemberPage | undefined> {
     const query = { type: 'read-members', id, offset, limit, stale: false } as const;
-    return ignoring('VALIDATION', ignoring('NOT_FOUND', this.#client.execute<'read-members'>(query, requestOptions)));
+    const page = readMemberPage(query, (each) => this.#client.execute<'read-members'>(each, requestOptions));
+    return ignoring('VALIDATION', ignoring('NOT_FOUND', page));
   }
 
   /**

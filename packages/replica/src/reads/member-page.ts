@@ -3,6 +3,7 @@ import {
   type Collection,
   type CollectionMember,
   invalid,
+  RequestError,
   type RequestOf,
   readFields,
   readLength,
@@ -28,6 +29,11 @@ export function memberPage(
   // Reading a page invalidates the record.
   const { revision } = record;
   const tree = record.collectionBytes > 0 ? openCollection(record.data, machine.readPage) : undefined;
+  // An older export would take the reply for a malformed value, and delete the key of that name in Redis.
+  if (tree?.kind === 'stream' && entriesOnly === undefined) {
+    const problem = 'the key is a stream, which needs the holdfast command of release 0.7.0 or later';
+    throw new RequestError({ code: 'NOT_SUPPORTED', problem });
+  }
   const members =
     entriesOnly && tree?.kind === 'stream' ? entriesOf(tree) : (tree ?? inlineMembers(new Uint8Array(record.data)));
   const items: CollectionMember[] = [];

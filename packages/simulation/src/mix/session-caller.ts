@@ -271,6 +271,9 @@ export class SessionCaller implements Caller {
         return (
           request.type === 'txn' || 'sessions.commandWorkBytes' in thresholds || inputBytesMax === limits.valueBytesMax
         );
+      case 'NOT_SUPPORTED':
+        // The key may have become a stream.
+        return request.type === 'read-members' && request.entriesOnly === undefined;
       case 'VALIDATION':
         return isWrite(request) || request.type === 'read-members';
       default:

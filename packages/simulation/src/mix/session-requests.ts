@@ -159,10 +159,14 @@ export const sessionRequests: { readonly [T in SessionOperation]: Draw<T> } = {
     ttlMs: ttl(inputs),
     skipBelow: inputs.random.next(),
   }),
-  'read-members': (inputs) => ({
-    ...{ type: 'read-members', id: inputs.key((id) => inputs.session(id)?.tree !== undefined), stale: stale(inputs) },
-    ...{ offset: inputs.random.below(3), limit: 1 + inputs.random.below(8) },
-  }),
+  'read-members': (inputs) => {
+    const id = inputs.key((each) => inputs.session(each)?.tree !== undefined);
+    return {
+      ...{ type: 'read-members', id, stale: stale(inputs) },
+      ...{ offset: inputs.random.below(3), limit: 1 + inputs.random.below(8) },
+      ...(inputs.session(id)?.tree?.kind === 'stream' && { entriesOnly: false }),
+    };
+  },
   list: (inputs) => ({
     ...{ type: 'list', filter: filter(inputs), cursor: null, withData: inputs.random.chance(0.5) },
     limit: inputs.option() ? 1 + (inputs.keys.length >> 2) : limits.listLimitMax,

@@ -1,5 +1,6 @@
 import { answer, boolean, choice, integer, request, text, trailing } from '../../bytes/parts.ts';
 import { type CollectionKind, type CollectionMember, collectionKinds } from '../../collection.ts';
+import { isRequestError } from '../../errors.ts';
 import { checkCount, checkHowMany, checkId } from '../../limits/check-values.ts';
 import { limits } from '../../limits/limits.ts';
 import { query } from '../definition.ts';
@@ -12,7 +13,7 @@ export interface ReadMembersQuery {
   readonly offset: number;
   readonly limit: number;
   readonly stale: boolean;
-  /** Of a stream's rows, count and return only the entries. Nodes from before streams refuse this field. */
+  /** Required for a stream: whether to count and return only its entries, or all its rows. */
   readonly entriesOnly?: boolean | undefined;
 }
 
@@ -52,3 +53,16 @@ export const readMembers = query({
   }),
   isLinearizable: ({ stale }) => !stale,
 });
+
+/** Sends `entriesOnly` only once a node has asked for it, because nodes from before streams refuse the field. */
+export async function readMemberPage(
+  { entriesOnly = false, ...plain }: ReadMembersQuery,
+  send: (query: ReadMembersQuery) => Promise<MemberPage>,
+): Promise<MemberPage> {
+  try {
+    return await send(plain);
+  } catch (error) {
+    if (!isRequestError(error) || error.code !== 'NOT_SUPPORTED') throw error;
+    return send({ ...plain, entriesOnly });
+  }
+}
