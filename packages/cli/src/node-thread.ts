@@ -1,9 +1,9 @@
 /** Runs a node in a thread of this process, whose memory is set up for it: from here one cannot choose that any more. */
 
-import { setFlagsFromString } from 'node:v8';
 import { Worker } from 'node:worker_threads';
 import type { SecretsReload } from '@holdfast/node';
 import { type BackupStatus, type Failure, RequestError } from '@holdfast/protocol';
+import { tuneGarbageCollector } from './garbage-collector.ts';
 import type { NodeSettings, StartedNode } from './io.ts';
 
 /**
@@ -12,15 +12,6 @@ import type { NodeSettings, StartedNode } from './io.ts';
  * searched, which costs a store a fifth more.
  */
 const YOUNG_GENERATION_MB = 24;
-const V8_FLAGS = [
-  // Objects that last take some 20 MB. Else they are all searched whenever those buffers come to 8 MB more: every second.
-  '--heap-growing-percent=200',
-  // A burst of requests that waited must not teach V8 that all requests live long.
-  '--no-allocation-site-pretenuring',
-  // So little survives that waking other threads costs more than they help.
-  '--no-parallel-scavenge',
-  '--no-concurrent-array-buffer-sweeping',
-];
 
 /** What crosses to the thread. Functions and signals do not: logs and stopping travel as messages. */
 export type ThreadSettings = Omit<NodeSettings, 'log' | 'signal' | 'watchRootSecrets'>;
@@ -49,7 +40,7 @@ export interface ThreadError {
  * @throws {RequestError} as `startNode`
  */
 export function startNodeThread({ log, signal, watchRootSecrets, ...settings }: NodeSettings): Promise<StartedNode> {
-  setFlagsFromString(V8_FLAGS.join(' '));
+  tuneGarbageCollector();
   const worker = new Worker(new URL('./node-thread-main.js', import.meta.url), {
     workerData: settings satisfies ThreadSettings,
     resourceLimits: { maxYoungGenerationSizeMb: YOUNG_GENERATION_MB },

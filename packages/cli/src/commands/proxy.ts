@@ -7,6 +7,7 @@ import type { ProxyConfig } from '@holdfast/proxy';
 import { type Command, Option } from 'commander';
 import { defaultPort, newCommand } from '../command.ts';
 import { exitAfter } from '../exit-codes.ts';
+import { tuneGarbageCollector } from '../garbage-collector.ts';
 import type { Io, LogLevel, StopReason } from '../io.ts';
 import { nodeLogger } from '../node-log.ts';
 import { withVariables } from '../option-variables.ts';
@@ -107,6 +108,7 @@ async function runProxy(io: Io, options: ProxyOptions, ignoredVariables: readonl
     throw usageError('--socket-mode applies only to a Unix socket', 'omit it, or specify --redis PATH');
   const localToken = localTokenFile === undefined ? undefined : await followLocalToken(localTokenFile, log);
   const { startProxy } = await import('@holdfast/proxy');
+  tuneGarbageCollector();
   const proxy = await startProxy({
     nodes,
     spread: options.spread,
