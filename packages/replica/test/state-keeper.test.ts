@@ -44,6 +44,7 @@ describe('the state keeper', () => {
     isDiskLow = false;
     followerIndex = Number.POSITIVE_INFINITY;
     keeper = new StateKeeper({
+      nodeId: 1,
       clock,
       random: () => draw,
       log,

@@ -1,5 +1,7 @@
 /** The fixed cost of handling a record, expressed in bytes copied. */
 const recordCostBytes = 384;
+/** A job that rests is giving way to requests, which wait for a whole slice. Its slices are this much of the usual size. */
+const restingShare = 1 / 8;
 
 /** Delays a background job between two slices. Undefined lets it continue in the next turn. */
 export type Rest = () => Promise<void> | undefined;
@@ -24,7 +26,8 @@ export class Pacer {
   }
 
   pause(): Promise<void> {
-    this.#spentBytes = 0;
-    return this.rest?.() ?? this.#yieldTurn();
+    const resting = this.rest?.();
+    this.#spentBytes = resting === undefined ? 0 : (1 - restingShare) * this.#sliceBytes;
+    return resting ?? this.#yieldTurn();
   }
 }

@@ -1,3 +1,4 @@
+import type { NodeId } from '@holdfast/raft';
 import type { SessionMachine } from '@holdfast/sessions';
 import type { Clock, Timer } from '../time/clock.ts';
 
@@ -13,10 +14,10 @@ const ACCESS_WEIGHT = 4;
 /** The fixed cost of replaying a command, expressed in log bytes. */
 const COMMAND_BYTES = 256;
 const INTERVAL_MS = 60_000;
-/** Checkpoints start up to this much earlier, at random, so that the nodes do not all slow down together. */
+/** Checkpoints by size start up to this much earlier, at random, so that the nodes do not all slow down together. */
 const SPREAD = 0.15;
-/** A slice of background work takes about 4 ms, so this leaves nine tenths of the time to requests. */
-const REST_MS = 40;
+/** A slice of background work takes about 0.5 ms between rests, so this leaves nine tenths of the time to requests. */
+const REST_MS = 4;
 /** Above this multiple of the checkpoint size, background work runs at full speed. */
 const HURRY = 1.1;
 /** It does so too on a node that has applied nothing for this long. */
@@ -27,6 +28,7 @@ const STOP = 2.5;
 const THROTTLE_WINDOW_MS = 40;
 
 export interface CheckpointPacePorts {
+  readonly nodeId: NodeId;
   readonly clock: Clock;
   /** In [0, 1). */
   readonly random: () => number;
@@ -39,6 +41,8 @@ export class CheckpointPace {
   readonly #ports: CheckpointPacePorts;
   #replayBytes = 0;
   #finishedAtMs: number;
+  /** From the end of a periodic checkpoint to this node's next slot. Undefined after any other checkpoint. */
+  #untilSlotMs: number | undefined;
   #share: number;
   #appliedAtMs = Number.NEGATIVE_INFINITY;
   #restedMs = 0;
@@ -61,7 +65,9 @@ export class CheckpointPace {
 
   /** Changes have waited long, however few they are. */
   get isOverdue(): boolean {
-    return this.#backlog() > 0 && this.#ports.clock.monotonicMs() - this.#finishedAtMs >= INTERVAL_MS;
+    // Nodes that have started together differ from their first checkpoint on.
+    const waitMs = this.#untilSlotMs ?? INTERVAL_MS - this.#slotMs() / 2;
+    return this.#backlog() > 0 && this.#ports.clock.monotonicMs() - this.#finishedAtMs >= waitMs;
   }
 
   /** True for a share of the time that grows with the backlog. */
@@ -95,10 +101,20 @@ export class CheckpointPace {
   /** Runs a flush. Entries that are applied meanwhile count towards the next. */
   async during(flush: () => Promise<void>): Promise<void> {
     const coveredBytes = this.#replayBytes;
+    const isPeriodic = this.isOverdue;
     await flush();
+    const sinceSlotMs = (this.#ports.clock.wallMs() + INTERVAL_MS - this.#slotMs()) % INTERVAL_MS;
+    this.#untilSlotMs = isPeriodic ? INTERVAL_MS - sinceSlotMs : undefined;
     this.#replayBytes -= coveredBytes;
     this.#finishedAtMs = this.#ports.clock.monotonicMs();
     this.#share = 1 - SPREAD * this.#ports.random();
+  }
+
+  /** The voters divide each minute of the wall clock evenly, because random times would often overlap. */
+  #slotMs(): number {
+    const { voters } = this.#ports.machine().conf;
+    const rank = voters.indexOf(this.#ports.nodeId);
+    return rank < 0 ? 0 : (INTERVAL_MS * rank) / voters.length;
   }
 
   /** In multiples of the checkpoint size. */

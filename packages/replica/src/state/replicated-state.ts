@@ -91,6 +91,7 @@ export class ReplicatedState {
       ...environment,
       ...stored,
       ...settings,
+      nodeId: identity.nodeId,
       machine,
       hasRoomFor: (sizeBytes) => this.#space.hasRoomFor(sizeBytes),
       isDiskLow: () => this.#space.room !== 'ok',
