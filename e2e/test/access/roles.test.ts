@@ -21,7 +21,7 @@ const rightsOfRoles = {
 /** All others need admin access. */
 const operationRights: Partial<Record<AccessLevel, string>> = {
   monitor: 'status members overview stats check keys slowlog list-quotas time redis-status redis-read redis-call',
-  read: 'get meta read-members list count watch redis-write redis-watch redis-changes redis-subscribe redis-receive redis-stream-update redis-stream-read',
+  read: 'get meta read-members list count watch redis-write redis-get redis-watch redis-changes redis-subscribe redis-receive redis-stream-update redis-stream-read',
   write:
     'store touch touch-due persist patch save increment regenerate take delete delete-by-user delete-unchanged revoke-sessions txn load-members cleanup redis-set redis-expire redis-flush redis-begin-flush redis-publish redis-publish-batch',
 };
@@ -81,6 +81,7 @@ function sampleRequests(): readonly Request[] {
     { type: 'redis-expire', id: 'elsewhere', ttlMs: 1 },
     { type: 'redis-flush', ids: ['elsewhere'] },
     { type: 'redis-begin-flush', database: 5 },
+    { type: 'redis-get', ids: ['elsewhere'], isPipeline: false },
     { type: 'redis-watch', ids: ['elsewhere'] },
     { type: 'redis-changes', from: null, waitMs: 0, removesExpired: false },
     { type: 'redis-subscribe', stream: 1, changes: [] },

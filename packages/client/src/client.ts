@@ -82,6 +82,11 @@ export class Client extends Operations implements AsyncDisposable {
     return this.#settings.timeoutMs ?? this.#dispatcher.defaultTimeoutMs;
   }
 
+  /** Whether the node that serves reads now accepts `redis-get`. */
+  protected get hasBatchedGets(): boolean {
+    return this.#dispatcher.readConnection?.welcome.extensions?.batchedGets === true;
+  }
+
   protected submit(
     request: Request,
     options: RequestOptions,
@@ -150,6 +155,8 @@ export class Client extends Operations implements AsyncDisposable {
 
 /** The session whose state a query tells as it is now. */
 function readIds(query: Query): readonly string[] {
+  // One ID routes a batch like a single read. A proxy orders the commands of each connection itself.
+  if (query.type === 'redis-get') return query.ids.slice(0, 1);
   const isCurrent = query.type === 'touch-due' || ((query.type === 'get' || query.type === 'meta') && !query.stale);
   return isCurrent ? [query.id] : [];
 }

@@ -120,6 +120,11 @@ export class Dispatcher implements LinkEvents {
     return this.#deadlines.defaultTimeoutMs;
   }
 
+  /** The connection that would serve a read of a session now. */
+  get readConnection(): Connection | undefined {
+    return (this.#leader.servesReads ? this.#leader.connection : undefined) ?? this.#link.connection;
+  }
+
   /** Every node known, and the cluster, once there is one. */
   get known(): { readonly nodes: readonly string[]; readonly clusterId: string | undefined } {
     return { nodes: this.#link.addresses, clusterId: this.#link.clusterId };

@@ -9,10 +9,12 @@ export { OpenSockets } from './open-sockets.ts';
 export * from './principal.ts';
 export { type Admission, type Share, writeCost } from './requests/admission.ts';
 export type { AuditLog } from './requests/audit-log.ts';
+export { getBatchBytes, LARGE_READ_BYTES } from './requests/batched-gets.ts';
 export { isLateWrite, lateWrite, Sender } from './requests/late-writes.ts';
 export type { OutgoingRequest, RequestRoute } from './requests/outgoing-request.ts';
 export type { PauseWatch } from './requests/pause-watch.ts';
 export type {
+  HandledQuery,
   ProxiedCommand,
   ProxiedWrite,
   ProxyConnection,

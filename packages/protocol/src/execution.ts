@@ -55,6 +55,11 @@ export interface QueryView extends StateView {
    * collection. The caller must let through whatever it throws.
    */
   readValue(id: string): Uint8Array | null | undefined;
+  /**
+   * Like `readValue`, but never makes the query wait or run again. Undefined, and not counted as a read, for a session
+   * that would, for a collection, and for a value that reaches `largeBytes`.
+   */
+  tryReadValue(id: string, largeBytes: number): Uint8Array | null | undefined;
 }
 
 export interface LeaderView {
@@ -103,8 +108,10 @@ export interface ViewQuery {
   readonly commands: number;
   /** Shared by the queries of one connection. The node predicts the size of the next from that of the last. */
   readonly history?: { readBytes: number | undefined };
-  /** Set if it calls only `readValue`, for these sessions. */
+  /** Set if it calls only `readValue` or `tryReadValue`, for these sessions. */
   readonly ids?: readonly string[];
+  /** It stands for single reads of several clients, which must not queue behind scripts and large values. */
+  readonly hasPriority?: boolean;
   /** Its caller can ask a peer instead, so it is not retried while the local replica is unavailable. */
   readonly hasFallback?: boolean;
   /** The failure as which the metrics count an answer, if any. */

@@ -83,7 +83,7 @@ export class RedisProxy {
       requests,
       soon,
       random,
-      cluster: new RemoteAccess(changes, messages),
+      cluster: new RemoteAccess(changes, messages, { soon, upstreamOf: (principal) => upstreams.of(principal) }),
       shared: new SharedState({ ...noPeers, clock }, random, (kind, name) => messages.onSubscription(kind, name)),
       hasStarted: () => true,
       health: () => (this.#isStopping ? 'draining' : upstreams.problem === undefined ? 'ready' : 'no_quorum'),

@@ -49,6 +49,10 @@ class NativeClient extends Client {
     return this.defaultTimeoutMs;
   }
 
+  override get hasBatchedGets(): boolean {
+    return super.hasBatchedGets;
+  }
+
   /** Like `execute`, but `get` resolves to undefined for a missing key, which saves an exception. */
   send(request: Request, options: RequestOptions): Promise<unknown> {
     return this.submit(request, options, decodeAnswer, request.type === 'get');
@@ -105,6 +109,10 @@ export class Upstream {
   /** How long a request waits for the cluster. */
   get timeoutMs(): number {
     return this.#client.timeoutMs;
+  }
+
+  get hasBatchedGets(): boolean {
+    return this.#client.hasBatchedGets;
   }
 
   get isClusterTooOld(): boolean {

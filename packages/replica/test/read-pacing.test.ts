@@ -96,6 +96,66 @@ describe('views of single values', () => {
   });
 });
 
+describe('a view for the single reads of several clients', () => {
+  async function setUp() {
+    const node = await Driven.open();
+    for (const id of ['small', 'unread']) node.done(1, store(id));
+    node.done(1, store('expiring', { ttlMs: 10 }));
+    node.done(1, store('medium', { data: new Uint8Array(8_192) }));
+    const [timers, counted]: [(() => void)[], string[]] = [[], []];
+    const after = (_: number, run: () => void) => {
+      timers.push(run);
+      return { cancel: () => {} };
+    };
+    const clock = { nowMs: 0, monotonicMs: (): number => clock.nowMs, wallMs: () => 0, after };
+    const accesses = {
+      isFirstRead: ({ id }: SessionRecord) => id === 'unread',
+      count: ({ id }: SessionRecord) => counted.push(id),
+    } as unknown as ReadCounter;
+    const notReady = () => undefined;
+    const pacer = new ReadPacer(clock, notReady);
+    const views = new ViewReads({
+      clock,
+      notReady,
+      machine: () => node.machine,
+      pacer,
+      accesses,
+      announceStall: async () => {},
+    });
+    const answers: object[] = [];
+    const serve = (hasPriority: boolean, read: (view: QueryView) => object): void => {
+      const query = { type: 'view', stale: false, commands: 2, hasPriority, read } as const;
+      const target = {
+        reply: (_: number, __: string, answer: object) => answers.push(answer),
+        fail: () => assert.fail(),
+      };
+      const waits = { forTime: () => assert.fail(), forCounts: () => assert.fail() };
+      views.serve({ query, deadlineMs: 1e9, target, number: 0 }, query, node.machine.logTimeMs + 100, waits);
+    };
+    return { clock, timers, counted, pacer, answers, serve };
+  }
+
+  it('leaves out, uncounted, the sessions for which it would have to wait', async () => {
+    const { counted, pacer, answers, serve } = await setUp();
+    pacer.spend(4 * MEBIBYTE);
+    const ids = ['small', 'missing', 'unread', 'expiring', 'medium'];
+    serve(true, (view) => ids.filter((id) => view.tryReadValue(id, MEBIBYTE) !== undefined));
+    assert.deepEqual([answers, counted], [[['small', 'missing']], ['small']]);
+  });
+
+  it('overtakes slow views without starving them', async () => {
+    const { clock, timers, answers, serve } = await setUp();
+    for (const name of ['script', 'script', 'script', 'batch', 'batch']) {
+      serve(name === 'batch', () => {
+        clock.nowMs += 20;
+        return [name];
+      });
+    }
+    while (timers.length > 0) timers.shift()?.();
+    assert.deepEqual(answers.flat(), ['script', 'batch', 'script', 'batch', 'script']);
+  });
+});
+
 describe('the page queue', () => {
   it('builds 16 pages at once, and refuses those whose deadline passes while they wait', async () => {
     const clock = new ManualClock();

@@ -27,6 +27,12 @@ const STEPPED_BACK: ProfileOptions = {
 };
 const PROXIED_TOKENS: ProfileOptions = { workload: 'tokens', nodes: 1, seconds: 10, faults: ['proxy-partition'] };
 const PROXY_STOPS: ProfileOptions = { workload: 'strings', nodes: 1, faults: ['proxy-crash'], faultEveryMs: 300 };
+const BATCHED_GETS: ProfileOptions = {
+  workload: 'strings',
+  nodes: 1,
+  proxies: 1,
+  thresholds: ['proxy.getBatchKeysMin', 'redis.getBatchBytes'],
+};
 const SLOW_LEADERS: ProfileOptions = { workload: 'counters', seconds: 1, faults: ['slow-leaders'] };
 /** Thresholds that need one particular workload or fault. */
 const RARE: Readonly<Record<string, ProfileOptions>> = {
@@ -84,6 +90,8 @@ const RARE: Readonly<Record<string, ProfileOptions>> = {
   'proxy.idleUpstreamMs': PROXIED_TOKENS,
   'frontend.renewalMs': { workload: 'late-writes', seconds: 15 },
   'frontend.proxyBacklogBytes': { workload: 'late-writes', nodes: 1, proxies: 1 },
+  'proxy.getBatchKeysMin': BATCHED_GETS,
+  'redis.getBatchBytes': BATCHED_GETS,
   'proxy.orphanAfterMs': { workload: 'strings', nodes: 1, proxies: 1 },
   'replica.readsAwaitingTimeMax': { workload: 'reads', nodes: 1 },
 };

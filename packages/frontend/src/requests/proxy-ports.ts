@@ -16,6 +16,9 @@ import type { RequestDescription } from './recorder.ts';
 /** The internal commands of the Redis front end. */
 export type RedisCommand = ExecuteCommand | EffectsCommand | RefreshCommand | FlushCommand;
 
+/** The request service answers `redis-get` itself. */
+export type HandledQuery = Exclude<ProxyQuery, { type: 'redis-get' }>;
+
 /** One native connection, with the principal that its handshake has authenticated. */
 export interface ProxyConnection {
   readonly principal: Principal;
@@ -53,7 +56,7 @@ export interface ProxyHandler {
   commandOf(principal: Principal, write: ProxyWrite): ProxiedCommand | Promise<ProxiedCommand>;
   /** Starts a write when it has its turn, or hands it back. */
   schedule(connection: ProxyConnection, write: ProxiedWrite): void;
-  answer(connection: ProxyConnection, query: ProxyQuery, timeoutMs: number): Promise<object>;
+  answer(connection: ProxyConnection, query: HandledQuery, timeoutMs: number): Promise<object>;
   /** The first key and script of a batch, for the slow log. Undefined if decoding it again would stall the node. */
   subjectOf(principal: Principal, units: Uint8Array): Pick<RequestDescription, 'id' | 'script'> | undefined;
   onClose(connection: ProxyConnection): void;

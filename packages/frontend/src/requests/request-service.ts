@@ -17,7 +17,6 @@ import {
   type LocalState,
   limits,
   operationCodes,
-  type ProxyQuery,
   type Query,
   type ReplyTarget,
   type Request,
@@ -38,10 +37,17 @@ import type { Principal } from '../principal.ts';
 import { Resources } from '../resources/resources.ts';
 import { Admission, writeCost } from './admission.ts';
 import { AuditLog } from './audit-log.ts';
+import { viewOfGets } from './batched-gets.ts';
 import { IdentityPools } from './identity-pool.ts';
 import type { ListenerWrite, RequestRoute } from './outgoing-request.ts';
 import { PauseWatch } from './pause-watch.ts';
-import { answeringAs, type ProxiedCommand, type ProxiedWrite, type ProxyHandler } from './proxy-ports.ts';
+import {
+  answeringAs,
+  type HandledQuery,
+  type ProxiedCommand,
+  type ProxiedWrite,
+  type ProxyHandler,
+} from './proxy-ports.ts';
 import { Recorder, type RecorderPorts } from './recorder.ts';
 import { Submission } from './submission.ts';
 import { WriteQueue } from './write-queue.ts';
@@ -228,7 +234,9 @@ export class RequestService {
     try {
       if (definition?.kind === 'query') {
         const query = admit(submission, definition, decodeQuery(operationCode, body));
-        if (isProxyRequest(query)) this.#answerProxy(client, query, timeoutMs, submission, number);
+        if (query.type === 'redis-get')
+          this.#member.failover.submitView(viewOfGets(query), timeoutMs, submission.ofGets(query, number));
+        else if (isProxyRequest(query)) this.#answerProxy(client, query, timeoutMs, submission, number);
         else this.#member.local.submitQuery(query, timeoutMs, submission, number);
       } else if (definition?.kind === 'write') {
         const command = admit(submission, definition, decodeCommandBody(operationCode, body) as ClientCommand);
@@ -297,7 +305,7 @@ export class RequestService {
     return this.proxies;
   }
 
-  #answerProxy(client: NativeClient, query: ProxyQuery, timeoutMs: number, to: Submission, number: number): void {
+  #answerProxy(client: NativeClient, query: HandledQuery, timeoutMs: number, to: Submission, number: number): void {
     // The reads that the handler makes are counted instead.
     to.commands = 0;
     this.#proxies.answer(client, query, timeoutMs).then(

@@ -1,5 +1,6 @@
 import { isErrorCode, type Mark } from '@holdfast/monitoring';
 import {
+  type Answers,
   decodeCommandBody,
   decodeQuery,
   definitionOfCode,
@@ -10,6 +11,7 @@ import {
   operationCodes,
   type ReplyTarget,
   type Request,
+  type RequestOf,
   type ViewQuery,
   type WriteSender,
 } from '@holdfast/protocol';
@@ -27,6 +29,7 @@ interface SubmissionPorts extends Omit<RecorderPorts, 'soon'> {
 }
 
 const noBody = new Uint8Array(0);
+const notFound: Failure = { code: 'NOT_FOUND', id: '' };
 
 /** One attempt in progress. It has its outcome recorded, and passes it on. */
 export class Submission implements ReplyTarget, MeteredRequest {
@@ -42,11 +45,14 @@ export class Submission implements ReplyTarget, MeteredRequest {
   isProxied = false;
   caller: Principal | undefined;
   start: Mark | undefined;
+  receivedBytes = 0;
   sentBytes = 0;
   readonly #ports: SubmissionPorts;
   readonly #operationCode: number;
   readonly #target: ReplyTarget;
   #body: Uint8Array = noBody;
+  /** Set instead of a body for one GET of a batch. */
+  #id: string | undefined;
   #failure: Failure | undefined;
 
   constructor(ports: SubmissionPorts, principal: Principal, operationCode: number, target: ReplyTarget) {
@@ -65,10 +71,6 @@ export class Submission implements ReplyTarget, MeteredRequest {
     return this.#target.sender;
   }
 
-  get receivedBytes(): number {
-    return this.#body.length;
-  }
-
   get isError(): boolean {
     return isErrorCode(this.#failure?.code);
   }
@@ -77,8 +79,43 @@ export class Submission implements ReplyTarget, MeteredRequest {
   native(body: Uint8Array): this {
     this.caller = this.principal;
     this.#body = body;
+    this.receivedBytes = body.length;
     if (belongsInSlowLog(this.#operationCode)) this.start = this.#ports.meter.timeline.mark(this.startedAtMs);
     return this;
+  }
+
+  /**
+   * The target for the view of a `redis-get`. The GETs of separate connections are recorded like native reads, and a
+   * pipeline like a `redis-read`. Keys without a value in the response count when the proxy sends them again.
+   */
+  ofGets({ ids, isPipeline }: RequestOf<'redis-get'>, number: number): ReplyTarget {
+    const record = (id: string, sentBytes: number, failure: Failure | undefined): void => {
+      const get = new Submission(this.#ports, this.principal, operationCodes.get, this);
+      get.#id = id;
+      get.caller = this.caller;
+      get.start = this.start;
+      get.isProxied = this.isProxied;
+      get.receivedBytes = Math.round(this.receivedBytes / ids.length);
+      get.sentBytes = sentBytes;
+      get.#end(failure);
+    };
+    return {
+      sinceMs: this.startedAtMs,
+      reply: (_number, _operation, answer) => {
+        const { values } = answer as Answers['redis-get'];
+        this.commands = this.reads = values.length;
+        values.forEach((data, at) => {
+          if (isPipeline) this.#ports.meter.countLookup(data !== null);
+          else record(ids[at] as string, data?.length ?? 0, data === null ? notFound : undefined);
+        });
+        (isPipeline && values.length > 0 ? this : this.#target).reply(number, 'redis-get', answer);
+      },
+      fail: (_number, failure) => {
+        this.commands = this.reads = ids.length;
+        if (!isPipeline) for (const id of ids) record(id, 0, failure);
+        (isPipeline ? this : this.#target).fail(number, failure);
+      },
+    };
   }
 
   reply(number: number, operation: Operation, answer: object): void {
@@ -88,7 +125,6 @@ export class Submission implements ReplyTarget, MeteredRequest {
   }
 
   fail(number: number, failure: Failure): void {
-    if (isShed(failure)) this.#ports.meter.shedRequests += 1;
     this.#end(failure);
     this.#target.fail(number, failure);
   }
@@ -111,6 +147,7 @@ export class Submission implements ReplyTarget, MeteredRequest {
 
   /** Decodes the request again, as few are logged and keeping all of them decoded would cost memory. */
   #subject(): Pick<RequestDescription, 'id' | 'script'> {
+    if (this.#id !== undefined) return { id: this.#id };
     const code = this.#operationCode;
     try {
       const request = (isQueryCode(code) ? decodeQuery : decodeCommandBody)(code, this.#body) as Request;
@@ -126,6 +163,7 @@ export class Submission implements ReplyTarget, MeteredRequest {
     const { principal, audited } = this;
     const { audit, recorder } = this.#ports;
     this.#failure = failure;
+    if (failure !== undefined && isShed(failure)) this.#ports.meter.shedRequests += 1;
     if (failure?.code === 'FORBIDDEN') audit.refusal(principal.name, principal.address, failure.problem);
     else if (audited !== undefined) audit.operation(principal, audited, failure?.code ?? 'ok');
     recorder.add(this);

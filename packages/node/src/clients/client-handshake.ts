@@ -125,7 +125,7 @@ export class ClientHandshake {
         const offered = {
           largeFrames: true,
           identifyFrames: true,
-          ...(extensions.proxy !== undefined && { cancelFrames: true }),
+          ...(extensions.proxy !== undefined && { cancelFrames: true, batchedGets: true }),
         };
         const advice = extensions.adviceNotices === true ? this.#ports.advice() : null;
         const about = { ...welcome, extensions: { ...welcome.extensions, ...offered, ...(advice && { advice }) } };

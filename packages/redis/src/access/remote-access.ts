@@ -9,14 +9,16 @@ import { decodeOutput, encodeUnits } from '../execution/codec.ts';
 import { executeOnLeader, failed } from '../execution/dispatcher.ts';
 import { Abort } from '../execution/interruptions.ts';
 import { includeScripts, omitScripts } from '../execution/omitted-scripts.ts';
-import { forwardGet, plainGets } from '../execution/plain-gets.ts';
+import { plainGets } from '../execution/plain-gets.ts';
 import { namesScript } from '../execution/slow-units.ts';
 import type { Outcome, Run, Unit } from '../execution/unit.ts';
 import type { ChangeSource } from '../messages/change-feed.ts';
 import type { Publication } from '../messages/channels.ts';
 import { EncodedReply, type Reply, ReplyError } from '../protocol/reply.ts';
+import { replyBytes } from '../protocol/reply-size.ts';
 import { databaseOf, keyOf } from '../values/ids.ts';
 import type { Caller, ClusterAccess, ReadPorts } from './cluster-access.ts';
+import { GetBatcher, type GetBatcherPorts } from './get-batcher.ts';
 
 /** How long a proxy waits for the sections that describe the cluster. INFO must also work during an outage. */
 const nodeWaitMs = 1_000;
@@ -33,23 +35,32 @@ export class RemoteAccess implements ClusterAccess {
   readonly watcher = undefined;
   readonly hasLocalState = false;
   readonly pubsub = callOnNode;
+  readonly #gets: GetBatcher;
   readonly #messages: MessageStreams;
 
-  constructor(changes: Required<ChangeSource>, messages: MessageStreams) {
+  constructor(changes: Required<ChangeSource>, messages: MessageStreams, batching: GetBatcherPorts) {
+    this.#gets = new GetBatcher(batching);
     this.changes = changes;
     this.#messages = messages;
   }
 
-  read(run: Run, { sendToLeader }: ReadPorts): void {
+  read(run: Run, ports: ReadPorts): void {
+    const ids = plainGets(run.units);
+    if (ids?.length === 1) this.#gets.readOne(run, ids[0] as string);
+    else if (ids !== undefined) this.#gets.readPipeline(run, ids, () => this.#execute(run, ports));
+    else this.#execute(run, ports);
+  }
+
+  #execute(run: Run, { sendToLeader }: ReadPorts): void {
     const { requester, units, done } = run;
-    const ids = plainGets(units);
-    if (ids?.length === 1) forwardGet(requester, ids, done);
-    else {
-      readOnNode(requester, units).then(
-        (outcomes) => (outcomes === undefined ? sendToLeader(run) : done(outcomes)),
-        (error) => done(failed(units, error)),
-      );
-    }
+    readOnNode(requester, units).then(
+      (outcomes) => {
+        if (outcomes === undefined) return sendToLeader(run);
+        requester.history.readBytes = replyBytes(outcomes[0]?.reply ?? null);
+        done(outcomes);
+      },
+      (error) => done(failed(units, error)),
+    );
   }
 
   /** A node takes the principal from the native connection. */

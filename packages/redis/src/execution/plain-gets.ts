@@ -1,5 +1,5 @@
 /** GET, the most frequent command. A run of them, of any length, is one view of the state and needs no `Keyspace`. */
-import type { Requester } from '@holdfast/frontend';
+import { LARGE_READ_BYTES, type Requester } from '@holdfast/frontend';
 import {
   type Failure,
   legacyLimits,
@@ -18,8 +18,6 @@ import { typeOf } from '../values/value.ts';
 import { replyErrorOf, wrongType } from './problems.ts';
 import { sliceBytes } from './run.ts';
 import { type OnOutcomes, type Outcome, plainCall, type Unit } from './unit.ts';
-
-const LARGE_READ_BYTES = 65_536;
 
 const absent: Outcome = { reply: null };
 const notFound: Failure = { code: 'NOT_FOUND', id: '' };
@@ -59,7 +57,7 @@ export class LocalGets implements ViewQuery, ReplyTarget {
     let sizeBytes = 0;
     for (const id of this.ids) {
       const data = view.readValue(id);
-      outcomes.push(data === null ? absent : { reply: data === undefined ? new ReplyError(wrongType) : replyOf(data) });
+      outcomes.push(data === undefined ? { reply: new ReplyError(wrongType) } : outcomeOf(data));
       sizeBytes += data?.length ?? 0;
       if (sliceBytes.isExceededBy(sizeBytes)) break;
     }
@@ -126,6 +124,10 @@ function replyToFailedGet(failure: Failure): Reply {
   // Only a collection can be too large to read.
   const isCollection = failure.code === 'TOO_LARGE' && failure.sizeBytes > legacyLimits.valueBytesMax;
   return isCollection ? new ReplyError(wrongType) : replyErrorOf(new RequestError(failure), true);
+}
+
+export function outcomeOf(data: Uint8Array | null): Outcome {
+  return data === null ? absent : { reply: replyOf(data) };
 }
 
 /** @param data the node's own memory, which it may reuse */

@@ -1,5 +1,6 @@
 /** A node's side of the operations of Redis proxies. Everything runs as the principal of the native connection. */
 import {
+  type HandledQuery,
   localPrincipal,
   mayUseKey,
   type Principal,
@@ -15,7 +16,6 @@ import {
   answerTo,
   type Failure,
   invalid,
-  type ProxyQuery,
   type ProxyWrite,
   RequestError,
   type RequestOf,
@@ -108,7 +108,7 @@ export class ProxyService implements ProxyHandler {
     scheduler.add(write);
   }
 
-  answer(connection: ProxyConnection, query: ProxyQuery, timeoutMs: number): Promise<object> {
+  answer(connection: ProxyConnection, query: HandledQuery, timeoutMs: number): Promise<object> {
     return this.#answer(connection, query, timeoutMs).catch(throwAsFailure);
   }
 
@@ -123,7 +123,7 @@ export class ProxyService implements ProxyHandler {
     this.#messages.onClose(connection);
   }
 
-  async #answer(connection: ProxyConnection, query: ProxyQuery, timeoutMs: number): Promise<object> {
+  async #answer(connection: ProxyConnection, query: HandledQuery, timeoutMs: number): Promise<object> {
     const { principal } = connection;
     const requester = new Requester(this.#requests, principal, timeoutMs);
     switch (query.type) {

@@ -89,6 +89,16 @@ export class MachineView implements QueryView {
     return record.collectionBytes === 0 ? record.data : undefined;
   }
 
+  tryReadValue(id: string, largeBytes: number): Uint8Array | null | undefined {
+    const record = this.#get(id);
+    if (record === undefined || !isLive(record, this.#machine.logTimeMs)) return null;
+    const { sizeBytes } = record;
+    if (record.collectionBytes > 0 || sizeBytes >= largeBytes || this.pacer?.mustWait(sizeBytes)) return undefined;
+    if (!isLive(record, this.nowMs) || this.#accesses.isFirstRead(record)) return undefined;
+    this.#count(record);
+    return record.data;
+  }
+
   newCollection(kind: CollectionKind): Collection {
     return newCollection(kind, collectionPageBytes.standard);
   }

@@ -1,6 +1,6 @@
 import { type Failure, StallNoticeNeeded, type ViewQuery } from '@holdfast/protocol';
 import type { SessionMachine } from '@holdfast/sessions';
-import type { Clock } from '../time/clock.ts';
+import type { Clock, Timer } from '../time/clock.ts';
 import type { ReadCounter } from '../upkeep/read-counter.ts';
 import { MachineView, ValueTooLargeNow } from './machine-view.ts';
 import { asFailure } from './read-failures.ts';
@@ -34,8 +34,10 @@ export interface ViewWaits {
 export class ViewReads {
   readonly #ports: ViewReadsPorts;
   #postponed: (() => void)[] = [];
+  readonly #postponedFirst: (() => void)[] = [];
   /** Since the last yield. */
   #spentMs = 0;
+  #resuming: Timer | undefined;
   #longReads = Promise.resolve();
 
   constructor(ports: ViewReadsPorts) {
@@ -57,19 +59,19 @@ export class ViewReads {
       return;
     }
     const expectedBytes = query.history?.readBytes ?? ASSUMED_BYTES;
-    if (pacer.mustWait(expectedBytes)) {
+    if (query.hasPriority !== true && pacer.mustWait(expectedBytes)) {
       pacer.postpone(read, expectedBytes, again);
       return;
     }
     if (this.#spentMs >= SLICE_MS) {
-      this.#postponed.push(again);
+      (query.hasPriority === true ? this.#postponedFirst : this.#postponed).push(again);
       return;
     }
     const startedMs = clock.monotonicMs();
     if (query.ids !== undefined) machine().prefetch(query.ids, false);
     this.#run(read, query, nowMs, waits);
     this.#spentMs += clock.monotonicMs() - startedMs;
-    if (this.#spentMs >= SLICE_MS) clock.after(0, this.#resume);
+    if (this.#spentMs >= SLICE_MS) this.#resuming ??= clock.after(0, this.#resume);
   }
 
   #run(read: WaitingRead, query: ViewQuery, nowMs: number, waits: ViewWaits, isStallAnnounced = false): void {
@@ -107,7 +109,11 @@ export class ViewReads {
   }
 
   readonly #resume = (): void => {
+    this.#resuming = undefined;
     this.#spentMs = 0;
+    for (const serve of this.#postponedFirst.splice(0)) serve();
+    // The others get a slice of their own, so that they cannot starve.
+    if (this.#postponed.length > 0) this.#spentMs = 0;
     for (const serve of this.#postponed.splice(0)) serve();
   };
 }

@@ -104,6 +104,8 @@ export interface ProxyPublication {
 
 type Asking<Type extends string, Fields = unknown> = { readonly type: Type } & Readonly<Fields>;
 
+/** The GETs of one connection's pipeline, or one each of several connections. */
+type GetsQuery = Asking<'redis-get', { ids: readonly string[]; isPipeline: boolean }>;
 type ChangesQuery = Asking<'redis-changes', { from: EventPlace | null; waitMs: number; removesExpired: boolean }>;
 type PublishQuery = Asking<
   'redis-publish',
@@ -285,6 +287,20 @@ export const proxyQueries = [
     ),
     check: ({ waitMs }) => watch.check?.({ type: 'watch', from: null, waitMs, filter: {} }),
     answer: answer<StreamPage>({ number: integerOrNull, hasGap: boolean, offsets, messages, incomplete: integer }),
+  }),
+  query({
+    ...common,
+    type: 'redis-get',
+    code: 121,
+    keys: 'named',
+    idsOf: ({ ids }: GetsQuery) => ids,
+    request: request<GetsQuery>('redis-get', { ids: texts, isPipeline: boolean }, { depthMax: 3, itemsMax: 1_032 }),
+    check({ ids }) {
+      for (const id of ids) checkId(id);
+    },
+    // The values of the first keys, perhaps of none. A missing key has null.
+    answer: answer<{ readonly values: readonly (Uint8Array | null)[] }>({ values: each(bytesOrNull) }),
+    isQuick: true,
   }),
 ] as const;
 

@@ -1,0 +1,24 @@
+/** A node's side of `redis-get`, which reads the keys of many GETs from one view of the state. */
+import { Threshold } from '@holdfast/base';
+import { type Answers, passingCopy, type QueryView, type RequestOf, type ViewQuery } from '@holdfast/protocol';
+
+/** A value of this size is left to a request of its own, which the node paces by its size. */
+export const LARGE_READ_BYTES = 65_536;
+/** A response ends with the value that reaches this size. */
+export const getBatchBytes = new Threshold('redis.getBatchBytes', 524_288, [1, 256]);
+
+export function viewOfGets({ ids, isPipeline }: RequestOf<'redis-get'>): ViewQuery {
+  const read = (view: QueryView): Answers['redis-get'] => {
+    const values: (Uint8Array | null)[] = [];
+    let sizeBytes = 0;
+    for (const id of ids) {
+      const data = view.tryReadValue(id, LARGE_READ_BYTES);
+      if (data === undefined) break;
+      values.push(data && passingCopy(data));
+      sizeBytes += data?.length ?? 0;
+      if (getBatchBytes.isReachedBy(sizeBytes)) break;
+    }
+    return { values };
+  };
+  return { type: 'view', stale: false, commands: ids.length, ids, hasPriority: !isPipeline, read };
+}

@@ -1,0 +1,108 @@
+import { PassingMap, Threshold } from '@holdfast/base';
+import { getBatchBytes, LARGE_READ_BYTES, type Principal } from '@holdfast/frontend';
+import { type Answers, type ReplyTarget, RequestError } from '@holdfast/protocol';
+import { failed } from '../execution/dispatcher.ts';
+import { forwardGet, outcomeOf } from '../execution/plain-gets.ts';
+import { isOwnFault } from '../execution/problems.ts';
+import type { Run } from '../execution/unit.ts';
+
+/** A GET that is alone in its turn gains nothing from a batch, which might leave its key unread. */
+const batchKeysMin = new Threshold('proxy.getBatchKeysMin', 2, [1, 1]);
+/** The least that a GET adds to the size of its batch, which limits a batch to 256 keys. */
+const GET_BYTES_MIN = 1_024;
+
+export interface GetBatcherPorts {
+  readonly soon: (run: () => void) => void;
+  /** The same object for all connections that have the same credential. */
+  readonly upstreamOf: (principal: Principal) => { readonly hasBatchedGets: boolean } | undefined;
+}
+
+/** One GET each of several connections. */
+interface Batch {
+  readonly runs: Run[];
+  readonly ids: string[];
+  /** Of the keys, and of the values that the connections read last. */
+  expectedBytes: number;
+}
+
+type Values = Answers['redis-get']['values'];
+
+/**
+ * Sends a proxy's GETs as `redis-get`: one request for each pipeline, and one for the single GETs of a turn. The node stops
+ * at a key that would hold up the others, such as one with a large value. That key then travels like any other read.
+ */
+export class GetBatcher {
+  readonly #ports: GetBatcherPorts;
+  readonly #batches = new PassingMap<object, Batch>();
+
+  constructor(ports: GetBatcherPorts) {
+    this.#ports = ports;
+  }
+
+  readOne(run: Run, id: string): void {
+    const upstream = this.#upstreamFor(run);
+    if (upstream === undefined) {
+      forwardGet(run.requester, [id], run.done);
+      return;
+    }
+    const batch = this.#batches.get(upstream) ?? this.#open(upstream);
+    batch.runs.push(run);
+    batch.ids.push(id);
+    batch.expectedBytes += Math.max(GET_BYTES_MIN, run.sizeBytes + (run.requester.history.readBytes ?? 0));
+    // Half of the response is left for values that are larger than expected.
+    if (2 * batch.expectedBytes >= getBatchBytes.defaultValue) this.#batches.delete(upstream);
+  }
+
+  /** @param fallBack executes the run as `redis-read` */
+  readPipeline(run: Run, ids: readonly string[], fallBack: () => void): void {
+    const settle = (values: Values): void => (values.length === 0 ? fallBack() : run.done(values.map(outcomeOf)));
+    if (this.#upstreamFor(run) === undefined) fallBack();
+    else run.requester.send({ type: 'redis-get', ids, isPipeline: true }, targetOf([run], settle));
+  }
+
+  /** Undefined if the node is too old for batches, or the connection reads large values. */
+  #upstreamFor({ requester: { principal, history } }: Run): object | undefined {
+    const upstream = this.#ports.upstreamOf(principal);
+    return upstream?.hasBatchedGets === true && (history.readBytes ?? 0) < LARGE_READ_BYTES ? upstream : undefined;
+  }
+
+  #open(upstream: object): Batch {
+    const batch: Batch = { runs: [], ids: [], expectedBytes: 0 };
+    this.#batches.set(upstream, batch);
+    this.#ports.soon(() => {
+      // A read that joined a batch in flight could miss an acknowledged write.
+      this.#batches.delete(upstream);
+      send(batch);
+    });
+    return batch;
+  }
+}
+
+function send({ runs, ids }: Batch): void {
+  const settle = (values: Values): void =>
+    runs.forEach(({ requester, done }, at) => {
+      const data = values[at];
+      if (data === undefined) forwardGet(requester, ids.slice(at, at + 1), done);
+      else {
+        requester.service.meter.countLookup(data !== null);
+        if (data !== null) requester.history.readBytes = data.length;
+        done([outcomeOf(data)]);
+      }
+    });
+  if (batchKeysMin.isReachedBy(ids.length)) {
+    const [first, ...others] = runs.map(({ requester }) => requester);
+    first?.send({ type: 'redis-get', ids, isPipeline: false }, targetOf(runs, settle), others);
+  } else settle([]);
+}
+
+function targetOf(runs: readonly Run[], settle: (values: Values) => void): ReplyTarget {
+  return {
+    reply: (_number, _operation, answer) => settle((answer as Answers['redis-get']).values),
+    fail(_number, failure) {
+      const error = new RequestError(failure);
+      // One bad key must not fail the others, and a failover may have taken the request to an older node.
+      if (isOwnFault(error) || failure.code === 'FORBIDDEN') settle([]);
+      else for (const { units, done } of runs) done(failed(units, error));
+    },
+  };
+}

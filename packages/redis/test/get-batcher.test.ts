@@ -1,0 +1,77 @@
+import assert from 'node:assert/strict';
+import type { ReplyTarget } from '@holdfast/protocol';
+import { GetBatcher } from '../src/access/get-batcher.ts';
+import type { Run } from '../src/execution/unit.ts';
+
+describe("the batches of a proxy's single GETs", () => {
+  function setUp() {
+    const upstreams = new Map(['web', 'shop', 'old'].map((name) => [name, { hasBatchedGets: name !== 'old' }]));
+    const [tasks, sent, targets, ended]: [(() => void)[], string[], ReplyTarget[], string[]] = [[], [], [], []];
+    const batcher = new GetBatcher({ soon: (task) => tasks.push(task), upstreamOf: ({ name }) => upstreams.get(name) });
+    const get = (id: string, name = 'web', readBytes = 0): void => {
+      const send = (request: { type: string; id?: string; ids?: string[] }, target: ReplyTarget): void => {
+        sent.push(`${name} ${request.type} ${request.ids ?? request.id}`);
+        targets.push(target);
+      };
+      const requester = { principal: { name }, history: { readBytes }, service: { meter: { countLookup() {} } }, send };
+      batcher.readOne({ requester, units: [], sizeBytes: 10, done: () => ended.push(id) } as unknown as Run, id);
+    };
+    const endTurn = (): string[] => {
+      for (const task of tasks.splice(0)) task();
+      return sent.splice(0);
+    };
+    return { get, endTurn, targets, ended };
+  }
+
+  it('have the GETs of one token and one turn', () => {
+    const { get, endTurn } = setUp();
+    for (const id of 'ab') for (const token of ['web', 'shop']) get(id, token);
+    assert.deepEqual(endTurn(), ['web redis-get a,b', 'shop redis-get a,b']);
+    get('c');
+    assert.deepEqual(endTurn(), ['web get c']);
+  });
+
+  it('are not sent to an older node, or for readers of large values', () => {
+    const { get, endTurn } = setUp();
+    for (const id of 'ab') get(id, 'old');
+    for (const id of 'cd') get(id, 'web', 65_536);
+    assert.deepEqual(endTurn(), ['old get a', 'old get b', 'web get c', 'web get d']);
+  });
+
+  it('are limited by their keys and by the expected values', () => {
+    const { get, endTurn } = setUp();
+    const lengths = (count: number, readBytes: number): number[] => {
+      for (let id = 0; id < count; id += 1) get(`${id}`, 'web', readBytes);
+      return endTurn().map((line) => line.split(',').length);
+    };
+    assert.deepEqual(
+      [lengths(300, 0), lengths(8, 60_000)],
+      [
+        [256, 44],
+        [5, 3],
+      ],
+    );
+  });
+
+  it('send unanswered keys again one by one, but fail together in an outage', () => {
+    const { get, endTurn, targets, ended } = setUp();
+    const after = (respond: (target: ReplyTarget) => void): string[] => {
+      for (const id of 'ab') get(id);
+      endTurn();
+      respond(targets.at(-1) ?? assert.fail());
+      return [...ended.splice(0), ...endTurn()];
+    };
+    assert.deepEqual(
+      after((target) => target.reply(0, 'redis-get', { values: [null] })),
+      ['a', 'web get b'],
+    );
+    assert.deepEqual(
+      after((target) => target.fail(0, { code: 'FORBIDDEN', problem: '', hint: '' })),
+      ['web get a', 'web get b'],
+    );
+    assert.deepEqual(
+      after((target) => target.fail(0, { code: 'TIMEOUT', timeoutMs: 1 })),
+      ['a', 'b'],
+    );
+  });
+});
