@@ -32,7 +32,7 @@ export async function buildProgram(source: string, folder: string, clone?: strin
     target: 'node20.19',
     conditions: ['@holdfast/source'],
     alias: clone === undefined ? {} : { '@holdfast/client': join(clone, 'packages', 'client', 'src', 'index.ts') },
-    external: ['@grpc/grpc-js', '@grpc/proto-loader', 'ioredis', 'classic-level', 'msgpackr-extract'],
+    external: ['ioredis', 'classic-level', 'msgpackr-extract'],
     banner: {
       js: "import { createRequire as __createRequire } from 'node:module';const require = __createRequire(import.meta.url);",
     },
@@ -41,8 +41,13 @@ export async function buildProgram(source: string, folder: string, clone?: strin
   return join(outdir, 'main.js');
 }
 
+/** What sends the requests of one system. */
+export interface LoadGenerator extends AsyncDisposable {
+  order(order: Order): Promise<RunReport[]>;
+}
+
 /** One client process; obeys one order at a time. */
-export class ClientProcess implements AsyncDisposable {
+export class ClientProcess implements LoadGenerator {
   readonly #child: ChildProcess;
   constructor(file: string) {
     this.#child = fork(file, { execArgv: [], stdio: ['ignore', 'inherit', 'inherit', 'ipc'] });

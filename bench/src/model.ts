@@ -20,7 +20,8 @@ export type Order =
   | ({ readonly type: 'run-traffic' } & Arrivals)
   | { readonly type: 'close' };
 
-export type RedisCommand = 'SET' | 'GET' | 'EXPIRE' | 'GETEX' | 'HSET';
+/** `GET+SET` alternates between the two. */
+export type RedisCommand = 'SET' | 'GET' | 'EXPIRE' | 'GETEX' | 'HSET' | 'GET+SET';
 export type NativeOperation = 'store' | 'get' | 'save';
 
 /** One kind of request on random keys. */

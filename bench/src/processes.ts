@@ -1,7 +1,7 @@
 import { accessSync, constants } from 'node:fs';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
-import { delimiter, join } from 'node:path';
+import { delimiter, join, resolve } from 'node:path';
 import type { NodeProcess } from '../../e2e/src/cluster-process.ts';
 import { Program } from '../../e2e/src/program.ts';
 import { type Relay, startRelay } from '../../e2e/src/relay.ts';
@@ -12,7 +12,7 @@ export function findProgram(name: string): string | undefined {
   const folders = [...(process.env.PATH ?? '').split(delimiter), '/usr/sbin', '/usr/local/sbin', '/sbin'];
   return folders
     .filter((folder) => folder !== '')
-    .map((folder) => join(folder, name))
+    .map((folder) => resolve(folder, name))
     .find((path) => {
       try {
         accessSync(path, constants.X_OK);

@@ -7,7 +7,7 @@ export async function connect(system: SystemName, addresses: readonly string[]):
     case 'other':
       return (await import('./holdfast.ts')).connect(addresses);
     case 'etcd':
-      return (await import('./etcd.ts')).connect(addresses);
+      throw new Error('etcd is driven by its Go client');
     case 'redis':
       return (await import('./redis.ts')).connect(addresses);
     case 'floor':

@@ -1,83 +1,41 @@
-/** etcd over gRPC: puts and linearizable ranges. */
-import { type ChannelCredentials, credentials, loadPackageDefinition, type ServiceError } from '@grpc/grpc-js';
-import { fromJSON } from '@grpc/proto-loader';
-import type { Driver } from '../model.ts';
+import assert from 'node:assert/strict';
+import { cpuUsOf } from '../../../e2e/src/cpu.ts';
+import { EtcdClient } from '../../../e2e/src/etcd/client.ts';
+import { Histogram } from '../../../e2e/src/histogram.ts';
+import type { LoadGenerator } from '../client-process.ts';
+import type { Order, RunReport, Traffic } from '../model.ts';
 
-/** The part of etcd's KV and Maintenance services that is used here, by field number. */
-const api = {
-  nested: {
-    etcdserverpb: {
-      nested: {
-        KV: {
-          methods: {
-            Put: { requestType: 'PutRequest', responseType: 'PutResponse' },
-            Range: { requestType: 'RangeRequest', responseType: 'RangeResponse' },
-          },
-        },
-        Maintenance: { methods: { Status: { requestType: 'StatusRequest', responseType: 'StatusResponse' } } },
-        PutRequest: { fields: { key: { type: 'bytes', id: 1 }, value: { type: 'bytes', id: 2 } } },
-        PutResponse: { fields: {} },
-        RangeRequest: { fields: { key: { type: 'bytes', id: 1 } } },
-        RangeResponse: { fields: { kvs: { rule: 'repeated', type: 'KeyValue', id: 2 } } },
-        KeyValue: { fields: { key: { type: 'bytes', id: 1 }, value: { type: 'bytes', id: 5 } } },
-        StatusRequest: { fields: {} },
-        StatusResponse: { fields: { header: { type: 'Header', id: 1 }, leader: { type: 'uint64', id: 4 } } },
-        Header: { fields: { memberId: { type: 'uint64', id: 2 } } },
-      },
-    },
-  },
-};
+/** Sends puts and linearizable gets with etcd's Go client, which multiplexes all callers on one connection. */
+export class EtcdGenerator implements LoadGenerator {
+  readonly #program: string;
+  #prepared: { readonly client: EtcdClient; readonly traffic: Traffic } | undefined;
 
-type Callback<T> = (error: ServiceError | null, reply: T) => void;
-interface KeyValueService {
-  put(request: { key: Buffer; value: Uint8Array }, callback: Callback<unknown>): void;
-  range(request: { key: Buffer }, callback: Callback<{ kvs: { value: Uint8Array }[] }>): void;
-  close(): void;
-}
-interface MaintenanceService {
-  status(request: object, callback: Callback<{ header: { memberId: string }; leader: string }>): void;
-  close(): void;
-}
-type Constructor<T> = new (address: string, channel: ChannelCredentials, options: object) => T;
-interface Services {
-  readonly KV: Constructor<KeyValueService>;
-  readonly Maintenance: Constructor<MaintenanceService>;
-}
+  constructor(program: string) {
+    this.#program = program;
+  }
 
-function services(): Services {
-  const loaded = loadPackageDefinition(
-    fromJSON(api as unknown as Parameters<typeof fromJSON>[0], { longs: String }),
-  ) as unknown as { etcdserverpb: Services };
-  return loaded.etcdserverpb;
-}
+  async order(order: Order): Promise<RunReport[]> {
+    if (order.type === 'prepare-traffic') {
+      const { traffic } = order;
+      await this.#prepared?.client.kill();
+      this.#prepared = { client: new EtcdClient(this.#program, traffic.addresses[0] ?? ''), traffic };
+      await this.#prepared.client.createKeys(traffic);
+      return [];
+    }
+    assert.ok(order.type === 'run-traffic' && this.#prepared !== undefined, `etcd cannot run ${order.type} now`);
+    const { client, traffic } = this.#prepared;
+    const { keys, valueBytes, request } = traffic;
+    const cpuUs = (): number => cpuUsOf([client.pid ?? 0]) ?? Number.NaN;
+    const beforeUs = cpuUs();
+    const writeShare = Number(request === 'SET' || request === 'store');
+    const latenciesUs = await client.load({ ...order, callers: order.inFlightMax, keys, valueBytes, writeShare });
+    const histogram = new Histogram();
+    for (const latencyUs of latenciesUs) histogram.record(latencyUs);
+    const buckets = histogram.toArray();
+    return [{ operations: histogram.count, errors: 0, firstError: undefined, cpuUs: cpuUs() - beforeUs, buckets }];
+  }
 
-export async function connect(addresses: readonly string[]): Promise<Driver> {
-  const { KV } = services();
-  // Its own connection, even beside other drivers to the same address in this process.
-  const client = new KV(addresses[0] ?? '', credentials.createInsecure(), { 'grpc.use_local_subchannel_pool': 1 });
-  return {
-    store: (id, value) =>
-      new Promise<void>((resolve, reject) => {
-        client.put({ key: Buffer.from(id), value }, (error) => (error ? reject(error) : resolve()));
-      }),
-    get: (id) =>
-      new Promise<Uint8Array>((resolve, reject) => {
-        client.range({ key: Buffer.from(id) }, (error, reply) => {
-          const found = reply?.kvs?.[0];
-          if (error) reject(error);
-          else if (found === undefined) reject(new Error(`etcd has no ${id}`));
-          else resolve(found.value);
-        });
-      }),
-    close: async () => client.close(),
-  };
-}
-
-/** Whether the node at this address leads. @throws while it cannot tell */
-export function isLeader(address: string): Promise<boolean> {
-  const { Maintenance } = services();
-  const client = new Maintenance(address, credentials.createInsecure(), { 'grpc.use_local_subchannel_pool': 1 });
-  return new Promise<boolean>((resolve, reject) => {
-    client.status({}, (error, reply) => (error ? reject(error) : resolve(reply.header.memberId === reply.leader)));
-  }).finally(() => client.close());
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.#prepared?.client.kill();
+  }
 }

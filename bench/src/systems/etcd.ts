@@ -1,11 +1,11 @@
+import { findEtcd, leaderOf } from '../../../e2e/src/etcd/members.ts';
 import { freePorts } from '../../../e2e/src/free-port.ts';
-import { isLeader } from '../drivers/etcd.ts';
 import { waitFor } from '../processes.ts';
 import type { System } from './system.ts';
 
 export const etcd: System = {
   name: 'etcd',
-  program: 'etcd',
+  program: findEtcd() ?? 'etcd',
   async start(scene, program) {
     const ports = await freePorts(6);
     const addresses = [0, 1, 2].map((index) => `127.0.0.1:${ports[index * 2]}`);
@@ -22,11 +22,7 @@ export const etcd: System = {
         ...['--logger', 'zap', '--log-level', 'error'],
       ]);
     });
-    const leader = () =>
-      waitFor('an etcd leader', 30_000, async () => {
-        const leads = await Promise.all(addresses.map(isLeader));
-        return leads.includes(true) ? leads.indexOf(true) : undefined;
-      });
+    const leader = () => waitFor('an etcd leader', 30_000, () => leaderOf(addresses.map((at) => `http://${at}`)));
     await leader();
     return { name: 'etcd', addresses, leader };
   },

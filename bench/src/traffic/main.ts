@@ -2,7 +2,9 @@
 import { randomBytes } from 'node:crypto';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { buildClient, ClientProcess } from '../client-process.ts';
+import { buildEtcdClient } from '../../../e2e/src/etcd/client.ts';
+import { buildClient, ClientProcess, type LoadGenerator } from '../client-process.ts';
+import { EtcdGenerator } from '../drivers/etcd.ts';
 import type { Measurement, SystemName } from '../model.ts';
 import { findProgram, Scene } from '../processes.ts';
 import { machineLine, tableHead, tableRow } from '../report.ts';
@@ -51,14 +53,21 @@ async function* measureStage(rows: [Row, ...Row[]], options: Options, files: Cli
   const [first] = rows;
   const scenes: Scene[] = [];
   const running: RunningSystem[] = [];
-  const clients: ClientProcess[] = [];
+  const clients: LoadGenerator[] = [];
   const start = async (name: SystemName): Promise<Side[]> => {
-    const definition = await systemOf(name, options.otherClone, (directory) =>
-      flagsOf(first, name, options, directory),
+    const definition = await systemOf(
+      name,
+      options.otherClone,
+      (directory) => flagsOf(first, name, options, directory),
+      first.group === 'proxy' ? Number(options.through === 'follower') : undefined,
     );
     const program = definition.program === undefined ? process.execPath : findProgram(definition.program);
     if (program === undefined) {
       console.error(`${name}: not installed, skipped`);
+      return [];
+    }
+    if (name === 'etcd' && findProgram('go') === undefined) {
+      console.error('etcd: its client needs Go, which is not installed; skipped');
       return [];
     }
     const delays = { roundTripMs: first.roundTripMs ?? 0, fsyncMs: options.fsyncMs };
@@ -66,7 +75,8 @@ async function* measureStage(rows: [Row, ...Row[]], options: Options, files: Cli
     scenes.push(scene);
     const system = await definition.start(scene, program);
     running.push(system);
-    const client = new ClientProcess(files[name] ?? files.holdfast);
+    const client =
+      name === 'etcd' ? new EtcdGenerator(await buildEtcdClient()) : new ClientProcess(files[name] ?? files.holdfast);
     clients.push(client);
     return [{ system, scene, client, warm: new Set() }];
   };

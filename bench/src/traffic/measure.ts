@@ -2,7 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { cpuUsOf } from '../../../e2e/src/cpu.ts';
 import { memoryOf } from '../../../e2e/src/memory-of.ts';
-import type { ClientProcess } from '../client-process.ts';
+import type { LoadGenerator } from '../client-process.ts';
 import { loadInFlight, summarise } from '../measure.ts';
 import type { Measurement, RunReport } from '../model.ts';
 import type { Scene } from '../processes.ts';
@@ -27,7 +27,7 @@ const SLOW_WARM_UP_IN_FLIGHT = 4;
 export interface Side {
   readonly system: RunningSystem;
   readonly scene: Scene;
-  readonly client: ClientProcess;
+  readonly client: LoadGenerator;
   /** What its servers have been warmed up for. */
   readonly warm: Set<'reads' | 'writes'>;
 }
@@ -46,6 +46,8 @@ export async function* measureRow(row: Row, sides: readonly Side[], options: Opt
   const warmUpSeconds = options.warmUpSeconds * (clones.some(({ warm }) => warm.has(kind)) ? 1 : FIRST_WARM_UP_FACTOR);
   for (const { warm } of clones) warm.add(kind);
   if (isShort) yield* await measureInTurns(row, clones, warmUpSeconds, halfSeconds, 0);
+  else if (row.isSustained)
+    for (const clone of clones) yield* await measureInTurns(row, [clone], warmUpSeconds, options.seconds, SETTLE_MS);
   else yield* await measureInTurns(row, clones, warmUpSeconds, options.seconds, SETTLE_MS);
   for (const peer of sides.filter((side) => !clones.includes(side))) {
     yield* await measureInTurns(row, [peer], Math.min(options.warmUpSeconds, PEER_WARM_UP_SECONDS), halfSeconds, 0);
@@ -96,10 +98,10 @@ async function measureInTurns(
   const cpuUs = ({ processIds }: Scene): number => cpuUsOf(processIds) ?? Number.NaN;
   const proxyCpuUs = ({ proxy }: Scene): number => cpuUsOf(proxy?.pid === undefined ? [] : [proxy.pid]) ?? Number.NaN;
   const isSlow = perSecond !== undefined && perSecond < SLOW_PER_SECOND;
-  // A closed loop without network delay, because it gets the code compiled sooner.
+  // A closed loop without network delay, because it gets the code compiled sooner. A sustained load must inherit no backlog.
   const warmUp = {
     type,
-    perSecond: undefined,
+    perSecond: row.isSustained ? perSecond : undefined,
     seconds: warmUpSeconds,
     inFlightMax: Math.min(inFlight, isSlow ? SLOW_WARM_UP_IN_FLIGHT : loadInFlight),
   } as const;
@@ -112,7 +114,8 @@ async function measureInTurns(
     seconds: 0,
     reports: [] as RunReport[],
   }));
-  const turn = { type, perSecond, seconds: isSlow ? SLOW_TURN_SECONDS : TURN_SECONDS, inFlightMax: inFlight } as const;
+  const turnSeconds = isSlow ? SLOW_TURN_SECONDS : TURN_SECONDS;
+  const turn = { type, perSecond, seconds: row.isSustained ? seconds : turnSeconds, inFlightMax: inFlight } as const;
   for (let seed = 1; seed <= seconds / turn.seconds; seed += 1) {
     // A B, B A: neither side is always first, and a steady drift cancels out.
     for (const sum of seed % 2 === 1 ? sums : sums.toReversed()) {

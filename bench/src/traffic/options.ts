@@ -44,8 +44,8 @@ ${groups.map((group) => `  ${group.padEnd(8)} ${namesIn(group).join(' ')}`).join
   --round-trip MS    added between members (default: 20 in the group latency, otherwise 0)
   --fsync MS         added to every fsync; needs strace (default 0)
   --rate N           requests per second, in an open loop (default: 200 in the group latency,
-                     4000 for realistic, otherwise a closed loop)
-  --through NODE     where clients connect: ${routes.join(', ')} (default leader)
+                     4000 for realistic, 1500 for proxy-1500, otherwise a closed loop)
+  --through NODE     where clients and proxies connect: ${routes.join(', ')} (default leader)
   --value-size N     bytes per value, except in realistic (default ${valueSizeBytes})
   --directory DIR    parent of the servers' temporary data (default: the system's)
   --markdown FILE    also write the tables to FILE, without the other clone, for the docs

@@ -10,7 +10,16 @@ export const trafficSystems = [
   'floor',
 ] as const satisfies readonly SystemName[];
 
-export type Figure = 'round trips' | 'median' | 'p99' | 'CPU' | 'throughput' | 'proxy CPU' | 'proxy memory';
+export type Figure =
+  | 'round trips'
+  | 'median'
+  | 'p99'
+  | 'p99.9'
+  | 'CPU'
+  | 'total CPU'
+  | 'throughput'
+  | 'proxy CPU'
+  | 'proxy memory';
 
 export interface Row {
   readonly name: string;
@@ -36,6 +45,8 @@ export interface Row {
   readonly storage?: 'encrypted' | 'compressed';
   /** Needs only half the time, because it measures latency and not CPU time. */
   readonly isShort?: boolean;
+  /** Runs without turns, because the tail depends on what the servers do periodically. */
+  readonly isSustained?: boolean;
   readonly figures: readonly Figure[];
 }
 
@@ -61,7 +72,12 @@ const lone = {
   figures: ['median'],
 } as const;
 const failover = { group: 'lease', request: 'failover', connections: 1, keys: 1, figures: ['median'] } as const;
-const proxied = { ...saturated, group: 'proxy', request: 'GET', figures: ['CPU', 'proxy CPU', 'throughput'] } as const;
+const proxied = {
+  ...saturated,
+  group: 'proxy',
+  request: 'GET',
+  figures: ['CPU', 'proxy CPU', 'total CPU', 'throughput'],
+} as const;
 
 /** Consecutive rows that need the same servers share them. */
 export const rows: readonly Row[] = [
@@ -98,7 +114,10 @@ export const rows: readonly Row[] = [
   { ...stored, name: 'store-encrypted', title: 'native `store`, encrypted', storage: 'encrypted' },
   { ...stored, name: 'store-compressed', title: 'native `store`, always compressed', storage: 'compressed' },
   { ...proxied, name: 'proxy-set', title: '`SET`, 64 connections', request: 'SET' },
+  { ...proxied, name: 'proxy-hset', title: '`HSET`, 64 connections', request: 'HSET' },
+  { ...proxied, name: 'proxy-expire', title: '`EXPIRE`, 64 connections', request: 'EXPIRE' },
   { ...proxied, name: 'proxy-get', title: '`GET`, 64 connections' },
+  { ...proxied, name: 'proxy-pipelined', title: '`GET`, pipelines of 16', pipeline: 16 },
   { ...lone, name: 'proxy-get-1', group: 'proxy', title: 'lone `GET`' },
   { ...proxied, name: 'proxy-1000', title: '`GET`, 1,000 connections', connections: 1_000, figures: ['proxy memory'] },
   {
@@ -108,6 +127,16 @@ export const rows: readonly Row[] = [
     connections: 16,
     reconnects: true,
     figures: ['throughput'],
+  },
+  {
+    ...proxied,
+    name: 'proxy-1500',
+    title: '`GET` and `SET`, 1,500 a second',
+    request: 'GET+SET',
+    perSecond: 1_500,
+    keys: 100_000,
+    isSustained: true,
+    figures: ['CPU', 'proxy CPU', 'total CPU', 'median', 'p99', 'p99.9', 'proxy memory'],
   },
 ];
 

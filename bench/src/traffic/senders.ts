@@ -18,6 +18,7 @@ const dataSets = ['strings', 'hashes', 'sessions', 'documents'] as const;
 const dataSetOf = {
   SET: 'strings',
   GET: 'strings',
+  'GET+SET': 'strings',
   EXPIRE: 'strings',
   GETEX: 'strings',
   HSET: 'hashes',
@@ -30,6 +31,7 @@ const TTL_SECONDS = '86400';
 /** Of each document, as the latest response gave it. */
 const revisions = new Map<number, number>();
 let changes = 0;
+let sent = 0;
 
 export function dataSetNumberOf(request: Traffic['request']): number {
   return dataSets.indexOf(dataSetOf[request]);
@@ -41,10 +43,10 @@ export function isRedisCommand(request: Traffic['request']): request is RedisCom
 
 /** @param ids of each key */
 export function openSender(traffic: Traffic, address: string, ids: readonly string[]): Promise<Sender> {
-  const { request, system } = traffic;
+  const { request } = traffic;
   const id = (key: number): string => ids[key] ?? '';
   if (request === 'save') return openSaver(traffic, address, id);
-  return isRedisCommand(request) && system !== 'etcd'
+  return isRedisCommand(request)
     ? openRedisSender(traffic, request, address, id)
     : openDriverSender(traffic, address, id);
 }
@@ -74,15 +76,19 @@ async function openRedisSender(
   const value = textOf(valueBytes);
   const bulk = `$${valueBytes}\r\n${value}\r\n`;
   const set = (id: string) => encodeCommand('SET', id, value, 'EX', TTL_SECONDS);
-  const shapes: Record<RedisCommand, readonly [encode: (id: string) => string, reply: string]> = {
+  const shapes: Record<Exclude<RedisCommand, 'GET+SET'>, readonly [encode: (id: string) => string, reply: string]> = {
     SET: [set, '+OK\r\n'],
     GET: [(id) => encodeCommand('GET', id), bulk],
     EXPIRE: [(id) => encodeCommand('EXPIRE', id, TTL_SECONDS), ':1\r\n'],
     GETEX: [(id) => encodeCommand('GETEX', id, 'EX', TTL_SECONDS), bulk],
     HSET: [(id) => encodeCommand('HSET', id, 'seen', nextChange()), ':0\r\n'],
   };
-  const [encode, reply] = shapes[command];
-  const replies = Buffer.from(reply.repeat(pipeline), 'latin1');
+  const stepOf = (name: keyof typeof shapes) => {
+    const [encode, reply] = shapes[name];
+    return { encode, replies: Buffer.from(reply.repeat(pipeline), 'latin1'), isWrite: name !== 'GET' };
+  };
+  const even = stepOf(command === 'GET+SET' ? 'GET' : command);
+  const odd = command === 'GET+SET' ? stepOf('SET') : even;
   const [create, created] =
     command === 'HSET' ? [(id: string) => encodeCommand('HSET', id, 'data', value, 'seen', '0'), ':2\r\n'] : shapes.SET;
   const waits = system === 'redis';
@@ -94,9 +100,10 @@ async function openRedisSender(
         waits,
       ),
     send(nextKey) {
+      const { encode, replies, isWrite } = sent++ % 2 === 0 ? even : odd;
       let commands = '';
       for (let count = 0; count < pipeline; count += 1) commands += encode(idOf(nextKey()));
-      const exchange = (through: RedisConnection) => through.exchange(commands, replies, waits && command !== 'GET');
+      const exchange = (through: RedisConnection) => through.exchange(commands, replies, waits && isWrite);
       if (reconnects !== true) return exchange(connection);
       return RedisConnection.open(address, password).then((own) => exchange(own).finally(() => own.close()));
     },

@@ -10,7 +10,9 @@ const units: Record<Figure, string> = {
   'round trips': 'median, round trips',
   median: 'median, ms',
   p99: 'p99, ms',
+  'p99.9': 'p99.9, ms',
   CPU: 'CPU, µs',
+  'total CPU': 'CPU in all, µs',
   throughput: 'per second',
   'proxy CPU': 'CPU of the proxy, µs',
   'proxy memory': 'memory of the proxy, MB',
@@ -24,6 +26,10 @@ function figureOf(figure: Figure, measurement: Measurement, row: Row): number {
       return measurement.p50Ms;
     case 'p99':
       return measurement.p99Ms;
+    case 'p99.9':
+      return measurement.p999Ms;
+    case 'total CPU':
+      return measurement.serverCpuUs + (measurement.proxyCpuUs ?? 0);
     case 'CPU':
       return measurement.serverCpuUs;
     case 'throughput':
@@ -39,7 +45,9 @@ function figureOf(figure: Figure, measurement: Measurement, row: Row): number {
 export function trafficTable(rows: readonly Row[], measurements: readonly Measurement[]): string {
   const ours = measurements.filter(({ workload }) => rows.some(({ name }) => name === workload));
   const systems = trafficSystems.filter((name) => ours.some(({ system }) => system === name));
-  const bases = systems.includes('holdfast') ? systems.filter((name) => name === 'other' || name === 'redis') : [];
+  // In the group `proxy`, the other clone has a proxy too.
+  const subject = rows[0]?.group === 'proxy' ? 'proxy' : 'holdfast';
+  const bases = systems.includes(subject) ? systems.filter((name) => name === 'other' || name === 'redis') : [];
   const titleOf = (system: SystemName): string => titles[system] ?? system;
   const lines = rows.flatMap((row) =>
     row.figures.map((wanted, index) => {
@@ -53,7 +61,7 @@ export function trafficTable(rows: readonly Row[], measurements: readonly Measur
         index === 0 ? row.title : '',
         units[figure],
         ...systems.map((name) => ((find(name)?.errors ?? 0) > 0 ? 'errors' : rounded(resultOf(name)))),
-        ...bases.map((name) => rounded(resultOf('holdfast') / resultOf(name))),
+        ...bases.map((name) => rounded(resultOf(subject) / resultOf(name))),
       ];
     }),
   );

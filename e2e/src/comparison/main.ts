@@ -1,22 +1,25 @@
 /** Measures the table of docs/comparison.md: the same faults and load for Holdfast, Valkey with Sentinel, and etcd. */
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
+import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { cache, install } from '../applications/install.ts';
 import { quantile } from '../costs/timing.ts';
-import { findEtcd } from '../failure-detection/etcd.ts';
+import { buildEtcdClient } from '../etcd/client.ts';
+import { findEtcd } from '../etcd/members.ts';
 import { markdownTable } from '../markdown-table.ts';
 import { isolated } from '../networks/isolation.ts';
-import { from, run, Site } from '../networks/site.ts';
+import { from, Site } from '../networks/site.ts';
 import { requires } from '../proofs/criteria.ts';
-import { integerOptions } from '../proofs/options.ts';
+import { chosen, integerOptions } from '../proofs/options.ts';
 import { print } from '../proofs/telling.ts';
 import { tracedDisks } from '../slow-nodes/faults.ts';
 import { type Route, ScheduledLoad } from '../slow-nodes/scheduled-load.ts';
 import { inParallel, sleep } from '../waiting.ts';
+import { measureSpeed, speedFigures } from './speed.ts';
 import { type Store, startEtcd, startHoldfast, startValkey } from './stores.ts';
 
-const { rounds } = integerOptions({ rounds: 5 }, []);
+const { rounds, seconds, only, stores } = integerOptions({ rounds: 5, seconds: 4 }, ['only', 'stores']);
 const valkeyBin = join(cache, 'conda/bin');
 const value = 'v'.repeat(512);
 /** etcd loses a request that a follower has passed to a failed leader, so its client gives up early and sends another. */
@@ -106,42 +109,47 @@ async function slowDiskWriteMs(store: Store): Promise<number> {
   return load.between(faultMs + 10_000).writeMedianMs;
 }
 
-/** The second of two runs, because Node.js compiles during the first. */
-async function perSecond(store: Store, command: 'set' | 'get'): Promise<number | undefined> {
-  const target = store.benchmarkTarget?.(await store.leader());
-  if (target === undefined) return undefined;
-  const load = ['-t', command, '-c', '64', '-d', '512', '-r', '10000', '-n', '60000', '--csv'];
-  const measure = () => run([join(valkeyBin, 'valkey-benchmark'), ...target, ...load]);
-  await measure();
-  return Number(/^"[GS]ET","([\d.]+)"/m.exec(await measure())?.[1] ?? assert.fail('valkey-benchmark printed no rate'));
-}
-
-const figures = [
+const faultFigures = [
   'writes lost in all partitions',
   'median pause in a freeze, ms',
   'median write beside a slow disk, ms',
-  'SETs a second',
-  'GETs a second',
 ];
+
+function printTable(figures: readonly string[], columns: ReadonlyMap<string, readonly string[]>): void {
+  const rows = figures.map((figure, row) => [figure, ...[...columns.values()].map((column) => column[row] ?? '')]);
+  if (columns.size > 0)
+    print(`\n${markdownTable([[`Node.js ${process.versions.node}`, ...columns.keys()], ...rows], 1)}`);
+}
+
 const etcdProgram = findEtcd();
+const parts = new Map(chosen('only', only, { speed: true, faults: true }));
+const starts = chosen<(site: Site) => Promise<Store>>('stores', stores, {
+  holdfast: (site) => startHoldfast(valkeyBin, site),
+  valkey: (site) => startValkey(valkeyBin, site),
+  etcd: (site) => startEtcd(etcdProgram ?? '', site),
+});
 requires(etcdProgram !== undefined, 'etcd from .ci/install-programs');
-await install();
+if (!existsSync(join(valkeyBin, 'valkey-server'))) await install();
+await buildEtcdClient();
 await isolated(undefined, async (place) => {
-  const starts: Record<string, (site: Site) => Store | Promise<Store>> = {
-    Holdfast: startHoldfast,
-    'Valkey with Sentinel': (site) => startValkey(valkeyBin, site),
-    etcd: (site) => startEtcd(etcdProgram ?? '', site),
-  };
-  const columns: (number | undefined)[][] = [];
-  for (const [name, start] of Object.entries(starts)) {
+  const [speeds, faults] = [new Map<string, string[]>(), new Map<string, string[]>()];
+  for (const [name, start] of starts) {
     print(name);
     await using site = await Site.create(place, { size: 3 });
     await using store = await start(site);
-    const rates = [await perSecond(store, 'set'), await perSecond(store, 'get')];
-    columns.push([await lostWrites(store, site), await pauseInFreezeMs(store), await slowDiskWriteMs(store), ...rates]);
+    for (const [title, open] of parts.has('speed') ? Object.entries(store.speedClients(await store.leader())) : []) {
+      await using client = await open();
+      speeds.set(title, await measureSpeed(client, seconds));
+    }
+    if (!parts.has('faults')) continue;
+    const figures = [await lostWrites(store, site), await pauseInFreezeMs(store), await slowDiskWriteMs(store)];
+    faults.set(
+      name,
+      figures.map((figure) => figure.toFixed(0)),
+    );
   }
-  const rows = figures.map((figure, row) => [figure, ...columns.map((column) => column[row]?.toFixed(0) ?? '')]);
-  print(markdownTable([[`Node.js ${process.versions.node}`, ...Object.keys(starts)], ...rows], 1));
-  assert.equal(columns[0]?.[0], 0, 'Holdfast has lost writes');
-  assert.notEqual(columns[1]?.[0], 0, 'the test did not notice that Valkey loses writes');
+  printTable(speedFigures, speeds);
+  printTable(faultFigures, faults);
+  if (faults.has('holdfast')) assert.equal(faults.get('holdfast')?.[0], '0', 'Holdfast has lost writes');
+  assert.notEqual(faults.get('valkey')?.[0], '0', 'the test did not notice that Valkey loses writes');
 });

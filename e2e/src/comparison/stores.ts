@@ -2,14 +2,17 @@
 import assert from 'node:assert/strict';
 import { mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { Client } from '@holdfast/client';
 import { Redis, type RedisOptions } from 'ioredis';
-import * as etcd from '../failure-detection/etcd.ts';
+import { buildEtcdClient, EtcdClient } from '../etcd/client.ts';
+import * as etcd from '../etcd/members.ts';
 import type { Site, SiteHost } from '../networks/site.ts';
 import { Program } from '../program.ts';
 import { ProxyProcess } from '../proxy-process.ts';
 import { addressOf, leaderOf, overviewOf } from '../slow-nodes/holdfast-site.ts';
 import type { Route } from '../slow-nodes/scheduled-load.ts';
 import { until } from '../waiting.ts';
+import { CALLERS, etcdSpeed, redisSpeed, routeSpeed, type SpeedClient } from './speed.ts';
 
 interface Leader {
   readonly host: SiteHost;
@@ -21,20 +24,35 @@ export interface Store extends AsyncDisposable {
   leader(): Promise<Leader>;
   /** A client for a fault of this leader. Its `read` resolves to the value, or to null. */
   connect(leader: Leader, attemptMs: number): Route;
-  /** The arguments with which `redis-benchmark` reaches it; none if it speaks another protocol. */
-  benchmarkTarget?(leader: Leader): readonly string[];
+  /** By the title of their column. */
+  speedClients(leader: Leader): Record<string, () => Promise<SpeedClient>>;
 }
 
 /** As Holdfast's election timeout. Sentinel's default is 30 s. */
 const DOWN_AFTER_MS = 500;
 
-function redisRoute(options: RedisOptions): Route {
-  const client = new Redis(options).on('error', () => {});
+/** Uses its connections in turn. */
+function redisRoute(options: RedisOptions, connections = 1): Route {
+  const clients = Array.from({ length: connections }, () => new Redis(options).on('error', () => {}));
+  let sent = 0;
+  const next = (): Redis => clients[sent++ % connections] ?? assert.fail();
   return {
     name: 'redis',
-    write: (key, value) => client.set(key, value),
+    write: (key, value) => next().set(key, value),
+    read: (key) => next().get(key),
+    async [Symbol.asyncDispose]() {
+      for (const client of clients) client.disconnect();
+    },
+  };
+}
+
+function nativeRoute(address: string, token: string): Route {
+  const client = new Client({ nodes: [address], token });
+  return {
+    name: 'native',
+    write: (key, value) => client.store(key, value),
     read: (key) => client.get(key),
-    [Symbol.asyncDispose]: async () => client.disconnect(),
+    [Symbol.asyncDispose]: () => client.close(),
   };
 }
 
@@ -42,13 +60,15 @@ async function killAll(programs: readonly Program[]): Promise<void> {
   await Promise.all(programs.map((program) => program.kill()));
 }
 
-export async function startHoldfast(site: Site): Promise<Store> {
+export async function startHoldfast(valkeyBin: string, site: Site): Promise<Store> {
   await site.start();
   const nodes = site.hosts.map(addressOf);
   const password = (
     await site.holdfast('token', 'create', 'web', '--role', 'app', '--node', nodes.join())
   ).stdout.trim();
   const proxy = await ProxyProcess.start(nodes);
+  const options = { host: '127.0.0.1', port: proxy.port, password };
+  const benchmark = [join(valkeyBin, 'valkey-benchmark'), '-p', `${proxy.port}`, '-a', password];
   return {
     async leader() {
       await until('all nodes follow one leader', async () => {
@@ -58,8 +78,11 @@ export async function startHoldfast(site: Site): Promise<Store> {
       const host = await leaderOf(site);
       return { host, pid: host.node.pid ?? assert.fail() };
     },
-    connect: () => redisRoute({ host: '127.0.0.1', port: proxy.port, password }),
-    benchmarkTarget: () => ['-p', `${proxy.port}`, '-a', password],
+    connect: () => redisRoute(options),
+    speedClients: ({ host }) => ({
+      'Holdfast, proxy': () => redisSpeed(redisRoute(options, CALLERS), benchmark),
+      'Holdfast, native client': () => routeSpeed(nativeRoute(addressOf(host), password)),
+    }),
     [Symbol.asyncDispose]: () => proxy.kill(),
   };
 }
@@ -107,13 +130,16 @@ export async function startValkey(bin: string, { hosts }: Site): Promise<Store> 
         retryStrategy: () => 10,
         maxRetriesPerRequest: null,
       }),
-    benchmarkTarget: ({ host }) => ['-h', host.ip[4]],
+    speedClients: ({ host: { ip } }) => ({
+      Valkey: () => redisSpeed(redisRoute({ host: ip[4] }, CALLERS), [join(bin, 'valkey-benchmark'), '-h', ip[4]]),
+    }),
     [Symbol.asyncDispose]: () => killAll([...servers, ...sentinels]),
   };
 }
 
-/** With its default settings. The client uses a member that survives, so it needs no failure detection of its own. */
-export function startEtcd(program: string, { hosts }: Site): Store {
+/** With its default settings. In a fault, the client uses a member that survives, so it needs no failure detection. */
+export async function startEtcd(program: string, { hosts }: Site): Promise<Store> {
+  const goClient = await buildEtcdClient();
   const clients = hosts.map(({ ip }) => `http://${ip[4]}:2379`);
   const peers = hosts.map(({ ip }) => `http://${ip[4]}:2380`);
   const members = hosts.map(({ inside, node }, at) =>
@@ -126,15 +152,11 @@ export function startEtcd(program: string, { hosts }: Site): Store {
     },
     connect({ host }, attemptMs) {
       const follower = clients[(hosts.indexOf(host) + 1) % clients.length] ?? '';
-      const send = async (path: string, body: object) =>
-        (await etcd.call(follower, path, body, attemptMs)) ?? assert.fail(`${path} failed`);
-      return {
-        name: 'etcd',
-        write: (key, value) => send('kv/put', { key: btoa(key), value: btoa(value) }),
-        read: async (key) => (await send('kv/range', { key: btoa(key) })).kvs?.[0]?.value ?? null,
-        [Symbol.asyncDispose]: async () => {},
-      };
+      return Object.assign(new EtcdClient(goClient, follower, attemptMs), { name: 'follower' });
     },
+    speedClients: ({ host }) => ({
+      etcd: () => etcdSpeed(new EtcdClient(goClient, clients[hosts.indexOf(host)] ?? '')),
+    }),
     [Symbol.asyncDispose]: () => killAll(members),
   };
 }

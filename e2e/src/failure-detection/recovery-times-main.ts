@@ -9,11 +9,10 @@ import { ClusterProcess, type NodeProcess } from '../cluster-process.ts';
 import { quantile, timed } from '../costs/timing.ts';
 import { markdownTable } from '../markdown-table.ts';
 import { cut, type Place } from '../mixed-history/network.ts';
-import { assertSpeed, isSmoke } from '../proofs/criteria.ts';
+import { assertSpeed } from '../proofs/criteria.ts';
 import { print } from '../proofs/telling.ts';
 import { ProxyProcess } from '../proxy-process.ts';
 import { sleep } from '../waiting.ts';
-import { etcdWaitsMs, findEtcd } from './etcd.ts';
 import { settled } from './settled.ts';
 
 type Host = Pick<Place, 'namespace' | 'address'>;
@@ -104,11 +103,10 @@ async function measureHoldfast(): Promise<Map<string, number[]>> {
 }
 
 const results = await measureHoldfast();
-const rows = [...results];
-const etcd = findEtcd();
-if (etcd === undefined) print('etcd is not installed, so its row is missing: run .ci/install-programs');
-else rows.push(['frozen leader, etcd', await etcdWaitsMs(etcd, isSmoke ? 1 : rounds)]);
-const cells = rows.map(([name, waitsMs]) => [name, ...[0.5, 1].map((share) => quantile(waitsMs, share).toFixed(0))]);
+const cells = [...results].map(([name, waitsMs]) => [
+  name,
+  ...[0.5, 1].map((share) => quantile(waitsMs, share).toFixed(0)),
+]);
 print(markdownTable([['longest wait of a request, in ms', 'median', 'maximum'], ...cells], 1));
 for (const [name, waitsMs] of results) {
   assertSpeed(quantile(waitsMs, 0.5) < 700 && quantile(waitsMs, 1) < 1_000, `too slow: ${name}`);

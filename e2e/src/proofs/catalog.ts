@@ -14,7 +14,7 @@ export const catalog: Readonly<Record<string, SizedProof | ProgramProof>> = {
     load: async () => (await import('./failover.ts')).proveFailover,
   },
   'recovery-times': {
-    does: 'Freezes and cuts off the leader and a follower, SIZE times each, under a native client and a proxy that use that node. Prints the time of etcd too. Needs root.',
+    does: 'Freezes and cuts off the leader and a follower, SIZE times each, under a native client and a proxy that use that node. Needs root.',
     passesIf: 'no request fails; for each fault and route, the longest wait is under 1 s, and its median under 0.7 s',
     minutes: 8,
     smoke: '1',

@@ -11,9 +11,9 @@ export const slowNodeProofs: Readonly<Record<string, ProgramProof>> = {
     program: 'e2e/src/slow-nodes/main.ts',
   },
   comparison: {
-    does: 'Runs Holdfast through a proxy, Valkey with Sentinel, and etcd, and cuts off, freezes and slows the leader of each. Measures throughput too. Needs root, and installs its programs. Options: --rounds.',
+    does: 'Runs Holdfast through a proxy, Valkey with Sentinel, and etcd, and cuts off, freezes and slows the leader of each. Measures throughput and latency too, also of the native client. Needs root, and installs its programs. Options: --only speed or faults, --stores, --rounds, --seconds.',
     passesIf: 'Holdfast loses no acknowledged write, and the same check finds those that Valkey loses',
-    minutes: 10,
+    minutes: 12,
     program: 'e2e/src/comparison/main.ts',
   },
   'hand-overs': {

@@ -2,7 +2,9 @@
 import assert from 'node:assert/strict';
 import { resolve } from 'node:path';
 import type { SlowCause } from '../../../packages/protocol/src/index.ts';
-import { findEtcd } from '../failure-detection/etcd.ts';
+import { startEtcd } from '../comparison/stores.ts';
+import { buildEtcdClient } from '../etcd/client.ts';
+import { findEtcd } from '../etcd/members.ts';
 import { markdownTable } from '../markdown-table.ts';
 import { type Isolated, isolated } from '../networks/isolation.ts';
 import { Site, type SiteHost } from '../networks/site.ts';
@@ -10,7 +12,6 @@ import { assertSpeed, isSmoke, requires } from '../proofs/criteria.ts';
 import { chosen, integerOptions } from '../proofs/options.ts';
 import { print } from '../proofs/telling.ts';
 import { sleep, until } from '../waiting.ts';
-import { startEtcd } from './etcd-site.ts';
 import { hasCompiler, losePackets, preloadedDisks, type SlowDisks, starve, tracedDisks } from './faults.ts';
 import { addressOf, leaderOf, nativeRoute, overviewOf, proxyRoute } from './holdfast-site.ts';
 import { type Latencies, ScheduledLoad } from './scheduled-load.ts';
@@ -142,8 +143,9 @@ async function measureHoldfast(place: Isolated, disks: SlowDisks, given: Case, i
 async function measureEtcd(place: Isolated, program: string, { inject }: Fault): Promise<Result[]> {
   await using site = await Site.create(place, { size: 3 });
   await using etcd = await startEtcd(program, site);
-  await using load = new ScheduledLoad(etcd.route, 2 * PER_SECOND);
-  return await measure([load], () => inject({ site, host: etcd.leader, pid: etcd.leaderPid, disks: tracedDisks }));
+  const leader = await etcd.leader();
+  await using load = new ScheduledLoad(etcd.connect(leader, 5_000), 2 * PER_SECOND);
+  return await measure([load], () => inject({ site, ...leader, disks: tracedDisks }));
 }
 
 function record(name: string, system: string, results: readonly Result[]): void {
@@ -169,10 +171,12 @@ function missesOf({ cause }: Case, { healthy, after, longestMs, failures }: Resu
 }
 
 requires(hasCompiler(), 'a C compiler');
+const etcd = findEtcd();
+// The namespaces have no network from which to fetch its modules.
+if (etcd !== undefined && beside !== undefined && options.sweep === undefined) await buildEtcdClient();
 await isolated(undefined, async (place) => {
   const disks = await preloadedDisks(place.directory);
   if (options.sweep !== undefined) return sweep(place, disks, { ...options, points, beside });
-  const etcd = findEtcd();
   for (const [name, given] of selected) {
     const results = await measureHoldfast(place, disks, given, true);
     record(name, 'this build', results);

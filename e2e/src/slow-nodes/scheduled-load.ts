@@ -31,6 +31,10 @@ export class ScheduledLoad implements AsyncDisposable {
     this.#ended = this.#run(1_000 / perSecond);
   }
 
+  get latenciesMs(): number[] {
+    return this.#samples.map(({ tookMs }) => tookMs);
+  }
+
   /** Of the requests that were due in this time, by `performance.now()`. */
   between(fromMs: number, toMs = Number.POSITIVE_INFINITY): Latencies {
     const due = this.#samples.filter(({ dueAtMs }) => dueAtMs >= fromMs && dueAtMs < toMs);
