@@ -3,15 +3,8 @@
 import { Worker } from 'node:worker_threads';
 import type { SecretsReload } from '@holdfast/node';
 import { type BackupStatus, type Failure, RequestError } from '@holdfast/protocol';
-import { tuneGarbageCollector } from './garbage-collector.ts';
+import { tuneGarbageCollector, YOUNG_GENERATION_MB } from './garbage-collector.ts';
 import type { NodeSettings, StartedNode } from './io.ts';
-
-/**
- * Short-lived objects get this much before they are looked through, instead of Node's 48 MB. What came from the network
- * lies outside, in buffers that are given back only then: looked through seldom, they fill memory until all of it is
- * searched, which costs a store a fifth more.
- */
-const YOUNG_GENERATION_MB = 24;
 
 /** What crosses to the thread. Functions and signals do not: logs and stopping travel as messages. */
 export type ThreadSettings = Omit<NodeSettings, 'log' | 'signal' | 'watchRootSecrets'>;

@@ -1,3 +1,4 @@
+import { PassingMap } from '@holdfast/base';
 import { RequestError } from '@holdfast/protocol';
 import type { OpenRequest } from './open-request.ts';
 
@@ -7,7 +8,7 @@ export class GracefulAbort extends RequestError {}
 /** Tells when the signal of a request comes. Each signal has one listener, however many requests have the signal. */
 export class SignalWatch {
   readonly #onAbort: (request: OpenRequest) => void;
-  readonly #watched = new Map<AbortSignal, Watched>();
+  readonly #watched = new PassingMap<AbortSignal, Watched>();
 
   constructor(onAbort: (request: OpenRequest) => void) {
     this.#onAbort = onAbort;

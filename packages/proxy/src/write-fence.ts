@@ -10,7 +10,7 @@
  *
  * A logout through another proxy does not wait, so it is safe only while this proxy runs and reaches the cluster.
  */
-import { Threshold, type Timer } from '@holdfast/base';
+import { PassingMap, Threshold, type Timer } from '@holdfast/base';
 import { GracefulAbort } from '@holdfast/client/internal';
 import { lateWrite, type OutgoingRequest } from '@holdfast/frontend';
 import { type Failure, RequestError } from '@holdfast/protocol';
@@ -23,6 +23,7 @@ const CHECK_MS = 50;
 const SPARE_MAX = 1_024;
 
 interface Progress {
+  readonly write: OutgoingRequest;
   readonly sinceMs: number;
   readonly controller: AbortController;
   /** Created for the first write that waits. */
@@ -33,7 +34,7 @@ interface Progress {
 export class WriteFence {
   readonly #context: ProxyContext;
   /** Oldest first. */
-  readonly #open = new Map<OutgoingRequest, Progress>();
+  readonly #open = new PassingMap<OutgoingRequest, Progress>();
   /** The empty writes in progress. */
   readonly #fences = new Set<Promise<unknown>>();
   /** Those that have not been sent yet, which further unknown outcomes can share. */
@@ -52,9 +53,9 @@ export class WriteFence {
     const { clock } = this.#context;
     const waits = [...this.#fences];
     const nowMs = clock.monotonicMs();
-    for (const [{ senders }, progress] of this.#open) {
+    for (const progress of this.#open.values()) {
       if (!orphanAfterMs.isReachedBy(nowMs - progress.sinceMs)) break;
-      if (!senders.some(({ hasClosed }) => hasClosed)) continue;
+      if (!progress.write.senders.some(({ hasClosed }) => hasClosed)) continue;
       progress.ended ??= new Promise((resolve) => {
         progress.onEnded = resolve;
       });
@@ -73,11 +74,12 @@ export class WriteFence {
   /** Tracks a write until it ends, through all its deferrals. The signal aborts once it is late. */
   open(upstream: Upstream, write: OutgoingRequest): AbortSignal {
     const { clock } = this.#context;
-    const controller = this.#spare.pop() ?? new AbortController();
-    this.#open.set(write, { sinceMs: clock.monotonicMs(), controller });
+    const controller = this.#spare.pop() ?? reusableController();
+    this.#open.set(write, { write, sinceMs: clock.monotonicMs(), controller });
     this.#timer ??= clock.after(CHECK_MS, this.#check);
     for (const sender of write.senders) sender.onGiveUp = this.#checkSoon;
-    write.onEnd = (failure) => this.#close(upstream, write, failure);
+    // V8 allocates a function literal that is assigned to a property in the old generation, where it would keep the write alive.
+    write.onEnd = this.#close.bind(this, upstream, write);
     return controller.signal;
   }
 
@@ -121,7 +123,7 @@ export class WriteFence {
     this.#isCheckDue = false;
     this.#timer?.cancel();
     this.#timer = this.#open.size > 0 ? clock.after(CHECK_MS, this.#check) : undefined;
-    for (const [write, { controller }] of this.#open) {
+    for (const { write, controller } of [...this.#open.values()]) {
       if (controller.signal.aborted || !write.isLate(nowMs)) continue;
       counters.abandonedWrites += 1;
       // Other connections whose commands it carries need its outcome. If nothing was written, theirs are sent again.
@@ -129,4 +131,11 @@ export class WriteFence {
       controller.abort(isAwaited ? new GracefulAbort(lateWrite) : new RequestError(lateWrite));
     }
   };
+}
+
+/** A signal without listeners rebuilds its map for each write, which leaves the garbage that `PassingMap` describes. */
+function reusableController(): AbortController {
+  const controller = new AbortController();
+  controller.signal.addEventListener('abort', () => {});
+  return controller;
 }

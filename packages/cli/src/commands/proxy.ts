@@ -7,7 +7,7 @@ import type { ProxyConfig } from '@holdfast/proxy';
 import { type Command, Option } from 'commander';
 import { defaultPort, newCommand } from '../command.ts';
 import { exitAfter } from '../exit-codes.ts';
-import { tuneGarbageCollector } from '../garbage-collector.ts';
+import { limitYoungGeneration, tuneGarbageCollector } from '../garbage-collector.ts';
 import type { Io, LogLevel, StopReason } from '../io.ts';
 import { nodeLogger } from '../node-log.ts';
 import { withVariables } from '../option-variables.ts';
@@ -109,6 +109,7 @@ async function runProxy(io: Io, options: ProxyOptions, ignoredVariables: readonl
   const localToken = localTokenFile === undefined ? undefined : await followLocalToken(localTokenFile, log);
   const { startProxy } = await import('@holdfast/proxy');
   tuneGarbageCollector();
+  limitYoungGeneration();
   const proxy = await startProxy({
     nodes,
     spread: options.spread,
