@@ -16,6 +16,5 @@ allowBuilds:
   classic-level: false
   esbuild: false
   msgpackr-extract: false
-  protobufjs: false
   # Wanted by the test suite for Keyv, which only its own stores need.
   sqlite3: false
