@@ -7,9 +7,9 @@
 const { setImmediate } = globalThis;
 const monotonicMs = performance.now.bind(performance);
 
-/** One heartbeat interval, because heartbeats wait too. */
+/** The longest delay of deferred work: one heartbeat interval, because heartbeats are deferred too. */
 const drainMsMax = 100;
-/** So many accepts without a gap are a flood, and not the ordinary arrivals of clients. */
+/** This many consecutive accepts count as a flood. */
 const floodAccepts = 32;
 
 let isDraining = false;
@@ -42,7 +42,7 @@ export function afterAccepts(work: () => void): void {
   else work();
 }
 
-/** It lasts no longer than other work has had since the last time, so a flood of connections takes at most half. */
+/** Accepting lasts no longer than other work has had since the last drain, so a flood takes at most half the time. */
 function drain(untilMs = monotonicMs() + Math.min(drainMsMax, monotonicMs() - drainedAtMs)): void {
   const nowMs = monotonicMs();
   if (hasAccepted && nowMs < untilMs) {
@@ -54,7 +54,7 @@ function drain(untilMs = monotonicMs() + Math.min(drainMsMax, monotonicMs() - dr
   else setImmediate(endRowIfIdle);
   isDraining = false;
   drainedAtMs = Math.min(nowMs, untilMs);
-  // Each in a callback of its own, so that one that throws does not lose the others.
+  // Separate callbacks, so that an exception in one does not skip the others.
   for (const work of waiting) process.nextTick(work);
   waiting = [];
 }

@@ -1,20 +1,20 @@
-/** Time as a node sees it. Everything that waits or looks at a clock gets one passed in, so that a test can own time. */
+/** All code that waits or reads the time receives a `Clock`, so that tests can control time. */
 export interface Timer {
-  /** Keeps `run` from being called; no effect once it was. */
+  /** Has no effect once the timer has fired. */
   cancel(): void;
 }
 
 export interface Clock {
   /**
-   * Milliseconds since some fixed moment; never goes back. For measuring and waiting. A sleep of the machine counts,
-   * though no timer runs meanwhile: to who looks at it, a sleep is a pause of the process.
+   * Milliseconds since an arbitrary origin; never decreases. It includes machine sleep, during which no timer runs, so
+   * a sleep appears as a process pause.
    */
   monotonicMs(): number;
   /** The sleep that `monotonicMs` has counted. */
   sleptMs?(): number;
   /** The sleep that `monotonicMs` has left out, because the wall clock did not confirm it. */
   unconfirmedSleepMs?(): number;
-  /** Milliseconds since 1970 as this machine believes; may jump. */
+  /** Milliseconds since 1970 by this machine's clock; may jump. */
   wallMs(): number;
   /** CPU time that this thread, or else this process, has used. Without it, all elapsed time counts as CPU time. */
   cpuMs?(): number;

@@ -1,34 +1,34 @@
-/** What a machine tells of time, each in ms since some fixed moment. */
+/** The machine's clocks, each in ms since its own origin. */
 export interface MachineTime {
   /** Exact, and never goes back; stands still while the machine sleeps, on some systems. */
   awakeMs(): number;
-  /** Since the machine began, sleep included. May be a second coarse, and costs much to ask. */
+  /** Time since boot, including sleep. Expensive to read, and may have a resolution of one second. */
   uptimeMs(): number;
   /** Jumps when somebody sets it, and at the end of a sleep. */
   wallMs(): number;
 }
 
-/** The uptime is asked this often, for sleeps that the wall clock does not show. */
+/** The uptime is read this often, to detect sleeps that the wall clock does not show. */
 const LOOK_EVERY_MS = 1_000;
-/** A wall clock that jumps further may have slept. */
+/** A wall clock jump of this size suggests that the machine has slept. */
 const JUMP_MS = 500;
-/** What the uptime is coarse by is no sleep: a second on some systems, hundredths of one on Linux. */
+/** The shortest sleep that counts. It must exceed the uptime's resolution: 10 ms on Linux, a second on some systems. */
 const SLEEP_MIN_MS = 200;
 const COARSE_SLEEP_MIN_MS = 2_000;
 
 /**
- * Time that has passed, sleep of the machine included, however its wall clock is set meanwhile. So a sleep looks like a
- * pause of the process: afterwards every lease has ended, and every session is as much older as it should be.
- * An uptime can jump too, as in a container, so a sleep counts only as far as the wall clock confirms it.
+ * Monotonic time that includes machine sleep, which is measured as uptime minus awake time. A sleep thus appears as a
+ * process pause: leases expire and sessions age. The uptime can jump too, as in a container, so a sleep counts only as
+ * far as the wall clock confirms it.
  */
 export class ElapsedTime {
   readonly #time: MachineTime;
   #asleepMs = 0;
   #unconfirmedSleepMs = 0;
-  /** Awake time before the uptime was last asked. */
+  /** The awake time just before the uptime was last read. */
   #lookedAtMs: number;
   #uptimeMs: number;
-  /** It was never seen to tell more than whole seconds. */
+  /** Every uptime so far was a whole number of seconds. */
   #isCoarse = true;
   #wallOffsetMs: number;
 
@@ -60,7 +60,7 @@ export class ElapsedTime {
     return nowMs;
   }
 
-  /** The process may stand still between two questions: that must not pass for a sleep, so awake time is asked again. */
+  /** Reads the awake time again after the uptime, so that a process pause between the reads does not count as sleep. */
   #look(beforeMs: number): number {
     const uptimeMs = this.#time.uptimeMs();
     const awakeMs = this.#time.awakeMs();

@@ -4,9 +4,9 @@
 const growth = 1.1;
 const stepMs = 100;
 
-/** What may be evicted. A weight is whatever the limit counts: bytes, or 1 for each item. */
+/** The items that may be evicted. A weight is in the limit's unit: bytes, or 1 for each item. */
 export interface EvictionCandidates<Item> {
-  /** The first scan. */
+  /** The first scan: calls `add` for every candidate. */
   visit(add: (ageMs: number, weight: number) => void): Promise<unknown>;
   /** The second scan: pages of the candidates that have at least this age. */
   olderThan(ageMs: number): AsyncIterable<readonly Item[]>;
@@ -32,7 +32,7 @@ export async function evictOldest<Item>(
     buckets[step] = (buckets[step] ?? 0) + weight;
     totalWeight += weight;
   });
-  // What is left of it after the loop must come from the youngest bucket that is affected.
+  // The excess that remains after the loop is evicted from the youngest affected bucket.
   let excess = Math.min(totalWeight, excessOf(totalWeight));
   if (excess <= 0) return 0;
   let step = buckets.length - 1;

@@ -5,7 +5,7 @@ export interface Cache {
   resize(sizeBytesMax: number): void;
 }
 
-/** The node's memory budget, as a part that holds no client buffers sees it. */
+/** The node's memory budget, as seen by components that hold no client buffers. */
 export interface MemoryPressure {
   /** Writes that add data must be refused. */
   readonly isExhausted: boolean;

@@ -1,9 +1,9 @@
 const setsPerMapMin = 256;
 
 /**
- * A map for what comes and goes within milliseconds. One of JavaScript that has grown old leaves its outworn tables in
- * old memory, from where they keep alive what stood in them, until all memory is searched. This one moves to a new map
- * now and then, and so stays young.
+ * A map for entries that live only milliseconds. A `Map` in V8's old generation leaves its discarded hash tables there,
+ * which keep their entries alive until a full GC. This class replaces its `Map` periodically to stay in the young
+ * generation.
  */
 export class PassingMap<Key, Value> {
   #map = new Map<Key, Value>();
@@ -38,7 +38,7 @@ export class PassingMap<Key, Value> {
     this.#map.clear();
   }
 
-  /** In the order of their coming. Nothing may be set while they are read. */
+  /** In insertion order. Do not call `set` while iterating. */
   values(): Iterable<Value> {
     return this.#map.values();
   }

@@ -1,12 +1,12 @@
-/** A URL, also after its slashes were merged. One letter is a drive of Windows. */
+/** Matches a URL, even with merged slashes. A one-letter scheme is a Windows drive instead. */
 const url = /^([\w.+@-]{2,}:\/|(s3|gs|arn):)/i;
-/** `:backend:…` and `remote:bucket/…` of rclone, and `user@host:…` of scp. A colon before a digit may be that of a time. */
+/** Matches rclone's `:backend:…` and `remote:bucket/…`, and scp's `user@host:…`, but not a time such as `12:30`. */
 const remote = /^(:\w+[:,]|[\w.+-]{2,}:[a-z].*\/|[\w.-]+@[\w.-]+:(?!\d))/i;
 const variable = /^\$[{(]?[A-Z_]/;
 
 /**
- * The file system would take any of these for a relative path, and store data where nobody looks for it.
- * @returns why the text is evidently no local path, or undefined if it may be one
+ * Detects URLs and similar mistakes, which the file system would accept as relative paths, silently misplacing data.
+ * @returns why the text is evidently not a local path, or undefined if it may be one
  */
 export function pathProblem(path: string): string | undefined {
   const cause = causeOf(path);

@@ -36,7 +36,7 @@ export class Threshold {
   }
 }
 
-/** Those of all loaded modules, sorted by name. */
+/** The thresholds of all loaded modules, sorted by name. */
 export function allThresholds(): Threshold[] {
   return [...declared.values()].sort((a, b) => (a.name < b.name ? -1 : 1));
 }
