@@ -11,7 +11,7 @@ export class ConfChangeProblem extends Error {
   override readonly name = 'ConfChangeProblem';
 }
 
-/** A configuration with what is known of each member. */
+/** A configuration, with each member's replication progress. */
 export interface Configuration {
   readonly config: TrackerConfig;
   readonly progress: Map<NodeId, Progress>;
@@ -28,7 +28,7 @@ interface Draft {
 
 export class ConfChanger {
   readonly #tracker: Tracker;
-  /** Where a new member is probed first. */
+  /** The index at which probing of a new member starts. */
   readonly #lastIndex: LogIndex;
 
   constructor(tracker: Tracker, lastIndex: LogIndex) {
@@ -36,7 +36,7 @@ export class ConfChanger {
     this.#lastIndex = lastIndex;
   }
 
-  /** Takes whichever way the change asks for. */
+  /** Chooses between a simple change, entering a joint configuration and leaving one. */
   change({ transition, changes }: ConfChange): Configuration {
     if (transition === 'auto' && changes.length === 0) return this.leaveJoint();
     if (transition === 'auto' && changes.length === 1) return this.simple(changes);
@@ -113,7 +113,7 @@ export class ConfChanger {
 
   #apply(draft: Draft, changes: readonly ConfChangeSingle[]): void {
     for (const { type, nodeId } of changes) {
-      // Node 0 marks a change that was refused before it got here.
+      // Node ID 0 marks a change that was already refused.
       if (nodeId === 0 || type === 'ConfChangeUpdateNode') continue;
       if (type === 'ConfChangeAddNode') this.#makeVoter(draft, nodeId);
       else if (type === 'ConfChangeAddLearnerNode') this.#makeLearner(draft, nodeId);
@@ -148,7 +148,7 @@ export class ConfChanger {
 
   #newProgress(isLearner: boolean): Progress {
     const progress = new Progress(Math.max(this.#lastIndex, 1), isLearner, new Inflights(this.#tracker.inflightLimits));
-    // A new member counts as heard from, so that check-quorum does not depose the leader that adds it.
+    // A new member counts as active, so that check-quorum does not depose the leader that adds it.
     progress.recentActive = true;
     return progress;
   }

@@ -9,9 +9,9 @@ export interface LeaseTiming {
   readonly promiseMs: number;
   /** The tick interval. */
   readonly tickMs: number;
-  /** The time by which a lease expires. A forward jump is safe. */
+  /** The clock that expires the leader's lease. A forward jump is safe. */
   readonly leaderNowMs: () => number;
-  /** The time by which a promise expires. Standing still is safe. */
+  /** The clock that expires a follower's promise not to vote. Standing still is safe. */
   readonly followerNowMs: () => number;
   /**
    * Whether every member has `leaseTiming`; once true, it must stay true. Until then, this node takes no lease, and

@@ -51,7 +51,7 @@ export class Core {
   lead: NodeId = NONE;
   state: StateType = 'StateFollower';
 
-  /** Ticks since the leader was heard (follower), or since the quorum was checked (leader). */
+  /** Ticks since the last message from the leader (follower), or since the last quorum check (leader). */
   electionElapsed = 0;
   heartbeatElapsed = 0;
   randomizedElectionTicks = 0;
@@ -65,7 +65,7 @@ export class Core {
 
   /** Ready to be sent at once. */
   messages: Message[] = [];
-  /** To be sent when all that was handed to the log writer before is durable. */
+  /** Sent only after all earlier log writes are durable. */
   messagesAfterAppend: Message[] = [];
   readStates: ReadState[] = [];
 
@@ -106,24 +106,24 @@ export class Core {
     return own !== undefined && !own.isLearner && this.log.unstable.snapshot === undefined;
   }
 
-  /** It has heard from a leader within the election timeout (thesis §4.2.3). */
+  /** Whether this node has heard from a leader within the election timeout (thesis §4.2.3). */
   get isBoundToLeader(): boolean {
     return this.config.checkQuorum && this.lead !== NONE && this.electionElapsed < this.config.electionTicks;
   }
 
-  /** An entry of the current term is committed: only now does the leader know what is (thesis §6.4). */
+  /** A leader knows the true commit index only after an entry of its own term is committed (thesis §6.4). */
   get hasCommittedInTerm(): boolean {
     return this.log.term(this.log.committed) === this.term;
   }
 
-  /** Votes carry a term of their own; requests that are passed on have none; everything else has ours. */
+  /** Vote messages specify their own term, forwarded requests have none, and all others get the current term. */
   send(type: MessageType, to: NodeId, fields: Partial<Message> = {}): void {
     const hasOwnTerm = isVote(type) || type === 'MsgProp' || type === 'MsgReadIndex';
     const message = createMessage(type, to, fields, fields.from ?? this.id, hasOwnTerm ? fields.term : this.term);
-    // These promise something about what is on disk here: term, vote or entries.
+    // These responses assert that this node's term, vote or entries are durable.
     const isPromise = type === 'MsgAppResp' || type === 'MsgVoteResp' || type === 'MsgPreVoteResp';
-    // A crash may make a candidate forget its term and the end of its log. Then it asks in that term once more, and a
-    // late vote for the longer log would elect it with the shorter one.
+    // A crash may lose a candidate's term and unstable entries. If it then campaigned in the same term, a late vote for
+    // the longer log would elect it with the shorter one.
     const isUnsure = type === 'MsgVote' && this.log.unstable.entries.length > 0;
     if (isPromise || isUnsure) {
       this.messagesAfterAppend.push(message);
@@ -133,7 +133,7 @@ export class Core {
     }
   }
 
-  /** Forgets what belonged to the old role and term. */
+  /** Clears the state of the previous role and term. */
   reset(term: Term): void {
     if (this.term !== term) {
       this.term = term;
@@ -164,7 +164,7 @@ export class Core {
     this.randomizedElectionTicks = electionTicks + Math.floor(random() * electionTicks);
   }
 
-  /** All that decides what comes later, as plain data, and nothing else; but for `config` and what its log holds. */
+  /** Returns exactly the state that affects future behavior, as plain data, excluding `config` and the stable log. */
   save() {
     const isLeader = this.state === 'StateLeader';
     return {
@@ -174,7 +174,7 @@ export class Core {
       state: this.state,
       electionElapsed: this.electionElapsed,
       heartbeatElapsed: this.heartbeatElapsed,
-      // A leader does not campaign; its next role draws anew.
+      // A leader does not campaign, and draws a new timeout when it steps down.
       randomizedElectionTicks: isLeader ? 0 : this.randomizedElectionTicks,
       leadTransferee: this.leadTransferee,
       pendingConfIndex: this.pendingConfIndex,

@@ -1,4 +1,4 @@
-/** Becoming leader: when to campaign, what to ask, whom to vote for (Raft thesis §3.4, §3.6.1, §9.6). */
+/** Leader election: campaigning, voting and counting votes (Raft thesis §3.4, §3.6.1, §9.6). */
 import { isConfChange } from './conf-change.ts';
 import type { Core } from './core.ts';
 import { CAMPAIGN_BY_TRANSFER } from './message.ts';
@@ -8,13 +8,13 @@ import { type LogIndex, type Message, NONE, type Term } from './types.ts';
 
 export type Campaign = 'pre-election' | 'election' | 'transfer';
 
-/** Entries looked at a time when searching for configuration changes, bytes. */
+/** Batch size for scanning the log for configuration changes. */
 const SCAN_BYTES = 1_048_576;
 
 /** Starts a campaign, unless this node may not become leader now. */
 export function startCampaign(core: Core, campaign: Campaign): void {
   if (core.state === 'StateLeader' || !core.isPromotable || hasUnappliedConfChange(core)) return;
-  // Its own vote, too, would break what a leader with lease reads counts on.
+  // Voting for itself would also break the promise on which the leader's lease depends.
   if (campaign !== 'transfer' && core.promise.isBinding) return;
   runCampaign(core, campaign);
 }
@@ -28,7 +28,7 @@ function hasUnappliedConfChange(core: Core): boolean {
   return hasConfChange(core, applied, committed);
 }
 
-/** Whether there is one behind `after`, up to and including `last`; also when that can no longer be seen. */
+/** Whether the entries in (`after`, `last`] include a configuration change. Also true if they were compacted. */
 function hasConfChange(core: Core, after: LogIndex, last: LogIndex): boolean {
   for (let low = after + 1; low <= last; ) {
     const entries = core.log.slice(low, last + 1, SCAN_BYTES);
@@ -49,13 +49,13 @@ function runCampaign(core: Core, campaign: Campaign): void {
   const index = core.log.lastIndex();
   const logTerm = core.log.lastTerm();
   for (const id of core.tracker.voterIds()) {
-    // Its own vote counts once it is durable, like any other.
+    // The candidate's own vote also counts only once it is durable.
     if (id === core.id) core.send(isPreVote ? 'MsgPreVoteResp' : 'MsgVoteResp', id, { term });
     else core.send(isPreVote ? 'MsgPreVote' : 'MsgVote', id, { term, index, logTerm, context });
   }
 }
 
-/** Answers a candidate. Learners vote too: a candidate may know of a promotion that they do not (etcd#10998). */
+/** Learners vote too, because a candidate may know of their promotion before they do (etcd#10998). */
 export function answerVote(core: Core, message: Message): void {
   const { type, from, term, logTerm, index, commit } = message;
   if (commit > 0) {
@@ -69,7 +69,7 @@ export function answerVote(core: Core, message: Message): void {
     core.send(response, from, { term: core.term, reject: true, ...proofOfCommit(core) });
     return;
   }
-  // In the asked term: for a pre-vote it is not ours.
+  // Respond in the requested term, which for a pre-vote is not this node's term.
   core.send(response, from, { term });
   if (isPreVote) return;
   core.electionElapsed = 0;
@@ -77,12 +77,12 @@ export function answerVote(core: Core, message: Message): void {
 }
 
 /**
- * Changes of membership count from when they are applied, so candidate and voter may disagree on who votes: a demoted
- * leader with the longest log refuses everyone who still needs its vote, and a promoted learner that has not heard of
- * its promotion refuses and does not campaign itself (etcd#12359). And a voter with the longest log that does not know
- * that a change in it is committed asks one that has left for its vote, and refuses those that know. Nobody could win
- * then. So whoever refuses without being a voter, or with a change that may be committed, says what it knows to be
- * committed, and is told in turn: with that the one that lags applies the change.
+ * Membership changes take effect when applied, so nodes may disagree on who votes, which can deadlock elections:
+ * - A demoted leader with the longest log rejects all candidates that still need its vote.
+ * - A learner that is unaware of its promotion rejects them, and does not campaign (etcd#12359).
+ * - A voter with the longest log, unaware that a change is committed, waits for a removed node and rejects the others.
+ * So a non-voter, or a node with a possibly committed change, attaches its commit index to a rejection. A candidate
+ * with a higher one sends that back. Whichever node lags can then apply the change.
  */
 function proofOfCommit(core: Core): Partial<Message> {
   const { committed } = core.log;
@@ -90,18 +90,18 @@ function proofOfCommit(core: Core): Partial<Message> {
   return { commit: committed, logTerm: core.log.term(committed) ?? 0 };
 }
 
-/** An equal entry at a place that is committed elsewhere is committed here too. */
+/** Adopts a peer's commit index if the local entry at that index has the same term. */
 function learnCommit(core: Core, commit: LogIndex, term: Term): void {
   if (core.log.matchTerm(commit, term)) core.log.commitTo(commit);
 }
 
-/** What a (pre-)candidate does with an answer to its campaign. */
+/** Handles a vote or pre-vote response. */
 export function countVote(core: Core, { from, reject, commit, logTerm }: Message): void {
   if (reject && commit > 0) {
     learnCommit(core, commit, logTerm);
     const index = core.log.committed;
     if (commit < index) {
-      // Only to tell it: `commit` marks a request that wants no vote.
+      // A nonzero `commit` means that this message only announces the commit index, and requests no vote.
       const proof = { index, logTerm: core.log.term(index) ?? 0, commit: index };
       core.send('MsgPreVote', from, { term: core.term, ...proof });
     }
@@ -114,8 +114,8 @@ export function countVote(core: Core, { from, reject, commit, logTerm }: Message
     if (core.state === 'StatePreCandidate') {
       runCampaign(core, 'election');
     } else if (core.tracker.hasVoted(core.id)) {
-      // Its own vote is on disk, and the term with it: else it could forget in a crash that it ever led, win this term
-      // again by the same votes, and put other entries in the place of those it sent.
+      // The node's own vote and term must be durable first. Otherwise it could crash, forget that it led, win the same
+      // term with the same votes, and overwrite entries that it had sent.
       becomeLeader(core);
       broadcastAppend(core);
     }

@@ -1,8 +1,8 @@
 import type { Entry } from './types.ts';
 
 /**
- * Bytes an entry counts for in messages and in apply. The formula is that of etcd's encoding, so that size limits
- * fall on the same entries as in its transcripts.
+ * An entry's size for the limits on messages and on applying. It follows etcd's encoding, so that the limits split
+ * batches as in etcd's test transcripts.
  */
 export function entrySizeBytes({ term, index, data }: Entry): number {
   const payload = data.length === 0 ? 0 : 1 + varintBytes(data.length) + data.length;
@@ -15,14 +15,13 @@ export function entriesSizeBytes(entries: readonly Entry[]): number {
   return total;
 }
 
-/** Bytes of the payloads alone. */
 export function payloadsSizeBytes(entries: readonly Entry[]): number {
   let total = 0;
   for (const { data } of entries) total += data.length;
   return total;
 }
 
-/** The longest beginning of `entries` within `sizeBytesMax`, but at least one entry. */
+/** The longest prefix of `entries` within `sizeBytesMax`, but at least one entry. */
 export function limitSize(entries: readonly Entry[], sizeBytesMax: number): readonly Entry[] {
   let total = 0;
   for (const [position, entry] of entries.entries()) {

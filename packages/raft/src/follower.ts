@@ -1,4 +1,4 @@
-/** What followers and candidates do with messages. */
+/** Message handling for followers and candidates. */
 import { ConfChanger } from './conf-changer.ts';
 import type { Core, StepProblem } from './core.ts';
 import { countVote, startCampaign } from './election.ts';
@@ -23,11 +23,12 @@ export function stepFollower(core: Core, message: Message): StepProblem | undefi
       if (core.lead !== NONE) core.send('MsgTransferLeader', core.lead, { from: message.from });
       return;
     case 'MsgForgetLeader':
-      // A promise in ticks lasts as long as the election timeout, so forgetting the leader would gain nothing.
+      // With tick-based leases, a follower refuses votes for a whole election timeout anyway, so forgetting gains
+      // nothing.
       if (core.config.readPolicy !== 'lease' || core.config.leaseTiming !== undefined) core.lead = NONE;
       return;
     case 'MsgTimeoutNow':
-      // The leader asked for it: no pre-vote, and no lease holds it up (thesis §3.10).
+      // A leadership transfer skips the pre-vote and ignores leases (thesis §3.10).
       startCampaign(core, 'transfer');
       return;
     case 'MsgReadIndex':
@@ -67,7 +68,7 @@ function followLeader(core: Core, message: Message): void {
 
 function handleAppend(core: Core, { from, index, logTerm, entries, commit }: Message): void {
   if (index < core.log.committed) {
-    // An old append: what it carries is committed here. Tell the leader how far we are.
+    // A stale append that starts below the local commit index. Report that index to the leader.
     core.send('MsgAppResp', from, { index: core.log.committed });
     return;
   }
@@ -76,7 +77,7 @@ function handleAppend(core: Core, { from, index, logTerm, entries, commit }: Mes
     core.send('MsgAppResp', from, { index: lastNew });
     return;
   }
-  // The largest entry of ours that may still match: above the leader's term at that place none can.
+  // Hint at the last local entry that may match. Entries with a term above `logTerm` cannot.
   const hint = core.log.findConflictByTerm(Math.min(index, core.log.lastIndex()), logTerm);
   core.send('MsgAppResp', from, { index, reject: true, rejectHint: hint.index, logTerm: hint.term });
 }
@@ -92,14 +93,14 @@ function handleSnapshot(core: Core, from: number, snapshot: SnapshotMeta): void 
   core.send('MsgAppResp', from, { index });
 }
 
-/** Replaces log and configuration by those of the snapshot; false when this node needs or may take none of it. */
+/** Replaces the log and configuration with the snapshot's. Returns false if it is unnecessary or omits this node. */
 function restore(core: Core, snapshot: SnapshotMeta): boolean {
   const { index, term, conf } = snapshot;
   if (index <= core.log.committed) return false;
   const isMember = [conf.voters, conf.learners, conf.votersOutgoing].some((ids) => ids.includes(core.id));
   if (!isMember) return false;
   if (core.log.matchTerm(index, term)) {
-    // All of it is in our log: only the commit index is new.
+    // The log already has the snapshot's entries, so only the commit index advances.
     core.log.commitTo(index);
     return false;
   }

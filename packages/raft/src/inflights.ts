@@ -1,6 +1,6 @@
 import type { LogIndex } from './types.ts';
 
-/** How much may be on its way to one peer. */
+/** Limits on the unacknowledged appends to one peer. */
 export interface InflightLimits {
   readonly messagesMax: number;
   readonly bytesMax: number;

@@ -1,4 +1,4 @@
-/** What a leader does with messages. */
+/** Message handling for the leader. */
 import { decodeConfChange, isConfChange } from './conf-change.ts';
 import type { Core, StepProblem } from './core.ts';
 import { broadcastHeartbeat } from './heartbeat.ts';
@@ -35,7 +35,7 @@ export function stepLeader(core: Core, message: Message): StepProblem | undefine
       onSnapshotStatus(message, progress);
       return;
     case 'MsgUnreachable':
-      // Appends on their way are likely lost: find out where the peer is before sending more.
+      // In-flight appends are probably lost, so probe the peer before sending more.
       if (progress.state === 'StateReplicate') progress.becomeProbe();
       return;
     case 'MsgTransferLeader':
@@ -64,7 +64,7 @@ function propose(core: Core, proposals: readonly Entry[]): StepProblem | undefin
   broadcastAppend(core);
 }
 
-/** One change at a time; one that may not be made now is appended as an empty entry (thesis §4.1). */
+/** Allows one configuration change at a time. A refused change becomes an empty entry (thesis §4.1). */
 function admitConfChange(core: Core, proposal: Entry, position: number): Pick<Entry, 'type' | 'data'> {
   const { transition, changes } = decodeConfChange(proposal.data);
   const isPending = core.pendingConfIndex > core.log.applied;
@@ -85,7 +85,7 @@ function onAppendResponse(core: Core, message: Message, progress: Progress): voi
 }
 
 function onAppendRejected(core: Core, { from, index, logTerm, rejectHint }: Message, progress: Progress): void {
-  // The follower's hint names a term: everything of ours above that term cannot match, and is skipped at once.
+  // Skip all local entries with a term above that of the follower's hint: they cannot match.
   const nextProbe = logTerm > 0 ? core.log.findConflictByTerm(rejectHint, logTerm).index : rejectHint;
   if (!progress.maybeDecreaseTo(index, nextProbe)) return;
   if (progress.state === 'StateReplicate') progress.becomeProbe();
@@ -100,7 +100,7 @@ function onAppendAccepted(core: Core, { from, index }: Message, progress: Progre
   } else if (progress.state === 'StateReplicate') {
     progress.inflights.freeUpTo(index);
   } else if (progress.match + 1 >= core.log.firstIndex()) {
-    // Its log reaches ours again, by the snapshot or without it.
+    // The peer's log reaches the leader's first entry again, with or without the snapshot.
     progress.becomeProbe();
     progress.becomeReplicate();
   }
@@ -108,7 +108,7 @@ function onAppendAccepted(core: Core, { from, index }: Message, progress: Progre
   else if (core.id !== from && progress.canBumpCommit(core.log.committed)) sendAppend(core, from);
   if (core.id !== from) {
     while (maybeSendAppend(core, from, false)) {
-      // The window has room again: as many appends as it takes.
+      // Fill the in-flight window.
     }
   }
   if (from === core.leadTransferee && progress.match === core.log.lastIndex()) askToCampaign(core, from);
@@ -117,7 +117,7 @@ function onAppendAccepted(core: Core, { from, index }: Message, progress: Progre
 function onHeartbeatResponse(core: Core, { from, context }: Message, progress: Progress): void {
   progress.recentActive = true;
   progress.isFlowPaused = false;
-  // With a full window this sends an empty append, whose answer shows what was lost.
+  // With a full window this sends an empty append, whose response reveals lost appends.
   if (progress.match < core.log.lastIndex() || progress.state === 'StateProbe') sendAppend(core, from);
   confirmReads(core, from, context);
 }
@@ -126,14 +126,14 @@ function onSnapshotStatus({ reject }: Message, progress: Progress): void {
   if (progress.state !== 'StateSnapshot') return;
   if (reject) progress.pendingSnapshot = 0;
   progress.becomeProbe();
-  // Wait for the peer's own answer, or after a failure for the next heartbeat, before sending more.
+  // Wait for the peer's response, or after a failure for the next heartbeat, before sending more.
   progress.isFlowPaused = true;
 }
 
 /** Hands leadership over (thesis §3.10): brings the target up to date, then asks it to campaign at once. */
 function transferLeader(core: Core, { from: target }: Message, progress: Progress): void {
   if (progress.isLearner || core.leadTransferee === target) return;
-  // A transfer to another target ends here, also by asking for the leader itself.
+  // Abort any transfer to another target, even if the new target is the leader itself.
   core.leadTransferee = NONE;
   if (target === core.id) return;
   core.electionElapsed = 0;

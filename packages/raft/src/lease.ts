@@ -8,10 +8,10 @@ import type { CheckedConfig, LeaseTiming } from './config.ts';
 
 /** The share of a promise that the leader relies on. The rest allows for clocks that run at different rates. */
 const LEASE_SHARE = 0.8;
-/** A short lease is renewed for this many ticks after the last read that needed it. */
+/** A lease with `leaseTiming` is renewed for this many ticks after the last read that needed it. */
 const IDLE_TICKS = 20;
 
-/** The leader's side. It runs from when a heartbeat was sent: the time of the response says nothing about the promise. */
+/** The leader's side. A lease starts when its heartbeat was sent, because the response may be arbitrarily late. */
 export class Lease {
   readonly #isEnabled: boolean;
   readonly #timing: LeaseTiming | undefined;
@@ -33,7 +33,7 @@ export class Lease {
     return this.#remaining() > 0;
   }
 
-  /** A short lease is kept only while there are reads, because promises delay a failover. */
+  /** With `leaseTiming`, the lease is kept only while there are reads, because promises delay a failover. */
   get isWanted(): boolean {
     return this.#isAvailable() && (this.#timing === undefined || this.#nowTicks < this.#wantedUntilTicks);
   }
@@ -118,9 +118,9 @@ export class Lease {
 /** The follower's side. It outlasts changes of term and role, since the leader that relies on it may not know of them. */
 export class VotePromise {
   readonly #config: CheckedConfig;
-  /** Without `leaseTiming`. */
+  /** The promise's remaining duration, used without `leaseTiming`. */
   #remainingTicks = 0;
-  /** With `leaseTiming`. Null once it has passed, which saves reading the clock. */
+  /** The promise's end, used with `leaseTiming`. Null once it has passed, which saves reading the clock. */
   #endMs: number | null = null;
 
   constructor(config: CheckedConfig) {
@@ -140,8 +140,8 @@ export class VotePromise {
   }
 
   /**
-   * Promises are not stored, so a node assumes that it made one just before it started. A short one is assumed whatever
-   * the read policy and the stored term: it depends on neither.
+   * Promises are not stored, so a node assumes that it made one just before it started. With `leaseTiming`, this holds
+   * whatever the read policy and the stored term, because such promises depend on neither.
    */
   onStart(hasTerm: boolean): void {
     const { leaseTiming } = this.#config;

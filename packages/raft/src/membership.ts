@@ -1,17 +1,14 @@
-/** Putting configuration changes into force, when they are applied (thesis §4). */
+/** Configuration changes take effect when they are applied (thesis §4). */
 import { ConfChangeProblem, ConfChanger } from './conf-changer.ts';
 import type { Core } from './core.ts';
 import { broadcastAppend, maybeCommit, maybeSendAppend } from './replication.ts';
 import { becomeFollower } from './roles.ts';
 import { type ConfChange, type ConfState, NONE } from './types.ts';
 
-/**
- * Takes an applied change into force. One that cannot be made on the current configuration changes nothing, on every
- * node alike: what was proposed in good faith may be out of date when it is applied.
- */
+/** A change that was valid when proposed may be invalid for the current configuration. Every node then ignores it. */
 export function applyConfChange(core: Core, change: ConfChange): ConfState {
-  // While a snapshot is being installed, what is still applied lies before it: the configuration that the snapshot
-  // brought holds the change already, and all later ones.
+  // Entries that are applied while a snapshot is being installed precede it, so the snapshot's configuration already
+  // includes this change and later ones.
   if (core.log.unstable.snapshot !== undefined) return core.tracker.confState();
   try {
     const { config, progress } = new ConfChanger(core.tracker, core.log.lastIndex()).change(change);
@@ -25,7 +22,7 @@ export function applyConfChange(core: Core, change: ConfChange): ConfState {
 }
 
 function afterChange(core: Core): void {
-  // The votes it has asked for are worth nothing any more.
+  // A candidate that is no longer a voter abandons its campaign.
   const isCandidate = core.state === 'StateCandidate' || core.state === 'StatePreCandidate';
   if (isCandidate && !core.isPromotable) becomeFollower(core, core.term, NONE);
   if (core.state !== 'StateLeader') return;

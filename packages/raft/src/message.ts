@@ -26,7 +26,7 @@ export function createMessage(
   };
 }
 
-/** A campaign that the leader itself asked for (thesis §3.10): leases do not hold it up. */
+/** The `context` of a campaign started by a leadership transfer (thesis §3.10), which ignores leases. */
 export const CAMPAIGN_BY_TRANSFER = 1;
 
 const responses: ReadonlySet<MessageType> = new Set<MessageType>([
@@ -37,7 +37,7 @@ const responses: ReadonlySet<MessageType> = new Set<MessageType>([
   'MsgUnreachable',
 ]);
 
-/** Messages that make sense only from a peer this node knows. */
+/** Responses are accepted only from known peers. */
 export function isResponse(type: MessageType): boolean {
   return responses.has(type);
 }

@@ -17,7 +17,7 @@ export class Progress {
   readonly isLearner: boolean;
   /** Whether the peer has responded since the last quorum check. */
   recentActive = false;
-  /** Heard from between the two checks before. */
+  /** The value of `recentActive` at the last quorum check. */
   #wasActive = false;
   /** Appends are paused until the peer responds to an append or a heartbeat. */
   isFlowPaused = false;

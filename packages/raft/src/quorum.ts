@@ -1,4 +1,4 @@
-/** Majorities: what a set of voters has agreed on. Pure arithmetic that knows nothing of Raft. */
+/** Quorum arithmetic for simple and joint configurations. */
 import type { LogIndex, NodeId } from './types.ts';
 
 export type VoteResult = 'VoteWon' | 'VoteLost' | 'VotePending';

@@ -5,7 +5,7 @@ import { Unstable } from './unstable.ts';
 export interface RaftLogOptions {
   readonly view: LogView;
   readonly applied: LogIndex;
-  /** Entries handed out for applying and not yet reported as applied, bytes. */
+  /** Limit on the entries that were passed to the state machine and are not yet applied. */
   readonly applyingBytesMax: number;
 }
 
@@ -14,7 +14,7 @@ export class RaftLog {
   readonly #view: LogView;
   readonly unstable: Unstable;
   committed: LogIndex;
-  /** Handed out to be applied up to here. */
+  /** The last index passed to the state machine. */
   #applying: LogIndex;
   applied: LogIndex;
   readonly #applyingBytesMax: number;
@@ -54,15 +54,15 @@ export class RaftLog {
     return this.term(index) === term;
   }
 
-  /** Whether a log that ends so is at least as new as ours (Raft thesis §3.6.1): the term decides, then the length. */
+  /** Whether a log with this last entry is at least as up to date as the local log (Raft thesis §3.6.1). */
   isUpToDate(lastTerm: Term, lastIndex: LogIndex): boolean {
     const ownTerm = this.lastTerm();
     return lastTerm > ownTerm || (lastTerm === ownTerm && lastIndex >= this.lastIndex());
   }
 
   /**
-   * Appends what a leader sent after the entry at `previous`.
-   * @returns the index of the last new entry; undefined when the logs do not meet there
+   * Appends a leader's entries after `previous`.
+   * @returns the index of the last new entry, or undefined if the log does not match at `previous`
    */
   maybeAppend(
     previous: { term: Term; index: LogIndex },
@@ -79,7 +79,7 @@ export class RaftLog {
       }
       this.append(conflict === 0 ? entries : entries.slice(conflict));
     }
-    // Only what this append has proven to be equal may be committed, however far the leader is.
+    // Commit only entries that this append has shown to match, even if the leader has committed more.
     this.commitTo(Math.min(leaderCommit, lastNew));
     return lastNew;
   }
@@ -94,8 +94,8 @@ export class RaftLog {
   }
 
   /**
-   * The largest index up to `index` whose term is not above `term`, with its term: where two logs may still meet.
-   * Term 0 when that part is compacted away.
+   * Finds the last entry at or before `index` whose term is at most `term`, where two logs may still match. The
+   * returned term is 0 if that entry was compacted.
    */
   findConflictByTerm(index: LogIndex, term: Term): { index: LogIndex; term: Term } {
     for (let candidate = index; candidate > 0; candidate -= 1) {
@@ -116,7 +116,7 @@ export class RaftLog {
     this.committed = index;
   }
 
-  /** Commits `index` if its entry is of `term`: only entries of the leader's own term by counting (thesis §3.6.2). */
+  /** Commits `index` if its entry has `term`. A leader counts replicas only for its own term's entries (thesis §3.6.2). */
   maybeCommit(index: LogIndex, term: Term): boolean {
     if (index <= this.committed || term === 0 || !this.matchTerm(index, term)) return false;
     this.commitTo(index);
@@ -128,7 +128,6 @@ export class RaftLog {
     return this.#applying < this.#maxAppliable(allowUnstable);
   }
 
-  /** Committed entries to apply next. */
   nextCommitted(allowUnstable: boolean): readonly Entry[] {
     if (!this.hasNextCommitted(allowUnstable)) return [];
     const high = this.#maxAppliable(allowUnstable) + 1;
@@ -183,7 +182,7 @@ export class RaftLog {
     return stable.concat(unstable);
   }
 
-  /** Without what the view holds. */
+  /** Excludes the stable log. */
   save() {
     return {
       unstable: this.unstable.save(),

@@ -1,13 +1,13 @@
-/** Linearizable reads on the leader (ReadIndex, thesis §6.4), for itself and for followers that ask. */
+/** Linearizable reads on the leader (ReadIndex, thesis §6.4), for itself and for followers. */
 import type { Core } from './core.ts';
 import { broadcastHeartbeat, sendHeartbeat } from './heartbeat.ts';
 import type { ReadRequest } from './read-requests.ts';
 import { type LogIndex, NONE } from './types.ts';
 
-/** Takes a read; it is answered once a majority, which may include who asked, confirms that this node still leads. */
+/** Responds once a majority, which may include the requester, confirms that this node still leads. */
 export function requestRead(core: Core, request: ReadRequest): void {
   if (!core.hasCommittedInTerm) {
-    // Before that, a new leader does not know how far its predecessor had committed.
+    // A new leader does not yet know how far its predecessor had committed.
     core.reads.postpone(request);
     return;
   }
@@ -35,17 +35,17 @@ function openRound(core: Core, request: ReadRequest | undefined): void {
 }
 
 /**
- * A round shows that a majority was in no later term at some moment after the read began. The leader is in none now. Who
- * asked takes the answer only if it is in none when that arrives, by the rule of terms. So where the two are a majority,
- * a round would add nothing.
+ * A heartbeat round shows that a majority had no later term at some moment after the read began. The leader has no
+ * later term now, and the requester ignores the response if it has one. So if these two form a majority, no round is
+ * needed.
  */
 function isConfirmedByAsker(core: Core, { from }: ReadRequest): boolean {
   return core.config.askerConfirmsRead && core.tracker.quorumOf((id) => (id === core.id || id === from ? 1 : 0)) === 1;
 }
 
 /**
- * Asks just enough peers for a majority, those that were quickest last time: each one asked costs two nodes a wake-up,
- * and rounds are what linearizable reads cost. Everybody is asked by the next beat, should one of them be silent.
+ * Contacts just enough peers for a majority, choosing the last round's fastest: each heartbeat wakes two nodes, which
+ * is the main cost of a linearizable read. If one is silent, the next periodic heartbeat reaches all peers.
  */
 function askForConfirmation(core: Core): void {
   const { tracker, reads } = core;
@@ -56,13 +56,13 @@ function askForConfirmation(core: Core): void {
   else for (const id of quickest) sendHeartbeat(core, id);
 }
 
-/** The first entry of this term is committed: reads that waited for it go on. */
+/** Resumes the reads that waited for the first commit of this term. */
 export function releasePostponedReads(core: Core): void {
   if (!core.hasCommittedInTerm) return;
   for (const request of core.reads.takePostponed()) requestRead(core, request);
 }
 
-/** A peer answered a heartbeat of `round`: answers all rounds that a majority has confirmed now. */
+/** Records a heartbeat response for `round`, and completes all rounds that a majority has now confirmed. */
 export function confirmReads(core: Core, from: number, round: number): void {
   if (round === 0) return;
   core.reads.acknowledge(from, round);

@@ -1,6 +1,6 @@
 import type { LogIndex, NodeId } from './types.ts';
 
-/** A read that waits for proof that the leader still leads. */
+/** A read that waits for confirmation of leadership. */
 export interface ReadRequest {
   readonly from: NodeId;
   /** The requester's id of this attempt. */
@@ -9,38 +9,38 @@ export interface ReadRequest {
 
 export interface Round {
   readonly id: number;
-  /** Nobody's in a heartbeat that only extends the lease. */
+  /** Undefined for a round that only extends the lease. */
   readonly request: ReadRequest | undefined;
-  /** The commit index when the request came: what the read must see. */
+  /** The commit index when the request arrived, which the read must observe. */
   readonly index: LogIndex;
-  /** When the lease ends that its confirmation grants, if any. */
+  /** The end of the lease, if any, that confirming this round grants. */
   readonly leaseEnd: number | undefined;
 }
 
-/** Requests kept at most; a driver batches its reads, so that more only means it is flooded. */
+/** The driver batches reads, so this many requests are pending only under overload. */
 const PENDING_MAX = 4_096;
 
 /**
- * The leader's open read rounds (ReadIndex, thesis §6.4). Each request opens a round with an id that grows and is
- * never used again; heartbeats carry the youngest id, and an answer to it proves leadership for that round and all
- * before it. A late or repeated answer carries an old id and so proves nothing for a younger round (etcd#20418).
+ * The leader's open read rounds (ReadIndex, thesis §6.4). Each request opens a round with an increasing, never reused
+ * ID. Heartbeats carry the newest ID, and a response confirms that round and all earlier ones. A late or duplicate
+ * response carries an old ID, so it cannot confirm a newer round (etcd#20418).
  */
 export class ReadRequests {
   #nextRound = 1;
   #rounds: Round[] = [];
-  /** The youngest round each peer has confirmed. */
+  /** The newest round that each peer has confirmed. */
   readonly #acks = new Map<NodeId, number>();
-  /** The peers that confirmed the last round, without those whose answers came too late to matter. */
+  /** The peers whose responses formed the last round's quorum. */
   #quickest: readonly NodeId[] = [];
-  /** Came before the leader had committed anything in its term, and so did not know yet what is committed. */
+  /** Requests that arrived before the leader's first commit in its term, when its commit index was unreliable. */
   #postponed: ReadRequest[] = [];
 
-  /** What heartbeats carry: the youngest open round, 0 without one. */
+  /** The ID that heartbeats carry: the newest open round, or 0. */
   get lastRound(): number {
     return this.#rounds.at(-1)?.id ?? 0;
   }
 
-  /** When too many wait the request is dropped, and its sender asks again. */
+  /** Drops the request if too many are pending. Its sender retries. */
   postpone(request: ReadRequest): void {
     if (this.#postponed.length < PENDING_MAX) this.#postponed.push(request);
   }
@@ -51,7 +51,7 @@ export class ReadRequests {
     return postponed;
   }
 
-  /** False when too many wait: the request is dropped, and its sender asks again. */
+  /** Returns false and drops the request if too many are pending. Its sender retries. */
   open(request: ReadRequest | undefined, index: LogIndex, leaseEnd: number | undefined): boolean {
     if (this.#rounds.length >= PENDING_MAX) return false;
     this.#rounds.push({ id: this.#nextRound, request, index, leaseEnd });
@@ -60,7 +60,7 @@ export class ReadRequests {
   }
 
   acknowledge(from: NodeId, round: number): void {
-    // Ids of earlier terms are lower than those of open rounds; ids never given out are none of ours.
+    // Ignore IDs that were never issued. IDs from earlier terms are harmless, being below all open rounds.
     if (round < this.#nextRound && round > (this.#acks.get(from) ?? 0)) this.#acks.set(from, round);
   }
 
@@ -72,7 +72,7 @@ export class ReadRequests {
     return this.#quickest;
   }
 
-  /** Takes out all rounds up to `confirmed`. */
+  /** Removes and returns all rounds up to `confirmed`. */
   advance(confirmed: number): readonly Round[] {
     const done = this.#rounds.filter(({ id }) => id <= confirmed);
     if (done.length > 0) {
@@ -82,7 +82,7 @@ export class ReadRequests {
     return done;
   }
 
-  /** The role or term changed: nothing that waited can be confirmed any more. Ids go on. */
+  /** Drops all pending reads after a change of role or term. Round IDs keep increasing. */
   reset(): void {
     this.#rounds = [];
     this.#acks.clear();

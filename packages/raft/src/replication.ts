@@ -1,11 +1,11 @@
-/** What a leader sends, entries and snapshots, and what it learns from the answers: the commit index. */
+/** Log replication on the leader: sending entries and snapshots, and advancing the commit index. */
 import type { Core } from './core.ts';
 import { payloadsSizeBytes } from './entry-size.ts';
 import type { Progress } from './progress.ts';
 import { releasePostponedReads } from './read-index.ts';
 import type { Entry, EntryType, NodeId, Term } from './types.ts';
 
-/** Of the window. Every heartbeat response repeats a probe, so copies of a larger one would congest a slow link. */
+/** A probe above this share of `inflightBytesMax` is not repeated at each heartbeat, which would congest a slow network. */
 const LARGE_PROBE_SHARE = 1 / 64;
 
 /** Appends proposals to the leader's own log; false when too much is uncommitted already. */
@@ -36,12 +36,12 @@ function increaseUncommitted(core: Core, sizeBytes: number): boolean {
   return true;
 }
 
-/** Those entries are applied. */
+/** Call when entries of this payload size have been applied. */
 export function reduceUncommitted(core: Core, sizeBytes: number): void {
   core.uncommittedBytes = Math.max(0, core.uncommittedBytes - sizeBytes);
 }
 
-/** Sends what `to` lacks, or just the commit index when it lacks nothing. */
+/** Sends the peer its missing entries, or just the commit index if it has all. */
 export function sendAppend(core: Core, to: NodeId): void {
   maybeSendAppend(core, to, true);
 }
@@ -82,7 +82,7 @@ export function broadcastAppend(core: Core): void {
   for (const id of core.tracker.progress.keys()) if (id !== core.id) sendAppend(core, id);
 }
 
-/** Commits what a majority has; only entries of this term count (thesis §3.6.2). True when something was committed. */
+/** Advances the commit index to the quorum's match, if that entry is of this term (thesis §3.6.2). True if it advanced. */
 export function maybeCommit(core: Core): boolean {
   if (!core.log.maybeCommit(core.tracker.committedIndex(), core.term)) return false;
   releasePostponedReads(core);

@@ -1,4 +1,4 @@
-/** Changes of role. Each leaves the node in a state that the new role starts from. */
+/** Transitions between follower, pre-candidate, candidate and leader. */
 import type { Core } from './core.ts';
 import { appendEntries } from './replication.ts';
 import { NONE, type NodeId, type Term } from './types.ts';
@@ -9,7 +9,7 @@ export function becomeFollower(core: Core, term: Term, lead: NodeId): void {
   core.state = 'StateFollower';
 }
 
-/** Asks for pre-votes: term and vote stay as they are, so that a lost attempt disturbs nobody (thesis §9.6). */
+/** Keeps the term and vote, so that a failed pre-vote does not disrupt the cluster (thesis §9.6). */
 export function becomePreCandidate(core: Core): void {
   core.tracker.resetVotes();
   core.lead = NONE;
@@ -30,8 +30,8 @@ export function becomeLeader(core: Core): void {
   if (own === undefined) throw new Error(`node ${core.id} became leader without being a member`);
   own.becomeReplicate();
   own.recentActive = true;
-  // Whatever change may lie in the uncommitted tail must be applied before another is proposed.
+  // The log's tail may hold a configuration change, which must be applied before another is proposed.
   core.pendingConfIndex = core.log.lastIndex();
-  // An entry of its own term lets a leader commit what its predecessors left (thesis §3.6.2).
+  // An entry of its own term lets a leader commit the entries of earlier terms (thesis §3.6.2).
   appendEntries(core, [{ type: 'EntryNormal', data: new Uint8Array(0) }]);
 }

@@ -1,4 +1,4 @@
-/** The one door for messages and time: the rule of terms, then the role. */
+/** The entry point for messages and ticks. It compares terms first, then dispatches by role. */
 import type { Core, StepProblem } from './core.ts';
 import { answerVote, startCampaign } from './election.ts';
 import { stepCandidate, stepFollower } from './follower.ts';
@@ -24,7 +24,7 @@ export function step(core: Core, message: Message): StepProblem | undefined {
       onAppendDone(core, message);
       return;
     case 'MsgStorageApplyResp':
-      // If it is refused (too much uncommitted, a transfer), the next applied entry tries again.
+      // If leaving the joint configuration is refused (overload, a transfer), the next applied entry retries.
       if (onApplyDone(core, message)) stepLeader(core, leaveJoint(core));
       return;
     case 'MsgVote':
@@ -42,7 +42,6 @@ export function step(core: Core, message: Message): StepProblem | undefined {
   }
 }
 
-/** One tick of time. */
 export function tick(core: Core): void {
   core.electionElapsed += 1;
   core.promise.tick();
@@ -67,23 +66,24 @@ function tickLeader(core: Core): void {
     core.heartbeatElapsed = 0;
     stepLeader(core, createMessage('MsgBeat', core.id, { from: core.id }));
   }
-  // A short lease would expire between two heartbeats.
+  // A clock-based lease is so short that it would expire between two heartbeats.
   if (core.config.leaseTiming !== undefined && core.lease.isWanted) renewLease(core);
 }
 
 /**
- * Applies to this node's own term too: a late response may have moved it there while its leader still holds a lease. A
- * leader revokes its lease before it starts a transfer, so that campaign is exempt.
+ * Whether a vote request must be ignored to protect a leader's lease. This includes the current term, which a late
+ * response may have raised while the lease still holds. Transfers are exempt, because the leader revokes its lease
+ * first.
  */
 function breaksPromise(core: Core, { type, term, context }: Message): boolean {
   const isVoteRequest = (type === 'MsgVote' || type === 'MsgPreVote') && term >= core.term;
   return isVoteRequest && context !== CAMPAIGN_BY_TRANSFER && core.promise.isBinding;
 }
 
-/** A message of a later term: false when it must be ignored. */
+/** Handles a message with a higher term. Returns false if it must be ignored. */
 function enterTerm(core: Core, { type, term, from, reject, context }: Message): boolean {
   if (type === 'MsgVote' || type === 'MsgPreVote') {
-    // While it hears a leader it neither votes nor moves to the term: a node that was cut off cannot disturb.
+    // A node with an active leader neither votes nor adopts the term, so a rejoining node cannot disrupt it.
     if (core.isBoundToLeader && context !== CAMPAIGN_BY_TRANSFER) return false;
   }
   // A pre-vote is about a term nobody has entered yet; only a refusal shows that somebody is ahead.
@@ -96,7 +96,7 @@ function enterTerm(core: Core, { type, term, from, reject, context }: Message): 
 function answerOldTerm(core: Core, { type, from, snapshot }: Message): void {
   const isFromOldLeader = type === 'MsgHeartbeat' || type === 'MsgApp';
   if (isFromOldLeader && (core.config.checkQuorum || core.config.preVote)) {
-    // A node that was cut off may have a higher term and yet never win: tell the leader, so that the terms meet.
+    // A rejoining node may have a higher term but be unable to win. This response makes the leader adopt that term.
     core.send('MsgAppResp', from);
   } else if (type === 'MsgPreVote') {
     // Else a candidate with a lower term and a newer log could wait for ever.
@@ -107,7 +107,7 @@ function answerOldTerm(core: Core, { type, from, snapshot }: Message): void {
   }
 }
 
-/** The proposal that ends a joint configuration by itself. */
+/** The proposal that automatically leaves a joint configuration. */
 function leaveJoint(core: Core): Message {
   const entry = { term: 0, index: 0, type: 'EntryConfChangeV2', data: new Uint8Array(0) } as const;
   return createMessage('MsgProp', core.id, { from: core.id, entries: [entry] });

@@ -1,11 +1,11 @@
-/** Storage work as messages: what must be written or applied, and the answers that may leave only when it is done. */
+/** Builds the messages that request log writes and applies. Each carries the responses to send when its work is done. */
 import type { Core } from './core.ts';
 import { entriesSizeBytes, payloadsSizeBytes } from './entry-size.ts';
 import { createMessage } from './message.ts';
 import { reduceUncommitted } from './replication.ts';
 import { APPEND_THREAD, APPLY_THREAD, type Entry, type HardState, type Message, type SnapshotMeta } from './types.ts';
 
-/** The write of one `Ready`; undefined when there is nothing to write and nobody waits for earlier writes. */
+/** The write of one `Ready`. Undefined if there is nothing to write and no message waits for earlier writes. */
 export function createAppendWork(
   core: Core,
   entries: readonly Entry[],
@@ -27,8 +27,8 @@ export function createAppendWork(
 }
 
 /**
- * Since it was queued a newer leader was heard, who may have replaced what it acknowledges before that was ever written.
- * An acknowledgement that is lost costs nothing, and this one is of use to nobody.
+ * Whether the term has advanced since this acknowledgement was queued. A newer leader may have replaced its entries
+ * before they were written. Dropping it is safe, and the old leader has no use for it.
  */
 function isOutdatedAck(core: Core, { type, reject, term }: Message): boolean {
   return type === 'MsgAppResp' && !reject && term < core.term;
@@ -64,7 +64,7 @@ export function onSnapshotDone(core: Core, snapshot: SnapshotMeta): void {
   core.log.appliedTo(Math.max(snapshot.index, core.log.applied), 0);
 }
 
-/** @returns whether the leader must now propose to end a joint configuration that ends by itself */
+/** @returns whether the leader must now propose leaving a joint configuration with `autoLeave` */
 export function onApplyDone(core: Core, { entries }: Message): boolean {
   const last = entries.at(-1);
   if (last === undefined) return false;

@@ -8,7 +8,7 @@ export interface TrackerConfig {
   readonly voters: ReadonlySet<NodeId>;
   readonly votersOutgoing: ReadonlySet<NodeId>;
   readonly learners: ReadonlySet<NodeId>;
-  /** Voters of the outgoing half that become learners when it is left. */
+  /** Outgoing voters that become learners when the joint configuration ends. */
   readonly learnersNext: ReadonlySet<NodeId>;
   readonly autoLeave: boolean;
 }
@@ -21,7 +21,7 @@ const emptyConfig: TrackerConfig = {
   autoLeave: false,
 };
 
-/** The members, what is known of each one's log, and the votes of the running election. */
+/** Tracks the configuration, each member's replication progress, and the votes of the current election. */
 export class Tracker {
   config: TrackerConfig = emptyConfig;
   /** In ascending id, so that messages go out in a fixed order. */
@@ -33,7 +33,6 @@ export class Tracker {
     this.inflightLimits = inflightLimits;
   }
 
-  /** Puts a configuration into force. */
   use(config: TrackerConfig, progress: ReadonlyMap<NodeId, Progress>): void {
     this.config = config;
     this.progress = new Map([...progress].sort(([a], [b]) => a - b));
@@ -43,7 +42,7 @@ export class Tracker {
     return this.config.voters.size === 1 && this.config.votersOutgoing.size === 0;
   }
 
-  /** Voters of both halves, ascending. */
+  /** The incoming and outgoing voters, in ascending order. */
   voterIds(): NodeId[] {
     return [...new Set([...this.config.voters, ...this.config.votersOutgoing])].sort((a, b) => a - b);
   }
@@ -71,12 +70,11 @@ export class Tracker {
     this.#votes.clear();
   }
 
-  /** A voter's first answer counts. */
+  /** Only a voter's first response counts. */
   recordVote(id: NodeId, granted: boolean): void {
     if (!this.#votes.has(id)) this.#votes.set(id, granted);
   }
 
-  /** Whether this voter's answer is there. */
   hasVoted(id: NodeId): boolean {
     return this.#votes.has(id);
   }
@@ -85,10 +83,7 @@ export class Tracker {
     return jointVote(this.config.voters, this.config.votersOutgoing, (id) => this.#votes.get(id));
   }
 
-  /**
-   * What is known of the members matters only on the leader: all others begin anew when they are elected.
-   * @param isLeader whether this is the leader's
-   */
+  /** Progress is saved only on the leader, because other nodes reset it when they are elected. */
   save(isLeader: boolean) {
     return {
       conf: this.confState(),
@@ -97,7 +92,7 @@ export class Tracker {
     };
   }
 
-  /** After the configuration was put into force. */
+  /** Call after `use` has restored the configuration. */
   load({ progress, votes }: ReturnType<Tracker['save']>): void {
     const loaded = progress.map(
       ([id, saved]) => [id, Progress.load(saved, new Inflights(this.inflightLimits))] as const,

@@ -1,6 +1,6 @@
 /**
- * The words of the Raft core: ids, entries, hard state, configurations, messages, and what a `Ready` hands out.
- * Message names and semantics follow etcd's raft, so that its published transcripts can judge this core.
+ * The types of the Raft core. Message names and semantics follow etcd's raft, so that its published test transcripts
+ * can verify this implementation.
  */
 
 /** Member id, assigned through the replicated log and never reused. 0 means none. */

@@ -36,7 +36,7 @@ export class Unstable {
     return this.offset + this.entries.length > this.#offsetInProgress;
   }
 
-  /** What the log writer has not been given yet. */
+  /** The entries not yet passed to the log writer. */
   nextEntries(): readonly Entry[] {
     return this.hasNextEntries() ? this.entries.slice(this.#offsetInProgress - this.offset) : [];
   }
@@ -45,13 +45,13 @@ export class Unstable {
     return this.#isSnapshotInProgress ? undefined : this.snapshot;
   }
 
-  /** All that is there was handed to the log writer. */
+  /** Marks all entries and the snapshot as passed to the log writer. */
   acceptInProgress(): void {
     if (this.entries.length > 0) this.#offsetInProgress = this.offset + this.entries.length;
     if (this.snapshot !== undefined) this.#isSnapshotInProgress = true;
   }
 
-  /** Everything up to `index` is durable, if it still is the entry of that term. */
+  /** Marks the entries up to `index` as durable, unless that entry no longer has `term`. */
   stableTo(term: Term, index: LogIndex): void {
     if (index < this.offset || this.term(index) !== term) return;
     this.entries = this.entries.slice(index + 1 - this.offset);
