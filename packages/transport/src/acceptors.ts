@@ -14,7 +14,7 @@ const copies = 15;
 /** Like `dup`, which Node.js lacks. Undefined if it fails. */
 export type CopyDescriptor = (descriptor: number) => number | undefined;
 
-/** Adds listening descriptors to a server in its first flood. Their connections are emitted by that server. */
+/** Adds listening descriptors to a server during its first connection flood. The server emits their connections. */
 export class Acceptors {
   readonly #server: Server;
   readonly #copyDescriptor: CopyDescriptor;
@@ -35,7 +35,7 @@ export class Acceptors {
   readonly #copyInFlood = (): void => {
     const server = this.#server;
     while (this.#copies.length < copies && isAcceptFlood() && server.listening) {
-      // Not in Node's types: the descriptor of a server.
+      // Node's types omit `_handle`.
       const fd = this.#copyDescriptor((server as unknown as { _handle: { fd: number } })._handle.fd);
       if (fd === undefined) return;
       const { allowHalfOpen, noDelay } = server as ServerOpts;

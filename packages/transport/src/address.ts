@@ -1,13 +1,12 @@
-/** Addresses as people write them: `host:port` or a multiaddr. Needs nothing of libp2p. */
+/** Parses and formats `host:port` addresses and multiaddrs, without loading libp2p. */
 import { isIPv4, isIPv6 } from 'node:net';
 import { invalidAddress, parseHostPort } from './host-port.ts';
 
-/** One place a peer can be reached at. */
 export interface Address {
   /** IP or DNS name, without brackets. */
   readonly host: string;
   readonly port: number;
-  /** The peer that must be found there; undefined when anyone will do. */
+  /** The expected peer. Undefined accepts any. */
   readonly peerId: string | undefined;
 }
 
@@ -20,7 +19,7 @@ export function parseAddress(text: string): Address {
 }
 
 const anyHost = (): boolean => true;
-/** Kinds of hosts in a multiaddr, and what may follow. */
+/** The host protocols of a multiaddr, each with the validator of its value. */
 const hostKinds: ReadonlyMap<string, (host: string) => boolean> = new Map([
   ['ip4', isIPv4],
   ['ip6', isIPv6],

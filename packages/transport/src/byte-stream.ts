@@ -1,34 +1,34 @@
-/** Ordered bytes in both directions: what a channel is made over. The streams of libp2p are such, and `SocketStream`. */
+/** The ordered duplex byte stream beneath a channel. Implemented by libp2p's streams and `SocketStream`. */
 export interface ByteStream {
   readonly status: string;
-  /** `readable`, `paused`, or anything else when nothing comes any more. */
+  /** `readable` or `paused`. Any other value means that reading has ended. */
   readonly readStatus: string;
-  /** Bytes taken and not yet sent. */
+  /** Bytes accepted by `send` and not yet sent. */
   readonly writeBufferLength: number;
   readonly writableNeedsDrain: boolean;
   addEventListener<Name extends keyof ByteStreamEvents>(name: Name, listener: Listener<Name>): void;
-  /** Takes the bytes in any case; false when it wants no more until `drain`. */
+  /** Always accepts the bytes. Returns false if the caller should wait for `drain`. */
   send(bytes: Uint8Array): boolean;
-  /** Of a stream that would send each piece by itself: what comes between these two goes as one. */
+  /** Combines all sends until `uncork` into one write, on streams that would write each separately. */
   cork?(): void;
   uncork?(): void;
-  /** Of a stream that shares its connection: lets the far end have as much in transit as possible. */
+  /** On a multiplexed stream, raises the receive window to its maximum. */
   widenWindow?(): void;
   pause(): void;
   resume(): void;
-  /** Ends this direction, once all is sent. */
+  /** Closes the writing direction once all data is sent. */
   close(): Promise<void>;
-  /** Ends both at once. */
+  /** Closes both directions immediately. */
   abort(error: Error): void;
 }
 
 export interface ByteStreamEvents {
   readonly message: { readonly data: Uint8Array | Iterable<Uint8Array> };
-  /** It takes more again. */
+  /** The stream is ready for more data. */
   readonly drain: unknown;
-  /** The far end sends nothing more. */
+  /** The peer will send nothing more. */
   readonly remoteCloseWrite: unknown;
-  /** Everything that the far end sent has been handed out. */
+  /** All of the peer's data has been delivered. */
   readonly end: unknown;
   readonly close: { readonly error?: Error | undefined };
 }

@@ -1,9 +1,9 @@
 /**
- * Certificates of libp2p's TLS (https://github.com/libp2p/specs/blob/master/tls/tls.md): self-signed, by a key of their
- * own, which the peer's lasting key vouches for in an extension. That key is the identity. So the times in a certificate
- * say nothing, and are not looked at: a machine whose clock is wrong can be reached, and can reach others.
+ * Certificates for libp2p's TLS (https://github.com/libp2p/specs/blob/master/tls/tls.md). Each is self-signed with a
+ * temporary key, which the peer's identity key signs in an extension. Only the identity matters, so validity dates are
+ * ignored, and a machine with a wrong clock can still connect.
  *
- * Node.js reads certificates but cannot make them; the libraries that can cost half a second to load.
+ * Node.js cannot create certificates, and the libraries that can take half a second to load.
  */
 import { generateKeyPairSync, randomBytes, sign, type X509Certificate } from 'node:crypto';
 import { publicKeyFromProtobuf, publicKeyToProtobuf } from '@libp2p/crypto/keys';
@@ -14,10 +14,7 @@ import { identityId, readProof, signedBytes } from './peer-proof.ts';
 
 const ecdsaWithSha256 = encode(tags.sequence, encode(tags.objectId, Buffer.from('2a8648ce3d040302', 'hex')));
 const nobody = encode(tags.sequence);
-/**
- * From 1970 on for ever: other implementations, and earlier versions of this one, refuse what their own clock finds too
- * new or too old.
- */
+/** Valid from 1970 to 9999, because other implementations and earlier releases check these dates against their clocks. */
 const always = encode(
   tags.sequence,
   encode(tags.utcTime, Buffer.from('700101000000Z')),
@@ -44,11 +41,11 @@ export async function makeCertificate(identity: PrivateKey): Promise<OwnCertific
     encode(tags.boolean, Buffer.from([0xff])),
     encode(tags.octetString, proof),
   );
-  // A positive number: its first bit is 0, its first byte is not.
+  // A positive DER integer needs a nonzero first byte whose top bit is 0.
   const serial = Buffer.concat([Buffer.from([1]), randomBytes(15)]);
   const content = encode(
     tags.sequence,
-    // Version 3, counted from 0.
+    // X.509 version 3 is encoded as 2.
     encode(tags.context, encode(tags.integer, Buffer.from([2]))),
     encode(tags.integer, serial),
     ecdsaWithSha256,
@@ -69,8 +66,8 @@ export async function makeCertificate(identity: PrivateKey): Promise<OwnCertific
 }
 
 /**
- * The peer that a certificate belongs to, whatever kind of key it has.
- * @throws {Error} when it does not prove one
+ * Returns the peer that owns a certificate, for any key type.
+ * @throws {Error} if the certificate does not authenticate a peer
  */
 export async function peerOf(certificate: X509Certificate): Promise<PeerId> {
   const { publicKey, signature, signed } = readProof(certificate);

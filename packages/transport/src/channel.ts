@@ -5,12 +5,12 @@ import { FrameSender } from './frame-sender.ts';
 import type { Channel, Remote } from './ports.ts';
 import { clearInterval, clearTimeout, queueMicrotask, setInterval, setTimeout } from './timers.ts';
 
-/** `close` waits while the far end takes what is queued; it gives up when that has not moved for so long. */
+/** `close` aborts the channel if the send queue does not shrink for this long. */
 const stalledMs = 10_000;
-/** How long the far end may take to close too. */
+/** How long `close` waits for the peer to close its half. */
 const farCloseMs = 1_000;
 
-/** Who talks over a channel. */
+/** The identities of a channel's two ends. */
 export type ChannelEnds = Required<Pick<Channel, 'remote' | 'selfId'>>;
 
 /** A channel over one stream of bytes: frames with a 4-byte big-endian length. */
@@ -43,7 +43,7 @@ export class StreamChannel implements Channel {
       () => void this.close(),
     );
     stream.addEventListener('close', ({ error }) => this.#streamClosed(error));
-    // It may have closed between its negotiation and now.
+    // The stream may have closed since its protocol was negotiated.
     if (stream.status !== 'open') queueMicrotask(() => this.#finish(this.#broken(undefined)));
   }
 
@@ -127,8 +127,8 @@ export class StreamChannel implements Channel {
     } finally {
       clearInterval(stalled);
     }
-    // Else the stream's close event follows when the far end has closed its half too. One that is slow to read what it
-    // was sent must not lose it by a reset, so it keeps its half and we leave.
+    // If the peer's half is still open, wait for the stream's close event. After the timeout, finish without a reset,
+    // which would make a slow reader lose data.
     if (this.#receiver.farEnded) this.#finish(undefined);
     else if (!this.#isClosed()) this.#farTimer = setTimeout(() => this.#finish(undefined), farCloseMs);
   }
@@ -143,7 +143,7 @@ export class StreamChannel implements Channel {
     try {
       this.#stream.abort(error);
     } catch {
-      // The link is gone already, and the stream with it.
+      // The connection is already closed, and so is the stream.
     }
   }
 

@@ -1,4 +1,4 @@
-/** The one thing libp2p 3 needs that Node 20 lacks. Without it connections die as ECONNRESET, far from the cause. */
+/** Polyfills `Promise.withResolvers` for libp2p 3 on Node 20. Without it, connections fail with a misleading ECONNRESET. */
 interface Resolvers<T> {
   readonly promise: Promise<T>;
   readonly resolve: (value: T | PromiseLike<T>) => void;
@@ -15,7 +15,7 @@ function withResolvers<T>(this: PromiseConstructor): Resolvers<T> {
   return { promise, ...(settle as Pick<Resolvers<T>, 'resolve' | 'reject'>) };
 }
 
-/** Called rather than done on import: bundlers of applications leave out what is imported for its effects only. */
+/** Must be called explicitly, because bundlers drop imports that have only side effects. */
 export function addWithResolvers(): void {
   if ('withResolvers' in Promise) return;
   Object.defineProperty(Promise, 'withResolvers', { value: withResolvers, configurable: true, writable: true });

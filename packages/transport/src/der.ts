@@ -9,14 +9,14 @@ export const tags = {
   utcTime: 0x17,
   generalizedTime: 0x18,
   sequence: 0x30,
-  /** Elements that are numbered instead of typed; the number is added. */
+  /** The base of context-specific tags. Add the tag number to it. */
   context: 0xa0,
 } as const;
 
 export interface Element {
   readonly tag: number;
   readonly content: Uint8Array;
-  /** With tag and length. */
+  /** The encoded element, including its tag and length. */
   readonly whole: Uint8Array;
 }
 
@@ -28,10 +28,7 @@ export function encode(tag: number, ...parts: readonly Uint8Array[]): Uint8Array
   return Buffer.concat([Buffer.from(head), content]);
 }
 
-/**
- * The elements that follow each other in `bytes`.
- * @throws {RangeError} when that is not what they are
- */
+/** Decodes consecutive elements. @throws {RangeError} if the bytes are malformed */
 export function decode(bytes: Uint8Array): Element[] {
   const elements: Element[] = [];
   for (let start = 0; start < bytes.length; ) {

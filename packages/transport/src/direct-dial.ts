@@ -1,4 +1,4 @@
-/** Opens direct links. Needs nothing of libp2p. */
+/** Opens direct TLS connections to nodes, without loading libp2p. */
 import { connect as connectSocket, isIP, type LookupFunction, type Socket } from 'node:net';
 import { connect as connectTls, createSecureContext, type SecureContext, type TLSSocket } from 'node:tls';
 import { type Address, formatAddress } from './address.ts';
@@ -8,11 +8,11 @@ import { names } from './names.ts';
 import { provenPeerId } from './peer-proof.ts';
 import type { Channel } from './ports.ts';
 
-/** Never looked at: the certificates of nodes are signed by themselves, and an authority is not asked. */
+/** Shared by all dials. It has no certificate authorities, because node certificates are self-signed. */
 let context: SecureContext | undefined;
 
 /**
- * Opens a channel on a link of its own.
+ * Opens a channel on its own connection.
  * @throws {TransportError} `UNREACHABLE`, `PROTOCOL_NOT_SUPPORTED`, `WRONG_PEER`, `ABORTED`
  */
 export async function dialDirectly(
@@ -36,7 +36,7 @@ export async function dialDirectly(
     secured = connectTls({
       socket,
       secureContext: context,
-      // The peer id inside the certificate is what is checked.
+      // The peer ID inside the certificate is verified instead.
       rejectUnauthorized: false,
       ...tuning,
       ALPNProtocols: [protocol],
@@ -72,7 +72,7 @@ function refusalOf(cause: unknown, address: string, protocol: string): Error {
   if (code.endsWith('_ALERT_NO_APPLICATION_PROTOCOL')) {
     return new TransportError({ code: 'PROTOCOL_NOT_SUPPORTED', address, protocol }, { cause });
   }
-  // Nodes have no other answer than these.
+  // A node sends only these two alerts, so any other TLS error comes from another kind of server.
   const problem = code.endsWith('_ALERT_INTERNAL_ERROR')
     ? 'the node is not accepting more connections'
     : 'the server is not a Holdfast node';
@@ -97,7 +97,7 @@ function opened(socket: Socket | TLSSocket, event: 'connect' | 'secureConnect'):
       socket.off('close', onClose);
       resolve();
     });
-    // Stays: an error without a listener would end the process.
+    // Never removed: an error without a listener would end the process.
     socket.on('error', reject);
     socket.on('close', onClose);
   });

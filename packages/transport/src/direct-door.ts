@@ -1,4 +1,4 @@
-/** Accepts direct links on the port of libp2p: the first byte tells which of the two is meant. */
+/** Accepts direct TLS connections on libp2p's port. A connection's first byte distinguishes the two protocols. */
 import type { AddressInfo, Server, Socket } from 'node:net';
 import { type SecureContext, TLSSocket } from 'node:tls';
 import { noteAccepted } from '@holdfast/base';
@@ -9,27 +9,27 @@ import type { Channel } from './ports.ts';
 import type { OwnContext } from './secure-context.ts';
 import { clearTimeout, monotonicMs, setImmediate, setTimeout } from './timers.ts';
 
-/** How TLS begins. libp2p begins with the length of a name, which is 19. */
+/** The first byte of TLS. libp2p begins with 19, the length of a protocol name. */
 const tlsHandshake = 0x16;
 /**
- * The alert `internal_error` of TLS. Who is turned away without a word takes this for a node that knows libp2p only, and
- * comes again.
+ * The TLS alert `internal_error`, which tells a client that the node refuses more connections. After a silent close, an
+ * older client would assume that the node supports only libp2p, and connect again.
  */
 const turnedAway = Buffer.from([0x15, 3, 3, 0, 2, 2, 80]);
 const turnedAwayMs = 500;
 /**
- * Handshakes begun in one turn of the event loop. Each takes the processor for about a millisecond: when hundreds come at
- * once, what else the process does, such as to lead a cluster, goes on in between.
+ * Handshakes started per event loop turn. Each takes about 1 ms of CPU, so a burst of hundreds would otherwise stall
+ * other work, such as leading the cluster.
  */
 const handshakesPerTurn = 4;
-/** After a long turn, one more for each of these, so that the rate does not fall with the load. */
+/** One extra handshake is allowed per this much of the turn's duration, so that the rate does not fall under load. */
 const turnMsPerHandshake = 10;
 
-/** A socket that is no channel yet. */
+/** An accepted socket that has not finished its handshake. */
 interface Pending {
-  /** Ends it when that takes too long. */
+  /** Closes the socket on timeout. */
   readonly timer: NodeJS.Timeout;
-  /** From the handshake on. It holds the socket then, which must not be ended beneath it. */
+  /** Set when the handshake starts. From then on, destroy this wrapper and never the raw socket. */
   secured: TLSSocket | undefined;
 }
 
@@ -45,15 +45,15 @@ export class DirectDoor {
   readonly #links: DirectLinks;
   readonly #handlers = new Map<string, (channel: Channel) => void>();
   readonly #pending = new Map<Socket, Pending>();
-  /** Clients whose first bytes have come, in their order. */
+  /** Sockets whose first bytes have arrived, queued for their handshake. */
   #waiting: Socket[] = [];
-  /** Connections of this second, by IP address. */
+  /** Connection counts in the current second, by IP address. */
   readonly #recent = new Map<string, number>();
-  /** Since when the next handshakes wait for their turn. */
+  /** When the next batch of handshakes was scheduled. */
   #dueAtMs = 0;
   readonly #acceptors: Acceptors[] = [];
   #isClosed = false;
-  /** The port that the guarded server has taken. */
+  /** The port on which the server passed to `guard` listens. */
   port: number | undefined;
 
   constructor(options: DirectDoorOptions) {
@@ -66,7 +66,7 @@ export class DirectDoor {
     this.#handlers.set(protocol, onChannel);
   }
 
-  /** Sees every connection to `server` first, and leaves it those that are not for this door. */
+  /** Intercepts every connection to `server`, and passes those that are not TLS to its original handlers. */
   guard(server: Server): void {
     const others = server.listeners('connection') as ((socket: Socket) => void)[];
     server.removeAllListeners('connection');
@@ -95,7 +95,7 @@ export class DirectDoor {
     // An error without a listener would end the process.
     socket.on('error', () => {});
     if (this.#pending.size >= pendingConnectionsMax && !this.#dropSilent()) {
-      // At once: it has no place to wait in.
+      // Close immediately, because no pending slot is free.
       socket.end(turnedAway).destroySoon();
       return;
     }
@@ -108,7 +108,7 @@ export class DirectDoor {
       return;
     }
     socket.once('data', (bytes: Buffer) => {
-      // Put back for whoever is meant: it reads from the start.
+      // Put the bytes back, so that TLS or libp2p reads from the start.
       socket.pause();
       socket.unshift(bytes);
       if (bytes[0] !== tlsHandshake) {
@@ -178,7 +178,7 @@ export class DirectDoor {
       secureContext,
       isServer: true,
       ...tuning,
-      // The name of the protocol is the name of the application in TLS. Without a match the client is told so.
+      // ALPN carries the channel's protocol name. Without a match, the client gets an alert.
       ALPNCallback: ({ protocols }) => protocols.find((protocol) => this.#handlers.has(protocol)),
     });
     const pending = this.#pending.get(socket);
@@ -197,6 +197,6 @@ export class DirectDoor {
 }
 
 function turnAway(socket: Socket): void {
-  // Read to the end: what lies there unread when a socket is closed takes the last words with it.
+  // Drain the socket: closing it with unread data causes a reset, which could discard the alert.
   socket.resume().end(turnedAway);
 }

@@ -1,6 +1,6 @@
 /**
- * Direct links: TLS 1.3 on a socket of its own, with one channel and nothing else on it. The listening end has the same
- * certificate as for libp2p. The dialling end has none: what it proves by other means is bound to the link itself.
+ * A direct connection is one channel over its own TLS 1.3 socket. The server uses its libp2p certificate. The client
+ * has no certificate: it authenticates later, with credentials that are bound to the connection.
  */
 
 import type { Socket } from 'node:net';
@@ -13,9 +13,9 @@ import type { Channel } from './ports.ts';
 import { SocketStream } from './socket-stream.ts';
 import { clearTimeout, setTimeout } from './timers.ts';
 
-/** Bytes that may wait inside TLS before a writer is told to wait. Node's types do not know that TLS takes this too. */
+/** Bytes that TLS buffers before it signals backpressure. Node's types omit this TLS option. */
 export const tuning = { highWaterMark: 262_144 };
-/** By itself Node.js 20 takes P-384, with which a handshake costs both ends five times as much. */
+/** Node.js 20 defaults to P-384, which makes a handshake five times as expensive for both ends. */
 export const tlsSettings = { minVersion: 'TLSv1.3', maxVersion: 'TLSv1.3', ecdhCurve: 'X25519:P-256' } as const;
 
 /** How long `close` lets channels send what they have queued. */
@@ -27,18 +27,18 @@ export function tuneSocket(socket: Socket): void {
   socket.setKeepAlive(true, tcpKeepAlive.keepAliveInitialDelay);
 }
 
-/** A value that only the two ends of this link have (RFC 9266): who stands between two links has two of them. */
+/** The channel binding (RFC 9266), known only to both ends. With a man in the middle, they get different values. */
 export function bindingOf(secured: TLSSocket): string {
   return secured.exportKeyingMaterial(32, 'EXPORTER-Channel-Binding', Buffer.alloc(0)).toString('hex');
 }
 
-/** The direct links of one host that are open. */
+/** The open direct connections of one host. */
 export class DirectLinks {
   readonly #frameBytesMax: number;
   readonly #open = new Map<SocketStream, Channel>();
   readonly #unref: boolean;
 
-  /** @param options.unref the links do not keep the process alive */
+  /** @param options.unref the connections do not keep the process alive */
   constructor(frameBytesMax: number, { unref = false } = {}) {
     this.#frameBytesMax = frameBytesMax;
     this.#unref = unref;
@@ -48,7 +48,7 @@ export class DirectLinks {
     return this.#open.size;
   }
 
-  /** The channel on a link whose handshake is done. */
+  /** Wraps a connection in a channel, after its handshake. */
   adopt(secured: TLSSocket, ids: { readonly selfId: string; readonly remoteId: string }): Channel {
     const [host, port] = [withoutIPv4Mapping(secured.remoteAddress), secured.remotePort ?? 0];
     const remote = { peerId: ids.remoteId, address: formatAddress({ host, port }), loopback: isLoopback(host) };
@@ -66,7 +66,7 @@ export class DirectLinks {
   }
 }
 
-/** Sends what the channels have queued, as far as the far ends take it soon, and closes all. */
+/** Closes all channels gracefully, and aborts those that cannot send their queued data in time. */
 export async function closeChannels(open: { values(): Iterable<Channel> }): Promise<void> {
   const timer = setTimeout(() => {
     for (const channel of open.values()) channel.abort(new TransportError(unsent));

@@ -26,7 +26,7 @@ interface Query {
   readonly timeoutMs: number;
 }
 
-/** What a lookup uses of its machine. */
+/** The system facilities that a lookup uses. */
 export interface NameSources {
   /** The text of a configuration file, or undefined if the file cannot be read. */
   readonly read: (path: '/etc/hosts' | '/etc/resolv.conf') => string | undefined;
@@ -52,7 +52,8 @@ const systemSources: NameSources = {
   hostname,
   families: routableFamilies,
   query({ name, server, timeoutMs }, family, signal) {
-    // A new resolver can be cancelled without affecting other queries. Left to itself, it takes SERVFAIL as final.
+    // A new resolver can be cancelled without affecting other queries. It gets one server, as it treats SERVFAIL as
+    // final.
     const resolver = new dns.promises.Resolver({ timeout: timeoutMs, tries: 1 });
     // `setServers` drops the interface of a link-local address, which the resolver's own copy of the list has.
     if (!server.includes('%')) resolver.setServers([server]);

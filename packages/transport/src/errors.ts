@@ -1,17 +1,17 @@
-/** Everything the network can refuse or lose. `code` is stable; messages are not. */
+/** Network failures. `code` is stable; messages are not. */
 export type TransportFailure =
-  /** Nobody answered at that address. */
+  /** No connection could be established. */
   | { readonly code: 'UNREACHABLE'; readonly address: string; readonly problem: string }
-  /** The far end answered, but does not speak this protocol. */
+  /** The peer is reachable, but does not support this protocol. */
   | { readonly code: 'PROTOCOL_NOT_SUPPORTED'; readonly address: string; readonly protocol: string }
-  /** The far end proved to be another peer than the one asked for; `expected` is null when we reached ourselves. */
+  /** The peer has an unexpected identity. `expected` is null if a dial without a peer ID reached this host itself. */
   | { readonly code: 'WRONG_PEER'; readonly address: string; readonly expected: string | null; readonly actual: string }
   | { readonly code: 'ADDRESS_IN_USE'; readonly address: string }
   /** Not `host:port` or a TCP multiaddr, or not an address of this machine to listen on. */
   | { readonly code: 'INVALID_ADDRESS'; readonly address: string; readonly problem: string }
-  /** A frame over the limit: refused here before it was sent, or announced by the far end. */
+  /** An outgoing frame, or the announced length of an incoming one, exceeds the limit. */
   | { readonly code: 'FRAME_TOO_LARGE'; readonly sizeBytes: number; readonly sizeBytesMax: number }
-  /** The link broke, or the caller gave up waiting. */
+  /** The connection broke, or the caller cancelled. */
   | { readonly code: 'ABORTED'; readonly problem: string }
   /** The host is closed. */
   | { readonly code: 'CLOSED'; readonly problem: string };
@@ -31,7 +31,6 @@ export class TransportError extends Error {
   }
 }
 
-/** One sentence: what happened. */
 function describe(failure: TransportFailure): string {
   switch (failure.code) {
     case 'UNREACHABLE':
@@ -54,15 +53,15 @@ function describe(failure: TransportFailure): string {
   }
 }
 
-/** Any error as the text of its cause, for the `problem` of a failure. */
+/** Extracts an error's message, for the `problem` of a failure. */
 export function problemOf(error: unknown): string {
-  // By its parts: in Jest the errors of Node.js are not of the classes that programs see.
+  // Avoids `instanceof`: in Jest, Node's errors come from another realm.
   const { errors, message } = Object(error) as Partial<AggregateError>;
   if (Array.isArray(errors) && errors.length > 0) return problemOf(errors[0]);
   return typeof message === 'string' ? message : String(error);
 }
 
-/** What the system and Node.js call the usual ways in which a dial fails, and people do. */
+/** Common dial errors of the system and Node.js, with their readable descriptions. */
 const dialProblems = [
   ['ECONNREFUSED', 'connection refused'],
   ['ECONNRESET', 'connection reset'],
@@ -75,7 +74,7 @@ const dialProblems = [
   ['EAI_AGAIN', 'DNS lookup failed'],
 ] as const;
 
-/** Why a dial failed. libp2p tells the system's reason only inside the text of its error, between its own words. */
+/** Describes why a dial failed. libp2p includes the system's error code only in its message text. */
 export function dialProblemOf(error: unknown): string {
   const text = problemOf(error);
   const [errno, problem = text] = dialProblems.find(([known]) => text.includes(known)) ?? [];
@@ -85,7 +84,7 @@ export function dialProblemOf(error: unknown): string {
   return host !== undefined && errno === 'ENETUNREACH' ? `${problem} (IPv4)` : problem;
 }
 
-/** Why a dial ended whose signal came. */
+/** The error for a dial whose signal timed out or was aborted. */
 export function givenUp(address: string, signal: AbortSignal, cause: unknown): TransportError {
   return Object(signal.reason).name === 'TimeoutError'
     ? new TransportError({ code: 'UNREACHABLE', address, problem: 'timed out' }, { cause })

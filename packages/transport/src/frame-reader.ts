@@ -2,16 +2,16 @@ import { TransportError } from './errors.ts';
 
 /** Bytes of the big-endian length before every frame. */
 const headerBytes = 4;
-/** Up to here the buffer of a frame in several chunks grows in leaps, so that most are copied once; then it doubles. */
+/** A partial frame's buffer grows 16-fold up to this size, so that most frames are copied once. Beyond it, it doubles. */
 const leapBytesMax = 262_144;
 const leapFactor = 16;
 
 /**
- * Cuts a stream of chunks into length-prefixed frames. A frame that lies in one chunk is a view of it; another is put
- * together in a buffer that grows with what has arrived, so a lying length costs nothing.
+ * Splits a stream of chunks into length-prefixed frames. A frame within one chunk is a view of it. Other frames are
+ * assembled in a buffer that grows as data arrives, so a false length allocates nothing.
  */
 export class FrameReader {
-  /** Of frames whose length has not been read yet. */
+  /** A change applies to frames whose length has not been read yet. */
   frameBytesMax: number;
   #chunks: Uint8Array[] = [];
   /** Where the next unread byte is: in `#chunks[#index]`, at `#offset`. */
@@ -32,7 +32,7 @@ export class FrameReader {
     if (chunk.length > 0) this.#chunks.push(chunk);
   }
 
-  /** Whether there are chunks that `next` has not looked at. */
+  /** Whether `next` has chunks left to read. */
   get hasUnread(): boolean {
     return this.#index < this.#chunks.length;
   }
@@ -42,7 +42,7 @@ export class FrameReader {
     return this.#partial?.length ?? 0;
   }
 
-  /** Whether a frame has begun whose end has not come. */
+  /** Whether a frame has been partly read. */
   get isWithinFrame(): boolean {
     return this.#headerRead > 0;
   }
@@ -99,7 +99,7 @@ export class FrameReader {
     return this.#partialRead === this.#length ? this.#finish(partial) : undefined;
   }
 
-  /** The buffer of the frame being put together, with room for `needed` bytes. */
+  /** Returns the partial frame's buffer, grown to at least `needed` bytes. */
   #grow(needed: number): Buffer {
     const current = this.#partial;
     if (current !== undefined && current.length >= needed) return current;

@@ -3,8 +3,8 @@ import { FrameReader } from './frame-reader.ts';
 import { queueMicrotask } from './timers.ts';
 
 /**
- * The reading half of a channel: cuts what the stream brings into frames and hands them out. While it is held back,
- * the stream is paused, so that its flow control stops the far end after one more window.
+ * The reading half of a channel: splits the stream into frames and delivers them. While delivery is paused, so is the
+ * stream, whose flow control stops the peer after one more window.
  */
 export class FrameReceiver {
   onPartialFrame: ((sizeBytes: number) => void) | undefined;
@@ -15,16 +15,16 @@ export class FrameReceiver {
   #onFrame: ((frame: Uint8Array) => void) | undefined;
   #paused = false;
   #streamPaused = false;
-  /** Frames are being handed out, or the stream is being resumed: whoever does it goes on with what arrives now. */
+  /** Prevents reentry while delivering frames or resuming the stream. The running call also handles new data. */
   #delivering = false;
   #stopped = false;
-  /** The far end said that it sends no more, and then: everything it sent has been read off the stream. */
+  /** The peer has closed its half. `#readEnded` follows when all its data has been read from the stream. */
   #farEnded = false;
   #readEnded = false;
 
   /**
-   * @param onError what came cannot be cut into frames
-   * @param onEnd the far end ended in order, and every frame has been handed out
+   * @param onError called if the data is not validly framed
+   * @param onEnd called when the peer has closed gracefully and every frame has been delivered
    */
   constructor(stream: ByteStream, frameBytesMax: number, onError: (error: unknown) => void, onEnd: () => void) {
     this.#stream = stream;
@@ -41,7 +41,7 @@ export class FrameReceiver {
     });
   }
 
-  /** The far end closed in order; some of what it sent may still wait here. */
+  /** Whether the peer has closed gracefully. Some of its frames may still be undelivered. */
   get farEnded(): boolean {
     return this.#farEnded;
   }
@@ -64,7 +64,7 @@ export class FrameReceiver {
     this.#continue();
   }
 
-  /** Drops what is here and what comes, so that only the stream's end is seen. */
+  /** Discards buffered and future data, so that only the stream's end is observed. */
   stop(): void {
     if (this.#stopped) return;
     this.#stopped = true;
@@ -89,8 +89,8 @@ export class FrameReceiver {
     try {
       this.#deliver();
       if (this.#streamPaused && !this.#held()) {
-        // The stream hands out what it kept before it tells the far end to go on, and would forget a pause made in
-        // between: `#delivering` makes `#receive` only take it in.
+        // On resume, the stream emits its buffer before it unblocks the peer, and would forget a pause in between. So
+        // `#delivering` makes `#receive` only buffer that data.
         this.#resumeStream();
         this.#deliver();
       }
@@ -131,7 +131,7 @@ export class FrameReceiver {
     try {
       if (this.#stream.readStatus === 'paused') this.#stream.resume();
     } catch {
-      // The link is gone; the stream's close event says so.
+      // The connection is lost, which the stream's close event reports.
     }
   }
 }

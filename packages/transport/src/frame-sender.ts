@@ -3,13 +3,13 @@ import { queueMicrotask } from './timers.ts';
 import { atTurnEnd } from './turn.ts';
 import { WriteQueue } from './write-queue.ts';
 
-/** `onDrain` tells when the queue, once larger than `drainBytesMin`, is below this again: half of the window. */
+/** Half the flow control window. `onDrain` fires when the queue is below this, after reaching `DRAIN_BYTES_MIN`. */
 const drainBytes = 524_288;
 const drainBytesMin = 65_536;
 
 /**
- * The writing half of a channel: collects the frames of a turn and hands them to the stream in few pieces, as fast as
- * the stream takes them. The stream is never given more than one piece beyond what it can send.
+ * The writing half of a channel: batches the frames of one event loop turn into a few chunks, and writes them as fast
+ * as the stream accepts them. It exceeds the stream's capacity by at most one chunk.
  */
 export class FrameSender {
   readonly #stream: ByteStream;
@@ -22,12 +22,12 @@ export class FrameSender {
   #onEmpty: (() => void) | undefined;
   onDrain: (() => void) | undefined;
 
-  /** @param onError the stream took no more; whatever is queued stays here */
+  /** @param onError called if a write throws. The remaining frames stay queued. */
   constructor(stream: ByteStream, onError: (error: unknown) => void) {
     this.#stream = stream;
     this.#onError = onError;
     stream.addEventListener('drain', () => {
-      // The stream first sends what it holds itself, in a microtask that was queued before this one.
+      // The stream first flushes its own buffer, in an earlier microtask.
       queueMicrotask(this.#flush);
     });
   }

@@ -16,11 +16,11 @@ const createGossipsub = gossipsub({
   emitSelf: false,
   doPX: false,
   fallbackToFloodsub: false,
-  // Soft state is small and rare: send it to everyone at once instead of along the mesh only.
+  // Messages are small and rare, so send them to all peers instead of only along the mesh.
   floodPublish: true,
   maxInboundDataLength: gossipBytesMax,
   maxOutboundBufferSize: 1_048_576,
-  // Many nodes may share an address: on one machine, or behind one gateway. By default that alone silences them.
+  // By default, gossipsub silences peers that share an IP address, as nodes on one machine or behind a gateway do.
   scoreParams: { IPColocationFactorWeight: 0 },
 });
 
@@ -74,7 +74,7 @@ export class GossipsubGossip implements Gossip {
     checkGossipSize(message);
     if (monotonicMs() - this.#repairedAtMs >= repairEveryMs) this.#repair();
     this.service.publish(topic, message).catch(() => {
-      // Nobody is there, or the same bytes went out a moment ago: gossip promises nothing.
+      // There are no peers, or the message is a recent duplicate. Gossip is best effort.
     });
   }
 

@@ -5,7 +5,7 @@ import type { DirectDoor } from './direct-door.ts';
 
 type TcpFactory = ReturnType<typeof tcp>;
 
-/** libp2p's TCP, with a door in front of its listeners: both share the port. */
+/** Wraps libp2p's TCP transport, so that its listeners share their port with a `DirectListener`. */
 export function guardedTcp(create: TcpFactory, door: DirectDoor): TcpFactory {
   return (components) => {
     const transport = create(components);
@@ -19,7 +19,7 @@ export function guardedTcp(create: TcpFactory, door: DirectDoor): TcpFactory {
   };
 }
 
-/** Not in libp2p's types: what a TCP listener accepts connections with. */
+/** Returns a TCP listener's server, which libp2p's types omit. */
 function serverOf(listener: Listener): Server {
   const { server } = listener as { server?: unknown };
   if (!(server instanceof Server)) throw new Error('not a TCP listener');

@@ -1,10 +1,7 @@
 import { isIP, isIPv6 } from 'node:net';
 import { TransportError } from './errors.ts';
 
-/**
- * Reads `host:port` or `[v6]:port`. Needs nothing of libp2p.
- * @throws {TransportError} `INVALID_ADDRESS`
- */
+/** Parses `host:port` or `[v6]:port` without loading libp2p. @throws {TransportError} `INVALID_ADDRESS` */
 export function parseHostPort(text: string): { readonly host: string; readonly port: number } {
   const colon = text.lastIndexOf(':');
   if (colon <= 0) throw invalidAddress(text, 'expected host:port');

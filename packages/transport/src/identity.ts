@@ -1,4 +1,4 @@
-/** A peer's lasting identity: an Ed25519 key pair, whose public half is the peer id. */
+/** A peer's permanent identity: an Ed25519 key pair, whose public key is the peer ID. */
 import { generateKeyPair, privateKeyFromProtobuf, privateKeyToProtobuf } from '@libp2p/crypto/keys';
 import type { Ed25519PrivateKey } from '@libp2p/interface';
 import { peerIdFromPrivateKey } from '@libp2p/peer-id';

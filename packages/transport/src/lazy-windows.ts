@@ -1,12 +1,12 @@
 import type { MessageStream, StreamMuxer, StreamMuxerFactory } from '@libp2p/interface';
 
-/** What a yamux stream has beside libp2p's interface: its receive window, and what of it is left to the far end. */
+/** Internals of a yamux stream: its receive window, and how much of it the peer may still use. */
 interface YamuxInternals {
   recvWindow: number;
   readonly maxStreamWindowSize: number;
   readonly recvWindowCapacity: number;
   sendWindowUpdate(): void;
-  /** Added here; see `ByteStream`. */
+  /** Added by this module; see `ByteStream`. */
   widenWindow?(): void;
 }
 interface MuxerInternals {
@@ -14,8 +14,8 @@ interface MuxerInternals {
 }
 
 /**
- * Lets yamux announce a new window only when half of the last one is used, as its specification has it. By itself it
- * answers every data frame with an announcement: as many packets back as there are requests.
+ * Makes yamux send a window update only when half the window is used, following its specification. By default it sends
+ * one for every data frame, which costs a packet per request.
  */
 export function withLazyWindows<Muxer extends StreamMuxer>(
   create: () => StreamMuxerFactory<Muxer>,
@@ -39,7 +39,7 @@ function lazy(stream: YamuxInternals): YamuxInternals {
   const update = stream.sendWindowUpdate.bind(stream);
   let announced = false;
   stream.sendWindowUpdate = () => {
-    // The first announcement also opens or accepts the stream.
+    // The first window update also opens or accepts the stream.
     if (announced && stream.recvWindowCapacity > stream.recvWindow / 2) return;
     announced = true;
     update();

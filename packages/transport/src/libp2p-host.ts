@@ -24,7 +24,7 @@ export async function createHost(options: HostOptions): Promise<Host> {
   return new Libp2pHost(await startNode(options, limits), limits);
 }
 
-/** How long after its last connection the records libp2p keeps of a peer are dropped, if it has not come back. */
+/** libp2p's records of a peer are deleted this long after it disconnects, unless it has reconnected. */
 const forgetPeerMs = 30_000;
 
 class Libp2pHost implements Host {
@@ -65,13 +65,13 @@ class Libp2pHost implements Host {
       try {
         return await this.#openOn(existing, target, protocol, signal);
       } catch (error) {
-        // A connection that is breaking or dead is worth one new one; a peer that refuses is not.
+        // Retry once on a new connection if this one is broken, but not if the peer refused the protocol.
         if (signal.aborted || (error instanceof TransportError && error.code === 'PROTOCOL_NOT_SUPPORTED')) throw error;
       }
     }
     const connection = await this.#connect(target, expected, signal);
     if (expected !== undefined) return this.#open(connection, target, protocol, signal);
-    // Nobody can ask for this connection again, so it goes with its channel.
+    // Dials without a peer ID never reuse a connection, so close this one with its channel.
     try {
       return await this.#open(connection, target, protocol, signal, () => closeUnused(connection));
     } catch (error) {
@@ -80,7 +80,7 @@ class Libp2pHost implements Host {
     }
   }
 
-  /** @throws {TransportError} `INVALID_ADDRESS` when the peer id is none */
+  /** @throws {TransportError} `INVALID_ADDRESS` if the peer ID is malformed */
   #connectionTo(peerId: string, address: string): Connection | undefined {
     let peer: PeerId;
     try {
@@ -96,7 +96,7 @@ class Libp2pHost implements Host {
     if (this.#closed !== undefined) throw new TransportError({ code: 'CLOSED', problem: 'the transport is closed' });
     let connection: Connection;
     try {
-      // `force`: which connections to use again is decided above, by the peer they belong to.
+      // `force` opens a new connection, because `dial` has already handled reuse by peer ID.
       connection = await this.#libp2p.dial(toMultiaddr(target), { signal, force: true });
     } catch (error) {
       if (problemOf(error).includes('dial self')) {
@@ -112,8 +112,8 @@ class Libp2pHost implements Host {
   }
 
   /**
-   * Opens a channel on a connection that was there. Nobody may hear of it when the far end is gone: then the connection
-   * is closed, also when the caller has given up meanwhile, so that the next one does not wait on it again.
+   * Opens a channel on an existing connection, whose peer may have vanished silently. On timeout, the connection is
+   * closed even if the caller has already given up, so that the next dial does not wait on it too.
    */
   #openOn(connection: Connection, target: Address, protocol: string, signal: AbortSignal): Promise<Channel> {
     const silence = AbortSignal.timeout(this.#limits.streamTimeoutMs);
@@ -171,7 +171,7 @@ class Libp2pHost implements Host {
     const accept = (stream: Stream, connection: Connection): void => onChannel(this.#adopt(stream, connection));
     const max = this.#limits.streamsPerProtocolMax;
     this.#libp2p.handle(protocol, accept, { maxInboundStreams: max, maxOutboundStreams: max }).catch(() => {
-      // The handler is in place when the call returns; what may fail later is only a note in the peer store.
+      // The handler is registered synchronously. Only an update of the peer store can fail later.
     });
   }
 
@@ -186,18 +186,18 @@ class Libp2pHost implements Host {
     return channel;
   }
 
-  /** Every command line call is a new peer: without this their records would pile up for good. */
+  /** Without this, the records of short-lived peers, such as command line calls, would accumulate forever. */
   #forgetLater(peer: PeerId): void {
     const timer = setTimeout(() => {
       if (this.#closed !== undefined || this.#libp2p.getConnections(peer).length > 0) return;
       this.#libp2p.peerStore.delete(peer).catch(() => {
-        // It was not there.
+        // The peer had no record.
       });
     }, forgetPeerMs);
     timer.unref();
   }
 
-  /** Sends what the channels have queued, as far as the far ends take it soon, and closes everything. */
+  /** Gives the channels a short time to send their queued data, then closes everything. */
   close(): Promise<void> {
     this.#closed ??= this.#stop();
     return this.#closed;
@@ -212,7 +212,7 @@ class Libp2pHost implements Host {
 
 /** Closes a connection, unless others use it. */
 function closeUnused(connection: Connection): void {
-  // A stream that closes is taken off its connection after it has said so.
+  // A stream is removed from its connection only after its close event.
   setImmediate(() => {
     if (connection.status !== 'open' || connection.streams.length > 0) return;
     connection

@@ -29,12 +29,12 @@ import { ownContext } from './secure-context.ts';
 export interface HostOptions {
   /** `host:port` to accept connections on; port 0 takes a free one. Without it the host only dials, and starts faster. */
   readonly listen?: string;
-  /** From `generatePrivateKey`. Without it the host has a new identity, for this time only. */
+  /** A key from `generatePrivateKey`. Default: a new, temporary identity. */
   readonly privateKey?: Uint8Array | undefined;
   /** Take part in gossip; only a listening host can. Default false. */
   readonly gossip?: boolean;
   readonly limits?: Partial<HostLimits>;
-  /** With it, the listener accepts connections faster in a flood. */
+  /** Lets the listener accept a flood of connections faster. */
   readonly copyDescriptor?: CopyDescriptor;
 }
 
@@ -44,7 +44,7 @@ export interface RunningNode {
   /** The IP address and port it listens on. */
   readonly address: string | undefined;
   readonly gossip: Gossip | undefined;
-  /** Where clients come in directly; undefined when it does not listen. */
+  /** Accepts the direct connections of clients. Undefined if the node only dials. */
   readonly door: DirectDoor | undefined;
 }
 
@@ -83,10 +83,11 @@ export async function startNode(settings: HostOptions, limits: HostLimits): Prom
       outboundStreamProtocolNegotiationTimeout: limits.dialTimeoutMs,
       dialTimeout: limits.dialTimeoutMs,
       addressDialTimeout: limits.dialTimeoutMs,
-      // Whoever wants a peer back dials it again itself.
+      // Callers redial by themselves.
       reconnectRetries: 0,
     },
-    // It would open a stream to every peer every ten seconds; yamux and the protocols above have their own signs of life.
+    // The monitor would open a stream to every peer every ten seconds. yamux and our protocols have their own
+    // keepalives.
     connectionMonitor: { enabled: false },
     logger: quietLogger,
   };
@@ -100,7 +101,7 @@ export async function startNode(settings: HostOptions, limits: HostLimits): Prom
   const options: Libp2pOptions = {
     ...base,
     transports: [guardedTcp(transport, door)],
-    // The first that both know is taken. TLS runs in native code; noise is for implementations without it.
+    // In order of preference. TLS runs in native code; noise is for implementations without TLS.
     connectionEncrypters: [nativeTls(context), noise()],
   };
   try {

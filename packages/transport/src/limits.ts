@@ -1,13 +1,10 @@
-/** What one host may be made to hold. Defaults suit a cluster of up to a few dozen nodes and a thousand clients. */
+/** Resource limits of one host. The defaults suit a few dozen nodes and a thousand clients. */
 export interface HostLimits {
   /** Longest frame that may be sent or received. */
   readonly frameBytesMax: number;
   /** Open connections in all; more are refused. */
   readonly connectionsMax: number;
-  /**
-   * Connections that have not finished their handshake. It must stand a flood of silent sockets, so that members can
-   * still come in beside them.
-   */
+  /** Connections that have not finished their handshake. Must be high enough to admit members in a flood of idle sockets. */
   readonly pendingConnectionsMax: number;
   /** New connections from one IP address in a second. */
   readonly connectionsPerSecondMax: number;
@@ -15,10 +12,7 @@ export interface HostLimits {
   readonly handshakeTimeoutMs: number;
   /** `dial` without a signal gives up after this long. */
   readonly dialTimeoutMs: number;
-  /**
-   * A connection on which the far end does not answer the opening of a stream for this long is dead: it is closed, and
-   * dialled anew.
-   */
+  /** If opening a stream gets no response for this long, the connection is closed and redialled. */
   readonly streamTimeoutMs: number;
   /** Open streams of one protocol on one connection. */
   readonly streamsPerProtocolMax: number;
@@ -35,7 +29,7 @@ export const defaultHostLimits: HostLimits = {
   streamsPerProtocolMax: 256,
 };
 
-/** Nodes describe themselves in a few hundred bytes. */
+/** A node's gossip message normally has a few hundred bytes. */
 export const gossipBytesMax = 65_536;
 
 /** @throws {RangeError} */

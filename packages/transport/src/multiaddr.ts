@@ -1,4 +1,4 @@
-/** Addresses as libp2p wants them. */
+/** Converts addresses to and from libp2p's multiaddrs. */
 
 import { isIPv4, isIPv6, SocketAddress } from 'node:net';
 import { withoutIPv4Mapping } from '@holdfast/base';
@@ -11,7 +11,7 @@ export function toMultiaddr({ host, port }: Pick<Address, 'host' | 'port'>): Mul
   return multiaddr(`/${kind}/${host}/tcp/${port}`);
 }
 
-/** Host and port of an address that libp2p reports, whatever else it says. */
+/** Ignores all other components of the multiaddr. */
 export function hostAndPort(address: Multiaddr): Pick<Address, 'host' | 'port'> {
   const components = address.getComponents();
   const pick = (names: readonly string[]) => components.find(({ name }) => names.includes(name))?.value;

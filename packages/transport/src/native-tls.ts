@@ -1,8 +1,8 @@
 /**
- * libp2p's TLS 1.3, on the socket itself. The official encrypter passes all bytes through a JavaScript duplex stream, one
- * write each, and makes a new certificate for every connection. Here the TLS of Node reads and writes the socket
- * directly, everything written in a turn leaves in one record and one system call, and a host keeps its certificate. On
- * the wire nothing differs (https://github.com/libp2p/specs/blob/master/tls/tls.md).
+ * libp2p's TLS 1.3, directly on the socket. The official encrypter passes each write through a JavaScript duplex
+ * stream, and creates a certificate per connection. Here Node's TLS owns the socket, the writes of one event loop turn
+ * share one system call, and a host reuses its certificate. The wire format is the same
+ * (https://github.com/libp2p/specs/blob/master/tls/tls.md).
  */
 import { Socket } from 'node:net';
 import { connect, type SecureContext, TLSSocket } from 'node:tls';
@@ -20,9 +20,9 @@ import type { OwnContext } from './secure-context.ts';
 import { TlsStream } from './tls-stream.ts';
 import { afterTurnEnd } from './turn.ts';
 
-/** A link on which nothing moved for so long is dead; yamux sends a sign of life every 30 s. */
+/** A connection that is idle for this long is dead, because yamux sends a keepalive every 30 s. */
 const inactivityTimeoutMs = 120_000;
-/** No more than this leaves in one turn of the event loop. Node's types do not know that TLS takes this too. */
+/** Limits the bytes sent per event loop turn. Node's types omit this TLS option. */
 const tuning = { highWaterMark: 1_048_576 };
 
 interface Components {
@@ -79,13 +79,13 @@ class NativeTls implements ConnectionEncrypter {
     options: SecureConnectionOptions,
     wrap: (socket: Socket, context: SecureContext) => TLSSocket,
   ): Promise<SecuredConnection> {
-    // At once, before the connection reads what is meant for TLS.
+    // Take the socket synchronously, before libp2p consumes bytes of the TLS handshake.
     const socket = takeSocket(connection);
     const context = await this.#context();
     options.signal?.throwIfAborted();
     if (socket.destroyed) throw new Error('the socket closed during the handshake');
     const secured = wrap(socket, context);
-    // A reset of the socket while TLS still holds its handle crashes Node 20: whoever asks for it gets a plain close.
+    // Resetting the socket while TLS holds its handle crashes Node 20, so close it normally instead.
     socket.resetAndDestroy = () => {
       secured.destroy();
       return socket;
@@ -113,9 +113,9 @@ class NativeTls implements ConnectionEncrypter {
   }
 }
 
-/** The socket under a TCP connection, with everything that was read too early put back, and nobody else reading it. */
+/** Takes exclusive control of a TCP connection's socket, and puts back the bytes that libp2p has read ahead. */
 function takeSocket(connection: MessageStream): Socket {
-  // Not in libp2p's types: what a TCP connection is made of, and what it has read beyond the negotiation.
+  // libp2p's types omit the socket, and the buffer of bytes read beyond the protocol negotiation.
   const { socket, readBuffer } = connection as { socket?: unknown; readBuffer?: EarlyBytes };
   if (!(socket instanceof Socket) || readBuffer === undefined) throw new Error('this connection is not over TCP');
   socket.removeAllListeners('data');
@@ -124,7 +124,7 @@ function takeSocket(connection: MessageStream): Socket {
     socket.unshift(readBuffer.slice());
     readBuffer.consume(readBuffer.byteLength);
   }
-  // Bytes pass this socket unseen now; the timeout moves to the TLS socket.
+  // The raw socket no longer sees activity, so the idle timeout moves to the TLS socket.
   socket.setTimeout(0);
   return socket;
 }
@@ -152,7 +152,7 @@ function handshake(secured: TLSSocket, signal: AbortSignal | undefined): Promise
       settle();
       reject(error);
     };
-    // Stays: an error without a listener would end the process.
+    // Never removed: an error without a listener would end the process.
     secured.on('error', fail);
     secured.on('close', onClose);
     secured.on('secure', onSecure);
@@ -160,7 +160,7 @@ function handshake(secured: TLSSocket, signal: AbortSignal | undefined): Promise
   });
 }
 
-/** Holds back what is written until the turn ends: frames, window updates and all of every stream in one record. */
+/** Buffers writes until the event loop turn ends, so that all streams' frames and window updates are sent together. */
 function corkTurns(secured: TLSSocket): void {
   const write = secured.write.bind(secured) as (chunk: Uint8Array) => boolean;
   let corked = false;
@@ -168,7 +168,7 @@ function corkTurns(secured: TLSSocket): void {
     corked = false;
     secured.uncork();
   };
-  // Only the stream made above writes here, with a chunk alone.
+  // Only `TlsStream` writes here, and it passes no encoding or callback.
   secured.write = (chunk: Uint8Array | string): boolean => {
     if (!corked) {
       corked = true;

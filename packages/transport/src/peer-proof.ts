@@ -1,19 +1,19 @@
 /**
- * Which peer a certificate of libp2p's TLS proves (https://github.com/libp2p/specs/blob/master/tls/tls.md). Needs nothing
- * of libp2p, so that a client need not load it.
+ * Extracts and verifies the peer identity in a libp2p TLS certificate
+ * (https://github.com/libp2p/specs/blob/master/tls/tls.md), without making clients load libp2p.
  */
 import { createPublicKey, verify, type X509Certificate } from 'node:crypto';
 import { decode, type Element, tags } from './der.ts';
 
-/** 1.3.6.1.4.1.53594.1.1: the peer's public key and its signature. */
+/** OID 1.3.6.1.4.1.53594.1.1: the extension with the peer's public key and signature. */
 export const identityId = Buffer.from('2b0601040183a25a0101', 'hex');
 
-/** What a certificate says of its peer. The signature is not checked yet. */
+/** The identity that a certificate claims. The signature is not verified yet. */
 export interface PeerProof {
-  /** The peer's lasting key, as libp2p's protobuf. */
+  /** The peer's identity key, in libp2p's protobuf encoding. */
   readonly publicKey: Uint8Array;
   readonly signature: Uint8Array;
-  /** What it must have signed: that the certificate's own key speaks for the peer. */
+  /** The bytes that the signature must cover. */
   readonly signed: Uint8Array;
 }
 
@@ -28,20 +28,20 @@ export function readProof(certificate: X509Certificate): PeerProof {
   return { publicKey: publicKey.content, signature: signature.content, signed: signedBytes(keyInfo) };
 }
 
-/** What the peer signs: that this certificate's key speaks for it. */
+/** The bytes that a peer signs to endorse a certificate's key. */
 export function signedBytes(keyInfo: Uint8Array): Uint8Array {
   return Buffer.concat([Buffer.from('libp2p-tls-handshake:'), keyInfo]);
 }
 
-/** An Ed25519 key as libp2p's protobuf: kind 1, then 32 bytes. */
+/** The prefix of an Ed25519 key in libp2p's protobuf encoding: type 1, length 32. */
 const ed25519Head = Buffer.from('08011220', 'hex');
-/** The same as DER, which Node.js reads. */
+/** The prefix of an Ed25519 key in DER, which Node.js reads. */
 const ed25519InfoHead = Buffer.from('302a300506032b6570032100', 'hex');
 const ed25519Bytes = 32;
 
 /**
- * The id, as text, of the peer that a certificate belongs to.
- * @throws {Error} when it does not prove one with an Ed25519 key, as all nodes have
+ * Returns the ID of the peer that owns a certificate.
+ * @throws {Error} unless it is validly signed by an Ed25519 identity, which all nodes have
  */
 export function provenPeerId(certificate: X509Certificate): string {
   const { publicKey, signature, signed } = readProof(certificate);
@@ -53,7 +53,7 @@ export function provenPeerId(certificate: X509Certificate): string {
   if (!verify(null, signed, verifying, signature)) {
     throw new Error('the certificate is not signed by the peer it names');
   }
-  // A multihash that is no hash (0) but the key itself, after its length.
+  // An identity multihash: code 0, the length, and the key itself.
   return base58(Buffer.concat([Buffer.from([0, publicKey.length]), publicKey]));
 }
 
@@ -63,7 +63,7 @@ function base58(bytes: Buffer): string {
   let text = '';
   for (let left = BigInt(`0x${bytes.toString('hex')}`); left > 0n; left /= 58n)
     text = digits[Number(left % 58n)] + text;
-  // Zeros in front have no value: each is a digit of its own.
+  // Base58 encodes each leading zero byte as a separate digit.
   const zeros = bytes.findIndex((byte) => byte !== 0);
   return digits.charAt(0).repeat(zeros) + text;
 }

@@ -1,13 +1,13 @@
 /**
- * What the rest of Holdfast knows of the network: hosts that open long-lived channels of frames to each other. The
- * libp2p host is one implementation; a simulation brings its own.
+ * The network interfaces that the rest of Holdfast uses: hosts that open long-lived channels of frames to each other.
+ * The libp2p host and the simulator implement them.
  */
 
-/** The far end of a channel, as the encrypted link proved it. */
+/** The remote end of a channel, as authenticated by the encrypted connection. */
 export interface Remote {
   /**
-   * The peer's Ed25519 identity in libp2p's text form. For one that has none, a client that came directly: a value that
-   * the encryption of this link gives both ends, and no other link has.
+   * The peer's Ed25519 identity in libp2p's text form. A direct client has no identity, and gets the TLS channel
+   * binding instead: a value that is unique to this connection and known to both ends.
    */
   readonly peerId: string;
   /** `host:port` of the far end as seen here. */
@@ -24,14 +24,14 @@ export interface Channel {
    * also applies to `send`.
    */
   frameBytesMax?: number;
-  /** `remote.peerId` as the far end sees it. What proves something with it proves it on this link alone. */
+  /** This end's ID, which the peer sees as `remote.peerId`. Auth codes include it so that they cannot be relayed. */
   readonly selfId?: string;
   /**
    * Queues one frame made of `parts`; they are not copied, so do not change them. All frames of one turn of the event
    * loop leave in one write. Nothing is sent after the channel closed.
    */
   send(...parts: Uint8Array[]): void;
-  /** Bytes accepted by `send` that the link has not yet taken. The caller bounds it. */
+  /** Bytes accepted by `send` and not yet written to the connection. The caller must bound this. */
   readonly queuedBytes: number;
   /** Called when `queuedBytes` has fallen below half of the channel's window again. */
   onDrain: (() => void) | undefined;
@@ -39,11 +39,11 @@ export interface Channel {
   onFrame: ((frame: Uint8Array) => void) | undefined;
   /** Called when part of a frame has arrived, with the memory that it takes so far. */
   onPartialFrame?: ((sizeBytes: number) => void) | undefined;
-  /** Called once; `error` is undefined when the far end closed in order. */
+  /** Called once. `error` is undefined after a graceful close. */
   onClose: ((error: Error | undefined) => void) | undefined;
   /** Gives the incoming frames a larger share of a connection that has other channels too. */
   widenWindow?(): void;
-  /** Stops `onFrame` calls and, through the link's own flow control, the sender, until `resume`. */
+  /** Stops `onFrame` calls until `resume`. Flow control then stops the sender. */
   pause(): void;
   resume(): void;
   /** Sends what is queued, then closes. */
@@ -54,7 +54,7 @@ export interface Channel {
 
 /** Opens channels. */
 export interface Dialler {
-  /** Undefined for one that is nobody in particular: then each of its channels has a `selfId`. */
+  /** Undefined for an anonymous dialler, whose channels each have a `selfId` instead. */
   readonly peerId?: string;
   /**
    * Opens a channel. `address` is `host:port` or a multiaddr, with or without a peer id.
@@ -71,12 +71,12 @@ export interface Host extends Dialler {
   readonly address: string | undefined;
   /**
    * Accepts channels of one protocol.
-   * @param options.anyone also from far ends that have no peer id, over direct links. Default false.
+   * @param options.anyone also accept direct connections from clients without a peer ID. Default false.
    */
   handle(protocol: string, onChannel: (channel: Channel) => void, options?: { readonly anyone?: boolean }): void;
-  /** The connection to a peer (all its channels) is gone; seen within milliseconds when its process dies. */
+  /** Called when a peer's connection closes, with all its channels. This takes milliseconds if its process dies. */
   onPeerDisconnect: ((peerId: string) => void) | undefined;
-  /** Soft state for everyone who subscribed. Undefined on a host that only dials. */
+  /** Best-effort broadcasts to subscribed peers. Undefined on a host that only dials. */
   readonly gossip: Gossip | undefined;
 }
 

@@ -1,6 +1,6 @@
 import type { ComponentLogger, Logger } from '@libp2p/interface';
 
-/** libp2p logs every frame it handles; even switched off, its own logger costs more than this. */
+/** libp2p logs every frame, and its own logger is slower than this no-op even when disabled. */
 const quiet: Logger = Object.assign(() => {}, {
   enabled: false,
   error: () => {},
@@ -8,5 +8,5 @@ const quiet: Logger = Object.assign(() => {}, {
   newScope: () => quiet,
 });
 
-/** What libp2p has to say is told by errors and events; its log goes nowhere. */
+/** Discards libp2p's log. Errors and events already report its problems. */
 export const quietLogger: ComponentLogger = { forComponent: () => quiet };

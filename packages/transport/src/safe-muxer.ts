@@ -1,6 +1,6 @@
 import type { MessageStream, StreamMuxer, StreamMuxerFactory } from '@libp2p/interface';
 
-/** Not in libp2p's types: the method through which yamux writes every frame. */
+/** The method through which yamux writes every frame. libp2p's types omit it. */
 interface MuxerInternals {
   send(frame: unknown): boolean;
 }

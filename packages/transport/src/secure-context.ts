@@ -6,7 +6,7 @@ import { tlsSettings } from './direct-link.ts';
 /** The certificate of a host, ready for TLS. */
 export type OwnContext = () => Promise<SecureContext>;
 
-/** One certificate for the life of the host, made when it is first needed: making one costs more than a handshake. */
+/** Creates a host's certificate on first use and reuses it, because creating one costs more than a handshake. */
 export function ownContext(identity: PrivateKey): OwnContext {
   let context: Promise<SecureContext> | undefined;
   return () => {

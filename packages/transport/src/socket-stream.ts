@@ -2,12 +2,12 @@ import type { Socket } from 'node:net';
 import type { ByteStream, ByteStreamEvents, Listener } from './byte-stream.ts';
 import { clearTimeout, setTimeout } from './timers.ts';
 
-/** A far end that takes nothing of what waits for it for so long is gone, or as good as gone. */
+/** A peer that reads none of its pending data for this long is considered dead. */
 const stalledMs = 120_000;
-/** How long one may read what it was sent last, and close too, whatever it still sends. */
+/** After `close`, how long the peer has to read the remaining data and close too, even if it keeps sending. */
 const lingerMs = 30_000;
 
-/** A socket as the one stream of a channel. */
+/** Adapts a socket to the `ByteStream` of a channel. */
 export class SocketStream implements ByteStream {
   readonly #socket: Socket;
   readonly #lingerMs: number;
@@ -21,7 +21,7 @@ export class SocketStream implements ByteStream {
     socket.on('error', (error) => {
       this.#error ??= error;
     });
-    // One that has nothing to say for long is fine: the system looks whether it is there.
+    // Only pending writes time out. TCP keepalive checks idle peers.
     socket.setTimeout(stalledMs);
     socket.on('timeout', () => {
       if (socket.writableLength > 0) this.abort(new Error('the connection is no longer writable'));
@@ -52,11 +52,11 @@ export class SocketStream implements ByteStream {
   ): void {
     if (name === 'message') this.#socket.on('data', (data: Uint8Array) => listener({ data }));
     else if (name === 'close') this.#socket.on('close', () => listener({ error: this.#error }));
-    // A socket tells both at once: when all was read.
+    // A socket's `end` event, emitted when all data was read, stands for both `remoteCloseWrite` and `end`.
     else this.#socket.on(name === 'remoteCloseWrite' ? 'end' : name, () => listener({}));
   }
 
-  /** A far end that has closed reads no more: what is for it then is dropped. */
+  /** Drops the bytes if the socket is no longer writable, as after the peer has closed. */
   send(bytes: Uint8Array): boolean {
     return this.#socket.writable ? this.#socket.write(bytes) : true;
   }

@@ -3,7 +3,7 @@ import type { TLSSocket } from 'node:tls';
 import type { AbortOptions, MessageStream } from '@libp2p/interface';
 import { AbstractMessageStream, type SendResult } from '@libp2p/utils';
 
-/** What passes through a TLS socket, as the stream that libp2p's muxer wants. */
+/** Adapts a TLS socket to the stream interface of libp2p's muxer. */
 export class TlsStream extends AbstractMessageStream {
   readonly #socket: TLSSocket;
   readonly #below: MessageStream;

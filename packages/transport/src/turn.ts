@@ -1,6 +1,6 @@
 /**
- * The end of a turn of the event loop: after all input that was ready has been handled, before the process looks for
- * more. What many callers wrote during the turn leaves then, in one write.
+ * Schedules work for the end of an event loop turn: after all ready input is handled, and before the next poll. This
+ * lets the output of many callers share one write.
  */
 import { afterAccepts } from '@holdfast/base';
 import { setImmediate } from './timers.ts';
@@ -10,7 +10,7 @@ let uncorks: (() => void)[] = [];
 let scheduled = false;
 const flushRoundsMax = 6;
 
-/** Runs `flush` once when this turn ends. The caller sees to it that it asks only once a turn. */
+/** Runs `flush` when this turn ends. Calls are not deduplicated, so register it only once per turn. */
 export function atTurnEnd(flush: () => void): void {
   flushes.push(flush);
   schedule();
@@ -29,7 +29,7 @@ function schedule(): void {
 }
 
 function endTurn(): void {
-  // A flush may ask for another further down: the frame it made, on its way to the socket.
+  // A flush may schedule another in a lower layer, which moves its frame on toward the socket.
   for (let round = 0; flushes.length > 0 && round < flushRoundsMax; round++) {
     const flushing = flushes;
     flushes = [];
@@ -42,7 +42,7 @@ function endTurn(): void {
   if (scheduled) setImmediate(afterAccepts, endTurn);
 }
 
-/** One that throws must not keep the others from running. */
+/** Rethrows errors later, so that a failing task does not skip the others. */
 function run(task: () => void): void {
   try {
     task();

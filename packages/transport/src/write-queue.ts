@@ -1,9 +1,9 @@
-/** Parts smaller than this are copied together; larger ones are passed on as they are. */
+/** Smaller parts are copied into a shared chunk. Larger ones are written without a copy. */
 const copyBytesMax = 16_384;
-/** Most bytes passed on in one piece, so that a large frame cannot hold up other streams for long. */
+/** Limits one write, so that a large frame cannot delay other streams for long. */
 export const pieceBytesMax = 131_072;
 
-/** The bytes of frames that wait to be written, cut into few pieces of a good size. */
+/** Queues outgoing frames, and returns their bytes as a few chunks of bounded size. */
 export class WriteQueue {
   /** A number is the length of a frame, to be written before its parts. */
   #items: (number | Uint8Array)[] = [];
@@ -30,14 +30,14 @@ export class WriteQueue {
     this.#byteLength = 0;
   }
 
-  /** The next bytes to write, at most `pieceBytesMax`; undefined when there are none. */
+  /** The next bytes to write, at most `CHUNK_BYTES_MAX`. Undefined if the queue is empty. */
   take(): Uint8Array | undefined {
     const first = this.#items[this.#index];
     if (first === undefined) {
       this.clear();
       return undefined;
     }
-    // Written items are let go now and then, not one by one.
+    // Release written items in batches.
     if (this.#index >= 1_024) {
       this.#items.splice(0, this.#index);
       this.#index = 0;
@@ -55,7 +55,7 @@ export class WriteQueue {
     return piece;
   }
 
-  /** Copies lengths and small parts into one piece, up to the next large part. */
+  /** Copies length prefixes and small parts into one chunk, up to the next large part. */
   #takeSmall(): Uint8Array {
     let size = 0;
     let end = this.#index;
