@@ -1,10 +1,10 @@
 import type { LockHolder } from './directory/lock-holder.ts';
 
-/** What can go wrong with stored bytes. `code` is stable; messages are not. Offsets and sizes are bytes. */
+/** Storage failures. `code` is stable; messages are not. Offsets and sizes are in bytes. */
 export type StorageFailure =
-  /** Bytes that were once durable are wrong or gone. The node must not vote; it rejoins and is filled again. */
+  /** Durable log data is corrupt or missing. The node must not vote; it rejoins and resynchronizes. */
   | { readonly code: 'LOG_DAMAGED'; readonly file: string; readonly offset: number; readonly problem: string }
-  /** A write or fsync of the log failed. Final: only a restart, which reads the files again, knows what is there. */
+  /** A write or fsync of the log failed. This is fatal, because only a restart can determine what reached the disk. */
   | {
       readonly code: 'LOG_FAILED';
       readonly file: string;
@@ -12,12 +12,12 @@ export type StorageFailure =
       readonly operation: string;
       readonly errno: string;
     }
-  /** More was handed to the log than it may hold back while the disk does not answer. Final, like LOG_FAILED. */
+  /** The log's write queue exceeded its limit while waiting for the disk. Fatal, like LOG_FAILED. */
   | { readonly code: 'LOG_OVERLOADED'; readonly queuedBytes: number; readonly queuedBytesMax: number }
   | { readonly code: 'LOG_CLOSED'; readonly directory: string }
   /** The directory holds no log. */
   | { readonly code: 'LOG_MISSING'; readonly directory: string }
-  /** The log lacks an entry that was durable in it: it was applied. */
+  /** The log lacks an entry that was applied, and so must have been durable. */
   | {
       readonly code: 'LOG_SHORT';
       readonly directory: string;
@@ -25,9 +25,9 @@ export type StorageFailure =
       readonly appliedIndex: number;
       readonly appliedTerm: number;
     }
-  /** A new log was asked for where there is one. */
+  /** A log cannot be created, because one already exists. */
   | { readonly code: 'LOG_EXISTS'; readonly directory: string }
-  /** There is no room for the next log file or another file that must be written. */
+  /** There is no space for the next log segment or another required file. */
   | { readonly code: 'NO_SPACE'; readonly file: string; readonly errno: string }
   | { readonly code: 'WRONG_CLUSTER'; readonly file: string; readonly expected: string; readonly actual: string }
   | { readonly code: 'WRONG_NODE'; readonly file: string; readonly expected: number; readonly actual: number }
@@ -39,11 +39,11 @@ export type StorageFailure =
       readonly version: number;
       readonly versionMax: number;
     }
-  /** The engine lost or changed something. Discard it and build it again from snapshot and log. */
+  /** The engine's data is corrupt or missing. Discard it, and rebuild it from the snapshot and log. */
   | { readonly code: 'ENGINE_DAMAGED'; readonly directory: string; readonly problem: string }
   /** An engine operation failed, or came after one that failed: open the engine again, or build it again. */
   | { readonly code: 'ENGINE_FAILED'; readonly directory: string; readonly problem: string }
-  /** The disk had no room for what the engine had to write: open it again when there is some. Nothing else is wrong. */
+  /** The engine ran out of disk space or file descriptors, but is undamaged. Reopen it when they are available. */
   | { readonly code: 'ENGINE_FULL'; readonly directory: string; readonly problem: string; readonly errno: string }
   /** Another process has the engine open. */
   | { readonly code: 'ENGINE_LOCKED'; readonly directory: string }
@@ -51,29 +51,29 @@ export type StorageFailure =
   | { readonly code: 'NOT_SUPPORTED'; readonly problem: string; readonly hint?: string }
   | { readonly code: 'SNAPSHOT_DAMAGED'; readonly file: string; readonly offset: number; readonly problem: string }
   | { readonly code: 'SNAPSHOT_MISSING'; readonly file: string }
-  /** Somebody else uses the directory, of a node or a backup; undefined when it is not known who. */
+  /** A data or backup directory is locked. `holder` is undefined if unknown. */
   | { readonly code: 'DIRECTORY_LOCKED'; readonly directory: string; readonly holder: LockHolder | undefined }
-  /** The data directory or a file in it is not what it should be; `hint` says what to do. */
+  /** The data directory, or a file in it, is invalid or inaccessible; `hint` says what to do. */
   | { readonly code: 'DIRECTORY_UNUSABLE'; readonly file: string; readonly problem: string; readonly hint: string }
-  /** The key file is missing, open to others or malformed; `hint` says what to do. */
+  /** The key file is missing, writable by others or malformed; `hint` says what to do. */
   | { readonly code: 'KEY_FILE_UNUSABLE'; readonly file: string; readonly problem: string; readonly hint: string }
-  /** What is in `file` was sealed with a key that was not given. */
+  /** `file` was encrypted with a key that was not given. */
   | {
       readonly code: 'KEY_MISSING';
       readonly file: string;
       readonly keyId: string;
       readonly givenKeyIds: readonly string[];
     }
-  /** A key was given, and `file` is not sealed. */
+  /** A key was given, but `file` is not encrypted. */
   | { readonly code: 'NOT_SEALED'; readonly file: string }
-  /** A file of a backup is not what it was when it was written, or is missing. */
+  /** A backup file is corrupt or missing. */
   | { readonly code: 'BACKUP_DAMAGED'; readonly file: string; readonly problem: string }
   /** The file system refused an operation outside the log. */
   | { readonly code: 'IO'; readonly file: string; readonly operation: string; readonly errno: string };
 
 export type StorageFailureCode = StorageFailure['code'];
 
-/** Storage refused, failed or found damage. `failure` has the facts, `hint` the next step. */
+/** A storage operation failed or found damage. `failure` has the details, and `hint` the next step. */
 export class StorageError extends Error {
   override readonly name = 'StorageError';
   readonly failure: StorageFailure;
@@ -84,7 +84,7 @@ export class StorageError extends Error {
   get code(): StorageFailureCode {
     return this.failure.code;
   }
-  /** What to do next, for people. */
+  /** Advice for the operator. */
   get hint(): string {
     return hintForStorageFailure(this.failure);
   }
@@ -149,7 +149,6 @@ export function describeStorageFailure(failure: StorageFailure): string {
 const salvageHint =
   'If no other member has the data, see what can be rescued with holdfast recover --data DIR --salvage --dry-run';
 
-/** What to do next. */
 export function hintForStorageFailure(failure: StorageFailure): string {
   switch (failure.code) {
     case 'LOG_DAMAGED':
@@ -222,8 +221,8 @@ function describeKeys(ids: readonly string[]): string {
 }
 
 /**
- * The system's short name of an error (`ENOSPC`), or its message where it has none. In Jest the system's errors are made
- * by another `Error` than the one that modules see, so `instanceof` does not know them.
+ * Returns an error's code (`ENOSPC`), or else its message. It avoids `instanceof`, because in Jest system errors come
+ * from another realm.
  */
 export function errnoOf(error: unknown): string {
   if (typeof error !== 'object' || error === null) return String(error);

@@ -15,19 +15,19 @@ const nobody = { voters: [], votersOutgoing: [], learners: [], learnersNext: [],
 export interface BackupPorts {
   readonly disk: Disk;
   readonly directory: string;
-  /** Seals what is written; opens what is sealed. */
+  /** Encrypts new parts of the backup, and decrypts existing ones. */
   readonly keyring: Keyring | undefined;
   readonly randomBytes: (count: number) => Uint8Array;
   /** The default uses other threads, which the simulator cannot schedule. */
   readonly compression?: Compression;
 }
 
-/** What a link is, without what its files make of it. */
+/** The manifest fields that the caller supplies. The others are derived when the part is written. */
 export type NewLink = Omit<BackupLink, 'number' | 'kind' | 'bytes' | 'sha256' | 'keyId' | 'salt' | 'previous'>;
 
 /**
- * A backup: a full link and the incremental ones that follow it. Each has a data file in the format of snapshots and a
- * manifest, which is written last: a link without one does not count, and its remains are overwritten by the next.
+ * A backup: one full part followed by incremental parts. Each has a data file in the snapshot format, and a manifest
+ * that is written last. A part without a manifest is ignored, and the next attempt overwrites its files.
  */
 export class BackupDirectory {
   readonly #ports: BackupPorts;
@@ -85,17 +85,16 @@ export class BackupDirectory {
     return this.#links;
   }
 
-  /** What else lay there when it was opened, but for what a link has replaced since. */
+  /** The other files found by `open`, except unfinished files that a new part has since replaced. */
   get remaining(): RemainingFiles {
     return this.#remaining;
   }
 
-  /** Whether what is written is sealed. */
   get isSealing(): boolean {
     return this.#ports.keyring !== undefined;
   }
 
-  /** Begins the next link: a full one if it is the first, else an incremental one. @throws {StorageError} `NO_SPACE`, `IO` */
+  /** Begins the next part, which is incremental unless it is the first. @throws {StorageError} `NO_SPACE`, `IO` */
   async begin(link: NewLink): Promise<BackupWriter> {
     const { disk, directory } = this.#ports;
     const number = this.#links.length + 1;
@@ -112,7 +111,7 @@ export class BackupDirectory {
   }
 
   /**
-   * The bytes of a link, in pieces. Each is proved as it comes; only a complete iteration proves the whole.
+   * Yields a part's data in verified chunks. Only a complete iteration verifies the whole file.
    * @throws {StorageError} `BACKUP_DAMAGED`, `KEY_MISSING`, `IO`
    */
   async *read(link: BackupLink): AsyncGenerator<Uint8Array> {
@@ -132,7 +131,7 @@ export class BackupDirectory {
     if (hash.digest('hex') !== link.sha256) throw damaged(file, 'checksum mismatch');
   }
 
-  /** Whether the data of all links are there, and as long as they were. @throws {StorageError} `BACKUP_DAMAGED`, `IO` */
+  /** Checks that every data file exists with the size in its manifest. @throws {StorageError} `BACKUP_DAMAGED`, `IO` */
   async checkSizes(): Promise<void> {
     const { disk } = this.#ports;
     for (const { number, bytes } of this.#links) {
@@ -142,8 +141,8 @@ export class BackupDirectory {
   }
 
   /**
-   * Whether the data of a link are, byte for byte, what they were.
-   * @param onRead after so many more bytes; the next are read when it resolves
+   * Checks a part's data file against the size and SHA-256 in its manifest.
+   * @param onRead called and awaited after each read, with its size
    * @throws {StorageError} `BACKUP_DAMAGED`, `IO`
    */
   async checkBytes(
@@ -158,7 +157,7 @@ export class BackupDirectory {
 
   async #finish(link: NewLink & Pick<BackupLink, 'number' | 'kind'>): Promise<BackupLink> {
     const { disk, directory, keyring, randomBytes } = this.#ports;
-    // Read back: what a manifest vouches for is what is there.
+    // Read the file back, so that the manifest describes the bytes actually stored.
     const data = await hashFile(disk, this.#dataPath(link.number));
     const seal =
       keyring === undefined
@@ -191,7 +190,7 @@ export async function makeBackupDirectory(disk: Disk, directory: string): Promis
   });
 }
 
-/** Writes the data of one link. */
+/** Writes the data of one backup part. */
 export class BackupWriter {
   readonly #file: SnapshotWriter;
   readonly #finish: () => Promise<BackupLink>;
@@ -201,12 +200,12 @@ export class BackupWriter {
     this.#finish = finish;
   }
 
-  /** At most 256 KiB. @throws {StorageError} `NO_SPACE`, `IO` */
+  /** Writes a chunk of at most 256 KiB. @throws {StorageError} `NO_SPACE`, `IO` */
   write(piece: Uint8Array): Promise<void> {
     return this.#file.write(piece);
   }
 
-  /** When it resolves, the link is durable, and counts. @throws {StorageError} `NO_SPACE`, `IO` */
+  /** Adds the part to the backup, durably. @throws {StorageError} `NO_SPACE`, `IO` */
   async commit(): Promise<BackupLink> {
     await this.#file.commit();
     return this.#finish();
@@ -250,7 +249,7 @@ async function withFile<T>(disk: Disk, path: string, use: (file: DiskFile) => Pr
   }
 }
 
-/** A medium that does not give bytes back has lost them. */
+/** Classifies a read error. A missing file or a media error counts as damage. */
 function unreadable(file: string, operation: string, error: unknown): StorageError {
   const errno = errnoOf(error);
   if (errno === 'ENOENT') return damaged(file, 'the file is missing');
@@ -272,7 +271,7 @@ async function list(disk: Disk, directory: string): Promise<string[]> {
   }
 }
 
-/** Whether a link goes on where another ends: what only grows has not become less, and what never changes is the same. */
+/** Whether a part can follow `before`: the identifiers are equal, and no counter has decreased. */
 function follows(link: BackupLink, before: BackupLink): boolean {
   const names = ['clusterId', 'chainId', 'machineVersion'] as const;
   const growing = ['index', 'term', 'revision', 'logTimeMs'] as const;

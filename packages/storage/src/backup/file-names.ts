@@ -1,16 +1,16 @@
-/** Which files lie in the directory of a backup, by their names. */
+/** File names in a backup directory. Each full or incremental part has a numbered data file and manifest. */
 import { damaged } from './manifest.ts';
 
 const MANIFEST_NAME = /^\d{4,}\.manifest$/;
 const LINK_NAME = /^(\d{4,})\.(data|data\.partial|manifest|manifest\.new)$/;
-/** Of whoever adds a link. */
+/** The lock held by the process that adds a part. */
 const LOCK_NAME = /^lock$/;
 
-/** Files that belong to no link which counts. */
+/** Files that belong to no complete part. */
 export interface RemainingFiles {
-  /** Of the next link, which was not finished, or is being taken. */
+  /** Files of the next part, which was interrupted or is still being written. */
   readonly unfinished: readonly string[];
-  /** No part of a backup. */
+  /** Files unrelated to the backup. */
   readonly others: readonly string[];
 }
 
@@ -22,14 +22,14 @@ export function dataName(number: number): string {
   return `${padded(number)}.data`;
 }
 
-/** In the order of their links. */
+/** The manifest names, sorted by part number. */
 export function manifestsOf(names: readonly string[]): readonly string[] {
   return names.filter((name) => MANIFEST_NAME.test(name)).sort((a, b) => numberOf(a) - numberOf(b));
 }
 
 /**
- * What is there beside so many links.
- * @throws {StorageError} `BACKUP_DAMAGED` for a file of a link that can only have followed others
+ * Classifies the files that do not belong to the first `parts` parts.
+ * @throws {StorageError} `BACKUP_DAMAGED` if a file's number shows that an earlier part is missing
  */
 export function remainingFiles(directory: string, names: readonly string[], links: number): RemainingFiles {
   const named = new Set<string>();
@@ -43,7 +43,7 @@ export function remainingFiles(directory: string, names: readonly string[], link
   return { unfinished: rest.filter(isNext), others: rest.filter((name) => !isNext(name)) };
 }
 
-/** Of the link that a file belongs to; 0: of none. */
+/** The number of the part that a file belongs to, or 0. */
 function numberOf(name: string): number {
   return Number(LINK_NAME.exec(name)?.[1] ?? 0);
 }

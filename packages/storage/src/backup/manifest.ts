@@ -1,6 +1,6 @@
 /**
- * What a link of a backup is, in a small file beside its data: one line with a checksum, then JSON to the end. The
- * checksum of one manifest stands in the next, so that links of two backups cannot be mixed.
+ * A manifest describes one part of a backup: a header line with a checksum, followed by JSON. Each manifest includes
+ * the checksum of the previous one, so that parts of different backups cannot be mixed.
  */
 import { createHash } from 'node:crypto';
 import type { Keyring } from '../envelope/keyring.ts';
@@ -12,33 +12,33 @@ export const MANIFEST_BYTES_MAX = 65_536;
 
 const backupKinds = ['full', 'incremental'] as const;
 
-/** One link of a backup: a whole state, or the log from the link before up to its own index. */
+/** One part of a backup: the full state, or the log entries from the previous part up to `index`. */
 export interface BackupLink {
-  /** From 1, one after the other. */
+  /** Consecutive, starting at 1. */
   readonly number: number;
   readonly kind: (typeof backupKinds)[number];
   readonly clusterId: string;
-  /** Names the backup: the same in all its links. */
+  /** Identifies the backup. Equal in all its parts. */
   readonly chainId: string;
-  /** What restoring up to here brings back: every change up to this revision, as of this log time (ms). */
+  /** Restoring through this part recovers every change up to this revision, as of `logTimeMs`. */
   readonly revision: number;
   readonly logTimeMs: number;
   /** The members' wall clock time minus log time. Absent if it is 0. */
   readonly wallOffsetMs?: number;
-  /** The entry as of which it is: the next link begins behind it. */
+  /** The last log entry included. The next part begins after it. */
   readonly index: number;
   readonly term: number;
-  /** Of the state machine; the same in all links. */
+  /** The state machine version. Equal in all parts. */
   readonly machineVersion: number;
-  /** How many there are as of the link, those past their expiry and not swept too, and a hash of all of them. */
+  /** The number of sessions at `index`, including expired ones not yet removed. `shardsDigest` is their hash. */
   readonly sessions: number;
   readonly shardsDigest: number;
-  /** Of the data file, and its SHA-256 in hexadecimal. */
+  /** The size of the data file. `sha256` is its hash in hexadecimal. */
   readonly bytes: number;
   readonly sha256: string;
-  /** The key that sealed it; null: it is not encrypted. */
+  /** The encryption key, or null if the part is not encrypted. */
   readonly keyId: string | null;
-  /** Salt of the seal of the manifest, hexadecimal; null without a key. */
+  /** The hexadecimal salt for the manifest's authentication tag, or null without a key. */
   readonly salt: string | null;
   /** Checksum of the manifest before; null for the first. */
   readonly previous: string | null;
@@ -46,7 +46,7 @@ export interface BackupLink {
 
 export interface ReadManifest {
   readonly link: BackupLink;
-  /** Of this manifest, for the next. */
+  /** This manifest's checksum, which the next one stores as `previous`. */
   readonly checksum: string;
 }
 
@@ -86,7 +86,7 @@ function checksumOf(version: number, json: string): string {
   return createHash('sha256').update(`${version}\n${json}`).digest('hex');
 }
 
-/** Proof by the key that nobody without it wrote the manifest; `-` without a key. */
+/** The tag that authenticates the manifest under its key, or `-` without a key. */
 function sealOf(
   { keyId, salt, clusterId }: BackupLink,
   json: string,
@@ -94,7 +94,7 @@ function sealOf(
   file: string,
 ): string {
   if (keyId === null || salt === null) {
-    // Anybody could have written it: who gives a key wants to know.
+    // Anyone can forge an unencrypted manifest, so refuse it if the caller has given a key.
     if (keyring !== undefined) throw new StorageError({ code: 'NOT_SEALED', file });
     return '-';
   }
@@ -143,8 +143,8 @@ function parse(json: string): BackupLink | undefined {
 }
 
 /**
- * When a link ends, by the members' wall clocks.
- * @param last of its chain. Clocks are usually stepped to correct them, so that link tells best what time it was.
+ * When a part ends, by the members' wall clocks.
+ * @param last the chain's last part. Clock steps are usually corrections, so its offset is the most accurate.
  */
 export function wallTimeOf(link: BackupLink, last: BackupLink = link): number {
   return link.logTimeMs + (last.wallOffsetMs ?? 0);

@@ -3,14 +3,11 @@ import { ByteBuffer, viewOf } from '@holdfast/base';
 
 export { viewOf };
 
-/**
- * Reading and writing of laid-out bytes. All numbers on disk are little-endian; counters take eight bytes and are safe
- * integers (below 2^53).
- */
+/** Binary encoding. All numbers on disk are little-endian. A counter is a safe integer (below 2^53) in eight bytes. */
 const TWO_32 = 2 ** 32;
 const SAFE_HIGH_MAX = 2 ** 21;
 
-/** A Buffer as what it is beneath: a `slice` of it is a copy. */
+/** Views a Buffer as a plain Uint8Array, whose `slice` copies. */
 export function plainView(bytes: Buffer): Uint8Array {
   return new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.length);
 }
@@ -27,13 +24,13 @@ export function getCounter(view: DataView, offset: number): number {
   return high * TWO_32 + view.getUint32(offset, true);
 }
 
-/** CRC-32 (IEEE), going on from `seed`: Node's own, 0.3 µs per 600 B, no dependency. */
+/** CRC-32 (IEEE), continuing from `seed`. Node's built-in takes 0.3 µs per 600 B. */
 export function checksum(bytes: Uint8Array, seed = 0): number {
-  // zlib takes an empty array without memory for a request to begin anew, and forgets the seed.
+  // zlib treats an empty array's null pointer as a reset, and discards the seed.
   return bytes.length === 0 ? seed : crc32(bytes, seed);
 }
 
-/** Lays fields out one after the other. */
+/** Writes fields sequentially. */
 export class ByteWriter {
   readonly #buffer = new ByteBuffer();
 
@@ -51,7 +48,7 @@ export class ByteWriter {
     this.#buffer.uint8(value);
     return this;
   }
-  /** Length, then the bytes. */
+  /** Writes length-prefixed bytes. */
   block(bytes: Uint8Array): this {
     this.uint32(bytes.length);
     this.#buffer.append(bytes);

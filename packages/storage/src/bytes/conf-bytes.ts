@@ -1,7 +1,7 @@
 import type { ConfState } from '@holdfast/raft';
 import type { ByteReader, ByteWriter } from './bytes.ts';
 
-/** A configuration as it lies in log records and snapshot headers: four counted lists of ids and a flag. */
+/** Encodes a Raft configuration for log records and snapshot headers: four length-prefixed ID lists and a flag. */
 export function writeConf(writer: ByteWriter, conf: ConfState): void {
   for (const ids of [conf.voters, conf.votersOutgoing, conf.learners, conf.learnersNext]) {
     writer.uint32(ids.length);

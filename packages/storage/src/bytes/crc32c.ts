@@ -1,12 +1,12 @@
 /**
- * CRC-32C (Castagnoli), which LevelDB uses; Node's zlib has only the IEEE one. Eight bytes a step, by eight tables: some
- * 650 MB/s, two and a half times as fast as a byte a step.
+ * CRC-32C (Castagnoli), which LevelDB uses and Node's zlib lacks. Slicing-by-8 reaches about 650 MB/s, 2.5 times the
+ * speed of the bytewise algorithm.
  */
 const POLYNOMIAL = 0x82f63b78;
 const TABLE_SIZE = 256;
 const STEP_BYTES = 8;
 
-/** Table k, at k * 256: what a byte followed by k zero bytes comes to. */
+/** Table k starts at k * 256, and holds the CRC of each byte followed by k zero bytes. */
 const tables = makeTables();
 
 export function crc32c(bytes: Uint8Array): number {

@@ -1,4 +1,4 @@
-/** What a node without data has promised to others with which it is to found a cluster: kept in `founding.json`. */
+/** `founding.json` stores an empty node's agreement with its peers to bootstrap a cluster. */
 import type { Disk } from '../disk/disk.ts';
 import { readJsonFile, replaceJsonFile, unusable } from './json-file.ts';
 import type { Founder } from './node-record.ts';
@@ -6,13 +6,13 @@ import type { Founder } from './node-record.ts';
 const FILE = 'founding.json';
 const BEGIN_ANEW = 'empty the data directory and restart the node to bootstrap again';
 
-/** To found this cluster with exactly these nodes. */
+/** A promise to bootstrap this cluster with exactly these initial members. */
 export interface Agreement {
-  /** Random, by the node that proposed it. */
+  /** Chosen at random by the proposing node. */
   readonly clusterId: string;
   readonly shards: number;
   readonly founders: readonly Founder[];
-  /** This node does not found it any more, and waits until no other does. */
+  /** This node has withdrawn its promise, and waits until no other node holds the agreement. */
   readonly isWithdrawn: boolean;
 }
 

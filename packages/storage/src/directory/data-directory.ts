@@ -29,8 +29,8 @@ export class DataDirectory {
   }
 
   /**
-   * Makes the directory if needed and locks it, before anything there is read or changed. On a full disk the ballast makes
-   * room for that.
+   * Creates the directory if needed, and locks it before any other access. On a full disk, the ballast file is removed
+   * to free space for the lock.
    * @throws {StorageError} `DIRECTORY_LOCKED`, `DIRECTORY_UNUSABLE`, `NO_SPACE`
    */
   static async open(path: string): Promise<DataDirectory> {
@@ -46,14 +46,14 @@ export class DataDirectory {
     }
     const disk = new NodeDisk();
     const lock = await acquireLock(path).catch(async (error: unknown) => {
-      // Had somebody else the lock, that would have been told first.
+      // Removing the ballast is safe: if another process held the lock, the error would be `DIRECTORY_LOCKED`.
       if (!(error instanceof StorageError) || error.code !== 'NO_SPACE') throw error;
       await makeRoomToStart(disk, path);
       return acquireLock(path);
     });
     const directory = new DataDirectory(path, disk, lock);
     try {
-      // There may have been just room enough for the lock.
+      // The lock may have used the last free space.
       await makeRoomToStart(disk, path);
       await directory.#refuseFiles();
     } catch (error) {
@@ -63,14 +63,14 @@ export class DataDirectory {
     return directory;
   }
 
-  /** On a simulated disk, which has one process at a time, and neither locks nor permissions. */
+  /** Opens a directory on a simulated disk, which has one process at a time, and no locks or permissions. */
   static async openSimulated(disk: Disk, path: string): Promise<DataDirectory> {
     await disk.makeDirectory(path);
     await makeRoomToStart(disk, path);
     return new DataDirectory(path, disk, undefined);
   }
 
-  /** A file in the place of a directory was put there by somebody: it is not removed. */
+  /** Fails if a file exists where a subdirectory belongs. A user put it there, so it is not removed. */
   async #refuseFiles(): Promise<void> {
     for (const part of [this.logDirectory, this.engineDirectory, this.snapshotDirectory]) {
       const found = await stat(part).catch(() => undefined);
@@ -85,7 +85,7 @@ export class DataDirectory {
   get engineDirectory(): string {
     return this.#pathOf('engine');
   }
-  /** Of the node's private key. */
+  /** The path of the node's private key. */
   get keyFile(): string {
     return this.#pathOf(KEY_FILE);
   }
@@ -94,8 +94,8 @@ export class DataDirectory {
   }
 
   /**
-   * As `readNodeRecord`. A node writes its record before any data: data without one is that of a node whose record is
-   * lost, and never a directory to begin anew in.
+   * Reads `node.json`. A node writes it before any data, so data without it means that the file was lost. Such a
+   * directory is refused instead of being treated as new.
    */
   async readNode(): Promise<NodeRecord | undefined> {
     const record = await readNodeRecord(this.#disk, this.path);
@@ -109,23 +109,21 @@ export class DataDirectory {
     );
   }
 
-  /** As `writeNodeRecord`. */
   writeNode(record: NodeRecord): Promise<void> {
     return writeNodeRecord(this.#disk, this.path, record);
   }
 
-  /** As `readAgreement`. */
   readAgreement(): Promise<Agreement | null> {
     return readAgreement(this.#disk, this.path);
   }
 
-  /** As `writeAgreement`. */
   writeAgreement(agreement: Agreement | null): Promise<void> {
     return writeAgreement(this.#disk, this.path, agreement);
   }
 
   /**
-   * The directory's nonce; kept from the first call on, so that a join that was cut off is repeated by the same node.
+   * Returns the directory's nonce. The first call stores it, so that an interrupted join is retried under the same
+   * identity.
    * @throws {StorageError} `DIRECTORY_UNUSABLE`, `NO_SPACE`, `IO`
    */
   async nonce(generate: () => string): Promise<string> {
@@ -137,8 +135,8 @@ export class DataDirectory {
   }
 
   /**
-   * The node's private key; made by `generate` and kept when there is none yet, which a node that is somebody already
-   * must not be: its peers know it by its key.
+   * Returns the node's private key, generating and storing one if there is none.
+   * @param mustExist set for an existing member, whose peers identify it by its key
    * @throws {StorageError} `DIRECTORY_UNUSABLE`, `NO_SPACE`, `IO`
    */
   async privateKey(generate: () => Promise<Uint8Array>, mustExist: boolean, log?: Logger): Promise<Uint8Array> {
@@ -161,7 +159,7 @@ export class DataDirectory {
     return key;
   }
 
-  /** Names of what may hold data of a node. An empty directory does not: it may be where a volume is mounted. */
+  /** Lists the subdirectories that may hold node data. Empty ones are ignored, because they may be mount points. */
   async #data(): Promise<string[]> {
     const names = (await this.#disk.list(this.path)).filter((name) =>
       /^(log|snapshots|engine(\..*)?|damaged-.*|before-recovery-.*)$/.test(name),
@@ -172,7 +170,7 @@ export class DataDirectory {
     return names.filter((_, number) => !isEmpty[number]).sort();
   }
 
-  /** Whether it is still in use by this process alone. @throws {StorageError} `DIRECTORY_UNUSABLE` */
+  /** Checks that this process still holds the lock. @throws {StorageError} `DIRECTORY_UNUSABLE` */
   async checkLock(): Promise<void> {
     await this.#lock?.check();
   }

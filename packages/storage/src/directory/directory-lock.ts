@@ -6,25 +6,24 @@ import { decodeHolder, type LockHolder } from './lock-holder.ts';
 import { LOCK_FILE, lockBySystem } from './system-lock.ts';
 
 const LOCK_DIRECTORY = 'lock';
-/** Keeps the threads of one process apart; whoever has it asks for the other. */
+/** Excludes other threads of this process. Only its holder tries the lock between processes. */
 const IN_PROCESS = 'in-process';
-/** Keeps processes apart, and is never asked for by a process that has it: see `lockBySystem`. */
+/** Excludes other processes. A process that tried to take it twice would lose it: see `lockBySystem`. */
 const BETWEEN_PROCESSES = 'between-processes';
 const HOLDER_FILE = 'holder';
 const NOTE = 'do not remove this directory: the lock is released automatically';
 
-/** A directory that is the caller's alone. */
+/** An exclusive lock on a directory. */
 export interface DirectoryLock {
   /**
-   * Whether it is still. A lock is on files: whoever removes them lets in the next that asks.
-   * @throws {StorageError} `DIRECTORY_UNUSABLE` when they are gone, or others
+   * Checks that the lock is still effective. Removing its files would let another process acquire it.
+   * @throws {StorageError} `DIRECTORY_UNUSABLE` if the files were removed or replaced
    */
   check(): Promise<void>;
-  /** Gives it back. */
   release(): Promise<void>;
   /**
-   * Gives it back and leaves nothing of it: for a directory that people copy and compare. Of two that ask in that very
-   * moment both may get it, so it is nothing for a directory where that would cost data.
+   * Releases the lock and deletes its files, for directories that users copy and compare. Two processes that try to
+   * lock at that moment may both succeed, so do not use it where that could lose data.
    */
   remove(): Promise<void>;
 }
@@ -33,17 +32,17 @@ interface HeldLock {
   close(): Promise<void>;
 }
 
-/** Whoever forgets a lock has it still: a database that is collected as garbage would let it go. */
+/** Keeps held locks reachable, because garbage collection would release them. */
 const held = new Set<HeldLock>();
 
 /**
- * Takes a directory for the caller alone: other processes are refused, in other containers too, and whoever asks again in
- * this one. The system takes the lock back when the process ends, so none is ever stale. Nothing else in the directory is
- * read or changed.
+ * Locks a directory against other processes, including those in other containers, and against other callers in this
+ * process. The system releases the lock when the process ends, so it is never stale. Nothing else in the directory is
+ * accessed.
  * @throws {StorageError} `DIRECTORY_LOCKED`, `DIRECTORY_UNUSABLE`, `NO_SPACE`
  */
 export async function acquireLock(directory: string): Promise<DirectoryLock> {
-  // The process notes its locks by name: a directory must have one.
+  // The process tracks its locks by path, so the path must be canonical.
   const path = join(await realpath(directory), LOCK_DIRECTORY);
   const inner = await lockBySystem(join(path, IN_PROCESS));
   if (inner === undefined) throw await lockedError(directory, path);
@@ -76,7 +75,7 @@ class HeldDirectory implements DirectoryLock {
   async check(): Promise<void> {
     const found = await lockedFiles(this.#path).catch((error: unknown) => {
       if (/^(ENOENT|ENOTDIR)$/.test(errnoOf(error))) return undefined;
-      // The system does not say: the files may be there.
+      // After any other error, assume that the files still exist.
       return this.#files;
     });
     if (found === this.#files) return;
@@ -88,7 +87,7 @@ class HeldDirectory implements DirectoryLock {
 
   async remove(): Promise<void> {
     const aside = `${this.#path}-${process.pid}`;
-    // In one step: nobody is to find half of it.
+    // Rename before deleting, so that no process sees a partly removed lock.
     const isMine = await this.check().then(
       () => true,
       () => false,
@@ -100,14 +99,14 @@ class HeldDirectory implements DirectoryLock {
         () => false,
       ));
     await this.release();
-    // Windows renames no directory in which files are open, and removes no file that another has locked meanwhile.
+    // Windows cannot rename a directory with open files. Deleting in place is safe there, because locked files survive.
     const left = isMine && process.platform === 'win32' ? this.#path : undefined;
     const unused = isAside ? aside : left;
     if (unused !== undefined) await rm(unused, { recursive: true, force: true }).catch(() => {});
   }
 
   async release(): Promise<void> {
-    // The note of another, who has the directory now, is not to go.
+    // Keep the holder file if the lock now belongs to another process.
     await this.check().then(
       () => rm(join(this.#path, HOLDER_FILE), { force: true }).catch(() => {}),
       () => {},
@@ -120,7 +119,7 @@ class HeldDirectory implements DirectoryLock {
   }
 }
 
-/** Which files are locked there: device and number tell one from another of the same name. */
+/** Identifies the lock files by device and inode, to detect their replacement. */
 async function lockedFiles(path: string): Promise<string> {
   const files = [IN_PROCESS, BETWEEN_PROCESSES].map((lock) => stat(join(path, lock, LOCK_FILE), { bigint: true }));
   return (await Promise.all(files)).map(({ dev, ino }) => `${dev}:${ino}`).join(' ');
@@ -131,7 +130,7 @@ async function giveBack(lock: HeldLock): Promise<void> {
   await lock.close();
 }
 
-/** For people; nothing depends on it. What cannot be written is left out, rather than told of an earlier holder. */
+/** Records the holder, only for error messages. On failure the file is removed, so that it never names an earlier holder. */
 async function noteHolder(path: string): Promise<void> {
   const holder: LockHolder = { host: hostname(), pid: process.pid, since: new Date().toISOString() };
   const file = join(path, HOLDER_FILE);

@@ -1,4 +1,4 @@
-/** Small JSON files of a data directory, under a checksum: a changed byte must not make the node somebody else. */
+/** Small JSON files in a data directory. They have checksums, so that corruption cannot change the node's identity. */
 import { checksum } from '../bytes/bytes.ts';
 import type { Disk } from '../disk/disk.ts';
 import { errnoOf, StorageError } from '../errors.ts';
@@ -7,8 +7,8 @@ import { readWholeFile, replaceWholeFile } from './whole-file.ts';
 const FORMAT_VERSION = 1;
 
 /**
- * Undefined when there is none. The checksum is looked at first: the version may be what was changed.
- * @param hint what to do when the file is damaged
+ * Returns undefined if the file is missing. The checksum is verified first, because the version may be corrupt too.
+ * @param hint the advice to show if the file is damaged
  * @throws {StorageError} `DIRECTORY_UNUSABLE`, `NEWER_VERSION`
  */
 export async function readJsonFile(
@@ -47,19 +47,18 @@ export async function readJsonFile(
   return fields;
 }
 
-/** After a crash the old file is there or the new one, whole. @throws {StorageError} `NO_SPACE`, `IO` */
+/** Replaces the file atomically and durably. @throws {StorageError} `NO_SPACE`, `IO` */
 export function replaceJsonFile(disk: Disk, directory: string, name: string, fields: object): Promise<void> {
   const body = { formatVersion: FORMAT_VERSION, ...fields };
   const text = JSON.stringify({ ...body, checksum: checksumOf(body) }, null, 2);
   return replaceWholeFile(disk, directory, name, [new TextEncoder().encode(`${text}\n`)]);
 }
 
-/** Of what the file says, in its order: white space and the way a text is escaped may change. */
+/** The checksum covers the parsed fields in order, so whitespace and escaping do not affect it. */
 function checksumOf(body: object): number {
   return checksum(new TextEncoder().encode(JSON.stringify(body)));
 }
 
-/** A file of the data directory is not what it should be. */
 export function unusable(file: string, problem: string, hint: string, cause?: unknown): StorageError {
   return new StorageError({ code: 'DIRECTORY_UNUSABLE', file, problem, hint }, { cause });
 }

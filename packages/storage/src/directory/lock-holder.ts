@@ -1,4 +1,4 @@
-/** Who has a directory. The process id means something on that host, or in that container, only. */
+/** The process that has locked a directory. Its PID is meaningful only on that host or in that container. */
 export interface LockHolder {
   readonly host: string;
   readonly pid: number;
@@ -6,7 +6,7 @@ export interface LockHolder {
   readonly since: string;
 }
 
-/** What a lock's `holder` file says. Undefined when it is not whole: it is written after the lock was taken. */
+/** Parses a lock's `holder` file. Undefined if it is incomplete, since it is written after the lock is taken. */
 export function decodeHolder(text: string): LockHolder | undefined {
   let value: unknown;
   try {

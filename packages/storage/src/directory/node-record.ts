@@ -2,11 +2,11 @@ import type { Disk } from '../disk/disk.ts';
 import { readJsonFile, replaceJsonFile, unusable } from './json-file.ts';
 
 export const NODE_FILE = 'node.json';
-/** What to do when it is lost or damaged. */
+/** The advice shown if `node.json` is lost or damaged. */
 export const RESTORE_RECORD =
   'nothing was changed. Restore this file from a copy of the directory, or move the directory aside and join again';
 
-/** A member as a node was told of it. */
+/** A cluster member, as last known to this node. */
 export interface KnownMember {
   readonly nodeId: number;
   readonly peerId: string;
@@ -15,15 +15,15 @@ export interface KnownMember {
   readonly name: string;
 }
 
-/** One of the nodes that begin a cluster together, as its first state names it. */
+/** A node that bootstraps the cluster, as recorded in the initial state. */
 export interface Founder extends KnownMember {
-  /** Of its data directory: an emptied one is another node. */
+  /** Identifies the member's data directory. A wiped directory counts as a different node. */
   readonly nonce: string;
   /** The newest version of the state machine it can run. */
   readonly machineVersion: number;
 }
 
-/** What a node is, kept in `node.json`. A restart needs nothing else. */
+/** A node's identity and settings, stored in `node.json`. A restart needs no other configuration. */
 export interface NodeRecord {
   readonly clusterId: string;
   /** Raised by every recovery from a lost quorum. Default 0. */
@@ -37,27 +37,27 @@ export interface NodeRecord {
   };
   readonly nodeId: number;
   readonly name: string;
-  /** Random, made with the directory: a wiped directory is another node. */
+  /** A random ID of the data directory. A wiped directory counts as a different node. */
   readonly nonce: string;
   readonly shards: number;
   readonly backend: string;
-  /** `host:port` it listens on, and under which others reach it. */
+  /** The `host:port` to listen on. `advertise` is the address at which peers reach this node. */
   readonly listen: string;
   readonly advertise: string | null;
   /** Raised at every start. */
   readonly bootCounter: number;
   /** `bootCounter` of the last start that ruled out running members older than 0.6.0. Earlier releases do not raise it. */
   readonly peersCheckedBoot?: number;
-  /** False until the log was made: only then may a missing log be made. */
+  /** False until the log has been created. After that, a missing log must not be recreated. */
   readonly hasLog: boolean;
-  /** The members it knew last, and the log index of that configuration: whom it asks when its own data is lost. */
+  /** The last known members, as of log index `configurationIndex`. The node contacts them if its data is lost. */
   readonly members: readonly KnownMember[];
   readonly configurationIndex: number;
-  /** Other addresses at which members were found, the newest last: one of them may be right again. */
+  /** Other addresses at which members were found, newest last. They may become valid again. */
   readonly addresses?: readonly string[];
-  /** It has been started with the cluster's token: without it, it would serve its own machine only. */
+  /** The node has run with the cluster's token. Restarted without it, the node would serve only its own machine. */
   readonly hasToken?: boolean;
-  /** With whom this node founds the cluster, itself included. Only until the log, which begins with them, was made. */
+  /** The initial members, including this node. Kept only until the log, which begins with them, has been created. */
   readonly founders?: readonly Founder[];
 }
 
@@ -68,7 +68,7 @@ export async function readNodeRecord(disk: Disk, directory: string): Promise<Nod
   throw unusable(`${directory}/${NODE_FILE}`, 'missing or invalid fields', RESTORE_RECORD);
 }
 
-/** Replaces `node.json`: after a crash the old one is there or the new one, whole. @throws {StorageError} `NO_SPACE`, `IO` */
+/** Replaces `node.json` atomically and durably. @throws {StorageError} `NO_SPACE`, `IO` */
 export function writeNodeRecord(disk: Disk, directory: string, record: NodeRecord): Promise<void> {
   return replaceJsonFile(disk, directory, NODE_FILE, record);
 }

@@ -1,11 +1,11 @@
 /**
- * A node whose data is lost takes its own place in the cluster under a new id. The steps are written down in
- * `replacement.json`, so that a start after a crash goes on where the last one was.
+ * A node that has lost its data rejoins the cluster under a new ID. `replacement.json` records the progress, so that
+ * the replacement resumes after a crash.
  *
- * 1. _begun_: what is wrong, and the nonce under which the cluster is asked. Nothing was moved.
- * 2. _granted_: the cluster has given a new id. From here on the old data is never used again.
- * 3. The old data is moved aside, inside the data directory; nothing is deleted.
- * 4. `node.json` says who the node is now, and `replacement.json` goes.
+ * 1. The problem and the nonce for the join request are recorded. No data has moved.
+ * 2. The cluster grants a new ID. From here on, the old data is never used.
+ * 3. The old data moves to a subdirectory. Nothing is deleted.
+ * 4. `node.json` gets the new identity, and `replacement.json` is removed.
  */
 
 import type { Disk } from '../disk/disk.ts';
@@ -16,7 +16,7 @@ import { readWholeFile, replaceWholeFile } from './whole-file.ts';
 
 const FILE = 'replacement.json';
 const BEGIN_ANEW = 'move the data directory aside, then start with an empty one and --join';
-/** What is moved aside. `node.json` is copied: until the new one is there, the directory stays a known node's. */
+/** The files to move aside. `node.json` is copied instead, so that the directory always has an identity. */
 const DATA = [
   'log',
   'engine',
@@ -29,26 +29,26 @@ const DATA = [
 ] as const;
 
 export interface Replacement {
-  /** `damaged`: this disk shows it itself, at each start. `rolled-back`: only the peers know, and have said so. */
+  /** `damaged` is detected locally at each start. `rolled-back` is known only because peers have reported it. */
   readonly cause: 'damaged' | 'rolled-back';
-  /** What is wrong, for people. */
+  /** A description for operators. */
   readonly problem: string;
-  /** Of the node that comes. The cluster gives one nonce one id, however often it is asked. */
+  /** The new node's nonce. The cluster always grants the same ID for the same nonce. */
   readonly nonce: string;
   /** Directory inside the data directory that takes the old data. */
   readonly aside: string;
-  /** Who the node is from then on; null until the cluster has said so. */
+  /** The node's new identity, or null until the cluster has granted it. */
   readonly granted: NodeRecord | null;
 }
 
-/** Undefined when none is under way. @throws {StorageError} `DIRECTORY_UNUSABLE`, `NEWER_VERSION` */
+/** Undefined if no replacement is in progress. @throws {StorageError} `DIRECTORY_UNUSABLE`, `NEWER_VERSION` */
 export async function readReplacement(disk: Disk, directory: string): Promise<Replacement | undefined> {
   const value = (await readJsonFile(disk, directory, FILE, BEGIN_ANEW)) as Partial<Replacement> | undefined;
   if (value === undefined || isReplacement(value)) return value;
   throw unusable(`${directory}/${FILE}`, 'missing or invalid fields', BEGIN_ANEW);
 }
 
-/** Writes down that the data is lost. What was begun for the same cause before goes on under its nonce. */
+/** Records that the data is lost. An unfinished replacement with the same cause resumes with its original nonce. */
 export async function beginReplacement(
   disk: Disk,
   directory: string,
@@ -60,7 +60,7 @@ export async function beginReplacement(
   return write(disk, directory, { cause, problem, nonce, aside, granted: null });
 }
 
-/** The cluster has given the node a new id. */
+/** Records the new identity that the cluster has granted. */
 export function grantReplacement(
   disk: Disk,
   directory: string,
@@ -70,10 +70,7 @@ export function grantReplacement(
   return write(disk, directory, { ...begun, granted });
 }
 
-/**
- * Moves the old data aside and makes the directory that of the new node. Every step may be taken again.
- * @returns who the node is now
- */
+/** Moves the old data aside, then stores and returns the new identity. Every step is idempotent. */
 export async function completeReplacement(
   disk: Disk,
   directory: string,
@@ -95,7 +92,7 @@ export async function completeReplacement(
   return granted;
 }
 
-/** It is over, or not needed after all. */
+/** Removes the record of a finished or unnecessary replacement. */
 export async function dropReplacement(disk: Disk, directory: string): Promise<void> {
   await disk.remove(`${directory}/${FILE}`);
   await disk.syncDirectory(directory);
@@ -106,7 +103,7 @@ async function write(disk: Disk, directory: string, replacement: Replacement): P
   return replacement;
 }
 
-/** `damaged-20260131T235959Z`, with a number behind it if that is taken. */
+/** Returns a name like `damaged-20260131T235959Z`, with a numeric suffix if that is taken. */
 function unusedName(taken: readonly string[], wallMs: number): string {
   const name = `damaged-${new Date(wallMs).toISOString().replace(/[-:]|\.\d+/g, '')}`;
   for (let number = 1; ; number += 1) {
@@ -120,7 +117,7 @@ function isReplacement(value: Partial<Replacement>): value is Replacement {
   return (
     (cause === 'damaged' || cause === 'rolled-back') &&
     [problem, nonce].every((text) => typeof text === 'string' && text !== '') &&
-    // It becomes a path.
+    // `aside` is validated strictly, because it becomes part of a path.
     typeof aside === 'string' &&
     /^damaged-[\w-]+$/.test(aside) &&
     (granted === null || (typeof granted === 'object' && isNodeRecord(granted)))

@@ -6,19 +6,19 @@ import { errnoOfNoRoom, isDamage, isHeldElsewhere, messageOf } from '../engine/l
 import { loadLevelDb } from '../engine/leveldb/load-leveldb.ts';
 import { StorageError } from '../errors.ts';
 
-/** The file that LevelDB locks. It stays for good: a lock on a file that is removed keeps nobody out. */
+/** The file that LevelDB locks. It is never deleted, because a lock on a deleted file excludes nobody. */
 export const LOCK_FILE = 'LOCK';
 const ATTEMPTS = 3;
 
 /**
- * A lock that the operating system keeps for a process, and takes back when that ends, however it ends: Node.js has
- * none of its own. LevelDB locks its directory (`fcntl`, on Windows an unshared file) before it reads anything there, and
- * notes in the process, for all its threads, what it has locked. So this is a database that nothing is ever put into.
+ * Takes an operating system lock, which is released however the process ends. Node.js has no such API, so this opens an
+ * empty LevelDB database. LevelDB locks its directory before reading it (with `fcntl`, or an unshared file on Windows),
+ * and tracks its locks across all threads of the process.
  *
- * To be refused by the own process costs that process its lock, in the eyes of others: the file is opened for the
- * attempt and closed again, and with any of its files closed a process loses the locks on it (`fcntl(2)`).
+ * A refused attempt by the holding process releases the lock for other processes: the attempt opens and closes the
+ * file, and closing any descriptor drops the process's locks on that file (`fcntl(2)`).
  *
- * @returns what holds it until it is closed; undefined when another has it
+ * @returns a database that holds the lock until closed, or undefined if the lock is taken
  * @throws {StorageError} `NO_SPACE`, `DIRECTORY_UNUSABLE`, `NOT_SUPPORTED`
  */
 export async function lockBySystem(directory: string): Promise<ClassicLevel | undefined> {
@@ -32,7 +32,7 @@ export async function lockBySystem(directory: string): Promise<ClassicLevel | un
       await database.open();
       return database;
     } catch (error) {
-      // abstract-level says that it is not open; the cause says why.
+      // abstract-level wraps the real error in a generic "not open" error.
       const cause = error instanceof Error && error.cause !== undefined ? error.cause : error;
       if (isHeldElsewhere(cause)) return undefined;
       if (attempt === ATTEMPTS || !isDamage(cause)) throw unusable(directory, 'cannot acquire the lock', cause);
@@ -41,7 +41,7 @@ export async function lockBySystem(directory: string): Promise<ClassicLevel | un
   }
 }
 
-/** Of what another holds nothing goes that it needs: it holds a file that stays, and never reads the others again. */
+/** Safe even if another process holds the lock: the lock file stays, and a holder never rereads the other files. */
 async function emptyDatabase(directory: string): Promise<void> {
   for (const name of await readdir(directory)) {
     if (name !== LOCK_FILE) await rm(join(directory, name), { recursive: true, force: true });

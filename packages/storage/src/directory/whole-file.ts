@@ -1,8 +1,8 @@
-/** Small files that are replaced as a whole: after a crash the old one is there or the new one, never a part. */
+/** Small files that are replaced atomically: a crash leaves either the old or the new contents. */
 import type { Disk } from '../disk/disk.ts';
 import { errnoOf, isNoSpace, StorageError } from '../errors.ts';
 
-/** Undefined when there is none. Other errors are the disk's own. */
+/** Returns undefined if the file is missing. Other disk errors are thrown unchanged. */
 export async function readWholeFile(disk: Disk, path: string): Promise<Uint8Array | undefined> {
   const file = await disk.open(path, { readOnly: true }).catch((error: unknown) => {
     if (errnoOf(error) === 'ENOENT') return undefined;

@@ -1,13 +1,13 @@
 /**
- * A file that only takes room, kept for the moment when the disk is really full: then it is removed, and what must be
- * written after all (the next log file, a start) has room. It takes no part in anything else.
+ * The ballast is a file that only reserves disk space. It is removed when the disk is full, so that the node can still
+ * create its next log segment or start up.
  */
 
 import { errnoOf } from '../errors.ts';
 import type { Disk } from './disk.ts';
 
 const FILE = 'ballast';
-/** What a start needs: the first file of the log, and room in which the engine puts its files in order. */
+/** The space needed at startup, for the first log segment and the storage engine's recovery. */
 const START_BYTES = 8 * 1_048_576;
 
 /** Enough for the next file of the log, and for a start. */
@@ -27,12 +27,12 @@ export class Ballast {
     this.sizeBytes = sizeBytes;
   }
 
-  /** Whether it takes its room. */
+  /** Whether the space is currently reserved. */
   get isHeld(): boolean {
     return this.#isHeld;
   }
 
-  /** Takes the room, unless a whole file of an earlier run does. Resolves without it when there is none after all. */
+  /** Allocates the file, unless an earlier run did. If that fails, it resolves with `isHeld` false. */
   async hold(): Promise<void> {
     const path = `${this.#directory}/${FILE}`;
     try {
@@ -48,14 +48,13 @@ export class Ballast {
     }
   }
 
-  /** Gives the room back. */
   async release(): Promise<void> {
     this.#isHeld = false;
     await this.#disk.remove(`${this.#directory}/${FILE}`).catch(() => {});
   }
 }
 
-/** Before a start: gives the ballast back when the disk has no room even for that. */
+/** Removes the ballast if the disk has too little free space for startup. */
 export async function makeRoomToStart(disk: Disk, directory: string): Promise<void> {
   const { freeBytes } = await disk.space(directory).catch((error: unknown) => {
     if (errnoOf(error) === 'ENOENT') return { freeBytes: Number.POSITIVE_INFINITY };

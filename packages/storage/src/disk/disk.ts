@@ -3,20 +3,17 @@
  * simulated disk can lose, tear and delay what was not yet synced.
  */
 export interface Disk {
-  /**
-   * Opens a file for reading and writing; creates it when `create` is given. With `readOnly` only for reading: also where
-   * nothing may be written.
-   */
+  /** Opens a file for reading and writing, creating it if `create` is set. `readOnly` also works without write access. */
   open(path: string, options: OpenOptions): Promise<DiskFile>;
   /** Names in a directory, in no order; empty when the directory does not exist. */
   list(directory: string): Promise<string[]>;
-  /** Makes a directory and its parents, for the owner only; one that is there is no error. */
+  /** Creates a directory and its parents with owner-only permissions. Succeeds if it exists. */
   makeDirectory(directory: string): Promise<void>;
   /** Durable only after `syncDirectory` of the parent. */
   rename(from: string, to: string): Promise<void>;
-  /** Removes a file or a whole directory; one that is not there is no error. */
+  /** Removes a file or a whole directory. Succeeds if it is missing. */
   remove(path: string): Promise<void>;
-  /** How much room there is where `directory` lies,. */
+  /** The free space on the file system that holds `directory`. */
   space(directory: string): Promise<DiskSpace>;
   /** Makes creations, renames and removals inside `directory` durable. */
   syncDirectory(directory: string): Promise<void>;
@@ -25,7 +22,7 @@ export interface Disk {
 export type OpenOptions = { readonly create: boolean; readonly readOnly?: false } | { readonly readOnly: true };
 
 export interface DiskSpace {
-  /** As far as this process may use it. */
+  /** The space available to this process. */
   readonly freeBytes: number;
 }
 
@@ -37,11 +34,11 @@ export interface DiskFile {
   writeSync(parts: readonly Uint8Array[], position: number): void;
   /** Reads up to `target.length` bytes; returns how many there were. */
   readSync(target: Uint8Array, position: number): number;
-  /** As `readSync`, without holding up the event loop: for bulk. */
+  /** Like `readSync`, but does not block the event loop. Use it for bulk reads. */
   read(target: Uint8Array, position: number): Promise<number>;
   /** Makes all that was written durable (fdatasync). After a failure the file must not be written again. */
   sync(): Promise<void>;
-  /** Makes a new file `sizeBytes` long, really written with zeros, and durable: later syncs need not touch metadata. */
+  /** Fills a new file with `sizeBytes` of zeros, durably, so that later syncs need not update metadata. */
   allocate(sizeBytes: number): Promise<void>;
   truncate(sizeBytes: number): Promise<void>;
   sizeBytes(): Promise<number>;

@@ -1,15 +1,15 @@
-/** How much room a file system has: Node.js tells blocks, but before version 26 not always how large one is. */
+/** Measures free disk space. Node.js reports it in blocks, but before version 26 not always with the right block size. */
 import { execFile } from 'node:child_process';
 import type { StatsFs } from 'node:fs';
 import { statfs } from 'node:fs/promises';
 
-/** `FUSE_SUPER_MAGIC`: file systems of programs, such as the one that Docker Desktop shares with its machine. */
+/** `FUSE_SUPER_MAGIC`: user-space file systems, such as Docker Desktop's shared folders. */
 const FUSE = 0x65_73_55_46;
 const DF_TIMEOUT_MS = 5_000;
 
-/** What is asked of the system; tests bring their own. */
+/** System access, which tests replace. */
 export interface SpacePorts {
-  /** `frsize`, where it is told, is the size of the blocks that are counted. */
+  /** `frsize`, if present, is the unit of the block counts. */
   readonly statfs: (
     path: string,
   ) => Promise<Pick<StatsFs, 'type' | 'bsize' | 'blocks' | 'bavail'> & { frsize?: number }>;
@@ -28,8 +28,8 @@ const system: SpacePorts = {
 };
 
 /**
- * Blocks are counted in `frsize`; `bsize` is what is best read at once. They are one number nearly everywhere, but for
- * file systems of programs: there `bsize` may be 256 times as large. So `df` is asked there, once for each directory.
+ * Blocks are counted in `frsize`, whereas `bsize` is the preferred I/O size. They are usually equal, but on FUSE
+ * `bsize` may be 256 times larger. There, a missing `frsize` is derived from `df`, once per directory.
  */
 export class FreeSpace {
   readonly #ports: SpacePorts;
@@ -39,7 +39,7 @@ export class FreeSpace {
     this.#ports = ports;
   }
 
-  /** Bytes that this process may still use where `directory` lies. */
+  /** The bytes available to this process on the file system that holds `directory`. */
   async freeBytes(directory: string): Promise<number> {
     const { type, bsize, frsize, blocks, bavail } = await this.#ports.statfs(directory);
     if (frsize !== undefined && frsize > 0) return bavail * frsize;
@@ -52,11 +52,11 @@ export class FreeSpace {
     return bavail * (await blockSize);
   }
 
-  /** The size of all blocks by `df`, over their number. Where there is no `df`, `bsize` is the best guess. */
+  /** Divides the total size from `df` by the block count. Falls back to `bsize` without `df`. */
   async #askBlockSize(directory: string, blocks: number, bsize: number): Promise<number> {
     const text = await this.#ports.df(directory).catch(() => '');
     const kibibytes = Number(/^.*\s(\d+)\s+\d+\s+-?\d+\s+\S+\s+\/.*$/m.exec(text)?.[1]);
-    // Both are rounded: a block has a power of two.
+    // Both inputs are rounded, and a block size is a power of two.
     const size = 2 ** Math.round(Math.log2((kibibytes * 1_024) / blocks));
     return Number.isFinite(size) && size > 0 && size <= bsize ? size : bsize;
   }

@@ -2,13 +2,13 @@ import { mkdir, stat } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { errnoOf } from '../errors.ts';
 
-/** Owner only: what lies below is everyone's sessions. */
+/** Owner only, because these directories hold all users' sessions. */
 const MODE = 0o700;
 
 /**
- * Makes a directory and those above it that are missing. Node 20's own `mkdir` with `recursive` asks for ever where a
- * directory is there and none can be made in it (`/proc`), and tells ENOENT of what cannot be written.
- * @throws what the system said of the directory that could not be made
+ * Creates a directory and its missing parents. Node 20's recursive `mkdir` loops forever under a parent such as
+ * `/proc`, and reports ENOENT for unwritable locations.
+ * @throws the system's error for the directory that could not be created
  */
 export async function makeDirectories(directory: string): Promise<void> {
   try {
@@ -22,7 +22,7 @@ export async function makeDirectories(directory: string): Promise<void> {
   }
 }
 
-/** Somebody else may have made it meanwhile. */
+/** Tolerates concurrent creation of the same directory. */
 async function makeOne(directory: string): Promise<void> {
   try {
     await mkdir(directory, { mode: MODE });

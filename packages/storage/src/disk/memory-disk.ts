@@ -22,9 +22,9 @@ export interface MemoryDiskOptions {
   readonly fault?: (operation: DiskOperation, path: string) => string | undefined;
   /** Called for every asynchronous operation; it takes as long as the promise. Default: it is done at once. */
   readonly delay?: (operation: DiskOperation, path: string) => Promise<void> | undefined;
-  /** Asked before room is taken: true makes it fail with `ENOSPC`. What has its room already can be written. */
+  /** Called before a file grows. True causes `ENOSPC`. Space that is already allocated stays writable. */
   readonly isFull?: (sizeBytes: number) => boolean;
-  /** Room that is left. Default: a lot, none while it is full. */
+  /** Default: practically unlimited, or 0 while the disk is full. */
   readonly freeBytes?: () => number;
 }
 
@@ -49,7 +49,7 @@ export class MemoryDisk implements Disk {
   #directories = new Set<string>();
   #changes: DirectoryChange[] = [];
   readonly #options: MemoryDiskOptions;
-  /** Grows with every crash; handles of an earlier life do nothing any more. */
+  /** Incremented at every crash, which invalidates the handles of earlier incarnations. */
   #life = 0;
 
   constructor(options: MemoryDiskOptions = {}) {
@@ -57,8 +57,8 @@ export class MemoryDisk implements Disk {
   }
 
   /**
-   * Cuts the power. Of what was not synced, `random` (0 <= r < 1) decides sector by sector what survives. Handles
-   * opened before are dead: their writes fail, and what was under way never ends.
+   * Simulates a power cut. `random` (0 <= r < 1) decides which unsynced sectors survive. Existing handles become
+   * invalid: their writes fail, and their in-flight operations never complete.
    */
   crash(random: () => number): void {
     this.#life += 1;
@@ -68,8 +68,9 @@ export class MemoryDisk implements Disk {
   }
 
   /**
-   * What a power cut could leave now. The disk itself stays as it is.
-   * @param survives whether all that is unsynced in a directory is kept, or all is lost; undefined: `random` decides
+   * Returns a state that a power cut could leave now, without changing the disk.
+   * @param survives whether a directory keeps (true) or loses (false) all unsynced data. If undefined, `random`
+   *   decides.
    */
   copyAfterCrash(random: () => number, survives: (directory: string) => boolean | undefined): DiskCopy {
     const [files, directories] = [this.#files, this.#directories];
@@ -90,22 +91,19 @@ export class MemoryDisk implements Disk {
     return copy;
   }
 
-  /**
-   * Ends the process and leaves the power on: what it wrote stays readable, and what it did not sync may still be lost
-   * when the power is cut later.
-   */
+  /** Simulates a process kill. Unsynced writes stay readable, but a later power cut may still lose them. */
   kill(): void {
     this.#life += 1;
   }
 
-  /** What is stored now, for `restore`: an old copy of the disk. */
+  /** Copies the current contents, for `restore`. */
   copy(): DiskCopy {
     const files = new Map<string, Uint8Array>();
     for (const path of this.#files.keys()) files.set(path, this.contents(path));
     return { files, directories: new Set(this.#directories) };
   }
 
-  /** Puts an old copy in place of all that is there, durably. Handles opened before are dead. */
+  /** Durably replaces all contents with a copy. Existing handles become invalid. */
   restore({ files, directories }: DiskCopy): void {
     this.#life += 1;
     this.#changes = [];
@@ -116,12 +114,11 @@ export class MemoryDisk implements Disk {
       this.#files.set(path, { ...newInode(), bytes: bytes.slice(), size: bytes.length });
   }
 
-  /** The paths of all files. */
   paths(): string[] {
     return [...this.#files.keys()];
   }
 
-  /** Changes stored bytes behind everyone's back, as bit rot does; durable. */
+  /** Simulates bit rot by silently and durably changing a stored byte. */
   corrupt(path: string, position: number, mask = 0xff): void {
     const inode = this.#inode(path);
     if (position >= inode.size) throw new RangeError(`${path} has ${inode.size} bytes`);
@@ -134,7 +131,7 @@ export class MemoryDisk implements Disk {
     return inode.bytes.slice(0, inode.size);
   }
 
-  /** The disk as one process sees it. After the next crash nothing that this process does has an effect or an end. */
+  /** The disk as one process sees it. After the next crash, its operations have no effect and never complete. */
   mount(): Disk {
     const life = this.#life;
     return {
@@ -146,7 +143,7 @@ export class MemoryDisk implements Disk {
       remove: (path) => this.#run(life, 'remove', path, () => this.#remove(path)),
       space: (directory) => this.#run(life, 'space', directory, () => ({ freeBytes: this.#freeBytes() })),
       syncDirectory: (directory) => {
-        // Only what was done before the call is promised.
+        // A sync covers only the changes made before the call.
         const covered = new Set(this.#changes);
         const isLeft = (change: DirectoryChange) => !covered.has(change) || change.directory !== directory;
         return this.#run(life, 'syncDirectory', directory, () => {
@@ -178,7 +175,7 @@ export class MemoryDisk implements Disk {
     return this.mount().syncDirectory(directory);
   }
 
-  /** Directory changes reach the journal in order: some last ones are lost, per directory. */
+  /** Directory changes reach the journal in order, so each directory loses only its newest ones. */
   #revertChanges(lostOf: (directory: string, count: number) => number): void {
     const lost = new Map<string, number>();
     for (const { directory } of this.#changes) lost.set(directory, (lost.get(directory) ?? 0) + 1);
@@ -290,7 +287,7 @@ export class MemoryDisk implements Disk {
     return isFull?.(1) === true ? 0 : Number.MAX_SAFE_INTEGER;
   }
 
-  /** Does an asynchronous operation of one life. In a later life it never ends: nobody is left to hear of it. */
+  /** Runs an asynchronous operation. If its process has crashed, the operation never completes. */
   async #run<T>(life: number, operation: DiskOperation, path: string, effect: () => T): Promise<T> {
     if (life !== this.#life) return never();
     this.#fault(operation, path);

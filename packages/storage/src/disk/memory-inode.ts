@@ -1,9 +1,9 @@
-/** One file of a disk in memory, with what a power cut may bring back of it. */
+/** A file on the in-memory disk, with the undo data needed to simulate a power cut. */
 
-/** What a disk tears and loses as a whole. */
+/** The unit that a disk writes or loses atomically. */
 const SECTOR_BYTES = 512;
 
-/** Old contents of sectors, by number: what a crash may bring back. */
+/** The previous contents of sectors, by number, to which a crash may revert them. */
 type Undo = Map<number, Uint8Array>;
 
 export interface Inode {
@@ -11,11 +11,11 @@ export interface Inode {
   size: number;
   /** The size a crash may bring back; undefined while the size is durable. */
   undoSize: number | undefined;
-  /** Written since the last sync began. */
+  /** Sectors written since the last sync began. */
   undo: Undo;
-  /** Written before syncs that are running, oldest first. */
+  /** Sectors covered by each in-flight sync, oldest first. */
   syncing: Undo[];
-  /** Written before a sync that failed. */
+  /** Sectors covered by syncs that failed. */
   undecided: Undo[];
 }
 
@@ -56,7 +56,7 @@ function zeroAfter(inode: Inode, size: number): void {
   inode.bytes.fill(0, size, inode.size);
 }
 
-/** A sync promises only what was written before it began. */
+/** A sync covers only the writes made before it began. */
 export function beginSync(inode: Inode): { succeed: () => void; fail: () => void } {
   const covered = inode.undo;
   const sizeCovered = inode.size;
@@ -64,7 +64,7 @@ export function beginSync(inode: Inode): { succeed: () => void; fail: () => void
   inode.syncing.push(covered);
   return {
     succeed: () => {
-      // All that was written before is durable, also what an earlier sync still works on.
+      // All earlier writes are durable now, including those of earlier syncs still in flight.
       const earlier = inode.syncing.splice(0, inode.syncing.indexOf(covered) + 1);
       // A sector that a failed sync left undecided, and that was written again since, is decided now.
       for (const undo of earlier) for (const sector of undo.keys()) forget(inode.undecided, sector);
@@ -72,7 +72,7 @@ export function beginSync(inode: Inode): { succeed: () => void; fail: () => void
       else if (inode.undoSize !== undefined) inode.undoSize = Math.min(sizeCovered, inode.size);
     },
     fail: () => {
-      // The system takes these sectors for clean now: no later sync writes them ("fsyncgate").
+      // The kernel now marks these sectors clean, so no later sync writes them ("fsyncgate").
       if (!inode.syncing.includes(covered)) return;
       inode.syncing = inode.syncing.filter((undo) => undo !== covered);
       inode.undecided.push(covered);
@@ -99,7 +99,7 @@ export function truncate(inode: Inode, sizeBytes: number): void {
   inode.size = sizeBytes;
 }
 
-/** Decides what of a file's unsynced state survives. */
+/** Simulates a power cut by randomly reverting the file's unsynced sectors and size. */
 export function tear(inode: Inode, random: () => number): void {
   // Newest first, so that each sector ends in one of the states it has really been in.
   for (const undo of [inode.undo, ...inode.syncing.reverse(), ...inode.undecided.reverse()]) {

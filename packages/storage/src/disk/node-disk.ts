@@ -7,16 +7,16 @@ import { FreeSpace } from './free-space.ts';
 import { makeDirectories } from './make-directories.ts';
 
 /**
- * Writes up to this size are copied together and handed over in one plain write: measured 8 µs instead of 19 µs for
- * 130 parts of 300 B, and equal for three parts of 38 KiB. Above it, gathering without a copy wins.
+ * Writes up to this size are copied into one buffer: 8 µs instead of 19 µs for 130 parts of 300 B, and break-even at
+ * three parts of 38 KiB. Larger ones are faster with `writev`.
  */
 const COPY_SIZE_BYTES_MAX = 65_536;
-/** Written in one piece while a file is allocated: few enough that a log fsync beside it is not held up. */
+/** The unit of preallocation, small enough not to delay a concurrent fsync of the log. */
 const ZEROS = new Uint8Array(1_048_576);
 
-/** Windows opens no directory to sync it, or refuses the sync. NTFS keeps a journal of names itself. */
+/** The errors with which Windows refuses to open or sync a directory. NTFS journals directory changes anyway. */
 const NO_DIRECTORY_SYNC = ['EPERM', 'EISDIR', 'EACCES', 'EINVAL'];
-/** On Windows others, such as a virus scanner, may have a new file open for a moment: until then it cannot be renamed. */
+/** The errors of a rename on Windows while another program, such as a virus scanner, briefly has the file open. */
 const HELD_BY_OTHERS = ['EPERM', 'EACCES', 'EBUSY'];
 const RENAME_PAUSES_MS = [10, 20, 50, 100, 200, 500, 1_000];
 const DESCRIPTOR_PAUSE_MS = 50;
@@ -35,7 +35,7 @@ export async function withDescriptor<T>(call: () => Promise<T>, waitMs = DESCRIP
   }
 }
 
-/** What differs between systems; tests bring another one. */
+/** Platform-specific operations, which tests replace. */
 export interface DiskSystem {
   readonly platform: NodeJS.Platform;
   readonly openDirectory: (path: string) => Promise<{ sync(): Promise<void>; close(): Promise<void> }>;
@@ -78,7 +78,7 @@ export class NodeDisk implements Disk {
 
   async makeDirectory(directory: string): Promise<void> {
     await makeDirectories(directory);
-    // The new name must survive a power cut as much as what will be put into it.
+    // The directory's own entry must be as durable as its future contents.
     await this.syncDirectory(join(directory, '..'));
   }
 
@@ -107,7 +107,7 @@ export class NodeDisk implements Disk {
   async syncDirectory(directory: string): Promise<void> {
     const { platform, openDirectory } = this.#system;
     try {
-      // Without a limit, because the log cannot go on after a failed sync.
+      // Wait indefinitely for a descriptor, because a failed sync is fatal to the log.
       const handle = await withDescriptor(() => openDirectory(directory), Number.POSITIVE_INFINITY);
       try {
         await handle.sync();
@@ -126,7 +126,7 @@ function flagsOf(options: OpenOptions): number {
 }
 
 class NodeFile implements DiskFile {
-  /** -1 once it is closed: the number may then be another file's. */
+  /** Set to -1 on close, because the system may reuse the descriptor. */
   #fd: number;
   #scratch: Uint8Array | undefined;
 
@@ -170,7 +170,7 @@ class NodeFile implements DiskFile {
       let written = this.#progress(fs.writevSync(this.#open(), rest as Uint8Array[], position + done));
       done += written;
       if (done >= size) return;
-      // A short write: go on in the middle of the part it stopped in.
+      // After a short write, resume inside the partly written part.
       let skip = 0;
       while (written >= (rest[skip]?.length ?? Number.POSITIVE_INFINITY)) written -= rest[skip++]?.length ?? 0;
       const [first, ...others] = rest.slice(skip);
@@ -178,7 +178,7 @@ class NodeFile implements DiskFile {
     }
   }
 
-  /** A write that takes nothing would loop for ever. */
+  /** Treats a zero-byte write as an error, because retrying it could loop forever. */
   #progress(written: number): number {
     if (written === 0) throw Object.assign(new Error('no bytes were written'), { code: 'EIO' });
     return written;
@@ -221,7 +221,7 @@ class NodeFile implements DiskFile {
           error === null ? resolve(this.#progress(written)) : reject(error),
         );
       });
-      // Synced piece by piece, so that the kernel never has a large heap of zeros to write before a log record.
+      // Sync each chunk, so that a log record never waits behind a large backlog of zeros.
       await this.sync();
     }
   }

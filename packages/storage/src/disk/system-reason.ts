@@ -1,4 +1,4 @@
-/** What the system says about a file, without the path that the caller names already. */
+/** Describes a file error. Common ones omit the path, which the caller already shows. */
 export function reasonOf(error: unknown): string {
   const code = error instanceof Error && 'code' in error ? error.code : undefined;
   switch (code) {

@@ -14,7 +14,7 @@ import {
   withEngine,
 } from './under-test.ts';
 
-/** What an open engine gives back. */
+/** Checks reads and writes on an open engine. */
 export function contentChecks(under: EngineUnderTest): readonly EngineCheck[] {
   const check = (name: string, work: (engine: Engine) => Promise<void>): EngineCheck => ({
     name,
@@ -37,7 +37,7 @@ export function contentChecks(under: EngineUnderTest): readonly EngineCheck[] {
   ];
 }
 
-/** Engines may hand out views or buffers. */
+/** Compares only the bytes, because engines may return a Uint8Array or a Buffer. */
 function assertSame(found: Uint8Array | undefined, expected: Uint8Array, what: string): void {
   assert.ok(found !== undefined && Buffer.compare(found, expected) === 0, what);
 }

@@ -10,8 +10,8 @@ const BATCHES = 12;
 const FLIPS = 60;
 
 /**
- * What an engine says when its files were changed behind its back. Damage may pass for a power cut that took the last
- * batches: the log has them. It may never pass for other contents.
+ * Checks an engine whose files were corrupted. It may silently lose the last batches, as in a power cut, because the
+ * Raft log has them. It must never return any other contents.
  */
 export function damageChecks(under: EngineUnderTest): readonly EngineCheck[] {
   return [
@@ -23,7 +23,7 @@ export function damageChecks(under: EngineUnderTest): readonly EngineCheck[] {
   ];
 }
 
-/** A closed store of twelve batches, some behind a checkpoint; undefined for an engine that keeps nothing. */
+/** Creates a closed store with twelve batches, nine of them checkpointed. Undefined if the engine is not persistent. */
 async function filledStore(under: EngineUnderTest): Promise<string | undefined> {
   if (!(await isPermanent(under))) return undefined;
   const location = under.newLocation();
@@ -80,7 +80,7 @@ async function lostFiles(under: EngineUnderTest): Promise<void> {
   }
 }
 
-/** Every file is there, and none has anything in it. */
+/** Truncates every file to zero bytes. */
 async function emptied(under: EngineUnderTest): Promise<void> {
   const store = await filledStore(under);
   if (store === undefined) return;

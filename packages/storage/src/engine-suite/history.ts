@@ -4,10 +4,10 @@ import { join } from 'node:path';
 import type { Engine } from '../engine/engine.ts';
 import { type Contents, del, put } from './under-test.ts';
 
-/** Numbered batches whose effect on the contents is known, and what may happen to the files they are kept in. */
+/** Numbered test batches with known results, and helpers that copy and damage a store's files. */
 const SHARED_KEYS = 3;
 
-/** Batch by batch: a key of its own, keys that every batch rewrites, and now and then a delete of an older one. */
+/** Each batch writes one unique key and all shared keys. Every fourth also deletes an older key. */
 export async function writeBatches(engine: Engine, first: number, last: number): Promise<void> {
   for (let batch = first; batch <= last; batch += 1) {
     const writes = [put(ownKey(batch), textOf(batch, 'own'))];

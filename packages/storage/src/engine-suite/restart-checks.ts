@@ -15,7 +15,7 @@ const CHECKPOINT_AFTER = 5;
 const POWER_CUTS = 12;
 const CHECKPOINTS = 40;
 
-/** What an engine holds when it is opened again. An engine may keep nothing; then it must not say that it does. */
+/** Checks an engine's contents after reopening. An engine that persists nothing must return false from `checkpoint`. */
 export function restartChecks(under: EngineUnderTest): readonly EngineCheck[] {
   return [
     {
@@ -84,7 +84,7 @@ async function writtenMeanwhile(under: EngineUnderTest): Promise<void> {
   assert.deepEqual(await withEngine(under, location, contentsNow), contentsAfter(batch));
 }
 
-/** The files as they are while the process runs are what a killed one leaves. */
+/** Simulates a kill by copying the files of a running engine. */
 async function killed(under: EngineUnderTest): Promise<void> {
   if (!(await isPermanent(under))) return;
   const location = under.newLocation();
@@ -98,7 +98,7 @@ async function killed(under: EngineUnderTest): Promise<void> {
   });
 }
 
-/** A power cut may take from each file what was added since the last checkpoint, in part or wholly. */
+/** A power cut may lose some or all of the bytes appended to each file since the last checkpoint. */
 async function powerCuts(under: EngineUnderTest): Promise<void> {
   if (!(await isPermanent(under))) return;
   const random = randomNumbers(11);
@@ -117,7 +117,7 @@ async function powerCuts(under: EngineUnderTest): Promise<void> {
   });
 }
 
-/** Opens what is left: it holds the contents after some batch from `oldest` on, or is reported as damaged. */
+/** Asserts that the store either has the contents after batch `oldest` or a later one, or reports damage. */
 export async function assertPrefixOrDamaged(
   under: EngineUnderTest,
   location: string,

@@ -60,7 +60,7 @@ export async function contentsOf(snapshot: EngineSnapshot): Promise<Contents> {
   return pairs.map(({ key, value }) => [text(key), text(value)] as const);
 }
 
-/** All that an engine holds now, read as a scan; each key is also looked up. */
+/** Scans the whole engine, and verifies each key with a point lookup. */
 export async function contentsNow(engine: Engine): Promise<Contents> {
   const snapshot = engine.snapshot();
   try {

@@ -12,9 +12,9 @@ const NAME_KEY_BYTES = 32;
 const NAME_KEY_PURPOSE = 'engine names';
 const NOTHING = new Uint8Array(0);
 
-/** What was written between one start, or change of keys, and the next: under a key of its own. */
+/** The period from one start or key rotation to the next. Its records are encrypted with their own derived key. */
 export interface Epoch {
-  /** From 1; stands in every record. */
+  /** Starts at 1, and is stored in every record. */
   readonly number: number;
   readonly keyId: string;
   readonly sealer: Sealer;
@@ -32,8 +32,9 @@ interface Contents {
 }
 
 /**
- * What a sealed engine keeps of its keys: the epochs, and the key by which names are hidden. That one is random, made
- * with the engine, and wrapped by the newest key of the key file: other keys may take over while names stay.
+ * An encrypted engine's table of keys: the epochs, and the name key, which hides session IDs and user names in record
+ * keys. The name key is random and created with the engine. It is wrapped by the newest master key, so that a key
+ * rotation does not change the record keys.
  */
 export class EngineBook {
   readonly #database: LevelDatabase;
@@ -62,8 +63,8 @@ export class EngineBook {
   }
 
   /**
-   * Opens the book and begins an epoch. Undefined for an engine without one and without keys.
-   * @param isNew the engine holds nothing
+   * Opens the table and begins an epoch. Returns undefined if there is neither a table nor a keyring.
+   * @param isNew the engine is empty
    * @throws {StorageError} `KEY_MISSING`, `ENGINE_DAMAGED`
    */
   static async open(
@@ -100,7 +101,7 @@ export class EngineBook {
     return this.#nameKey;
   }
 
-  /** What is written now belongs to it. */
+  /** The epoch of new records. */
   get current(): Epoch {
     return this.#current;
   }
@@ -109,7 +110,7 @@ export class EngineBook {
     return this.#epochs.get(number);
   }
 
-  /** Ids of the keys that records may be sealed with. */
+  /** The IDs of the keys that stored records may be encrypted with. */
   get keyIds(): string[] {
     return [...new Set(this.#stored.map(({ keyId }) => keyId))];
   }
@@ -124,8 +125,8 @@ export class EngineBook {
   }
 
   /**
-   * No record belongs to an epoch before `number` any more. Frozen views may: they are opened until the engine is closed.
-   * When it fails, it is not known which epochs are stored.
+   * Removes the epochs before `number` from disk, once no record uses them. They stay in memory until the engine
+   * closes, for open snapshots. After a failure, it is unknown which epochs are stored.
    */
   forgetBefore(number: number): Promise<void> {
     return this.#save(this.#stored.filter((epoch) => epoch.number >= number));
@@ -135,19 +136,19 @@ export class EngineBook {
     return { number, keyId, sealer: this.#keyring.key(keyId, this.#directory).sealer(salt, 'engine') };
   }
 
-  /** Synced: a record that reached the disk before the book could never be opened. */
+  /** Syncs the table, because a record that survived a crash without its epoch could never be decrypted. */
   async #save(epochs: readonly StoredEpoch[]): Promise<void> {
     const batch = this.#database.batch();
     const book = encodeBook({ nameKey: this.#nameKey, epochs }, this.#keyring.newest);
     batch.put(BOOK_KEY, wrapValue(BOOK_KEY, book), VIEWS);
     await batch.write({ sync: true });
-    // Modules of others need not know `sync`.
+    // Third-party engine modules may ignore `sync`.
     await this.#database.flush?.();
     this.#stored = epochs;
   }
 }
 
-/** The number of the last epoch in a stored book, which ends with that number, a key ID and a salt. 0 if it is damaged. */
+/** The last epoch's number, or 0 if the table is damaged. A stored table ends with that number, a key ID and a salt. */
 export function lastEpochIn(stored: Uint8Array): number {
   const bytes = unwrapValue(BOOK_KEY, stored);
   return bytes === undefined ? 0 : new ByteReader(bytes.subarray(-(12 + KEY_ID_BYTES + SALT_BYTES))).uint32();
@@ -158,7 +159,7 @@ function nextEpoch(epochs: readonly StoredEpoch[], keyring: Keyring): StoredEpoc
   return { number, keyId: keyring.newest.id, salt: new Uint8Array(randomBytes(SALT_BYTES)) };
 }
 
-/** The name key under a salt of its own at each writing, so that the number 0 is never used twice under one key. */
+/** Wraps the name key with a fresh salt each time, so that nonce 0 is never reused under one key. */
 function encodeBook({ nameKey, epochs }: Contents, key: MasterKey): Uint8Array {
   const salt = new Uint8Array(randomBytes(SALT_BYTES));
   const wrapped = Buffer.concat(key.sealer(salt, NAME_KEY_PURPOSE).seal(0, NOTHING, [nameKey]));

@@ -1,6 +1,6 @@
 /**
- * An engine's directory as a whole. It may be the only copy of the state, where the log was trimmed behind it: one that
- * cannot be used stays beside the one that is built instead, as `engine.damaged`, until that is complete.
+ * Discards and replaces engine directories. Once the log is compacted, an engine may be the only copy of the state, so
+ * an unusable one is kept as `engine.damaged` until its replacement is complete.
  */
 import { accessSync, constants, existsSync, lstatSync, readlinkSync, realpathSync, statSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
@@ -11,26 +11,26 @@ import { errnoOf } from '../errors.ts';
 
 const LINK_HOPS_MAX = 40;
 
-/** Removes an engine's directory; at one moment it is whole, at the next it is gone. It must be closed. */
+/** Removes a closed engine's directory atomically. */
 export async function discardEngine(directory: string): Promise<void> {
   await discard(directory, directory);
 }
 
-/** Removes what a discard was about to remove when the process ended. */
+/** Removes the files left by an interrupted discard. */
 export async function finishDiscard(directory: string): Promise<void> {
   await rm(discardedName(directory), { recursive: true, force: true });
 }
 
 /**
- * Takes an engine that cannot be used out of the way, durably; it must be closed. If one is aside already, that stays,
- * and this one, which was to replace it, is discarded.
+ * Durably renames a closed, unusable engine to `engine.damaged`. If that exists, it is kept, and this engine, its
+ * incomplete replacement, is discarded.
  */
 export async function setEngineAside(directory: string): Promise<void> {
   if (isEngineAside(directory)) return discardEngine(directory);
   if (existsSync(directory)) await move(directory, asideName(directory));
 }
 
-/** Whether an engine was set aside, and what replaces it is not complete. */
+/** Whether an engine was set aside, and its replacement is incomplete. */
 export function isEngineAside(directory: string): boolean {
   return existsSync(asideName(directory));
 }
@@ -40,21 +40,21 @@ export function originalEnginePath(directory: string): string {
   return isEngineAside(directory) ? asideName(directory) : directory;
 }
 
-/** Undoes `setEngineAside`, as nothing can replace the engine. What was begun must be closed, and is discarded. */
+/** Undoes `setEngineAside` if the engine cannot be replaced. The partial replacement must be closed, and is discarded. */
 export async function putEngineBack(directory: string): Promise<void> {
   if (!isEngineAside(directory)) return;
   await discardEngine(directory);
   await move(asideName(directory), directory);
 }
 
-/** What replaces the engine that was set aside is complete. */
+/** Deletes the engine that was set aside. Call it once the replacement is complete. */
 export async function dropEngineAside(directory: string): Promise<void> {
   await discard(directory, asideName(directory));
 }
 
 /**
- * Where the engine that will replace the one in `directory` is built.
- * @throws {StorageError} `DIRECTORY_UNUSABLE` if `directory`, or the target of that link, cannot be renamed
+ * The path at which the replacement for the engine in `directory` is built.
+ * @throws {StorageError} `DIRECTORY_UNUSABLE` if `directory`, or its symlink target, cannot be renamed
  */
 export function stagedEnginePath(directory: string): string {
   const { current, staged } = replacementPaths(directory);
@@ -80,7 +80,7 @@ export async function commitStagedEngine(directory: string): Promise<void> {
 
 /**
  * Completes a committed replacement, or removes an uncommitted one.
- * @param hasState whether the engine in `directory` holds a state. It is asked if an older release created one between
+ * @param hasState whether the engine in `directory` holds a state. Called if an older release created an engine between
  *   the two renames: if that release went on to serve, the staged engine is outdated.
  */
 export async function settleStagedEngine(directory: string, hasState: () => Promise<boolean>): Promise<void> {
@@ -94,7 +94,7 @@ export async function settleStagedEngine(directory: string, hasState: () => Prom
   await discard(stem, replaced);
 }
 
-/** A linked engine is replaced on its own disk, under names that cannot be mistaken for an operator's copies there. */
+/** A symlinked engine is replaced on its target disk, under names that cannot be mistaken for an operator's copies. */
 function replacementPaths(directory: string): Record<'current' | 'stem' | 'staged' | 'replaced', string> {
   const current = followLinks(resolve(directory));
   const stem = current === resolve(directory) ? current : `${current}.holdfast`;

@@ -3,34 +3,33 @@ import { unwrapValue, wrapValue } from './engine-values.ts';
 import { type LevelDatabase, VIEWS } from './level-port.ts';
 
 /**
- * How an engine notices that it lost something. Its batches are not synced, and LevelDB after a power cut may have lost
- * a batch in the middle and kept a later one. So each batch also writes a marker with its number; when the engine is
- * opened, the markers since the last checkpoint must have no gap. Lost batches at the end are no damage: the root
- * holds its applied index, and the log has what is missing.
+ * Detects lost batches. Batches are not synced, so after a power cut LevelDB may lose one and keep a later one. Each
+ * batch therefore writes a marker with its number, and on opening, the markers since the last checkpoint must have no
+ * gap. Losing only the last batches is harmless: the state records its applied index, and the Raft log has the rest.
  */
 
 /** Keys from here on belong to the engine itself. */
 export const RESERVED_FROM = Uint8Array.of(0xff, 0xff, 0xff, 0xff);
 /**
- * LevelDB has no call that makes it durable. But before it compacts a range it moves its memtable into table files, which
- * it syncs together with the manifest and the directory; and a range here leaves nothing else to compact.
+ * LevelDB has no flush call. But before it compacts a range, it writes its memtable to table files and syncs them, the
+ * manifest and the directory. Compacting the empty range at this key does only that.
  */
 export const BEYOND_ALL_KEYS = new Uint8Array(64).fill(0xff);
 const CHECKPOINT_KEY = Uint8Array.of(0xff, 0xff, 0xff, 0xff, 1);
 const MARKER_PREFIX_BYTES = 5;
 const MARKERS_FROM = Uint8Array.of(0xff, 0xff, 0xff, 0xff, 2);
-/** How the records are sealed: engine-book.ts. */
+/** The record that holds the encryption key table (key-table.ts). */
 export const BOOK_KEY = Uint8Array.of(0xff, 0xff, 0xff, 0xff, 3);
 const FORMAT_VERSION = 1;
 
 export interface MarkerState {
   /** Every batch up to this one survives a power cut. */
   readonly checkpoint: number;
-  /** Of the last batch. */
+  /** The number of the last batch. */
   readonly sequence: number;
 }
 
-/** A marker's key; sequences sort as numbers. */
+/** A marker's key. The sequence is big-endian, so that markers sort numerically. */
 export function markerKey(sequence: number): Uint8Array {
   const key = new Uint8Array(MARKER_PREFIX_BYTES + 8);
   key.set(MARKERS_FROM);
@@ -52,9 +51,9 @@ function sequenceOf(key: Uint8Array): number {
 }
 
 /**
- * Notes durably that all batches up to `sequence` are, and removes the markers before it. Its own marker stays: it lies
- * in the table files that the checkpoint made, while this note may lie in the log of LevelDB, so that a manifest which
- * forgot the tables is noticed.
+ * Durably records that all batches up to `sequence` are durable, and removes earlier markers. The marker of `sequence`
+ * stays: it is in the checkpoint's table files, while this record may be in LevelDB's log, so its absence reveals a
+ * manifest that has lost those tables.
  */
 export async function writeCheckpoint(database: LevelDatabase, from: number, sequence: number): Promise<void> {
   const value = new Uint8Array(12);
@@ -66,7 +65,7 @@ export async function writeCheckpoint(database: LevelDatabase, from: number, seq
   await batch.write({ sync: true });
 }
 
-/** What the markers say: undefined for an engine that has none and no key at all, a sentence when they are wrong. */
+/** Validates the markers. Returns undefined for an empty database, or a description of the damage. */
 export async function readMarkers(database: LevelDatabase): Promise<MarkerState | string | undefined> {
   let checkpoint: number | undefined;
   const sequences: number[] = [];

@@ -16,8 +16,8 @@ export interface EngineModule {
 }
 
 /**
- * @param location a directory that need not exist. The database keeps all it keeps in there, and nowhere else: a closed
- *   one is copied, moved and removed by its directory.
+ * @param location a directory that need not exist. The database must store all its files there, because a closed
+ *   database is copied, moved and removed as a directory.
  */
 export type CreateEngine = (
   location: string,
@@ -34,7 +34,7 @@ export interface CreateEngineOptions {
 const OPTIONS: CreateEngineOptions = { createIfMissing: true, keyEncoding: 'view', valueEncoding: 'view' };
 const METHODS = ['open', 'close', 'get', 'getSync', 'batch', 'iterator', 'snapshot', 'clear'] as const;
 
-/** A path as it stays valid from any working directory; a package's name as it is. */
+/** Makes a path absolute. A package name is returned unchanged. */
 export function engineModuleName(backend: string): string {
   const isPath = isAbsolute(backend) || backend.startsWith('.') || existsSync(backend);
   return isPath ? resolve(backend) : backend;
@@ -66,13 +66,13 @@ function specifierOf(name: string): string {
   try {
     return pathToFileURL(createRequire(join(process.cwd(), 'package.json')).resolve(name)).href;
   } catch (error) {
-    // Also a package that only `import` may load: it is then found from here, or not at all.
+    // Let `import` resolve the name relative to Holdfast. Import-only packages can be found only this way.
     if (errnoOf(error) === 'MODULE_NOT_FOUND' || errnoOf(error) === 'ERR_PACKAGE_PATH_NOT_EXPORTED') return name;
     throw error;
   }
 }
 
-/** Refuses at the start what would fail in the middle. */
+/** Rejects an unsuitable database at startup, before it can fail in use. */
 function checkedDatabase(backend: string, candidate: unknown): LevelDatabase {
   const refuse = (problem: string) => refused(backend, `returned a database that ${problem}`);
   if (typeof candidate !== 'object' || candidate === null || !('supports' in candidate)) {

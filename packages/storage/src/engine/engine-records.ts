@@ -21,7 +21,7 @@ export async function openRecords(
   return new SealedRecords(book, sealing.secretParts ?? (() => []));
 }
 
-/** Keys as they are, values with a checksum. */
+/** Stores keys unchanged, and values with a checksum. */
 class PlainRecords implements RecordFormat {
   readonly book = undefined;
 

@@ -5,22 +5,22 @@ import type { EnginePair, KeyPart, SecretParts } from './engine.ts';
 import type { EngineBook } from './engine-book.ts';
 import type { RecordFormat } from './record-format.ts';
 
-/** u32 epoch, counter; what is sealed follows. */
+/** The header before the ciphertext: u32 epoch, u64 record number. */
 const HEAD_BYTES = 12;
-/** Of the HMAC that stands in the place of a secret part. */
+/** The length of the truncated HMAC that replaces a secret part of a key. */
 const HIDDEN_BYTES = 16;
-/** u16, before the key. */
+/** The plaintext begins with the key's length, as a u16. */
 const KEY_LENGTH_BYTES = 2;
 
 /**
- * Sealed values under keys whose secret parts are hidden. Key and value are sealed together, so a scan gets the keys
- * back; the place of a record is the key it is stored under.
+ * Stores encrypted values under keys whose secret parts are hashed. The original key is encrypted with the value, so
+ * that a scan can return it. The stored key is the associated data, so a record cannot be moved.
  */
 export class SealedRecords implements RecordFormat {
   readonly book: EngineBook;
   readonly #secretParts: SecretParts;
   readonly #nameKey: KeyObject;
-  /** Of the last record sealed in this epoch. */
+  /** The number of the last record encrypted in this epoch, which is its nonce. */
   #number = 0;
   #epochNumber: number;
 
@@ -31,7 +31,7 @@ export class SealedRecords implements RecordFormat {
     this.#epochNumber = book.current.number;
   }
 
-  /** An HMAC of the key up to the end of a secret part takes that part's place: equal parts under other heads differ. */
+  /** Replaces each secret part with an HMAC of the key up to that part's end, so equal parts under other prefixes differ. */
   storedKey(key: Uint8Array): Uint8Array {
     const parts = this.#secretParts(key);
     if (parts.length === 0) return key;

@@ -1,23 +1,23 @@
 import { checksum, viewOf } from '../bytes/bytes.ts';
 
 /**
- * Every stored value begins with a checksum over its key and itself: LevelDB hands out a flipped bit without a word
- * (it does not check its blocks on reads), and a value under another key would be as wrong.
+ * Every stored value begins with a checksum, because LevelDB does not verify its blocks on reads. The checksum also
+ * covers the key, to detect a value under the wrong key.
  */
 const CHECKSUM_BYTES = 4;
 
-/** For all but large values: memory of its own would cost more than all else about one. */
+/** Reused for all but large values, because an allocation would dominate the cost of wrapping. */
 const scratch = new Uint8Array(131_072);
 
 export function wrapValue(key: Uint8Array, ...parts: readonly Uint8Array[]): Uint8Array {
   return wrapInPassing(key, parts).slice();
 }
 
-/** Good until the next value is wrapped. */
+/** Prepends the checksum. The result is valid only until the next value is wrapped. */
 export function wrapInPassing(key: Uint8Array, parts: readonly Uint8Array[]): Uint8Array {
   let end = CHECKSUM_BYTES + key.length;
   for (const part of parts) end += part.length;
-  // Key and value side by side are summed in one call. The sum then takes the place before the value.
+  // Adjacent key and value are checksummed in one call. The checksum then overwrites the four bytes before the value.
   const bytes = end <= scratch.length ? scratch : new Uint8Array(end);
   bytes.set(key, CHECKSUM_BYTES);
   let at = CHECKSUM_BYTES + key.length;
@@ -34,7 +34,7 @@ export function wrapInPassing(key: Uint8Array, parts: readonly Uint8Array[]): Ui
   return stored;
 }
 
-/** The value in `stored`, a view; undefined when it is not what was once stored under `key`. */
+/** Returns a view of the value, or undefined if the checksum does not match. */
 export function unwrapValue(key: Uint8Array, stored: Uint8Array): Uint8Array | undefined {
   if (stored.length < CHECKSUM_BYTES) return undefined;
   const value = stored.subarray(CHECKSUM_BYTES);

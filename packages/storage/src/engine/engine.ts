@@ -1,27 +1,26 @@
 import type { StorageError } from '../errors.ts';
 
 /**
- * Where the state machine keeps its records: an ordered key-value store. `memory` and `disk` are ours, `external` is
- * any module that provides an abstract-level database. An engine is rebuildable (snapshot plus log), so its writes are
- * not synced; `checkpoint` is what makes them durable.
+ * The ordered key-value store for the state machine's records. `memory` and `disk` are built in; `external` is any
+ * module that provides an abstract-level database. An engine can be rebuilt from a snapshot and the log, so writes are
+ * durable only after `checkpoint`.
  *
- * Keys handed in must not be changed afterwards; a value may, once the next operation of its batch is drawn.
- * Keys that begin with `ff ff ff ff` are the engine's own.
- * Every call may throw a {@link StorageError}: `ENGINE_DAMAGED` when stored bytes are wrong (set the engine aside and
- * build it again), `ENGINE_FAILED` when the store refused, `ENGINE_FULL` for want of room; after a failed write every
- * call does.
+ * Never modify a key after passing it in. A value may be reused once its batch's iterator is advanced. Keys that begin
+ * with `ff ff ff ff` are reserved.
+ * Every call may throw a {@link StorageError}: `ENGINE_DAMAGED` for corrupt data (set the engine aside and rebuild it),
+ * `ENGINE_FAILED` if the store refused, or `ENGINE_FULL` if space ran out. After a failed write, every call throws.
  */
 export interface Engine {
   readonly kind: 'memory' | 'disk' | 'external';
   /**
-   * Resolves with what ended this engine, never otherwise: the first `ENGINE_DAMAGED` that is found (nothing read since
-   * is to be trusted), or a write that failed. Another one after each `clear`.
+   * Resolves only on a fatal error: a failed write, or the first `ENGINE_DAMAGED`, after which no read can be trusted.
+   * `clear` replaces this promise.
    */
   readonly failed: Promise<StorageError>;
   /**
-   * Tells damage that only a reader above can see: records that are right by their checksums and contradict each other.
-   * @param cause what it was noticed by
-   * @returns `ENGINE_DAMAGED`, to be thrown; `failed` tells it too
+   * Reports damage that only the caller can detect: records with valid checksums that contradict each other.
+   * @param cause the error that revealed the damage
+   * @returns an `ENGINE_DAMAGED` error to throw, which also resolves `failed`
    */
   reportDamage(problem: string, cause?: unknown): StorageError;
   /** The bytes at `key`, or undefined. Synchronous: apply must not wait. */
@@ -37,25 +36,25 @@ export interface Engine {
    */
   snapshot(): EngineSnapshot;
   /**
-   * Resolves when everything written before the call would survive a power cut. Returns false when the engine keeps
-   * nothing durable itself: then a snapshot file must take its place before the log is trimmed.
+   * Resolves when all earlier writes would survive a power cut. Returns false if the engine cannot guarantee that: the
+   * caller must then write a snapshot file before it trims the log.
    */
   checkpoint(): Promise<boolean>;
   /** Verifies the engine's files, awaiting `pause` about every 512 KiB. */
   scrub?(pause: () => Promise<void>): Promise<void>;
   /** Removes every key, and ends all snapshots. */
   clear(): Promise<void>;
-  /** Ids of the keys that records may be sealed with; empty when they are not sealed. */
+  /** The IDs of the keys that records may be encrypted with. Empty without encryption. */
   readonly keyIds: readonly string[];
   /**
-   * Seals all records with the newest key, in slices between other writes. Until `forgetOlderKeys` a power cut may bring
-   * back what older keys have sealed.
-   * @param report called after each slice with the number of records looked at so far; what it throws ends the work
+   * Re-encrypts all records with the newest key, in slices between other writes. Until `forgetOlderKeys`, a power cut
+   * may restore records under older keys.
+   * @param report called after each slice with the number of records so far. Throwing aborts the work.
    */
   renewKey(report: (records: number) => void): Promise<void>;
-  /** After `renewKey`, once the state is durable, here or elsewhere: only the newest key is needed from now on. */
+  /** Stops requiring older keys. Call it after `renewKey`, once the state is durable in the engine or a snapshot. */
   forgetOlderKeys(): Promise<void>;
-  /** For `stats`: names and numbers that mean something to an operator of this backend. */
+  /** Backend-specific statistics for operators. */
   stats(): Promise<Record<string, number | string>>;
   close(): Promise<void>;
 }
@@ -82,22 +81,22 @@ export interface EngineSnapshot {
 }
 
 export interface EngineRange {
-  /** Both bounds end before, or behind, a secret part; and behind one only when something follows it. */
+  /** Neither bound may end inside a secret part (see `SecretParts`), or exactly at its end. */
   readonly from: Uint8Array;
   readonly to: Uint8Array;
-  /** Goes on behind this key, wherever that is in the engine's order: the last of the read before. It need not exist. */
+  /** Resumes after this key in the engine's order, usually the last key of the previous page. It need not exist. */
   readonly after?: Uint8Array | undefined;
   readonly limit: number;
   readonly sizeBytesMax: number;
 }
 
-/** Bytes `start` to before `end` of a key: the id of a session, or the name of a user. */
+/** The byte range [`start`, `end`) of a key that holds a session ID or a user name. */
 export interface KeyPart {
   readonly start: number;
   readonly end: number;
 }
 
-/** The parts of a key that must not be stored as they are, in order. */
+/** Returns the parts of a key that must not be stored in plaintext, in order. */
 export type SecretParts = (key: Uint8Array) => readonly KeyPart[];
 
 export interface EnginePair {

@@ -12,12 +12,12 @@ import { type LevelDatabase, type LevelSnapshot, VIEWS } from './level-port.ts';
 import type { RecordFormat } from './record-format.ts';
 import { ValuePacker } from './value-packer.ts';
 
-/** Pairs fetched in one go; the database itself stops earlier at the byte mark. */
+/** Pairs per iterator call. The database returns fewer once it reaches `highWaterMarkBytes`. */
 const PAIRS_PER_READ = 1_000;
-/** A large batch is put together over many turns: each operation takes some 2 µs, one that is sealed 20. */
+/** A large batch is built over many event loop turns. An operation takes about 2 µs, or 20 µs with encryption. */
 const OPERATIONS_PER_TURN = 1_024;
 const SEALED_OPERATIONS_PER_TURN = 96;
-/** As much as is packed on this thread in a turn. */
+/** Limits the value bytes that this thread encodes in one event loop turn. */
 const VALUE_BYTES_PER_TURN = 393_216;
 const READ_AHEAD_BYTES_MAX = 262_144;
 
@@ -29,14 +29,14 @@ export class LevelEngine implements Engine {
   #database: LevelDatabase;
   #records: RecordFormat;
   readonly #packer: ValuePacker;
-  /** Memory keeps nothing that could be lost apart, hence needs no markers. */
+  /** Whether batches write markers that reveal lost batches. An in-memory database needs none. */
   readonly #hasMarkers: boolean;
-  /** Of the last batch that was written. */
+  /** The number of the last batch written. */
   #sequence = 0;
   #checkpoint = 0;
-  /** Every record belongs to this epoch of the book or a later one; not yet noted there. */
+  /** Set by `renewKey`: all records use this key epoch or a later one, but the key table still lists older epochs. */
   #renewed: { readonly book: EngineBook; readonly number: number } | undefined;
-  /** The last piece of writing work: they run one after the other. */
+  /** The tail of the promise chain that serializes writes. */
   #last: Promise<unknown> = Promise.resolve();
   #failure: StorageError | undefined;
 
@@ -105,7 +105,7 @@ export class LevelEngine implements Engine {
   async checkpoint(): Promise<boolean> {
     const database = this.#database;
     if (!this.#hasMarkers || (database.flush ?? database.compactRange) === undefined) return false;
-    // What was handed in before counts, what comes while this runs does not.
+    // The checkpoint covers only the batches submitted before this call.
     const sequence = await this.#inOrder(async () => this.#sequence);
     try {
       await this.#flush(database);
@@ -168,7 +168,7 @@ export class LevelEngine implements Engine {
   async forgetOlderKeys(): Promise<void> {
     const renewed = this.#renewed;
     this.#renewed = undefined;
-    // A book that was begun anew by `clear` knows no older keys.
+    // A key table that `clear` has recreated has no older keys.
     if (renewed === undefined || renewed.book !== this.#records.book) return;
     await this.#inOrder(() => this.#writeThrough(() => renewed.book.forgetBefore(renewed.number)));
   }
@@ -204,7 +204,7 @@ export class LevelEngine implements Engine {
       const records = this.#records;
       const perTurn = records.book !== undefined ? SEALED_OPERATIONS_PER_TURN : OPERATIONS_PER_TURN;
       const { copiesValues = false, ordersBlocks = false } = this.#database.supports;
-      // A marker would make every table of blocks overlap all later ones.
+      // Batches of only blocks skip the marker, whose key would make their table files overlap all later ones.
       let needsMarker = !ordersBlocks;
       const packer = this.#packer;
       const put = (key: Uint8Array, packed: readonly Uint8Array[]): void => {
@@ -225,7 +225,7 @@ export class LevelEngine implements Engine {
         }
         if (isReserved(key)) throw new RangeError('keys that begin with ff ff ff ff are reserved');
         const isGrouped = operation.type === 'put' && packer.add(key, operation.value, operation.recordBytes);
-        // The operations keep their order.
+        // Drain the values that await compression before any other operation, to preserve the batch's order.
         if (isGrouped ? packer.isFull : !packer.isEmpty) await packer.drain(put);
         if (operation.type === 'del') chained.del(records.storedKey(key), encoding);
         else if (!isGrouped) {
@@ -241,12 +241,12 @@ export class LevelEngine implements Engine {
       await chained.write();
       if (needsMarker) this.#sequence = sequence;
     } catch (error) {
-      // After a failed write LevelDB may lose what it acknowledges later: nothing more goes through this handle.
+      // After a failed write, LevelDB may lose writes that it acknowledges later, so all further calls must fail.
       throw this.#fail(error);
     }
   }
 
-  /** A failure stays in the database, and fails the synced write that follows. */
+  /** The database remembers a failed flush, and reports it at the following synced write. */
   async #flush(database: LevelDatabase): Promise<void> {
     if (database.flush !== undefined) await database.flush();
     else await database.compactRange?.(BEYOND_ALL_KEYS, BEYOND_ALL_KEYS, VIEWS);
@@ -325,7 +325,7 @@ export class LevelEngine implements Engine {
     if (this.#failure !== undefined) throw this.#failure;
   }
 
-  /** Writes outside a batch; after one that failed nothing more goes through this handle. */
+  /** Runs a write outside a batch. Its failure also makes all further calls fail. */
   async #writeThrough(work: () => Promise<void>): Promise<void> {
     try {
       await work();
@@ -355,7 +355,7 @@ export class LevelEngine implements Engine {
   }
 }
 
-/** What ended the engine since the last `clear`, if anything has. */
+/** Signals the engine's first fatal error since the last `clear`. */
 class Ended {
   tell: (error: StorageError) => void = () => {};
   readonly failed = new Promise<StorageError>((resolve) => {

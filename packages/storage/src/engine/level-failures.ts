@@ -1,17 +1,17 @@
 import { errnoOf, isNoSpace, StorageError } from '../errors.ts';
 
-/** Where the database lies, for messages. */
+/** The database's location, for error messages. */
 export interface Located {
   readonly directory: string;
 }
 
-/** What went wrong in a database, in our words: its records are damaged, or it cannot be used now. */
+/** Converts a database error to a `StorageError`, distinguishing damaged data from a failed operation. */
 export function translate(options: Located, error: unknown): StorageError {
   if (error instanceof StorageError) return error;
   return isDamage(error) ? damaged(options, messageOf(error), error) : failed(options, messageOf(error), error);
 }
 
-/** As `translate`, of a write. That the disk refused it says nothing about what is stored; what a compaction found does. */
+/** Like `translate`, for writes. Here an I/O error does not imply damage, but corruption found by a compaction does. */
 export function translateWrite(options: Located, error: unknown): StorageError {
   if (error instanceof StorageError) return error;
   const problem = messageOf(error);
@@ -28,7 +28,7 @@ export function failed({ directory }: Located, problem: string, cause?: unknown)
   return new StorageError({ code: 'ENGINE_FAILED', directory, problem }, { cause });
 }
 
-/** Of the errors with which a system refuses a lock, those that say that another has it (`fcntl(2)`, `LockFile`). */
+/** The lock errors that mean that the lock is already held (`fcntl(2)`, `LockFile`). */
 const isHeld = /: (already held by process|[^:]*temporarily unavailable|permission denied|[^:]*another process[^:]*)$/i;
 
 /** Whether a database was not opened because somebody has it open, rather than because locks fail there. */
@@ -36,12 +36,12 @@ export function isHeldElsewhere(error: unknown): boolean {
   return isLockError(error) && isHeld.test(messageOf(error));
 }
 
-/** Of the lock itself: that its file cannot be opened is another error. */
+/** Whether locking failed. A failure to open the lock file has a different code. */
 function isLockError(error: unknown): boolean {
   return errnoOf(error) === 'LEVEL_LOCKED';
 }
 
-/** LevelDB keeps only the words of what the system refused. */
+/** LevelDB reports only the text of a system error, so these patterns recover the errno. */
 const noRoom = [
   [/no space left on device/i, 'ENOSPC'],
   [/quota exceeded/i, 'EDQUOT'],
@@ -49,14 +49,14 @@ const noRoom = [
   [/too many open files/i, 'EMFILE'],
 ] as const;
 
-/** Which error a full disk, or quota, made of what was tried; undefined when it is another error. */
+/** The errno if disk space, a quota or file descriptors ran out. Otherwise undefined. */
 export function errnoOfNoRoom(cause: unknown, problem = messageOf(cause)): string | undefined {
   return isNoSpace(cause) ? errnoOf(cause) : noRoom.find(([words]) => words.test(problem))?.[1];
 }
 
-/** LevelDB found nonsense in its files, or cannot read one: a missing, an emptied, one on a bad sector. */
+/** Whether LevelDB found a file corrupt, missing, empty or on a bad sector. */
 export function isDamage(error: unknown): boolean {
-  // The words may be the same; the records were not read yet.
+  // A lock error may have the same text, but occurs before any record is read.
   if (isLockError(error)) return false;
   const problem = messageOf(error);
   return isCorrupt(error) || isGone(problem) || /invalid argument|(input\/output|i\/o) error/i.test(problem);

@@ -7,19 +7,18 @@ import type { RecordOptions } from './record-format.ts';
 
 export interface LevelEngineOptions {
   readonly kind: Engine['kind'];
-  /** For messages. */
+  /** Used in error messages. */
   readonly directory: string;
   /** Opens the database; called again by `clear` if `discard` is given. */
   readonly open: () => Promise<LevelDatabase>;
-  /** Whether the directory held a database before it was opened: then an empty one has lost everything. */
+  /** Whether the directory already held a database. If so, an empty database means data loss. */
   readonly existed: boolean;
-  /** Undefined when views are the database's default: naming them at every call doubles the cost of a batch. */
+  /** Undefined if the database defaults to the `view` encoding. Passing it on every call doubles a batch's cost. */
   readonly encoding: LevelEncoding | undefined;
-  /** Removes what a closed database keeps, durably and at once. Without it, `clear` deletes key by key. */
+  /** Removes a closed database's files, durably and atomically. Without it, `clear` deletes key by key. */
   readonly discard: (() => Promise<void>) | undefined;
-  /** How records are stored. */
   readonly records: RecordOptions;
-  /** Lets the rest of the process have a turn, in the middle of long work. */
+  /** Yields to the event loop during long operations. */
   readonly yieldTurn: () => Promise<void>;
 }
 
@@ -29,23 +28,23 @@ export async function openDatabase({ kind, directory, existed, open }: LevelEngi
     return await open();
   } catch (error) {
     if (error instanceof StorageError) throw error;
-    // abstract-level says that it is not open; the cause says why.
+    // abstract-level wraps the real error in a generic "not open" error.
     const cause = error instanceof Error && error.cause !== undefined ? error.cause : error;
     const problem = messageOf(cause);
     if (errnoOf(cause) === 'LEVEL_LOCKED') {
       throw new StorageError({ code: 'ENGINE_LOCKED', directory }, { cause: error });
     }
-    // What cannot make sense of its own files is as good as gone; what the system refused may be there.
+    // After a system error the data may be intact. Any other failure to open counts as damage.
     const isRefused = /^(LEVEL_IO_ERROR|E[A-Z]+)$/.test(errnoOf(cause)) && !isDamage(cause);
     if (isRefused) throw failed({ directory }, problem, error);
     if (kind !== 'external' || existed) throw damaged({ directory }, problem, error);
-    // Where nothing was, nothing can be damaged.
+    // A new database cannot be damaged, so the module is at fault.
     const refusal = `the engine module failed to create a database in ${directory}: ${problem}`;
     throw new StorageError({ code: 'NOT_SUPPORTED', problem: refusal }, { cause: error });
   }
 }
 
-/** What the markers say; undefined for a database that is new, or keeps nothing. @throws {StorageError} `ENGINE_DAMAGED` */
+/** Checks for lost batches. Undefined for a new or in-memory database. @throws {StorageError} `ENGINE_DAMAGED` */
 export async function checkedMarkers(
   options: LevelEngineOptions,
   database: LevelDatabase,
@@ -54,7 +53,7 @@ export async function checkedMarkers(
   const found = await readMarkers(database);
   if (typeof found === 'string') throw damaged(options, found);
   if (found !== undefined) return found;
-  // A database that was made before, but has nothing at all, has lost it: so says a truncated MANIFEST.
+  // An existing database that is empty has lost its data, for example through a truncated MANIFEST.
   if (options.existed) throw damaged(options, 'it is unexpectedly empty');
   await writeCheckpoint(database, 0, 0);
   return undefined;

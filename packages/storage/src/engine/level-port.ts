@@ -1,6 +1,6 @@
 /**
- * What an engine needs of an abstract-level database (its version 3): classic-level, memory-level and others have it.
- * With `permanence`, batches must come back after a restart whole and in order; those at the end may be missing.
+ * The subset of abstract-level 3 that an engine needs, as provided by classic-level, memory-level and others. With
+ * `permanence`, batches must survive a restart atomically and in order, though the last ones may be lost.
  */
 export interface LevelDatabase {
   readonly status: string;
@@ -11,7 +11,7 @@ export interface LevelDatabase {
     readonly permanence?: boolean;
     /** A batch copies a value as it is put. Not in abstract-level. */
     readonly copiesValues?: boolean;
-    /** Blocks are durable before any later write of another key. Not in abstract-level. */
+    /** Writes of block keys (see `isBlockKey`) are durable before any later write of another key. Not in abstract-level. */
     readonly ordersBlocks?: boolean;
     readonly additionalMethods?: Readonly<Record<string, boolean>>;
   };
@@ -27,7 +27,7 @@ export interface LevelDatabase {
   flush?(): Promise<void>;
   /** Verifies the database's files. Not in abstract-level. */
   scrub?(pause: () => Promise<void>): Promise<void>;
-  /** LevelDB's own, in classic-level. */
+  /** The remaining methods are specific to classic-level. */
   compactRange?(start: Uint8Array, end: Uint8Array, options: LevelEncoding): Promise<void>;
   approximateSize?(start: Uint8Array, end: Uint8Array, options: LevelEncoding): Promise<number>;
   getProperty?(name: string): string;

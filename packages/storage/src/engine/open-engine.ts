@@ -56,12 +56,12 @@ export async function openEngine(options: EngineOptions): Promise<Engine> {
   return LevelEngine.open({ ...common, kind: 'external', open, existed, encoding: VIEWS });
 }
 
-/** Makes sure that there is such a backend, before anything is made for it. @throws {StorageError} `NOT_SUPPORTED` */
+/** Checks that the backend can be loaded, before any files are created. @throws {StorageError} `NOT_SUPPORTED` */
 export async function checkBackend(backend: string): Promise<void> {
   if (!isBuiltIn(backend)) await loadEngineModule(backend);
 }
 
-/** Whether Holdfast brings this backend itself; any other name is that of a module. */
+/** Any other backend name refers to a module. */
 export function isBuiltIn(backend: string): boolean {
   return backend === 'memory' || backend === 'disk';
 }

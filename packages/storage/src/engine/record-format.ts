@@ -3,15 +3,15 @@ import type { Keyring } from '../envelope/keyring.ts';
 import type { EnginePair, SecretParts } from './engine.ts';
 import type { EngineBook } from './engine-book.ts';
 
-/** How a record becomes what an engine stores, and back. */
+/** Converts records to and from their stored form. */
 export interface RecordFormat {
-  /** Undefined when nothing is sealed. */
+  /** Undefined without encryption. */
   readonly book: EngineBook | undefined;
-  /** Also of the bounds of a range. */
+  /** Maps a key, or a range bound, to its stored form. */
   storedKey(key: Uint8Array): Uint8Array;
-  /** Good until anything else is encoded. */
+  /** The result is valid only until the next record is encoded. */
   encode(storedKey: Uint8Array, key: Uint8Array, packed: readonly Uint8Array[]): Uint8Array;
-  /** The record, or which proof of it fails. */
+  /** Returns the record, or the name of the check that failed. */
   decode(storedKey: Uint8Array, stored: Uint8Array): EnginePair | string;
 }
 

@@ -12,7 +12,7 @@ import { CompressionThread } from '../envelope/compression-thread.ts';
 /** A group is full at this many bytes or values. Its results are checksummed or encrypted in one turn. */
 const GROUP_BYTES = 393_216;
 const GROUP_VALUES = 96;
-/** A smaller group is compressed at once, so that a nearly idle node needs no thread. */
+/** A smaller group is compressed on this thread, so that a nearly idle node needs no worker. */
 const THREAD_BYTES_MIN = 32_768;
 
 /** Receives a packed value, which is valid during the call. */
@@ -44,7 +44,7 @@ export class ValuePacker {
     return pack(value, recordBytes >= this.#compression.thresholdBytes ? this.#compression : noCompression);
   }
 
-  /** Copies a value into the group. @returns false if it is one for `pack` */
+  /** Copies a value into the group. @returns false if the caller must use `pack` instead */
   add(key: Uint8Array, value: Uint8Array, recordBytes = value.length): boolean {
     const compression = this.#compression;
     if (compression.offThread !== true || recordBytes < compression.thresholdBytes) return false;

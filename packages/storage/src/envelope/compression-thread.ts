@@ -17,7 +17,7 @@ export interface CompressionJob {
   readonly ends: readonly number[];
 }
 
-/** Source text, so that it needs no file in a bundle. */
+/** The worker's code is inline, so that bundles need no separate file. */
 const source = `
 const { parentPort } = process.getBuiltinModule('node:worker_threads');
 const zlib = process.getBuiltinModule('node:zlib');

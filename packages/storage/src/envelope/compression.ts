@@ -12,12 +12,12 @@ import {
 } from 'node:zlib';
 import { plainView, viewOf } from '../bytes/bytes.ts';
 
-/** How a stored payload may be made smaller. Of what is read, every codec is understood at any time. */
+/** The compression for new payloads. Every codec can always be read. */
 export type Codec = 'none' | 'deflate' | 'brotli';
 
 export interface Compression {
   readonly codec: Codec;
-  /** Payloads below this stay as they are. */
+  /** Smaller payloads are not compressed. */
   readonly thresholdBytes: number;
   /** Compresses in other threads. Their timing is not deterministic, so the simulator leaves it off. */
   readonly offThread?: boolean;
@@ -28,15 +28,15 @@ export const defaultCompression: Compression = { codec: 'brotli', thresholdBytes
 export const noCompression: Compression = { codec: 'none', thresholdBytes: 0 };
 export const codecs: readonly Codec[] = ['none', 'deflate', 'brotli'];
 
-/** u8: format 1 in the high half, the codec in the low one. */
+/** The header byte has format 1 in its high four bits, and the codec in the low four. */
 const FORMAT = 0x10;
 const HEAD_BYTES = 1;
 const PLAIN_HEAD = Uint8Array.of(FORMAT);
-/** Behind the head of a compressed payload: its size, u32. */
+/** A compressed payload's header adds the uncompressed size, as a u32. */
 const COMPRESSED_HEAD_BYTES = 5;
 /** Larger payloads are stored as they are: reading them would block the event loop for too long. */
 export const COMPRESSIBLE_BYTES_MAX = 2 * 1_048_576;
-/** Larger payloads were never compressed; a size that speaks of one is damaged. */
+/** No release compresses larger payloads, so a larger size in a header means damage. */
 const PAYLOAD_BYTES_MAX = 16 * 1_048_576;
 const OFF_THREAD_BYTES_MIN = 65_536;
 /** An output buffer that fills up costs another trip to the thread pool and a copy. */
@@ -44,7 +44,7 @@ const OUTPUT_SLACK_BYTES = 1_024;
 const DEFLATE_LEVEL = 1;
 const BROTLI_QUALITY = 1;
 
-/** A payload as it is stored: compressed when that makes it smaller. The payload is not copied when it is not. */
+/** Adds the header, and compresses the payload if that makes it smaller. An uncompressed payload is not copied. */
 export function pack(payload: Uint8Array, compression: Compression): Uint8Array[] {
   if (!isCompressible(payload, compression)) return [PLAIN_HEAD, payload];
   const { codec } = compression;
@@ -56,7 +56,7 @@ export function isCompressible(payload: Uint8Array, { codec, thresholdBytes }: C
   return codec !== 'none' && payload.length >= thresholdBytes && payload.length <= COMPRESSIBLE_BYTES_MAX;
 }
 
-/** How another thread gets the result that `pack` would. */
+/** The zlib call with which another thread can compress exactly as `pack` does. */
 export function zlibCallOf(codec: 'deflate' | 'brotli') {
   return codec === 'deflate'
     ? ({ method: 'deflateRawSync', optionsFor: deflateOptions } as const)
@@ -92,7 +92,7 @@ export function smallerOf(payload: Uint8Array, codec: Codec, compressed: Uint8Ar
   return [head, compressed];
 }
 
-/** What `pack` made; a view when it was not compressed. @throws {RangeError} when it cannot have been made by it */
+/** Reverses `pack`. An uncompressed payload is returned as a view. @throws {RangeError} if the input is malformed */
 export function unpack(packed: Uint8Array): Uint8Array {
   const codec = codecs[(packed[0] ?? 0) - FORMAT];
   if (codec === 'none') return packed.subarray(HEAD_BYTES);
@@ -114,9 +114,9 @@ function brotliOptions(payload: Uint8Array): BrotliOptions {
   return { params, chunkSize: payload.length + OUTPUT_SLACK_BYTES };
 }
 
-/** Undefined when the bytes are no compressed payload of at most that size. */
+/** Returns undefined if the bytes are malformed, or expand beyond `sizeBytes`. */
 function expand(codec: 'deflate' | 'brotli', compressed: Uint8Array, sizeBytes: number): Uint8Array | undefined {
-  // Zero is no limit to zlib. Nothing empty is ever compressed.
+  // zlib needs a limit of at least 1. Empty payloads are never compressed.
   const limit = { maxOutputLength: Math.max(sizeBytes, 1), chunkSize: sizeBytes + OUTPUT_SLACK_BYTES };
   try {
     return plainView(codec === 'deflate' ? inflateRawSync(compressed, limit) : brotliDecompressSync(compressed, limit));

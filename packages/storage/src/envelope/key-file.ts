@@ -4,25 +4,25 @@ import { errnoOf, StorageError } from '../errors.ts';
 import { MASTER_KEY_BYTES, MasterKey } from './keyring.ts';
 import { checkSecretFile } from './secret-file.ts';
 
-/** The door for those who only make key files, and load nothing else of this package. */
+/** Re-exported for callers that only manage key files, and load nothing else of this package. */
 export { describeStorageFailure, StorageError } from '../errors.ts';
 export { checkSecretFile } from './secret-file.ts';
 
-/*
- * A key file is text: one key a line, 64 hexadecimal digits, the newest last; empty lines and lines that begin with #
- * are passed over. `(umask 077; openssl rand -hex 32 > keys)` makes one.
+/**
+ * A key file has one key of 64 hexadecimal digits per line, newest last. Empty lines and lines that begin with # are
+ * ignored. `(umask 077; openssl rand -hex 32 > keys)` creates one.
  */
 
 const KEY_LINE = new RegExp(`^[0-9a-fA-F]{${2 * MASTER_KEY_BYTES}}$`);
 const COMMENT = '# Holdfast keys, 64 hexadecimal digits per line. The last key encrypts; all keys decrypt.\n';
-/** A file of thousands of keys is not one. */
+/** A larger file would hold over a thousand keys, so it is probably the wrong file. */
 const FILE_BYTES_MAX = 65_536;
 
-/** Hears of what is no reason to refuse a file. */
+/** Receives problems that do not prevent using the file. */
 export type Warn = (warning: string) => void;
 
 /**
- * The keys in a file, oldest first. Nobody but its owner may change it.
+ * Returns a file's keys, oldest first. The file must be writable only by its owner.
  * @throws {StorageError} `KEY_FILE_UNUSABLE`
  */
 export async function readKeyFile(file: string, warn: Warn = () => {}): Promise<MasterKey[]> {
@@ -33,8 +33,7 @@ export async function readKeyFile(file: string, warn: Warn = () => {}): Promise<
 }
 
 /**
- * Makes a key file with one new key; one that is there is never touched.
- * @returns the id of the key
+ * Creates a key file with one new key, and returns the key's ID. An existing file is never changed.
  * @throws {StorageError} `KEY_FILE_UNUSABLE`
  */
 export async function createKeyFile(file: string): Promise<string> {
@@ -42,8 +41,7 @@ export async function createKeyFile(file: string): Promise<string> {
 }
 
 /**
- * Adds a new key, which seals from the next `holdfast key rotate`, or start, on.
- * @returns the id of the key
+ * Appends a new key and returns its ID. Nodes encrypt with it after the next `holdfast key rotate` or restart.
  * @throws {StorageError} `KEY_FILE_UNUSABLE`
  */
 export async function addKey(file: string, warn: Warn = () => {}): Promise<string> {
@@ -57,7 +55,7 @@ async function append(file: string, flags: 'wx' | 'a', before: string): Promise<
   try {
     const handle = await open(file, flags, 0o600);
     try {
-      // One write: whoever reads the file meanwhile sees the line whole or not at all.
+      // A single write, so that a concurrent reader never sees a partial line.
       await handle.writeFile(`${before}${secret.toString('hex')}\n`);
       await handle.sync();
     } finally {
@@ -105,12 +103,12 @@ async function readPrivate(file: string, warn: Warn): Promise<string> {
   }
 }
 
-/** By its byte-order mark: Windows writes such files, and a key added to one would be lost. */
+/** Detects the byte-order mark. Windows writes such files, and a key appended to one would be unreadable. */
 function isUtf16([first, second]: Uint8Array): boolean {
   return (first === 0xff && second === 0xfe) || (first === 0xfe && second === 0xff);
 }
 
-/** What stands on a wrong line is not told: it may be a secret with a slip. */
+/** Errors never quote an invalid line, because it may be a mistyped secret. */
 function parseKeys(file: string, text: string): MasterKey[] {
   const keys: MasterKey[] = [];
   for (const [number, line] of text.split('\n').entries()) {

@@ -4,21 +4,21 @@ import { Sealer } from './sealer.ts';
 
 export const MASTER_KEY_BYTES = 32;
 export const KEY_ID_BYTES = 8;
-/** Random, one for each file and each start of an engine: no two of them share a key. */
+/** Each file and each engine start gets a random salt, so that no two share a derived key. */
 export const SALT_BYTES = 32;
 
-/** From what the key of a file is derived. */
+/** The inputs from which a file's key is derived. */
 export interface SealedWith {
   readonly keyId: string;
   readonly salt: Uint8Array;
 }
 
 /**
- * One secret of the key file. It seals nothing itself: every file gets a key of its own, derived from it (HKDF with
- * SHA-256, RFC 5869) by a random salt.
+ * One secret from the key file. It never encrypts data directly: each file's key is derived from it with a random salt
+ * (HKDF with SHA-256, RFC 5869).
  */
 export class MasterKey {
-  /** 16 hexadecimal digits that follow from the secret, so that another secret has another id. */
+  /** A fingerprint of the secret, as 16 hexadecimal digits. */
   readonly id: string;
   readonly #secret: KeyObject;
 
@@ -32,15 +32,14 @@ export class MasterKey {
       .slice(0, 2 * KEY_ID_BYTES);
   }
 
-  /** The id as it stands in files. */
+  /** The ID as stored in files. */
   get idBytes(): Uint8Array {
     return Buffer.from(this.id, 'hex');
   }
 
   /**
-   * Seals and opens the pieces of one file.
-   * @param salt of the file
-   * @param purpose what kind of file, and whose: a key for one purpose opens nothing of another
+   * Derives the cipher for one file from that file's salt.
+   * @param purpose names the file's kind and owner. A key for one purpose decrypts nothing of another.
    */
   sealer(salt: Uint8Array, purpose: string): Sealer {
     const key = hkdfSync('sha256', this.#secret, salt, `holdfast ${purpose}`, MASTER_KEY_BYTES);
@@ -48,7 +47,7 @@ export class MasterKey {
   }
 }
 
-/** The keys of a node: the newest seals, all open. Another set may take their place while the node runs. */
+/** A node's keys. The newest encrypts, and all decrypt. They can be replaced while the node runs. */
 export class Keyring {
   #keys: readonly MasterKey[];
 
@@ -67,15 +66,12 @@ export class Keyring {
     return this.#keys.map(({ id }) => id);
   }
 
-  /** From here on these keys count, oldest first. */
+  /** @param keys oldest first */
   replace(keys: readonly MasterKey[]): void {
     this.#keys = keys;
   }
 
-  /**
-   * The key that `file` was sealed with.
-   * @throws {StorageError} `KEY_MISSING`
-   */
+  /** Returns the key that `file` was encrypted with. @throws {StorageError} `KEY_MISSING` */
   key(id: string, file: string): MasterKey {
     const found = this.#keys.find((key) => key.id === id);
     if (found === undefined) throw new StorageError({ code: 'KEY_MISSING', file, keyId: id, givenKeyIds: this.ids });
@@ -83,7 +79,7 @@ export class Keyring {
   }
 }
 
-/** The id of a key as text; undefined for the eight zeros of a file that is not sealed. */
+/** Formats a stored key ID. Undefined for all zeros, which mark an unencrypted file. */
 export function keyIdOf(bytes: Uint8Array): string | undefined {
   return bytes.every((byte) => byte === 0) ? undefined : Buffer.from(bytes).toString('hex');
 }

@@ -1,15 +1,15 @@
 import { createCipheriv, createDecipheriv, type KeyObject } from 'node:crypto';
 import { plainView, setCounter, viewOf } from '../bytes/bytes.ts';
 
-/** AES-256-GCM proves every bit of what it opens by a tag of this size. */
+/** The size of an AES-256-GCM authentication tag. */
 export const TAG_BYTES = 16;
 const CIPHER = 'aes-256-gcm';
 const NONCE_BYTES = 12;
 const NOTHING = new Uint8Array(0);
 
 /**
- * Seals pieces under one key. The nonce is a number (48 bits suffice for any file); who seals must never use one twice
- * under the same key, which is why every file and every start has a key of its own and counts from there.
+ * Encrypts and decrypts with one key. The nonce is a counter (48 bits suffice for any file), which the caller must
+ * never reuse under the same key. Every file and every start therefore derives its own key.
  */
 export class Sealer {
   readonly #key: KeyObject;
@@ -19,8 +19,8 @@ export class Sealer {
   }
 
   /**
-   * The parts, sealed, each as long as it was, and the tag behind the last.
-   * @param place where the piece belongs: it can be opened nowhere else
+   * Returns the encrypted parts, with unchanged lengths, followed by the tag.
+   * @param aad associated data that identifies the location. Decryption fails at any other.
    */
   seal(number: number, place: Uint8Array, parts: readonly Uint8Array[]): Uint8Array[] {
     const cipher = createCipheriv(CIPHER, this.#key, nonceOf(number), { authTagLength: TAG_BYTES });
@@ -31,7 +31,7 @@ export class Sealer {
     return sealed;
   }
 
-  /** What was sealed under this number for this place; undefined when a bit is not as it was, or belongs elsewhere. */
+  /** Returns the plaintext, or undefined if the ciphertext, nonce or associated data differs from the original. */
   open(number: number, place: Uint8Array, sealed: Uint8Array): Uint8Array | undefined {
     const end = sealed.length - TAG_BYTES;
     if (end < 0) return undefined;

@@ -1,6 +1,6 @@
 /**
- * Who else may use a file that holds a secret. Kubernetes, systemd and Docker mount secrets with modes such as 0440 and
- * 0444, which those who read them cannot change: only a file that others could put their own secret into is refused.
+ * Checks the permissions of a file that holds a secret. Kubernetes, systemd and Docker mount secrets with modes such as
+ * 0440 and 0444, which the reader cannot change, so only a file that others can write is refused.
  */
 
 import type { Stats } from 'node:fs';
@@ -10,22 +10,21 @@ const readByAll = 0o004;
 const writtenByOthers = 0o022;
 
 export interface SecretFileCheck {
-  /** Why it must not be used, and what to do. */
+  /** Why the file must not be used, and how to fix it. */
   readonly refusal?: { readonly problem: string; readonly hint: string };
-  /** What to think about. */
+  /** Set if other users can read the file. */
   readonly warning?: string;
 }
 
-/** @param stats as `stat` tells them */
 export function checkSecretFile(file: string, { mode, uid }: Pick<Stats, 'mode' | 'uid'>): SecretFileCheck {
-  // Windows has no such bits.
+  // Windows has no POSIX permission bits.
   if (process.platform === 'win32') return {};
   const shown = `(mode ${(mode & 0o777).toString(8).padStart(4, '0')})`;
   if ((mode & writtenByOthers) !== 0) {
     const hint = `run chmod 600 ${file}; if that has no effect, use a copy: install -m 600 ${file} COPY`;
     return { refusal: { problem: `the file is writable by other users ${shown}`, hint } };
   }
-  // What belongs to somebody else is read here as by its group, and was given to that on purpose.
+  // If another user owns the file, group access is intended: it is how this process reads it.
   const unwanted = uid === process.getuid?.() ? readByOthers : readByAll;
   return (mode & unwanted) === 0 ? {} : { warning: `${file} is readable by other users ${shown}` };
 }

@@ -4,11 +4,11 @@ import { type Segment, writeFloor } from './log-segment.ts';
 const syncsPerFloor = new Threshold('storage.syncsPerFloor', 64, [1, 4]);
 
 /**
- * Decides when the floor in the segment header is rewritten. Records state their floors too, but damage at the end of the
- * log takes those with it, and would look like a torn write.
+ * Decides when to rewrite the floor, the highest record sequence known to be durable, in the segment header. Records
+ * carry the floor too, but damage at the end of the log destroys those copies, and would then look like a torn write.
  */
 export class FloorSchedule {
-  /** No record up to this sequence needs a later floor. */
+  /** Records up to this sequence need no further update of the header's floor. */
   #covered: number;
   #syncs = 0;
   #isDue = false;
@@ -17,7 +17,7 @@ export class FloorSchedule {
     this.#covered = covered;
   }
 
-  /** Lets the floor share the sync of other records. */
+  /** Writes the floor if it is due, so that it shares the coming sync. */
   beforeSync(active: Segment, floor: number): void {
     this.#syncs += 1;
     if (syncsPerFloor.isReachedBy(this.#syncs)) this.#syncs = 0;

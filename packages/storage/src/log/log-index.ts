@@ -1,6 +1,6 @@
 import type { LogIndex, Term } from '@holdfast/raft';
 
-/** Where an entry's data lies. `segment` is an ordinal in memory; 0 while it is not yet written. */
+/** The location of an entry's data. `segment` is an in-memory ordinal, or 0 until the entry is written. */
 export interface EntryPlace {
   readonly segment: number;
   readonly offset: number;
@@ -12,7 +12,7 @@ export interface EntryPlace {
 const FIRST_CAPACITY = 1_024;
 
 /**
- * For every retained entry: term, type, size, checksum and place, in rings of plain numbers (29 bytes an entry). The
+ * Holds each retained entry's term, type, size, checksum and location, in ring buffers (25 bytes per entry). The
  * position before the first entry is the base.
  */
 export class EntryIndex {

@@ -6,7 +6,7 @@ const MEBIBYTE = 1_048_576;
 
 export const logDefaults = {
   keepSizeBytes: 64 * MEBIBYTE,
-  // Little, so that entries die young: those that grow old are given back only when all memory is searched.
+  // Small, so that entries are freed in the young generation. Promoted ones are freed only by a full GC.
   cacheBytes: MEBIBYTE,
   queueSizeBytesMax: 256 * MEBIBYTE,
 } as const;
@@ -16,7 +16,7 @@ export interface TornTail {
   readonly file: string;
   readonly offset: number;
   readonly problem: string;
-  /** Of the last entry that is kept. */
+  /** The index of the last entry that is kept. */
   readonly lastIndex: number;
 }
 
@@ -24,9 +24,9 @@ export interface LogOptions {
   readonly directory: string;
   readonly clusterId: string;
   readonly nodeId: NodeId;
-  /** Fresh random bytes: they tie records to their file, and no two files get the same key. */
+  /** The source of segment IDs, which tie records to their file, and of salts, which give each file its own key. */
   readonly randomBytes: (count: number) => Uint8Array;
-  /** Seals all that is written. A log is sealed from its making on, or never. Default: it is not. */
+  /** Encrypts the log. A log is encrypted either from its creation or never. Default: no encryption. */
   readonly keyring?: Keyring | undefined;
   /** Log kept behind a checkpoint for members that lag. Default 64 MiB. */
   readonly keepSizeBytes?: number | undefined;
@@ -34,13 +34,13 @@ export interface LogOptions {
   readonly segmentSizeBytes?: number | undefined;
   /** Newest entries kept in memory; older ones are read from their files. Default 1 MiB. */
   readonly cacheBytes?: number | undefined;
-  /** Most that may wait for the disk. Default 256 MiB. */
+  /** Limit on the bytes waiting to be written. Default 256 MiB. */
   readonly queueSizeBytesMax?: number | undefined;
   /** Truncates the last segment at a damaged record, which loses durable entries. Only for the copy in a salvage. */
   readonly truncatesDamage?: boolean | undefined;
-  /** Called when opening the log has truncated one. */
+  /** Called if opening the log has truncated an incomplete write. */
   readonly onTornTail?: ((tail: TornTail) => void) | undefined;
-  /** Told when a sync begins, and when it is done: one at a time. */
+  /** Notified when each sync starts and ends. Syncs never overlap. */
   readonly syncs?: { readonly start: () => void; readonly stop: () => void } | undefined;
   /** Called once, when a write or sync has failed for good. */
   readonly onFailure?: ((error: StorageError) => void) | undefined;
@@ -51,16 +51,16 @@ export interface AppendWork {
   readonly entries: readonly Entry[];
   /** Replaces the whole log. The state it names must be durable already. Entries, if any, follow it. */
   readonly snapshot?: SnapshotMeta | undefined;
-  /** True asks for an fsync where none is needed; entries, term, vote and snapshot always get one. */
+  /** Forces an fsync. New entries, a new term or vote, and a snapshot always get one. */
   readonly mustSync?: boolean | undefined;
 }
 
-/** How large files of the log are unless that is set. */
+/** The default segment size. */
 export function logSegmentSizeBytes(keepSizeBytes: number = logDefaults.keepSizeBytes): number {
   return Math.min(Math.max(keepSizeBytes / 4, MEBIBYTE), 16 * MEBIBYTE);
 }
 
-/** @throws {RangeError} when it is set out of bounds. */
+/** @throws {RangeError} if the configured size is out of bounds */
 export function segmentSizeBytesOf(options: LogOptions): number {
   const size = options.segmentSizeBytes ?? logSegmentSizeBytes(options.keepSizeBytes);
   if (size < 4_096 || size > 1024 * MEBIBYTE) throw new RangeError('the segment size must be between 4 KiB and 1 GiB');

@@ -3,7 +3,6 @@ import { ByteReader, ByteWriter, checksum, getCounter, setCounter, viewOf } from
 import { readConf, writeConf } from '../bytes/conf-bytes.ts';
 import { newRecord, RECORD_HEADER_BYTES } from './log-record.ts';
 
-/** A place in the replicated log. */
 export interface LogPosition {
   readonly index: LogIndex;
   readonly term: Term;
@@ -12,11 +11,11 @@ export interface LogPosition {
 /** State up to `index` is durable outside the log: in the engine, or in a snapshot file. */
 export interface Checkpoint extends LogPosition {
   readonly conf: ConfState;
-  /** The caller's own, for example the hashes of the shards. */
+  /** Opaque data of the caller, such as the hashes of the shards. */
   readonly data: Uint8Array;
 }
 
-/** Opens every segment, so that the segments before it can go. */
+/** The first record of every segment. It repeats the log's state, so that earlier segments can be deleted. */
 export interface StateRecord {
   readonly hardState: HardState;
   /** End of the log when the segment began. */
@@ -24,10 +23,10 @@ export interface StateRecord {
   readonly checkpoint: Checkpoint;
 }
 
-/** One append: entries and hard state are one record, hence both there or neither. */
+/** Entries and hard state share one record, so they are stored atomically. */
 export interface AppendRecord {
   readonly hardState: HardState;
-  /** Where the entries go on. With `conf`: the snapshot that replaces everything before. */
+  /** The position before `entries`. If `conf` is set, it is a snapshot that replaces the earlier log. */
   readonly previous: LogPosition;
   readonly conf: ConfState | undefined;
   readonly entries: readonly EntryHead[];
@@ -55,7 +54,7 @@ export function entryTypeOf(code: number): EntryType {
   return type;
 }
 
-/** A record with its meta in place, the header still empty. Computes the checksums of the entries' data. */
+/** Encodes an append record's metadata, leaving its header empty, and computes the checksums of the entries' data. */
 export function encodeAppend(
   hardState: HardState,
   previous: LogPosition,

@@ -8,7 +8,7 @@ import { type SegmentSeal, sealedSizeBytes } from './log-seal.ts';
 import type { Segment } from './log-segment.ts';
 import type { LogTail } from './log-tail.ts';
 
-/** Entries that lie close together are read in one piece of at most this size (one larger entry alone). */
+/** Nearby entries share one read of at most this size. A larger entry is read alone. */
 const SPAN_BYTES_MAX = 1_048_576;
 
 interface Run {
@@ -16,19 +16,19 @@ interface Run {
   readonly index: LogIndex;
 }
 
-/** Meta and data of a sealed record. */
+/** The decrypted metadata and data of a record. */
 interface OpenedRecord {
   readonly segment: Segment;
   readonly start: number;
   readonly payload: Uint8Array;
 }
 
-/** Reads entries: from the tail in memory, else from the files, checked. */
+/** Reads entries from the in-memory tail, or else from the files, verifying their checksums. */
 export class LogReader {
   readonly #index: EntryIndex;
   readonly #tail: LogTail;
   readonly #segmentOf: (ordinal: number) => Segment | undefined;
-  /** The sealed record read last: the entries of one are read one after the other. */
+  /** Caches the last decrypted record, because its entries are usually read consecutively. */
   #opened: OpenedRecord | undefined;
 
   constructor(index: EntryIndex, tail: LogTail, segmentOf: (ordinal: number) => Segment | undefined) {
@@ -87,7 +87,7 @@ export class LogReader {
     }
   }
 
-  /** The bytes of one entry; all of its record is read, since that is what the seal proves. */
+  /** Returns one entry's plaintext. It reads the whole record, because the authentication tag covers all of it. */
   #unsealed(segment: Segment, seal: SegmentSeal | undefined, place: EntryPlace): Uint8Array {
     const start = seal?.recordStart(place.offset) ?? 0;
     if (this.#opened?.segment !== segment || this.#opened.start !== start) {

@@ -1,9 +1,9 @@
 import { checksum, getCounter, setCounter, viewOf } from '../bytes/bytes.ts';
 
 /**
- * The frame around everything in a log segment (docs/reference/files-on-disk.md, "Record"). A record proves itself: its checksum
- * covers header and meta, meta carries the checksum of every piece of data, and `previous` repeats the checksum of
- * the record before it, so that no record can be dropped, doubled or taken from another file unnoticed.
+ * The record format of log segments (docs/reference/files-on-disk.md, "Record"): header, metadata, data. The checksum
+ * covers header and metadata, and the metadata holds a checksum of each entry. `previous` repeats the preceding
+ * record's checksum, which reveals dropped, duplicated or foreign records.
  */
 export const RECORD_HEADER_BYTES = 48;
 /** Records begin at multiples of this. */
@@ -11,12 +11,12 @@ export const RECORD_ALIGNMENT_BYTES = 8;
 /** "HFRC" */
 export const RECORD_MAGIC = 0x43524648;
 
-/** What the checksum covers of the header, and what a seal binds itself to. */
+/** The header bytes that the checksum and the authentication tag cover. */
 export const CHECKED_HEADER_BYTES = 44;
-/** A longer record is never written; a header that speaks of one is damaged. */
+/** No longer record is ever written, so a larger size in a header means damage. */
 const RECORD_SIZE_BYTES_MAX = 2 ** 30;
 
-/** What a record's meta means; see log-payload.ts. */
+/** The kind determines the format of a record's metadata; see log-payload.ts. */
 export const recordKinds = { state: 1, append: 2, checkpoint: 3 } as const;
 export const RECORD_KIND_MAX = 3;
 
@@ -24,7 +24,7 @@ export interface RecordHeader {
   readonly kind: number;
   readonly metaBytes: number;
   readonly dataBytes: number;
-  /** 8 random bytes of the segment the record was written to. */
+  /** The random 8-byte ID of the record's segment. */
   readonly segmentId: Uint8Array;
   /** Counts records over all segments. */
   readonly sequence: number;
@@ -35,13 +35,13 @@ export interface RecordHeader {
   readonly checksum: number;
 }
 
-/** A record's size in the file; `sealBytes` is what a seal adds to it. */
+/** A record's size in the file, with padding. `tagBytes` is 0 without encryption. */
 export function recordSizeBytes(metaBytes: number, dataBytes: number, sealBytes: number): number {
   const size = RECORD_HEADER_BYTES + metaBytes + dataBytes + sealBytes;
   return Math.ceil(size / RECORD_ALIGNMENT_BYTES) * RECORD_ALIGNMENT_BYTES;
 }
 
-/** Room for a header with the meta behind it. */
+/** Allocates a buffer for a record's header and metadata. */
 export function newRecord(metaBytes: number): Uint8Array {
   return new Uint8Array(RECORD_HEADER_BYTES + metaBytes);
 }
@@ -66,7 +66,7 @@ export function closeRecord(record: Uint8Array): number {
   return sum;
 }
 
-/** The header at the start of `bytes`, unproved; undefined when it cannot be one. */
+/** Parses a header without verifying its checksum. Undefined if it is malformed. */
 export function readRecordHeader(bytes: Uint8Array): RecordHeader | undefined {
   if (bytes.length < RECORD_HEADER_BYTES) return undefined;
   const view = viewOf(bytes);
@@ -95,7 +95,7 @@ export function beginsRecordOf(bytes: Uint8Array, segmentId: Uint8Array): boolea
   return sameBytes(bytes.subarray(16, 24), segmentId);
 }
 
-/** Checksum of header and meta; `record` is exactly these. */
+/** `record` must contain exactly the header and metadata. */
 export function recordChecksum(record: Uint8Array): number {
   return checksum(record.subarray(RECORD_HEADER_BYTES), checksum(record.subarray(0, CHECKED_HEADER_BYTES)));
 }

@@ -35,23 +35,25 @@ export interface LogIdentity {
   readonly nodeId: NodeId;
 }
 
-/** What the files say. Every record in `segments` is durable. */
+/** The log as read from its files. Every record in `segments` is durable. */
 export interface RecoveredLog {
   readonly segments: Segment[];
   readonly index: EntryIndex;
   readonly hardState: HardState;
   readonly checkpoint: Checkpoint;
-  /** Of the last record. */
+  /** The sequence number of the last record. */
   readonly sequence: number;
   readonly tornTail: TornTail | undefined;
 }
 
 /**
- * Reads all segments, proves every record, cuts a torn tail, and makes what remains durable. Which of the two a bad
- * record is: it is damage when anything proves that it was once durable, that is, when a floor at or above its
- * sequence is found in any record or header, or a later segment exists; else it is the tail that a crash tore.
+ * Reads all segments, verifies every record, truncates a torn tail, and makes the remainder durable.
  *
- * @param keyring given when, and only when, the log is sealed
+ * An invalid record is either a write torn by a crash, which was never acknowledged, or damage. To distinguish them,
+ * every record and segment header stores a floor: the highest sequence known to be durable when it was written. The
+ * record is damaged if any floor reaches its sequence, or if a later segment exists. Otherwise it is the torn tail.
+ *
+ * @param keyring given if and only if the log is encrypted
  * @throws {StorageError} `LOG_MISSING`, `LOG_DAMAGED`, `WRONG_CLUSTER`, `WRONG_NODE`, `NEWER_VERSION`, `LOG_FAILED`,
  *   `KEY_MISSING`, `NOT_SEALED`
  */
@@ -86,7 +88,7 @@ interface RecoveryParts {
   readonly truncatesDamage: boolean;
 }
 
-/** What a segment says of itself. */
+/** Reads a segment's header. */
 async function openSegment(file: DiskFile, path: string, keyring: Keyring | undefined, replay: Replay) {
   const sizeBytes = await file.sizeBytes();
   const window = new FileWindow(file, sizeBytes);
@@ -106,7 +108,7 @@ async function openSegment(file: DiskFile, path: string, keyring: Keyring | unde
   return { segment, window, headerBytes, header };
 }
 
-/** Why a record that is not there is missed. The file that begins later may be of another log. */
+/** Explains why a missing record should exist. It names the next file, which may belong to another log. */
 function gapBefore(sequence: number, floor: number, nextSequence: number | undefined): string {
   if (nextSequence === undefined || sequence <= floor) return `but record ${sequence} had been synced to disk`;
   return `and records ${sequence} to ${nextSequence - 1} are missing before ${segmentName(nextSequence)}`;
@@ -228,13 +230,13 @@ class Replay {
   readonly index = new EntryIndex({ index: 0, term: 0 });
   #hardState: HardState = { term: 0, vote: 0, commit: 0 };
   #checkpoint: Checkpoint | undefined;
-  /** The log begins where earlier segments were trimmed, not with a snapshot that was read. */
+  /** Whether the index's base results from trimmed segments, rather than from a snapshot record. */
   #isBaseTrimmed = true;
-  /** Of the last record read; undefined before the first segment. */
+  /** The sequence number of the last record read. Undefined before the first segment. */
   sequence: number | undefined;
-  /** The highest sequence that anything read so far calls durable. */
+  /** The highest sequence that any record or header so far marks as durable. */
   floor = 0;
-  /** Up to here the last segment holds records at or below the floor. */
+  /** The offset up to which the last segment's records are known to be durable. */
   provenBytes = 0;
   tornTail: TornTail | undefined;
 
@@ -275,7 +277,7 @@ class Replay {
     } else if (entries.length === 0) {
       return;
     } else if (previous.index < this.index.base.index && this.#isBaseTrimmed) {
-      // Segments were trimmed of which these entries supersede the last ones.
+      // These entries overwrite the last entries of segments that have since been trimmed.
       this.index.reset(previous);
     } else if (this.index.term(previous.index) !== previous.term) {
       throw new RangeError(`entries after ${previous.index} are not contiguous with the log`);
@@ -294,7 +296,7 @@ class Replay {
     if (entries.length > 0) segment.indexMax = index;
   }
 
-  /** Cuts the tail and makes all of it durable. */
+  /** Truncates the torn tail, and makes the remaining log durable. */
   async finish(directory: string): Promise<RecoveredLog> {
     const last = this.segments.at(-1);
     const first = this.segments[0];
@@ -323,9 +325,9 @@ class Replay {
 }
 
 /**
- * Cuts what lies after the last record. What lies before it may so far be in the system's cache only, since a killed
- * process wrote it; and a sync that failed has left it there as clean, so that a further sync alone would do nothing:
- * it is written again, from where the records are not proven durable.
+ * Truncates the file after its last record, then rewrites and syncs the records not known to be durable. After a kill,
+ * they may be only in the page cache. A sync alone is not enough, because an earlier failed sync marks their pages
+ * clean.
  */
 async function makeDurable(segment: Segment, provenBytes: number): Promise<void> {
   const { file, path, usedBytes } = segment;

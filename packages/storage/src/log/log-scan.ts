@@ -30,7 +30,7 @@ export class FileWindow {
     this.sizeBytes = sizeBytes;
   }
 
-  /** A view that stays valid until the next call; undefined when the file ends before it does. */
+  /** Returns a view that is valid until the next call, or undefined if the range extends past the file's end. */
   async view(offset: number, length: number): Promise<Uint8Array | undefined> {
     if (offset + length > this.sizeBytes) return undefined;
     if (offset < this.#start || offset + length > this.#start + this.#buffer.length) {
@@ -60,7 +60,7 @@ export interface Expectation {
   readonly seal: SegmentSeal | undefined;
 }
 
-/** The record at `offset`, proved in every byte, or the reason why there is none. */
+/** Returns the fully verified record at `offset`, or the reason why it is invalid. */
 export async function scanRecord(
   window: FileWindow,
   offset: number,
@@ -83,7 +83,7 @@ export async function scanRecord(
   if (header.previous !== expected.previous) return 'the record does not chain to the previous record';
   const found = { header, dataOffset: offset + dataStart, endOffset: offset + size };
   if (expected.seal !== undefined) {
-    // The seal proves every bit, of the entries too.
+    // The authentication tag covers the entries too, so their checksums need no check.
     const opened = expected.seal.open(record.subarray(0, dataStart + header.dataBytes + sealBytes), header, offset);
     return opened === undefined
       ? 'the record failed authentication'
@@ -104,7 +104,7 @@ function entriesProblem(meta: Uint8Array, data: Uint8Array): string | undefined 
   return undefined;
 }
 
-/** A meta that proved itself but cannot be read is not torn: the caller of replay reports it, with its place. */
+/** Malformed metadata with a valid checksum is not a torn write. Recovery reports it later, with its offset. */
 function entryHeads(meta: Uint8Array): readonly EntryHead[] {
   try {
     return decodeAppend(meta).entries;
@@ -114,8 +114,8 @@ function entryHeads(meta: Uint8Array): readonly EntryHead[] {
 }
 
 /**
- * The highest floor in any record of this segment from `offset` on, wherever it begins: what such a record says was
- * durable cannot be a torn tail. 0 when there is none.
+ * Searches from `offset` for records of this segment, and returns their highest floor, or 0. A floor is a sequence that
+ * was known to be durable, so no record up to it can be a torn tail.
  */
 export async function floorBeyond(window: FileWindow, offset: number, segmentId: Uint8Array): Promise<number> {
   let floor = 0;
@@ -131,13 +131,13 @@ export async function floorBeyond(window: FileWindow, offset: number, segmentId:
     }
     const end = at + chunk.length;
     for (const position of found) floor = Math.max(floor, await provenFloor(window, position, segmentId));
-    // A magic may lie across the border of two chunks.
+    // Chunks overlap, because a magic number may span their boundary.
     at = end === window.sizeBytes ? end : end - RECORD_ALIGNMENT_BYTES;
   }
   return floor;
 }
 
-/** The floor of the record at `position` if header and meta prove themselves; its data may well be torn. */
+/** The floor of the record at `position`, or 0 unless its header and metadata are intact. Its data may be torn. */
 async function provenFloor(window: FileWindow, position: number, segmentId: Uint8Array): Promise<number> {
   const head = await window.view(position, RECORD_HEADER_BYTES);
   const header = head === undefined ? undefined : readRecordHeader(head);

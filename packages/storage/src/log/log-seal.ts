@@ -5,16 +5,15 @@ import { StorageError } from '../errors.ts';
 import { CHECKED_HEADER_BYTES, RECORD_HEADER_BYTES, type RecordHeader } from './log-record.ts';
 
 /**
- * The seal on the records of one segment: meta and data of a record are sealed as one, under a key of the segment's
- * own. Its number is the record's sequence, and its place the record's header and offset, so that no record can be
- * changed, moved or brought from elsewhere. The checksums of header and meta go over what is stored: what is torn and
- * what is damaged can be told without any key.
+ * Encrypts each record's metadata and data together, with a key specific to the segment. The nonce is the record's
+ * sequence, and the associated data is its header and offset, so no record can be changed, moved or substituted. The
+ * record checksum covers the stored bytes, so torn writes and damage can be distinguished without a key.
  */
 export class SegmentSeal implements SealedWith {
   readonly keyId: string;
   readonly salt: Uint8Array;
   readonly #sealer: Sealer;
-  /** Where each record begins, in order: an entry can be read only with all of its record. */
+  /** The offset of each record, ascending. Reading an entry requires decrypting its whole record. */
   readonly #starts: number[] = [];
 
   private constructor(key: MasterKey, salt: Uint8Array, clusterId: string) {
@@ -23,13 +22,13 @@ export class SegmentSeal implements SealedWith {
     this.#sealer = key.sealer(salt, `log segment of ${clusterId}`);
   }
 
-  /** For a new segment. */
+  /** Creates the cipher for a new segment. */
   static begin(key: MasterKey, clusterId: string, randomBytes: (count: number) => Uint8Array): SegmentSeal {
     return new SegmentSeal(key, randomBytes(SALT_BYTES), clusterId);
   }
 
   /**
-   * Of a segment that is there: undefined when neither it nor the log is sealed.
+   * Returns the cipher for an existing segment, or undefined if neither it nor the log is encrypted.
    * @throws {StorageError} `KEY_MISSING`, `NOT_SEALED`
    */
   static of(
@@ -47,8 +46,8 @@ export class SegmentSeal implements SealedWith {
   }
 
   /**
-   * Seals the meta of a record in place, its header being complete but for the checksum.
-   * @returns what follows the record: the data, sealed, and the tag
+   * Encrypts a record's metadata in place. Its header must be complete except for the checksum.
+   * @returns the encrypted data and the tag, to be written after the metadata
    */
   seal(record: Uint8Array, data: readonly Uint8Array[], sequence: number, offset: number): Uint8Array[] {
     const meta = record.subarray(RECORD_HEADER_BYTES);
@@ -58,12 +57,12 @@ export class SegmentSeal implements SealedWith {
     return following;
   }
 
-  /** Meta and data of a whole record, with its tag; undefined when it is not what was sealed at `offset`. */
+  /** Decrypts a whole record, including its tag, to metadata and data. Undefined if it was changed or moved. */
   open(record: Uint8Array, { sequence }: RecordHeader, offset: number): Uint8Array | undefined {
     return this.#sealer.open(sequence, placeOf(record, offset), record.subarray(RECORD_HEADER_BYTES));
   }
 
-  /** A record begins at `offset`, behind those noted so far. */
+  /** Registers a record's offset. Offsets must ascend. */
   note(offset: number): void {
     this.#starts.push(offset);
   }

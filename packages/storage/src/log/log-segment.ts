@@ -6,8 +6,8 @@ import { StorageError } from '../errors.ts';
 import type { SegmentSeal } from './log-seal.ts';
 
 /**
- * The first kibibyte of a log file: one sector that says whose it is, one with the floor. Records follow
- * (docs/reference/files-on-disk.md, "Segment").
+ * A segment begins with two sectors: its identity, and its floor, the highest record sequence known to be durable.
+ * Records follow (docs/reference/files-on-disk.md, "Segment").
  */
 export const SEGMENT_HEADER_BYTES = 1_024;
 const LOG_FORMAT_VERSION = 1;
@@ -28,13 +28,13 @@ export interface Segment {
   readonly file: DiskFile;
   readonly id: Uint8Array;
   readonly firstSequence: number;
-  /** Undefined when its records are not sealed. */
+  /** Undefined without encryption. */
   readonly seal: SegmentSeal | undefined;
   /** End of the last record. */
   usedBytes: number;
-  /** Up to here the file was filled with zeros beforehand. */
+  /** The file's preallocated size. */
   capacityBytes: number;
-  /** Highest entry in it that still counts; 0 for none. */
+  /** The highest entry index in this segment that was not superseded, or 0. */
   indexMax: LogIndex;
 }
 
@@ -44,11 +44,11 @@ export interface SegmentHeader {
   /** 8 random bytes; they tie the records to the file. */
   readonly segmentId: Uint8Array;
   readonly firstSequence: number;
-  /** Undefined when its records are not sealed. */
+  /** Undefined without encryption. */
   readonly sealedWith: SealedWith | undefined;
 }
 
-/** Entries from `from` on no longer count, in whichever segment they lie. */
+/** Marks the entries at and after `from` as superseded in all segments. */
 export function supersede(segments: readonly Segment[], from: LogIndex): void {
   for (const segment of segments) segment.indexMax = Math.min(segment.indexMax, from - 1);
 }
@@ -63,7 +63,7 @@ export function firstSequenceOf(name: string): number | undefined {
   return digits === undefined ? undefined : Number(digits);
 }
 
-/** Both sectors. The floor begins at the record before the segment: all before a segment is durable. */
+/** The initial floor is the record before the segment, because all earlier segments are durable. */
 export function encodeSegmentHeader(header: SegmentHeader): Uint8Array {
   const bytes = new Uint8Array(SEGMENT_HEADER_BYTES);
   const view = viewOf(bytes);
@@ -94,7 +94,7 @@ export function decodeSegmentHeader(file: string, bytes: Uint8Array): SegmentHea
   if (view.getUint32(CHECKSUM_OFFSET, true) !== checksum(bytes.subarray(0, CHECKSUM_OFFSET))) {
     throw damaged('header checksum mismatch');
   }
-  // Every version keeps its checksum at this place, so that a flipped bit is not taken for a newer version.
+  // Every version has its checksum at the same offset, so a flipped bit is not mistaken for a newer version.
   const version = view.getUint32(4, true);
   if (version > LOG_FORMAT_VERSION) {
     throw new StorageError({
@@ -117,12 +117,12 @@ export function decodeSegmentHeader(file: string, bytes: Uint8Array): SegmentHea
   };
 }
 
-/** Repeats in the header what the records say: up to where they are known to be durable. Written without care. */
+/** Updates the floor in the header, without a sync. A torn update is harmless. */
 export function writeFloor(segment: Segment, floor: number): void {
   segment.file.writeSync([encodeFloor(segment.id, floor)], SECTOR_BYTES);
 }
 
-/** The floor slot; 0 when it does not prove itself, since it may be torn. */
+/** Reads the header's floor. Returns 0 if its checksum fails, because its write may have been torn. */
 export function decodeFloor(header: Uint8Array, segmentId: Uint8Array): number {
   const slot = header.subarray(SECTOR_BYTES, SECTOR_BYTES + 12);
   const view = viewOf(slot);

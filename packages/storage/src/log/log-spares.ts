@@ -11,14 +11,13 @@ export interface Spare {
 
 interface Moved {
   readonly from: string;
-  /** Undefined: it is removed. */
+  /** Undefined if the file was removed. */
   readonly to: string | undefined;
 }
 
 /**
- * Files that are allocated before they are needed, so that the log goes on into the next segment without waiting for
- * the file system, and so that a full disk is noticed one segment early. What is in a spare does not matter: records
- * carry the id of the segment they were written for.
+ * Preallocated files, which let the log start its next segment without waiting for the file system, and reveal a full
+ * disk one segment early. A spare's old contents are harmless, because records carry their segment's ID.
  */
 export class SpareSegments {
   readonly #disk: Disk;
@@ -28,7 +27,7 @@ export class SpareSegments {
   #number = 0;
   #making: Promise<void> | undefined;
   #noSpace: StorageError | undefined;
-  /** The trimmed file that went from its place last, if that is not durable yet. */
+  /** The last rename or removal of a trimmed segment, until it is durable. */
   #moved: Moved | undefined;
   #closed = false;
 
@@ -38,7 +37,7 @@ export class SpareSegments {
     this.#sizeBytes = sizeBytes;
   }
 
-  /** Takes over whole spares of an earlier run, removes half-made ones. */
+  /** Reuses the complete spares of an earlier run, and removes incomplete ones. */
   async adopt(names: readonly string[]): Promise<void> {
     for (const name of names) {
       const number = SPARE_NAME.exec(name)?.[1];
@@ -81,7 +80,7 @@ export class SpareSegments {
     return this.#spares.shift();
   }
 
-  /** Makes sure that there is a spare. Resolves also without one: see `noSpace`. */
+  /** Allocates a spare if there is none. On failure, it sets `noSpace` and still resolves. */
   prepare(): Promise<void> {
     if (this.ready || this.#closed) return Promise.resolve();
     this.#making ??= this.#make().finally(() => {
@@ -100,7 +99,7 @@ export class SpareSegments {
       await file.allocate(sizeBytes);
       return { path, file, sizeBytes };
     } catch (error) {
-      // What was allocated so far is given back at once: it may be the last room on the disk.
+      // Free the partial allocation immediately, because it may be the disk's last space.
       await file?.close().catch(() => {});
       await this.#disk.remove(path).catch(() => {});
       const errno = errnoOf(error);
@@ -111,12 +110,12 @@ export class SpareSegments {
   }
 
   /**
-   * Keeps a trimmed segment's file, or removes it; durable when it resolves. The file must not be used any more. After a
-   * failure the same call goes on where that one ended.
+   * Durably turns a trimmed segment into a spare, or removes it. The caller must stop using the file. After a failure,
+   * repeating the call resumes the work.
    */
   async recycle(path: string, file: DiskFile, capacityBytes: number): Promise<void> {
     const { to } = await this.#move(path, file, capacityBytes);
-    // Only then may it be written: after a power cut it must not come back under its old name with new contents.
+    // Sync before reuse, or a power cut could restore the file's old name with new contents.
     await this.#disk.syncDirectory(this.#directory);
     this.#moved = undefined;
     if (to === undefined) return;

@@ -1,19 +1,19 @@
 import type { Entry, LogIndex } from '@holdfast/raft';
 
-/** Room that an entry takes beside its data. */
+/** The memory that an entry uses in addition to its data. */
 const ENTRY_OVERHEAD_BYTES = 128;
-/** The newest entry over this size does not count: reading it back to send or apply it would block the event loop. */
+/** The newest entry over this size is exempt from the limit, because reading it back would block the event loop. */
 const LARGE_ENTRY_BYTES = 2 * 1_048_576;
-/** Dropped places at the front of the array before it is copied together. */
+/** The array is compacted only after this many leading slots are unused. */
 const COMPACT_AFTER = 4_096;
 
 /**
- * The newest entries, kept as they were handed in: followers that keep up, and apply, never read a file. Bounded by
- * bytes, but an entry that is not yet written always stays.
+ * Caches the newest entries, so that applying them and sending them to current followers reads no file. The cache is
+ * bounded in bytes, but never evicts an unwritten entry.
  */
 export class LogTail {
   #entries: (Entry | undefined)[] = [];
-  /** Place in the array of the oldest kept entry. */
+  /** The array position of the oldest cached entry. */
   #start = 0;
   #firstIndex = 0;
   #bytes = 0;
@@ -46,7 +46,7 @@ export class LogTail {
     }
   }
 
-  /** Drops the oldest entries while there is too much, as long as `isWritten` says that they can be read back. */
+  /** Evicts the oldest entries while the cache is over its limit, stopping at the first unwritten one. */
   trim(isWritten: (index: LogIndex) => boolean): void {
     while (this.#isOverfull() && this.#length() > 0 && isWritten(this.#firstIndex)) this.#shift();
   }

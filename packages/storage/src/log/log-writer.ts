@@ -12,23 +12,23 @@ import { SegmentSeal } from './log-seal.ts';
 import { encodeSegmentHeader, SEGMENT_HEADER_BYTES, type Segment, segmentName, supersede } from './log-segment.ts';
 import type { Spare, SpareSegments } from './log-spares.ts';
 
-/** Most that one write takes; what waits beyond it rides the next. Bounds how long one write holds the event loop. */
+/** Limits one write, and so how long it blocks the event loop. Further records go into the next write. */
 const WRITE_SIZE_BYTES_MAX = 8 * 1_048_576;
 const PADDING = new Uint8Array(8);
 
-/** One piece of log work, encoded but for its header. */
+/** One queued log write, encoded except for its header. */
 export interface LogWork {
-  /** Header (empty) and meta; undefined when nothing needs writing: it only waits for what is before it. */
+  /** The empty header and the metadata. Undefined if this item only waits for earlier writes. */
   readonly record: Uint8Array | undefined;
   readonly kind: number;
   readonly dataBytes: number;
   readonly entries: readonly Entry[];
-  /** What holds once the record is written. */
+  /** The hard state after this record. `last` is then the end of the log. */
   readonly hardState: HardState;
   readonly last: LogPosition;
-  /** New with a checkpoint and with a snapshot. */
+  /** Set only by checkpoint and snapshot records. */
   readonly checkpoint: Checkpoint | undefined;
-  /** Set when the log begins anew after `last`. */
+  /** Whether a snapshot replaces the log before `entries`. */
   readonly isReset: boolean;
   readonly done: (error?: StorageError) => void;
 }
@@ -38,17 +38,17 @@ export interface LogWriterOptions {
   readonly directory: string;
   readonly identity: LogIdentity;
   readonly randomBytes: (count: number) => Uint8Array;
-  /** Each new segment is sealed with its newest key. */
+  /** Each new segment is encrypted with the newest key. */
   readonly keyring: Keyring | undefined;
   readonly queueSizeBytesMax: number;
   readonly spares: SpareSegments;
   readonly syncs: LogOptions['syncs'];
-  /** Called for each work as soon as it is written, not yet durable. */
+  /** Called for each item once it is written, before it is durable. */
   readonly onWritten: (work: LogWork, segment: Segment, dataOffset: number) => void;
   readonly onFailure: (error: StorageError) => void;
 }
 
-/** What has been written so far, which a new segment must repeat. */
+/** The log's state as written so far, which the first record of a new segment repeats. */
 export interface WrittenState {
   readonly hardState: HardState;
   readonly last: LogPosition;
@@ -58,13 +58,16 @@ export interface WrittenState {
 const nextMicrotask = Promise.resolve();
 
 /**
- * The one ordered stream of writes of a node, with group commit: one write and one fdatasync are
- * under way at a time, and all that arrives meanwhile shares the next. A failed write or sync is final.
+ * Writes the log in order, with group commit: one write and its fdatasync are in flight at a time, and all records that
+ * arrive meanwhile share the next. A failed write or sync is fatal.
+ *
+ * When a segment is full, the writer syncs a header and a state record into a preallocated spare file, and only then
+ * renames it. Each record carries the floor, the last durable sequence, so recovery can tell torn writes from damage.
  */
 export class LogWriter {
   readonly segments: Segment[];
   readonly #options: LogWriterOptions;
-  /** What a seal adds to each record. */
+  /** The bytes that encryption adds to each record. */
   readonly #sealBytes: number;
   #written: WrittenState;
   #sequence: number;
@@ -78,9 +81,9 @@ export class LogWriter {
   #isBusy = false;
   /** Written, waiting for its fsync. */
   #inFlight: readonly LogWork[] = [];
-  /** The next segment could not be made: nothing is lost, but nothing goes on either. */
+  /** The next segment could not be allocated. Writes stay queued until a retry. */
   #isStalled = false;
-  /** A new segment was asked for, however much room is left in this one. */
+  /** A new segment was requested, even if the active one is not full. */
   #wantsSegment = false;
   #failure: StorageError | undefined;
   readonly #floors: FloorSchedule;
@@ -129,25 +132,25 @@ export class LogWriter {
     this.#pump();
   }
 
-  /** Begins a new segment as soon as all before it is durable; without room it goes on in this one. */
+  /** Starts a new segment once earlier writes are durable. Without disk space, the active one stays in use. */
   beginSegment(): void {
     this.#wantsSegment = true;
     this.#pump();
   }
 
-  /** Tries again what lacked space. */
+  /** Retries the writes that stalled for lack of disk space. */
   retry(): void {
     this.#isStalled = false;
     this.#pump();
   }
 
-  /** Resolves when nothing is queued or under way, or nothing more will happen. */
+  /** Resolves when the writer is idle, stalled or failed. */
   settled(): Promise<void> {
     if (this.#isAtRest()) return Promise.resolve();
     return new Promise((resolve) => this.#waiting.push(resolve));
   }
 
-  /** Ends what still waits, without writing it. */
+  /** Fails all pending writes. */
   abandon(error: StorageError): void {
     this.#fail(error);
   }
@@ -157,7 +160,7 @@ export class LogWriter {
     return this.#floors.poll(this.#floor, this.isIdle);
   }
 
-  /** Writes the floor where a later start finds it, durably. */
+  /** Writes the floor to the segment header and syncs it, for the next start. */
   async sealFloor(): Promise<void> {
     const active = this.#active();
     this.#floors.write(active, this.#floor);
@@ -260,7 +263,7 @@ export class LogWriter {
     );
   }
 
-  /** The works that go into one write: as many as the segment and the limit allow, at least one. */
+  /** Dequeues the items for one write: as many as the segment and the size limit allow, but at least one. */
   #take(active: Segment): LogWork[] {
     let size = 0;
     let count = 0;
@@ -299,7 +302,7 @@ export class LogWriter {
     return true;
   }
 
-  /** Completes the record, which will lie at `offset`; returns what follows it: the entries' bytes, sealed or not. */
+  /** Completes the record for `offset`. Returns the entries' bytes to write after it, encrypted if the log is. */
   #complete(active: Segment, work: LogWork, record: Uint8Array, offset: number): Uint8Array[] {
     this.#sequence += 1;
     writeRecordHeader(record, {
@@ -337,7 +340,7 @@ export class LogWriter {
     this.#floor = sequence;
     this.#isBusy = false;
     this.#inFlight = [];
-    // The disk gets its next work before anybody hears of this one: it is the slowest of all.
+    // Start the next write before running the callbacks, because the disk is the bottleneck.
     this.#pump();
     for (const work of batch) work.done();
   }

@@ -12,13 +12,13 @@ import { SpareSegments } from './log-spares.ts';
 import { LogTail } from './log-tail.ts';
 import { type LogWork, LogWriter, type WrittenState } from './log-writer.ts';
 
-/** The first file of a start is small, so that starting does not wait for zeros; spares have the full size. */
+/** A segment created at startup is small, so that preallocation does not delay the start. Spares have the full size. */
 const FIRST_SEGMENT_BYTES = 1_048_576;
 const EMPTY = new Uint8Array(0);
 
 /**
- * The replicated log, term and vote of one node, on disk (docs/reference/files-on-disk.md). The stable log of raft's core, which gets snapshots from the state machine: entries are
- * visible as soon as they are handed to `append`, and durable when its `done` is called.
+ * One node's Raft log, term and vote on disk (docs/reference/files-on-disk.md). Snapshots come from the state machine
+ * instead. Entries are readable as soon as they are passed to `append`, and durable when its `done` is called.
  */
 export class Log implements Omit<LogView, 'snapshot'> {
   readonly #options: LogOptions;
@@ -28,7 +28,7 @@ export class Log implements Omit<LogView, 'snapshot'> {
   readonly #reader: LogReader;
   readonly #writer: LogWriter;
   readonly #spares: SpareSegments;
-  /** As last handed in; a newer commit index alone waits for the next record. */
+  /** The latest hard state passed to `append`. A change of only the commit index is written with the next record. */
   #hardState: HardState;
   #checkpoint: Checkpoint;
   /** Trimmed segments whose files are not yet gone, oldest first. */
@@ -80,7 +80,8 @@ export class Log implements Omit<LogView, 'snapshot'> {
   }
 
   /**
-   * Begins a log after the snapshot `base`: the founder's bootstrap (index 1, term 1), or what a joining node is told.
+   * Creates a log after the snapshot `base`: the bootstrap state (index 1, term 1), or the base given to a joining
+   * node.
    * @throws {StorageError} `LOG_EXISTS`, `NO_SPACE`, `IO`, `LOG_FAILED`
    */
   static async create(
@@ -109,7 +110,7 @@ export class Log implements Omit<LogView, 'snapshot'> {
     return Log.#start(disk, options, { hardState, last, checkpoint }, from);
   }
 
-  /** Every start begins a new segment: nothing that an earlier run left behind its last record can be mistaken. */
+  /** Every start begins a new segment, so that leftover bytes of an earlier run cannot be mistaken for new records. */
   static async #start(
     disk: Disk,
     options: LogOptions,
@@ -138,7 +139,7 @@ export class Log implements Omit<LogView, 'snapshot'> {
     return this.#writer.failure;
   }
 
-  /** Set while there is no room for the segment after this one. The node should refuse new data: see `makeSpare`. */
+  /** Set while there is no disk space for the next segment. The node should refuse new data: see `makeSpare`. */
   get noSpace(): StorageError | undefined {
     return this.#spares.noSpace;
   }
@@ -148,7 +149,7 @@ export class Log implements Omit<LogView, 'snapshot'> {
     return this.#spares;
   }
 
-  /** Tries again to make room for the next segment. Returns whether there is. */
+  /** Retries allocating the next segment, and returns whether one is available. */
   async makeSpare(): Promise<boolean> {
     await this.#spares.prepare();
     this.#writer.retry();
@@ -165,15 +166,15 @@ export class Log implements Omit<LogView, 'snapshot'> {
     return this.#writer.segments.reduce((sum, segment) => sum + segment.usedBytes, 0);
   }
 
-  /** Ids of the keys that its files are sealed with; empty when it is not sealed. */
+  /** The IDs of the keys that the log's files are encrypted with. Empty without encryption. */
   get keyIds(): readonly string[] {
     const ids = [...this.#writer.segments, ...this.#trimmed].map(({ seal }) => seal?.keyId);
     return [...new Set(ids.filter((id) => id !== undefined))];
   }
 
   /**
-   * Goes on under the newest key: all that is written from soon on is sealed with it. What older keys have sealed goes
-   * with the next `compact` that may trim it.
+   * Requests a new segment under the newest key. Segments under older keys are removed as soon as `compact` may trim
+   * them.
    */
   renewKey(): void {
     const { keyring } = this.#options;
@@ -181,12 +182,12 @@ export class Log implements Omit<LogView, 'snapshot'> {
     if (keyring !== undefined && active?.keyId !== keyring.newest.id) this.#writer.beginSegment();
   }
 
-  /** The newest durable checkpoint: what may be trimmed, and from where the engine is filled again. */
+  /** The newest durable checkpoint. The log may be trimmed up to it, and an engine rebuild replays from it. */
   get lastCheckpoint(): Checkpoint {
     return this.#checkpoint;
   }
 
-  /** Includes what a rebuild has appended. The configuration is the checkpoint's; the state machine may know a newer one. */
+  /** Includes appends since opening. The configuration is the checkpoint's; the state machine may know a newer one. */
   initialState(): { readonly hardState: HardState; readonly conf: ConfState } {
     return { hardState: this.#hardState, conf: this.#checkpoint.conf };
   }
@@ -210,11 +211,11 @@ export class Log implements Omit<LogView, 'snapshot'> {
   }
 
   /**
-   * Takes over hard state, entries and snapshot as one: after a crash all of it is there, or none. Entries that are
-   * there already from their index on are superseded. The entries' bytes are written later and must not change.
+   * Appends hard state, entries and snapshot atomically. Existing entries at or after the first new index are
+   * superseded. The entries' bytes are written later and must not change.
    *
-   * @param done called once, later, in the order of the calls: without error when all is durable. Work that only
-   *   moves the commit index needs no fsync and may be forgotten by a crash.
+   * @param done called once, asynchronously and in call order, when the append is durable or has failed. An append that
+   *   only advances the commit index is not synced, and a crash may lose it.
    */
   append(work: AppendWork, done: (error?: StorageError) => void): void {
     if (this.#isClosed) {
@@ -257,7 +258,10 @@ export class Log implements Omit<LogView, 'snapshot'> {
     });
   }
 
-  /** Call at intervals. Within two of them, the log records where its durable part ends. Only an idle log syncs for that. */
+  /**
+   * Call periodically. Within two calls, the log records where its durable part ends. Only an idle log needs an extra
+   * sync.
+   */
   recordDurableEnd(): void {
     if (this.#writer.pollFloor()) this.append({ entries: [], mustSync: true }, () => {});
   }
@@ -285,8 +289,9 @@ export class Log implements Omit<LogView, 'snapshot'> {
   }
 
   /**
-   * Trims whole segments that lie at or below `toIndex` and the last durable checkpoint, as long as the size to keep
-   * remains; files sealed with an older key are not kept for it. `firstIndex` moves at once; resolves when the files are gone.
+   * Trims whole segments up to `toIndex` and the last durable checkpoint. It retains `keepSizeBytes` of log, except in
+   * segments encrypted with an older key. `firstIndex` advances immediately; the promise resolves when the files are
+   * gone.
    */
   compact(toIndex: LogIndex, keepSizeBytes: number = this.#keepSizeBytes): Promise<void> {
     const limit = Math.min(toIndex, this.#checkpoint.index);
@@ -311,7 +316,7 @@ export class Log implements Omit<LogView, 'snapshot'> {
     return this.#sweeping;
   }
 
-  /** Writes what waits, then closes the files. Later appends fail with `LOG_CLOSED`. */
+  /** Finishes pending writes, then closes the files. Later appends fail with `LOG_CLOSED`. */
   async close(): Promise<void> {
     if (this.#isClosed) return;
     const { commit } = this.#writer.written.hardState;
@@ -329,7 +334,7 @@ export class Log implements Omit<LogView, 'snapshot'> {
     return this.failed ?? new StorageError({ code: 'LOG_CLOSED', directory: this.#options.directory });
   }
 
-  /** The position before `entries`, which must join the log; drops what they supersede. */
+  /** Drops the entries that `entries` supersede, and returns the position before them. They must leave no gap. */
   #continueAt(entries: readonly Entry[]): LogPosition {
     const first = entries[0];
     if (first === undefined) return { index: this.#index.lastIndex, term: this.#index.lastTerm };
@@ -375,7 +380,7 @@ export class Log implements Omit<LogView, 'snapshot'> {
       try {
         await this.#spares.recycle(oldest.path, oldest.file, oldest.capacityBytes);
       } catch {
-        // It stays, and with it all after it; the next compaction or start sees to it.
+        // Keep this file and all later ones. The next compaction or start handles them.
         return;
       }
       this.#trimmed.shift();

@@ -11,7 +11,7 @@ import {
 } from './snapshot-header.ts';
 import { CHUNK_ENVELOPE_BYTES_MAX, ChunkCodec, newSeal, type SnapshotEnvelope } from './snapshot-seal.ts';
 
-/** Written chunks are synced after so many bytes: it holds the writer back to the disk's pace. */
+/** Syncing at this interval limits the writer to the disk's speed. */
 const SYNC_EVERY_BYTES = 4 * 1_048_576;
 /** Chunks that the thread pool works on while the caller continues. */
 const CHUNKS_AHEAD = 3;
@@ -47,7 +47,7 @@ export class SnapshotWriter {
     this.#onCommit = onCommit;
   }
 
-  /** For `SnapshotFiles.create`. @throws {StorageError} `NO_SPACE`, `IO` */
+  /** Creates the temporary file and writes its header. @throws {StorageError} `NO_SPACE`, `IO` */
   static async begin(
     disk: Disk,
     temporaryPath: string,
@@ -130,7 +130,7 @@ export class SnapshotWriter {
   }
 }
 
-/** Only the header of a snapshot file, proved. @throws {StorageError} as `readSnapshot` */
+/** Reads and verifies only a snapshot's header. @throws {StorageError} as `readSnapshot` */
 export async function readSnapshotHeader(
   disk: Disk,
   path: string,
@@ -140,7 +140,7 @@ export async function readSnapshotHeader(
   const file = await openFile(disk, path);
   try {
     const { header, headerBytes } = await new FrameReader(file, path).header(clusterId);
-    // Whether the key is there is to be told at once, not when the chunks are needed.
+    // Report a missing encryption key now, rather than when the chunks are read.
     ChunkCodec.of(path, header, headerBytes, envelope);
     return header;
   } finally {
@@ -149,8 +149,8 @@ export async function readSnapshotHeader(
 }
 
 /**
- * The chunks of a snapshot file, each proved before it is handed out. Only when the iteration ends without an error is
- * the whole proved: use nothing before that for good.
+ * Yields a snapshot's chunks, verifying each first. The whole file is verified only when the iteration ends without an
+ * error, so commit nothing before then.
  * @param onBytes receives the bytes of the file, in order
  * @throws {StorageError} `SNAPSHOT_DAMAGED`, `SNAPSHOT_MISSING`, `WRONG_CLUSTER`, `NEWER_VERSION`, `KEY_MISSING`,
  *   `NOT_SEALED`, `IO`

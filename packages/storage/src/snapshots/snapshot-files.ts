@@ -8,7 +8,7 @@ import type { SnapshotEnvelope } from './snapshot-seal.ts';
 const SNAPSHOT_NAME = /^(\d{16})-(\d{16})\.snapshot$/;
 const TEMPORARY_NAME = /\.partial$/;
 
-/** Nothing is compressed or sealed. */
+/** No compression or encryption. */
 const PLAIN: SnapshotEnvelope = {
   compression: noCompression,
   keyring: undefined,
@@ -67,7 +67,7 @@ export class SnapshotFiles {
     return files;
   }
 
-  /** Files whose header is damaged: they are left alone, and not offered. */
+  /** The errors of files with damaged headers. These files stay on disk, but are not listed. */
   get damaged(): readonly StorageError[] {
     return this.#damaged;
   }
@@ -92,12 +92,12 @@ export class SnapshotFiles {
   }
 
   /**
-   * Writes a whole snapshot; when it resolves, it is durable under its name.
-   * @throws {StorageError} `NO_SPACE`, `IO` @throws what `chunks` throws; nothing is left of it then
+   * Writes a whole snapshot durably. On failure, the partial file is removed.
+   * @throws {StorageError} `NO_SPACE`, `IO`, or any error from `chunks`
    */
   async keep(meta: SnapshotMeta, chunks: AsyncIterable<Uint8Array>, compression?: Compression): Promise<void> {
     for await (const _chunk of this.tee(meta, chunks, compression)) {
-      // Reading writes the file.
+      // Iterating `tee` writes the file.
     }
   }
 
@@ -119,12 +119,12 @@ export class SnapshotFiles {
     }
   }
 
-  /** All that are whole by their name and header, oldest first. */
+  /** The snapshots with a valid name and header, oldest first. */
   list(): readonly SnapshotMeta[] {
     return this.#found.map(({ meta }) => meta);
   }
 
-  /** Ids of the keys that they are sealed with. */
+  /** The IDs of the keys that the snapshots are encrypted with. */
   get keyIds(): readonly string[] {
     return [...new Set(this.#found.map(({ keyId }) => keyId).filter((id) => id !== undefined))];
   }
@@ -134,7 +134,7 @@ export class SnapshotFiles {
   }
 
   /**
-   * The chunks, each proved. Only a complete iteration proves the whole.
+   * Yields verified chunks. Only a complete iteration verifies the whole file.
    * @throws {StorageError} `SNAPSHOT_DAMAGED`, `SNAPSHOT_MISSING`, `IO`
    */
   read(meta: SnapshotMeta): AsyncGenerator<Uint8Array> {
@@ -146,7 +146,7 @@ export class SnapshotFiles {
     return this.#remove(({ meta }) => meta.index < index);
   }
 
-  /** Removes snapshots up to `index` that an older key sealed. The state must be durable elsewhere. */
+  /** Removes snapshots up to `index` that are encrypted with an older key. The state must be durable elsewhere. */
   removeOfOlderKeys(index: LogIndex): Promise<void> {
     const newest = this.#envelope.keyring?.newest.id;
     return this.#remove(({ meta, keyId }) => meta.index <= index && keyId !== newest);

@@ -2,8 +2,9 @@ import { checksum, getCounter, setCounter, viewOf } from '../bytes/bytes.ts';
 import { CHUNK_ENVELOPE_BYTES_MAX, totalBytes } from './snapshot-seal.ts';
 
 /**
- * How a state snapshot is cut into frames (docs/reference/files-on-disk.md, "Snapshot"): a header, chunks, a footer with totals. Each
- * frame's checksum goes on from the one before, so that none can be lost, doubled or swapped; the footer's proves all.
+ * A snapshot's frames (docs/reference/files-on-disk.md, "Snapshot"): a header, chunks, and a footer with totals.
+ * Checksums are chained, which reveals lost, duplicated or reordered frames, and makes the footer's cover the whole
+ * snapshot.
  */
 export const FRAME_HEADER_BYTES = 20;
 export const CHUNK_BYTES_MAX = 262_144;
@@ -28,7 +29,7 @@ export class FrameWriter {
     return { chunks: this.#chunks, sizeBytes: this.#sizeBytes };
   }
 
-  /** Of the next frame. */
+  /** The number of the next frame. */
   get number(): number {
     return this.#number;
   }
@@ -68,14 +69,14 @@ export class FrameWriter {
   }
 }
 
-/** Checks frames, in order. Every method answers with what is wrong, or undefined. */
+/** Verifies frames in order. Methods report a problem by returning a string. */
 export class FrameChecker {
   #number = 0;
   #previous = 0;
   #chunks = 0;
   #sizeBytes = 0;
 
-  /** Of the next frame. */
+  /** The number of the next frame. */
   get number(): number {
     return this.#number;
   }
@@ -84,7 +85,7 @@ export class FrameChecker {
     return { chunks: this.#chunks, sizeBytes: this.#sizeBytes };
   }
 
-  /** Kind and payload size that a frame header speaks of, before its payload is there. */
+  /** Validates a frame header before its payload is read, and returns the kind and payload size. */
   announce(head: Uint8Array, payloadBytesMax: number): { kind: number; payloadBytes: number } | string {
     const view = viewOf(head);
     if (head.length < FRAME_HEADER_BYTES) return 'the file is truncated before its footer';

@@ -12,9 +12,9 @@ const SNAPSHOT_MAGIC = 0x4e534648;
 export interface SnapshotHeader {
   readonly clusterId: string;
   readonly meta: SnapshotMeta;
-  /** The caller's own. */
+  /** Opaque data of the caller. */
   readonly metaBytes: Uint8Array;
-  /** Undefined when the chunks are not sealed. */
+  /** Undefined without encryption. */
   readonly sealedWith: SealedWith | undefined;
 }
 
@@ -30,7 +30,7 @@ export function encodeSnapshotHeader({ clusterId, meta, metaBytes, sealedWith }:
   return bytes;
 }
 
-/** A version above ours instead of the header when only a newer release can read it. @throws {RangeError} */
+/** Returns only the format version if it is too new to read. @throws {RangeError} */
 export function decodeSnapshotHeader(bytes: Uint8Array): SnapshotHeader | { readonly newerVersion: number } {
   const reader = new ByteReader(bytes);
   if (reader.uint32() !== SNAPSHOT_MAGIC) throw new RangeError('invalid snapshot header');

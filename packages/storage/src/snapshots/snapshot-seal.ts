@@ -13,25 +13,25 @@ import { StorageError } from '../errors.ts';
 /** How the chunks of snapshot files are stored. */
 export interface SnapshotEnvelope {
   readonly compression: Compression;
-  /** Seals each file with its newest key. Given when, and only when, snapshots are sealed. */
+  /** Given if and only if snapshots are encrypted. New files use the newest key. */
   readonly keyring: Keyring | undefined;
   readonly randomBytes: (count: number) => Uint8Array;
 }
 
-/** What a chunk may take beyond its own bytes: the head of its compression, and the tag. */
+/** The maximum overhead of a stored chunk: its compression header and authentication tag. */
 export const CHUNK_ENVELOPE_BYTES_MAX = 32;
 /** After a chunk that compresses to more than this share of its size, the next few are stored uncompressed. */
 const POOR_RATIO = 0.8;
 const SKIPPED_CHUNKS = 32;
 
-/** From what the key of a new file is derived; undefined when it is not sealed. */
+/** Chooses the master key and salt for a new file. Undefined without encryption. */
 export function newSeal({ keyring, randomBytes }: SnapshotEnvelope): SealedWith | undefined {
   return keyring === undefined ? undefined : { keyId: keyring.newest.id, salt: randomBytes(SALT_BYTES) };
 }
 
 /**
- * The chunks of one file: packed, and sealed if the file is. The number of a chunk is that of its frame; its place is
- * the header of the file, so that neither chunks nor headers of two files can be mixed.
+ * Compresses and optionally encrypts the chunks of one file. The nonce is the frame number, and the associated data is
+ * the file's header, so that chunks and headers of different files cannot be mixed.
  */
 export class ChunkCodec {
   readonly #envelope: SnapshotEnvelope;
@@ -46,10 +46,7 @@ export class ChunkCodec {
     this.#header = header;
   }
 
-  /**
-   * Of the file `file` with this header.
-   * @throws {StorageError} `KEY_MISSING`, `NOT_SEALED`
-   */
+  /** Creates the codec for a file with this header. @throws {StorageError} `KEY_MISSING`, `NOT_SEALED` */
   static of(
     file: string,
     { clusterId, sealedWith }: { readonly clusterId: string; readonly sealedWith: SealedWith | undefined },
@@ -87,7 +84,7 @@ export class ChunkCodec {
     return this.#sealer?.seal(number, this.#header, packed) ?? packed;
   }
 
-  /** The chunk, or what is wrong with it. Several calls may be in flight. */
+  /** Returns the chunk, or a description of its damage. Several calls may be in flight. */
   async decode(stored: Uint8Array, number: number): Promise<Uint8Array | string> {
     const packed = this.#sealer === undefined ? stored : this.#sealer.open(number, this.#header, stored);
     if (packed === undefined) return 'a chunk failed authentication';

@@ -19,11 +19,11 @@ import { TableWriter } from './table-writer.ts';
 
 const OPTIONS = {
   cacheSize: 8 * 1_048_576,
-  // A table is synced in one piece, and an fsync of the WAL waits behind it.
+  // Kept small, because a table file is synced all at once, which delays fsyncs of the Raft log.
   writeBufferSize: 4 * 1_048_576,
   maxFileSize: 4 * 1_048_576,
   maxOpenFiles: 4_096,
-  // Smaller than our blocks, so that a read fetches only one.
+  // Smaller than Holdfast's own blocks, so that a read fetches only one of those.
   blockSize: 4_096,
   compression: false,
 } as const;
@@ -52,7 +52,7 @@ export class DiskDatabase implements LevelDatabase {
     this.#writer = new TableWriter(leveldb);
   }
 
-  /** Leaves tables of blocks to `scrub`: a block is verified when it is read, and its reader knows that it must exist. */
+  /** Verifies tables, but leaves those of blocks to `scrub`: a reader detects a corrupt or missing block by itself. */
   static async open(directory: string, yieldTurn: () => Promise<void>): Promise<DiskDatabase> {
     const LevelDb = await loadLevelDb();
     const tables = await tablesOf(directory);
@@ -97,7 +97,7 @@ export class DiskDatabase implements LevelDatabase {
       const tables = this.#leveldb.getProperty('leveldb.sstables').matchAll(/^ (\d+):/gm);
       for (const [, number] of tables) await checkTable(directory, Number(number), pause);
     } catch (error) {
-      // Otherwise, the directory may already belong to another database.
+      // Ignore errors after closing, when the directory may already belong to another database.
       if (this.status === 'open') throw error;
     }
     await this.#resetStarts();

@@ -1,7 +1,7 @@
 /** Fields of LevelDB's own files. */
 import { crc32c } from '../../bytes/crc32c.ts';
 
-/** Reads numbers of seven bits a byte, the lowest first, and what they are the length of. */
+/** Reads varints and length-prefixed strings. */
 export class FieldReader {
   readonly #bytes: Uint8Array;
   #at: number;
@@ -15,7 +15,7 @@ export class FieldReader {
     return this.#at;
   }
 
-  /** @throws {RangeError} when there is none */
+  /** @throws {RangeError} if the varint is truncated or too long */
   number(): number {
     let value = 0;
     for (let factor = 1; factor <= Number.MAX_SAFE_INTEGER; factor *= 128) {
@@ -40,7 +40,7 @@ export class FieldReader {
   }
 }
 
-/** LevelDB stores no checksum as it is, as what it covers may hold others. */
+/** LevelDB masks every stored CRC, because the data that it covers may itself contain CRCs. */
 export function maskedChecksum(bytes: Uint8Array): number {
   const crc = crc32c(bytes);
   return (((crc >>> 15) | (crc << 17)) + 0xa282ead8) >>> 0;

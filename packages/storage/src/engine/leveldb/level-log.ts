@@ -7,7 +7,7 @@ export const LOG_BLOCK_BYTES = 32_768;
 const HEADER_BYTES = 7;
 const LENGTH_AT = 4;
 const KIND_AT = 6;
-/** A record is stored whole, or cut into pieces at the ends of blocks. */
+/** A record is stored whole, or split into fragments at block boundaries. */
 const kinds = { whole: 1, first: 2, last: 4 } as const;
 
 export class LogReader {
@@ -43,7 +43,7 @@ export class LogReader {
   }
 }
 
-/** Skips what is damaged. */
+/** Skips damaged records. */
 export function* intactLogRecords(file: Uint8Array): Generator<Uint8Array> {
   for (const record of new LogReader().read(file)) if (record !== undefined) yield record;
 }

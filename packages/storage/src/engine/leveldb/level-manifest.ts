@@ -1,6 +1,6 @@
 /**
- * Which table files are LevelDB's, as its MANIFEST tells: others are what a process left that ended in the middle of
- * writing them. The MANIFEST is a log of changes in LevelDB's format of logs (its `log_format.md`, `version_edit.cc`).
+ * Lists the live table files in LevelDB's MANIFEST. Any others were left by an interrupted process. The MANIFEST is a
+ * log of version edits (LevelDB's `log_format.md` and `version_edit.cc`).
  */
 import { createReadStream } from 'node:fs';
 import { readFile } from 'node:fs/promises';
@@ -12,7 +12,7 @@ import { LOG_BLOCK_BYTES, LogReader } from './level-log.ts';
 const manifestName = /^MANIFEST-\d+/;
 const BLOCKS_PER_READ = 8;
 
-/** What a change is about. */
+/** The field tags of a version edit. */
 const tags = {
   comparator: 1,
   logNumber: 2,
@@ -31,7 +31,7 @@ export interface TableFile {
   readonly number: number;
   readonly first: Uint8Array;
   readonly last: Uint8Array;
-  /** Judging by its first and last key. */
+  /** Whether the table's first or last key is a deletion. */
   readonly hasDeletions: boolean;
 }
 
@@ -47,7 +47,7 @@ export async function tablesOf(directory: string): Promise<TableFile[]> {
   return [...tables.values()];
 }
 
-/** Visits the records up to the first that is not whole. The file grows for as long as LevelDB stays open. */
+/** Visits the records before the first damaged one. It streams the file, which grows as long as LevelDB stays open. */
 async function readRecords(path: string, visit: (record: Uint8Array) => void): Promise<void> {
   const reader = new LogReader();
   for await (const blocks of createReadStream(path, { highWaterMark: BLOCKS_PER_READ * LOG_BLOCK_BYTES })) {

@@ -66,12 +66,12 @@ export async function copyReadableRecords(source: string, target: string, rootKe
   }
 }
 
-/** The root and the bitmaps, from LevelDB's files or from their second copy, whichever is newer. */
+/** The last checkpoint's metadata records, from LevelDB's files or the redundant copy, whichever is newer. */
 function newestCheckpoint(metadata: readonly Put[], copy: readonly Put[], rootKey: Uint8Array): Put[] {
   const isRoot = ({ key }: Put) => Buffer.compare(key, rootKey) === 0;
   const committed = metadata.reduce((last, put) => (isRoot(put) ? Math.max(last, put.sequence) : last), -1);
   const batchesOf = (puts: readonly Put[]) => puts.flatMap(({ key }) => batchOf(key) ?? []).sort((a, b) => a - b);
-  // A batch ends with its marker.
+  // A batch ends with a marker that holds its number, so the first marker after the root identifies the root's batch.
   const [rootBatch = 0] = committed < 0 ? [] : batchesOf(metadata.filter(({ sequence }) => sequence > committed));
   const usesCopy = copy.some(isRoot) && (batchesOf(copy).at(-1) ?? 0) >= rootBatch;
   const puts = usesCopy ? copy : metadata.filter(({ sequence }) => sequence <= committed);

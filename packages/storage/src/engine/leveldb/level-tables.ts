@@ -10,13 +10,13 @@ import type { EnginePair } from '../engine.ts';
 import { damaged } from '../level-failures.ts';
 import { FieldReader, maskedChecksum } from './level-fields.ts';
 
-/** Where metaindex and index are, zeros, and a magic number, at which LevelDB does look. */
+/** The footer holds the metaindex and index handles, padding, and a magic number that LevelDB checks itself. */
 const FOOTER_BYTES = 48;
-/** How a block is compressed (u8), and its checksum (u32): they follow it. */
+/** Each block is followed by its compression type (u8) and checksum (u32). */
 const TRAILER_BYTES = 5;
 /** Every 16th entry of a block is a restart point. */
 const RESTART_INTERVAL = 16;
-/** Less than a millisecond. */
+/** Verifying this many bytes takes less than a millisecond. */
 const BYTES_PER_TURN = 524_288;
 
 interface BlockPlace {
@@ -59,19 +59,19 @@ function placeAt(reader: FieldReader): BlockPlace {
   return { offset: reader.number(), sizeBytes: reader.number() };
 }
 
-/** @throws {RangeError} when it is not what was written */
+/** @throws {RangeError} if the block is truncated or fails its checksum */
 function checkBlock(table: Uint8Array, block: BlockPlace): BlockPlace {
   const { offset, sizeBytes } = block;
   const end = offset + sizeBytes;
   if (end + TRAILER_BYTES > table.length) throw new RangeError(`invalid block at byte ${offset}`);
-  // With how it is compressed.
+  // The checksum also covers the compression type.
   if (maskedChecksum(table.subarray(offset, end + 1)) !== viewOf(table).getUint32(end + 1, true)) {
     throw new RangeError(`checksum mismatch in the block at byte ${offset}`);
   }
   return block;
 }
 
-/** Where the blocks are that the values of this one tell of. */
+/** The block handles listed in an index or metaindex block. */
 function placesIn(table: Uint8Array, block: BlockPlace): BlockPlace[] {
   const reader = new FieldReader(table, block.offset);
   const places: BlockPlace[] = [];
@@ -132,7 +132,7 @@ function leadingBlocks(table: Uint8Array): BlockPlace[] {
 function dataBlockAt(table: Uint8Array, offset: number): BlockPlace {
   const reader = new FieldReader(table, offset);
   let entries = 0;
-  // The first restart point is 0, which no entry begins with.
+  // The entries end at the first restart offset, which is 0. No entry begins with four zero bytes.
   for (; viewOf(table).getUint32(reader.at) !== 0; entries += 1) entryAt(reader, table);
   return checkBlock(table, { offset, sizeBytes: reader.at - offset + 4 * Math.ceil(entries / RESTART_INTERVAL) + 4 });
 }

@@ -1,6 +1,6 @@
 /**
- * A second copy of all records but the blocks: the root, the bitmaps and the table of encryption keys. They share a few
- * small table files, and without them no block can be used. Only a salvage reads the copy.
+ * A second copy of all records except data blocks: the checkpoint's root record, its bitmaps and the encryption key
+ * table. They share a few small table files, and no block is usable without them. Only a salvage reads the copy.
  */
 import { readFile, rename, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';

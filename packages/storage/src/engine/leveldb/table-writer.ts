@@ -23,7 +23,7 @@ interface NativeBatch {
   _write(options: { readonly sync: boolean }): Promise<void>;
 }
 
-/** Inclusive. */
+/** Both bounds are inclusive. */
 interface KeyRange {
   readonly first: Uint8Array;
   readonly last: Uint8Array;
@@ -69,7 +69,7 @@ export class TableWriter {
             else this.#others._put(key, value);
           }
           if (metadata.length > 0) await this.#write(this.#others, 'metadata');
-          // The old copy may refer to the blocks that are about to be deleted.
+          // The old metadata copy may refer to the blocks that are about to be deleted.
           if (deletions.length > 0) await saveMetadataCopy(this.#leveldb);
           await this.#deleteBlocks(deletions.sort(Buffer.compare));
         }),
@@ -138,7 +138,7 @@ export class TableWriter {
   }
 
   #enqueue(work: () => Promise<void>): Promise<void> {
-    // Native batches do not check this.
+    // Native batches do not check whether the database is closed.
     if (this.#isClosed) return Promise.reject(new Error('the database is closed'));
     const done = this.#last.then(work);
     this.#last = done.catch(() => {});
