@@ -1,4 +1,4 @@
-/** Numbers from a seed: mulberry32, good enough to choose with. */
+/** A seeded random number generator (mulberry32). */
 export class Random {
   #state: number;
 

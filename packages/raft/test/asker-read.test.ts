@@ -9,7 +9,7 @@ function answers(cluster: Cluster, from: number, to: number): number[] {
   return cluster.node(from).reads.map(({ context }) => context);
 }
 
-describe('the asker of a read', () => {
+describe('the requester of a read', () => {
   it('counts itself, and not the voter that passes its request on', () => {
     const cluster = led({ learners: 1, askerConfirmsRead: true });
     assert.deepEqual([answers(cluster, 3, 2), answers(cluster, 4, 2), cluster.node(2).reads], [[7], [], []]);

@@ -1,4 +1,4 @@
-/** A cluster for unit tests: an environment of voters and learners that moves on until all is quiet. */
+/** A cluster of voters and learners for unit tests, which can run until it is idle. */
 
 import assert from 'node:assert/strict';
 import { createMessage } from '../src/message.ts';
@@ -15,7 +15,7 @@ import {
 import { Environment, type NodeOptions, type NodeStart, type TestNode } from './environment.ts';
 import type { MemoryLog } from './memory-log.ts';
 
-/** What the product switches on, and transcripts do not. */
+/** The options that production enables, and transcripts do not. */
 export const PRODUCT = { preVote: true, checkQuorum: true, stepDownOnRemoval: true } as const;
 
 export interface ClusterOptions extends Omit<NodeStart, 'start' | 'prepare'> {
@@ -23,14 +23,14 @@ export interface ClusterOptions extends Omit<NodeStart, 'start' | 'prepare'> {
   readonly learners?: number;
   /** What is in a node's log from the start, beyond the snapshot at index 1. */
   readonly prepare?: (log: MemoryLog, id: NodeId) => void;
-  /** What one node is set up with instead, as during an upgrade. */
+  /** Overrides the settings of one node, as during an upgrade. */
   readonly optionsOf?: (id: NodeId) => NodeOptions;
 }
 
 const ROUNDS_MAX = 10_000;
 
 export class Cluster extends Environment {
-  /** Whether a message arrives when it is delivered; what does not is lost. */
+  /** Messages for which this returns false are dropped. */
   isDelivered: (message: Message) => boolean = () => true;
 
   /**
@@ -98,7 +98,7 @@ export class Cluster extends Environment {
     return node;
   }
 
-  /** Nothing passes between these and the other nodes any more. */
+  /** Partitions these nodes from the others. */
   isolate(...ids: NodeId[]): void {
     this.isDelivered = ({ from, to }) => ids.includes(from) === ids.includes(to);
   }
@@ -111,7 +111,7 @@ export class Cluster extends Environment {
     for (let done = 0; done < count; done++) this.node(id).raw.tick();
   }
 
-  /** Messages on their way of one type. */
+  /** The in-flight messages of one type. */
   sent(type: MessageType): readonly Message[] {
     return this.messages.filter((message) => message.type === type);
   }

@@ -103,7 +103,7 @@ describe('stored state at the start', () => {
   });
 });
 
-describe('messages at the door', () => {
+describe('incoming messages', () => {
   it('of kinds that only this node sends itself are not taken from others', () => {
     const raw = new RawNode(config());
     const before = raw.save();
@@ -125,14 +125,14 @@ describe('messages at the door', () => {
     assert.deepEqual(raw.save(), before);
   });
 
-  it('that answer something are taken from members only', () => {
+  it('are accepted only from members if they are responses', () => {
     const raw = new RawNode(config());
     const before = raw.save();
     for (const type of ['MsgAppResp', 'MsgVoteResp', 'MsgPreVoteResp', 'MsgHeartbeatResp'] as const) {
       assert.equal(raw.step(message({ type, from: 9, to: 1, term: 9 })), 'peer-not-found', type);
     }
     assert.deepEqual(raw.save(), before);
-    // A vote may be asked by one who is a member where it counts, and not yet here.
+    // A vote request may come from a member that this node does not know yet.
     assert.equal(raw.step(message({ type: 'MsgVote', from: 9, to: 1, term: 9, index: 9, logTerm: 9 })), undefined);
     assert.equal(raw.status().vote, 9);
   });

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { meaningOf, parseTranscript, rewriteTranscript } from './datadriven.ts';
 
 describe('transcript parser', () => {
-  it('reads commands, arguments, input and answers', () => {
+  it('reads commands, arguments, input and outputs', () => {
     const text = [
       '# a comment',
       '',
@@ -47,7 +47,7 @@ describe('transcript parser', () => {
     ]);
   });
 
-  it('lets an answer between double separators hold blank lines', () => {
+  it('lets an output between double separators hold blank lines', () => {
     const [first, second] = parseTranscript('a\n----\n----\none\n\ntwo\n----\n----\n\nb\n----\nok\n');
     assert.equal(first?.expected, 'one\n\ntwo');
     assert.equal(second?.command, 'b');
@@ -59,14 +59,14 @@ describe('transcript parser', () => {
     assert.throws(() => parseTranscript('a b)\n----\n'), /without an opening/);
   });
 
-  it('writes other answers into a file and leaves everything else as it is', () => {
+  it('writes other outputs into a file and leaves everything else as it is', () => {
     const text = '# why\na\n----\nold\nolder\n\nb\n----\n----\none\n\ntwo\n----\n----\n\nc\n----\n\n# end\n';
     const rewritten = rewriteTranscript(text, parseTranscript(text), ['new', 'x\ny', 'ok']);
     assert.equal(rewritten, '# why\na\n----\nnew\n\nb\n----\nx\ny\n\nc\n----\nok\n\n# end\n');
     assert.equal(rewriteTranscript(rewritten, parseTranscript(rewritten), ['new', 'x\ny', 'ok']), rewritten);
   });
 
-  it('compares answers without their log lines', () => {
+  it('compares outputs without their log lines', () => {
     assert.equal(meaningOf('INFO 1 became leader\n  DEBUG x\n'), 'ok');
     assert.equal(
       meaningOf('> 1 handling Ready\n  INFO noise\n  <empty Ready>\n'),

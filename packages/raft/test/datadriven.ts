@@ -1,6 +1,6 @@
 /**
  * Parser of transcript files: a list of directives, each a command line, optional input, a line `----`, and the
- * answer that is expected. The grammar is that of the Go library "datadriven", as far as etcd's files use it.
+ * output that is expected. The grammar is that of the Go library "datadriven", as far as etcd's files use it.
  */
 
 /** One argument of a command line: `key`, `key=value` or `key=(value, value)`. A bare key has no values. */
@@ -9,7 +9,7 @@ interface Argument {
   readonly values: readonly string[];
 }
 
-/** One command with the answer that is expected of it. */
+/** One command with the output that is expected of it. */
 export interface Directive {
   /** Number of the command's line in its file, counted from 1. */
   readonly line: number;
@@ -18,7 +18,7 @@ export interface Directive {
   /** The lines between the command and `----`, without outer blanks. */
   readonly input: string;
   readonly expected: string;
-  /** Where that answer is in the file: its lines, counted from 0, `to` excluded. */
+  /** Where that output is in the file: its lines, counted from 0, `to` excluded. */
   readonly answer: { readonly from: number; readonly to: number };
 }
 
@@ -57,7 +57,7 @@ export function parseTranscript(text: string): Directive[] {
   return directives;
 }
 
-/** The file with other answers, none of which has blank lines; comments and commands stay as they are. */
+/** The file with other outputs, none of which has blank lines; comments and commands stay as they are. */
 export function rewriteTranscript(text: string, directives: readonly Directive[], answers: readonly string[]): string {
   const lines = text.split('\n');
   for (const [position, { answer }] of [...directives.entries()].reverse()) {
@@ -66,7 +66,7 @@ export function rewriteTranscript(text: string, directives: readonly Directive[]
   return lines.join('\n');
 }
 
-/** An answer ends at the first blank line, or, when it starts with a second `----`, at two closing ones. */
+/** An output ends at the first blank line, or, when it starts with a second `----`, at two closing ones. */
 function readAnswer(lines: readonly string[], start: number): { text: string; end: number; next: number } {
   let at = start;
   if (lines[at] !== SEPARATOR) {
@@ -132,7 +132,7 @@ function splitAtCommas(text: string): string[] {
 const LOG_LINE = /^\s*(DEBUG|INFO|WARN|ERROR) /;
 
 /**
- * The meaning of an answer: its lines without those that only log, without trailing blanks; `ok` when nothing is
+ * The meaning of an output: its lines without those that only log, without trailing blanks; `ok` when nothing is
  * left. Logging is a matter of taste, messages and states are not.
  */
 export function meaningOf(answer: string): string {

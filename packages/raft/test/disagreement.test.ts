@@ -70,7 +70,7 @@ describe('nodes that disagree on who votes', () => {
     assert.equal(cluster.node(2).raw.commitIndex, cluster.node(3).log.lastIndex());
   });
 
-  it('learn of no commit from a place where their own entry is another', () => {
+  it('ignore a commit index at which their own entry differs', () => {
     const cluster = new Cluster({ prepare: (log) => log.append([entry(2), entry(3)]) });
     cluster.node(1).raw.campaign();
     cluster.work(1);

@@ -103,7 +103,7 @@ export class TestNode {
     this.#raw = this.#newCore();
   }
 
-  /** Goes on as an equal of itself. */
+  /** Replaces the node with a copy made from its saved state. */
   reload(): void {
     this.#raw = this.#newCore(this.#raw.save());
   }
@@ -222,10 +222,7 @@ export class Environment {
     return work;
   }
 
-  /**
-   * Takes out the messages for one node; of one type only, only those from inside it, or only those that may be lost
-   * (local ones never are).
-   */
+  /** Removes and returns one node's messages. They can be filtered by type, or to only local or only droppable messages. */
   take(to: NodeId, { type, own = false, forDrop = false }: Selection = {}): Message[] {
     const isTaken = (message: Message) =>
       message.to === to &&

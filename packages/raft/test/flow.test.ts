@@ -25,10 +25,10 @@ function acknowledge(cluster: Cluster, index: number): readonly Message[] {
 const entriesOf = (appends: readonly Message[]) => appends.flatMap(({ entries }) => entries.map(({ index }) => index));
 
 describe('replication window', () => {
-  it('sends appends without waiting for answers, up to the number allowed', () => {
+  it('sends appends without waiting for responses, up to the number allowed', () => {
     const cluster = led({ inflightMessagesMax: 3 });
     assert.deepEqual(entriesOf(propose(cluster, 5)), [3, 4, 5]);
-    // One answer makes room for one append, which takes all that waits.
+    // One response frees the window for one append, which takes all that waits.
     assert.deepEqual(entriesOf(acknowledge(cluster, 3)), [6, 7]);
     assert.deepEqual(entriesOf(propose(cluster, 1)), []);
     assert.deepEqual(entriesOf(acknowledge(cluster, 5)), [8]);
@@ -74,7 +74,7 @@ describe('replication window', () => {
     assert.deepEqual(entriesOf(acknowledge(cluster, 2)), [3]);
   });
 
-  it('is not opened by an old or repeated answer', () => {
+  it('is not opened by an old or repeated response', () => {
     const cluster = led({ inflightMessagesMax: 2 });
     propose(cluster, 4);
     for (let repeat = 0; repeat < 3; repeat++) assert.deepEqual(acknowledge(cluster, 2), []);

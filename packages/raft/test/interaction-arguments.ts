@@ -4,7 +4,7 @@ import type { NodeId } from '../src/types.ts';
 import type { Directive } from './datadriven.ts';
 import type { Environment, TestNode } from './environment.ts';
 
-/** Acts on an environment and answers in text; no text reads `ok`. */
+/** Acts on an environment and returns its output. Empty output is shown as `ok`. */
 export type Command = (environment: Environment, directive: Directive) => string;
 
 /** The node that is named first. */
@@ -12,7 +12,7 @@ export function first(environment: Environment, directive: Directive): TestNode 
   return environment.node(Number(directive.args[0]?.key));
 }
 
-/** The bare word at a place, e.g. the payload of a proposal. */
+/** The bare word at a position, such as the payload of a proposal. */
 export function word({ args, command }: Directive, position: number): string {
   const argument = args[position];
   if (argument === undefined) throw new Error(`${command} needs ${position + 1} words`);
@@ -34,7 +34,7 @@ export function values({ args }: Directive, key: string): readonly string[] {
   return args.find((arg) => arg.key === key)?.values ?? [];
 }
 
-/** A misspelt argument must not pass for one that was heard. */
+/** Rejects unknown arguments, so that a misspelt one is not silently ignored. */
 export function expectOnly({ command, args }: Directive, keys: readonly string[]): void {
   for (const { key, values: given } of args) {
     if (given.length > 0 && !keys.includes(key)) throw new Error(`${command}: unknown argument ${key}`);

@@ -55,7 +55,7 @@ function crash(...[environment, directive]: Parameters<Command>): string {
   return describeDisk(node);
 }
 
-/** The oldest write ends with an error: no answer that waits for it may ever leave, and the node stops (fsyncgate). */
+/** The oldest write ends with an error: no response that waits for it may ever leave, and the node stops (fsyncgate). */
 function failAppend(...[environment, directive]: Parameters<Command>): string {
   const node = first(environment, directive);
   const [work] = node.appendWork;

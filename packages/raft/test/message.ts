@@ -1,6 +1,6 @@
 import type { Message } from '../src/index.ts';
 
-/** A message with all fields, those not given as nothing. */
+/** Creates a message, with defaults for omitted fields. */
 export function message(fields: Partial<Message> & Pick<Message, 'type' | 'from' | 'to'>): Message {
   return {
     term: 1,

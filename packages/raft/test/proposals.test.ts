@@ -27,7 +27,7 @@ describe('forwarded proposals', () => {
     assert.deepEqual(raw.propose(bytes('x')), { ok: false, reason: 'removed', lead: 1 });
   });
 
-  it('of changes that are refused leave room for the next one', () => {
+  it('of refused changes do not block the next change', () => {
     const cluster = led({ uncommittedBytesMax: 20 });
     const { raw, log } = cluster.node(1);
     raw.propose(new Uint8Array(20));

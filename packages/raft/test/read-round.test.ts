@@ -38,19 +38,19 @@ function asked(cluster: Cluster, context: number): number[] {
 }
 
 describe('a read round', () => {
-  it('asks everybody as long as nobody is known to be quick', () => {
+  it('contacts all peers until the fastest are known', () => {
     const cluster = new Cluster({ ...PRODUCT, voters: 5 });
     cluster.elect(1);
     assert.deepEqual(asked(cluster, 1), [2, 3, 4, 5]);
   });
 
-  it('then asks just enough voters for a majority', () => {
+  it('then contacts just enough voters for a majority', () => {
     assert.deepEqual(asked(leaderOf(3), 2), [2]);
     assert.deepEqual(asked(leaderOf(5), 2), [2, 3]);
     assert.deepEqual(asked(leaderOf(4), 2), [2, 3]);
   });
 
-  it('asks one more where the leader itself has no vote', () => {
+  it('contacts one more if the leader is not a voter', () => {
     const cluster = led({ voters: 5, stepDownOnRemoval: false });
     cluster.node(1).raw.proposeConfChange(singleChange('ConfChangeRemoveNode', 1));
     cluster.settle();
@@ -58,7 +58,7 @@ describe('a read round', () => {
     assert.deepEqual(asked(cluster, 2), [2, 3, 4]);
   });
 
-  it('asks those that answered last time', () => {
+  it('contacts the voters that responded last time', () => {
     assert.deepEqual(asked(leaderOf(3, [2]), 2), [3]);
     assert.deepEqual(asked(leaderOf(5, [2, 4]), 2), [3, 5]);
   });
@@ -74,7 +74,7 @@ describe('a read round', () => {
     assert.deepEqual(asked(cluster, 3), [3]);
   });
 
-  it('asks everybody while a configuration is joint', () => {
+  it('contacts all peers while a configuration is joint', () => {
     const cluster = leaderOf(3);
     cluster.node(1).raw.proposeConfChange(fourForThree);
     cluster.isDelivered = ({ to }) => to !== 4;
@@ -91,7 +91,7 @@ describe('a read round', () => {
   });
 });
 
-describe('a read that its asker confirms', () => {
+describe('a read that its requester confirms', () => {
   /** How many reads of a node are answered while it reaches the leader, and no heartbeat arrives anywhere. */
   function answered(cluster: Cluster, id: number): number {
     cluster.isDelivered = ({ type }) => type === 'MsgReadIndex' || type === 'MsgReadIndexResp';
@@ -100,7 +100,7 @@ describe('a read that its asker confirms', () => {
     return cluster.node(id).reads.length;
   }
 
-  it('needs no heartbeat where the asker and the leader are a majority', () => {
+  it('needs no heartbeat where the requester and the leader are a majority', () => {
     for (const voters of [2, 3]) assert.equal(answered(led({ voters, askerConfirmsRead: true }), 2), 1);
     assert.equal(answered(led(), 2), 0, 'only where it is switched on');
   });
@@ -118,7 +118,7 @@ describe('a read that its asker confirms', () => {
     assert.deepEqual([answered(cluster, 2), answered(cluster, 3), answered(cluster, 4)], [1, 0, 0]);
   });
 
-  it('is not taken from a leader that the asker has helped to replace', () => {
+  it('is not taken from a leader that the requester has helped to replace', () => {
     const cluster = led({ askerConfirmsRead: true, checkQuorum: false });
     cluster.isolate(1);
     cluster.elect(3);

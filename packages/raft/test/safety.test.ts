@@ -60,7 +60,7 @@ class Watcher {
   readonly #committed = new Map<LogIndex, Entry>();
   readonly #commitIndexes = new Map<TestNode, LogIndex>();
   readonly #checkedCounts = new Map<TestNode, number>();
-  /** What was committed when a read was asked for: its answer must include it. */
+  /** What was committed when a read was asked for: its response must include it. */
   readonly #readFloors: LogIndex[] = [];
   answeredReads = 0;
 
@@ -178,7 +178,7 @@ class Schedule {
         context: new Uint8Array(0),
       });
     }
-    // A node's own answers and those of its storage are not at the mercy of the network.
+    // A node's own responses and those of its storage are not at the mercy of the network.
     for (const message of cluster.take(id, { own: true })) node.raw.step(message);
   }
 }

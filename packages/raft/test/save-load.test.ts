@@ -149,7 +149,7 @@ describe('a saved node', () => {
     assert.deepEqual(knew.saved, knewLess.saved);
   });
 
-  it('waits on for the answer to a write that is already done', () => {
+  it('waits on for the response to a write that is already done', () => {
     const cluster = new Cluster(PRODUCT);
     const { raw, log } = cluster.elect(1);
     raw.propose(bytes('a'));
@@ -169,7 +169,7 @@ describe('a saved node', () => {
     cluster.settle();
     for (const text of ['a', 'b', 'c']) raw.propose(bytes(text));
     raw.readIndex(1);
-    // Committed and handed out to be applied in part, with answers of two peers.
+    // Committed and handed out to be applied in part, with responses of two peers.
     cluster.processReady(1);
     cluster.processAppend(1);
     for (const message of cluster.take(1)) raw.step(message);

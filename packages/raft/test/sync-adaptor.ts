@@ -9,7 +9,7 @@ import { APPEND_THREAD, APPLY_THREAD, type Message, type Ready } from '../src/ty
 export interface SyncReady {
   /** The `Ready` as a synchronous driver sees it: all its messages are for other nodes. */
   readonly ready: Ready;
-  /** To be stepped once the `Ready` is written and applied: the node's answers to itself, then those of its storage. */
+  /** To be stepped once the `Ready` is written and applied: the node's responses to itself, then those of its storage. */
   readonly stepsOnAdvance: readonly Message[];
 }
 

@@ -11,11 +11,11 @@ export interface TranscriptSuite {
   /** Folder inside the testdata: `quorum`, `confchange` or `raft`. */
   readonly folder: string;
   readonly newInterpreter: () => Interpreter;
-  /** What passes today. Asked for only of the default folder: another one may hold another selection. */
+  /** The files that must exist. Checked only in the default folder, because others may hold a different selection. */
   readonly required: readonly string[];
 }
 
-/** That the testdata is missing is said once, not once per folder. */
+/** Missing test data is reported only once. */
 let isAbsenceShown = false;
 
 /** Declares the tests of one folder of `ETCD_RAFT_TESTDATA`, or else of the one beside the repository. */

@@ -1,11 +1,11 @@
-/** Runs folders of transcripts as mocha tests, one test per file, and writes their answers anew when asked to. */
+/** Runs folders of transcripts as mocha tests, one test per file, and writes their outputs anew when asked to. */
 
 import assert from 'node:assert/strict';
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type Directive, meaningOf, parseTranscript, rewriteTranscript } from './datadriven.ts';
 
-/** Answers one directive. A new one is made for every file, so that no file sees the state of another. */
+/** Runs one directive. Each file gets a new interpreter, so that files share no state. */
 export type Interpreter = (directive: Directive) => string;
 
 export interface TranscriptFolder {
@@ -14,7 +14,7 @@ export interface TranscriptFolder {
   readonly newInterpreter: () => Interpreter;
   /** Files that must be there: the list may only grow. */
   readonly required: readonly string[];
-  /** Replace the answers in the files by those that are given now, instead of comparing them. */
+  /** Replace the outputs in the files by those that are given now, instead of comparing them. */
   readonly isRewriting?: boolean;
 }
 

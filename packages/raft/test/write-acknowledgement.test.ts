@@ -5,7 +5,7 @@ describe('acknowledgement of a write (etcd#1690)', () => {
   it('does not make entries stable that replaced those it was for', () => {
     const cluster = new Cluster({ prepare: (log) => log.setHardState({ term: 2, vote: 0, commit: 1 }) });
     const { raw, log } = cluster.node(1);
-    // Two entries of term 2 are being written, then the new term 3: both answers name the last entry of term 2.
+    // Two entries of term 2 are being written, then the new term 3: both responses name the last entry of term 2.
     cluster.inject('MsgApp', 1, { from: 2, term: 2, index: 1, logTerm: 1, entries: entriesOfTerms(2, 2) });
     cluster.processReady(1);
     cluster.inject('MsgHeartbeat', 1, { from: 3, term: 3 });
@@ -28,7 +28,7 @@ describe('acknowledgement of a write (etcd#1690)', () => {
   it('counts for nothing when it comes in a later term', () => {
     const cluster = new Cluster({ prepare: (log) => log.setHardState({ term: 2, vote: 0, commit: 1 }) });
     const node = cluster.node(1);
-    // The same places are filled in terms 2, 3 and 4; each write is handed out before the one before it is done.
+    // The same indexes are filled in terms 2, 3 and 4; each write is handed out before the one before it is done.
     for (const [term, from, count] of [
       [2, 2, 2],
       [3, 3, 1],

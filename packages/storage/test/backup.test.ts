@@ -63,7 +63,7 @@ for (const [title, keyring] of [
   ['a sealed backup', new Keyring([key])],
 ] as const) {
   describe(title, () => {
-    it('gives its links back as they were written', async () => {
+    it('returns its parts as they were written', async () => {
       const disk = new MemoryDisk();
       const backup = await open(disk, keyring);
       assert.deepEqual(backup.links, []);
@@ -135,7 +135,7 @@ for (const [title, keyring] of [
       await assert.rejects(readAll(disk, keyring), isDamage);
     });
 
-    it('is refused when its links are not of one history', async () => {
+    it('is refused if its parts come from different histories', async () => {
       const wrong = [
         { index: 89 },
         { term: 1 },
@@ -153,7 +153,7 @@ for (const [title, keyring] of [
       }
     });
 
-    it('that was interrupted does not count, and the next one takes its place', async () => {
+    it('ignores an interrupted part, and overwrites it with the next', async () => {
       const disk = new MemoryDisk();
       const writer = await (await open(disk, keyring)).begin(link);
       await writer.write(pieces[0] ?? new Uint8Array(0));
@@ -164,7 +164,7 @@ for (const [title, keyring] of [
       assert.deepEqual([done.links.length, done.remaining.unfinished], [1, []]);
     });
 
-    it('tells what lies beside it: the remains of the next link, and files that are none of its own', async () => {
+    it('lists the files of an unfinished part, and unrelated files', async () => {
       const disk = new MemoryDisk();
       const backup = await open(disk, keyring);
       await add(backup);
@@ -181,7 +181,7 @@ for (const [title, keyring] of [
       });
     });
 
-    it('is refused when there are data of a link that another one has preceded', async () => {
+    it('is refused if a data file follows a missing part', async () => {
       const disk = new MemoryDisk();
       const backup = await open(disk, keyring);
       for (let i = 0; i < 3; i += 1) await add(backup);
@@ -194,8 +194,8 @@ for (const [title, keyring] of [
   });
 }
 
-describe('a sealed backup', () => {
-  it('that is not sealed is refused with a key: anybody could have written it', async () => {
+describe('an encrypted backup', () => {
+  it('is required if a key is given, because anyone can forge an unencrypted one', async () => {
     const disk = new MemoryDisk();
     await add(await open(disk));
     await assert.rejects(open(disk, new Keyring([key])), { code: 'NOT_SEALED', message: /0001\.manifest/ });

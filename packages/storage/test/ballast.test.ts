@@ -13,7 +13,7 @@ function diskOf(capacityBytes: number): MemoryDisk {
 }
 
 describe('ballast', () => {
-  it('takes its room, and gives it back', async () => {
+  it('reserves and releases its space', async () => {
     const disk = diskOf(10_000);
     const ballast = new Ballast(disk, ROOT, SIZE_BYTES);
     await ballast.hold();
@@ -40,7 +40,7 @@ describe('ballast', () => {
     assert.deepEqual(await disk.space(ROOT), { freeBytes: 6_000 });
   });
 
-  it('makes room for a start only when there is none', async () => {
+  it('is removed at startup only if the disk is full', async () => {
     for (const [capacityBytes, isKept] of [
       [SIZE_BYTES + 100, false],
       [20_000_000, true],

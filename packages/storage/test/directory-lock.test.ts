@@ -26,7 +26,7 @@ describe('directory lock', () => {
     children = [];
   });
 
-  /** Another process that asks for it, and what it says of that. */
+  /** Starts another process that tries to take the lock, and reports its result. */
   async function asked(...prefix: string[]): Promise<{ child: ChildProcess; answer: string }> {
     const [command = '', ...args] = [...prefix, process.execPath, ...process.execArgv, main, directory];
     const child = spawn(command, args, { stdio: ['ignore', 'pipe', 'inherit'] });
@@ -82,7 +82,7 @@ describe('directory lock', () => {
     try {
       const lock = await acquireLock(directory);
       for (const name of [directory, other]) await assert.rejects(acquireLock(name), isRefused);
-      // An attempt closes a file of the lock: that must not open the door.
+      // A failed attempt closes a lock file, which must not release the lock.
       assert.match((await asked()).answer, /is in use by/);
       await assert.rejects(acquireLock(directory), isRefused);
       await lock.release();
@@ -102,7 +102,7 @@ describe('directory lock', () => {
     await lock.release();
   });
 
-  it('goes to one of many that ask at once', async () => {
+  it('goes to exactly one of many concurrent callers', async () => {
     const asking = await Promise.allSettled([1, 2, 3].map(() => acquireLock(directory)));
     const others = await Promise.all([asked(), asked()]);
     const locks = asking.flatMap((one) => (one.status === 'fulfilled' ? [one.value] : []));

@@ -62,7 +62,7 @@ describe('power cut on a memory disk', () => {
     assert.deepEqual(await disk.list('/d'), ['a']);
   });
 
-  it('ends the life of every handle and mount', async () => {
+  it('invalidates every handle and mount', async () => {
     const disk = new MemoryDisk();
     const mount = disk.mount();
     const file = await fileOf(mount);
@@ -101,7 +101,7 @@ describe('power cut on a memory disk', () => {
     assert.throws(() => file.writeSync([Uint8Array.of(3)], 0), { code: 'EBADF' });
   });
 
-  it('refuses only what takes room when it is full', async () => {
+  it('refuses only operations that need more space when it is full', async () => {
     let isFull = false;
     const disk = new MemoryDisk({ isFull: () => isFull });
     const file = await fileOf(disk);

@@ -1,4 +1,4 @@
-/** A sealed engine whose book of keys cannot be written. */
+/** An encrypted engine whose key table cannot be written. */
 
 import assert from 'node:assert/strict';
 import { fileURLToPath } from 'node:url';
@@ -13,7 +13,7 @@ const young = new MasterKey(new Uint8Array(32).fill(2));
 const key = new TextEncoder().encode('a');
 const put = { type: 'put', key, value: new TextEncoder().encode('1') } as const;
 
-describe('a sealed engine whose book of keys cannot be written', () => {
+describe('an encrypted engine whose key table cannot be written', () => {
   const directory = useTemporaryDirectory('test', async () => {
     disk.isFull = false;
     await engine.close();
@@ -29,7 +29,7 @@ describe('a sealed engine whose book of keys cannot be written', () => {
     keyring.replace([old, young]);
   });
 
-  it('takes nothing more when a new key could not be begun: it might be sealed with one that the book lacks', async () => {
+  it('refuses writes after a failed key rotation, since the table may lack their key', async () => {
     disk.isFull = true;
     await assert.rejects(
       engine.renewKey(() => {}),

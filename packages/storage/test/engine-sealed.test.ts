@@ -22,7 +22,7 @@ const secretParts: SecretParts = (key) => {
 const bytes = (text: string) => new TextEncoder().encode(text);
 const textOf = (value: Uint8Array | undefined) => (value === undefined ? undefined : new TextDecoder().decode(value));
 
-describe('sealed engine', () => {
+describe('encrypted engine', () => {
   const directory = useTemporaryDirectory('test', async () => {
     for (const engine of opened.splice(0)) await engine.close();
   });
@@ -105,7 +105,7 @@ describe('sealed engine', () => {
     assert.equal(await level(async (database) => (await database.keys({ lt: Buffer.of(0xff) }).all()).length), 1);
   });
 
-  it('goes on after restarts and with newer keys, and is refused without the keys it was sealed with', async () => {
+  it('goes on after restarts and with newer keys, and is refused without the keys it was encrypted with', async () => {
     for (const [round, keys] of [[old], [old], [old, young]].entries()) {
       const engine = await open(...keys);
       for (let before = 0; before < round; before += 1) {
@@ -120,7 +120,7 @@ describe('sealed engine', () => {
     await open(old, young);
   });
 
-  it('seals all anew with a newer key while it is written and read, and does without the old one then', async () => {
+  it('re-encrypts all records during reads and writes, and then needs only the new key', async () => {
     const keyring = new Keyring([old]);
     const engine = await openEngine({ backend: 'disk', directory, sealing: { keyring, secretParts } });
     opened.push(engine);
@@ -156,7 +156,7 @@ describe('sealed engine', () => {
     check(await open(young));
   });
 
-  it('takes records that are not sealed for damage: they are rebuilt, sealed', async () => {
+  it('treats unencrypted records as damage, so that they are rebuilt with encryption', async () => {
     const engine = await open();
     await engine.write([put('s:a', '1')]);
     await engine.close();
@@ -180,7 +180,7 @@ describe('sealed engine', () => {
     assert.equal(new Set(contents).size, contents.length);
   });
 
-  it('notices a changed bit anywhere in a record, and records that changed places', async () => {
+  it('detects a flipped bit anywhere in a record, and swapped records', async () => {
     const engine = await open(old);
     await engine.write([put('s:a', 'one'), put('s:b', 'two')]);
     await engine.close();

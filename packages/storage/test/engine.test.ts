@@ -24,7 +24,7 @@ function fresh(): string {
   return join(root, `engine-${count}`);
 }
 
-/** Nothing hidden: the checks ask for the order of keys. */
+/** No key parts are hashed, because the checks depend on key order. */
 const sealing = { keyring: new Keyring([new MasterKey(new Uint8Array(32).fill(3))]), secretParts: () => [] };
 
 for (const backend of ['memory', 'disk', external]) {
@@ -32,7 +32,7 @@ for (const backend of ['memory', 'disk', external]) {
     for (const { name, run } of engineChecks({ backend, newLocation: fresh })) it(name, run);
   });
   if (backend === 'memory') continue;
-  describe(`sealed engine ${basename(backend)}`, () => {
+  describe(`encrypted engine ${basename(backend)}`, () => {
     const options = { sealing, compression: { codec: 'deflate', thresholdBytes: 10 } } as const;
     for (const { name, run } of engineChecks({ backend, newLocation: fresh, options })) it(name, run);
   });

@@ -1,4 +1,4 @@
-/** No database at all. */
+/** An engine module that returns no database. */
 export function createEngine(): unknown {
   return {};
 }

@@ -1,4 +1,4 @@
-/** One that its vendor does not let run. */
+/** An engine module that fails to create its database. */
 export function createEngine(): never {
   throw new Error('no licence');
 }

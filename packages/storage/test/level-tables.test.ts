@@ -93,7 +93,7 @@ describe('table files of LevelDB', () => {
     await again.close();
   });
 
-  it('are found also when the MANIFEST tells of them in pieces', async () => {
+  it('are found even if their MANIFEST record is fragmented', async () => {
     const engine = await open();
     // Of each table it holds the first and the last key, in blocks of 32 KiB.
     const longKeys = (round: number): EngineWrite[] =>

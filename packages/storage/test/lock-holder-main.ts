@@ -1,4 +1,4 @@
-/** Takes the directory it is told, says so or why not, and keeps it until it is killed. */
+/** Locks the given directory, prints the result, and holds the lock until it is killed. */
 import { acquireLock } from '../src/directory/directory-lock.ts';
 
 const [directory = ''] = process.argv.slice(2);

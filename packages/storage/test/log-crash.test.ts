@@ -49,7 +49,7 @@ const step: fc.Arbitrary<Step> = fc.oneof(
   { weight: 3, arbitrary: fc.constant({ type: 'wait' as const }) },
 );
 
-/** The log as it should be after each piece of work; `base` is the position before its first entry. */
+/** The log as it should be after each operation; `base` is the position before its first entry. */
 interface ModelState {
   readonly hardState: HardState;
   readonly base: { readonly index: number; readonly term: number };

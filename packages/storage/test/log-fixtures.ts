@@ -16,10 +16,10 @@ export const directory = '/data/log';
 let segmentCounter = 0;
 let keyring: Keyring | undefined;
 
-/** The same tests on a log in the clear and on a sealed one. */
+/** The same tests on a log in the clear and on an encrypted one. */
 export function describeLog(title: string, define: (isSealed: boolean) => void): void {
   for (const isSealed of [false, true]) {
-    describe(isSealed ? `sealed ${title}` : title, () => {
+    describe(isSealed ? `encrypted ${title}` : title, () => {
       before(() => {
         keyring = isSealed ? new Keyring([new MasterKey(new Uint8Array(32).fill(7))]) : undefined;
       });

@@ -19,7 +19,7 @@ function pathOf(name: string | undefined): string {
   return `${directory}/${name}`;
 }
 
-/** Where the last record's payload begins: the last place that holds `text`. */
+/** Where the last record's payload begins: the last offset that holds `text`. */
 function findLast(bytes: Uint8Array, text: string): number {
   return Buffer.from(bytes).lastIndexOf(text);
 }
@@ -225,7 +225,7 @@ describeLog('log recovery', () => {
     });
   }
 
-  it('takes no record from an earlier life of a file that is used again', async () => {
+  it('ignores the old records in a recycled file', async () => {
     const disk = new MemoryDisk();
     let log = await create(disk);
     for (let first = 2; first < 200; first += 10) {
@@ -258,7 +258,7 @@ describeLog('log recovery', () => {
   });
 });
 
-describe('log recovery without a seal', () => {
+describe('log recovery without encryption', () => {
   it('refuses a record of an unknown kind, instead of skipping it', async () => {
     const other = new MemoryDisk();
     const log = await create(other, { segmentSizeBytes: 1_048_576 });

@@ -34,7 +34,7 @@ function recordStarts(bytes: Uint8Array): number[] {
   return starts;
 }
 
-describe('sealed log', () => {
+describe('encrypted log', () => {
   it('shows nothing of what its entries hold', async () => {
     const { disk, paths } = await filled();
     for (const path of paths) {
@@ -43,7 +43,7 @@ describe('sealed log', () => {
     }
   });
 
-  it('is refused without its key, by name, and with a key when it is not sealed', async () => {
+  it('is refused without its key, by name, and with a key when it is not encrypted', async () => {
     const { disk } = await filled();
     await assert.rejects(open(disk), {
       code: 'KEY_MISSING',
@@ -70,7 +70,7 @@ describe('sealed log', () => {
     await again.close();
   });
 
-  it('goes on under a newer key, and drops what an older one sealed with the next checkpoint, whatever is to be kept', async () => {
+  it('switches to a newer key, and drops older segments at the next checkpoint despite retention', async () => {
     const disk = new MemoryDisk();
     const keys = { ...sealed(old), keepSizeBytes: 1_048_576 };
     const log = await create(disk, keys);
@@ -120,7 +120,7 @@ describe('sealed log', () => {
     await log.close();
   });
 
-  it('notices two records of equal size that changed places', async () => {
+  it('detects two swapped records of equal size', async () => {
     const disk = new MemoryDisk();
     const log = await create(disk, { ...sealed(old), cacheBytes: 0, segmentSizeBytes: 1_048_576 });
     for (let index = 2; index <= 5; index += 1) await append(log, { entries: [entry(index, 1, 100)] });

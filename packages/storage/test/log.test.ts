@@ -131,7 +131,7 @@ describeLog('log', () => {
     );
   });
 
-  it('needs no fsync for a commit index, yet answers in order', async () => {
+  it('needs no fsync for a commit index, yet completes in order', async () => {
     const { log, count } = await countedLog();
     const order: string[] = [];
     const note = (name: string) => () => void order.push(name);

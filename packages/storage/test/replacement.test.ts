@@ -78,7 +78,7 @@ describe('replacing what a damaged node keeps', () => {
     assert.deepEqual(await readReplacement(disk, ROOT), begun);
   });
 
-  it('asks again under the nonce it asked under before', async () => {
+  it('resumes with its original nonce', async () => {
     const disk = await used();
     await beginReplacement(disk, ROOT, loss);
     assert.equal((await beginReplacement(disk, ROOT, { ...loss, nonce: 'other' })).nonce, 'new');
@@ -104,7 +104,7 @@ describe('replacing what a damaged node keeps', () => {
         await attempt(disk);
         disk.crash(random);
         left = Number.POSITIVE_INFINITY;
-        // Only a start that still finds it under way goes on with it.
+        // Only a start that still finds it in progress resumes it.
         if (!isDone || (await readReplacement(disk, ROOT)) !== undefined) {
           if ((await readNodeRecord(disk, ROOT))?.nonce !== 'new') await replace(disk);
           else await goOn(disk);

@@ -205,7 +205,7 @@ describe('the envelope of snapshot files', () => {
     assert.equal(Buffer.from(stored).indexOf('secret'), -1);
   });
 
-  it('needs the key it was sealed with, and is refused when there is none', async () => {
+  it('needs the key it was encrypted with, and is refused when there is none', async () => {
     const disk = new MemoryDisk();
     await save(await open(disk, old), meta, [secret]);
     await assert.rejects(open(disk, young), { code: 'KEY_MISSING', message: new RegExp(`key ${old.id}`) });
@@ -220,7 +220,7 @@ describe('the envelope of snapshot files', () => {
     await assert.rejects(open(plain, old), { code: 'NOT_SEALED' });
   });
 
-  it('lets go of what an older key sealed, once it is durable elsewhere', async () => {
+  it('removes snapshots under an older key once the state is durable elsewhere', async () => {
     const disk = new MemoryDisk();
     const envelope = sealed(old);
     const files = await SnapshotFiles.open(disk, directory, 'c1', envelope);
@@ -238,7 +238,7 @@ describe('the envelope of snapshot files', () => {
     await chunksOf(files, { ...meta, index: 150 });
   });
 
-  it('notices a chunk of another file, or of another place in its own, under right checksums', async () => {
+  it('detects a foreign or reordered chunk, even with valid checksums', async () => {
     const disk = new MemoryDisk();
     const files = await open(disk, old);
     await save(files, meta, [secret, secret]);

@@ -21,7 +21,7 @@ import {
 const anyone = { anyone: true };
 const portOf = (host: Host) => Number(addressOf(host).split(':').at(-1));
 
-describe('a direct link', () => {
+describe('a direct connection', () => {
   const servers: Server[] = [];
   afterEach(async () => {
     await closeHosts();
@@ -37,7 +37,7 @@ describe('a direct link', () => {
     return typeof address === 'object' && address !== null ? `127.0.0.1:${address.port}` : assert.fail();
   }
 
-  it('names the node by its peer id, and the client by what no other link has', async () => {
+  it('identifies the node by its peer id, and the client by a unique channel binding', async () => {
     const server = await listening();
     const links = [await connectDirectly(server, '/one'), await connectDirectly(server, '/two')];
     for (const { near, far } of links) {
@@ -50,7 +50,7 @@ describe('a direct link', () => {
     assert.notEqual(links[0]?.near.selfId, links[1]?.near.selfId);
   });
 
-  it('refuses another peer than the one asked for, in the address or beside it', async () => {
+  it('refuses a peer other than the one in the address or the options', async () => {
     const [server, other] = [await listening(), await listening()];
     server.handle(protocol, () => {}, anyone);
     const { peerId } = other;
@@ -118,7 +118,7 @@ describe('a direct link', () => {
     }
   });
 
-  it('that is refused for want of room is told so, and takes none from peers', async () => {
+  it('is refused with a reason at a connection limit, and uses no capacity of peers', async () => {
     for (const limits of [{ connectionsPerSecondMax: 1 }, { connectionsMax: 1 }, { pendingConnectionsMax: 1 }]) {
       const server = await listening({ limits });
       server.handle(protocol, () => {}, anyone);
@@ -128,7 +128,6 @@ describe('a direct link', () => {
         await new Promise((resolve) => socket.write(Buffer.of(0x16), resolve));
         await new Promise((resolve) => setTimeout(resolve, 50));
       } else await directly().dial(address, protocol, {});
-      // Not told apart from a node without direct links, it would be tried through libp2p.
       const dial = dialDirectly(new DirectLinks(1), parseAddress(address), protocol, AbortSignal.timeout(2_000));
       await assert.rejects(dial, /the node is not accepting more connections/);
       if ('connectionsMax' in limits) await (await dialling()).dial(address, protocol, {});
@@ -170,7 +169,7 @@ describe('a direct link', () => {
     await assert.rejects(directly().dial('127.0.0.1:1', protocol, {}), withCode('UNREACHABLE'));
   });
 
-  it('that broke off at a node which knows direct links is not tried through libp2p', async () => {
+  it('that breaks off is not retried through libp2p', async () => {
     const server = await listening();
     const port = portOf(server);
     await connectDirectly(server);
@@ -184,7 +183,7 @@ describe('a direct link', () => {
     assert.equal(dials, 1);
   });
 
-  it('says at once that another program has the port, which may speak first, or never but in answer', async () => {
+  it('fails at once if another program has the port, whichever side speaks first', async () => {
     for (const [greeting, answer] of [
       ['SSH-2.0-OpenSSH_9.6\r\n', ''],
       ['', 'HTTP/1.1 400 Bad Request\r\nConnection: close\r\n\r\n'],

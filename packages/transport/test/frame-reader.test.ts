@@ -20,7 +20,7 @@ function written(frames: readonly (readonly Uint8Array[])[]): WriteQueue {
   return queue;
 }
 
-/** Cuts bytes at the given places. */
+/** Splits bytes at the given offsets. */
 function cut(bytes: Buffer, places: readonly number[]): Uint8Array[] {
   const sorted = [0, ...places.map((place) => place % (bytes.length + 1)), bytes.length].sort((a, b) => a - b);
   return sorted.slice(1).map((end, at) => bytes.subarray(sorted[at], end));
@@ -57,7 +57,7 @@ describe('frames', () => {
     );
   });
 
-  it('that are small leave in one piece, and large parts are not copied', () => {
+  it('that are small share one chunk, and large parts are not copied', () => {
     const large = Buffer.alloc(50_000, 1);
     const small = Buffer.alloc(600, 2);
     const pieces = drain(written([[small], [small, small], [small, large, small], [small]]));
@@ -65,7 +65,7 @@ describe('frames', () => {
     assert.equal(pieces[1]?.buffer, large.buffer);
   });
 
-  it('are handed on in pieces of bounded size', () => {
+  it('are written in chunks of bounded size', () => {
     const queue = written([[Buffer.alloc(1_000_000)], ...Array.from({ length: 2_000 }, () => [Buffer.alloc(900)])]);
     assert.equal(queue.byteLength, 1_000_004 + 2_000 * 904);
     assert.ok(drain(queue).every(({ length }) => length <= pieceBytesMax));

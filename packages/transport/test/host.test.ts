@@ -37,7 +37,7 @@ describe('a host', () => {
     assert.equal(far.remote.loopback, true);
   });
 
-  it('closes a connection that nobody can ask for again, with its channel', async () => {
+  it('closes a connection that cannot be reused, together with its channel', async () => {
     const server = await listening();
     const client = await dialling();
     const left = new Promise<string>((resolve) => {
@@ -101,7 +101,7 @@ describe('a host', () => {
     await assert.rejects(createHost({ listen: 'no-such-name.invalid:0' }), withCode('INVALID_ADDRESS'));
   });
 
-  it('refuses another peer than the one asked for, and itself', async () => {
+  it('refuses an unexpected peer, and itself', async () => {
     const server = await listening();
     server.handle(protocol, () => assert.fail('a channel was opened'));
     const client = await dialling();

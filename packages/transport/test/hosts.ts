@@ -7,8 +7,6 @@ import { type Channel, createHost, type Dialler, type Host, type HostOptions, Tr
 export const protocol = '/holdfast/test/1';
 const open: Dialler[] = [];
 
-// The process remembers how it reached each address, and the system reuses ephemeral ports.
-
 /** A host that listens on a free port of loopback. */
 export function listening(options: HostOptions = {}): Promise<Host> {
   return keep({ listen: '127.0.0.1:0', ...options });
@@ -91,7 +89,7 @@ export async function until(condition: () => boolean, timeoutMs = 5_000): Promis
   }
 }
 
-/** Reads without a word. A socket that nobody reads never learns that the far end is gone, and stays open. */
+/** Discards input and never responds. An unread socket would not notice that its peer has closed. */
 export function takeAll(socket: Socket): void {
   socket.on('error', () => {}).resume();
 }

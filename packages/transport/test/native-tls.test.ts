@@ -24,7 +24,7 @@ function plainNode(encrypters: NonNullable<Libp2pOptions['connectionEncrypters']
   });
 }
 
-describe('the encrypted link', () => {
+describe('the encrypted connection', () => {
   afterEach(closeHosts);
 
   for (const [name, encrypters] of [

@@ -87,7 +87,7 @@ describe('§5.3 log replication: what a follower does', () => {
     [1, 1, { reject: false, index: 1 }],
     [2, 1, { reject: false, index: 2 }],
     [3, 2, { reject: false, index: 3 }],
-    // Committed already: it says how far it is, whatever the append claims about that place.
+    // Committed already: it says how far it is, whatever the append claims about that index.
     [0, 0, { reject: false, index: 1 }],
     // It has nothing there, and names its last entry as the next to try.
     [4, 2, { reject: true, index: 4, rejectHint: 3, logTerm: 2 }],

@@ -67,7 +67,7 @@ describe('thesis §6.2 check-quorum', () => {
     }
   });
 
-  it('begins anew at every check: an answer before it does not count for the next', () => {
+  it('begins anew at every check: a response before it does not count for the next', () => {
     const cluster = led({ electionTicks: 10 });
     const { raw } = cluster.node(1);
     cluster.isolate(1);
@@ -95,7 +95,7 @@ describe('thesis §6.2 check-quorum', () => {
     assert.equal(raw.isLeader, true);
   });
 
-  it('takes any answer for a sign of life: to heartbeats, to appends, and refusals', () => {
+  it('counts every response as activity: to heartbeats, to appends, and rejections', () => {
     for (const [type, reject] of [
       ['MsgHeartbeatResp', false],
       ['MsgAppResp', false],

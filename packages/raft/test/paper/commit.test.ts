@@ -4,7 +4,7 @@ import { bytes, Cluster, entriesOfTerms, led, stored, termsOf } from '../cluster
 
 /**
  * Raft paper, Figure 8 (c): node 1 has an entry of term 2 that is also on node 2; node 5 has one of term 3 at the same
- * place. Node 1 leads term 4 and brings its old entry to node 3: a majority has it now.
+ * index. Node 1 leads term 4 and brings its old entry to node 3: a majority has it now.
  */
 function figure8(): Cluster {
   const cluster = new Cluster({
@@ -144,7 +144,7 @@ describe('§5.4.2 commitment', () => {
     [5, [4, 5], true],
     [5, [2, 3, 4, 5], true],
   ] as const) {
-    it(`comes ${isCommitted ? '' : 'not '}with the answers of [${answering}] in a cluster of ${voters}`, () => {
+    it(`comes ${isCommitted ? '' : 'not '}with the responses of [${answering}] in a cluster of ${voters}`, () => {
       const cluster = new Cluster({ voters });
       const { raw } = cluster.elect(1);
       const { commitIndex } = raw;
@@ -185,7 +185,7 @@ describe('§5.4.2 commitment', () => {
     }
   });
 
-  it('is not moved by an answer that is repeated, out of date, or of a node that is no member', () => {
+  it('is not moved by a response that is repeated, out of date, or of a node that is no member', () => {
     const cluster = led({ voters: 5 });
     const { raw } = cluster.node(1);
     cluster.isDelivered = () => false;

@@ -31,7 +31,7 @@ describe('§5.2 leader election', () => {
     assert.equal(raw.state, 'StateFollower');
   });
 
-  it('takes only the first answer of each voter', () => {
+  it('takes only the first response of each voter', () => {
     const cluster = voter({ voters: 5 });
     const { raw } = cluster.node(1);
     raw.campaign();
@@ -138,7 +138,7 @@ describe('§5.2 leader election', () => {
     });
   }
 
-  // y: granted, n: refused, anything else: no answer. The candidate's own vote comes first.
+  // y: granted, n: refused, anything else: no response. The candidate's own vote comes first.
   for (const [answers, outcome] of [
     ['y', 'StateLeader'],
     ['yyy', 'StateLeader'],
@@ -155,7 +155,7 @@ describe('§5.2 leader election', () => {
     ['yyyn', 'StateLeader'],
     ['yynn', 'StateFollower'],
   ] as const) {
-    it(`with the answers ${answers} ends as ${outcome}`, () => {
+    it(`with the responses ${answers} ends as ${outcome}`, () => {
       const cluster = new Cluster({ voters: answers.length });
       const { raw } = cluster.node(1);
       raw.campaign();

@@ -36,7 +36,7 @@ function answersAlone(cluster: Cluster): boolean {
 }
 
 describe('thesis §6.4.1 lease reads', () => {
-  it('are off unless they are asked for', () => {
+  it('are disabled by default', () => {
     assert.equal(answersAlone(leased({ readPolicy: 'readIndex' })), false);
     assert.equal(answersAlone(leased()), true);
   });
@@ -74,7 +74,7 @@ describe('thesis §6.4.1 lease reads', () => {
     assert.equal(cluster.node(1).raw.isLeader, true);
   });
 
-  it('are not prolonged by an answer that was long on its way', () => {
+  it('are not extended by a delayed response', () => {
     const cluster = leased();
     cluster.isDelivered = () => false;
     cluster.tick(1);
@@ -88,13 +88,13 @@ describe('thesis §6.4.1 lease reads', () => {
     beat(cluster, 7);
     assert.equal(answersAlone(cluster), false);
     cluster.node(1).raw.step(answer);
-    // The answer is to the heartbeat of 7 ticks ago: that lease lasts one tick more, not eight.
+    // The response is to the heartbeat of 7 ticks ago: that lease lasts one tick more, not eight.
     assert.equal(answersAlone(cluster), true);
     beat(cluster, 1);
     assert.equal(answersAlone(cluster), false);
   });
 
-  it('need the answers of a majority of voters', () => {
+  it('need the responses of a majority of voters', () => {
     const cluster = leased({ voters: 5, learners: 2 });
     cluster.isDelivered = ({ from, to }) => [1, 2, 6, 7].includes(from) && [1, 2, 6, 7].includes(to);
     beat(cluster, 8);
@@ -114,7 +114,7 @@ describe('thesis §6.4.1 lease reads', () => {
     assert.equal(answersAlone(cluster), true);
   });
 
-  it('stay off in the term in which somebody was asked to campaign, however late he does (etcd-io/raft#99)', () => {
+  it('stay off for the term after a transfer, however late its target campaigns (etcd-io/raft#99)', () => {
     const cluster = leased();
     const { raw, reads } = cluster.node(1);
     raw.transferLeader(2);
@@ -173,7 +173,7 @@ describe('thesis §6.4.1 lease reads', () => {
     assert.equal(cluster.node(2).raw.state, 'StatePreCandidate');
   });
 
-  it('bind a node also when a late answer tells it of a later term', () => {
+  it('bind a node also when a late response tells it of a later term', () => {
     const cluster = led();
     cluster.isolate(3);
     cluster.tick(3, 20);

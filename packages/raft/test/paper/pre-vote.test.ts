@@ -35,7 +35,7 @@ describe('thesis §9.6 pre-vote', () => {
     assert.equal(ready.hardState, undefined);
     cluster.work(1);
     const [response] = cluster.messages;
-    // The answer is in the term that was asked for, so that the pre-candidate takes it.
+    // The response is in the term that was asked for, so that the pre-candidate takes it.
     assert.deepEqual([response?.type, response?.reject, response?.term], ['MsgPreVoteResp', false, 4]);
     assert.equal(cluster.node(1).raw.term, 3);
   });

@@ -8,7 +8,7 @@ function heartbeatsTo(cluster: Cluster, id: number): Message[] {
   return cluster.take(id, { type: 'MsgHeartbeat' });
 }
 
-/** Delivers heartbeats to a peer and takes its answers. */
+/** Delivers heartbeats to a peer and takes its responses. */
 function answersOf(cluster: Cluster, id: number, heartbeats: readonly Message[]): Message[] {
   for (const heartbeat of heartbeats) cluster.node(id).raw.step(heartbeat);
   cluster.work(id);
@@ -114,7 +114,7 @@ describe('thesis §6.4 read index', () => {
     );
   });
 
-  it('never lets late or repeated answers confirm a later round', () => {
+  it('never lets late or repeated responses confirm a later round', () => {
     const cluster = led({ voters: 5 });
     const { raw, reads } = cluster.node(1);
     raw.readIndex(1);
@@ -123,7 +123,7 @@ describe('thesis §6.4 read index', () => {
     raw.readIndex(2);
     cluster.work(1);
     cluster.messages = [];
-    // The same answer again and again, also as if from a second peer: a majority of five needs two answers.
+    // The same response again and again, also as if from a second peer: a majority of five needs two responses.
     for (let repeat = 0; repeat < 5; repeat++) {
       for (const answer of early) raw.step(answer);
     }
@@ -135,7 +135,7 @@ describe('thesis §6.4 read index', () => {
     );
   });
 
-  it('is not confirmed by answers to heartbeats sent before the read came', () => {
+  it('is not confirmed by responses to heartbeats sent before the read came', () => {
     const cluster = led();
     const { raw, reads } = cluster.node(1);
     cluster.tick(1);
@@ -163,7 +163,7 @@ describe('thesis §6.4 read index', () => {
     assert.equal(reads.length, 1);
   });
 
-  it('does not count the answer of a learner', () => {
+  it('does not count the response of a learner', () => {
     const cluster = led({ learners: 1 });
     const { raw, reads } = cluster.node(1);
     raw.readIndex(1);
@@ -241,7 +241,7 @@ describe('thesis §6.4 read index', () => {
     assert.deepEqual(reads, []);
   });
 
-  it('is bounded: what is too much is dropped, and answered when it is asked again', () => {
+  it('drops requests over its limit, and serves them when they are retried', () => {
     const cluster = led();
     const { raw, reads } = cluster.node(1);
     cluster.isDelivered = () => false;
@@ -287,7 +287,7 @@ describe('thesis §6.4 read index', () => {
     assert.deepEqual(former.reads, []);
   });
 
-  it('takes no answer with the number of a round that was never begun', () => {
+  it('takes no response with the number of a round that was never begun', () => {
     const cluster = led();
     const { raw, reads } = cluster.node(1);
     raw.readIndex(1);
@@ -297,7 +297,7 @@ describe('thesis §6.4 read index', () => {
     assert.deepEqual(reads, []);
   });
 
-  it('is asked of nobody and forgotten where no leader is known', () => {
+  it('is dropped if no leader is known', () => {
     const cluster = led();
     cluster.node(2).raw.forgetLeader();
     cluster.node(2).raw.readIndex(1);

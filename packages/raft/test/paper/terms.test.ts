@@ -74,7 +74,7 @@ describe('§5.1 terms', () => {
     }
   });
 
-  it('none is entered for a pre-vote, neither by who asks nor by who grants', () => {
+  it('do not advance for a pre-vote, on the candidate or the voter', () => {
     const cluster = inRole('StatePreCandidate');
     assert.equal(cluster.node(1).raw.term, 3);
     cluster.inject('MsgPreVoteResp', 1, { from: 2, term: 4 });

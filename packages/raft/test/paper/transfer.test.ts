@@ -13,7 +13,7 @@ describe('thesis §3.10 leadership transfer', () => {
     assert.equal(types.has('MsgPreVote'), false);
   });
 
-  it('can be asked of a follower', () => {
+  it('can be requested on a follower', () => {
     const cluster = led();
     cluster.node(3).raw.transferLeader(2);
     cluster.settle();
@@ -144,7 +144,7 @@ describe('thesis §3.10 leadership transfer', () => {
     assert.equal(cluster.node(1).raw.propose(bytes('x')).ok, true);
   });
 
-  it('is not prolonged by asking again for the same target, and is by another one', () => {
+  it('is extended by a request for another target, but not for the same one', () => {
     for (const [second, isOver] of [
       [3, true],
       [2, false],
@@ -162,7 +162,7 @@ describe('thesis §3.10 leadership transfer', () => {
     }
   });
 
-  it('asks each target once, when it has everything', () => {
+  it('tells each target to campaign once, when it has caught up', () => {
     const cluster = led();
     const { raw } = cluster.node(1);
     raw.transferLeader(2);

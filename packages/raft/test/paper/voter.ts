@@ -1,4 +1,4 @@
-/** One voter that candidates ask. */
+/** A single voter, for tests of vote requests. */
 
 import type { Message } from '../../src/types.ts';
 import { Cluster, type ClusterOptions, stored } from '../cluster.ts';

@@ -68,10 +68,10 @@ describe('compression', () => {
   });
 });
 
-describe('sealing', () => {
+describe('encryption', () => {
   const key = new MasterKey(new Uint8Array(32).fill(1));
 
-  it('gives back what was sealed, and shows nothing of it', () => {
+  it('hides the plaintext, and decrypts it again', () => {
     fc.assert(
       fc.property(
         fc.array(payloads, { maxLength: 4 }),
@@ -101,7 +101,7 @@ describe('sealing', () => {
     }
   });
 
-  it('opens nothing in another place, under another number, salt, purpose or key', () => {
+  it('fails to decrypt with other associated data, nonce, salt, purpose or key', () => {
     const place = Uint8Array.of(1, 2, 3);
     const sealed = joined(key.sealer(salt, 'test').seal(7, place, [Uint8Array.of(9)]));
     const other = new MasterKey(new Uint8Array(32).fill(2));
@@ -117,7 +117,7 @@ describe('sealing', () => {
 describe('keyring', () => {
   const [old, young] = [new MasterKey(randomBytes(32)), new MasterKey(randomBytes(32))];
 
-  it('seals with the newest key and finds all', () => {
+  it('encrypts with the newest key and finds all', () => {
     const keyring = new Keyring([old, young]);
     assert.equal(keyring.newest, young);
     assert.equal(keyring.key(old.id, 'a file'), old);
