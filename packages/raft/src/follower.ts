@@ -23,8 +23,7 @@ export function stepFollower(core: Core, message: Message): StepProblem | undefi
       if (core.lead !== NONE) core.send('MsgTransferLeader', core.lead, { from: message.from });
       return;
     case 'MsgForgetLeader':
-      // With tick-based leases, a follower refuses votes for a whole election timeout anyway, so forgetting gains
-      // nothing.
+      // With tick-based leases, forgetting gains nothing: votes are refused for a whole election timeout anyway.
       if (core.config.readPolicy !== 'lease' || core.config.leaseTiming !== undefined) core.lead = NONE;
       return;
     case 'MsgTimeoutNow':

@@ -86,7 +86,7 @@ function enterTerm(core: Core, { type, term, from, reject, context }: Message): 
     // A node with an active leader neither votes nor adopts the term, so a rejoining node cannot disrupt it.
     if (core.isBoundToLeader && context !== CAMPAIGN_BY_TRANSFER) return false;
   }
-  // A pre-vote is about a term nobody has entered yet; only a refusal shows that somebody is ahead.
+  // A pre-vote names a term that has not begun. Only a rejection shows that the sender really has a higher term.
   if (type === 'MsgPreVote' || (type === 'MsgPreVoteResp' && !reject)) return true;
   const isFromLeader = type === 'MsgApp' || type === 'MsgHeartbeat' || type === 'MsgSnap';
   becomeFollower(core, term, isFromLeader ? from : NONE);

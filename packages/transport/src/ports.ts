@@ -10,9 +10,9 @@ export interface Remote {
    * binding instead: a value that is unique to this connection and known to both ends.
    */
   readonly peerId: string;
-  /** `host:port` of the far end as seen here. */
+  /** `host:port` of the peer as seen here. */
   readonly address: string;
-  /** The far end is on this machine's loopback interface. */
+  /** The peer is on this machine's loopback interface. */
   readonly loopback: boolean;
 }
 
@@ -58,7 +58,7 @@ export interface Dialler {
   readonly peerId?: string;
   /**
    * Opens a channel. `address` is `host:port` or a multiaddr, with or without a peer id.
-   * @param options.peerId refuse the far end unless it proves to be this peer
+   * @param options.peerId refuse the connection unless the peer has this identity
    * @throws {TransportError} `UNREACHABLE`, `PROTOCOL_NOT_SUPPORTED`, `WRONG_PEER`, `ABORTED`
    */
   dial(address: string, protocol: string, options: { peerId?: string; signal?: AbortSignal }): Promise<Channel>;
