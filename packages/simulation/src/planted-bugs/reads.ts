@@ -45,8 +45,8 @@ export const readBugs: readonly PlantedBug[] = [
     patches: [
       {
         file: 'packages/raft/src/read-index.ts',
-        find: '  if (!core.hasCommittedInTerm) {\n    // Before',
-        replace: "  if (!core.hasCommittedInTerm && core.config.readPolicy === 'lease') {\n    // Before",
+        find: '  if (!core.hasCommittedInTerm) {',
+        replace: "  if (!core.hasCommittedInTerm && core.config.readPolicy === 'lease') {",
       },
     ],
     foundBy: wrongReplies,
