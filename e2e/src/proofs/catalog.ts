@@ -77,7 +77,7 @@ export const catalog: Readonly<Record<string, SizedProof | ProgramProof>> = {
     program: 'e2e/src/memory-limits/main.ts',
   },
   overload: {
-    does: 'Sends three times the capacity, natively and over Redis; then slow scripts, fifty proxies with slow scripts and large values, short commands with results of 1 and 8 MiB, greedy clients and bulk loads. Options: --seconds, --only, --commands.',
+    does: 'Sends three times the capacity, natively and over Redis; then slow scripts, fifty proxies with slow scripts and large values, short commands with results of 1 and 8 MiB, greedy clients and bulk loads. Options: --seconds, --only, --commands, --sizes.',
     passesIf:
       'natively, 70% of the capacity completes within 1 s and latency is normal 2 s later; over Redis, every counter is exact; no outcome is unknown, other clients wait at most 1 s, logouts through proxies take about as long as direct ones, no request fails beside large results, and bulk loads succeed',
     minutes: 25,
