@@ -26,10 +26,13 @@ const writeNames = new Set(
 );
 /** That a connection closes its sending half while it waits for replies. */
 const CLOSE_CHANCE = 0.05;
+/** That a burst through a proxy is followed by GETs alone, which the proxy sends as a batch. */
+const GETS_CHANCE = 0.3;
 const sha = createHash('sha1').update(script).digest('hex');
 
 interface Session {
   readonly client: RespClient;
+  readonly isProxied: boolean;
   /** Its proxy refuses nothing. A node then refuses all commands of a request, if one of them is forbidden. */
   readonly isUnchecked: boolean;
   database: number;
@@ -82,6 +85,7 @@ export class RedisCaller implements Caller {
     if (session !== undefined && inputs.random.chance(CLOSE_CHANCE))
       await world.scheduler.sleep(inputs.random.between(0, 20)).then(session.client.end);
     const answered = (await Promise.all(sent)).filter(Boolean).length;
+    if (session?.isProxied === true && inputs.random.chance(GETS_CHANCE)) await this.#sendGets(session);
     if (session === undefined || session.client.isClosed || session.client.hasEnded) this.leave();
     return 2 * answered > sent.length;
   }
@@ -99,9 +103,17 @@ export class RedisCaller implements Caller {
     const isUnchecked = isProxy(server) && server.isCompromised;
     const database = principal.scope?.db ?? Number(inputs.random.chance(0.1));
     const replies = await Promise.all([client.send('AUTH', token), client.send('SELECT', String(database))]);
-    if (replies.every((reply) => reply === 'OK')) return { client, isUnchecked, database, position: 0, unknown: [] };
+    if (replies.every((reply) => reply === 'OK'))
+      return { client, isProxied: isProxy(server), isUnchecked, database, position: 0, unknown: [] };
     client.end();
     return undefined;
+  }
+
+  async #sendGets(session: Session): Promise<void> {
+    const { inputs, principal } = this.#ports;
+    if (session.client.isClosed || session.client.hasEnded) return;
+    const keys = inputs.begin(principal.scope).some(1, 4, () => bytesOf(inputs.key()));
+    await Promise.all(keys.map((key) => this.#send(session, 'command', [['get', key]])));
   }
 
   /** In the middle of a pipeline. */
