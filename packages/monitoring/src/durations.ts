@@ -1,16 +1,16 @@
-/** Upper bounds of the buckets. Everything is timed in the same: figures compare, wherever they are shown. */
+/** Upper bounds of the buckets. All histograms share them, so that their values are comparable. */
 export const boundsMs: readonly number[] = [
   0.1, 0.2, 0.5, 1, 2, 5, 10, 20, 50, 100, 200, 500, 1_000, 2_000, 5_000, 10_000, 20_000, 50_000,
 ];
-/** With a turn every ten seconds, quantiles are those of the last minute. */
+/** `turn` runs every ten seconds, so quantiles cover the last minute. */
 const TURNS_KEPT = 6;
 
-/** How long something took, each time. Adding costs a few comparisons. */
+/** A latency histogram. Adding a sample costs a few comparisons. */
 export class Durations {
-  /** By bucket; the last one has what took longer than all bounds. */
+  /** Samples per bucket. The last bucket counts the samples above all bounds. */
   readonly #counts = new Float64Array(boundsMs.length + 1);
   #sumMs = 0;
-  /** The counts as they were at the last turns, oldest first. */
+  /** Copies of the counts from the latest calls of `turn`, oldest first. */
   #earlier: Float64Array[] = [new Float64Array(boundsMs.length + 1)];
 
   add(tookMs: number, count = 1): void {
@@ -20,24 +20,23 @@ export class Durations {
     this.#sumMs += count * tookMs;
   }
 
-  /** How often it was timed since the start. */
+  /** The number of samples since the start. */
   get count(): number {
     return this.#counts.reduce((sum, count) => sum + count, 0);
   }
 
-  /** All times together since the start. */
+  /** The sum of all samples since the start. */
   get sumMs(): number {
     return this.#sumMs;
   }
 
-  /** Since the start: by bucket, then what took longer than all bounds. */
+  /** Samples per bucket since the start, followed by the number above all bounds. */
   get counts(): readonly number[] {
     return [...this.#counts];
   }
 
   /**
-   * Of the last minute: this share took no longer. Within a bucket it is estimated, as Prometheus does. Null: nothing was
-   * timed.
+   * A quantile of the last minute, interpolated within its bucket as in Prometheus. Null without samples.
    * @param share such as 0.99
    */
   quantile(share: number): number | null {
@@ -56,7 +55,7 @@ export class Durations {
     return null;
   }
 
-  /** To be called every ten seconds. */
+  /** Advances the window of `quantile`. Call it every ten seconds. */
   turn(): void {
     this.#earlier.push(this.#counts.slice());
     if (this.#earlier.length > TURNS_KEPT) this.#earlier.shift();

@@ -3,7 +3,7 @@ import { Durations } from './durations.ts';
 /** How busy the node's thread is. A timer that is due at regular intervals reveals stalls. */
 export class EventLoopMeter {
   readonly probeEveryMs = 100;
-  /** How much later than asked for the timer ran. */
+  /** How late the probe timer fired. */
   readonly delays = new Durations();
   /** How long the event loop has waited for events in total. */
   readonly idleMs: () => number;
@@ -15,12 +15,12 @@ export class EventLoopMeter {
     this.idleMs = idleMs;
   }
 
-  /** The timer has been set. */
+  /** Call it when the probe timer is set. */
   expectProbe(nowMs: number): void {
     this.#dueAtMs = nowMs + this.probeEveryMs;
   }
 
-  /** The timer has run. */
+  /** Call it when the probe timer fires. */
   probed(nowMs: number): void {
     this.#lastDelayMs = Math.max(0, nowMs - this.#dueAtMs);
     this.#probedAtMs = nowMs;

@@ -1,8 +1,8 @@
-/** Slow-changing facts that a node reports to the other members, as input to the health rules. */
+/** Slow-changing information that a node reports to the other members, as input to the health rules. */
 import type { ClientTraffic } from '@holdfast/protocol';
 import { isClientTraffic } from './traffic-report.ts';
 
-/** To add a fact: list it here, call `meters.facts.provide` where it is known, and read it in a rule under `health/`. */
+/** To add a field: list it here, supply it with `meters.info.provide`, and read it in a rule under `health/`. */
 const factTypes = {
   /** Resident memory without mapped files, which the kernel can reclaim. */
   anonymousMemoryBytes: 'number',
@@ -15,7 +15,7 @@ const factTypes = {
   tombstones: 'number',
   tombstoneMemoryBytes: 'number',
 
-  /** Of the listener that is closest to its limit. */
+  /** The listener that is closest to its connection limit, and its counts. */
   connectionsListener: 'string',
   connectionsOpen: 'number',
   connectionsMax: 'number',
@@ -43,12 +43,12 @@ const factTypes = {
   /** The names of the members that have left service for that reason, as far as this node knows. */
   outOfService: 'strings',
 
-  /** For a minute after this node was much slower than its peers: a `SlowCause`, and how long they waited for it. */
+  /** Set for a minute after this node was much slower than its peers: a `SlowCause`, and how long they waited. */
   slowCause: 'string',
   slowWaitMs: 'number',
-  /** It has not recovered yet. */
+  /** The node is still slow. */
   slowNow: 'boolean',
-  /** Its policy lets leadership and clients move away. */
+  /** The node's slow-node policy moves leadership and clients away. */
   slowAvoided: 'boolean',
 
   /** See `OffsiteReports`. */
@@ -68,13 +68,13 @@ const factTypes = {
 
   /** This node's wall clock minus the cluster's time. */
   clockErrorMs: 'number',
-  /** For an hour after a start of the whole cluster that has ended sessions, from its first leader. */
+  /** If a restart of the whole cluster expired sessions, its first leader reports these fields for an hour. */
   startDowntimeMs: 'number',
   startEndedSessions: 'number',
   startRevision: 'number',
 
   authAlways: 'boolean',
-  /** Of the current root secret and, during a rotation, the next. */
+  /** Fingerprints of the current root secret and, during a rotation, the next. */
   rootSecretFingerprints: 'strings',
   rootSecretWeak: 'boolean',
   /** The Redis listener accepts unencrypted connections from other hosts. */
@@ -96,31 +96,31 @@ const factTypes = {
   /** The limits of the cache databases, in a form that members can compare. */
   redisCaches: 'string',
 
-  /** Shares of the last ten seconds: the main thread was not idle; it had a core; it executed slow commands. */
+  /** The shares of the last ten seconds in which the main thread was busy, ran on a core, and executed slow commands. */
   busyShare: 'number',
   cpuShare: 'number',
   slowExecutionShare: 'number',
-  /** Of the slow commands in that time, with its client. */
+  /** The slow command that took the most of those ten seconds, with its client. */
   costliestCommand: 'string',
-  /** Client writes in that time. */
+  /** Client writes in the last ten seconds. */
   writesDone: 'number',
   writesRefused: 'number',
   writesTimedOut: 'number',
-  /** The mean number in progress. */
+  /** The mean number of writes in progress. */
   writesPending: 'number',
-  /** Reads and writes that were refused as not executed in that time. */
+  /** Reads and writes that were refused as not executed in the last ten seconds. */
   requestsShed: 'number',
-  /** Of the fsync in progress. */
+  /** How long the current fsync has been running. */
   fsyncRunningMs: 'number',
 
-  /** Over the last minute. */
+  /** These fields cover the last minute. */
   eventLoopDelayP99Ms: 'number',
   abortedScripts: 'number',
   disconnectedClients: 'number',
   connectionsRejected: 'number',
   traffic: 'traffic',
 
-  /** Over the last hour. */
+  /** These fields cover the last hour. */
   lastAbortedScript: 'string',
   unsupportedCommands: 'strings',
 } as const;
@@ -135,7 +135,7 @@ interface Types {
 
 type FactName = keyof typeof factTypes;
 
-/** A fact is absent when it does not apply, or when the node's version does not report it. */
+/** A field is absent when it does not apply, or when the node's version does not report it. */
 export type NodeFacts = { readonly [Name in FactName]?: Types[(typeof factTypes)[Name]] | undefined };
 
 /** Each reloadable file, with its problem if it has one. */
@@ -148,7 +148,7 @@ export function reloadProblems(facts: NodeFacts): [file: string, problem: string
   ];
 }
 
-/** The facts of this node. Only members can request them; clients see what is derived from them. */
+/** Collects this node's `NodeInfo`. Only members can request it; clients see only derived results. */
 export class FactSources {
   readonly #sources = new Map<string, () => NodeFacts>();
 
@@ -162,7 +162,7 @@ export class FactSources {
   }
 }
 
-/** Drops unknown facts and those of another type, so that any two versions interoperate. @throws {SyntaxError} */
+/** Drops unknown fields and fields of the wrong type, so that any two versions interoperate. @throws {SyntaxError} */
 export function parseFacts(json: string): NodeFacts {
   const given: Record<string, unknown> = Object(JSON.parse(json));
   const known = Object.entries(factTypes).filter(([name, type]) => hasType(given[name], type));

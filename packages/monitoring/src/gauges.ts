@@ -1,29 +1,29 @@
 import type { BackupStatus, DiskRoom, QuotaInfo } from '@holdfast/protocol';
 import type { TokenLifetime } from './health/cluster.ts';
 
-/** How a node stands at one moment. Made for who asks. */
+/** A node's state at one moment, computed on demand. */
 export interface Gauges {
   readonly process: ProcessGauges;
-  /** Undefined while the node opens what its disk holds. */
+  /** Undefined while the node opens its storage. */
   readonly member: MemberGauges | undefined;
 }
 
 export interface ProcessGauges {
   /** The wall clock now. */
   readonly wallMs: number;
-  /** Of the software. */
+  /** The software version. */
   readonly version: string;
-  /** By the wall clock. */
+  /** Wall clock time. */
   readonly startedAtMs: number;
-  /** All memory that the process has in the machine, also that of its other threads. */
+  /** Resident memory of the process, including all its threads. */
   readonly memoryBytes: number;
-  /** The same without mapped files, where the system reports it. */
+  /** Resident memory without mapped files, if the system reports it. */
   readonly anonymousMemoryBytes?: number | undefined;
-  /** What the machine has, or the container that limits this process. */
+  /** The memory of the machine, or the limit of this process's container. */
   readonly memoryBytesMax: number;
-  /** Used so far. */
+  /** CPU time used so far. */
   readonly processorMs: number;
-  /** The part of that in the kernel. */
+  /** The part of `processorMs` spent in the kernel. */
   readonly systemProcessorMs?: number;
   /** The highest that `memoryBytes` has been. */
   readonly peakMemoryBytes?: number;
@@ -32,25 +32,25 @@ export interface ProcessGauges {
 export interface ReplicaGauges {
   readonly term: number;
   readonly isLeader: boolean;
-  /** Somebody leads, as far as this node knows: without a majority nobody does for long. */
+  /** This node knows of a leader. Without a quorum, this soon becomes false. */
   readonly hasLeader: boolean;
   readonly commitIndex: number;
   readonly appliedIndex: number;
   readonly sessions: number;
-  /** Of their data, before compression. */
+  /** The size of all session data, before compression. */
   readonly sessionBytes: number;
-  /** What sessions in memory take, and may take: others are read from the engine. */
+  /** The size and limit of the session cache. Other sessions are read from the storage engine. */
   readonly sessionMemoryBytes: number;
   readonly sessionMemoryBytesMax: number;
   /** The records of deleted keys on this node. `storedBytes` is their size before compression. */
   readonly tombstones: { readonly count: number; readonly storedBytes: number; readonly memoryBytes: number };
-  /** Changes that the engine does not have yet. */
+  /** Changes not yet written to the storage engine. */
   readonly unwrittenBytes: number;
-  /** Writes that were taken in here and are not applied yet. */
+  /** Writes that this node has accepted but not yet applied. */
   readonly waitingWriteBytes: number;
   readonly logBytes: number;
   readonly disk: DiskRoom;
-  /** Undefined: nobody looks. */
+  /** Undefined if free space is not monitored. */
   readonly diskFreeBytes: number | undefined;
 }
 
@@ -62,29 +62,29 @@ export interface MemberGauges extends ReplicaGauges {
   readonly voters: number;
   readonly votersUp: number;
   readonly clients: number;
-  /** Requests taken in and not yet answered. */
+  /** Requests accepted but not yet answered. */
   readonly openRequests: number;
   /** Replies that wait for clients to read them. */
   readonly waitingReplyBytes: number;
-  /** Of the backups that this node takes by itself; null: it takes none. */
+  /** The status of this node's scheduled backups; null if it takes none. */
   readonly backup: BackupStatus | null;
-  /** How often one is to be taken; undefined: not known, or never. */
+  /** The backup interval; undefined if it is unknown or there is no schedule. */
   readonly backupEveryMs: number | undefined;
   readonly refusesStores: boolean;
   /** This node's wall clock minus the cluster's time. Undefined while it does not know that. */
   readonly clockErrorMs: number | undefined;
-  /** Those that expire. */
+  /** Only the tokens that expire. */
   readonly tokens: readonly TokenLifetime[];
   readonly quotas: readonly QuotaInfo[];
-  /** All other members; of two with one name, the newer. */
+  /** All other members. If two share a name, only the newer is listed. */
   readonly peers: readonly PeerGauges[];
 }
 
 export interface PeerGauges {
   readonly name: string;
   readonly isUp: boolean;
-  /** There and back, the shortest of the last minute; null: not known. */
+  /** The shortest round trip of the last minute; null if unknown. */
   readonly roundTripMs: number | null;
-  /** Its wall clock minus that of this node; null: not known. */
+  /** The peer's wall clock minus this node's; null if unknown. */
   readonly clockOffsetMs: number | null;
 }

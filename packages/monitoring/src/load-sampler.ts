@@ -5,7 +5,7 @@ import type { Meters } from './meters.ts';
 import type { ListenerCounts } from './resource-meters.ts';
 import { type SlowRecord, subjectOf } from './slow-log.ts';
 
-/** In samples, which are a second apart. */
+/** Window lengths in samples, which are a second apart. */
 const SHORT_WINDOW = 10;
 const LONG_WINDOW = 60;
 const HOUR_MS = 3_600_000;
@@ -40,7 +40,7 @@ function sampleOf(meters: Meters, clock: Clock) {
 
 type Sample = Readonly<ReturnType<typeof sampleOf>>;
 
-/** Derives the facts about a node's recent load from its meters, and logs aborted scripts. */
+/** Derives a node's recent load from its meters, and logs aborted scripts. */
 export class LoadSampler {
   facts: NodeFacts = {};
   readonly #meters: Meters;
@@ -69,7 +69,7 @@ export class LoadSampler {
     // Timeouts during an outage say nothing about the cluster after it.
     const underThisLeader = this.#samples.find(({ leaderChanges }) => leaderChanges === now.leaderChanges) ?? now;
     const elapsedMs = now.atMs - before.atMs;
-    // A shorter window would make much of one command, or of the start.
+    // Divides by at least a full window, so that one command or the startup is not exaggerated.
     const shareOf = (amountMs: number): number =>
       Math.round((100 * Math.max(0, amountMs)) / Math.max(elapsedMs, SHORT_WINDOW * 1_000)) / 100;
     const abortedScripts = now.abortedScripts - minuteAgo.abortedScripts;

@@ -10,7 +10,7 @@ import { Timeline } from './timeline.ts';
 import { Traffic } from './traffic.ts';
 import { WriteParts } from './write-parts.ts';
 
-/** All that a node counts and times, since its process began. What it is like now is told by its gauges. */
+/** A node's counters and histograms since its process started. `Gauges` has its current state. */
 export class Meters {
   readonly requests: RequestMeter;
   readonly facts = new FactSources();
@@ -19,16 +19,16 @@ export class Meters {
   readonly memory = new MemoryMeter();
   readonly connections = new ConnectionMeter();
   readonly writeParts = new WriteParts();
-  /** Syncs of the log: nothing is acknowledged before one. */
+  /** Times the log's fsyncs. No write is acknowledged before its fsync. */
   readonly logSyncs: Stopwatch;
-  /** Batches of changes on their way into the engine. */
+  /** How long each batch of changes took to reach the storage engine. */
   readonly engineWrites = new Durations();
   readonly eventLoop: EventLoopMeter;
-  /** Sessions that had ended, and were removed at the word of this node. */
+  /** Expired sessions removed by cleanups that this node proposed. */
   expiredSessions = 0;
-  /** How often this node asked to lead. */
+  /** How often this node campaigned. */
   elections = 0;
-  /** How often this node found a leader, itself included: after a start, an election, or a link that broke. */
+  /** How often this node learned of a leader, itself included: after a start, an election, or a lost connection. */
   leaderChanges = 0;
 
   /** @param idleMs how long the event loop has waited for events in total. Default: it is never busy. */
@@ -38,7 +38,7 @@ export class Meters {
     this.requests = new RequestMeter(new Timeline(this.eventLoop, this.logSyncs), new Traffic(nowMs));
   }
 
-  /** To be called every ten seconds: quantiles are those of the last minute. */
+  /** Call it every ten seconds, so that quantiles cover the last minute. */
   turn(): void {
     const { requests, writeParts, logSyncs, engineWrites, eventLoop } = this;
     const { waiting, network, disk, applying } = writeParts;

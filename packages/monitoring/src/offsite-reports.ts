@@ -4,8 +4,8 @@ import type { NodeFacts } from './facts.ts';
 const PROBLEM_LENGTH_MAX = 500;
 
 /**
- * The latest report of the off-site backup job. It is not replicated: the job tells one node, and every node adopts a newer
- * report from its peers' facts. It therefore survives a rolling restart, but not a restart of all nodes at once.
+ * The latest report of the off-site backup job. It is not replicated: the job tells one node, and every node adopts a
+ * newer report from its peers' info. It therefore survives a rolling restart, but not a restart of all nodes at once.
  */
 export class OffsiteReports {
   #facts: NodeFacts = {};

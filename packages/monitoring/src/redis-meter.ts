@@ -2,9 +2,9 @@
 export class CommandStats {
   readonly name: string;
   calls = 0;
-  /** From reading each command to having its reply. */
+  /** The total time from reading each command to having its reply. */
   totalMs = 0;
-  /** Not counted as calls: refused for their number of arguments, or in the connection's state. */
+  /** Commands refused for their number of arguments or the connection's state. They do not count as calls. */
   rejected = 0;
   failed = 0;
 
@@ -21,9 +21,9 @@ export class RedisMeter {
   /** Refused at the connection limit. */
   rejectedConnections = 0;
   errorReplies = 0;
-  /** Between the last two calls of `sample`. */
+  /** The rate between the last two calls of `sample`. */
   commandsPerSecond = 0;
-  /** By the caches of `--redis-cache`, while this node was the leader. */
+  /** Keys evicted from `--redis-cache` databases while this node was the leader. */
   evictedKeys = 0;
   receivedBytes = 0;
   sentBytes = 0;

@@ -15,7 +15,7 @@ import { UnsupportedCommands } from './unsupported-commands.ts';
 
 /** A code is one byte on the wire. */
 const CODES = 256;
-/** Failures by which a cluster that works says no. */
+/** Failures that are normal results in a healthy cluster. */
 const answers: ReadonlySet<FailureCode> = new Set(['NOT_FOUND', 'CONFLICT', 'USER_LIMIT']);
 
 /** Whether a request that ended this way counts as an error. */
@@ -26,18 +26,18 @@ export function isErrorCode(failureCode: FailureCode | undefined): boolean {
 /** Tokens with counters of their own. Further ones share the name `(other)`. */
 const TOKENS_MAX = 1_000;
 
-/** How often an operation ended that way since the start. */
+/** How often an operation had this outcome since the start. */
 export interface RequestCount {
-  /** `unknown`: this version has no operation of the code that was asked for. */
+  /** `unknown` if this version has no operation with the requested code. */
   readonly operation: Operation | 'unknown';
   /** `ok`, or the code of the failure. */
   readonly outcome: 'ok' | FailureCode;
   readonly count: number;
 }
 
-/** Requests of clients by operation and outcome, and how long reads and writes took, however they ended. */
+/** Counts client requests by operation and outcome, and times reads and writes, including failed ones. */
 export class RequestMeter {
-  /** Of queries that take a look-up: what scans, or waits for something to happen, says nothing about the node. */
+  /** The latency of lookups only. That of scans and blocking queries says nothing about the node. */
   readonly reads = new Durations();
   readonly writes = new Durations();
   /** By token name. NOT_FOUND, CONFLICT and USER_LIMIT count as `ok`. */
@@ -51,9 +51,9 @@ export class RequestMeter {
   keyspaceMisses = 0;
   /** Redis commands that proxies have sent to this node. Those that a proxy answers itself, such as PING, are missing. */
   proxiedCommands = 0;
-  /** Refused as not executed, because of overload. */
+  /** Requests refused as not executed, because of overload. */
   shedRequests = 0;
-  /** By operation code: among which of them it counts. */
+  /** The histogram for each operation code, if it is timed. */
   readonly #durations: (Durations | undefined)[] = [];
   readonly #served = new Float64Array(CODES);
   readonly #failed = new Map<FailureCode, Float64Array>();
@@ -93,7 +93,7 @@ export class RequestMeter {
     else counts.error += count;
   }
 
-  /** Reads and writes since the start, without those that the cluster could not do. */
+  /** Reads and writes since the start, excluding errors. */
   get done(): { readonly reads: number; readonly writes: number } {
     return { reads: this.#doneOf(this.reads), writes: this.#doneOf(this.writes) };
   }
@@ -119,7 +119,7 @@ export class RequestMeter {
     return done;
   }
 
-  /** `ok` of every operation that clients may ask for, also while nobody did; of failures those that there were. */
+  /** Lists `ok` for every client operation, even with a count of zero, and each failure that has occurred. */
   counts(): RequestCount[] {
     const countOf = (counts: Float64Array, operation: Operation) => counts[operationCodes[operation]] ?? 0;
     const all: RequestCount[] = clientOperations.map((operation) => ({

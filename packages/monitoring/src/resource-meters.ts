@@ -6,7 +6,7 @@ export class MemoryMeter {
   /** Infinite if the node has no budget. Nothing is measured then. */
   limitBytes = Number.POSITIVE_INFINITY;
   usedBytes = 0;
-  /** Of the buffers of all clients. */
+  /** The size of all clients' buffers. */
   clientBytes = 0;
   step: MemoryStep = 'ok';
   cacheShrinks = 0;
@@ -18,9 +18,9 @@ export class MemoryMeter {
 export type ListenerName = 'native' | 'redis' | 'sentinel' | 'http';
 
 export interface ListenerCounts {
-  /** Without the connections that are reserved for administrators. */
+  /** Open connections, excluding those reserved for administrators. */
   open: number;
-  /** The most that it can have, given those of the other listeners now. */
+  /** The listener's current limit, which depends on the other listeners' connections. */
   readonly max: number;
   /** Connections that arrived at the limit. */
   rejected: number;
@@ -31,6 +31,5 @@ export interface ListenerCounts {
 export class ConnectionMeter {
   /** The file descriptor limit of the process; infinite if unknown. */
   descriptorsMax = Number.POSITIVE_INFINITY;
-  /** The listeners that this node has. */
   readonly listeners = new Map<ListenerName, ListenerCounts>();
 }

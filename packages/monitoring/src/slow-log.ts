@@ -4,9 +4,9 @@ import type { Caller } from './traffic.ts';
 
 export const slowReasons: readonly SlowReason[] = ['execution', 'size', 'latency'];
 
-/** For each reason, so that the many requests that a script delays do not displace the script. */
+/** The limit is per reason, so that the many requests that a script delays do not displace the script. */
 export const slowEntriesMax = 128;
-/** For each token and reason. Executions need no such limit: each takes its share of the second. */
+/** The rate limit per token and reason. Slow executions need none, because only so many fit into a second. */
 const PER_SECOND_MAX = 5;
 const LARGE_BYTES = 256 * 1_024;
 const EXECUTION_MS = 10;
@@ -16,7 +16,7 @@ const KEY_CHARACTERS_MAX = 16;
 export interface SlowRequest extends Pick<SlowEntry, 'atMs' | 'protocol' | 'operation' | 'outcome' | 'sizeBytes'> {
   readonly caller: Caller;
   readonly durationMs: number;
-  /** The whole ID of its first key. Only its start is kept. */
+  /** The whole ID of the request's first key. Only a prefix is logged. */
   readonly id: string | undefined;
   readonly script?: string | undefined;
 }
@@ -28,7 +28,7 @@ export type SlowRecord = Omit<SlowEntry, 'node'>;
 export class SlowLog {
   /** A request that takes this long in total is logged. */
   latencyMs = 100;
-  /** Since the start, including those that the rate limit left out. */
+  /** Slow requests since the start, including those that the rate limit left out. */
   readonly counts: Record<SlowReason, number> = { execution: 0, size: 0, latency: 0 };
   /** The durations of all slow executions since the start. */
   slowExecutionMs = 0;
@@ -85,7 +85,7 @@ export class SlowLog {
     return this.#entries[reason];
   }
 
-  /** Counters stay. */
+  /** Clears the entries, but not the counters. */
   reset(): void {
     for (const reason of slowReasons) this.#entries[reason] = [];
   }
@@ -129,7 +129,10 @@ function reasonOf(sizeBytes: number): 'size' | 'latency' {
   return sizeBytes >= LARGE_BYTES ? 'size' : 'latency';
 }
 
-/** A session ID is a credential, so at most half of it is kept. The marks of Redis databases and binary keys are not. */
+/**
+ * A session ID is a credential, so at most half of it is kept. The prefixes for Redis databases and binary keys are
+ * removed.
+ */
 function shortened(id: string | undefined): Pick<SlowEntry, 'key' | 'database'> {
   if (id === undefined) return { key: null, database: 0 };
   // biome-ignore lint/suspicious/noControlCharactersInRegex: they are the marks

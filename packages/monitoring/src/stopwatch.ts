@@ -25,7 +25,7 @@ export class Stopwatch {
     this.#startIdleMs = this.#eventLoop.idleMs();
   }
 
-  /** Without a start before, nothing is timed. */
+  /** Does nothing unless `start` was called. */
   stop(): void {
     if (this.#startedAtMs === undefined) return;
     const tookMs = this.runningMs;
@@ -35,7 +35,7 @@ export class Stopwatch {
     this.#startedAtMs = undefined;
   }
 
-  /** How long what goes on now has taken so far; 0: nothing does. What hangs never gets among the durations. */
+  /** The elapsed time of the current operation, or 0. It reveals a hung operation, which never reaches `durations`. */
   get runningMs(): number {
     if (this.#startedAtMs === undefined) return 0;
     const nowMs = this.#nowMs();

@@ -30,7 +30,7 @@ export class Timeline {
     return this.#mark;
   }
 
-  /** Of a request that ends now. They add up to its duration. */
+  /** The phases of a request that ends now. They add up to its duration. */
   phasesSince(start: Mark, durationMs: number, isWrite: boolean): SlowPhases {
     const end = this.#markAt(start.atMs + durationMs);
     const idleMs = Math.min(durationMs, end.idleMs - start.idleMs);

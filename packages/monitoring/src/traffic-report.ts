@@ -12,7 +12,7 @@ const measures = [
   'executionMsPerSecond',
 ] as const;
 
-/** A client has its own row if it is among this many by any measure. */
+/** A client has its own row if it ranks this high by any measure. */
 const TOP = 10;
 
 export function isClientTraffic(value: unknown): value is ClientTraffic {
@@ -36,7 +36,7 @@ export function mergeClients(rows: readonly ClientTraffic[], divisor = 1): Clien
   return summed(bounded, keyOf, divisor);
 }
 
-/** A sum has the names of its part with the most requests. */
+/** Sums rows by key. Each sum takes its token, host and address from its row with the most requests. */
 function summed(rows: readonly ClientTraffic[], keyOf: (row: ClientTraffic) => string, divisor = 1): ClientTraffic[] {
   const sums = new Map<string, { -readonly [Name in keyof ClientTraffic]: ClientTraffic[Name] }>();
   for (const row of rows.toSorted(byRequests)) {

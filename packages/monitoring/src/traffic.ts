@@ -17,12 +17,12 @@ class Counts {
 
 /** Connections that are told apart in one interval. Further ones are counted by host, and past twice this by token. */
 const ADDRESSES_MAX = 2_048;
-/** With the current one, they cover the last minute. */
+/** Together with the current interval, these cover the last minute. */
 const INTERVALS_KEPT = 5;
 
 interface Interval {
   readonly fromMs: number;
-  /** Totals in place of the rates. */
+  /** The rate fields hold the interval's totals. */
   readonly clients: readonly ClientTraffic[];
 }
 

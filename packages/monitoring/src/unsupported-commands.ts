@@ -1,10 +1,10 @@
-/** The commands of modules have no fixed list of names. */
+/** Bounds the metric labels, because Redis module commands have no fixed list of names. */
 const NAMES_MAX = 128;
 const REPORT_EVERY_MS = 60_000;
 
 /** The Redis commands that were refused as unknown. */
 export class UnsupportedCommands {
-  /** Since the start, by metric label. */
+  /** Calls since the start, by metric label. */
   readonly calls = new Map<string, number>([['other', 0]]);
   readonly #reportedAtMs = new Map<string, number>();
 

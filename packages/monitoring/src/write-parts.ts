@@ -1,25 +1,25 @@
 import { Durations } from './durations.ts';
 
 /**
- * Where the time of a write goes, on the node that leads and was asked: four parts that follow on each other. Writes that
- * share a log entry are timed as one, from the first of them on.
+ * Splits the latency of writes that the leader received itself into four consecutive phases. Writes that share a log
+ * entry are timed once, from the arrival of the first.
  */
 export class WriteParts {
-  /** Until it is given to Raft: for the end of the turn, and for entries before it. */
+  /** The wait before the proposal to Raft: for the end of the event loop turn, and for earlier entries. */
   readonly waiting = new Durations();
-  /** To those voters that make a majority with this node, and back. */
+  /** The round trip to the voters that form a quorum with this node. */
   readonly network = new Durations();
-  /** The rest of the time until a majority has it on disk. */
+  /** The remaining time until a quorum has the entry on disk. */
   readonly disk = new Durations();
-  /** From there on until it is applied and answered. */
+  /** The time from the commit until the write is applied and answered. */
   readonly applying = new Durations();
   /**
-   * What the network takes of a write, as it was measured last: an answer comes only when the far disk is done, so the two
-   * cannot be told apart by it.
+   * The latest measured round trip to a quorum. A follower acknowledges only after its fsync, so acknowledgements alone
+   * cannot separate network time from disk time.
    */
   roundTripMs = 0;
 
-  /** Each by the same clock. */
+  /** All times must come from the same clock. */
   add(askedAtMs: number, proposedAtMs: number, committedAtMs: number, answeredAtMs: number): void {
     const replicatingMs = Math.max(0, committedAtMs - proposedAtMs);
     const networkMs = Math.min(this.roundTripMs, replicatingMs);

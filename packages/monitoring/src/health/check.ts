@@ -16,7 +16,7 @@ export interface Check {
   readonly findings: (cluster: JudgedCluster) => readonly Found[];
 }
 
-/** Requests fail. */
+/** A finding that means that requests fail. */
 export function bad(code: string, title: string, text: string, command: string | null = null): Found {
   return { level: 'bad', code, title, text, command };
 }

@@ -3,7 +3,7 @@ import { isUp, isVoter, type JudgedCluster, type JudgedNode } from './cluster.ts
 import { isIsolated } from './network.ts';
 import { duration, milliseconds } from './wording.ts';
 
-/** One such clock does not affect expiry, but it affects log timestamps and certificate checks. */
+/** A single clock with this error does not affect expiry, but it affects log timestamps and certificate checks. */
 const CLOCK_OFF_MS = 1_000;
 /** The comparison with a client's clock includes the latency of a reply. */
 const CLIENT_CLOCK_OFF_MS = 3_000;
@@ -36,7 +36,7 @@ export const clocks: Check = {
   },
 };
 
-/** For a client, which can notice what the members cannot: that all their clocks are wrong. */
+/** Runs on a client, because the members cannot notice that all their clocks are wrong. */
 export function clientClockFinding(clientAheadMs: number, nodes: readonly Released[]): Found | undefined {
   if (Math.abs(clientAheadMs) < CLIENT_CLOCK_OFF_MS) return undefined;
   const text =
@@ -46,7 +46,7 @@ export function clientClockFinding(clientAheadMs: number, nodes: readonly Releas
   return warning('client-clock-differs', "the cluster's time differs from this machine's", text, enableNtp);
 }
 
-/** A start takes a correction that the cluster has not recorded for downtime. */
+/** The cluster must keep running, because a restart would mistake an unrecorded clock correction for downtime. */
 function howToCorrect(nodes: readonly Released[]): string {
   const steps = 'NTP while the cluster runs, and keep it running for 15 s after the clock is set.';
   if (!nodes.some(({ version }) => /^0\.[345]\./.test(version ?? ''))) return `Enable ${steps}`;

@@ -3,20 +3,20 @@ import type { BackupStatus, ClusterStatus, NodeOverview, OffsiteBackup, QuotaInf
 import type { NodeFacts } from '../facts.ts';
 
 export interface JudgedCluster {
-  /** By the clock of the reporting node. */
+  /** The wall clock time of the reporting node. */
   readonly atMs: number;
   readonly leader: string | null;
   readonly sessionBytes: number;
   readonly nodes: readonly JudgedNode[];
   /** Why the reporting node would refuse to store a session now. */
   readonly storeRefusal?: string | undefined;
-  /** Those that expire. Undefined: not known. */
+  /** The tokens that expire; undefined if unknown. */
   readonly tokens?: readonly TokenLifetime[];
   readonly quotas?: readonly QuotaInfo[];
   readonly offsiteBackup?: OffsiteBackup | null;
 }
 
-/** By the wall clock of the reporting node. */
+/** Times are on the reporting node's wall clock. */
 export interface TokenLifetime {
   readonly name: string;
   readonly createdAtMs: number;
@@ -48,13 +48,13 @@ export interface JudgedNode extends Pick<NodeOverview, Reported> {
   readonly drainedUntilMs: number | null;
   readonly backup: BackupStatus | null;
   readonly backupEveryMs: number | null;
-  /** What runs at the address of a member that is down: a node with another key, or this one before it has loaded data. */
+  /** The process at the address of a member that is down: a node with another key, or the member still loading its data. */
   readonly occupant: 'other-node' | 'starting' | null;
   /** Null while the node is down or has not reported yet. */
   readonly facts: NodeFacts | null;
 }
 
-/** The input as far as `status` provides it, for callers that may not read the overview. */
+/** Builds partial input from `status`, for callers that may not read the overview. */
 export function judgedStatus({ leader, nodes }: ClusterStatus, atMs: number): JudgedCluster {
   const unknown = {
     downSinceMs: null,

@@ -1,4 +1,4 @@
-/** What applications have sent in the last hour that can never succeed. The cluster itself is not at fault. */
+/** Reports commands from the last hour that can never succeed. The cluster itself is not at fault. */
 import { type Check, type Found, notice } from './check.ts';
 import type { JudgedCluster, JudgedNode } from './cluster.ts';
 import { listed, names } from './wording.ts';
@@ -23,7 +23,7 @@ function unsupported(cluster: JudgedCluster): Found[] {
   return [notice('commands-unsupported', text)];
 }
 
-/** In the first minute, the CPU check reports it. */
+/** Skipped in the first minute after an abort, when the CPU check reports the script. */
 function abortedScript({ name, facts }: JudgedNode): Found[] {
   if (facts?.lastAbortedScript === undefined || facts.abortedScripts) return [];
   const text =

@@ -9,7 +9,7 @@ const DELAY_MS = 100;
 const BUSY_AFTER_MS = 120_000;
 /** Slow scripts are paced, so they never take much more than a third of the time. */
 const SLOW_EXECUTION_SHARE = 0.15;
-/** A thread that gets less of the time in which it wants to run is kept waiting by the host. */
+/** A thread that is on a core for less than this share of its busy time is starved by the host. */
 const STARVED_SHARE = 0.6;
 const SLOWLOG = 'holdfast slowlog';
 

@@ -58,7 +58,7 @@ export function judge(cluster: JudgedCluster): Health {
   };
 }
 
-/** Adds the comparison with the clock of the machine that asks. */
+/** Adds a warning if the client's clock differs from the cluster's time. */
 export function withClientClock(
   { verdict, checks }: Health,
   clientAheadMs: number,

@@ -3,9 +3,12 @@ import { bad, type Check, type Found, notice, warning } from './check.ts';
 import type { JudgedNode } from './cluster.ts';
 import { percent } from './wording.ts';
 
-/** For a node that has no budget, and so nothing that keeps it below its limit. */
+/** The warning threshold for a node without a memory budget, which nothing keeps below its limit. */
 const UNMANAGED_SHARE_MAX = 0.9;
-/** Of the memory in use. On disk, tombstones stay below this, unless there are very many for the size of the node. */
+/**
+ * A share of the memory in use. With the disk backend, tombstones exceed it only if they are very many for the node's
+ * size.
+ */
 const TOMBSTONE_SHARE_MAX = 0.2;
 
 export const memory: Check = {

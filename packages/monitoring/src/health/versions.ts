@@ -45,7 +45,7 @@ function mixedVersions(cluster: JudgedCluster): Found[] {
   return [warning('versions-differ', 'nodes run different versions', text)];
 }
 
-/** The highest, because a node that is catching up still reports an earlier version. */
+/** Takes the highest reported version, because a node that is catching up still reports an earlier one. */
 function activeVersion({ nodes }: JudgedCluster): number {
   return Math.max(0, ...nodes.map(({ facts }) => facts?.machineVersion ?? 0));
 }

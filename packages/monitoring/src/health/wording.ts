@@ -17,7 +17,7 @@ export function argument({ address }: JudgedNode): string {
   return /^[\w.:-]+$/.test(address) ? address : `'${address.replaceAll("'", `'\\''`)}'`;
 }
 
-/** For a command that writes sessions to a disk, if a node encrypts them. */
+/** The option that a suggested command needs to write sessions to disk, if any node encrypts its data. */
 export function keyOption(nodes: readonly JudgedNode[]): string {
   return nodes.some(({ facts }) => facts?.encryptedAtRest === true) ? ' --encryption-key-file KEYS' : '';
 }

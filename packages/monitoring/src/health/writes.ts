@@ -6,7 +6,7 @@ import { memory } from './memory.ts';
 import { disk } from './resources.ts';
 import { names } from './wording.ts';
 
-/** Fewer failures happen in any leader election. */
+/** Any leader election can cause a few failures, so fewer than this are ignored. */
 const FAILURES_MIN = 3;
 const FAILED_SHARE = 0.01;
 /** Half of what one native client keeps in flight while its queue is not empty. */
@@ -24,7 +24,10 @@ export const writes: Check = {
   findings: (cluster) => (cluster.storeRefusal === undefined ? failures(cluster) : refusal(cluster)),
 };
 
-/** The checks that name the cause depend on reports of other nodes, which may be late or missing. */
+/**
+ * A fallback: the disk and memory checks name the cause, but need reports from other nodes, which may be late or
+ * missing.
+ */
 function refusal(cluster: JudgedCluster): Found[] {
   if ([disk, memory].some((check) => check.findings(cluster).some(({ level }) => level === 'bad'))) return [];
   const text = `The cluster refuses to store sessions: ${cluster.storeRefusal}.`;
@@ -33,7 +36,7 @@ function refusal(cluster: JudgedCluster): Found[] {
 
 function failures(cluster: JudgedCluster): Found[] {
   const { done, refused, timedOut } = totalsOf(cluster);
-  // The quorum check explains those.
+  // The quorum check explains failures while there is no leader.
   if (cluster.leader === null) return [];
   const shedding = cluster.nodes.filter(({ facts }) => facts?.requestsShed);
   const shed = sumOf(cluster, 'requestsShed');
