@@ -8,7 +8,7 @@ import type { Codec } from '@holdfast/storage';
 /** `listen` defaults to loopback, at the node's port plus 1,000. */
 type NodeHttpSettings = Omit<HttpSettings, 'listen'> & { readonly listen?: string };
 
-/** The root secrets that were read, or why they could not be, which `doctor` shows until a reload succeeds. */
+/** The reloaded root secrets, or the reason why the reload failed. `doctor` shows that reason until a reload succeeds. */
 export type SecretsReload =
   | { readonly secrets: readonly [current: Uint8Array, next?: Uint8Array] }
   | { readonly problem: string };
@@ -48,7 +48,7 @@ export interface NodeConfig {
   readonly http?: NodeHttpSettings | undefined;
   /** Redis protocol listener. A non-loopback address requires `token`. Default: disabled. */
   readonly redis?: RedisSettings | undefined;
-  /** Takes the place of `redis.caches`, and needs no listener, because clients may come through proxies. */
+  /** Overrides `redis.caches`. It needs no Redis listener, because clients may come through proxies. */
   readonly redisCaches?: RedisSettings['caches'] | undefined;
   /** Node name. Default: `node-` followed by eight characters of the peer id. */
   readonly name?: string | undefined;
@@ -153,11 +153,11 @@ const COMPRESSION_THRESHOLD_BYTES_MAX = 16 * 1_048_576;
 const MEMORY_BYTES_MIN = 192 * 1_048_576;
 const SESSION_MEMORY_BYTES_MIN = 1_048_576;
 const LOG_KEEP_BYTES_MIN = 1_048_576;
-/** Below it a chunk of 256 KiB would look like a stream that stalls. */
+/** At a lower rate, the wait for a 256 KiB chunk would look like a stalled stream. */
 const SNAPSHOT_BYTES_PER_SECOND_MIN = 1_048_576;
-/** The largest entry fits. */
+/** Large enough for the largest log entry. */
 const WAITING_BYTES_MIN = 4 * 1_048_576;
-/** A timer cannot wait longer: it would fire at once, again and again. */
+/** A longer delay would overflow the timer, which would then fire continuously. */
 const CLEANUP_INTERVAL_MS_MAX = 24 * 86_400_000;
 
 /** @throws {RequestError} VALIDATION, naming what is wrong and what would be right */
@@ -245,10 +245,10 @@ export function checkName(name: string | undefined): void {
 }
 
 /**
- * A node that had the cluster's token must not go on without it unseen: it would refuse every client and joiner of other
- * machines. Beyond loopback it does not start, as at first; on loopback it can serve its own machine, and warns.
- * @param listen the address it is to listen on, as given or as kept
- * @param hadToken it was started with a token before
+ * A node without the cluster's token refuses all remote clients and joins, which must not go unnoticed. On a
+ * non-loopback address, the start fails. On loopback, the node serves local callers, and warns if it had a token.
+ * @param listen the configured or stored listen address
+ * @param hadToken whether an earlier start had a token
  * @throws {RequestError} VALIDATION
  */
 export function checkToken({ token, log }: NodeConfig, listen: string, hadToken: boolean): void {

@@ -1,4 +1,4 @@
-/** A package replaces this file, because it carries the binaries itself (`scripts/packing/native.mjs`). */
+/** Release packages replace this file, because they bundle the binaries (`scripts/packing/native.mjs`). */
 import { createRequire } from 'node:module';
 import { join } from 'node:path';
 

@@ -34,7 +34,7 @@ function libc(): Libc | null {
       fcntl: library.func('int fcntl(int, int, int)'),
     };
   } catch {
-    // Another processor, or native addons are disabled.
+    // The CPU architecture is unsupported, or native addons are disabled.
   }
   return loaded;
 }
@@ -53,7 +53,7 @@ export function releaseFreeMemory(): void {
   libc()?.mallocTrim(0);
 }
 
-/** Undefined if that fails. */
+/** Duplicates a file descriptor. Returns undefined on failure. */
 export function copyDescriptor(descriptor: number): number | undefined {
   const copy = libc()?.fcntl(descriptor, F_DUPFD_CLOEXEC, 0) ?? -1;
   return copy < 0 ? undefined : copy;

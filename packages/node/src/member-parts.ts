@@ -1,4 +1,4 @@
-/** What a member is made of. Everything that touches the world is passed in. */
+/** The dependencies of a member. All I/O is injected. */
 import type { Authenticator, RequestService } from '@holdfast/frontend';
 import type { BackupStatus } from '@holdfast/protocol';
 import type { CopyGuard, ReplicaParts } from '@holdfast/replica';
@@ -15,25 +15,23 @@ export interface MemberParts extends Pick<ReplicaParts, 'environment' | 'stored'
   readonly identity: MemberIdentity;
   readonly host: Host;
   readonly copyGuard: Pick<CopyGuard, 'check'>;
-  /** Where clients come in. */
   readonly door: ClientDoor;
-  /** The member attaches itself to it. */
+  /** The member attaches itself to this service. */
   readonly requests: RequestService;
-  /** Members this node was told of when it joined; replicated state takes over when it gets here. */
+  /** The members from this node's stored record, used until the replicated state catches up. */
   readonly knownMembers: readonly Member[];
-  /** Log index of the configuration in which they were seen. */
+  /** The log index of the configuration that listed `knownMembers`. */
   readonly knownAtIndex: number;
-  /** Who the members are, and the log index at which they were so; called whenever that may have changed. */
+  /** Called with the members and their log index whenever the membership may have changed. */
   readonly onKnownMembers: (members: readonly Member[], configurationIndex: number) => void;
-  /** Where members may be found besides: as given for this start, and as remembered. */
+  /** Further addresses at which to search for members: from `--join`, and from earlier runs. */
   readonly addresses: Pick<MemberFinderPorts, 'given' | 'remembered' | 'placesOf' | 'onFound'>;
   readonly authenticator: Authenticator;
-  /** What only the process around this member knows of it. */
   readonly process: ProcessFigures;
   readonly redis?: OwnRedisPort;
-  /** Of the backups that somebody takes for this node; null: nobody does. */
+  /** The status of the backups taken from this node; null if none are taken. */
   readonly backupStatus: () => BackupStatus | null;
-  /** Bytes a second of states handed out to other members; 0 for no limit. */
+  /** The rate limit for snapshots sent to other members; 0 for no limit. */
   readonly snapshotBytesPerSecond: number;
   readonly slowNodePolicy?: 'avoid' | 'report' | undefined;
   readonly instruments?: Instruments | undefined;

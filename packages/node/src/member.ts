@@ -39,7 +39,7 @@ export class Member {
   constructor(parts: MemberParts) {
     this.#parts = parts;
     const { identity, environment, instruments } = parts;
-    // Events of all nodes are searched together.
+    // Events carry the node's name, because operators search the logs of all nodes together.
     const log: Logger = (level, message, fields) =>
       environment.report(level, message, fields?.event === undefined ? fields : { ...fields, node: identity.name });
     this.#replica = new Replica({
@@ -121,12 +121,12 @@ export class Member {
     instruments?.onMember?.({ ...parts, ...context, ...views });
   }
 
-  /** Resolves with what went wrong when the node can no longer go on; never otherwise. */
+  /** Resolves with the cause of a fatal failure, and never otherwise. */
   get failed(): Promise<Error> {
     return this.#replica.failed;
   }
 
-  /** Set once peers refuse this node for what its disk lacks: it must give its data up. */
+  /** Set once peers refuse this node because its disk has lost data. The node must then stop using its data. */
   get dataLoss(): DataLoss | undefined {
     const problem = this.#replica.trust.lostData;
     return problem === undefined ? undefined : { cause: 'rolled-back', problem };
@@ -180,17 +180,17 @@ export class Member {
     return this.#replica.clusterClock.nowMs();
   }
 
-  /** The same moment on the members' wall clocks. */
+  /** `timeMs`, converted to the members' wall clocks. */
   get wallTimeMs(): number {
     return this.timeMs + this.#replica.clusterClock.wallOffsetMs;
   }
 
-  /** Serves a client of this process. */
+  /** Serves an embedded client. */
   acceptClient(channel: Channel): void {
     this.#clients.native.accept(channel);
   }
 
-  /** Hands over, then leaves in order. `abandon`: the replica has failed, and nothing more may be written. */
+  /** Transfers leadership, then shuts down. `abandon`: the replica has failed, and nothing more may be written. */
   async stop({ abandon }: { abandon: boolean }): Promise<void> {
     this.#stopping.abort();
     this.#packetLoss.close();
@@ -206,7 +206,7 @@ export class Member {
     await this.#replica.stop({ abandon });
   }
 
-  /** A leader that leaves lets another voter lead first, so that writes hardly pause. That needs a quorum. */
+  /** A stopping leader transfers leadership first, so that writes hardly pause. Gives up without a quorum. */
   async #handOver(): Promise<void> {
     const over = new AbortController();
     const target = bestHeir(this.#replica.raft.status(), this.#network.isLinkUp, this.#slowNode.canLead);
@@ -235,7 +235,7 @@ export class Member {
     if (this.#replica.isRemoved && !this.#isLeaving) this.#leave();
   }
 
-  /** Also when one of them moved. */
+  /** Runs on every change of the members, including their addresses. */
   #noteMembers(): void {
     this.#clients.native.membersChanged();
     const { machine } = this.#replica;
@@ -243,8 +243,8 @@ export class Member {
   }
 
   /**
-   * This node was removed. It stays until the others say that enough of them know that for good: before, they may need
-   * its answer to a vote.
+   * Handles this node's removal. The node keeps running until peers confirm that a majority has persisted the removal,
+   * because until then they may need its vote.
    */
   #leave(): void {
     this.#isLeaving = true;

@@ -70,13 +70,16 @@ export async function startNodeOn(platform: Platform, given: NodeConfig): Promis
   }
 }
 
-/** What the application's own functions throw, as a logger whose disk is full, must not end the node, or its process. */
+/**
+ * Wraps the application's callbacks, so that an error, as from a logger with a full disk, cannot end the node or
+ * process.
+ */
 function withOwnFailures(config: NodeConfig): NodeConfig {
   const log: NodeConfig['log'] = (...entry) => {
     try {
       config.log(...entry);
     } catch {
-      // There is nobody left to tell.
+      // A failure of the logger cannot be logged.
     }
   };
   const backupStatus = () => {
@@ -103,7 +106,7 @@ async function startOnce(platform: Platform, config: NodeConfig, gateways: Gatew
       await close();
       throw asRequestError(error);
     }
-    // Its peers refuse what it holds, and that is written down: the next attempt gives the data up.
+    // Peers have refused this node's data, and that is recorded on disk. The next attempt moves the data aside.
     await close();
   }
 }
@@ -122,7 +125,8 @@ async function start(
   const lock = watchLock(directory, clock);
   opened.push(async () => lock.stop());
   let isDamaged = false;
-  // When all else is closed. Found while it was read: a start would not look there, and take the engine for sound.
+  // Runs after the engine is closed. The next start would not notice damage that a read found, so move the engine
+  // aside.
   opened.push(async () => {
     if (isDamaged) await setEngineAside(directory.engineDirectory);
   });
@@ -147,12 +151,12 @@ async function start(
   refuseChanges(config, known);
   const privateKey = await directory.privateKey(platform.generatePrivateKey, known !== undefined, config.log);
   const probe = new KeyProbe(platform, checkedPeerId(platform, privateKey, directory.keyFile));
-  // Before this node listens or uses its key: the original's cluster sees nothing of a copy.
+  // Checked before this node listens or uses its key, so that a copied directory cannot disturb the original's cluster.
   await copyGuard.check(previousAddresses(known));
   const listen = config.listen ?? known?.listen ?? defaults.listen;
   checkToken(config, listen, known?.hasToken === true);
   const { handshakesMax, linksMax } = gateways.requests.resources.connections;
-  // It must outlast a stall that the leader has announced, and those grow with the election timeout.
+  // The stream timeout must outlast a stall that the leader has announced, and stalls grow with the election timeout.
   const slowness = Math.max(1, electionTimeoutMs(config.tickMs) / electionTimeoutMs());
   const streamTimeoutMs = Math.round(slowness * defaultHostLimits.streamTimeoutMs);
   const limits = { pendingConnectionsMax: handshakesMax, connectionsMax: linksMax, streamTimeoutMs };
@@ -165,13 +169,13 @@ async function start(
     splitHostPort(host.address ?? listen).port,
     gateways.reportIgnored,
   );
-  // After its own port: where that is taken, the one for HTTP mostly is too, and says nothing more.
+  // Opened after the node's own port. If that port is taken, the HTTP port usually is too, and its error adds nothing.
   await gateways.open(listen, chosen.advertise);
   const door = new ClientDoor(host);
   const address = addressOf(chosen.advertise, host);
   warnOfFamily(config, listen, address, platform.routableFamilies?.() ?? []);
 
-  // Opening the log or the engine rewrites files, so the members are asked first.
+  // Opening the log or the engine rewrites files, so first check that no member runs a release that is too old.
   if (known?.hasLog && known.peersCheckedBoot !== known.bootCounter) {
     const others = known.members.filter(({ peerId }) => peerId !== host.peerId);
     await Promise.all(others.map((member) => refuseOldNode({ host, clock }, member)));
@@ -205,12 +209,12 @@ async function start(
   opened.push(() => knownMembers.settled());
   const member = createMember(context, record, ports, stored, knownMembers, gateways);
   gateways.member = member;
-  // What it had is gone with it: until another life begins, the node is starting.
+  // Without a member, the listeners report that the node is starting, until its next incarnation.
   opened.push(() => {
     gateways.member = undefined;
     return member.stop({ abandon: true });
   });
-  // Whoever has the directory now must not find this node writing there.
+  // Stop writing as soon as the lock is lost, because another process may now own the directory.
   const lockLost = lock.lost.then(async (error) => {
     await member.stop({ abandon: true }).catch(() => {});
     return error;
@@ -259,7 +263,7 @@ async function start(
       keyWatch?.stop();
       await member.stop({ abandon: failure !== undefined });
       gateways.member = undefined;
-      // Found while it was read: a start would not look there, and take the engine for sound.
+      // The next start would not notice damage that a read found, so move the engine aside.
       if (isEngineDamage(failure)) await setEngineAside(directory.engineDirectory);
       await knownMembers.settled();
       await host.close();
@@ -281,12 +285,12 @@ async function openStored(context: StartContext, ports: StorageBootPorts, record
   );
 }
 
-/** From then on a missing log is a loss, and it does not matter any more with whom it began. */
+/** Marks the log as created. From then on, a missing log means data loss, and the initial members are not needed. */
 function withLog({ founders: _, ...record }: NodeRecord): NodeRecord {
   return { ...record, hasLog: true };
 }
 
-/** Opens what the node keeps; if that is lost, it takes its own place in the cluster under a new id. */
+/** Opens the node's storage. If the data is lost, the node replaces itself by rejoining under a new ID. */
 async function openOrReplace(
   context: StartContext,
   ports: StorageBootPorts,

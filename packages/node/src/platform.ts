@@ -1,4 +1,4 @@
-/** Everything through which a node touches the world. `system-platform.ts` is the real one; the simulator has its own. */
+/** All of a node's I/O, time and randomness. `system-platform.ts` is the real platform; the simulator has its own. */
 
 import type { Authenticator, MemoryGauge, RequestService } from '@holdfast/frontend';
 import type { MemberGauges, ProcessGauges } from '@holdfast/monitoring';
@@ -26,7 +26,6 @@ export interface Platform extends Pick<Environment, 'clock' | 'random' | 'random
   /** @throws {Error} if the bytes are not a private key */
   readonly peerIdOf: (privateKey: Uint8Array) => string;
   readonly createHost: (options: HostOptions) => Promise<Host>;
-  /** Name resolution. */
   readonly placesOf: PlacesOf;
   /** Whether a TCP connection to `host:port` succeeds. */
   readonly canConnect: (address: string) => Promise<boolean>;

@@ -1,2 +1,2 @@
-/** Of this software, as its packages carry it. */
+/** The software version, as in the package manifests. */
 export const version = '0.7.0';

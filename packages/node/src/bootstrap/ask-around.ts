@@ -1,4 +1,4 @@
-/** One question to each name: who is there? */
+/** Polls each `--join` name once to learn which node runs there. */
 import { describe, problemOf, proof, RequestError } from '@holdfast/protocol';
 import type { Clock } from '@holdfast/replica';
 import type { Host } from '@holdfast/transport';
@@ -15,27 +15,27 @@ export interface AskAroundPorts {
   readonly clock: Clock;
   readonly token: () => Uint8Array | undefined;
   readonly placesOf: PlacesOf;
-  /** Where others reach this node: no need to ask there, which not every network allows. */
+  /** This node's advertised address. It is never dialed, which some networks would not allow. */
   readonly address: string;
-  /** Who answered last at each place: a connection to it is used again, since a new one costs more than all the rest. */
+  /** The peer ID last seen at each address. It lets a poll reuse the connection, whose setup is the main cost. */
   readonly lastAt: Map<string, string>;
 }
 
-/** Who answered at a place: another node, this one itself, or why nobody did. */
+/** The result of polling one address: another node, this node itself, or the reason for the failure. */
 export interface Found {
   readonly name: string;
   readonly place: string;
   readonly who: Neighbour | 'self' | { readonly problem: string };
 }
 
-/** Which node it is; undefined: nobody is known there. */
+/** The peer ID or `self`; undefined if the poll failed. */
 export function nodeAt(who: Found['who']): string | undefined {
   if (who === 'self') return who;
   return 'peerId' in who ? who.peerId : undefined;
 }
 
 /**
- * Everything that was found, name by name. Takes a few seconds at most.
+ * Returns the results in the order of `names`. Takes a few seconds at most.
  * @throws {RequestError} VALIDATION for a node of an old release
  */
 export async function askAround(names: readonly string[], ports: AskAroundPorts): Promise<readonly Found[]> {
@@ -67,7 +67,7 @@ async function whoIs(place: string, ports: AskAroundPorts): Promise<Found['who']
     return { problem: 'the remote node uses a different token' };
   } catch (error) {
     if (!(error instanceof RequestError)) return { problem: problemOf(error) };
-    // A member accepts only one root secret here. Its join server accepts both of a rotation.
+    // The bootstrap protocol accepts only one root secret, but a member's join server accepts both during a rotation.
     const member = error.code === 'NOT_AUTHORISED' ? await whoIsAt(place, { host, clock, clusterId: '' }) : undefined;
     return member ?? { problem: describe(error.failure) };
   } finally {
@@ -75,7 +75,7 @@ async function whoIs(place: string, ports: AskAroundPorts): Promise<Found['who']
   }
 }
 
-/** A member that was one when it started speaks another protocol. */
+/** Falls back to a peer query: a node that started as a member does not serve the bootstrap protocol. */
 async function memberAt(place: string, { host, clock }: AskAroundPorts): Promise<Found['who']> {
   const member = await whoIsAt(place, { host, clock, clusterId: '' });
   if (member === undefined) await refuseOldNode({ host, clock }, { address: place });
@@ -87,7 +87,7 @@ async function open(address: string, { host, clock, lastAt }: AskAroundPorts): P
   try {
     if (before !== undefined) return await connect({ host, clock }, foundingProtocol, { address, peerId: before });
   } catch (error) {
-    // Another node is there now, or the same with another key.
+    // The node at this address now has a different key.
     if (Object(error).code !== 'WRONG_PEER') throw error;
     lastAt.delete(address);
   }
@@ -96,7 +96,7 @@ async function open(address: string, { host, clock, lastAt }: AskAroundPorts): P
   return stream;
 }
 
-/** The place is told beside it. */
+/** Describes a dial error without the address, which is reported separately. */
 function whyNot(error: unknown): string {
   const { failure } = Object(error) as { failure?: { problem?: unknown } };
   return typeof failure?.problem === 'string' ? failure.problem : problemOf(error);

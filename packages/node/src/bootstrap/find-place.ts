@@ -1,4 +1,4 @@
-/** The way of a node without data into the one cluster of all that are started alike: asks around and acts by the rules. */
+/** The bootstrap loop of an empty node: polls the other nodes and applies `rules.ts` until it has a cluster. */
 
 import type { Logger } from '@holdfast/base';
 import { describe, isRetryable, RequestError } from '@holdfast/protocol';
@@ -12,21 +12,21 @@ import { refuseMistakes } from './mistakes.ts';
 import { type Candidate, decide, type Neighbour, type Step } from './rules.ts';
 import { WaitingNote, whatIsMissing } from './waiting.ts';
 
-/** Others must see a change before anything can follow from it. */
+/** The shortest pause between polls. Other nodes need time to see a change and react. */
 const pauseMsMin = 100;
 const pauseMsMax = 1_000;
 
 export interface FindPlaceOptions extends AskAroundPorts {
-  /** Of all nodes that are started alike, this one among them. */
+  /** The `--join` addresses of all nodes, including this one. */
   readonly names: readonly string[];
-  /** How many must have met before a cluster is founded. */
+  /** How many empty nodes must find each other to bootstrap a cluster. */
   readonly expect: number;
   /** This node; replaced when its agreement changes. */
   readonly self: Candidate;
-  /** Makes an agreement durable, or its end; from then on others are told of it. */
+  /** Persists an agreement, or deletes it if null. Only then may other nodes see the change. */
   readonly promise: (agreement: Agreement | null) => Promise<void>;
   readonly propose: () => Pick<Agreement, 'clusterId' | 'shards'>;
-  /** Asks members at these places for a place among them. @throws {RequestError} */
+  /** Requests to join through the members at these addresses. @throws {RequestError} */
   readonly join: (places: readonly string[]) => Promise<JoinReply>;
   readonly clock: Clock;
   readonly log: Logger;
@@ -36,9 +36,9 @@ export interface FindPlaceOptions extends AskAroundPorts {
 }
 
 /**
- * Waits without end until there is a cluster for this node, and tells what it waits for.
- * @returns what it has agreed to with the others who found it, or what a member gave it
- * @throws {RequestError} NOT_READY when `signal` aborts; VALIDATION for what no waiting puts right
+ * Waits indefinitely until this node has a cluster, and logs the reason for the wait.
+ * @returns the agreement with the other initial members, or an existing member's join response
+ * @throws {RequestError} NOT_READY when `signal` aborts; VALIDATION for an error that waiting cannot fix
  */
 export async function findPlace(options: FindPlaceOptions): Promise<Agreement | JoinReply> {
   const { names, expect, promise, propose, join, clock, log, signal } = options;
@@ -64,7 +64,7 @@ export async function findPlace(options: FindPlaceOptions): Promise<Agreement | 
     const waiting = joined?.problem ?? whatIsMissing(self, others, found, expect);
     options.onWaiting?.(waiting);
     const isNews = joined === undefined ? note.tell(waiting) : note.tell(waiting, 0);
-    // Where all start on a busy machine, questions must not take the time that the others need to start.
+    // Back off after a slow poll: on a busy machine, polls must not starve the nodes that are still starting.
     pauseMs = Math.min(pauseMsMax, Math.max(isNews ? pauseMsMin : 2 * pauseMs, 2 * tookMs));
     await unlessAborted(sleep(clock, pauseMs), signal);
   }
@@ -76,13 +76,13 @@ function neighboursIn(found: readonly Found[]): Neighbour[] {
   return [...byKey.values()];
 }
 
-/** Each name led to a node of its own. One that has just moved may lead to another node for a while. */
+/** Whether each name led to a distinct node. After a node moves, its name may briefly lead to another node. */
 function isComplete(found: readonly Found[]): boolean {
   const nodes = new Set(found.flatMap(({ who }) => nodeAt(who) ?? []));
   return nodes.size === new Set(found.map(({ name }) => name)).size;
 }
 
-/** A cluster may have no majority yet, or not any more: that may pass. */
+/** Returns a retryable failure as a problem, because the cluster may lack a quorum only temporarily. */
 async function tryToJoin(
   { clusterId }: Extract<Step, { kind: 'join' }>,
   found: readonly Found[],

@@ -1,4 +1,4 @@
-/** Binds the founding of a cluster by several nodes to this node's directory, network and clock. */
+/** Connects the bootstrap of a multi-node cluster to this node's directory, network and clock. */
 
 import { invalid } from '@holdfast/protocol';
 import { builtInVersions } from '@holdfast/sessions';
@@ -12,18 +12,18 @@ import { openFoundingDoor } from './founding-door.ts';
 import { checkExpect } from './mistakes.ts';
 import { type Candidate, isSame } from './rules.ts';
 
-/** A cluster without a majority is asked again and again: what is wrong must be told meanwhile. */
+/** Bounds each attempt to join, so that the problem is reported while a cluster has no quorum. */
 const JOIN_ATTEMPT_MS = 10_000;
 
-/** What a record says of the cluster and of the node's place in it. */
+/** The fields of a node record that describe the cluster and the node's membership. */
 export type Place = Pick<
   NodeRecord,
   'clusterId' | 'epoch' | 'nodeId' | 'shards' | 'members' | 'configurationIndex' | 'founders'
 >;
 
 /**
- * Waits until this node belongs to the one cluster of all that were started alike.
- * @param keep makes its place durable; only then is it told of
+ * Waits until this node belongs to the single cluster that identically configured nodes form.
+ * @param keep persists the membership, before other nodes can see it
  * @throws {RequestError} VALIDATION, NOT_AUTHORISED, NOT_READY when the signal aborts
  */
 export async function foundTogether(
@@ -39,7 +39,7 @@ export async function foundTogether(
   checkExpect(expect, names);
   const { peerId } = host;
   const kept = await directory.readAgreement();
-  // A key that was put back, or taken away, makes it another node: nobody relies on that one.
+  // If the key was replaced or deleted, this is a different node, which the stored agreement does not bind.
   const agreement = kept?.founders.some((founder) => isSame(founder, { ...own, peerId })) ? kept : null;
   const machineVersion = (instruments?.storage?.versions ?? builtInVersions).max;
   const self = { ...own, peerId, machineVersion, agreement };
@@ -78,7 +78,7 @@ function placeIn({ clusterId, shards, founders }: Agreement, self: Candidate): P
   return { clusterId, nodeId, shards, members, configurationIndex: 1, founders };
 }
 
-/** Others may rely on its word: a cluster of its own would be a second one. */
+/** Other nodes may rely on a stored agreement, so bootstrapping alone could create a second cluster. */
 export async function refuseToFoundAlone(directory: DataDirectory): Promise<void> {
   const agreement = await directory.readAgreement();
   if (agreement === null) return;

@@ -8,11 +8,11 @@ export interface FoundingDoorPorts {
   readonly host: Host;
   readonly clock: Clock;
   readonly token: () => Uint8Array | undefined;
-  /** What this node is, as its disk has it. */
+  /** This node's bootstrap state, as persisted on disk. */
   readonly standing: () => Standing;
 }
 
-/** Tells other nodes how this one stands, from before it belongs to a cluster until its process ends. Changes nothing. */
+/** Serves read-only bootstrap polls, from before this node belongs to a cluster until its process ends. */
 export function openFoundingDoor({ host, clock, token: currentToken, standing }: FoundingDoorPorts): void {
   new RpcServer(foundingProtocol, {
     host,

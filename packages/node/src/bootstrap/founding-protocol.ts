@@ -23,7 +23,7 @@ const frameBytesMax = 262_144;
 export type Standing = { readonly clusterId: string } | Omit<Candidate, 'peerId'>;
 
 interface Proved {
-  /** Of the token; null without one. */
+  /** The auth code derived from the token; null without a token. */
   readonly proof: Uint8Array | null;
 }
 
@@ -59,12 +59,12 @@ export const foundingProtocol: Protocol<Proved> = {
   refuse: refusal.encode,
 };
 
-/** Over both ends, which the connection has proved: what one of them shows is of no use to anybody else. */
+/** The input of the auth code. It includes both authenticated peer IDs, so no other node can replay the code. */
 export function foundingProofParts(side: 'asker' | 'answerer', asker: string, answerer: string): string[] {
   return ['holdfast found', side, asker, answerer];
 }
 
-/** Both have the same token, or both have none: then they listen on loopback only. */
+/** Whether both nodes have the same token, or neither has one. Without a token, nodes listen only on loopback. */
 export function isProved(token: Uint8Array | undefined, given: Uint8Array | null, parts: readonly string[]): boolean {
   if (token === undefined || given === null) return token === undefined && given === null;
   return verifyProof(token, given, ...parts);

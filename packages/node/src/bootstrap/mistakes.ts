@@ -1,10 +1,10 @@
-/** What no waiting puts right: it is told at once, and the start ends. */
+/** Configuration errors that waiting cannot fix. They abort the start at once. */
 import { invalid } from '@holdfast/protocol';
 import type { Found } from './ask-around.ts';
 import type { Candidate } from './rules.ts';
 
 /**
- * Two halves of the names must not found a cluster each.
+ * `expect` must be a majority of the nodes, so that two halves cannot each bootstrap a cluster.
  * @throws {RequestError} VALIDATION
  */
 export function checkExpect(expect: number, join: readonly string[]): void {
@@ -39,7 +39,7 @@ export function refuseMistakes(self: Candidate, found: readonly Found[]): void {
     nodes.set(name, peerId);
     if (who === 'self') continue;
     if ('clusterId' in who) clusters.set(who.clusterId, place);
-    // Of two, the one that comes later by its key gives way.
+    // If two nodes conflict, only the one with the higher peer ID fails.
     else if (who.peerId < self.peerId) refuseTwin(self, who, place);
   }
   const [one, other] = [...clusters];

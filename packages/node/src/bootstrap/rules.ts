@@ -1,57 +1,55 @@
 /**
- * How nodes that are started alike, with `--join` and `--expect N`, come to be one cluster. All rules are here.
+ * The rules by which nodes started with the same `--join` and `--expect N` form one cluster.
  *
- * A node that has data goes on with it, and never gets here. One without asks all names again and again, and decides by
- * the answers of one round:
+ * A node that has data resumes from it and skips these rules. An empty node polls all names repeatedly, and decides
+ * from the responses of one round:
  *
- * 1. **Somebody is a member**: it joins that cluster.
- * 2. **N nodes without data have met**: the one with the lowest key proposes a cluster of exactly these N, and the others
- *    agree. Each writes its agreement down before it tells of it.
- * 3. **All N say that they agree**: it takes its place. All N vote from the first entry on, so there is no write that one
- *    disk could lose.
- * 4. **One of the N is gone**, its disk emptied, or has withdrawn: it withdraws, too, and is free for another agreement
- *    only when none of the others holds to this one any more.
+ * 1. **A node is already a member**: join its cluster.
+ * 2. **N empty nodes have found each other**: the node with the lowest peer ID proposes a cluster of exactly these N,
+ *   and the others agree. Each persists its agreement before reporting it.
+ * 3. **All N report the agreement**: become a member. All N vote from the first entry on, so no write depends on a
+ *   single disk.
+ * 4. **One of the N is gone**, was wiped, or has withdrawn: withdraw too. Enter another agreement only when none of the
+ *   others still holds this one.
  *
- * Why there is never a second cluster: whoever founds had the word of all N. N is more than half of the names, so two
- * agreements have a node in common. That one left the first agreement only when nobody could found it any more, or it is
- * a member, and says so. An emptied disk forgets an agreement, but it is another node then, which no old agreement names.
- * With N as many as there are names, a second cluster would take that every member has lost its disk.
+ * Why no second cluster can form: a bootstrap needs the agreement of all N. N is a majority of the names, so any two
+ * agreements share a node. That node either left the first agreement after it could no longer complete, or is a member
+ * and reports that. A wiped node forgets its agreement, but has a new identity, which no old agreement names. If N
+ * equals the number of names, a second cluster requires that every member has lost its disk.
  */
 import type { Agreement, Founder } from '@holdfast/storage';
 
 /** A node without data. */
 export interface Candidate extends Omit<Founder, 'nodeId'> {
-  /** Null: it is free. */
+  /** Null if the node is free to enter an agreement. */
   readonly agreement: Agreement | null;
 }
 
-/** What was learnt of another node: of which cluster it is a member, or that it has no data. */
+/** Another node's state: a member of a cluster, or empty. */
 export type Neighbour = { readonly peerId: string; readonly clusterId: string } | Candidate;
 
-/** What one question to each name has brought. */
+/** The result of polling each name once. */
 export interface Round {
   readonly self: Candidate;
-  /** Each once, whatever its names are, and without this node. */
+  /** The other nodes, each listed once even if it has several names. */
   readonly others: readonly Neighbour[];
-  /** Behind every name there was a node of its own, this one perhaps: who is not among them is nowhere. */
+  /** Every name led to a distinct node, possibly this one. A node that is missing is therefore gone. */
   readonly isComplete: boolean;
 }
 
 export type Step =
-  /** Become a member of a cluster that is there. */
+  /** Join an existing cluster. */
   | { readonly kind: 'join'; readonly clusterId: string }
-  /** Take the place that the own agreement gives. */
+  /** Become an initial member under this node's agreement. */
   | { readonly kind: 'found'; readonly agreement: Agreement }
-  /** Write this down instead of the own agreement, then ask again. */
+  /** Persist this value as the node's agreement, then poll again. */
   | { readonly kind: 'promise'; readonly agreement: Agreement | null }
   | { readonly kind: 'wait' };
 
-/**
- * Ids begin at 2: node 1 is one that founded its cluster alone, for every version of the software.
- */
+/** IDs begin at 2, because every release takes node 1 to have bootstrapped its cluster alone. */
 const FIRST_ID = 2;
 
-/** @param propose makes the cluster that is proposed: its id and the number of its shards */
+/** @param propose chooses the ID and shard count of a new cluster */
 export function decide(
   { self, others, isComplete }: Round,
   expect: number,
@@ -96,8 +94,8 @@ function whenFree(
 }
 
 /**
- * How one of the founders stands to the agreement. `left`: it will never be founded with it; `open`: it has not heard of
- * it yet, perhaps; `silent`: it did not answer.
+ * An initial member's position on the agreement. `left`: the member will never complete it. `open`: the member may not
+ * have seen it yet. `silent`: the member did not respond.
  */
 function wordOf(
   founder: Founder,
@@ -112,7 +110,7 @@ function wordOf(
   return found.agreement.clusterId === clusterId && !found.agreement.isWithdrawn ? 'agrees' : 'left';
 }
 
-/** With its disk emptied a node is another one, though it may have its key still. */
+/** A wiped node has a new nonce and counts as a different node, even if it kept its key. */
 export function isSame(left: Pick<Founder, 'peerId' | 'nonce'>, right: Pick<Founder, 'peerId' | 'nonce'>): boolean {
   return left.peerId === right.peerId && left.nonce === right.nonce;
 }

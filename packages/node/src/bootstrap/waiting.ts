@@ -1,14 +1,14 @@
-/** What a node waits for that is to found a cluster with others. */
+/** Explains why a node's bootstrap is waiting. */
 
 import type { Logger } from '@holdfast/base';
 import type { Clock } from '@holdfast/replica';
 import { type Found, nodeAt } from './ask-around.ts';
 import { type Candidate, isSame, type Neighbour } from './rules.ts';
 
-/** All nodes start at about the same time: what passes by itself at once is not told. */
+/** Shorter waits are not logged: they are normal while all nodes start at about the same time. */
 const QUIET_MS = 2_000;
 
-/** Tells what is waited for, once for each change. */
+/** Logs the reason for waiting, once per change. */
 export class WaitingNote {
   readonly #clock: Clock;
   readonly #log: Logger;
@@ -22,8 +22,8 @@ export class WaitingNote {
   }
 
   /**
-   * @param quietMs how long it must have been so; 0 for what has taken long already
-   * @returns whether it is another than last time
+   * @param quietMs how long the reason must persist before it is logged; 0 if the wait was long already
+   * @returns whether the reason differs from the previous call's
    */
   tell(text: string, quietMs = QUIET_MS): boolean {
     const nowMs = this.#clock.monotonicMs();
@@ -65,7 +65,7 @@ export function whatIsMissing(
   return `waiting for ${expect} empty nodes to bootstrap a cluster; discovered ${met}, including this one${problems}`;
 }
 
-/** Names that lead to one node: as long as they do, another one may be hidden. */
+/** Describes names that resolve to the same node, because they may hide another node. */
 function namesakes(found: readonly Found[]): string {
   const names = new Map<string, string>();
   let told = '';

@@ -40,25 +40,25 @@ import { type AcceptedClient, ClientHandshake, type HandshakePorts } from './cli
 import { encodeAnswerWithin } from './size-limits.ts';
 
 const handshakeTimeoutMs = 5_000;
-/** Who has not shown yet that it may ask for anything is given little memory. A hello has some hundred bytes. */
+/** Limits the memory that an unauthenticated client can use. A hello has a few hundred bytes. */
 const handshakeFrameBytesMax = 4_096;
-/** How long a restricted connection has its place. */
+/** How long a restricted connection may keep its slot. */
 const restrictedMs = 60_000;
 const openRequestsMax = new Threshold('node.openRequests', 4_096, [2, 8]);
 const openBytesMax = new Threshold('node.openRequestBytes', 16 * 1_048_576, [128, 8_192]);
-/** Replies waiting for a slow reader: from here on nothing more is read from it... */
+/** Above this backlog of replies, the node stops reading from the client. */
 const queuedBytesMax = 4 * 1_048_576;
-/** ...and from here on what it asked already and may ask again is refused instead of queued. */
+/** Above this backlog of replies, replies to queries, which are safe to retry, are replaced by OVERLOADED. */
 const queuedQueryBytesMax = new Threshold('node.queuedQueryReplyBytes', 16 * 1_048_576, [256, 8_192]);
-/** A frame of replies is closed when it has reached this; failures are counted with an estimate. */
+/** A frame of replies is sent at this size. The size of a failure is estimated. */
 const replyFrameBytes = new Threshold('node.replyFrameBytes', 2 * 1_048_576, [64, 4_096]);
 const failureBytes = 2_048;
-/** What a pending request takes in memory besides its bytes, about. */
+/** The approximate memory of a pending request, besides its body. */
 const requestOverheadBytes = 512;
 
 export interface ClientConnectionPorts extends HandshakePorts {
   readonly clock: Clock;
-  /** Runs once the events that are ready now are handled: replies until then share one frame. */
+  /** Runs a callback after the pending events, so that their replies share one frame. */
   readonly soon: (run: () => void) => void;
   readonly log: Logger;
   readonly requests: RequestService;
@@ -67,7 +67,7 @@ export interface ClientConnectionPorts extends HandshakePorts {
   readonly restriction: Restriction | undefined;
 }
 
-/** A connection in a reserved slot serves these operations only, and for a while. Any other ends it. */
+/** A connection in a reserved slot may use only some operations, for a limited time. Any other operation closes it. */
 interface Restriction {
   readonly allows: (operationCode: number) => boolean;
   readonly slot: ConnectionSlot;
@@ -92,7 +92,7 @@ export class ClientConnection implements ReplyTarget, BufferHolder {
   #senders: ProxySenders | undefined;
   #replies: WireReply[] = [];
   #repliesBytes = 0;
-  /** Of a frame that is arriving. */
+  /** The bytes held for an incomplete incoming frame. */
   #partialBytes = 0;
   #isPaused = false;
   #frameBytesMax: number = legacyLimits.frameBytesMax;
@@ -176,7 +176,6 @@ export class ClientConnection implements ReplyTarget, BufferHolder {
     if (this.#settle(number)) this.#push({ number, ok: false, failure });
   }
 
-  /** Another node leads now. */
   tellLeader(address: string | null): void {
     if (this.#state === 'open') this.#channel.send(encodeLeader(address));
   }
@@ -196,7 +195,7 @@ export class ClientConnection implements ReplyTarget, BufferHolder {
       this.#channel.send(encodeStall(durationMs));
   }
 
-  /** Says why and closes. Replies that are ready still leave; open requests get none. */
+  /** Sends the failure and closes. Replies that are ready are still sent; open requests get none. */
   refuse(failure: Failure): void {
     if (this.#state === 'closed') return;
     this.#flush();
@@ -216,7 +215,7 @@ export class ClientConnection implements ReplyTarget, BufferHolder {
       else if (this.#client !== undefined && frame[0] !== frameKinds.proof) this.#receiveRequests(this.#client, frame);
       else this.#handshake.receive(frame);
     } catch (error) {
-      // Not one request but the channel itself is wrong: nothing after this frame could be trusted.
+      // The error concerns the whole channel, so no later frame can be trusted.
       this.refuse(failureOf(error));
     }
   }
@@ -307,7 +306,7 @@ export class ClientConnection implements ReplyTarget, BufferHolder {
     );
   }
 
-  /** Takes a request off the open ones; false when it was answered before or the connection has closed. */
+  /** Removes an open request. Returns false if it was already answered or the connection has closed. */
   #settle(number: number): boolean {
     const sizeBytes = this.#open.get(number);
     if (sizeBytes === undefined) return false;
@@ -317,7 +316,7 @@ export class ClientConnection implements ReplyTarget, BufferHolder {
     return true;
   }
 
-  /** Writes and messages are answered always: that nothing was written, as OVERLOADED says, would not be true of them. */
+  /** Replies to writes and publishes are never dropped, because OVERLOADED would falsely claim that they had no effect. */
   #isOverfull(operation: Operation): boolean {
     if (!queuedQueryBytesMax.isExceededBy(this.waitingReplyBytes)) return false;
     return isQueryCode(operationCodes[operation]) && operation !== 'redis-publish';
@@ -368,7 +367,7 @@ export class ClientConnection implements ReplyTarget, BufferHolder {
   }
 }
 
-/** A large request is accepted whatever its own size, so it does not count against the room that it needs. */
+/** The bytes exempt from the limit on open requests: a large request is never refused for its own size. */
 function excessOf({ body }: WireRequest): number {
   return body.length > legacyLimits.commandBytesMax ? body.length : 0;
 }

@@ -5,15 +5,15 @@ const clientProtocol = '/holdfast/client/1';
 const starting = 'this node is starting';
 
 /**
- * Takes in clients from the moment on in which the node can be reached: to read its log takes a while, and who is told
- * meanwhile that it is starting asks again, or goes to another node.
+ * Accepts native clients as soon as the node is reachable. Reading the log takes a while, and until then clients get
+ * NOT_READY, so that they retry or use another node.
  */
 export class ClientDoor {
   #problem = starting;
   #serve = (channel: Channel): void => turnAway(channel, { code: 'NOT_READY', problem: this.#problem });
 
   constructor(host: Host) {
-    // What clients prove, they prove by the token: they need no peer id.
+    // Clients authenticate with a token, so they need no peer ID.
     host.handle(clientProtocol, (channel) => this.#serve(channel), { anyone: true });
   }
 
@@ -22,13 +22,13 @@ export class ClientDoor {
     this.#problem = waiting === undefined ? starting : `${starting}: ${waiting}`;
   }
 
-  /** From now on `serve` gets them. */
+  /** Passes all further connections to `serve`. */
   open(serve: (channel: Channel) => void): void {
     this.#serve = serve;
   }
 }
 
-/** Tells a client that has said nothing yet why it is not served. */
+/** Refuses a client before its handshake, with the reason. */
 export function turnAway(channel: Channel, failure: Failure): void {
   channel.send(encodeErrorFrame(failure));
   void channel.close();

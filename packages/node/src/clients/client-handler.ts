@@ -1,4 +1,4 @@
-/** Serves `/holdfast/client/1`: lets clients in and bounds how many there are. */
+/** Serves `/holdfast/client/1`: accepts clients and limits their number. */
 import type { Timer } from '@holdfast/base';
 import type { ListenerSlots } from '@holdfast/frontend';
 import { type Advice, definitionOfCode, type Failure, isProxyRequest } from '@holdfast/protocol';
@@ -24,13 +24,12 @@ export interface ClientHandlerOptions
 }
 
 /**
- * Takes in requests of clients and hands them to the request service, without a promise or a timer per request; replies of one
- * turn leave in one frame.
- * Per connection at most 4,096 requests and 16 MiB of them are open, and a client that does not read its replies is
- * not read either.
+ * Passes client requests to the request service, without a promise or a timer per request. The replies of one event
+ * loop turn share a frame. A connection may have 4,096 open requests with 16 MiB in total, and is paused while its
+ * client does not read the replies.
  *
- * When all places are taken, operators still get in: a few more connections are served what one asks to see and mend the
- * cluster. Who asks for anything else there is an application, and is sent away.
+ * At the connection limit, a few reserved slots still let operators inspect and repair the cluster. A connection that
+ * requests anything else in such a slot belongs to an application, and is closed.
  */
 export class ClientHandler {
   readonly #options: ClientHandlerOptions;
@@ -55,12 +54,12 @@ export class ClientHandler {
     return this.#connections.size;
   }
 
-  /** See `NodeFacts.proxies`. */
+  /** See `NodeInfo.proxies`. */
   get proxies(): string[] {
     return [...new Set([...this.#connections].flatMap(({ proxy }) => proxy ?? []))];
   }
 
-  /** Requests taken in and not yet answered. */
+  /** Requests accepted but not yet answered. */
   get openRequests(): number {
     let open = 0;
     for (const connection of this.#connections) open += connection.openRequests;
@@ -74,13 +73,16 @@ export class ClientHandler {
     return waiting;
   }
 
-  /** Another node leads now: clients may send it their writes. */
+  /** Announces the new leader, so that clients can send their writes there. */
   leaderChanged(): void {
     const { leader } = this.#options.welcome();
     for (const connection of this.#connections) connection.tellLeader(leader);
   }
 
-  /** Keeps clients from taking this node for frozen, and from sending the read that blocks it to the next one. */
+  /**
+   * Warns clients of a long read, so that they do not consider this node frozen and block the next node with the same
+   * read.
+   */
   announceStall(durationMs: number): void {
     for (const connection of this.#connections) connection.announceStall(durationMs);
   }

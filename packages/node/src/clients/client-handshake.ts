@@ -147,7 +147,7 @@ export class ClientHandshake {
     if (!tokenRequired) this.#authenticate(this.#caller, [], accept);
     const proof = secret === undefined ? null : handshakeProof(secret, 'node', transcript);
     this.#channel.send(encodeWelcome({ protocolVersion, clusterId, ...about, nonce, tokenRequired, proof }));
-    // A local client may send a proof although none is required; a wrong one is refused all the same.
+    // A local client may send an auth code although none is required; a wrong code is still refused.
     this.#next = (frame) => {
       const given = decodeProof(frame);
       const isValid = secret !== undefined && isSameProof(given, handshakeProof(secret, 'client', transcript));
@@ -155,7 +155,7 @@ export class ClientHandshake {
     };
   }
 
-  /** Synchronous for the root secret: in the basic handshake, requests follow the proof at once. */
+  /** Synchronous for the root secret: in the basic handshake, requests follow the auth code at once. */
   #authenticate(caller: Caller, credentials: readonly Credential[], onGranted: (grant: Grant) => void): void {
     const { authenticator } = this.#ports;
     const { onRefused } = this.#events;

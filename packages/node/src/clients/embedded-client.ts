@@ -1,4 +1,4 @@
-/** Clients in the process of their node. */
+/** Clients that run in the same process as their node. */
 import { Client, type ClientOptions } from '@holdfast/client';
 import { RequestError } from '@holdfast/protocol';
 import type { Channel, Host } from '@holdfast/transport';
@@ -6,10 +6,10 @@ import { localChannel } from './local-channel.ts';
 
 export type EmbeddedClientOptions = Omit<ClientOptions, 'nodes' | 'host' | 'clusterId' | 'token'>;
 
-/** How clients reach one life of a node. */
+/** How embedded clients reach one incarnation of a node. */
 export interface ClientEntrance {
   readonly host: Host;
-  /** Where others reach this node. */
+  /** The node's advertised address. */
   readonly address: string;
   /** The root secrets as of now. */
   readonly token: (() => readonly Uint8Array[]) | undefined;
@@ -17,7 +17,7 @@ export interface ClientEntrance {
   readonly accept: (channel: Channel) => void;
 }
 
-/** A client that says when it is closed: an application may open one for every request it serves. */
+/** Reports its closing so that it can be released: an application may open a client for every request. */
 class EmbeddedClient extends Client {
   readonly #onClosing: () => void;
 
@@ -33,13 +33,12 @@ class EmbeddedClient extends Client {
 }
 
 /**
- * Makes clients that reach their own node without the network, and the others through the node's host. They outlive the
- * lives of the node: between two of them they ask again, as other clients do.
+ * Creates clients that reach their own node in-process, and other nodes through that node's host. The clients survive
+ * in-process restarts of the node, during which they retry like any other client.
  */
 export class EmbeddedClients {
   readonly #clusterId: string;
   readonly #entrance: () => ClientEntrance | undefined;
-  /** Those that are open. */
   readonly #clients = new Set<Client>();
 
   constructor(clusterId: string, entrance: () => ClientEntrance | undefined) {
@@ -47,7 +46,7 @@ export class EmbeddedClients {
     this.#entrance = entrance;
   }
 
-  /** @throws {RequestError} NOT_READY while the node has no life */
+  /** @throws {RequestError} NOT_READY while the node restarts */
   open(options: EmbeddedClientOptions): Client {
     const { address, token, host: nodeHost } = this.#current();
     const clusterId = this.#clusterId;
@@ -59,7 +58,6 @@ export class EmbeddedClients {
     return client;
   }
 
-  /** Closes those that are open still. */
   async close(): Promise<void> {
     await Promise.all([...this.#clients].map((client) => client.close()));
   }

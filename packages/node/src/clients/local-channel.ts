@@ -1,7 +1,7 @@
-/** A channel within the process: what a client embedded beside its node talks over, without sockets and encryption. */
+/** The in-process channel between an embedded client and its node, without sockets or encryption. */
 import { atTurnEnd, type Channel, type Remote } from '@holdfast/transport';
 
-/** `onDrain` is called when fewer bytes than this wait again. */
+/** `onDrain` is called when the queue falls below this size. */
 const drainedBytes = 1_048_576;
 
 /** Both ends of a new channel; `remote` is what each sees of the other. */
@@ -19,13 +19,13 @@ class LocalChannel implements Channel {
   #far: LocalChannel | undefined;
   #onFrame: ((frame: Uint8Array) => void) | undefined;
   #onClose: ((error: Error | undefined) => void) | undefined;
-  /** Sent by the far end and not yet handed out. */
+  /** Frames that the other end has sent and that are not yet delivered. */
   #frames: Uint8Array[] = [];
   #framesBytes = 0;
   #isPaused = false;
   #isScheduled = false;
   #isClosed = false;
-  /** The far end has closed: so does this one, once its frames are handed out. */
+  /** Set when the other end has closed. This end closes after delivering its remaining frames. */
   #ending: { readonly error: Error | undefined } | undefined;
 
   constructor(remote: Remote) {
@@ -127,7 +127,7 @@ class LocalChannel implements Channel {
     this.#framesBytes = 0;
     const onClose = this.#onClose;
     this.#onClose = undefined;
-    // As a link does: never within the call that closed it.
+    // As on a network channel, `onClose` never runs inside the call that closed the channel.
     queueMicrotask(() => onClose?.(error));
   }
 }

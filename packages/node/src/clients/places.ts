@@ -2,29 +2,29 @@ import { isIP } from 'node:net';
 import { formatAddress, parseAddress } from '@holdfast/transport';
 import { names, slowLookupMs } from '@holdfast/transport/names';
 
-/** What an address stands for, as of now. */
+/** Resolves an address to the addresses to dial. */
 export type PlacesOf = (address: string) => Promise<readonly string[]>;
 
 /**
- * The places that an address stands for. One name may stand for all nodes, as that of a headless service in Kubernetes
- * does, and this node may be among them: then each is a place of its own. Else the name stays, which may move.
+ * If a DNS name covers several nodes, as a headless Kubernetes service does, returns an address for each, possibly
+ * including this node. Otherwise returns the name itself, because its IP address may change.
  */
 export const placesOf: PlacesOf = async (address) => {
   try {
     const { host, port, peerId } = parseAddress(address);
     const found = await names.resolve(host);
-    // A machine may have one address of each family, as `localhost` has: whoever dials the name finds the right one.
+    // One machine may have an address in each family, as `localhost` does. Dialing the name finds the right one.
     const isOne = [4, 6].every((version) => found.filter((ip) => isIP(ip) === version).length <= 1);
     return isOne || peerId !== undefined ? [address] : found.map((ip) => formatAddress({ host: ip, port }));
   } catch {
-    // Whoever dials it learns what is wrong with it.
+    // The dial will report the error.
     return [address];
   }
 };
 
 /**
- * As `placesOf`, but a slow name stands for itself, so that a caller with several names is not held up by one. The
- * lookup continues, and the caller's next round uses its result.
+ * Like `resolveAddress`, but returns a name unresolved if its lookup is slow, so that one name does not delay the
+ * others. The lookup continues, and the caller's next round uses its result.
  */
 export const promptPlacesOf: PlacesOf = (address) =>
   new Promise((resolve) => {

@@ -38,8 +38,8 @@ function failureIn(check: () => void): Failure | undefined {
 }
 
 /**
- * Encodes an answer for a client with this frame limit. Lists and watches continue past a value that does not fit: it is
- * alone on its page, and is sent without data.
+ * Encodes a response for a client with this frame limit. Lists and watches continue past a value that does not fit: it
+ * is alone on its page, and is sent without data.
  * @throws {RequestError} TOO_LARGE
  */
 export function encodeAnswerWithin(frameBytesMax: number, operation: Operation, answer: object): Uint8Array {

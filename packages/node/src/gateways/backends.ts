@@ -11,7 +11,7 @@ import type { ServingNode } from '../running-node.ts';
 export interface CurrentNode {
   /** Undefined while the node starts or restarts. */
   member: Member | undefined;
-  /** Set once it serves for the first time. */
+  /** Set once the node first serves requests. */
   node: ServingNode | undefined;
 }
 

@@ -37,7 +37,7 @@ import { createResources } from '../start/resources.ts';
 import { type CurrentNode, httpBackend, redisBackend, sharedRedisState } from './backends.ts';
 import type { OwnRedisPort } from './redis-peers.ts';
 
-/** Where a node answers HTTP and the Redis protocol, through all its lives. */
+/** A node's HTTP and Redis listeners, which stay open across in-process restarts. */
 export class Gateways {
   readonly meters: Meters;
   readonly requests: RequestService;
@@ -106,7 +106,7 @@ export class Gateways {
     this.requests.audit.action(rootPrincipal('this node'), 'set-root-secrets', 'ok', `count=${next ? 2 : 1}`);
   };
 
-  /** Of the life that the node has now; undefined: it is starting. */
+  /** Sets the member of the current incarnation; undefined while the node starts. */
   set member(member: Member | undefined) {
     this.#current.member = member;
     if (member !== undefined) return;
@@ -115,9 +115,9 @@ export class Gateways {
   }
 
   /**
-   * Called as soon as a start knows where the node listens: a supervisor and an operator want to know most while a node does
-   * not serve yet, and clients are told that it is starting, which they wait for.
-   * @param advertised where others reach the node, if that was said: its name is one of the HTTP port too
+   * Opens the listeners as soon as the node's listen address is known. Supervisors and operators need status most
+   * during startup, and clients that learn that the node is starting will wait.
+   * @param advertised the node's advertised address, if set. The HTTP listener accepts its host name too.
    * @throws {RequestError} VALIDATION
    */
   async open(nodeListen: string, advertised: string | undefined): Promise<void> {
@@ -180,7 +180,7 @@ export class Gateways {
     });
   }
 
-  /** @param nodeAddress at which the others reach the node */
+  /** @param nodeAddress the node's advertised address */
   redisForPeers(nodeAddress: string): OwnRedisPort {
     const advertised = this.#config.redis?.advertise;
     return {
@@ -202,14 +202,14 @@ export class Gateways {
   }
 
   /**
-   * Where others find the HTTP port: it may listen on all addresses of a machine, and the node tells only one of them.
-   * @param nodeAddress at which the others reach the node
+   * The advertised address of the HTTP listener. A wildcard host is replaced by the node's own.
+   * @param nodeAddress the node's advertised address
    */
   httpAddress(nodeAddress: string): string | null {
     return this.#http === undefined ? null : reachedAt(this.#http.address, nodeAddress);
   }
 
-  /** The node that serves now, with its ports. */
+  /** Attaches a node that has started, and returns it with its listeners' addresses. */
   serve(node: ServingNode): EmbeddedNode {
     this.#current.node = node;
     this.#shared.start(this.#platform.clock);
@@ -226,13 +226,13 @@ export class Gateways {
         await this.#closeRedis();
         // Ends retries and event streams while their callers can still be answered.
         this.requests.close();
-        // Until its end HTTP says that the node stops.
+        // HTTP closes last, so that it can report that the node is stopping.
         await node.stop().finally(() => this.#closeRest());
       },
     };
   }
 
-  /** When there is no node to serve. */
+  /** Closes the listeners after a failed start. */
   async close(): Promise<void> {
     await this.#closeRedis();
     this.requests.close();
@@ -262,7 +262,7 @@ export class Gateways {
     return reachedAt(address, redis.advertise ?? nodeAddress);
   }
 
-  /** What Sentinels name if this node is the master. Null while it is out of service. */
+  /** The address that Sentinels report if this node is the master. Null while it is out of service. */
   #masterAddress(nodeAddress: string): string | null {
     if (this.#redis === undefined || this.#health() !== 'ready') return null;
     const { address } = this.#redis;
@@ -304,7 +304,7 @@ export class Gateways {
     });
   }
 
-  /** First clients learn to ask another node; what they have asked this one is still answered. */
+  /** Redirects clients to another node before closing. Commands already received still get their replies. */
   async #closeRedis(): Promise<void> {
     this.#isClosing = true;
     this.#caches?.stop();
@@ -326,7 +326,7 @@ function hostOf(address: string): string {
   return splitHostPort(address).host;
 }
 
-/** Nodes of one machine have ports of their own for members and clients, and so for HTTP: on loopback, 1,000 above. */
+/** The default HTTP address: loopback at the node's port plus 1,000, so that nodes on one machine do not collide. */
 function besides(nodeListen: string): string {
   const { port } = splitHostPort(nodeListen);
   if (port === 0) return '127.0.0.1:0';

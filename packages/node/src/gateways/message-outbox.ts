@@ -3,12 +3,12 @@ import type { NodeId } from '@holdfast/raft';
 import type { NumberedPublication } from '@holdfast/redis';
 import type { PeerQueries } from '../rpc/peer-query.ts';
 
-/** With the longest message on top, it still fits into one query. */
+/** A batch of this size plus the longest message still fits into one query. */
 const BATCH_BYTES = 262_144;
 const OVERHEAD_BYTES = 256;
-/** A member that has just started may serve proxies before its link to this node is up. */
+/** How long to retry without a connection. A member that has just started may serve proxies before it connects. */
 const UNLINKED_RETRY_MS = 2_000;
-/** A very busy member lets queries time out. */
+/** How long to retry while connected, because queries to a very busy member time out. */
 const LINKED_RETRY_MS = 10_000;
 const RETRY_EVERY_MS = 100;
 
@@ -35,7 +35,7 @@ export class MessageOutbox {
   #sizeBytes = 0;
   #isClosed = false;
 
-  /** @param bytesMax beyond it, messages are lost to that member */
+  /** @param bytesMax the queue limit, beyond which messages are dropped */
   constructor(nodeId: NodeId, ports: OutboxPorts, bytesMax: number) {
     this.#nodeId = nodeId;
     this.#ports = ports;

@@ -1,4 +1,4 @@
-/** What the Redis ports of a cluster tell each other: where they are, and what is published. Nothing of it is stored. */
+/** Exchanges Redis listener addresses and pub/sub messages between members. Nothing is stored. */
 
 import { waitAtMost } from '@holdfast/base';
 import type { NodeId } from '@holdfast/raft';
@@ -7,14 +7,14 @@ import type { PeerQueries } from '../rpc/peer-query.ts';
 import { MessageOutbox, type OutboxPorts } from './message-outbox.ts';
 import type { OwnListeners } from './sentinel-group.ts';
 
-/** What waits for one member. Beyond it, messages are lost to that member. */
+/** The queue limit per member. Further messages to that member are dropped. */
 const WAITING_BYTES_MAX = 32 * 1_048_576;
 /** A member that takes longer to accept the messages that wait for it may lose them. */
 const FLUSH_MS = 2_000;
 
 /** The Redis port of this node. */
 export interface OwnRedisPort extends OwnListeners, Pick<ExecutionEnvironment, 'info'> {
-  /** Null: there is none, or clients should not come to it now. */
+  /** The address for clients of a leaving peer. Null if there is no listener, or it is out of service. */
   readonly offer: () => OtherPort | null;
   readonly shared: SharedState;
 }

@@ -41,7 +41,7 @@ interface Peer {
   report: SentinelReport | undefined;
   silentTicks: number;
   ticksSinceSent: number;
-  /** This node's last report to it, as JSON. */
+  /** The last report sent to this peer, as JSON. */
   sent: string;
   requests: number;
 }
@@ -50,7 +50,7 @@ export class SentinelGroup {
   readonly #ports: SentinelGroupPorts;
   readonly #peers = new Map<NodeId, Peer>();
   #master: MasterChoice | undefined;
-  /** After a start or a partition, peers connect one by one, and a missing master may be the next. */
+  /** Delays the choice of a master after a start or partition: peers connect one by one, and the master may be next. */
   #settlingTicks = DOWN_AFTER_TICKS;
   #wasInService = false;
   #timer: Timer | undefined;
@@ -78,12 +78,12 @@ export class SentinelGroup {
     this.#timer?.cancel();
   }
 
-  /** The previous drain may have ended since the last tick. */
+  /** Records whether the node is in service, because an earlier drain may have ended since the last tick. */
   beforeDrain(): void {
     this.#wasInService ||= this.#endpoints().redis !== null;
   }
 
-  /** It has no master while this node hears from no quorum, or no node is in service. */
+  /** The topology has no master while this node hears from no quorum, or no node is in service. */
   topology(): Topology {
     this.#decide();
     const master = this.#master;

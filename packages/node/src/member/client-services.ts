@@ -106,8 +106,8 @@ export class ClientServices {
 }
 
 /**
- * The creation time for a native client's ID. The cluster refuses an ID that is too old or from the future, and a write that
- * is in doubt cannot take another. A starting node's clock may be wrong, so it counts only as far as the client's confirms it.
+ * The creation time for a native client's ID. The cluster refuses an ID that is too old or from the future, and a write
+ * with an unknown outcome cannot change IDs. A starting node's clock may be wrong, so the client's clock caps it.
  */
 function clientBirthTimeMs({ replica, isServing }: MemberContext, clientWallMs: number | undefined): number {
   const { clusterClock, machine } = replica;

@@ -1,13 +1,12 @@
 import type { NodeId } from '@holdfast/raft';
 
-/** Who this node is. */
 export interface MemberIdentity {
   readonly clusterId: string;
   /** Recovery epoch. */
   readonly epoch: number;
   readonly nodeId: NodeId;
   readonly peerId: string;
-  /** Of its data directory. */
+  /** The random ID of the node's data directory. */
   readonly nonce: string;
   readonly name: string;
   readonly address: string;

@@ -77,7 +77,6 @@ export class PeerNetwork {
     return this.directory.members().flatMap(({ nodeId }) => (nodeId === self ? [] : [nodeId]));
   }
 
-  /** Those that this node has a connection to. */
   connectedPeers(): NodeId[] {
     return this.peers().filter(this.isLinkUp);
   }
@@ -116,7 +115,7 @@ export class PeerNetwork {
     this.links.close();
   }
 
-  /** What a peer remembers of this node decides whether it may continue. Other refusals are transient. */
+  /** Handles refusals based on the peer's record of this node, which may stop the node. Other refusals are transient. */
   #onRefused(by: NodeId, refusal: PeerRefusal): void {
     if (refusal === 'DUPLICATE') this.#onDuplicate(by);
     if (refusal !== 'ROLLED_BACK' && refusal !== 'STALE_BOOT' && refusal !== 'REMOVED') return;

@@ -14,11 +14,11 @@ export interface AdministrationPorts {
   readonly members: () => Answers['members'];
   readonly happenings: Pick<Happenings, 'tell'>;
   readonly queries: Pick<PeerQueries, 'ask'>;
-  /** This node itself is about to be stopped. */
+  /** Drains this node. */
   readonly drainHere: (forMs: number) => void;
 }
 
-/** What operators change about the cluster itself: who leads, and who is in it. */
+/** Executes operators' changes to leadership and membership. */
 export class Administration {
   readonly #ports: AdministrationPorts;
 
@@ -27,13 +27,13 @@ export class Administration {
   }
 
   /**
-   * Resolves when it took effect.
-   * @throws {RequestError} NOT_READY on a node that does not lead; VALIDATION when it cannot be; NO_QUORUM in time
+   * Resolves when the change has taken effect.
+   * @throws {RequestError} NOT_READY unless this node leads; VALIDATION for an impossible change; NO_QUORUM on timeout
    */
   async run(query: MembersQuery): Promise<Answers[MembersQuery['type']]> {
     const { replica, members } = this.#ports;
     const { membership, raft } = replica;
-    // Each change is described first, as long as the members have their old names.
+    // Each message is built before its change, while the members' names are still known.
     switch (query.type) {
       case 'step-down':
         return this.#report(`${this.#nameOf(raft.lead)} was asked to transfer leadership`, this.#stepDown(query.to));
@@ -54,7 +54,7 @@ export class Administration {
 
   /**
    * Tells a node that it is about to be stopped.
-   * @throws {RequestError} VALIDATION for no member
+   * @throws {RequestError} VALIDATION if the node is not a member
    */
   async drain({ nodeId, forMs }: DrainQuery): Promise<Answers['drain']> {
     const { replica, queries, drainHere, happenings } = this.#ports;
@@ -80,7 +80,7 @@ export class Administration {
   async #stepDown(wanted: NodeId | null): Promise<Answers['step-down']> {
     const { replica, isReachable, canLead } = this.#ports;
     const { raft, machine } = replica;
-    // Asked again after it is done, perhaps of the new leader.
+    // A retry may arrive after the transfer, possibly at the new leader.
     if (wanted !== null && raft.lead === wanted) return { leader: this.#nameOf(wanted) };
     if (!raft.isLeader) throw new RequestError({ code: 'NOT_READY', problem: 'only the leader can step down' });
     if (wanted !== null && !machine.conf.voters.includes(wanted)) {

@@ -11,7 +11,7 @@ import { memberFields } from './known-members.ts';
 import type { Member, MemberDirectory } from './member-directory.ts';
 
 const TIMEOUT_MS = 5_000;
-/** A node just let in has no link yet, and could pass for one that is lost. */
+/** How long a joiner's name stays reserved. Until it connects, it could be mistaken for a lost member. */
 const LINK_WITHIN_MS = 3_000;
 
 export interface AdmissionPorts {
@@ -28,10 +28,10 @@ export interface AdmissionPorts {
   readonly isReachable: (nodeId: NodeId) => boolean;
 }
 
-/** Lets a new node in: an id from the log first, then its place as a learner. Repeating it is harmless. */
+/** Admits a new node: allocates an ID through the log, then adds the node as a learner. Idempotent. */
 export class Admission {
   readonly #ports: AdmissionPorts;
-  /** Who was let in last under a name. */
+  /** The most recent joiner for each name. */
   readonly #lately = new Map<string, { readonly peerId: string; readonly atMs: number }>();
 
   constructor(ports: AdmissionPorts) {
@@ -39,11 +39,11 @@ export class Admission {
     ports.queries.handle('allocate-member', (request) => this.#admitHere(request));
   }
 
-  /** Here on the leader, else at the leader. @throws {RequestError} NO_QUORUM without one */
+  /** A follower forwards the request to the leader. @throws {RequestError} NO_QUORUM without a leader */
   admit(request: JoinRequest): Promise<JoinReply> {
     const { raft, queries } = this.#ports;
     if (raft.isLeader) return this.#admitHere(request);
-    // Here too: the leader may be cut off from that member.
+    // Followers check too, because the leader may be cut off from the conflicting member.
     this.#refuseConflicts(request);
     if (raft.lead === NONE)
       throw new RequestError({ code: 'NO_QUORUM', problem: 'the cluster currently has no leader' });
@@ -58,7 +58,7 @@ export class Admission {
   async #admitHere(request: JoinRequest): Promise<JoinReply> {
     const { clusterId, raft, machine, commands, membership, directory } = this.#ports;
     if (!raft.isLeader) throw new RequestError({ code: 'NOT_READY', problem: 'the leader changed during the join' });
-    // Before the barrier too, so that a copy learns of its original without a quorum.
+    // Also checked before the commit below, so that a copy of a running member is detected without a quorum.
     this.#refuseConflicts(request);
     // A new leader may not have applied a committed removal or version switch yet.
     await commands.passTime(TIMEOUT_MS);
@@ -83,7 +83,7 @@ export class Admission {
     };
   }
 
-  /** A node that cannot run the cluster would stop at its first snapshot, and stay behind as a learner. */
+  /** A node that lacks the cluster's state machine version would stop at its first snapshot, and remain a learner. */
   #refuseOutdated({ machineVersion = 0 }: JoinRequest): void {
     const { version } = this.#ports.machine();
     if (machineVersion >= version) return;
@@ -99,7 +99,7 @@ export class Admission {
   }
 
   /**
-   * A joiner replaces the member whose key it has, so that member must be down, and be the one that was meant.
+   * A joiner replaces the member whose key it has. That member must be down, and the name must not be another member's.
    * @throws {RequestError} NOT_READY for the key of a running member; VALIDATION
    */
   #refuseConflicts({ peerId, name, address }: JoinRequest): void {
@@ -120,8 +120,8 @@ export class Admission {
   }
 
   /**
-   * Two members that run must not share a name, for people tell them apart by it. One that is gone may be followed by
-   * another of its name; the same peer key is the same node.
+   * Running members must have distinct names, because operators identify them by name. A new node may take the name of
+   * a member that is down. A joiner with the same peer key counts as the same node.
    * @throws {RequestError} VALIDATION; NOT_READY while another node of the name is joining
    */
   #refuseTakenName({ name, peerId }: JoinRequest): void {

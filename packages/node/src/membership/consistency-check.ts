@@ -21,8 +21,8 @@ export interface ConsistencyCheckPorts {
 }
 
 /**
- * Compares the replicas: a mark goes through the log, every node keeps its shard hashes as of exactly that entry, and
- * whoever was asked collects them.
+ * Compares the replicas. This node commits a `mark` entry, every node records its shard hashes at exactly that entry,
+ * and this node collects them.
  */
 export class ConsistencyCheck {
   readonly #ports: ConsistencyCheckPorts;
@@ -42,12 +42,12 @@ export class ConsistencyCheck {
     return { appliedIndex: index, equal: new Set(hashes).size === 1, nodes };
   }
 
-  /** What this node answers to a peer. @throws {RequestError} TIMEOUT, NOT_FOUND when the mark was not applied here */
+  /** This node's shard hashes at a mark. @throws {RequestError} TIMEOUT; NOT_READY if it has no hashes for the mark */
   async ownHashesAt(index: LogIndex): Promise<readonly string[]> {
     const { waiters, machine } = this.#ports;
     await waiters.wait(index, TIMEOUT_MS);
     const hashes = machine().markAt(index);
-    // It came by snapshot, or long ago.
+    // A snapshot skipped the mark, or the mark is too old.
     if (hashes === undefined)
       throw new RequestError({ code: 'NOT_READY', problem: `no state hashes are available for log index ${index}` });
     await this.#auditCollections();

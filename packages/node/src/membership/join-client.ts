@@ -1,4 +1,4 @@
-/** How a new node becomes a member: asks one of the addresses it was given until it has an id. */
+/** The joiner's side of a join: tries the given addresses until a member grants a node ID. */
 
 import { type Failure, invalid, isRetryable, problemOf, proof, RequestError, verifyProof } from '@holdfast/protocol';
 import type { NodeId } from '@holdfast/raft';
@@ -25,12 +25,12 @@ const pauseMs = 200;
 export interface JoinOptions {
   /** Members to ask, in this order; `host:port` or multiaddr. */
   readonly addresses: readonly string[];
-  /** Default: each stands for itself. */
+  /** By default, addresses are dialed as given. */
   readonly placesOf?: PlacesOf;
   readonly name: string;
   /** `host:port` under which the members can dial this node. */
   readonly advertise: string;
-  /** Random text of this data directory. */
+  /** The random ID of this data directory. */
   readonly nonce: string;
   /** The ID that this node had before it lost its data. */
   readonly formerNodeId?: NodeId;
@@ -38,7 +38,7 @@ export interface JoinOptions {
   readonly token: Uint8Array | undefined;
   /** Also accepted, during a rotation. */
   readonly nextToken?: Uint8Array | undefined;
-  /** For a node that knows its cluster already (a replaced disk): any other is refused. */
+  /** Set if the node already knows its cluster, as after a disk replacement. Any other cluster is refused. */
   readonly clusterId?: string;
   /** Checks addresses at which this node's key appears to be in use. */
   readonly copyGuard?: CopyGuard;
@@ -47,7 +47,7 @@ export interface JoinOptions {
   readonly signal?: AbortSignal | undefined;
   /** Default 30,000. */
   readonly timeoutMs?: number;
-  /** How long to go on when nobody answers at all: the members may be starting too. Default 5,000. */
+  /** How long to retry while no address is reachable, since the members may be starting too. Default 5,000. */
   readonly unreachableMs?: number;
 }
 
@@ -79,12 +79,12 @@ async function askAll(host: Host, options: Attempt): Promise<JoinReply> {
       try {
         return await askOne(host, address, options);
       } catch (error) {
-        // All nodes may be named, by one name or by many, and this one is among them.
+        // The addresses may cover all nodes, including this one, which is then skipped.
         const isPassed = error instanceof SelfError && places.length > 1;
         const failure = error instanceof RequestError && !isPassed ? error.failure : unreachable(address, error);
         if (error instanceof SelfError) await options.copyGuard?.check([address]);
         if (error instanceof KeyInUseError) await options.copyGuard?.check([error.address]);
-        // The next address would say the same, or the command is wrong: no use in asking on.
+        // Other addresses would give the same refusal, or the options are wrong.
         if (!isRetryable(failure)) throw error instanceof RequestError ? error : new RequestError(failure);
         failures.push(failure);
       }
@@ -131,7 +131,7 @@ async function converse(
   const challenges = { joiner: own, member: answer.challenge };
   let ownProof: Uint8Array | null = null;
   if (token !== undefined) {
-    // Theirs first: a node that does not know the token is not the cluster we look for, and learns nothing of ours.
+    // Verify the member first: a node without the token is in the wrong cluster, and must not get our auth code.
     const theirs = answer.proof ?? new Uint8Array(0);
     const parts = joinProofParts('member', peers, answer.clusterId, challenges);
     const shared = [token, nextToken].find((secret) => secret !== undefined && verifyProof(secret, theirs, ...parts));
@@ -162,7 +162,7 @@ function dialFailure(error: unknown, address: string): RequestError {
   const code = error instanceof Error && 'code' in error ? error.code : undefined;
   const problem = problemOf(error);
   if (isUnsupported(error)) {
-    // A member that is still starting does not speak it yet, so this may pass.
+    // Retryable: a member that is still starting does not serve the join protocol yet.
     return new RequestError({
       code: 'NOT_READY',
       problem: `the node at ${address} is not ready to accept new members`,

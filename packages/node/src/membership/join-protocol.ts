@@ -47,7 +47,7 @@ export interface JoinReply {
   readonly shards: number;
   /** Recovery epoch. */
   readonly epoch: number;
-  /** Log index of the configuration that `members` is. */
+  /** The log index of the configuration that `members` lists. */
   readonly configurationIndex: number;
   readonly members: readonly Member[];
 }
@@ -60,8 +60,8 @@ export interface JoinHello {
 }
 
 /**
- * What a join proof is made over: who proves it first, both ends, the cluster and both challenges, so that a proof is
- * good for one direction of one stream only.
+ * The input of a join's auth code: the sender's side, both peer IDs, the cluster and both challenges. A code is
+ * therefore valid for only one direction of one stream.
  */
 export function joinProofParts(
   side: 'joiner' | 'member',
@@ -100,7 +100,7 @@ function withJoiner<T extends object>(head: { [K in keyof T]: Part<T[K]> }): Par
   return members<Joiner>({ ...head, ...own }) as Part<T & Joiner>;
 }
 
-/** As a member forwards it to the leader. */
+/** A join request in the form that a member forwards to the leader. */
 export const joinRequest: Part<JoinRequest> = withJoiner({ peerId: text });
 
 export const joinReply = message<JoinReply>(
@@ -136,7 +136,7 @@ export const joinHandshake = {
 export const joinAdmission: Method<Joiner & { readonly proof: Uint8Array | null }, JoinReply> = {
   request: message('the join request', frameBytesMax, withJoiner({ proof: bytesOrNull })),
   response: joinReply,
-  // The member may have to wait for an election and for two entries.
+  // The member may have to wait for an election and for log entries to commit.
   timeoutMs: 20_000,
 };
 

@@ -1,4 +1,4 @@
-/** Lets new nodes in: checks that they may, shows them that this is the cluster they look for, hands out the id. */
+/** The member's side of a join: authenticates both ends, then grants the new node an ID. */
 
 import type { Logger } from '@holdfast/base';
 import {
@@ -24,7 +24,7 @@ import {
   joinProtocol,
 } from './join-protocol.ts';
 
-/** Strangers may call under as many keys as they like. */
+/** Bounds the remembered failures, because unauthenticated callers can use any number of keys. */
 const failuresMax = 256;
 
 export interface JoinServerOptions {
@@ -44,7 +44,7 @@ export interface JoinServerOptions {
 
 export function joinServer(options: JoinServerOptions): RpcServer<JoinHello> {
   const { clusterId, authenticator, randomBytes, host, clock, allocate, audit, log } = options;
-  /** What was last told of each peer: one that waits for a majority tries again twice a second. */
+  /** The last failure logged for each peer. It suppresses repeats, since a joiner keeps retrying until there is a quorum. */
   const failures = new Map<string, string>();
   return new RpcServer(joinProtocol, { host, clock, handle: admit, onError: noteFailure });
 
@@ -59,7 +59,7 @@ export function joinServer(options: JoinServerOptions): RpcServer<JoinHello> {
   async function admit(hello: JoinHello, stream: RpcStream): Promise<void> {
     const { peerId, address, loopback } = stream.channel.remote;
     const caller = { address, isLocal: loopback };
-    // Tokens admit no members. The member proves itself first, so the joiner chooses the root secret.
+    // Only a root secret admits a member. The member authenticates first, so the joiner chooses which secret to use.
     const token = authenticator.rootSecrets.at(hello.useNextSecret ? -1 : 0);
     if (token === undefined && !loopback)
       throw refused('this member does not accept joins from other machines', noTokenHere);

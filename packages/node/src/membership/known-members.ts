@@ -1,11 +1,11 @@
 import type { DataDirectory, KnownMember, NodeRecord } from '@holdfast/storage';
 
-/** Addresses kept besides those that members have now. */
+/** The limit on remembered addresses, besides the members' current ones. */
 const addressesMax = 32;
 
 /**
- * Keeps in `node.json` who the members are, as often as that changes, and where they were: should this node's own data be
- * lost, or all of them move, they are whom it asks.
+ * Saves the current members and their former addresses in `node.json` after every change. The node needs them to find
+ * the cluster if it loses its data, or if all members move.
  */
 export class KnownMembers {
   readonly #directory: Pick<DataDirectory, 'writeNode'>;
@@ -20,7 +20,7 @@ export class KnownMembers {
     this.#onError = onError;
   }
 
-  /** @param configurationIndex log index at which they were so */
+  /** @param configurationIndex the log index of this membership */
   note(members: readonly KnownMember[], configurationIndex: number): void {
     const { members: before } = this.#record;
     const now = members.map(memberFields);
@@ -30,7 +30,7 @@ export class KnownMembers {
     this.#save();
   }
 
-  /** A member was found there. */
+  /** Remembers an address at which a member was found. */
   noteAddress(address: string): void {
     if (this.#keepAddresses([address])) this.#save();
   }
@@ -64,12 +64,12 @@ export class KnownMembers {
   }
 }
 
-/** Without whatever else the object holds. */
+/** Copies a member without any extra properties. */
 export function memberFields({ nodeId, peerId, address, name }: KnownMember): KnownMember {
   return { nodeId, peerId, address, name };
 }
 
-/** Wherever members were found, the places where they are now last. */
+/** All known addresses of members, with the current ones last. */
 export function addressesIn({ addresses = [], members }: Pick<NodeRecord, 'addresses' | 'members'>): string[] {
   return [...addresses, ...members.map(({ address }) => address)];
 }

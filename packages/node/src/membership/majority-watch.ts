@@ -4,7 +4,7 @@ import type { Clock, Timer } from '@holdfast/replica';
 import type { Happenings } from '../status/happenings.ts';
 import type { MemberDirectory } from './member-directory.ts';
 
-/** An election takes less. */
+/** The quorum counts as lost after this long without a leader. An election is shorter. */
 const LOST_AFTER_MS = 3_000;
 const PROGRESS_EVERY_MS = 10_000;
 const HELP =
@@ -20,14 +20,13 @@ export interface MajorityWatchPorts {
   readonly voters: () => readonly NodeId[];
   readonly directory: Pick<MemberDirectory, 'get'>;
   readonly isLinkUp: (nodeId: NodeId) => boolean;
-  /** The cluster of the node that answers there, if it is another one. */
+  /** The ID of the foreign cluster whose node responds at this address, if any. */
   readonly otherClusterAt: (address: string) => string | undefined;
 }
 
 /**
- * Tells what a start waits for. From then on it tells once that this node is without a majority, and once that there is
- * one again. Who leads shows it: a leader steps down when it does not hear from a majority, and whoever is cut off forgets
- * its leader.
+ * Logs why startup is waiting, and later reports each loss and return of the quorum once. A missing leader indicates
+ * the loss: a leader steps down when it does not hear from a majority, and an isolated follower forgets its leader.
  */
 export class MajorityWatch {
   readonly #ports: MajorityWatchPorts;
@@ -47,7 +46,7 @@ export class MajorityWatch {
     return !this.#isLossTold && this.#isConnected;
   }
 
-  /** Both at once: neither an election nor a peer can end this outage soon. */
+  /** The leader is lost and too many connections are down, so neither an election nor a peer can end the outage soon. */
   get isCutOff(): boolean {
     return this.#isLossTold && !this.#isConnected;
   }
@@ -63,7 +62,7 @@ export class MajorityWatch {
     return voters().filter((id) => id === selfNodeId || isLinkUp(id)).length > voters().length / 2;
   }
 
-  /** The start takes long. Told again only when something else is missing. */
+  /** Logs why startup is slow. The same reason is not repeated. */
   tellStart(): void {
     const { raft, appliedIndex, voters } = this.#ports;
     const { length } = voters();
@@ -78,7 +77,7 @@ export class MajorityWatch {
     this.#told = waiting;
   }
 
-  /** The start is over. */
+  /** Call it when startup has completed. */
   serve(): void {
     this.#isServing = true;
     this.leaderChanged();
@@ -101,7 +100,7 @@ export class MajorityWatch {
     this.#timer?.cancel();
   }
 
-  /** After a crash under heavy load that takes minutes, and another start would only begin it anew. */
+  /** Logs replay progress. After a crash under heavy load, replay takes minutes, and a restart would begin it again. */
   #tellProgress(entriesLeft: number): void {
     const { clock, log } = this.#ports;
     if (clock.monotonicMs() - this.#progressToldAtMs < PROGRESS_EVERY_MS) return;

@@ -1,4 +1,4 @@
-/** Who is a member: the node's view of replicated state, and what it was told before that state caught up. */
+/** The members according to the replicated state, plus members reported by peers before that state has caught up. */
 import type { NodeId } from '@holdfast/raft';
 
 export interface Member {
@@ -12,7 +12,7 @@ export interface Member {
 
 interface Provisional {
   readonly member: Member;
-  /** The configuration (its log index) in which the one who told us saw this member. */
+  /** The log index of the configuration in which the reporting peer saw this member. */
   readonly configurationIndex: number;
 }
 
@@ -33,7 +33,7 @@ export class MemberDirectory {
   #removed: ReadonlySet<NodeId> = new Set();
   #members = new Map<NodeId, Member>();
   #byPeerId = new Map<string, Member>();
-  /** What a member says of its own address, when that is not the replicated one: it moved. */
+  /** The addresses that moved members report for themselves, where they differ from the replicated ones. */
   readonly #movedTo = new Map<NodeId, string>();
   #configurationIndex = 0;
   readonly #listeners = new Set<() => void>();
@@ -63,14 +63,14 @@ export class MemberDirectory {
   }
 
   /**
-   * A member that replicated state here does not show yet, seen by another member in `configurationIndex`.
-   * @returns whether it counts: false for a removed id, a known id of another peer, or a state older than ours.
+   * Adds a member that the local replicated state lacks, but that another member saw at `configurationIndex`.
+   * @returns false for a removed ID, an ID that belongs to another peer, or a configuration older than ours
    */
   addProvisional(member: Member, configurationIndex: number): boolean {
     if (this.#removed.has(member.nodeId)) return false;
     const known = this.#replicated.get(member.nodeId);
     if (known !== undefined) return known.peerId === member.peerId;
-    // A reply to a join counts at any index: the configuration here is still empty then.
+    // A join response always passes, because the local configuration is still empty then.
     if (configurationIndex < this.#configurationIndex) return false;
     if (!this.#provisional.has(member.nodeId) && this.#provisional.size >= provisionalMax) return false;
     this.#provisional.set(member.nodeId, { member, configurationIndex });
@@ -78,7 +78,7 @@ export class MemberDirectory {
     return true;
   }
 
-  /** A member said itself, over its own connection, where it listens now. Soft state; replicated state wins later. */
+  /** Records a member's current address, learned from the member itself. Soft state; replicated state wins later. */
   observeAddress(nodeId: NodeId, address: string): void {
     const member = this.#members.get(nodeId);
     if (member === undefined || member.address === address) return;
@@ -95,12 +95,12 @@ export class MemberDirectory {
     return this.#byPeerId.get(peerId);
   }
 
-  /** Removed ids are refused by id, whoever shows them. */
+  /** A removed ID is refused, whichever peer presents it. */
   isRemoved(nodeId: NodeId): boolean {
     return this.#removed.has(nodeId);
   }
 
-  /** The member of that id and peer id, where it is now, if replicated state here (not hearsay) shows it. */
+  /** Returns the member with its current address, if the replicated state has it. Provisional members do not count. */
   confirm(nodeId: NodeId, peerId: string): Member | undefined {
     return this.#replicated.get(nodeId)?.peerId === peerId ? this.#members.get(nodeId) : undefined;
   }
@@ -114,7 +114,7 @@ export class MemberDirectory {
     return this.#members.size;
   }
 
-  /** Calls `listener` after every change. Returns what ends it. */
+  /** Calls `listener` after every change. Returns a function that unsubscribes. */
   subscribe(listener: () => void): () => void {
     this.#listeners.add(listener);
     return () => this.#listeners.delete(listener);
@@ -130,7 +130,7 @@ export class MemberDirectory {
       const movedTo = this.#movedTo.get(member.nodeId);
       const current = movedTo === undefined ? member : { ...member, address: movedTo };
       this.#members.set(member.nodeId, current);
-      // A wiped node keeps its peer key but gets a new id: the newer id speaks for the peer.
+      // A wiped node keeps its peer key but gets a new ID, so the newer ID wins.
       this.#byPeerId.set(member.peerId, current);
     }
     for (const nodeId of this.#movedTo.keys()) if (!this.#members.has(nodeId)) this.#movedTo.delete(nodeId);

@@ -1,4 +1,4 @@
-/** Finds members that listen somewhere else than they did. */
+/** Finds members whose addresses have changed. */
 
 import type { Logger } from '@holdfast/base';
 import { NONE, type NodeId } from '@holdfast/raft';
@@ -11,10 +11,10 @@ import type { PeerQueries } from '../rpc/peer-query.ts';
 import type { Member, MemberDirectory } from './member-directory.ts';
 import { whoIsAt } from './who-is-there.ts';
 
-/** Links come first: a member that is where it was needs nobody who looks for it. */
+/** Gives the Raft connections time to open, since members that have not moved need no search. */
 const firstLookMs = 250;
 const pauseMsMax = 2_000;
-/** A member may be gone for good, and its address another's. */
+/** The longest pause while there is a leader. A member may be gone for good, and its address reused. */
 const ledPauseMsMax = 15_000;
 const restMs = 1_000;
 
@@ -31,7 +31,7 @@ export interface MemberFinderPorts {
   /** Addresses at which members were found before. */
   readonly remembered: readonly string[];
   readonly placesOf: PlacesOf;
-  /** A member was found there. */
+  /** Called with each address at which a member was found. */
   readonly onFound: (address: string) => void;
   /** The member at that address has recovered the cluster without this node. */
   readonly onSuperseded: (address: string) => void;
@@ -39,16 +39,16 @@ export interface MemberFinderPorts {
 }
 
 /**
- * All nodes of a cluster may come back under other addresses, in any order, and some have those of others. While a member
- * is missing this one looks at every address that it was given, remembers, or hears of from the members it reaches. Only
- * who proves there to be a member by its key counts; its links are made anew then, and tell it where this node is. So all
- * find each other as long as the addresses that are right connect them.
+ * All nodes may restart at new addresses, in any order, and even swap addresses. While a member is missing, this node
+ * probes every address that is configured, remembered, or reported by a connected member. A responder counts only if it
+ * authenticates with a member's key. Raft then reconnects to it, and the handshake gives it this node's address. So all
+ * members find each other, as long as the correct addresses that they know form a connected graph.
  */
 export class MemberFinder {
   readonly #ports: MemberFinderPorts;
-  /** Clusters of those who answered where a member was looked for. */
+  /** The IDs of foreign clusters, by the probed address at which their node responded. */
   readonly #strangers = new Map<string, string>();
-  /** Given, and not looked at yet. */
+  /** Configured addresses that have not been probed yet. */
   #fresh: readonly string[];
   #looks = 0;
   #timer: Timer | undefined;
@@ -68,7 +68,7 @@ export class MemberFinder {
     this.#timer?.cancel();
   }
 
-  /** The cluster of the node that answers at an address where a member was looked for, if it is another one. */
+  /** The ID of the foreign cluster whose node responded at this address, if any. */
   otherClusterAt(address: string): string | undefined {
     return this.#strangers.get(address);
   }
@@ -83,17 +83,17 @@ export class MemberFinder {
     });
   }
 
-  /** While there is no leader, who is missing is needed. */
+  /** Searches more often without a leader, because the missing members are then needed. */
   #pauseMs(): number {
     const max = this.#ports.raft.lead === NONE ? pauseMsMax : ledPauseMsMax;
     return Math.min(max, firstLookMs * 2 ** Math.min(this.#looks, 10));
   }
 
-  /** Resolves to whether nobody was missing. Never rejects. */
+  /** Resolves to true if no member was missing. Never rejects. */
   async #look(): Promise<boolean> {
     const { host, self, directory, remembered, given, placesOf } = this.#ports;
     const missing = this.#missing();
-    // What was given is looked at in any case, once: it may be another name of a member, and right at the next start.
+    // Configured addresses are always probed once: one may be an alias of a member that still works at the next start.
     const places = new Set(this.#fresh);
     this.#fresh = [];
     if (missing.length > 0) {
@@ -107,7 +107,6 @@ export class MemberFinder {
     return missing.length === 0;
   }
 
-  /** Other members, as far as links to them are up. */
   #reached(): readonly Member[] {
     return this.#others().filter(({ nodeId }) => this.#ports.isLinkUp(nodeId));
   }
@@ -121,7 +120,7 @@ export class MemberFinder {
     return directory.members().filter(({ nodeId }) => nodeId !== self.nodeId);
   }
 
-  /** Where one of the members that can be reached, each time another, sees the one that is missing. */
+  /** Queries one connected member, in rotation, for the address of a missing member. */
   async #askOthers({ nodeId, peerId }: Member): Promise<readonly string[]> {
     const reached = this.#reached();
     const asked = reached[this.#looks % reached.length];

@@ -19,8 +19,8 @@ const WAYS_TO_UPGRADE =
   'Either upgrade the cluster one release at a time, through 0.6.0, or stop all members and then start them with this release';
 
 /**
- * For a node that serves as a member. It starts all the protocols of a member at once.
- * @throws {TransportError} if it was not reached
+ * The target must already serve as a member, which starts all member protocols at once.
+ * @throws {TransportError} if the target was not reached
  */
 export async function isOldMember(ports: ClientPorts, target: Target): Promise<boolean> {
   return !(await serves(ports, target, pingProtocol.id, pingProtocol.dialTimeoutMs));

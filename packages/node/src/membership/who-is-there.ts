@@ -4,17 +4,17 @@ import type { Host } from '@holdfast/transport';
 import { withStream } from '../rpc/client.ts';
 import { peerQueryProtocol, queryMethods } from '../rpc/peer-query.ts';
 
-/** The node that answers at an address: its peer id is proved by the connection, its cluster is its own word. */
+/** The node at an address. The connection authenticates its peer ID, but its cluster ID is self-reported. */
 export interface Answerer {
   readonly peerId: string;
-  /** As `qualifiedClusterId`. */
+  /** In the format of `qualifiedClusterId`. */
   readonly clusterId: string;
 }
 
 /**
- * Finds out who answers at an address. Any node of any cluster does, from early in its start on.
- * @param clusterId the qualified cluster id of the node that asks
- * @returns undefined when nobody does, or no node that runs; or the node that asks itself
+ * Identifies the node at an address. Nodes of any cluster respond, from early in their startup.
+ * @param clusterId this node's qualified cluster ID
+ * @returns undefined if no running node responds, or if the address leads to this node
  */
 export function whoIsAt(
   address: string,
@@ -25,7 +25,7 @@ export function whoIsAt(
     const { peerId } = stream.channel.remote;
     if (peerId === host.peerId) return undefined;
     try {
-      // Whatever it answers, it looks at the cluster first.
+      // The result is irrelevant: the peer checks the cluster ID first, and reveals its own on a mismatch.
       await stream.call(queryMethods['confirm-member'], { clusterId, query });
     } catch (error) {
       if (!(error instanceof RequestError)) throw error;

@@ -1,4 +1,4 @@
-/** The first frame each way on a channel between members: who speaks, for which cluster, and whether it is let in. */
+/** The first frame in each direction of a Raft channel: the dialer's identity and cluster, then a welcome or refusal. */
 
 import { legacyLimits, limits, RequestError } from '@holdfast/protocol';
 import type { NodeId } from '@holdfast/raft';
@@ -8,11 +8,14 @@ import { choice, integer, members, message, text, textOrNull, variants, versione
 
 const frameBytesMax = 2_048;
 
-/** `control` must never wait behind bulk: votes, heartbeats, acknowledgements, read rounds. `append` carries entries. */
+/**
+ * `append` carries entries. `control` carries votes, heartbeats, acks and read rounds, which must not wait behind
+ * entries.
+ */
 export type LaneName = 'control' | 'append';
 export const laneNames: readonly LaneName[] = ['control', 'append'];
 
-/** What the opener of a channel says. Its peer id is not in it: the encrypted link proves that. */
+/** The dialer's first frame. It omits the peer ID, which the encrypted connection authenticates. */
 export interface PeerHello extends PeerClaim {
   readonly clusterId: string;
   readonly from: NodeId;
@@ -25,7 +28,7 @@ export interface PeerHello extends PeerClaim {
   readonly address: string | null;
 }
 
-/** What the acceptor says about itself when it lets the opener in. */
+/** The acceptor's own state, sent when it accepts the channel. */
 export interface PeerWelcome extends PeerClaim {
   readonly configurationIndex: number;
 }
@@ -33,15 +36,16 @@ export interface PeerWelcome extends PeerClaim {
 const refusals = [
   'WRONG_CLUSTER',
   'WRONG_EPOCH',
-  // `to` is another node: the address is not the one of whom the opener wants.
+  // The address led to a different node than `to`.
   'WRONG_NODE',
   'NOT_A_MEMBER',
   'REMOVED',
-  // Removed, but a majority does not know it durably yet: the opener stays, for the votes of those.
+  // The dialer was removed, but a majority has not persisted that yet. It keeps running, because its vote may be
+  // needed.
   'LEAVING',
   // A process of an earlier start, or a data directory put back to an older state.
   'STALE_BOOT',
-  // The opener's disk holds less than it promised: it must be replaced.
+  // The dialer's disk has lost data that it acknowledged, so the node must be replaced.
   'ROLLED_BACK',
   // Another process of this member is connected.
   'DUPLICATE',
@@ -73,7 +77,7 @@ export const peerHandshake: Method<PeerHello, PeerWelcome | PeerRefusal> = {
 export function laneProtocol(lane: LaneName): Protocol<PeerHello> {
   return {
     id: `/holdfast/raft-${lane}/2`,
-    // `PeerLinks` checks membership itself: it asks other members about a caller that it does not know yet.
+    // `PeerConnections` checks membership itself: it asks other members about a caller that it does not know yet.
     callers: 'anyone',
     request: peerHandshake.request,
     dialTimeoutMs: 3_000,

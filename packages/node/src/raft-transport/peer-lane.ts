@@ -1,4 +1,4 @@
-/** One outgoing channel to one peer, kept open: dialled, introduced, and dialled again with growing pauses. */
+/** A lane is one outgoing Raft channel to one peer. It dials, performs the handshake, and redials with backoff. */
 
 import type { Logger } from '@holdfast/base';
 import { limits, problemOf } from '@holdfast/protocol';
@@ -17,20 +17,20 @@ import {
   peerHandshake,
 } from './peer-handshake.ts';
 
-/** Bytes that may wait in a lane; what comes beyond them is dropped, which Raft permits. */
+/** The queue limit of each lane. Further messages are dropped, which Raft permits. */
 const queuedBytesMax: Readonly<Record<LaneName, number>> = {
   control: 1_048_576,
   append: 8 * 1_048_576 + limits.entryBytesMax,
 };
 const redialMsMin = 20;
 const redialMsMax = 500;
-/** A channel that lived this long was no failure. */
+/** A channel that stayed open this long resets the backoff. */
 const settledMs = 1_000;
 
 export interface PeerLanePorts {
   readonly host: Host;
   readonly clock: Clock;
-  /** 0 <= x < 1, spreads the pauses. */
+  /** Returns 0 <= x < 1, for jitter. */
   readonly random: () => number;
   readonly log: Logger;
   readonly hello: () => PeerHello;
@@ -38,7 +38,7 @@ export interface PeerLanePorts {
   readonly checkPeer: (signal: AbortSignal) => Promise<void> | undefined;
   /** Whether dialling again makes sense now; else the lane waits for `connect`. */
   readonly mayRedial: () => boolean;
-  /** May refuse the welcome (then nothing is sent) with a reason. */
+  /** Returns an error to reject the welcome, in which case nothing is sent. */
   readonly onOpen: (welcome: PeerWelcome) => PeerError | undefined;
   /** An open channel closed. */
   readonly onDown: () => void;
@@ -50,7 +50,7 @@ export class PeerLane {
   readonly #ports: PeerLanePorts;
   #member: Member;
   #state: 'idle' | 'waiting' | 'dialing' | 'open' = 'idle';
-  /** Raised whenever a dial in progress stops mattering. */
+  /** Incremented whenever a dial in progress becomes obsolete. */
   #attempt = 0;
   #failures = 0;
   #channel: Channel | undefined;
@@ -68,12 +68,12 @@ export class PeerLane {
     return this.#state === 'open';
   }
 
-  /** Dials now unless that is under way or done. */
+  /** Dials now, unless the lane is dialing or open. */
   connect(): void {
     if (this.#state === 'idle' || this.#state === 'waiting') void this.#dial();
   }
 
-  /** The peer listens somewhere else now. An open channel stays; a dial to the old address is given up. */
+  /** Updates the peer's address. An open channel stays; a dial to the old address is aborted. */
   moveTo(member: Member): void {
     const moved = member.address !== this.#member.address;
     this.#member = member;
@@ -82,7 +82,7 @@ export class PeerLane {
     void this.#dial();
   }
 
-  /** Queues one frame. False when it was dropped: no channel, or too much waits already. */
+  /** Queues one frame. Returns false if it was dropped, because the lane is closed or its queue is full. */
   send(parts: readonly Uint8Array[], sizeBytes: number): boolean {
     const channel = this.#channel;
     if (this.#state !== 'open' || channel === undefined) return false;
@@ -91,13 +91,13 @@ export class PeerLane {
     return true;
   }
 
-  /** Closes the channel because it cannot be alive any more, and dials again. */
+  /** Closes a dead channel, and dials again. */
   reset(reason: PeerError): void {
     if (this.#state !== 'open') return;
     this.#release(reason);
     const attempt = this.#attempt;
     this.#ports.onDown();
-    // Unless that closed the lane or dialled again already.
+    // `onDown` may already have closed the lane or redialed.
     if (attempt === this.#attempt) this.#failed(reason);
   }
 
@@ -105,7 +105,7 @@ export class PeerLane {
     this.#release();
   }
 
-  /** Back to idle, with nothing of this lane alive. */
+  /** Cancels the timer, the dial and the channel, and returns to `idle`. */
   #release(reason = new PeerError('CLOSED', 'the connection is closed')): void {
     this.#attempt += 1;
     this.#state = 'idle';

@@ -1,4 +1,4 @@
-/** Everything between this node and one other member: two lanes out, two lanes in, and whether they live. */
+/** The Raft connection to one member: a control and an append channel (lane) in each direction, and their liveness. */
 
 import type { Message, NodeId } from '@holdfast/raft';
 import { decodeMessages, type PeerClaim, PeerError, type PeerFrameHeader } from '@holdfast/replica';
@@ -32,13 +32,13 @@ export interface PeerLinkPorts extends Pick<PeerLanePorts, 'host' | 'clock' | 'r
 }
 
 export class PeerLink {
-  /** As of the last dial. No lane is open to or from such a peer. */
+  /** Whether the last dial found the peer's release too old. No lane is open to or from such a peer. */
   isOld = false;
   readonly #ports: PeerLinkPorts;
   #member: Member;
   readonly #lanes: Readonly<Record<LaneName, PeerLane>>;
   readonly #incoming = new Map<LaneName, Channel>();
-  /** Highest boot counter the peer has shown: an earlier process of it is nobody. */
+  /** The highest boot counter seen from the peer. Its earlier processes are refused. */
   #bootCounter = 0;
   #heardAtMs = 0;
   #announced: 'up' | 'down' | 'nothing' = 'nothing';
@@ -65,7 +65,7 @@ export class PeerLink {
   }
 
   connect(): void {
-    // One dial at a time: the second lane rides the connection that the first one made.
+    // The append lane dials later, to reuse the control lane's connection.
     this.#lanes.control.connect();
   }
 
@@ -78,7 +78,7 @@ export class PeerLink {
     return this.#lanes[lane].send(parts, sizeBytes);
   }
 
-  /** Takes over a channel the peer opened and was let in on. An older one of that lane is the past of the same peer. */
+  /** Takes over an accepted incoming channel. It replaces any older channel of that lane. */
   accept(lane: LaneName, channel: Channel, bootCounter: number): void {
     const previous = this.#incoming.get(lane);
     if (previous !== undefined) drop(previous, new PeerError('CLOSED', 'replaced by a newer channel'));
@@ -97,13 +97,13 @@ export class PeerLink {
     this.#lanes.control.connect();
   }
 
-  /** Gives up channels whose other end has fallen silent, so that a healed network is found again soon. */
+  /** Drops the channels of a silent peer, so that it reconnects soon after the network heals. */
   checkSilence(nowMs: number): void {
     if (!this.#incoming.has('control') || nowMs - this.#heardAtMs < silenceMsMax) return;
     this.dropAll(new PeerError('STALLED', `no data received for ${silenceMsMax} ms`));
   }
 
-  /** The connection is gone: so are all its channels. */
+  /** Drops all channels after the underlying connection is lost. */
   dropAll(reason: PeerError): void {
     for (const channel of this.#incoming.values()) drop(channel, reason);
     const hadIncoming = this.#incoming.size > 0;
@@ -152,7 +152,7 @@ export class PeerLink {
     return undefined;
   }
 
-  /** A newer start of the peer: what was opened to the earlier one leads nowhere, even if nobody told us. */
+  /** If the peer has restarted, resets the lanes to its earlier process, which are dead even if they look open. */
   #observeBoot(bootCounter: number, except?: LaneName): void {
     const restarted = this.#bootCounter > 0 && bootCounter > this.#bootCounter;
     this.#bootCounter = Math.max(this.#bootCounter, bootCounter);
@@ -184,7 +184,7 @@ export class PeerLink {
     this.#ports.onMessages(this.#member.nodeId, decoded.messages, decoded.header);
   }
 
-  /** A member speaks for itself only, and only to us. */
+  /** Checks that the messages are from this peer and for this node. */
   #check(header: PeerFrameHeader, messages: readonly Message[]): void {
     if (header.epoch !== this.#ports.epoch) throw new PeerError('REFUSED', `unexpected recovery epoch ${header.epoch}`);
     for (const { type, from, to } of messages) {
@@ -199,7 +199,7 @@ export class PeerLink {
 
   #up(): void {
     if (this.#announced === 'up' || !laneNames.every((lane) => this.#lanes[lane].isOpen)) {
-      // A lane came to life after a loss was told: the next loss is news again.
+      // A lane has reopened since the last reported loss, so the next loss must be reported again.
       if (this.#announced === 'down') this.#announced = 'nothing';
       return;
     }

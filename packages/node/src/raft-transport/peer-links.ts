@@ -1,4 +1,4 @@
-/** The node's channels to all other members: who is dialled, who is let in, and which message takes which lane. */
+/** The Raft transport: dials members, admits their channels, and assigns each message to a lane. */
 
 import type { Logger } from '@holdfast/base';
 import { legacyLimits, limits } from '@holdfast/protocol';
@@ -28,9 +28,9 @@ import {
 } from './peer-handshake.ts';
 import { PeerLink, type PeerLinkPorts } from './peer-link.ts';
 
-/** A lane on which nothing was sent for so long carries an empty frame: clocks, and proof of life. */
+/** A control lane that is idle for this long sends an empty frame, as a keep-alive and to carry clock readings. */
 const keepAliveMs = 1_000;
-/** Peers whose refusal is remembered. */
+/** The limit on peers whose last refusal is remembered. */
 const refusedMax = 256;
 
 interface PeerIdentity extends PeerClaim {
@@ -38,7 +38,7 @@ interface PeerIdentity extends PeerClaim {
   readonly nodeId: NodeId;
   /** Recovery epoch. */
   readonly epoch: number;
-  /** Where this node wants to be dialled; peers that know another address take this one. */
+  /** This node's advertised address. It overrides any other address that peers have for this node. */
   readonly address?: string;
 }
 
@@ -58,49 +58,52 @@ export interface PeerLinksOptions extends Pick<PeerLinkPorts, 'isOld'> {
   readonly random: () => number;
   readonly self: PeerIdentity;
   readonly directory: MemberDirectory;
-  /** Written into every frame: what this node's clocks show, and what it has promised. */
+  /** The header fields of every frame: this node's clock readings and the state that it has acknowledged. */
   readonly facts: () => FrameFacts;
-  /** Whether that node has announced a stall, which a long election timeout lets outlast the limit on silence. */
+  /** Whether that node has announced a stall. With a long election timeout, a stall can outlast the silence limit. */
   readonly isStalled?: (nodeId: NodeId) => boolean;
   readonly log: Logger;
   /**
-   * Asks the known members whether a stranger of our cluster joined after our log ends; resolves once the directory
-   * knows the answer. See `confirmByMembers`.
+   * Asks the known members whether an unknown caller joined after the end of the local log. Resolves once the directory
+   * has the result. See `confirmByMembers`.
    */
   readonly confirm?: (nodeId: NodeId, peerId: string) => Promise<boolean>;
-  /** The last word on a peer that is otherwise let in, both ways: for what the node durably remembers of it. */
+  /** The final check of a peer, on incoming and outgoing channels, against this node's durable record of that peer. */
   readonly admit?: (nodeId: NodeId, peer: PeerClaim, isConnectedElsewhere?: boolean) => PeerRefusal | undefined;
 }
 
 /**
- * Sends Raft messages to members and receives theirs. Each node sends on the channels it opened and receives on those
- * the others opened, on two lanes each, so that bulk never delays a heartbeat.
+ * Sends and receives Raft messages. Each node sends on the channels that it opened, and receives on those that its
+ * peers opened. Each direction has two channels (lanes), so that entries never delay a heartbeat.
  *
- * Guarantees: `onMessages` gets only what a current member, proved by its connection, says in its own name to this
- * node. Queues are bounded; messages may be lost, never altered; per lane and life of a channel they keep their order.
- * All callbacks but those of `send` come from the network's own events.
+ * `onMessages` gets only messages that an authenticated current member sent in its own name to this node. Queues are
+ * bounded. Messages may be lost but are never altered, and keep their order within one channel. Callbacks run from
+ * network events, except those that `send` triggers.
  */
 export class PeerLinks {
   readonly #options: PeerLinksOptions;
   readonly #links = new Map<NodeId, PeerLink>();
   readonly #sentAtMs = new Map<NodeId, number>();
   readonly #servers: readonly RpcServer<PeerHello>[];
-  /** Why each was refused last, by peer id: it comes again every second, and is told once. */
+  /** The last refusal of each peer ID. A refused peer keeps redialing, but is logged only once. */
   readonly #refusals = new Map<string, PeerRefusal>();
   #timer: Timer | undefined;
   #unsubscribe: (() => void) | undefined;
   #aliveAtMs = 0;
   #closed = false;
 
-  /** Messages of one frame; empty for a proof of life. */
+  /** Receives the messages of one frame; none for a keep-alive. */
   onMessages: (from: NodeId, messages: readonly Message[], facts: FrameFacts) => void = () => {};
   /** Both lanes to that peer are open. */
   onLinkUp: (nodeId: NodeId) => void = () => {};
-  /** A channel from or to that peer closed: reported once until one opens or delivers a frame. Milliseconds after its process died. */
+  /**
+   * A channel with that peer closed, as it does milliseconds after the peer's process dies. Not repeated until a
+   * channel opens or delivers a frame.
+   */
   onLinkDown: (nodeId: NodeId) => void = () => {};
   /** Messages to that peer were dropped. Called from within `send`. */
   onUnreachable: (nodeId: NodeId) => void = () => {};
-  /** That member does not let us in; `REMOVED` means that the cluster goes on without us. */
+  /** That member refused this node. `REMOVED` means that this node is no longer a member. */
   onRefused: (nodeId: NodeId, refusal: PeerRefusal) => void = () => {};
 
   constructor(options: PeerLinksOptions) {
@@ -136,10 +139,9 @@ export class PeerLinks {
   }
 
   /**
-   * Sends the messages of one turn: one frame per peer and lane, more only above the frame limit. What cannot be
-   * queued is dropped and told by `onUnreachable`.
-   *
-   * @throws {RangeError} for a message that cannot travel: to a storage thread, or larger than a frame.
+   * Sends one frame per peer and lane, or more above the frame limit. Messages that cannot be queued are dropped and
+   * reported to `onUnreachable`.
+   * @throws {RangeError} for a message that is addressed to a storage thread, or larger than a frame
    */
   send(messages: readonly Message[]): void {
     this.#options.tap?.sent(messages);
@@ -168,7 +170,7 @@ export class PeerLinks {
     let batch: Message[] = [];
     let size = frameHeaderBytes;
     for (const message of messages) {
-      // A peer resets the lane on a relayed request. Its origin sends it to the new leader anyway.
+      // Drop another node's request: the peer would reset the lane, and the origin resends it to the new leader anyway.
       const isRequest = message.type === 'MsgProp' || message.type === 'MsgReadIndex';
       if (isRequest && message.from !== this.#options.self.nodeId) continue;
       const messageSize = encodedMessageBytes(message);
@@ -246,7 +248,7 @@ export class PeerLinks {
     };
   }
 
-  /** A channel came in. Nothing of it counts before its opener has proved to be a member. */
+  /** Handles an incoming channel. No message is read until the dialer is verified as a member. */
   async #welcome(lane: LaneName, hello: PeerHello, stream: RpcStream): Promise<void> {
     const { self, directory } = this.#options;
     const { remote } = stream.channel;
@@ -268,7 +270,7 @@ export class PeerLinks {
     const { self, directory, confirm, admit } = this.#options;
     if (hello.clusterId !== self.clusterId) return 'WRONG_CLUSTER';
     if (hello.epoch !== self.epoch) return 'WRONG_EPOCH';
-    // Whoever was removed may know this node by an earlier id only; nobody else will tell it.
+    // Checked before `to`: a removed node may know only this node's earlier ID, and would never learn of its removal.
     if (directory.isRemoved(hello.from)) return admit?.(hello.from, hello) ?? 'REMOVED';
     if (hello.to !== self.nodeId) return 'WRONG_NODE';
     if (directory.get(hello.from) === undefined) await confirm?.(hello.from, peerId);
@@ -298,7 +300,7 @@ export class PeerLinks {
 
   #keepAlive(): void {
     const nowMs = this.#options.clock.monotonicMs();
-    // A process that stood still itself has not read what the others sent meanwhile: it may not call them silent.
+    // After a pause of this process, the peers' frames are still unread, so their silence proves nothing.
     const stoodStill = nowMs - this.#aliveAtMs > 2 * keepAliveMs;
     this.#aliveAtMs = nowMs;
     for (const [nodeId, link] of this.#links) {
@@ -310,7 +312,7 @@ export class PeerLinks {
   }
 }
 
-/** Which lane each message takes; both keep the order of `messages`. */
+/** Groups messages by peer and lane, in their original order. */
 function groupByPeer(messages: readonly Message[]): Map<NodeId, Record<LaneName, Message[]>> {
   const peers = new Map<NodeId, Record<LaneName, Message[]>>();
   for (const message of messages) {

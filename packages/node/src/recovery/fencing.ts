@@ -8,9 +8,9 @@ import { systemClock } from '../system-clock.ts';
 import { compareEpoch, qualifiedClusterId, superseded } from './epoch.ts';
 
 /**
- * Refuses a recovery while any node of the cluster answers. Even one may belong to a quorum that is not visible from
+ * Refuses a recovery while any node of the cluster responds. Even one may belong to a quorum that is not visible from
  * here, or hold newer data. The survivor's own address counts too: the directory may be a copy.
- * @param members beside those in `record`
+ * @param members further members to probe, besides those in `record`
  * @throws {RequestError} VALIDATION
  */
 export async function refuseUnfenced(record: NodeRecord, members: readonly KnownMember[]): Promise<void> {

@@ -28,7 +28,7 @@ export async function refuseRivalRecovery(
   const origin = qualifiedClusterId({ clusterId, epoch: fromEpoch });
   const protocol = probeProtocol('/holdfast/recovered/2');
   serveProbe({ host, clock }, protocol, origin);
-  // A survivor of release 0.2.0 asks and answers by this ID alone.
+  // A survivor of release 0.2.0 probes only by whether this protocol ID is served.
   const oldProtocol = { ...protocol, id: `/holdfast/recovered/${origin}` };
   host.handle(oldProtocol.id, (channel) => void channel.close());
   // The operator has chosen this survivor by adding members.

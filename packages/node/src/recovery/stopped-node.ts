@@ -36,7 +36,7 @@ interface RecoverOptions extends StoppedNodeOptions {
 }
 
 interface RecoveryOutcome {
-  /** Closed. */
+  /** The survivor's storage is already closed. */
   readonly survivor: Survivor;
   readonly plan: RecoveryPlan;
   readonly isRecovered: boolean;
@@ -52,7 +52,7 @@ export function readStoppedNode<T>(options: StoppedNodeOptions, read: (survivor:
   return withDirectory(options, ({ ports, record }) => withSurvivor(openSurvivor(ports, record), read));
 }
 
-/** Makes a directory that of a cluster with one voter. @throws {RequestError} */
+/** Converts a data directory into a cluster with one voter. @throws {RequestError} */
 export function recoverNode(options: RecoverOptions): Promise<RecoveryOutcome> {
   return withDirectory(options, async (node) => {
     await refuseSeparateVolumes(node.ports.directory);
@@ -61,7 +61,7 @@ export function recoverNode(options: RecoverOptions): Promise<RecoveryOutcome> {
     return withSurvivor(open(node.ports, node.record, { until: options.until }), async (survivor) => {
       const plan = planRecovery(survivor, { wallMs: systemClock.wallMs(), dropSessions: options.dropSessions });
       if (!(await options.confirm(survivor, plan))) return { survivor, plan, isRecovered: false };
-      // Time has passed, and the log may name more members.
+      // Check again: time has passed, and the log may name more members.
       await refuseUnfenced(node.record, plan.retired);
       await recover(node.ports, survivor, plan);
       return { survivor, plan, isRecovered: true };
@@ -101,7 +101,7 @@ async function withSurvivor<T>(opening: Promise<Survivor>, use: (survivor: Survi
   return use(survivor).finally(() => survivor.close());
 }
 
-/** The hints of damage are written for a node that is running, and can fetch the state from another member. */
+/** Replaces the hint of a CORRUPT error, which assumes a running node that can fetch the state from another member. */
 function withOfflineHint(error: Error, path: string): Error {
   if (!(error instanceof RequestError) || error.failure.code !== 'CORRUPT') return error;
   const hint = `nothing was deleted. Use another node if one has the data; otherwise see what can be rescued with holdfast recover --data ${path} --salvage --dry-run`;

@@ -69,7 +69,7 @@ export class Failover implements FailoverSink {
       sinceMs: target.sinceMs,
       sender: target.sender,
       reply: (_number, operation, answer) => target.reply(number, operation, answer),
-      // A peer also answers OVERLOADED when it has no room for the reply to a write that it has applied.
+      // A peer also returns OVERLOADED when it cannot queue the reply to a write that it has applied.
       fail: (_number, failure) => target.fail(number, isSent && failure.code === 'OVERLOADED' ? unknown : failure),
     };
     remote.submitWrite(identity, operationCode, body, timeoutMs, forwarded, number);

@@ -36,7 +36,7 @@ export const forwardingProtocol: Endpoint = {
   dialTimeoutMs: 500,
   frameBytesMax: limits.frameBytesMax,
 };
-/** In each direction. A small memory budget lowers it. */
+/** The queue limit in each direction. A small memory budget lowers it. */
 export const forwardedBytesMax = 64 * 1_048_576;
 export const congested: Failure = { code: 'OVERLOADED', problem: 'too many requests are being forwarded to a peer' };
 
@@ -48,9 +48,9 @@ export interface ForwardedRequest {
   readonly timeoutMs: number;
   /** The log time at which the timeout of a write began. */
   readonly sinceLogTimeMs?: number | null | undefined;
-  /** Of a query's filter. */
+  /** The token scope that restricts a query's filter. */
   readonly scope?: Scope | null | undefined;
-  /** For how long from then the write may enter the log. */
+  /** How long after `sinceLogTimeMs` the write may still enter the log. */
   readonly validMs?: number | null | undefined;
 }
 
@@ -125,13 +125,13 @@ export function submitRequest(
   }
 }
 
-/** Afterward, only the node that forwarded the write knows whether its client still waits. */
+/** After `untilMs`, only the node that forwarded the write knows whether its client still waits. */
 function validUntil(untilMs: number): WriteSender {
   return { validity: (nowMs) => (nowMs < untilMs ? untilMs : 'never') };
 }
 
 export function encodeReply(number: number, operation: Operation, answer: object): Uint8Array {
-  // The encoded answer of an execution omits a long output.
+  // The encoded result of a Redis execution omits a long output, so the output is sent separately.
   const output = 'output' in answer && answer.output instanceof Uint8Array ? answer.output : null;
   const body = encodeAnswer(operation, answer as Answers[Operation]);
   // A node of 0.6.0 discards the reply to a query with a scope unless `isScoped` is set.

@@ -35,7 +35,7 @@ export interface ForwardingPorts {
   readonly queueScale?: number | undefined;
 }
 
-/** Keeps a connection for forwarded requests to one peer, and serves those of other members. */
+/** Keeps a connection to one peer for forwarding requests, and serves the requests that other members forward. */
 export class Forwarding {
   readonly #ports: ForwardingPorts;
   readonly #channels = new Set<Channel>();

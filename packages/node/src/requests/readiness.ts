@@ -3,18 +3,18 @@ import { answerTo, describe, type Failure, type RequestError, type Verdict } fro
 import type { Health } from '@holdfast/redis';
 import type { Clock, Replica } from '@holdfast/replica';
 
-/** Load balancers ask every second or so: a write that takes longer would not be called served. */
+/** A probe's timeout, and how long its result is reused. Load balancers poll about once a second. */
 const LOOK_MS = 1_000;
 /** An application's request may span several commands, as from taking a session's lock to releasing it. */
 const DRAIN_GRACE_MS = 5_000;
 
 export interface ReadinessPorts {
   readonly clock: Clock;
-  /** Why this node serves nobody now; undefined when it does. */
+  /** Why this node refuses requests; undefined if it accepts them. */
   readonly notReady: () => Failure | undefined;
-  /** Why sessions are not stored now, though they may be read. */
+  /** Why stores are refused now, although reads may work. */
   readonly storeRefusal: () => Failure | undefined;
-  /** Resolves when an entry of this node is committed, and applied here. */
+  /** Resolves when an entry that this node proposed is committed and applied locally. */
   readonly commit: (timeoutMs: number) => Promise<void>;
   /** Resolves when this node has answered a linearizable read. */
   readonly read: (timeoutMs: number) => Promise<void>;
@@ -44,7 +44,7 @@ export class Readiness {
     this.#ports = ports;
   }
 
-  /** Null: it is not drained. */
+  /** Null unless the node is drained. */
   get drainedUntilMs(): number | null {
     const untilMs = this.#drainedUntilMs;
     return untilMs !== null && this.#ports.clock.wallMs() < untilMs ? untilMs : null;
@@ -55,7 +55,7 @@ export class Readiness {
     return this.health === 'draining' ? Math.max(0, this.#graceUntilMs - this.#ports.clock.monotonicMs()) : undefined;
   }
 
-  /** This node is about to be stopped. It comes back by itself if it is not. @param forMs 0: at once */
+  /** Takes this node out of load balancing before a shutdown. The drain expires after `forMs`; 0 ends it now. */
   drain(forMs: number): void {
     if (this.drainedUntilMs === null) this.#graceUntilMs = this.#ports.clock.monotonicMs() + DRAIN_GRACE_MS;
     this.#drainedUntilMs = forMs === 0 ? null : this.#ports.clock.wallMs() + forMs;
@@ -69,15 +69,15 @@ export class Readiness {
     return this.drainedUntilMs !== null && hasOthers() ? 'draining' : 'ready';
   }
 
-  /** One line why not; undefined when it is ready. Whoever asks within a second shares one probe. */
+  /** Why the node is not ready, or undefined. Callers within one second share a probe. */
   async problem(probe: Probe = 'write', mustVote = false): Promise<string | undefined> {
     const { clock, notReady, storeRefusal, isVoter, hasOthers, verdict } = this.#ports;
     const failure = notReady() ?? (probe === 'write' ? storeRefusal() : undefined);
     if (failure !== undefined) return describe(failure);
     if (mustVote && !isVoter()) return 'this node is not a voter';
-    // Where all are drained nobody would be left.
+    // A drain is ignored if no other node could take the requests.
     if (this.drainedUntilMs !== null && hasOthers()) return 'this node is drained in preparation for shutdown';
-    // Seen as soon as links break. An election, though, is over within a second.
+    // A lost quorum shows as soon as connections break. An election ends within a second, so the probe waits for it.
     const { title, findings } = verdict();
     if (findings[0]?.code === 'no-majority') return title;
     const nowMs = clock.monotonicMs();

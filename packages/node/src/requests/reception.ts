@@ -23,7 +23,7 @@ import type { ConsistencyCheck } from '../membership/consistency-check.ts';
 import type { ClusterSlowLog } from '../status/cluster-slow-log.ts';
 import type { ClusterView } from '../status/cluster-view.ts';
 
-/** Of the cluster's own commands that an answer may take. */
+/** The timeout of the internal log commands that a cluster query may need. */
 const COMMAND_TIMEOUT_MS = 5_000;
 const onlyForClients: Failure = { code: 'NOT_SUPPORTED', problem: 'this operation needs a native connection' };
 
@@ -35,11 +35,11 @@ export interface ReceptionPorts {
   readonly overview: () => Overview;
   readonly slowLog: ClusterSlowLog;
   readonly reportBackup: (report: BackupReportQuery) => void;
-  /** Why this node serves nobody now; undefined when it does. */
+  /** Why this node refuses requests; undefined if it accepts them. */
   readonly notReady: () => Failure | undefined;
 }
 
-/** Takes in all requests of clients: answers those about the cluster, and passes the others on to the replica. */
+/** Routes client requests on this node: serves queries about the cluster, and passes the rest to the replica. */
 export class Reception implements RequestSink {
   readonly #ports: ReceptionPorts;
 
@@ -108,6 +108,6 @@ export class Reception implements RequestSink {
 
 function failureOf(error: unknown): Failure {
   if (!(error instanceof RequestError)) return { code: 'INTERNAL', problem: problemOf(error) };
-  // Whoever asked has written nothing that it could not know the outcome of.
+  // The caller sent a query, so it has no write whose outcome could be unknown.
   return error.code === 'OUTCOME_UNKNOWN' ? { code: 'TIMEOUT', timeoutMs: COMMAND_TIMEOUT_MS } : error.failure;
 }

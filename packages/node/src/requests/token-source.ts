@@ -13,9 +13,9 @@ import type { Failover } from './failover.ts';
 
 const lagging: Failure = { code: 'NOT_READY', problem: 'this node lags too far behind the leader to verify tokens' };
 
-/** The token table of a member's replica, confirmed by a linearizable read. A peer answers that while the replica lags. */
+/** The replica's token table, confirmed by a linearizable read. A peer serves that read while the replica lags. */
 export function tokenSourceOf({ replica }: MemberContext, failover: Failover): TokenSource {
-  /** What the latest confirmation listed, and what the replica had before it. */
+  /** The token IDs that the latest confirmation listed, and those that the replica had before it. */
   let confirmed: { readonly number: number; readonly valid: Set<string>; readonly before: Set<string> } | undefined;
   let started = 0;
   const localIds = (): Set<string> => new Set(replica.machine.tokens.list().map(idOf));
@@ -23,7 +23,7 @@ export function tokenSourceOf({ replica }: MemberContext, failover: Failover): T
     find(name) {
       const token = replica.machine.tokens.get(name);
       if (token === undefined || confirmed === undefined || confirmed.valid.has(idOf(token))) return token;
-      // It is new or revoked, which takes another confirmation to tell. A monitor token must work without one.
+      // The token is new or revoked; only another confirmation can tell. A new monitor token must work without one.
       return token.role === 'monitor' && !confirmed.before.has(idOf(token)) ? token : undefined;
     },
     nowMs: () => replica.clusterClock.nowMs(),
@@ -48,7 +48,7 @@ async function listIds(sink: RequestSink): Promise<Set<string>> {
   return new Set(items.map(idOf));
 }
 
-/** A name can be used again. */
+/** Includes the creation time, because a token's name can be reused. */
 function idOf({ name, createdAt }: TokenInfo): string {
   return `${name} ${createdAt}`;
 }

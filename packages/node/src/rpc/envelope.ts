@@ -4,7 +4,7 @@ import { added, bytes, mapped, members, message, type Part, shortText, variants 
 
 /** Refuses a join under the key of a connected member. Retryable: the connection may be from an earlier process. */
 export class KeyInUseError extends RequestError {
-  /** Of that member. */
+  /** The address of the connected member. */
   readonly address: string;
 
   constructor(address: string) {

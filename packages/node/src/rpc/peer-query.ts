@@ -18,7 +18,7 @@ type Query<K extends QueryKind = QueryKind> = { readonly kind: K } & RequestOf<K
 type Handler<K extends QueryKind> = (request: RequestOf<K>, from: NodeId) => Promise<ResponseOf<K>> | ResponseOf<K>;
 
 interface QueryFrame {
-  /** As `qualifiedClusterId`. */
+  /** In the format of `qualifiedClusterId`. */
   readonly clusterId: string;
   readonly query: { readonly kind: QueryKind };
 }
@@ -117,8 +117,8 @@ export class PeerQueries {
   }
 
   /**
-   * As `ask`, but on a new connection, which closes afterwards. The timeout begins again after the handshake, because a
-   * distant peer needs most of it for those round trips.
+   * Like `query`, but on a new connection, which closes afterwards. The timeout restarts after the handshake, whose
+   * round trips to a distant peer take most of it.
    */
   async askSeparately<K extends QueryKind>(nodeId: NodeId, query: Query<K>): Promise<ResponseOf<K>> {
     return this.#call(this.#member(nodeId), query, true);
@@ -170,9 +170,8 @@ export class PeerQueries {
 }
 
 /**
- * For `PeerLinks`: asks all known members whether a stranger joined after our log ends. One that confirms it with a
- * configuration not older than ours is believed: members vouch for members, and the directory forgets the
- * word as soon as our own log knows better.
+ * Asks all known members whether an unknown caller joined after the end of the local log. One confirmation suffices,
+ * unless its configuration is older than ours. The caller is then a provisional member until the local log catches up.
  */
 export function confirmByMembers(
   queries: PeerQueries,

@@ -4,7 +4,7 @@ import type { Message } from './schema.ts';
 export interface Method<Request, Response> {
   readonly request: Message<Request>;
   readonly response: Message<Response>;
-  /** For the response. */
+  /** How long to wait for the response. */
   readonly timeoutMs: number;
 }
 

@@ -17,7 +17,7 @@ function query<Q, R>(timeoutMs: number, request: Part<Q>, response: Part<R>): Qu
   return { request, response, timeoutMs };
 }
 
-/** The node that Sentinels name. */
+/** The node that Sentinels report as the master. */
 export interface MasterChoice {
   /** Grows with every replacement. */
   readonly epoch: number;
@@ -32,7 +32,7 @@ export interface SentinelReport {
   /** The nodes that the sender hears from and that are in service. */
   readonly inService?: readonly NodeId[] | undefined;
   readonly master?: MasterChoice | undefined;
-  /** By which clients know the master. */
+  /** The names by which clients know the master. */
   readonly names?: readonly string[] | undefined;
 }
 
@@ -102,7 +102,10 @@ export const queries = {
   'redis-port': query(1_000, empty, otherPort),
   /** Exchanges Redis and Sentinel addresses, and the choice of the master. */
   'redis-endpoints': query(1_000, sentinelReport, sentinelReport),
-  /** Messages for the peer's Redis subscribers. None: the sender stops, and has forwarded all. */
+  /**
+   * Messages for the peer's Redis subscribers. An empty list means that the sender is stopping and has forwarded
+   * everything.
+   */
   'publish-numbered': query(3_000, members({ messages: each(numbered) }), empty),
   /** The peer responds when it has forwarded the messages that it has accepted so far. */
   'flush-messages': query(2_000, empty, empty),

@@ -3,7 +3,7 @@ import type { Channel } from '@holdfast/transport';
 import type { Method } from './protocol.ts';
 import type { Message } from './schema.ts';
 
-/** Received bytes kept before the far end is held back. */
+/** The channel is paused when this many received bytes are unread. */
 const receivedBytesMax = 1_048_576;
 
 interface Waiting {
@@ -98,7 +98,7 @@ export class RpcStream {
 
   /**
    * Resolves when at most `queuedBytes` wait to be sent.
-   * @throws {PeerError} STALLED when nothing left for `stallMs`, CLOSED
+   * @throws {PeerError} STALLED if the queue does not shrink for `stallMs`; CLOSED
    */
   drained(queuedBytes: number, stallMs: number): Promise<void> {
     if (this.#end !== undefined) return Promise.reject(this.#end);
@@ -136,7 +136,7 @@ export class RpcStream {
     });
   }
 
-  /** Sends what is queued, then closes. What waits is told CLOSED. */
+  /** Sends the queued frames, then closes. Pending calls reject with CLOSED. */
   async close(): Promise<void> {
     if (this.#end !== undefined) return;
     await this.channel.close();

@@ -2,7 +2,7 @@ import { Threshold } from '@holdfast/base';
 
 const handOversMax = new Threshold('node.slowHandOversMax', 3, [3, 3]);
 const WINDOW_MS = 300_000;
-/** Outlasts a transfer that fails. */
+/** The minimum interval between hand-overs. It outlasts a failed leadership transfer. */
 const PAUSE_MS = 2_500;
 
 /**
@@ -10,7 +10,7 @@ const PAUSE_MS = 2_500;
  * during each attempt. Members exchange the times with their pings, so the limit outlives the restart of one.
  */
 export class HandOverLimit {
-  /** In cluster time, newest first. */
+  /** The latest hand-overs, in cluster time, newest first. */
   timesMs: readonly number[] = [];
 
   merge(timesMs: readonly number[]): void {

@@ -60,7 +60,7 @@ export class LatencyMonitor {
       pinger.send();
       intervalMs = Math.min(intervalMs, pinger.report?.intervalMs ?? intervalMs);
     }
-    // A node sends no more pings in a larger cluster, where they would add to the delays that they measure.
+    // Keeps a node's total ping rate from growing with the cluster, since pings add to the delays that they measure.
     intervalMs = Math.min(INTERVALS_MS.idle, intervalMs * Math.max(1, this.pingers.size / 2));
     // A fixed interval could keep step with the period of a CPU quota.
     const waitMs = Math.round(intervalMs * (0.5 + random()));
@@ -81,7 +81,7 @@ export class LatencyMonitor {
     this.#followPeers();
     for (const waits of [this.#syncs, this.#lag, this.#busyLag, ...this.pingers.values()]) waits.endSecond();
     // Reports are a second old. When all disks slow down or recover together, no node may find itself the only slow
-    // one, so it judges its own disk by the lower figure, and reports the higher.
+    // one, so it judges its own disk by the lower value, and reports the higher.
     const { isFresh, medianMs, latestMs } = this.#syncs;
     const diskMs = isFresh ? Math.min(medianMs, latestMs) : 0;
     onMeasured({ diskMs, lagMs: this.#lag.meanMs, busyLagMs: this.#busyLag.meanMs });

@@ -11,7 +11,7 @@ import type { RpcStream } from '../rpc/stream.ts';
 import { RecentWaits } from './recent-waits.ts';
 
 const SILENCE_MS = 4_000;
-/** A delay that every ping has had for this long is distance. */
+/** The shortest round trip in this window is the baseline, which is attributed to distance and not to slowness. */
 const DISTANCE_SECONDS = 60;
 /** The round trip to a distant member varies more. */
 const JITTER_FACTOR = 1.5;
@@ -19,7 +19,7 @@ const JITTER_FACTOR = 1.5;
 export interface PingReport {
   /** The sender's fsync latency. */
   readonly diskMs: number;
-  /** How long the sender's pings take beyond the distance. */
+  /** How much the sender's pings to each peer exceed the baseline round trip. */
   readonly delays: readonly { readonly nodeId: NodeId; readonly delayMs: number }[];
   readonly canLead: boolean;
   /** How often the sender wants all members to ping. */
@@ -85,7 +85,7 @@ export class Pinger {
     this.#nodeId = nodeId;
   }
 
-  /** The shortest of the last minute; infinite without any. */
+  /** The shortest round trip of the last minute; infinite without samples. */
   get roundTripMs(): number {
     return Math.min(...this.#shortestMs);
   }
@@ -96,7 +96,7 @@ export class Pinger {
     this.#stream.send(ping, {});
   }
 
-  /** Also opens the stream if there is none. */
+  /** Call it every second. It advances the windows, and opens the stream if there is none. */
   endSecond(): void {
     this.delays.endSecond();
     this.#shortestMs = [Number.POSITIVE_INFINITY, ...this.#shortestMs].slice(0, DISTANCE_SECONDS);

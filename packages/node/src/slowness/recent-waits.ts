@@ -1,4 +1,4 @@
-/** The median of five ignores a stall that touches only two of them. */
+/** The median of five seconds ignores a stall that affects only two of them. */
 const WINDOW_SECONDS = 5;
 
 /**

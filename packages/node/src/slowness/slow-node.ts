@@ -25,9 +25,9 @@ export interface SlowNodePorts extends Omit<LatencyMonitorPorts, 'leadership' | 
   /** False: a slow node is only reported. */
   readonly isAvoided: boolean;
   readonly isServing: () => boolean;
-  /** It serves, and is not drained. */
+  /** Whether this node serves requests and is not drained. */
   readonly isReady: () => boolean;
-  /** Called every second, without a cause while clients may stay. */
+  /** Called every second. The cause is undefined while clients may stay. */
   readonly adviseClients: (cause: SlowCause | undefined) => void;
 }
 
@@ -65,7 +65,7 @@ export class SlowNode {
     this.#monitor.close();
   }
 
-  /** The shortest of the last minute; infinite if it is not known. */
+  /** The shortest round trip of the last minute; infinite if unknown. */
   readonly roundTripMs = (nodeId: NodeId): number =>
     this.#monitor.pingers.get(nodeId)?.roundTripMs ?? Number.POSITIVE_INFINITY;
 

@@ -17,17 +17,20 @@ const BUSY_FACTOR = 4;
 export interface OwnWaits {
   readonly nodeId: NodeId;
   readonly diskMs: number;
-  /** How late its timers are. */
+  /** How late this node's timers fire. */
   readonly lagMs: number;
-  /** The part of that which its own work causes. The work would follow the leadership and the clients, so it is excused. */
+  /**
+   * The part of `lagMs` caused by the node's own work. It is excused, since the work would move with leadership and
+   * clients.
+   */
   readonly busyLagMs: number;
-  /** Then half of the limit suffices, so that the verdict does not flicker. */
+  /** A node that was slow stays slow down to half of the limit, so that the verdict does not flicker. */
   readonly wasSlow: boolean;
 }
 
 export interface Slowness {
   readonly cause: SlowCause;
-  /** How long `faster` wait for this node on average. */
+  /** How long the voters in `faster` wait for this node on average. */
   readonly waitMs: number;
   readonly faster: readonly NodeId[];
 }

@@ -1,13 +1,13 @@
 import type { Clock } from '@holdfast/replica';
 
-/** What was not used is kept for so long: short pauses are made good, long ones are not. */
+/** Unused allowance accumulates for at most this long, so only short pauses are made up. */
 const BURST_MS = 250;
 
-/** Holds work back to a number of bytes a second, over all who share it. */
+/** Limits the combined bytes per second of all its callers. */
 export class BytePace {
   readonly #clock: Clock;
   readonly #bytesPerMs: number;
-  /** Until then all bytes that were spent so far are paid for. */
+  /** The time at which the rate limit covers all bytes sent so far. */
   #paidUntilMs: number;
 
   /** @param bytesPerSecond 0 for no limit */
@@ -17,7 +17,7 @@ export class BytePace {
     this.#paidUntilMs = clock.monotonicMs();
   }
 
-  /** Resolves when `sizeBytes` more may go. */
+  /** Resolves when another `sizeBytes` may be sent. */
   async spend(sizeBytes: number): Promise<void> {
     if (this.#bytesPerMs === 0) return;
     const nowMs = this.#clock.monotonicMs();

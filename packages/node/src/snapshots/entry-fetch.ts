@@ -1,4 +1,4 @@
-/** Entries that this node's log no longer reaches back to, from another member. */
+/** Fetches entries that were compacted out of this node's log from another member. */
 import { RequestError } from '@holdfast/protocol';
 import { gap } from '@holdfast/replica';
 import type { LogEntry } from '@holdfast/sessions';

@@ -16,15 +16,15 @@ interface LostStatePorts {
   readonly host: Host;
   readonly clock: Clock;
   readonly log: Logger;
-  /** Given for this start: a member may be there. */
+  /** The `--join` addresses, which may lead to members. */
   readonly join: readonly string[];
   readonly signal?: AbortSignal | undefined;
 }
 
 /**
- * Has `take` take over the state of any other member. They may be starting too, not be far enough, or find that their
- * own state is damaged: they are asked in turn, until one gives all of it.
- * @throws {StorageError} what `take` could not write @throws what else went wrong last
+ * Fetches a snapshot from any other member and passes it to `take`. Members may be starting, lagging or damaged
+ * themselves, so they are tried in turn until one sends a complete snapshot.
+ * @throws {StorageError} if `take` cannot write; otherwise the last attempt's error
  */
 export async function fetchLostState(
   ports: LostStatePorts,
@@ -52,7 +52,7 @@ export async function fetchLostState(
   }
 }
 
-/** The same members, where they are now, as far as they answer anywhere. */
+/** Probes all known addresses, and returns the members with their addresses updated. */
 async function found(
   members: readonly KnownMember[],
   { host, clock, join }: LostStatePorts,

@@ -9,7 +9,7 @@ interface Reached {
   readonly random: () => number;
 }
 
-/** Members to ask for their state or their log: those that can be reached, by lot, and the leader last. */
+/** The members to fetch a snapshot or entries from: connected members from a random start, then the leader. */
 export function membersToAsk({ directory, selfNodeId, isLinkUp, random }: Reached, lead: NodeId): readonly Member[] {
   const others = directory.members().filter(({ nodeId }) => nodeId !== selfNodeId && nodeId !== lead);
   const reachable = others.filter(({ nodeId }) => isLinkUp(nodeId));

@@ -18,12 +18,12 @@ import {
   snapshotReceived,
 } from './snapshot-frames.ts';
 
-/** No chunk for this long: the stream is given up, and taken up again. */
+/** After this long without a chunk, the transfer resumes on a new stream. */
 const STALL_MS = 10_000;
-/** A broken stream is taken up again for so long, at these intervals. */
+/** How long, and at what interval, to try to resume after a stream breaks. */
 const RESUME_MS = 20_000;
 const RESUME_AGAIN_MS = 500;
-/** The server keeps what was not acknowledged. */
+/** The server retains chunks until they are acknowledged. */
 const CHUNKS_PER_ACKNOWLEDGEMENT = 4;
 
 export interface SnapshotDownloadOptions {
@@ -34,8 +34,8 @@ export interface SnapshotDownloadOptions {
 }
 
 /**
- * Finds the first of `sources` that serves the state wanted, and begins to take it over.
- * @throws {PeerError} what the last one said; CLOSED when there is nobody to ask
+ * Starts a download from the first of `sources` that offers the wanted snapshot.
+ * @throws {PeerError} the last source's error; CLOSED if there are no sources
  */
 export async function fetchSnapshot(
   options: SnapshotDownloadOptions,
@@ -61,7 +61,7 @@ export async function fetchSnapshot(
   throw refusal;
 }
 
-/** One state on its way in. Its chunks go over as many streams as it takes: a broken one is taken up where it broke. */
+/** One incoming snapshot. If its stream breaks, the download resumes at the same chunk on a new stream. */
 class SnapshotDownload {
   readonly #options: SnapshotDownloadOptions;
   readonly #source: Member;
@@ -80,14 +80,14 @@ class SnapshotDownload {
     this.#signal = signal;
   }
 
-  /** @throws {PeerError | RequestError | TransportError} when that member does not serve it */
+  /** @throws {PeerError | RequestError | TransportError} if the source does not offer the snapshot */
   async begin(): Promise<SnapshotMeta> {
     const { transferId, meta } = await this.#open();
     this.#transferId = transferId;
     return meta;
   }
 
-  /** Ends when all chunks have come, checked. @throws {PeerError} when no more of them can be had */
+  /** Ends once all chunks have arrived and the checksum matches. @throws {PeerError} if the transfer cannot continue */
   async *chunks(): AsyncGenerator<Uint8Array> {
     try {
       for (;;) {
@@ -139,7 +139,7 @@ class SnapshotDownload {
     void stream.close();
   }
 
-  /** Only the way is tried again; what the source itself refuses is final. */
+  /** Retries only network failures. A refusal by the source is final. */
   async #resume(broken: PeerError): Promise<void> {
     const { clock, log } = this.#options;
     const untilMs = clock.monotonicMs() + RESUME_MS;
@@ -174,7 +174,7 @@ class SnapshotDownload {
   }
 }
 
-/** A way that broke is CLOSED, whoever says so. */
+/** Any other error counts as a broken connection: CLOSED. */
 function asPeerError(error: unknown): PeerError {
   if (error instanceof PeerError) return error;
   return new PeerError('CLOSED', problemOf(error), { cause: error });

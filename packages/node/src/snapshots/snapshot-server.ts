@@ -10,9 +10,9 @@ import { BytePace } from './byte-pace.ts';
 import { type SnapshotRequest, snapshotOffer, snapshotProtocol } from './snapshot-frames.ts';
 import { SnapshotUpload } from './snapshot-upload.ts';
 
-/** Each holds a frozen view of the engine, which costs disk space while it lasts. */
+/** Each upload holds a frozen view of the engine, which costs disk space while it lasts. */
 const UPLOADS_MAX = 2;
-/** A transfer whose stream broke can be taken up again for so long. */
+/** How long a transfer can be resumed after its stream breaks. */
 const LINGER_MS = 30_000;
 
 export interface SnapshotServerOptions {
@@ -22,21 +22,21 @@ export interface SnapshotServerOptions {
   readonly random: () => number;
   readonly self: { readonly clusterId: string; readonly nodeId: NodeId; readonly epoch: number };
   readonly directory: MemberDirectory;
-  /** The state here, with every entry up to `indexMin`. */
+  /** Takes a snapshot of the local state that includes every entry up to `indexMin`. */
   readonly serve: (indexMin: LogIndex) => Promise<ServedState>;
   /** Bytes a second over all transfers; 0 for no limit. */
   readonly bytesPerSecond: number;
   readonly log: Logger;
 }
 
-/** Serves the state of this node to members that lack it, whether it leads or not. */
+/** Serves snapshots to other members, whether this node leads or not. */
 export class SnapshotServer {
   readonly #options: SnapshotServerOptions;
   readonly #server: RpcServer<SnapshotRequest, 'members'>;
   readonly #pace: BytePace;
   readonly #uploads = new Map<number, SnapshotUpload>();
   readonly #lingering = new Map<number, Timer>();
-  /** Asked for, and not yet read from the state machine. */
+  /** The number of requested snapshots that the state machine has not provided yet. */
   #preparing = 0;
   #isClosed = false;
 
@@ -98,7 +98,7 @@ export class SnapshotServer {
 
   async #begin(to: NodeId, indexMin: LogIndex): Promise<SnapshotUpload> {
     const { serve, random, self } = this.#options;
-    // Whoever asks anew has given up what it was sent before.
+    // A member that starts a new transfer has abandoned its previous one.
     for (const upload of this.#uploads.values()) if (upload.to === to) await this.#end(upload);
     if (this.#uploads.size + this.#preparing >= UPLOADS_MAX) {
       throw new PeerError('BUSY', `the limit of ${UPLOADS_MAX} concurrent snapshot transfers has been reached`);

@@ -7,14 +7,14 @@ import { chunkHead, snapshotFooter, snapshotFrames, snapshotReceived } from './s
 
 /** Bytes of chunks that may wait in the stream. */
 const QUEUED_BYTES_MAX = 1_048_576;
-/** Chunks sent and not yet acknowledged: kept, since they are sent again when the stream breaks. */
+/** The limit on unacknowledged chunks, which are retained to be resent if the stream breaks. */
 const WINDOW_CHUNKS = 16;
-/** The asker makes no progress for this long: the stream is given up. */
+/** The stream is abandoned if the receiver makes no progress for this long. */
 const STALL_MS = 30_000;
 
 /**
- * One state on its way out, over as many streams as it takes: what was read from the frozen view is kept until the
- * asker has it, so that a new stream goes on where the old one broke.
+ * One outgoing snapshot. Chunks read from the engine's frozen view are retained until the receiver acknowledges them,
+ * so that a new stream can resume where the old one broke.
  */
 export class SnapshotUpload {
   readonly id: number;
@@ -38,14 +38,14 @@ export class SnapshotUpload {
     this.#chunks = state.chunks[Symbol.asyncIterator]();
   }
 
-  /** No stream carries it: it may be asked for again, or never. */
+  /** Whether the upload has no stream. The receiver may or may not resume it. */
   get isIdle(): boolean {
     return this.#stream === undefined;
   }
 
   /**
-   * Sends what comes after the first `from` chunks. Resolves when the asker has all. A stream that ran before is over.
-   * @throws {PeerError} REFUSED when `from` is no place to go on at, STALLED, CLOSED
+   * Aborts any earlier stream, and sends the chunks after the first `from`. Resolves when the receiver has them all.
+   * @throws {PeerError} REFUSED if `from` is outside the retained window; STALLED; CLOSED
    */
   sendOn(stream: RpcStream, from: number, pace: BytePace): Promise<void> {
     this.#stream?.abort(new PeerError('CLOSED', 'the snapshot transfer moved to another stream'));
@@ -59,7 +59,7 @@ export class SnapshotUpload {
     return streaming;
   }
 
-  /** Lets go of the view; nothing can be sent any more. */
+  /** Releases the frozen view. Nothing can be sent afterwards. */
   async release(): Promise<void> {
     if (this.#isReleased) return;
     this.#isReleased = true;

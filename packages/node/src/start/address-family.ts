@@ -3,8 +3,8 @@ import type { NodeConfig } from '../config.ts';
 
 /**
  * Warns of each listener on `0.0.0.0`, which accepts only IPv4, if others will connect over IPv6.
- * @param address the one that the node advertises
- * @param families those in which this machine has a routable address
+ * @param address the node's advertised address
+ * @param families the IP versions in which this machine has a routable address
  */
 export function warnOfFamily(config: NodeConfig, listen: string, address: string, families: readonly number[]): void {
   const isIPv6Only = families.includes(6) && !families.includes(4);

@@ -13,7 +13,7 @@ export interface StartContext {
   readonly directory: DataDirectory;
   readonly copyGuard: CopyGuard;
   readonly host: Host;
-  /** Where others reach this node. */
+  /** The node's advertised address. */
   readonly address: string;
   readonly door: ClientDoor;
   readonly chosen: NameAndAddress;

@@ -1,4 +1,4 @@
-/** What a member is made of: from settings, and from what the disk holds. */
+/** Assembles a member from the settings and the opened storage. */
 import type { DiskSpaceOptions, StorageBootPorts, Stored } from '@holdfast/replica';
 import { Ballast, ballastSizeBytes, logSegmentSizeBytes, type NodeRecord, readKeyFile } from '@holdfast/storage';
 import { defaults, type NodeConfig } from '../config.ts';
@@ -72,7 +72,10 @@ export function createMember(
   });
 }
 
-/** A lone founder has no earlier release to roll back to, and must leave the first version. Several start at their common one. */
+/**
+ * A node that bootstraps alone ignores `holdUpgrade`: it has no release to roll back to, and must leave the first state
+ * machine version. Nodes that bootstrap together start at their common version.
+ */
 function isLoneBootstrap({ bootCounter, configurationIndex }: NodeRecord): boolean {
   return bootCounter === 1 && configurationIndex === 0;
 }

@@ -6,10 +6,10 @@ import { StorageError } from '@holdfast/storage';
 import { EmbeddedClients } from '../clients/embedded-client.ts';
 import type { NodeLife, ServingNode } from '../running-node.ts';
 
-/** A disk that damages the engine more often than this in the span is not to be trusted with it. */
+/** If the engine needs more repairs than this within the span, the disk is unreliable and the node fails. */
 const REPAIRS_MAX = 3;
 const REPAIRS_SPAN_MS = 600_000;
-/** How often a node whose disk is full looks whether it can start again. */
+/** How often a node with a full disk tries to restart. */
 const ROOM_RETRY_MS = 2_000;
 
 /** Gives up when the signal aborts. */
@@ -18,16 +18,16 @@ type Start = (signal: AbortSignal | undefined) => Promise<NodeLife>;
 interface RepairOptions {
   readonly clock: Clock;
   readonly log: Logger;
-  /** Gives up the first start. */
+  /** Aborts the first start. */
   readonly signal?: AbortSignal | undefined;
 }
 
 /**
- * A node that stops when its engine is damaged, and starts again by itself: a start builds the engine anew, from
- * snapshot and log or by the state of another member. When its engine ran out of room it starts again, too, as soon as
- * it can: what the engine lacks is in the log. The log, and so its votes and what it acknowledged, are not touched. Any
- * other failure ends it.
- * @throws what the first start throws, unless it is damage
+ * Starts a node that restarts in-process when its storage engine fails. A damaged engine is rebuilt from the snapshot
+ * and log, or from another member's snapshot. If the engine ran out of disk space, the node restarts once there is
+ * space, and replays the missing changes from the log. The log is untouched, so votes and acknowledgements survive. Any
+ * other failure is fatal.
+ * @throws the first start's error, unless it is repairable engine damage
  */
 export async function startRepairing(start: Start, options: RepairOptions): Promise<ServingNode> {
   const repairs = new EngineRepairs(start, options);
@@ -80,7 +80,6 @@ export async function startRepairing(start: Start, options: RepairOptions): Prom
   };
 }
 
-/** Starts a node, and starts it again. */
 class EngineRepairs {
   readonly #start: Start;
   readonly #clock: Clock;
@@ -104,7 +103,7 @@ class EngineRepairs {
     }
   }
 
-  /** After a failure with which another life begins. While there is no room it waits. */
+  /** Restarts after a recoverable failure. Waits while the disk is full. */
   async startAgain(failure: Error, signal: AbortSignal): Promise<NodeLife> {
     for (let why: unknown = failure; ; ) {
       if (isFull(why)) await pause(this.#clock, ROOM_RETRY_MS, signal);
@@ -117,7 +116,7 @@ class EngineRepairs {
     }
   }
 
-  /** Whether this failure is one that another start can get over, and may be tried. */
+  /** Whether a restart can fix this failure and is within the limit. If so, logs the restart. */
   begins(failure: Error): boolean {
     if (isFull(failure)) {
       this.#log(
@@ -140,12 +139,12 @@ class EngineRepairs {
   }
 }
 
-/** Nothing is wrong but that the disk, or a quota, is full. */
+/** Whether the only problem is a full disk or disk quota. */
 function isFull(error: unknown): boolean {
   return error instanceof RequestError && error.code === 'NO_SPACE';
 }
 
-/** Also under the code that users know. */
+/** Also recognizes engine damage that is wrapped in a user-facing error. */
 export function isEngineDamage(error: Error | undefined): boolean {
   if (error instanceof StorageError) return error.code === 'ENGINE_DAMAGED';
   return error?.cause instanceof StorageError && error.cause.code === 'ENGINE_DAMAGED';

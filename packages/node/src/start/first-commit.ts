@@ -1,4 +1,4 @@
-/** What a start waits for: an entry of this node that is committed, and applied here. */
+/** Startup waits until an entry that this node proposed is committed and applied locally. */
 import { RequestError } from '@holdfast/protocol';
 import type { Replica } from '@holdfast/replica';
 import type { MemberIdentity } from '../member/identity.ts';
@@ -7,8 +7,9 @@ import { othersOfName, takenName } from '../membership/admission.ts';
 type Committing = Pick<Replica, 'commands' | 'machine' | 'raft'>;
 
 /**
- * Whether log time passed here, by an entry of this node, within the time. The cluster knows its name and address then.
- * @throws {RequestError} VALIDATION when another member has its name
+ * Registers this node's name and address, and commits an entry that advances log time. Returns whether that succeeded
+ * in time.
+ * @throws {RequestError} VALIDATION if another member has this node's name
  */
 export async function commitFirst(replica: Committing, identity: MemberIdentity, timeoutMs: number): Promise<boolean> {
   try {
@@ -16,13 +17,13 @@ export async function commitFirst(replica: Committing, identity: MemberIdentity,
     await replica.commands.passTime(timeoutMs);
     return true;
   } catch (error) {
-    // A wrong name stays wrong.
+    // Retrying cannot fix a name conflict.
     if (error instanceof RequestError && error.code !== 'VALIDATION') return false;
     throw error;
   }
 }
 
-/** The founder gives itself its id, the first; a node that has moved tells its new address. */
+/** A node that bootstraps alone allocates the first ID to itself. A renamed or moved node updates its member record. */
 async function introduce(
   { commands, machine, raft }: Committing,
   { nodeId, peerId, nonce, name, address }: MemberIdentity,

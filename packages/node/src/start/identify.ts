@@ -1,4 +1,4 @@
-/** Who a node is, and which cluster is its own. */
+/** Determines a node's identity and cluster. */
 
 import { RequestError } from '@holdfast/protocol';
 import { checkBackend, type NodeRecord } from '@holdfast/storage';
@@ -14,17 +14,17 @@ import { backendName } from './start-checks.ts';
 const JOIN_TIMEOUT_MS = 30_000;
 const FOUNDER_ID = 1;
 
-/** Who this node is: as kept, or newly founded, or as the cluster it joins tells. Kept durably before Raft starts. */
+/** Takes the identity from the stored record, a bootstrap or a join, and persists it before Raft starts. */
 export async function identify(context: StartContext, known: NodeRecord | undefined): Promise<NodeRecord> {
   const { platform, config, directory, copyGuard, host, address, chosen, rootSecrets } = context;
   const { clock, placesOf, randomBytes } = platform;
   const randomHex = (count: number) => Buffer.from(randomBytes(count)).toString('hex');
   const advertise = chosen.advertise ?? null;
-  // The port that was given, so that a node started on port 0 keeps it.
+  // Stores the bound port, so that a node started on port 0 keeps it.
   const listen = host.address ?? defaults.listen;
   if (known !== undefined) {
     await refuseRivalRecovery(clock, known, config.join, host, directory);
-    // With `expect`, all nodes are named at every start: that one of them is a stranger must not keep the others down.
+    // With `expect`, every start lists all nodes. One node of a foreign cluster must not keep the others from starting.
     if (config.expect === undefined) await refuseOtherCluster(context, known);
     const record = {
       ...known,
@@ -38,7 +38,7 @@ export async function identify(context: StartContext, known: NodeRecord | undefi
     await directory.writeNode(record);
     return record;
   }
-  // Before anything is promised to anybody: a module that cannot be loaded must not become a member.
+  // Checked before any agreement or join: a node that cannot load its engine module must not become a member.
   const backend = backendName(config.backend ?? defaults.backend);
   await checkBackend(backend);
   const name = chosen.name ?? `node-${host.peerId.slice(-8)}`;
@@ -73,8 +73,8 @@ export async function identify(context: StartContext, known: NodeRecord | undefi
 }
 
 /**
- * A member that is told to join the cluster it belongs to has nothing to do; another cluster is a mistake to be told.
- * Whoever does not answer now decides nothing: a restart must not depend on its peers. They are looked for later.
+ * Refuses to restart a member whose `--join` leads to another cluster. Addresses that do not respond are ignored,
+ * because a restart must not depend on peers. They are probed again later.
  */
 async function refuseOtherCluster({ platform, config, host }: StartContext, known: NodeRecord): Promise<void> {
   const { clock, placesOf } = platform;

@@ -1,16 +1,16 @@
 import type { Clock } from '@holdfast/replica';
 import type { DataDirectory } from '@holdfast/storage';
 
-/** For about as long two may use a directory whose lock was removed. */
+/** The poll interval. If the lock is removed, two processes may share the directory for about this long. */
 const CHECK_MS = 1_000;
 
 export interface LockWatch {
-  /** Resolves, with why, when the directory is not this node's alone any more. */
+  /** Resolves with the cause when this node loses its exclusive lock. */
   readonly lost: Promise<Error>;
   stop(): void;
 }
 
-/** Looks, until it is stopped, whether a directory that is in use has its lock still. */
+/** Polls whether this node still holds the directory's lock, until stopped. */
 export function watchLock(directory: DataDirectory, clock: Clock): LockWatch {
   let isStopped = false;
   let stopTimer = () => {};

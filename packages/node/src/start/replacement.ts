@@ -1,4 +1,4 @@
-/** A node whose data is lost asks the cluster for a new id and is filled again; its old data is moved aside. */
+/** A node that has lost its data rejoins under a new ID and resynchronizes. Its old data is moved aside. */
 import {
   corrupt,
   describe as describeFailure,
@@ -33,7 +33,7 @@ const LOSSES: ReadonlySet<string> = new Set(['LOG_DAMAGED', 'LOG_MISSING', 'LOG_
 
 export interface SelfReplacementPorts {
   readonly disk: Disk;
-  /** Of the data. */
+  /** The data directory. */
   readonly directory: string;
   readonly config: Pick<NodeConfig, 'join' | 'token' | 'nextToken' | 'signal' | 'log'>;
   readonly copyGuard: CopyGuard;
@@ -42,10 +42,10 @@ export interface SelfReplacementPorts {
   readonly randomBytes: (count: number) => Uint8Array;
 }
 
-/** What is known of the data being lost: by this disk itself, or by the word of a peer. */
+/** Evidence of data loss, from the local disk or from a peer. */
 export type DataLoss = Pick<Replacement, 'cause' | 'problem'>;
 
-/** What a start has shown to be lost for good: nothing else on this disk can rebuild it. Undefined for other errors. */
+/** The loss that a startup error reveals, if nothing on this disk can rebuild the data. Undefined for other errors. */
 export function lossShownBy(error: unknown): DataLoss | undefined {
   if (error instanceof RequestError && error.code === 'CORRUPT') return { cause: 'damaged', problem: error.message };
   if (!(error instanceof StorageError)) return undefined;
@@ -53,7 +53,10 @@ export function lossShownBy(error: unknown): DataLoss | undefined {
   return LOSSES.has(code) ? { cause: 'damaged', problem: describeStorageFailure(failure) } : undefined;
 }
 
-/** One node's way from data that cannot be trusted to a new id; durable at every step. */
+/**
+ * Replaces a node whose data cannot be trusted: records the loss, obtains a new ID from the cluster, records that ID,
+ * and moves the data aside. Each step is durable, so the next start can resume after a crash.
+ */
 export class SelfReplacement {
   readonly #ports: SelfReplacementPorts;
 
@@ -61,12 +64,12 @@ export class SelfReplacement {
     this.#ports = ports;
   }
 
-  /** Peers refuse this node: from now on no start uses the data again, though it looks sound. */
+  /** Records that peers refuse this node, so that no later start uses the data, although it looks intact. */
   async note(known: NodeRecord, loss: DataLoss): Promise<void> {
     await this.#begin(known, loss);
   }
 
-  /** What an earlier start has left to do. @returns who the node is now; undefined when nothing was left */
+  /** Completes an interrupted replacement whose ID was granted. @returns the new record, or undefined if there is none */
   async resume(): Promise<NodeRecord | undefined> {
     const { disk, directory } = this.#ports;
     const begun = await readReplacement(disk, directory);
@@ -74,23 +77,23 @@ export class SelfReplacement {
     return this.#complete({ ...begun, granted: begun.granted });
   }
 
-  /** The loss that peers have told; the disk itself does not show it. */
+  /** A recorded loss that peers reported, and that the data itself does not show. */
   async toldLoss(): Promise<DataLoss | undefined> {
     const { disk, directory } = this.#ports;
     const begun = await readReplacement(disk, directory);
     return begun?.cause === 'rolled-back' ? begun : undefined;
   }
 
-  /** The data is whole after all: somebody has put it right. */
+  /** Drops a pending replacement, because the data has been repaired. */
   async cancel(): Promise<void> {
     const { disk, directory } = this.#ports;
     if ((await readReplacement(disk, directory)) !== undefined) await dropReplacement(disk, directory);
   }
 
   /**
-   * Asks the members for a new id, then moves the old data aside.
-   * @returns who the node is from now on; it has no log yet
-   * @throws {RequestError} CORRUPT when no majority of the members granted one; the data is left as it is
+   * Requests a new ID from the members, then moves the old data aside.
+   * @returns the node's new record, which has no log yet
+   * @throws {RequestError} CORRUPT if no quorum granted an ID; the data is left unchanged
    */
   async replace(known: NodeRecord, loss: DataLoss, host: Host, address: string): Promise<NodeRecord> {
     const { disk, directory, config, clock, randomBytes, placesOf } = this.#ports;
@@ -124,7 +127,7 @@ export class SelfReplacement {
 
   async #begin({ nodeId }: NodeRecord, loss: DataLoss): Promise<Replacement> {
     const { disk, directory, clock, randomBytes } = this.#ports;
-    // As in 0.3.0, which may resume this join after a rollback.
+    // The nonce has the format of release 0.3.0, which may resume this join after a rollback.
     const nonce = `${Buffer.from(randomBytes(16)).toString('hex')}-was-${nodeId}`;
     return beginReplacement(disk, directory, { ...loss, nonce, wallMs: clock.wallMs() });
   }
@@ -140,7 +143,7 @@ export class SelfReplacement {
     return record;
   }
 
-  /** Where other members may be found: as this node knew them last, and as it was told at this start. */
+  /** The stored addresses of the other members, and those from `--join`. */
   #addresses(known: NodeRecord, { peerId, address: own }: Host, address: string): string[] {
     const members = known.members.filter((member) => member.peerId !== peerId);
     const all = new Set([...addressesIn({ ...known, members }), ...this.#ports.config.join]);

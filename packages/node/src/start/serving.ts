@@ -1,10 +1,10 @@
-/** When a node that was started may say that it serves. */
+/** Decides when a starting node is ready to serve. */
 import { RequestError } from '@holdfast/protocol';
 import type { Clock } from '@holdfast/replica';
 import { sleep } from '../rpc/timeout.ts';
 
 const RETRY_MS = 20;
-/** How long an attempt to commit may take: the first, and twice as long each that follows one which took so long. */
+/** The timeout of the first commit attempt. It doubles after each attempt that times out. */
 const ATTEMPT_MIN_MS = 1_000;
 const ATTEMPT_MAX_MS = 16_000;
 const SILENCE_MAX_MS = 3_000;
@@ -16,14 +16,14 @@ export interface ServingPorts {
   /** Resolves to whether something was committed through this node, and applied here, within the time. */
   readonly commit: (timeoutMs: number) => Promise<boolean>;
   readonly isVoter: () => boolean;
-  /** Called every few seconds when it takes long: waiting without a word looks like hanging. */
+  /** Called every few seconds during a long wait, so that the node does not appear to hang. */
   readonly onLong: () => void;
 }
 
 /**
- * Resolves when a write can be committed through this node. In a cluster that is slow, or far ahead of it, one may take
- * longer than any fixed time: an attempt that came to nothing is followed by a longer one.
- * @throws {RequestError} NOT_READY when `signal` aborts first; what `commit` throws
+ * Resolves when a write can be committed through this node. No fixed timeout suits a slow cluster or a lagging node, so
+ * the timeout grows between attempts.
+ * @throws {RequestError} NOT_READY if `signal` aborts first; any error of `commit`
  */
 export async function untilServing(ports: ServingPorts, signal: AbortSignal): Promise<void> {
   let isCommitted = false;
@@ -32,7 +32,7 @@ export async function untilServing(ports: ServingPorts, signal: AbortSignal): Pr
     return isCommitted;
   };
   const tell = () => {
-    // Who only waits for its vote misses nobody.
+    // After a commit, the node waits only for its promotion, so there is no missing peer to report.
     if (!isCommitted) ports.onLong();
     long = ports.clock.after(SILENCE_MAX_MS, tell);
   };
@@ -58,7 +58,7 @@ async function attempts({ clock, commit, isVoter }: ServingPorts, signal: AbortS
 }
 
 /**
- * Rejects once the signal aborts. For questions and pauses: what is being written must be waited for.
+ * Rejects once the signal aborts. Use it only for queries and pauses, because disk writes must be awaited.
  * @throws {RequestError} NOT_READY
  */
 export function unlessAborted<T>(work: Promise<T>, signal: AbortSignal | undefined): Promise<T> {

@@ -1,11 +1,11 @@
-/** What a start is told must fit what the data directory knows. */
+/** Checks the start options against the data directory. */
 import { invalid } from '@holdfast/protocol';
 import { engineModuleName, isBuiltIn, type NodeRecord, StorageError } from '@holdfast/storage';
 import type { Host } from '@holdfast/transport';
 import type { NodeConfig } from '../config.ts';
 import type { Platform } from '../platform.ts';
 
-/** What was fixed when the node was made cannot be changed by a flag. */
+/** Refuses options that differ from settings fixed at the node's creation. */
 export function refuseChanges({ backend, shards, dataDirectory }: NodeConfig, known: NodeRecord | undefined): void {
   if (known === undefined) return;
   if (backend !== undefined && backendName(backend) !== known.backend) {
@@ -22,12 +22,12 @@ export function refuseChanges({ backend, shards, dataDirectory }: NodeConfig, kn
   }
 }
 
-/** As it is kept: a path must mean the same module at a start from another directory. */
+/** The backend name to store. A path must name the same module from any working directory. */
 export function backendName(backend: string): string {
   return isBuiltIn(backend) ? backend : engineModuleName(backend);
 }
 
-/** Where others reach this node. */
+/** The address to advertise. */
 export function addressOf(advertise: string | undefined, host: Host): string {
   const address = advertise ?? host.address ?? '';
   if (/^(0\.0\.0\.0|\[::\]):/.test(address)) {
@@ -39,7 +39,7 @@ export function addressOf(advertise: string | undefined, host: Host): string {
   return address;
 }
 
-/** @throws {StorageError} `DIRECTORY_UNUSABLE` for bytes that are no key: what reads them does not know the file */
+/** @throws {StorageError} `DIRECTORY_UNUSABLE` for an invalid key, with the file name that the parser's error lacks */
 export function checkedPeerId({ peerIdOf }: Platform, privateKey: Uint8Array, file: string): string {
   try {
     return peerIdOf(privateKey);

@@ -1,9 +1,9 @@
-/** Why a node cannot start or go on, in the words that its users know. */
+/** Translates fatal errors into the public error codes. */
 import { type Failure, RequestError } from '@holdfast/protocol';
 import { describeStorageFailure, StorageError } from '@holdfast/storage';
 import { TransportError } from '@holdfast/transport';
 
-/** Storage and transport have words of their own; any other error passes as it is. */
+/** Converts storage and transport errors. Other errors pass through unchanged. */
 export function asRequestError(error: unknown): Error {
   if (error instanceof TransportError) {
     const hint = 'specify another address with --listen HOST:PORT';
@@ -31,7 +31,7 @@ function failureOf({ code, message, hint, failure }: StorageError): Failure {
     case 'LOG_OVERLOADED':
     case 'ENGINE_FAILED':
     case 'IO':
-      // It has no hint of its own, so the message tells the next step too.
+      // INTERNAL has no hint field, so use the full message, which includes the next step.
       return { code: 'INTERNAL', problem: message };
     default:
       return { code: 'VALIDATION', problem, hint };

@@ -10,7 +10,7 @@ import type { ProcessFigures } from './own-figures.ts';
 
 const HEALTHY_EVERY_MS = 30_000;
 const FAILING_EVERY_MS = 5_000;
-/** Members that are down at a start are usually connected by then. */
+/** Delays the first probe of a member that is down. After a start, members usually connect within this time. */
 const DOWN_FIRST_AFTER_MS = 2_000;
 /** A single failure may be a restart or a lost packet. */
 const FAILURES_MIN = 2;
@@ -26,7 +26,7 @@ interface Probe {
   readonly member: Member;
   readonly isUp: boolean;
   dueAtMs: number;
-  /** Consecutive; undefined before the first result. */
+  /** Consecutive failures; undefined before the first result. */
   failures?: number;
   occupant?: JudgedNode['occupant'];
 }

@@ -11,7 +11,7 @@ import { Since } from './since.ts';
 
 /** A learner this close to the commit index could vote. */
 const CAUGHT_UP_ENTRIES = 64;
-/** From here on people feel it: a write waits for a disk. */
+/** Users notice this fsync latency, because writes wait for the disk. */
 const SLOW_FSYNC_MS = 250;
 
 /** A member, with its metrics if they are current. */
@@ -22,7 +22,7 @@ export interface Figured extends SeenNode {
 
 type Latency = 'readP99Ms' | 'writeP99Ms';
 
-/** What one look at the cluster does not show: how it was, and since when something has been so. */
+/** Keeps the history of the cluster's metrics, and the time at which each node's conditions began. */
 export class ClusterMemory {
   readonly #clock: Clock;
   readonly #lag = new LagWatch();

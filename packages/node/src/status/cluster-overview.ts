@@ -19,7 +19,7 @@ import { PeerFacts, type PeerFactsPorts } from './peer-facts.ts';
 import { tokenLifetimes } from './token-lifetimes.ts';
 
 const LOOK_EVERY_MS = 1_000;
-/** Figures are told, and rates counted, at every second look. */
+/** Rates are computed and metrics published on every second poll. */
 const LOOKS_PER_TELLING = 2;
 
 export interface ClusterOverviewPorts extends OwnFiguresPorts, PeerFactsPorts, AddressProbesPorts {
@@ -32,13 +32,13 @@ export interface ClusterOverviewPorts extends OwnFiguresPorts, PeerFactsPorts, A
   readonly view: ClusterView;
   readonly happenings: Happenings;
   readonly isServing: () => boolean;
-  /** How far another node is from this one, and its clock from the one here. */
+  /** The round trip to another node, and its clock's offset from this node's. */
   readonly distance: (nodeId: NodeId) => Pick<NodeOverview, 'roundTripMs' | 'clockOffsetMs'>;
 }
 
 const here = { roundTripMs: null, clockOffsetMs: 0 };
 
-/** The whole cluster at one look, by what this node sees, what the others tell of themselves, and what it remembers. */
+/** Builds the cluster overview from this node's own view, its peers' reports and the recorded history. */
 export class ClusterOverview {
   readonly #ports: ClusterOverviewPorts;
   readonly #figures: OwnFigures;
@@ -84,7 +84,7 @@ export class ClusterOverview {
     this.#watch.look();
   }
 
-  /** Something in the own figures changed that others should see soon. */
+  /** Publishes this node's metrics now, after a change that peers should see soon. */
   changed(): void {
     this.#exchange.publish();
   }
@@ -118,7 +118,7 @@ export class ClusterOverview {
     });
   }
 
-  /** At any time, also without a majority. */
+  /** Works at any time, even without a quorum. */
   look(): Overview {
     const { clock, self, raft, replica, happenings } = this.#ports;
     const { totalSessions, totalSizeBytes, shardDistribution } = replica.machine.stats();
@@ -142,7 +142,7 @@ export class ClusterOverview {
     };
   }
 
-  /** Its name; null as soon as it cannot lead any more, which Raft itself notices up to a second later. */
+  /** The leader's name. Null as soon as it is cut off from a quorum, which Raft notices up to a second later. */
   #leader(nodes: readonly Figured[]): string | null {
     const { self, raft } = this.#ports;
     const leader = nodes.find(({ member }) => member.nodeId === raft.lead);
@@ -175,7 +175,7 @@ export class ClusterOverview {
     const { lag, disk } = nodeStatus(node, raft.commitIndex);
     const isSelf = member.nodeId === self.nodeId;
     const { roundTripMs, clockOffsetMs } = isSelf ? here : distance(member.nodeId);
-    // What a node that is down told last is no longer so.
+    // The last report of a node that is down is stale.
     const now = isUp ? heard : undefined;
     const figures = now?.figures;
     return {
@@ -245,7 +245,7 @@ export class ClusterOverview {
   }
 }
 
-/** The longest first. */
+/** The phases of a write on the leader, longest first. */
 function writePartsOf(leader: HeardFigures | undefined): Overview['writeParts'] {
   if (leader === undefined) return [];
   const { waitingMs, networkMs, diskMs, applyingMs } = leader.figures;

@@ -52,7 +52,7 @@ export class ClusterSlowLog {
     try {
       return JSON.parse((await this.#ports.queries.ask(member.nodeId, { kind: 'slowlog', limit, token, reset })).json);
     } catch {
-      // It is unreachable.
+      // The member is unreachable.
       return undefined;
     }
   }

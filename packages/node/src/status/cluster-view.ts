@@ -11,7 +11,7 @@ const byName = new Intl.Collator('en', { numeric: true });
 
 type Role = NodeDescriptor['role'];
 
-/** A node of the configuration in force. */
+/** A node in the current Raft configuration. */
 export interface SeenNode extends NodeView {
   readonly role: NonNullable<Role>;
 }
@@ -27,7 +27,7 @@ export interface ClusterViewPorts {
   readonly descriptors: () => NodeDescriptors;
 }
 
-/** The cluster as this node sees it: members from replicated state, the rest from what the nodes tell of themselves. */
+/** The cluster as this node sees it: members from the replicated state, and their status from their own reports. */
 export class ClusterView {
   readonly #ports: ClusterViewPorts;
 
@@ -35,7 +35,7 @@ export class ClusterView {
     this.#ports = ports;
   }
 
-  /** This node by its own word. */
+  /** The status that this node reports about itself. */
   descriptor(): NodeDescriptor {
     const { self, raft, machine, clock, diskRoom, backupStatus } = this.#ports;
     return {
@@ -93,7 +93,7 @@ export class ClusterView {
   }
 }
 
-/** Of a stale descriptor, only the version and the timestamped backup status, which scheduling needs, are kept. */
+/** From a stale descriptor, uses only the version and the timestamped backup status, which backup scheduling needs. */
 export function nodeStatus({ member, descriptor, isFresh, isUp, role }: SeenNode, commitIndex: number): NodeStatus {
   const fresh = isFresh ? descriptor : undefined;
   return {

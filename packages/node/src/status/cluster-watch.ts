@@ -5,9 +5,9 @@ import type { SeenNode } from './cluster-view.ts';
 import type { Happenings } from './happenings.ts';
 import { Since } from './since.ts';
 
-/** A link that breaks for less is no news. */
+/** Shorter disconnections are not reported. */
 const DOWN_TOLD_AFTER_MS = 2_000;
-/** A backup that was taken lately, and not merely found at a start. */
+/** A backup this recent counts as just completed, rather than as found at startup. */
 const NEW_BACKUP_MS = 60_000;
 
 export interface ClusterWatchPorts {
@@ -15,7 +15,7 @@ export interface ClusterWatchPorts {
   readonly happenings: Happenings;
   readonly raft: { readonly lead: NodeId; readonly term: number };
   readonly nodes: () => readonly SeenNode[];
-  /** A start sees much for the first time: that is no warning. */
+  /** False during startup, when newly seen state must not cause warnings. */
   readonly isServing: () => boolean;
 }
 
@@ -25,13 +25,13 @@ const roomSaid: Readonly<Record<DiskRoom, string>> = {
   full: 'is full',
 };
 
-/** Compares the cluster with what it was at the last look, and tells each change once. */
+/** Compares the cluster with its state at the previous poll, and reports each change once. */
 export class ClusterWatch {
   readonly #ports: ClusterWatchPorts;
-  /** By wall clock. */
+  /** Since when each node has been down, in wall clock time. */
   readonly down = new Since();
   readonly #downTold = new Since();
-  /** Those that were up once: the others belong to the start of this node, which tells whom it waits for. */
+  /** Nodes that have been seen up. Only they are reported as unreachable, because startup logs the others. */
   readonly #met = new Since();
   #seen: ReadonlyMap<NodeId, SeenNode> = new Map();
   #leader: { readonly nodeId: NodeId; readonly term: number } | undefined;
@@ -48,7 +48,7 @@ export class ClusterWatch {
     for (const [nodeId, node] of seen) {
       const before = this.#seen.get(nodeId);
       this.#compareUp(node, before);
-      // A start reads of old changes in its log.
+      // During startup, changes come from replaying old log entries.
       if (!isServing() || this.#seen.size === 0) continue;
       if (before === undefined) this.#tellMember('info', node, 'joined');
       else this.#compare(node, before);
@@ -71,7 +71,7 @@ export class ClusterWatch {
       this.#leaderlessSinceMs ??= nowMs;
       return;
     }
-    // A founder leads before it has a name in the state: the next look tells it.
+    // A node that bootstraps leads before the state has its name. A later poll reports it.
     if (!this.#seen.has(nodeId)) return;
     const before = this.#leader;
     const pauseMs = this.#leaderlessSinceMs === undefined ? 0 : Math.round(nowMs - this.#leaderlessSinceMs);
@@ -126,13 +126,13 @@ export class ClusterWatch {
     if (before.role === 'learner' && node.role !== 'learner') this.#tellMember('info', node, 'was promoted to voter');
     const [disk, diskBefore] = [node.descriptor?.disk, before.descriptor?.disk];
     if (disk !== undefined && diskBefore !== undefined && disk !== diskBefore) {
-      // The log of that node has it.
+      // Not logged here, because the affected node logs the change.
       happenings.tell(null, 'disk', `the disk on ${name} ${roomSaid[disk]}`, null);
     }
     this.#compareBackup(name, node.descriptor?.backup ?? null, before.descriptor?.backup ?? null);
   }
 
-  /** The log of the node that takes it has it too. */
+  /** Records backup events without logging them, because the node that takes the backup does. */
   #compareBackup(name: string, backup: BackupStatus | null, before: BackupStatus | null): void {
     const { happenings, clock } = this.#ports;
     if (backup === null || before === null) return;

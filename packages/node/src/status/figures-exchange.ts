@@ -18,18 +18,18 @@ export interface FiguresExchangePorts {
   readonly own: () => NodeFigures;
 }
 
-/** What another node told last. */
+/** A node's latest metrics report. */
 export interface HeardFigures {
   readonly figures: NodeFigures;
-  /** Entries behind the commit index of this node when it was heard. */
+  /** How many entries the sender was behind this node's commit index when the report arrived. */
   readonly behind: number | null;
   /** When it was received, by the monotonic clock. */
   readonly atMs: number;
 }
 
 /**
- * Tells this node's figures to the others, and keeps the newest of each. Soft state;
- * only what a member's own key signed counts.
+ * Gossips this node's metrics, and keeps each peer's newest report as soft state. Only reports signed with a member's
+ * key are accepted.
  */
 export class FiguresExchange {
   readonly #ports: FiguresExchangePorts;

@@ -6,7 +6,7 @@ const KEPT = 100;
 
 type Fields = Parameters<Logger>[2];
 
-/** What happened to the cluster, as this node saw it, newest first: each is told once in the log, and kept for a while. */
+/** The latest cluster events that this node has seen, newest first. Each is also logged once. */
 export class Happenings {
   readonly #clock: Clock;
   readonly #log: Logger;
@@ -21,7 +21,7 @@ export class Happenings {
     return this.#kept;
   }
 
-  /** @param level null: another node, or another part of this one, tells it in its log */
+  /** @param level null skips logging, for an event that another node or component logs */
   tell(level: Parameters<Logger>[0] | null, kind: string, text: string, detail: string | null, fields?: Fields): void {
     this.#kept = [{ atMs: this.#clock.wallMs(), kind, text, detail }, ...this.#kept].slice(0, KEPT);
     if (level !== null) this.#log(level, text, { event: kind, ...fields });

@@ -1,18 +1,18 @@
 import type { NodeId } from '@holdfast/raft';
 import { Since } from './since.ts';
 
-/** What a node lacks for less than that comes and goes with the load. */
+/** A lag of fewer entries is normal fluctuation under load. */
 const BEHIND_MIN = 1_000;
 const COMPARED_EVERY_MS = 30_000;
 
-/** Tells a node that falls further and further behind from one that catches up. */
+/** Distinguishes a node whose replication lag keeps growing from one that is catching up. */
 export class LagWatch {
-  /** By wall clock. */
+  /** Since when each node's lag has been growing, in wall clock time. */
   readonly growing = new Since();
   #compared: ReadonlyMap<NodeId, number> = new Map();
   #comparedAtMs = Number.NEGATIVE_INFINITY;
 
-  /** May be called more often than it compares. */
+  /** Ignores calls within `COMPARED_EVERY_MS` of the last comparison. */
   look(behind: ReadonlyMap<NodeId, number>, { monotonicMs, wallMs }: { monotonicMs: number; wallMs: number }): void {
     if (monotonicMs - this.#comparedAtMs < COMPARED_EVERY_MS) return;
     for (const [nodeId, entries] of behind) {

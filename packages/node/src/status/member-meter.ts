@@ -23,7 +23,7 @@ export interface MemberMeterPorts {
   readonly isServing: () => boolean;
 }
 
-/** Measures what nothing else that a member does would show, and tells how the member stands. */
+/** Takes the measurements that need their own timers, and provides the member's gauges. */
 export class MemberMeter {
   readonly #ports: MemberMeterPorts;
   #probeTimer: Timer | undefined;
@@ -90,7 +90,7 @@ export class MemberMeter {
     return view.members().items.filter(({ nodeId }) => nodeId !== self.nodeId);
   }
 
-  /** Who takes the place of a lost member has its name. Monitoring knows peers by their names alone, and each once. */
+  /** A replacement shares the lost member's name. Metrics identify peers by name, so only the newest is listed. */
   get #newestOfNames(): ReadonlyMap<string, MemberInfo> {
     return new Map([...this.#others].sort((a, b) => a.nodeId - b.nodeId).map((member) => [member.name, member]));
   }
@@ -99,7 +99,7 @@ export class MemberMeter {
     return { name, isUp: this.#ports.isLinkUp(nodeId), ...this.distance(nodeId) };
   }
 
-  /** How far another member is from this one, and its clock from the one here. */
+  /** The round trip to another member, and its clock's offset from this node's. */
   distance(nodeId: NodeId): Pick<PeerGauges, 'roundTripMs' | 'clockOffsetMs'> {
     const { replica } = this.#ports;
     const roundTripMs = this.#ports.roundTripMs(nodeId);
@@ -109,7 +109,10 @@ export class MemberMeter {
     };
   }
 
-  /** To the slowest of those quickest voters that make a majority with this node; 0: it is one alone, or not all are known. */
+  /**
+   * The round trip to the slowest voter of the fastest quorum. 0 for a single voter, or if too few round trips are
+   * known.
+   */
   #majorityRoundTripMs(): number {
     const others = this.#others.filter(({ role }) => role === 'voter');
     const needed = Math.ceil(others.length / 2);
@@ -118,7 +121,7 @@ export class MemberMeter {
     return Number.isFinite(slowestMs) ? slowestMs : 0;
   }
 
-  /** Measures how much later than asked for a timer runs: so long whoever wants something of this node waits in any case. */
+  /** Measures how late a timer fires. Any request to this node suffers the same delay. */
   #probeEventLoop(): void {
     const { clock, meters } = this.#ports;
     meters.eventLoop.expectProbe(clock.monotonicMs());

@@ -1,4 +1,8 @@
-/** Measures the memory of this process for the budget, and keeps its garbage small. */
+/**
+ * Measures this process's memory for the budget, and keeps its garbage small. Near the limit, each measurement
+ * estimates garbage as the growth of V8's allocations since the last full collection. Too much garbage triggers a minor
+ * collection, then a full one if that did not suffice. The shares below are fractions of the memory limit.
+ */
 import { getHeapStatistics, setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import type { MemoryGauge } from '@holdfast/frontend';
@@ -22,7 +26,7 @@ const PAUSE_PER_COLLECTION_MS = 20;
 const SMALL_LIMIT_BYTES = 1_024 * 1_048_576;
 /** From this share on, the allocator's free pages are returned whenever the process has grown by `GARBAGE_SHARE / 2`. */
 const RELEASE_FROM = 0.65;
-/** For an estimate: what V8 does not know of, such as the storage engine's buffers and the threads that compress. */
+/** An estimate of the memory outside V8, such as the storage engine's buffers and the compression threads. */
 const NATIVE_BYTES = 48 * 1_048_576;
 
 type Collect = (options?: { readonly type: 'minor' }) => void;
@@ -33,9 +37,9 @@ export function processMemoryGauge(limitBytes: number): MemoryGauge {
   if (limitBytes < SMALL_LIMIT_BYTES) mapLargeBuffers();
   const processBytes = processMeter();
   const heapLimitBytes = oldGenerationLimitBytes();
-  /** The least that was allocated since the last full collection. */
+  /** The lowest allocated size since the last full collection. */
   let liveBytes = 0;
-  /** The same since the last collection of any kind. */
+  /** The lowest allocated size since the last collection of any kind. */
   let survivedBytes = 0;
   let pausedUntilMs = 0;
   /** The least resident size since the last full collection. */

@@ -11,9 +11,9 @@ const OLD_GENERATION_SHARE = 0.9;
 
 let machineBytes: number | undefined;
 
-/** What the machine has, or the container that limits this process. */
+/** The memory of the machine, or the limit of this process's container. */
 export function machineMemoryBytes(): number {
-  // Once, because it reads files.
+  // Cached, because finding the limit reads files.
   machineBytes ??= Math.min(totalmem(), cgroupLimitBytes('/'));
   return machineBytes;
 }
@@ -54,7 +54,7 @@ function unescaped(field: string): string {
   return field.replace(/\\([0-7]{3})/g, (_, octal: string) => String.fromCharCode(Number.parseInt(octal, 8)));
 }
 
-/** What lasting objects may take. V8 reports only the sum of this and the young generation. */
+/** The heap limit for long-lived objects. V8 reports only its sum with the young generation. */
 export function oldGenerationLimitBytes(): number {
   const flags = [process.env.NODE_OPTIONS, ...process.execArgv].join(' ').replaceAll('_', '-');
   const flag = (name: string): number | undefined =>

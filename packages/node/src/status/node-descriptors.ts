@@ -1,4 +1,4 @@
-/** What the nodes tell each other about themselves over gossip, so that any of them can print the whole cluster. */
+/** Nodes gossip their status, so that any node can report on the whole cluster. */
 
 import { type BackupStatus, backupStatus, type DiskRoom, parts } from '@holdfast/protocol';
 import type { NodeId } from '@holdfast/raft';
@@ -7,16 +7,16 @@ import type { Gossip } from '@holdfast/transport';
 import type { Member, MemberDirectory } from '../membership/member-directory.ts';
 import { choice, integer, members, message, nested, orNull, shortText, versioned } from '../rpc/schema.ts';
 
-/** Of what is wrong with backups; what is longer is cut. */
+/** Longer backup problems and warnings are truncated. */
 const problemLengthMax = 500;
 const publishEveryMs = 1_000;
-/** On changes, at most this often. */
+/** The minimum interval between publications that changes trigger. */
 const publishPauseMs = 250;
-/** A node heard no longer ago than this counts as up, with or without a link. */
+/** A node whose gossip is this recent counts as up, even without a Raft connection. */
 const heardMs = 3_000;
 const roles = ['leader', 'follower', 'learner'] as const;
 
-/** Soft state of one node, by its own word. Never used for correctness. */
+/** A node's self-reported soft state. Never used for correctness. */
 export interface NodeDescriptor {
   readonly nodeId: NodeId;
   readonly name: string;
@@ -24,13 +24,13 @@ export interface NodeDescriptor {
   readonly peerId: string;
   /** Null while the node does not know. Leader and follower are voters. */
   readonly role: (typeof roles)[number] | null;
-  /** Of the software. */
+  /** The software version. */
   readonly version: string;
   readonly appliedIndex: number;
   readonly term: number;
   readonly sessions: number;
   readonly disk: DiskRoom;
-  /** Null: it takes none by itself. */
+  /** Null if the node takes no scheduled backups. */
   readonly backup: BackupStatus | null;
   readonly wallMs: number;
   readonly bootCounter: number;
@@ -38,7 +38,7 @@ export interface NodeDescriptor {
 
 export interface NodeView {
   readonly member: Member;
-  /** The newest it has said; undefined when it was not heard yet. */
+  /** The member's newest descriptor; undefined until one arrives. */
   readonly descriptor: NodeDescriptor | undefined;
   /** The descriptor is recent. A node can be up, by its Raft connection, while its gossip does not arrive. */
   readonly isFresh: boolean;
@@ -46,7 +46,7 @@ export interface NodeView {
 }
 
 export interface NodeDescriptorsOptions {
-  /** Undefined on a host without gossip: then only links tell who is up. */
+  /** Undefined on a host without gossip. Only Raft connections then show which nodes are up. */
   readonly gossip: Gossip | undefined;
   readonly clusterId: string;
   readonly clock: Clock;
@@ -98,7 +98,7 @@ export class NodeDescriptors {
     this.#unsubscribe?.();
   }
 
-  /** Something in the own descriptor changed that others should see soon: role, term. */
+  /** Publishes early, after a change that peers should see soon, such as the role or term. */
   changed(): void {
     if (this.#isClosed) return;
     const { clock } = this.#options;
@@ -108,7 +108,7 @@ export class NodeDescriptors {
     else this.#timer = clock.after(waitMs, () => this.#publish());
   }
 
-  /** The link to that node broke: until it is heard again it does not count as up. */
+  /** After a lost connection, the node's earlier gossip no longer shows that it is up. */
   linkDown(nodeId: NodeId): void {
     const heard = this.#heard.get(nodeId);
     if (heard !== undefined) heard.atMs = Number.NEGATIVE_INFINITY;
@@ -152,7 +152,7 @@ export class NodeDescriptors {
     const last = this.#heard.get(member.nodeId);
     if (last !== undefined && !isNewer(descriptor, sequence, last)) return;
     this.#heard.set(member.nodeId, { descriptor, sequence, atMs: clock.monotonicMs() });
-    // A node that moved is found again.
+    // Gossip reveals the new address of a node that has moved.
     directory.observeAddress(member.nodeId, descriptor.address);
   }
 }

@@ -1,16 +1,16 @@
-/** What a node tells the others of itself for the overview, beside its descriptor: sent once every two seconds. */
+/** The metrics that a node gossips every two seconds for the cluster overview, in addition to its descriptor. */
 import { decodeArray, encodeArray, Fields } from '@holdfast/protocol';
 
 const format = 1;
 const messageBytesMax = 4_096;
 
-/** Null: the node does not know, or is of a version that does not tell. */
+/** A value is null if the node does not know it, or its release does not report it. */
 export interface NodeFigures extends Readonly<Record<(typeof numbers)[number], number | null>> {
-  /** `host:port` at which it answers HTTP. */
+  /** `host:port` of the node's HTTP listener. */
   readonly http: string | null;
 }
 
-/** In the order of the wire, behind `http`. A later version adds at the end. */
+/** The numeric fields in wire order, after `http`. New fields must be appended. */
 const numbers = [
   'appliedIndex',
   'startedAtMs',
@@ -22,11 +22,10 @@ const numbers = [
   'readP99Ms',
   'writeP99Ms',
   'fsyncP99Ms',
-  // How often a backup is to be taken.
   'backupEveryMs',
-  // Until then it wants no more requests, as it is about to be stopped.
+  // The node wants no requests until this time, because it is about to be stopped.
   'drainedUntilMs',
-  // Medians of the parts of a write; known only of a leader.
+  // Medians of the phases of a write, which only a leader measures.
   'waitingMs',
   'networkMs',
   'diskMs',
@@ -34,7 +33,7 @@ const numbers = [
   // Counters since the process started.
   'readsTotal',
   'writesTotal',
-  // The Redis values are null without a Redis listener.
+  // `redisClients` is null without a Redis listener.
   'redisCommandsTotal',
   'redisCommandsPerSecond',
   'redisClients',
@@ -50,7 +49,7 @@ export function encodeFigures({ bootCounter, sequence, figures }: FiguresMessage
   return encodeArray([format, bootCounter, sequence, figures.http, ...numbers.map((name) => figures[name])]);
 }
 
-/** @throws {RequestError} VALIDATION for anything but figures; what a later version adds is passed over */
+/** Ignores fields that later releases append. @throws {RequestError} VALIDATION for a malformed message */
 export function decodeFigures(message: Uint8Array): FiguresMessage {
   const what = 'the node metrics';
   const fields = new Fields(decodeArray(message.length > messageBytesMax ? new Uint8Array(0) : message, what), what);

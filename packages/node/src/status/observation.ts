@@ -25,7 +25,7 @@ export interface ObservationPorts extends MemberContext {
 
 const catchingUp: Failure = { code: 'NOT_READY', problem: 'this node is catching up after a pause' };
 
-/** All that operators, load balancers and monitoring are told of this node and its cluster. */
+/** Provides readiness, gauges and the cluster overview for operators, load balancers and monitoring. */
 export class Observation {
   readonly readiness: Readiness;
   readonly #overview: ClusterOverview;
@@ -96,7 +96,7 @@ export class Observation {
     return this.#replica.machine.census;
   }
 
-  /** This node is about to be stopped. @param forMs until it takes requests again if it is not; 0: at once */
+  /** Takes this node out of load balancing before a shutdown. The drain expires after `forMs`; 0 ends it now. */
   drain(forMs: number): void {
     this.readiness.drain(forMs);
     this.#overview.changed();

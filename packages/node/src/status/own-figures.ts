@@ -2,14 +2,14 @@ import type { Meters } from '@holdfast/monitoring';
 import type { Clock, Replica } from '@holdfast/replica';
 import type { NodeFigures } from './node-figures.ts';
 
-/** What only the process around a member knows. */
+/** Information that the hosting process supplies to a member. */
 export interface ProcessFigures {
-  /** `host:port` at which this node answers HTTP; null when it does not. */
+  /** `host:port` of the HTTP listener; null without one. */
   readonly http: () => string | null;
   readonly memoryBytes: () => number;
   /** Whether a TCP connection to `host:port` succeeds. Never rejects. Default: addresses are not probed. */
   readonly canConnect?: (address: string) => Promise<boolean>;
-  /** How often a backup is to be taken; undefined: nobody takes any. */
+  /** The backup interval; undefined without a schedule. */
   readonly backupEveryMs: number | undefined;
 }
 
@@ -29,7 +29,7 @@ interface Counted {
   readonly redisCommands: number;
 }
 
-/** What this node knows of itself. */
+/** Computes this node's own metrics. */
 export class OwnFigures {
   readonly #ports: OwnFiguresPorts;
   readonly #startedAtMs: number;
@@ -43,7 +43,7 @@ export class OwnFigures {
     this.#countedBefore = this.#counted;
   }
 
-  /** Called every few seconds: rates are those since the last call. */
+  /** Call it every few seconds. Rates cover the time between the last two calls. */
   count(): void {
     this.#countedBefore = this.#counted;
     this.#counted = this.#countedNow();
@@ -93,7 +93,7 @@ export class OwnFigures {
   }
 }
 
-/** Estimates deserve no more digits. */
+/** Rounds to two decimals, since the values are estimates. */
 export function rounded(value: number | null): number | null {
   return value === null ? null : Math.round(value * 100) / 100;
 }

@@ -37,7 +37,7 @@ export class PacketLoss {
   readonly #ports: PacketLossPorts;
   /** Consecutive dropped exchanges, for each member whose last exchange was dropped. */
   #failures = new Map<NodeId, number>();
-  /** What peers have reported about their path to this node. Their own facts may be too large to arrive. */
+  /** Peers' reports about their path to this node. Their regular status responses may be too large to arrive. */
   readonly #reports = new Map<NodeId, { readonly isOutOfService: boolean; readonly untilMs: number }>();
   #isOutOfService = false;
   #timeouts: number;
@@ -110,7 +110,7 @@ export class PacketLoss {
       await this.#ports.queries.askSeparately(nodeId, { kind: 'echo', padding: PADDING });
       return 'passed';
     } catch (error) {
-      // The handshake has passed before a timeout.
+      // TIMEOUT means that the handshake's small packets got through.
       return Object(error).code === 'TIMEOUT' ? 'dropped' : 'unreachable';
     }
   }

@@ -19,7 +19,7 @@ interface Polled {
   last?: { readonly facts: NodeFacts; readonly atMs: number };
 }
 
-/** Polls the facts of the other members. They describe security settings, so they use peer queries and not gossip. */
+/** Polls the other members' `NodeInfo`. It describes security settings, so it uses peer queries and not gossip. */
 export class PeerFacts {
   readonly #ports: PeerFactsPorts;
   #polled = new Map<NodeId, Polled>();

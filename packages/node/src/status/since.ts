@@ -1,6 +1,6 @@
 import type { NodeId } from '@holdfast/raft';
 
-/** Since when something has been so, of each node that it is true of. */
+/** Tracks since when a condition has held for each node. */
 export class Since {
   readonly #sinceMs = new Map<NodeId, number>();
 
@@ -13,7 +13,7 @@ export class Since {
     return this.#sinceMs.get(nodeId) ?? null;
   }
 
-  /** Nodes that are no members any more are forgotten. */
+  /** Forgets the nodes that fail the predicate. */
   keep(isMember: (nodeId: NodeId) => boolean): void {
     for (const nodeId of this.#sinceMs.keys()) if (!isMember(nodeId)) this.#sinceMs.delete(nodeId);
   }
