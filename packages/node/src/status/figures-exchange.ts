@@ -72,7 +72,7 @@ export class FiguresExchange {
     try {
       message = decodeFigures(bytes);
     } catch {
-      return; // Soft state of another version, or noise: nothing is lost.
+      return; // The message is malformed or has another format. Soft state is safe to drop.
     }
     const last = this.#heard.get(member.nodeId);
     if (last !== undefined && !isNewer(message, last.message)) return;

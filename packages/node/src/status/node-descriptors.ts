@@ -144,7 +144,7 @@ export class NodeDescriptors {
     try {
       decoded = decodeDescriptor(message);
     } catch {
-      return; // Soft state of another version, or noise: nothing is lost.
+      return; // The message is malformed or has another format. Soft state is safe to drop.
     }
     const { descriptor, sequence } = decoded;
     if (descriptor.peerId !== from || descriptor.nodeId !== member.nodeId) return;

@@ -34,7 +34,7 @@ export class PeerFacts {
     return last !== undefined && this.#ports.clock.monotonicMs() - last.atMs <= STALE_AFTER_MS ? last.facts : null;
   }
 
-  /** Called every second with the peers that are up. Facts from before a restart are discarded. */
+  /** Called every second with the peers that are up. Info from before a restart is discarded. */
   poll(peers: readonly SeenNode[]): void {
     const nowMs = this.#ports.clock.monotonicMs();
     const before = this.#polled;
