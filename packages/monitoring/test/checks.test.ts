@@ -121,7 +121,7 @@ describe('health checks', () => {
       assert.equal(checkOf(name, {}, down(9_000), down(9_000)).level, 'unknown');
   });
 
-  it('ignore facts of an unknown name or type', () => {
+  it('ignore fields of an unknown name or type', () => {
     const json = '{"leaseReads":true,"future":1,"memoryLimitBytes":"1","reachableAddresses":[1]}';
     assert.deepEqual([parseFacts(json), parseFacts('null')], [{ leaseReads: true }, {}]);
   });

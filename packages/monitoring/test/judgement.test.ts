@@ -41,7 +41,7 @@ describe('the health verdict', () => {
     assert.deepEqual(codesOf({}, { drainedUntilMs: atMs }), []);
   });
 
-  it('a link that broke for a moment is no news', () => {
+  it('a brief disconnection causes no finding', () => {
     assert.deepEqual(codesOf({}, down(1_000)), []);
   });
 
@@ -56,7 +56,7 @@ describe('the health verdict', () => {
     assert.equal(verdictOf(clusterOf([], null)).findings[0]?.code, 'no-leader');
   });
 
-  it('one full disk is a warning; when a majority lacks room nothing can be stored', () => {
+  it('one full disk is a warning; when a majority lacks space nothing can be stored', () => {
     assert.deepEqual(codesOf({}, { disk: 'full' }), ['disk-full']);
     const { level, findings } = verdictOf(clusterOf([{ disk: 'low' }, { disk: 'full' }]));
     assert.equal(level, 'bad');

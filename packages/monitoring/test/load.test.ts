@@ -211,7 +211,7 @@ describe('the verdict', () => {
     assert.equal(verdictWith({ storeRefusal: 'too few nodes have free disk space' }).level, 'bad');
   });
 
-  it('warns of a token in its last hour, in the last fifth of its life, and for a day after it', () => {
+  it('warns of a token in its last hour, in the last fifth of its lifetime, and for a day after it', () => {
     const codes = (fromHour: number, toHour: number) =>
       verdictWith({
         tokens: [{ name: 'web', createdAtMs: atMs + fromHour * 3_600_000, expiresAtMs: atMs + toHour * 3_600_000 }],

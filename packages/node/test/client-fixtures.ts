@@ -83,7 +83,7 @@ export class TestClient {
     };
   }
 
-  /** To a node of a simulated cluster, with the root secret. */
+  /** Connects to a node of a simulated cluster with the root secret. */
   static async connect(cluster: VirtualCluster, address: string): Promise<TestClient> {
     const host = cluster.world.clientHost();
     const client = new TestClient(await cluster.complete(host.dial(address, '/holdfast/client/1', {})));

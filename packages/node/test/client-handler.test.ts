@@ -277,13 +277,13 @@ describe('client handler', () => {
       assert.equal(sink.submitted.length, 1);
     });
 
-    it('refuses a wrong proof', async () => {
+    it('refuses a wrong auth code', async () => {
       serve({ token, loopback: false });
       const client = await prove(bytes(8));
       assert.equal(client.refused?.code, 'NOT_AUTHORISED');
     });
 
-    it('refuses requests before the proof', async () => {
+    it('refuses requests before the auth code', async () => {
       serve({ token, loopback: false });
       const client = await connect();
       await client.send(get(1));
@@ -358,7 +358,7 @@ describe('client handler', () => {
     assert.equal(handler.connections, 0);
   });
 
-  it('with 1,000 clients an operator still sees the status; each has a minute, and idle ones make room', async () => {
+  it('with 1,000 clients an operator still sees the status; each has a minute, and idle ones are evicted', async () => {
     serve();
     for (let i = 0; i < 1_000; i++) await connect();
     const operator = await connect();

@@ -32,7 +32,7 @@ describe('what is remembered of a cluster', () => {
     memory = new ClusterMemory(clock);
   });
 
-  /** A look every second. */
+  /** Polls once a second. */
   async function lookFor(seconds: number, nodesAt: (second: number) => readonly Figured[]): Promise<void> {
     for (let second = 0; second < seconds; second += 1) {
       memory.look(nodesAt(second), second);

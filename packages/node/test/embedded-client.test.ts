@@ -162,7 +162,7 @@ describe('a channel within the process', () => {
     assert.deepEqual(events, ['near closed', 'frame 1', 'closed undefined']);
   });
 
-  it('tells when there is room again', async () => {
+  it('reports when its queue has drained', async () => {
     const [near, far] = localChannel(remote);
     let drained = 0;
     near.onDrain = () => {

@@ -61,7 +61,7 @@ describe('a node whose engine fails', () => {
     await first.client().store('s', value);
     await first.stop();
 
-    // In its second life it has nothing in memory.
+    // After a restart, the node has nothing cached.
     const node = await start();
     const damaged = databases.at(-1) ?? assert.fail('the engine is not the one of this test');
     // All blocks.
@@ -75,7 +75,7 @@ describe('a node whose engine fails', () => {
     await node.stop();
   });
 
-  it('while it runs, for want of room, says so, and serves again by itself when there is some, with all that was stored', async () => {
+  it('at runtime because the disk is full, reports it, and serves all its data again once there is space', async () => {
     const node = await start();
     const client = node.client({ timeoutMs: 20_000 });
     await client.store('s', 1);

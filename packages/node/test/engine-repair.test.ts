@@ -118,7 +118,7 @@ describe('a node whose engine is damaged or full', () => {
     assert.equal(await node.failed, damage);
   });
 
-  it('that ran out of room waits for some, however long, and starts again', async () => {
+  it('that ran out of disk space waits for space indefinitely, and restarts', async () => {
     const starts = new Starts();
     const node = await starts.begin();
     let refusals = 5;
@@ -134,7 +134,7 @@ describe('a node whose engine is damaged or full', () => {
     await node.stop();
   });
 
-  it('does not begin without room', async () => {
+  it('fails its first start without disk space', async () => {
     const starts = new Starts();
     starts.beforeStart = () => {
       throw full;
@@ -142,7 +142,7 @@ describe('a node whose engine is damaged or full', () => {
     await assert.rejects(starts.begin(), full);
   });
 
-  it('can be stopped while it waits for room', async () => {
+  it('can be stopped while it waits for disk space', async () => {
     const starts = new Starts();
     const node = await starts.begin();
     starts.beforeStart = (signal) => signal?.throwIfAborted();

@@ -13,7 +13,7 @@ import { PeerQueries } from '../src/rpc/peer-query.ts';
 import { silentLog } from './silent-log.ts';
 import { TestNetwork } from './test-network.ts';
 
-describe('a node that looks for its place', () => {
+describe('an empty node that searches for its cluster', () => {
   let clock: ManualClock;
   let network: TestNetwork;
   /** What names stand for; others for themselves. */
@@ -82,7 +82,7 @@ describe('a node that looks for its place', () => {
     }
   }
 
-  it('founds a cluster with all others, once they have come', async () => {
+  it('bootstraps a cluster once all other nodes have started', async () => {
     const names = ['a:1', 'b:1', 'c:1'];
     const [a, b] = [new Starter('a', names), new Starter('b', names)];
     await clock.pass(10_000);
@@ -139,7 +139,7 @@ describe('a node that looks for its place', () => {
     assert.equal(a.place, agreement);
   });
 
-  it('joins a member, also of a version that knows nothing of founding, and waits for its majority', async () => {
+  it('joins a member, even one without the bootstrap protocol, and waits for its majority', async () => {
     const old = network.host('key-old', 'old:1', { loopback: false });
     new PeerQueries({ host: old, clock, clusterId: 'old', directory: new MemberDirectory(), log: silentLog }).start();
     const a = new Starter('a', ['a:1', 'b:1', 'old:1']);

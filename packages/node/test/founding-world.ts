@@ -1,11 +1,11 @@
-/** Nodes that are started alike, on a network and disks made of values: every order of events follows from the seed. */
+/** Identically configured nodes on a simulated network and disks. The seed decides the order of all events. */
 import assert from 'node:assert/strict';
 import type { Agreement } from '@holdfast/storage';
 import { Random } from '../../base/test/random.ts';
 import { type Candidate, decide, isSame, type Neighbour, type Round } from '../src/bootstrap/rules.ts';
 
 export interface Faults {
-  /** Of questions and of answers. */
+  /** Applies to both requests and responses. */
   readonly lost: number;
   readonly restarts: number;
   readonly emptied: number;
@@ -19,10 +19,10 @@ interface Disk {
   clusterId: string | null;
 }
 
-/** One life of a process; what it does after its end is nothing. */
+/** One incarnation of a process. Its actions have no effect after it exits. */
 interface Life {
   isOver: boolean;
-  /** What is being written: it is there or not when the process ends. */
+  /** The write in flight, which may or may not survive the end of the process. */
   write: () => void;
 }
 
@@ -37,7 +37,7 @@ export class FoundingWorld {
   readonly #expect: number;
   readonly #disks: Disk[] = [];
   readonly #lives: (Life | undefined)[] = [];
-  /** Every cluster ever founded, with the nodes that vote in it. */
+  /** Every cluster ever bootstrapped, with its voters. */
   readonly clusters = new Map<string, Pick<Candidate, 'peerId' | 'nonce'>[]>();
   readonly #events: { readonly atMs: number; readonly order: number; readonly run: () => void }[] = [];
   #nowMs = 0;
@@ -50,7 +50,7 @@ export class FoundingWorld {
     this.#lost = faults.lost;
     for (let place = 0; place < places; place += 1) {
       this.#disks.push(this.#newDisk(place));
-      // Some are late.
+      // Some nodes start late.
       this.#later(this.#random() < 0.3 ? faultsUntilMs : answerMsMax, () => this.#start(place));
     }
     const anywhere = () => Math.floor(this.#random() * places);
@@ -98,13 +98,13 @@ export class FoundingWorld {
     this.#later(500, () => this.#start(place));
   }
 
-  /** Most of its founders lost their disks while the first of them was about to begin: nothing was stored in it yet. */
+  /** Most initial members lost their disks just before the first of them started, so the cluster has stored nothing. */
   get isLost(): boolean {
     const clusters = [...this.clusters].filter(([id]) => this.#disks.some(({ clusterId }) => clusterId === id));
     return clusters.some(([, voters]) => 2 * this.#there(voters) <= voters.length);
   }
 
-  /** Whether the clusters that it votes in have a majority without it. */
+  /** Whether every cluster in which the node votes has a majority without it. */
   #isSpare({ self }: Disk): boolean {
     return [...this.clusters.values()].every(
       (voters) => !voters.some((voter) => isSame(voter, self)) || 2 * (this.#there(voters) - 1) > voters.length,
@@ -123,7 +123,7 @@ export class FoundingWorld {
     this.#ask(place, life);
   }
 
-  /** One round: each question is answered, or lost, in its own time. */
+  /** One polling round. Each request is delayed or lost independently. */
   #ask(place: number, life: Life): void {
     const disk = this.#disks[place];
     if (life.isOver || disk === undefined || disk.clusterId !== null) return;
@@ -166,7 +166,7 @@ export class FoundingWorld {
       if (!this.clusters.has(clusterId)) this.clusters.set(clusterId, [...founders]);
       write(() => this.#become(disk, clusterId));
     } else if (step.kind === 'join' && this.#hasMajority(step.clusterId)) {
-      // It votes once it runs. The places of those that are gone for good are given up then.
+      // The node votes once it runs. Voters that are gone for good are removed then.
       write(() => {
         const voters = this.clusters.get(step.clusterId)?.filter((voter) => this.#there([voter]) === 1) ?? [];
         this.clusters.set(step.clusterId, [...voters, disk.self]);

@@ -8,20 +8,20 @@ import { useRealNodes } from './real-nodes.ts';
 describe('a node that is to found a cluster with others', () => {
   const { directory, start, stop } = useRealNodes({ listen: '127.0.0.1:0' });
 
-  it('goes on with its data, whatever it is told, though a stranger is among those that are named', async () => {
+  it('resumes from its data, even if --join lists a node of another cluster', async () => {
     const [stranger, before] = [await start('a', {}), await start('b', {})];
     await stop(before);
     const after = await start('b', { listen: before.address, join: [stranger.address, before.address], expect: 9 });
     assert.equal(after.clusterId, before.clusterId);
   });
 
-  it('joins a cluster that is there, and founds none', async () => {
+  it('joins an existing cluster instead of bootstrapping one', async () => {
     const member = await start('a', {});
     const { clusterId } = await start('b', { join: [member.address, '127.0.0.1:1'], expect: 2 });
     assert.equal(clusterId, member.clusterId);
   });
 
-  it('keeps its word to the others: it founds no cluster alone afterwards', async () => {
+  it('refuses to bootstrap alone after it has agreed with other nodes', async () => {
     const data = await DataDirectory.open(join(directory, 'a'));
     const other = { nodeId: 2, peerId: 'p', name: 'n2', address: 'n2:7400', nonce: 'n', machineVersion: 1 };
     await data.writeAgreement({ clusterId: 'c', shards: 64, founders: [other], isWithdrawn: false });

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { limits } from '@holdfast/protocol';
 import { useLocalCluster } from './local-cluster.ts';
 
-describe('a client that fills the room for its answers', () => {
+describe('a client that fills the window for its responses', () => {
   const nodes = useLocalCluster();
 
   it('ends 300 of the largest transactions that were begun at once', async function () {

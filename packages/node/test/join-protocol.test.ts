@@ -138,7 +138,7 @@ describe('joining', () => {
     });
   }
 
-  it('gives no proof to a node that only repeats what it hears', async () => {
+  it('sends no auth code to a node that only echoes its messages', async () => {
     const heard: Uint8Array[] = [];
     world.network.host('thief', '127.0.0.1:7401').handle('/holdfast/join/2', (channel) => {
       channel.onFrame = (frame) => {

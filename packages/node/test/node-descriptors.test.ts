@@ -98,7 +98,7 @@ describe('node descriptors', () => {
     );
   });
 
-  it('count a node as up while its link is up or it was heard within three seconds', async () => {
+  it('count a node as up while it is connected or has gossiped within three seconds', async () => {
     node.start();
     say('peer-2', descriptor(2), 1);
     await clock.pass(3_100);
@@ -107,7 +107,7 @@ describe('node descriptors', () => {
     assert.equal(of(2)?.isUp, true);
   });
 
-  it('count a node as down when its link breaks, until it is heard again', async () => {
+  it('count a node as down when its connection breaks, until it gossips again', async () => {
     node.start();
     say('peer-2', descriptor(2), 1);
     node.linkDown(2);

@@ -31,7 +31,7 @@ const message: FiguresMessage = {
   },
 };
 
-describe('the figures of a node', () => {
+describe('the metrics of a node', () => {
   it('arrive as they were sent', () => {
     assert.deepEqual(decodeFigures(encodeFigures(message)), message);
   });

@@ -56,7 +56,7 @@ describe('a node', () => {
     await assert.rejects(start('one'), refusal('CORRUPT', /no log in .*one\/log/, /--join/));
   });
 
-  it('that has lost its record is refused, founds no other cluster, and comes back with the record', async () => {
+  it('that has lost its record is refused, bootstraps no other cluster, and comes back with the record', async () => {
     const first = await start('one', anyPort);
     const { clusterId } = first;
     await stop(first);
@@ -128,7 +128,7 @@ describe('a node', () => {
       await start(data, config);
     }
 
-    it('may take the place of one that is gone', async () => {
+    it('may replace a member that is gone', async () => {
       const first = await start('one', { ...anyPort, name: 'n1' });
       await start('two', { ...anyPort, name: 'n2', join: [first.address] });
       const third = await start('three', { ...anyPort, name: 'n3', join: [first.address] });

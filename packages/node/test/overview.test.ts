@@ -108,7 +108,7 @@ describe('the overview of a cluster', () => {
     );
   });
 
-  it('applies the rules to the facts of other members, and forgets them at a restart', async () => {
+  it('applies the rules to the info of other members, and discards that info at a restart', async () => {
     const codes = () => seenBy('m1').verdict.findings.map(({ code }) => code);
     cluster
       .node(3)

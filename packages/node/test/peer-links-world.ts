@@ -1,4 +1,4 @@
-/** Nodes that have nothing but their links to each other, on a network in memory. */
+/** Nodes that consist only of their Raft connections, on an in-memory network. */
 import type { Message } from '@holdfast/raft';
 import { ManualClock } from '../../replica/test/manual-clock.ts';
 import { type Member, MemberDirectory } from '../src/membership/member-directory.ts';

@@ -12,7 +12,7 @@ import { silentLog } from './silent-log.ts';
 const control = '/holdfast/raft-control/2';
 const append = '/holdfast/raft-append/2';
 
-describe('peer links', () => {
+describe('peer connections', () => {
   let world: World;
   beforeEach(() => {
     world = new World();
@@ -219,7 +219,7 @@ describe('peer links', () => {
     assert.equal(again.received.length, 1);
   });
 
-  it('keeps idle links alive with empty frames', async () => {
+  it('keeps idle connections alive with empty frames', async () => {
     const [one, two] = await pair();
     await world.clock.pass(60_000);
     assert.deepEqual([one.events, two.events], [['up 2'], ['up 1']]);

@@ -108,7 +108,7 @@ describe('peer query', () => {
     assert.deepEqual([found?.member, closed], [member(1), 3]);
   });
 
-  it('believes one member with a newer configuration about a stranger', async () => {
+  it('accepts an unknown caller that one member with a newer configuration confirms', async () => {
     const lagging = node(1, [1, 2, 3], 10);
     node(2, [1, 2, 3], 9);
     node(3, [1, 2, 3, 4], 30);

@@ -70,7 +70,7 @@ describe('the network half over real hosts', () => {
     return { links: own, received, events };
   }
 
-  it('links two members, carries messages of both lanes, and detects a closed peer', async () => {
+  it('connects two members, carries messages of both lanes, and detects a closed peer', async () => {
     const { hosts: pair, members } = await twoHosts();
     const one = start(pair[0], 1, members);
     const two = start(pair[1], 2, members);
@@ -115,7 +115,7 @@ describe('the network half over real hosts', () => {
     await server.close();
   });
 
-  it('lets a node join with a token and asks members questions', async () => {
+  it('lets a node join with a token and queries members', async () => {
     const { hosts: pair, members } = await twoHosts();
     const token = new TextEncoder().encode('a secret');
     const reply = { clusterId: 'cluster', nodeId: 2, shards: 8, epoch: 0, configurationIndex: 3, members };

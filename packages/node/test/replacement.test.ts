@@ -62,7 +62,7 @@ describe('a node whose data is lost', function () {
     return files.filter((file) => !file.startsWith('lock/')).sort();
   }
 
-  /** It has taken the place of its old id, and its old data lies beside the new. */
+  /** The node has replaced its old ID, and its old data was moved aside. */
   async function assertReplaced(name: string, before: Kept, lost: readonly string[]): Promise<void> {
     const after = await kept(name);
     assert.ok(after.nodeId > before.nodeId, `${after.nodeId}`);
@@ -80,7 +80,7 @@ describe('a node whose data is lost', function () {
   }
 
   for (const name of ['n1', 'n3']) {
-    it(`comes back under a new id when its log is damaged (${name === 'n1' ? 'the founder' : 'one that joined'})`, async () => {
+    it(`comes back under a new id when its log is damaged (${name === 'n1' ? 'the first node' : 'one that joined'})`, async () => {
       await startThree();
       const before = await kept(name);
       const { peerId } = running.get(name) as RunningNode;

@@ -107,7 +107,7 @@ describe('a node that starts', () => {
     assert.equal(clock.pending, 0);
   });
 
-  it('whose clock is an hour fast tells no client so: writes of one that was born then are taken', async () => {
+  it('whose clock is an hour fast does not pass that time to new clients, so their writes are accepted', async () => {
     const cluster = await new ScriptedCluster().grow(3);
     for (const number of [1, 2, 3]) cluster.node(number).machine.kill();
     const fast = cluster.node(3);

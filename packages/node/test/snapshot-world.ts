@@ -24,7 +24,7 @@ export class World {
   /** Chunks read from the frozen views. */
   produced = 0;
   released = 0;
-  /** Warnings of those who serve. */
+  /** Warnings that the snapshot servers logged. */
   readonly warnings: string[] = [];
   count = 40;
   /** Runs before each chunk is read from the view. */

@@ -4,7 +4,7 @@ import { ManualClock } from '../../../replica/test/manual-clock.ts';
 import { MemberMeter, type MemberMeterPorts } from '../../src/status/member-meter.ts';
 
 describe('how a member stands', () => {
-  it('tells of one peer of a name, though another waits to take its place', () => {
+  it('reports one peer per name, even while a replacement is waiting', () => {
     const clock = new ManualClock();
     const items = [
       { nodeId: 1, name: 'n1', role: 'voter' },

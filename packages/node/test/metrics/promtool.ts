@@ -8,13 +8,13 @@ export function hasPromtool(): boolean {
   return spawnSync('promtool', ['--version']).status === 0;
 }
 
-/** What it said, when it found something wrong; else undefined. */
+/** Returns promtool's output if it fails, and otherwise undefined. */
 export function promtool(args: readonly string[], input = ''): string | undefined {
   const { status, stdout, stderr, error } = spawnSync('promtool', args, { input, encoding: 'utf8' });
   return status === 0 && stderr === '' ? undefined : `${error ?? ''}${stdout}${stderr}`;
 }
 
-/** The same of rules, or of a test of rules, that stand in no file. */
+/** Runs promtool on rules, or on a test of rules, given as a value instead of a file. */
 export function promtoolRules(command: 'check' | 'test', document: object): string | undefined {
   const directory = mkdtempSync(join(tmpdir(), 'holdfast-rules-'));
   try {

@@ -17,7 +17,7 @@ export class ScrapedNodes {
     this.second = second;
   }
 
-  /** Resolves when all that nodes measure was measured once. */
+  /** Resolves when every metric has a sample. */
   static async start(): Promise<ScrapedNodes> {
     const directory = await mkdtemp(join(tmpdir(), 'holdfast-metrics-'));
     const first = await startNode(configOf(directory, 'n1'));
@@ -29,7 +29,7 @@ export class ScrapedNodes {
     return nodes;
   }
 
-  /** Starts the first one anew, where it was. */
+  /** Restarts the first node in place. */
   restartFirst(signal: AbortSignal): Promise<EmbeddedNode> {
     const { address, http = '' } = this.first;
     return startNode(configOf(this.#directory, 'n1', { listen: address, http: { listen: http }, signal }));
@@ -50,7 +50,7 @@ export async function scrape(http: string | undefined): Promise<string> {
   return answer.text();
 }
 
-/** @param series name and labels, as they stand there; NaN: they do not */
+/** Returns NaN for a missing series. @param series its name and labels, as on the metrics page */
 export function numberIn(page: string, series: string): number {
   const line = page.split('\n').find((one) => one.startsWith(`${series} `));
   return Number(line?.slice(series.length));

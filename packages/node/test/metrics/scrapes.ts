@@ -17,7 +17,7 @@ export class Scrapes {
     this.#everyS = everyS;
   }
 
-  /** Each page is what a node answered; undefined: it did not. */
+  /** Each page is a node's response, or undefined if the scrape failed. */
   add(pages: Readonly<Record<string, string | undefined>>, jobOf = (_instance: string) => 'holdfast'): void {
     for (const [instance, page] of Object.entries(pages)) {
       this.#note(`up{job="${jobOf(instance)}",instance="${instance}"}`, page === undefined ? '0' : '1');

@@ -33,7 +33,7 @@ export class WatchedCluster extends ScriptedCluster {
     }
   }
 
-  /** These alerts, and no others. */
+  /** Asserts that exactly these alerts fire. */
   assertFiring(firing: readonly Firing[]): void {
     assert.equal(this.#scrapes.difference(firing), undefined);
   }
