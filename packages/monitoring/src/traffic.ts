@@ -15,7 +15,10 @@ class Counts {
   executionMs = 0;
 }
 
-/** Connections that are told apart in one interval. Further ones are counted by host, and past twice this by token. */
+/**
+ * The limit on addresses counted separately per interval. Further ones are counted by host, and past twice this by
+ * token.
+ */
 const ADDRESSES_MAX = 2_048;
 /** Together with the current interval, these cover the last minute. */
 const INTERVALS_KEPT = 5;

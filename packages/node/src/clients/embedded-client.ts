@@ -52,7 +52,7 @@ export class EmbeddedClients {
     const clusterId = this.#clusterId;
     const host = this.#host(nodeHost, address);
     const settings = { ...options, nodes: [address], clusterId, host, ...(token !== undefined && { token }) };
-    // With one address, spreading only makes the client return to its own node after it had to leave.
+    // With a single address, `spread` only makes the client return to its own node after a failover.
     const client = new EmbeddedClient({ spread: true, ...settings }, () => this.#clients.delete(client));
     this.#clients.add(client);
     return client;

@@ -36,7 +36,7 @@ export interface JoinOptions {
   readonly formerNodeId?: NodeId;
   /** The cluster's shared secret; both ends prove that they know it. */
   readonly token: Uint8Array | undefined;
-  /** Also accepted, during a rotation. */
+  /** A second secret that is accepted during a rotation. */
   readonly nextToken?: Uint8Array | undefined;
   /** Set if the node already knows its cluster, as after a disk replacement. Any other cluster is refused. */
   readonly clusterId?: string;
@@ -72,7 +72,7 @@ async function askAll(host: Host, options: Attempt): Promise<JoinReply> {
   const startedAtMs = clock.monotonicMs();
   for (;;) {
     const failures: Failure[] = [];
-    // In the order in which the names resolve, so that a slow name is tried last.
+    // Addresses are tried in the order in which their names resolve, so that a slow name comes last.
     const places: string[] = [];
     await Promise.all(addresses.map(async (address) => places.push(...(await placesOf(address)))));
     for (const address of places) {
