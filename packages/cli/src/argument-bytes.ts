@@ -1,6 +1,6 @@
 /**
- * Node.js reads arguments as UTF-8 and puts one same mark in the place of what is not. Two ids in another encoding would
- * become one session.
+ * Node.js decodes arguments as UTF-8 and replaces invalid bytes with U+FFFD, so two different IDs in another encoding
+ * could name the same session.
  */
 import { textOfBytes } from '@holdfast/protocol';
 import { usageError } from './parse.ts';
@@ -8,8 +8,8 @@ import { usageError } from './parse.ts';
 const mark = '\ufffd';
 
 /**
- * @param argv arguments as Node.js has read them
- * @param commandLine of this process as the system has it, each word ended by a zero; undefined where that is not known
+ * @param argv the arguments as decoded by Node.js
+ * @param commandLine returns the raw, NUL-terminated arguments of this process, or undefined if unavailable
  * @throws {RequestError} VALIDATION for an argument that is not UTF-8
  */
 export function refuseOtherEncodings(argv: readonly string[], commandLine: () => Uint8Array | undefined): void {
@@ -17,7 +17,7 @@ export function refuseOtherEncodings(argv: readonly string[], commandLine: () =>
   const words = wordsOf(commandLine()).slice(-argv.length);
   for (const [i, argument] of argv.entries()) {
     const word = words[i];
-    // The mark may have been typed.
+    // A U+FFFD that the user really typed is valid.
     if (!argument.includes(mark) || (word !== undefined && textOfBytes(word) !== undefined)) continue;
     throw usageError(
       `the argument "${argument}" is not UTF-8 text`,

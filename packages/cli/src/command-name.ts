@@ -1,4 +1,4 @@
-/** Messages say `holdfast`. A user who has no such command on the PATH must read `npx holdfast` instead. */
+/** Messages name the command `holdfast`. Users who run it through npm are shown `npx holdfast` instead. */
 import type { Io } from './io.ts';
 
 const invocation = /(?<=^|\s)holdfast(?= ([a-z]{3}|--help|COMMAND))/g;

@@ -5,7 +5,7 @@ import type { Io } from './io.ts';
 export interface CommandEntry {
   readonly name: string;
   readonly summary: string;
-  /** What other programs call it: for those who ask for that. */
+  /** Names of this command in other tools, used for "Did you mean" suggestions. */
   readonly elsewhere?: readonly string[];
   load(io: Io): Promise<Command>;
 }

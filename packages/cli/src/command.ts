@@ -1,4 +1,4 @@
-/** What all commands share: strict parsing, and the options of everything that talks to a cluster. */
+/** Shared by all commands: strict parsing, and the options for connecting to a cluster. */
 import { type Answers, type ClientCommand, checkCommand, type Request } from '@holdfast/protocol';
 import { Command, Option } from 'commander';
 import { ExitWith, exitCodes } from './exit-codes.ts';
@@ -13,7 +13,7 @@ import { version } from './version.ts';
 export const defaultPort = 7_400;
 const defaultNode = `127.0.0.1:${defaultPort}`;
 
-/** A command of `holdfast`. Like the program itself it tells the version, but not by a letter that an id may begin with. */
+/** Creates a subcommand. It accepts `--version` but not `-V`, because a session ID may begin with `-V`. */
 export function newCommand(io: Io, name: string): Command {
   return baseCommand(io, name)
     .addOption(new Option('--version').hideHelp())
@@ -28,11 +28,11 @@ export function baseCommand(io: Io, name: string): Command {
   return (
     new Command(name)
       .exitOverride()
-      // An option belongs to the command that it follows: a session id such as -V5nanoid is none of the program's.
+      // Options belong to the command that they follow, so an ID such as -V5nanoid is not read as the program's -V.
       .enablePositionalOptions()
       .configureOutput({
         writeOut: (text) => io.stdout.write(text),
-        // Whatever else commander would write is reported once, from the exception.
+        // Commander's errors are reported once, from the exception that it throws.
         writeErr: () => undefined,
         getOutHasColors: () => false,
         getErrHasColors: () => false,
@@ -65,7 +65,7 @@ export function clusterCommand(io: Io, name: string): Command {
     );
 }
 
-/** What a person should know of; with `--json` stderr is for one document. */
+/** Returns a function that prints warnings. It is silent with `--json`, which reserves stderr for one document. */
 export function warningsOf(io: Io, { json }: { readonly json?: true }): (warning: string) => void {
   return (warning) => {
     if (json !== true) io.stderr.write(`warning: ${printable(warning)}\n`);
@@ -120,7 +120,7 @@ export function writeCommand(io: Io, name: string): Command {
   );
 }
 
-/** Checks a write before anything is dialled, sends it, and has its answer printed. */
+/** Validates a write before connecting, sends it, and prints the response. */
 export function sendWrite<O extends ClientCommand['type']>(
   io: Io,
   options: WriteOptions,
@@ -133,7 +133,6 @@ export function sendWrite<O extends ClientCommand['type']>(
   });
 }
 
-/** What `execute` takes beside the request. */
 export function writeOptions({ requestId }: WriteOptions): { readonly requestId?: string } {
   return requestId === undefined ? {} : { requestId };
 }

@@ -1,7 +1,7 @@
 import type { FailureCode } from '@holdfast/protocol';
 import type { StopReason } from './io.ts';
 
-/** What the command's exit code says (documented; never renumbered). */
+/** These exit codes are documented, and must never be renumbered. */
 export const exitCodes = {
   ok: 0,
   unexpected: 1,
@@ -19,7 +19,6 @@ export const exitCodes = {
   terminated: 143,
 } as const;
 
-/** For `--help`. */
 export const exitCodesText = `Exit codes:
   0 ok   1 unexpected   2 usage or validation   3 not found   4 conflict   5 no node answered
   6 no quorum, not ready or no space   7 not authorised   8 timeout, outcome unknown   9 corrupt
@@ -44,7 +43,7 @@ export const exitCodeByFailure: Record<FailureCode, number> = {
   FORBIDDEN: exitCodes.notAuthorised,
   TIMEOUT: exitCodes.timeout,
   OUTCOME_UNKNOWN: exitCodes.timeout,
-  // Only a --request-id from long ago meets this: the argument is at fault, and nothing was written.
+  // Only a very old --request-id causes this error, so the argument is at fault, and nothing was written.
   CLIENT_EXPIRED: exitCodes.usage,
   RESULT_DROPPED: exitCodes.unexpected,
   WRONG_CLUSTER: exitCodes.usage,
@@ -54,7 +53,7 @@ export const exitCodeByFailure: Record<FailureCode, number> = {
   INTERNAL: exitCodes.unexpected,
 };
 
-/** Thrown by a command whose result is printed already and is no success. */
+/** Thrown to exit with a given code after the command has printed its own result. */
 export class ExitWith extends Error {
   override readonly name = 'ExitWith';
   readonly exitCode: number;
@@ -65,15 +64,15 @@ export class ExitWith extends Error {
 }
 
 /**
- * Ends a command that runs until it is stopped, once that is done: as interrupted by Ctrl-C or the end of the terminal, as
- * a success when a service manager or the parent asked for it.
+ * Sets the exit code of a long-running command after its shutdown. Ctrl-C and a closed terminal count as interruptions.
+ * A stop by a service manager or the parent process is a success.
  */
 export function exitAfter(reason: StopReason): void {
   if (reason === 'SIGINT') throw new ExitWith(exitCodes.interrupted);
   if (reason === 'SIGHUP') throw new ExitWith(exitCodes.hungUp);
 }
 
-/** By shape: a test runner may load this module twice. */
+/** Avoids `instanceof ExitWith`, because a test runner may load this module twice. */
 export function isExitWith(error: unknown): error is ExitWith {
   return error instanceof Error && error.name === 'ExitWith' && 'exitCode' in error;
 }

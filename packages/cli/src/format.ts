@@ -1,4 +1,4 @@
-/** Figures and times for people. */
+/** Formats times and untrusted text for display. */
 import { durationUnits } from '@holdfast/base';
 
 const units = ['d', 'h', 'm', 's'] as const;

@@ -21,8 +21,8 @@ export function tuneGarbageCollector(): void {
 }
 
 /**
- * For the main thread, whose maximum V8 has fixed at the start. Its growth can still be turned off, and on again after V8 has
- * shrunk it in an idle period. A worker thread, as nodes use, would cost each proxy a second heap.
+ * Caps the main thread's young generation. V8 fixes its maximum at startup, so this turns its growth off at the cap,
+ * and on again after V8 has shrunk it when idle. A worker thread, as nodes use, would cost each proxy a second heap.
  */
 export function limitYoungGeneration(): void {
   let factor = 2;

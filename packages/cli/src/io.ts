@@ -1,26 +1,25 @@
-/** The outside world as commands see it. `process-io.ts` is the real one; tests bring their own. */
+/** The interface through which commands do I/O. `process-io.ts` implements it, and tests provide fakes. */
 
 import type { Client, WatchEvent, WatchOptions } from '@holdfast/client';
 import type { NodeConfig, RunningNode } from '@holdfast/node';
 import type { BackupStatus } from '@holdfast/protocol';
 import type { SettingsFile } from './start/settings-file.ts';
 
-/** Where text or bytes go. Writing never fails: a reader that went away is noticed elsewhere. */
+/** An output stream whose writes never throw. A closed reader is reported by `isGone`. */
 export interface OutputStream {
-  /** A person looks at it. */
   readonly isTTY: boolean;
-  /** Nobody reads any more. Noticed after a write. */
+  /** Whether the reader has closed the stream. This is detected only after a write. */
   readonly isGone: boolean;
   /** Written, but not yet taken by the reader. */
   readonly backlogBytes?: number;
   write(chunk: string | Uint8Array): void;
-  /** Resolves when all is written, or nobody reads: what never ends waits for it, instead of filling the memory. */
+  /** Resolves when the output is flushed or the reader is gone. Streaming commands await it to bound their memory. */
   caughtUp(): Promise<void>;
 }
 
 export interface InputStream {
   readonly isTTY: boolean;
-  /** Everything up to the end; undefined when it is longer than `sizeBytesMax`. */
+  /** Reads to the end of the input. Returns undefined if it exceeds `sizeBytesMax`. */
   readAll(sizeBytesMax: number): Promise<Uint8Array | undefined>;
   /** The answer to a prompt; empty at the end of the input. */
   readLine(): Promise<string>;
@@ -48,22 +47,22 @@ export interface SessionClient
     | 'wallOffsetMs'
     | 'close'
   > {
-  /** What happens to sessions; `begin` resolves to the first revision that is told, `position` is where to go on. */
+  /** Streams session events. `begin` resolves to the first watched revision, and `position` is the resume cursor. */
   watch(
     options: WatchOptions,
   ): AsyncIterable<WatchEvent<unknown>> & { begin(): Promise<number>; readonly position: string | undefined };
 }
 
-/** What `start` hands to the node. Absent settings are the node's to choose. */
+/** The settings that `start` passes to the node, which has defaults for absent ones. */
 export type NodeSettings = Omit<NodeConfig, 'backupStatus' | 'changedSettings'> & {
   readonly settingsFile?: SettingsFile;
 };
-/** For the clients that `start` opens to its own node. */
+/** Settings of the clients that `start` connects to its own node. */
 export type OwnClientSettings = Pick<NodeSettings, 'log'> & Pick<ConnectOptions, 'token'>;
 export type LogLevel = Parameters<NodeConfig['log']>[0];
 
 export interface StartedNode extends RunningNode {
-  /** How it stands with the backups taken for this node, for `status`. */
+  /** Passes the state of the scheduled backups to the node, which reports it in `status`. */
   tellBackup(status: BackupStatus): void;
 }
 
@@ -73,21 +72,21 @@ export interface NodeProcess {
   onOutputLine: ((line: string) => void) | undefined;
   onErrorLine: ((line: string) => void) | undefined;
   readonly exited: Promise<{ readonly code: number | null; readonly signal: string | null }>;
-  /** Lets it continue after SIGSTOP. */
+  /** Resumes the process after SIGSTOP. */
   resume(): void;
-  /** Asks it to stop; after some seconds it is made to. */
+  /** Requests a shutdown, and kills the process after a grace period. */
   stop(): void;
 }
 
 export type StopReason = 'SIGINT' | 'SIGTERM' | 'SIGHUP' | 'parent gone';
 
-/** The terminal, taken over for a picture that changes. */
+/** A full-screen terminal display. */
 export interface Screen {
   readonly columns: number;
   readonly rows: number;
-  /** In the place of what it showed. */
+  /** Replaces the contents of the screen. */
   show(lines: readonly string[]): void;
-  /** Gives the terminal back as it was. */
+  /** Restores the terminal's previous state. */
   close(): void;
 }
 
@@ -96,14 +95,14 @@ export interface Io {
   readonly stderr: OutputStream;
   readonly stdin: InputStream;
   readonly env: Readonly<Record<string, string | undefined>>;
-  /** Where a packaged node has its settings and its root secret. */
+  /** The directory in which the Linux package keeps the node's settings and root secret. */
   readonly packageDirectory: string | undefined;
-  /** Of this process: each word ended by a zero byte. Undefined where the system does not tell. */
+  /** Returns the raw, NUL-terminated arguments of this process, or undefined if the OS does not expose them. */
   commandLine(): Uint8Array | undefined;
   nowMs(): number;
   /**
-   * Undefined when no person looks at stdout. While it is open Ctrl-C is a key, and no signal.
-   * @param onChange a key was pressed, or the size is another one (undefined)
+   * Returns undefined if stdout is not a terminal. While the screen is open, Ctrl-C is a key press, not a signal.
+   * @param onChange called with each pressed key, or with undefined after a resize
    */
   openScreen(onChange: (key: string | undefined) => void): Screen | undefined;
   /** Loads the client; cheap until the first request. */
@@ -112,8 +111,8 @@ export interface Io {
   startNode(settings: NodeSettings): Promise<StartedNode>;
   /** Runs this same program with other arguments. */
   spawnNode(args: readonly string[]): NodeProcess;
-  /** From now on asks to stop come here instead of ending the process. */
+  /** Routes stop requests to `listener` instead of ending the process. */
   onStop(listener: (reason: StopReason) => void): void;
-  /** From now on SIGUSR2 comes here instead of ending the process. */
+  /** Routes SIGUSR2 to `listener` instead of ending the process. */
   onUserSignal(listener: () => void): void;
 }

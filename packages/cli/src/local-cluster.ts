@@ -13,7 +13,7 @@ export interface LocalClusterOptions {
   readonly nodes: number;
   /** Holds one folder for each node. */
   readonly directory: string;
-  /** Of the first node; the others follow. */
+  /** The first node's port. The other nodes use consecutive ports. */
   readonly port: number;
   readonly redisPort: number;
   readonly proxyPort: number;
@@ -32,11 +32,11 @@ const votersTimeoutMs = 60_000;
 export class LocalCluster {
   readonly nodes: readonly LocalNode[];
   readonly proxy: LocalProcess;
-  /** Where a browser sees the cluster: at the first node that has a port for it. */
+  /** The dashboard URL of the first node that reported an HTTP port. */
   dashboard: string | undefined;
-  /** That of the last node, which outlasts a failure of the first leader. */
+  /** The dashboard URL of the last node, which survives a failure of the first leader. */
   lastDashboard: string | undefined;
-  /** Holds the process ID of the leader, so that a printed command finds each new one. Absent if that has exited. */
+  /** A file with the current leader's process ID, for the printed `kill` commands. Removed if the leader exits. */
   readonly leaderFile: string;
   /** The shell command that causes a call of `revive`. Windows has no signal for it. */
   readonly reviveCommand = process.platform === 'win32' ? undefined : `kill -USR2 ${process.pid}`;
@@ -56,7 +56,7 @@ export class LocalCluster {
       const joining = index === 0 ? [] : ['--join', `127.0.0.1:${port}`];
       const child: LocalProcess = new LocalProcess(io, {
         name,
-        // The first leader is logged as information.
+        // The level must be `info`, because the first election is logged at that level.
         args: ['start', '--name', name, '--data', data, '--listen', address, '--log-level', 'info', ...joining],
         redis: overlaps ? anyPort : `127.0.0.1:${redisPort + index}`,
         portOption: '--redis-port',
@@ -98,9 +98,9 @@ export class LocalCluster {
   }
 
   /**
-   * Starts all nodes and the proxy; resolves when each serves. Nodes with data of an earlier run start together, since
-   * none can serve without a majority; new ones join one that serves.
-   * @throws {NodeFailed} what the first failing process said
+   * Starts all nodes and the proxy, and resolves when all serve. Nodes with data from an earlier run start together,
+   * because they need a quorum to serve. New nodes join afterwards.
+   * @throws {NodeFailed} with the error of the first process that fails
    */
   async start(): Promise<void> {
     const isKnown = ({ directory }: LocalNode): boolean => existsSync(join(directory, 'node.json'));
@@ -115,7 +115,7 @@ export class LocalCluster {
     }
     await Promise.all((known.length > 0 ? known : [first]).map(({ child }) => child.start()));
     await Promise.all(others.filter((node) => !known.includes(node)).map(({ child }) => child.start()));
-    // Last, so that it never takes a port from a node.
+    // The proxy starts last, so that it never takes a port from a node.
     await this.proxy.start();
   }
 

@@ -4,7 +4,7 @@ import { printable } from './format.ts';
 import type { Io, NodeProcess } from './io.ts';
 import { isAudited } from './node-log.ts';
 
-/** A process ended before it served, with what it said. */
+/** Carries the error of a child process that exited before it was ready. */
 export class NodeFailed extends Error {
   override readonly name = 'NodeFailed';
   readonly code: string;
@@ -24,7 +24,7 @@ export type JsonLine = Readonly<Record<string, unknown>>;
 
 export interface LocalProcessOptions {
   readonly name: string;
-  /** Without `--redis`. */
+  /** The command line arguments, except for `--redis`. */
   readonly args: readonly string[];
   readonly redis: string;
   /** The option of `dev` that chooses the Redis port. */
@@ -53,13 +53,13 @@ export class LocalProcess {
     this.#options = options;
   }
 
-  /** Undefined unless it runs. */
+  /** Undefined unless the process is running. */
   get pid(): number | undefined {
     return this.#child?.pid;
   }
 
   /**
-   * Resolves when it serves. A Redis server often has the port already. That is a warning, and it takes a free one.
+   * Resolves when the process serves. If its Redis port is taken, often by a real Redis, it warns and uses a free one.
    * @throws {NodeFailed}
    */
   async start(): Promise<void> {
@@ -75,7 +75,7 @@ export class LocalProcess {
     }
   }
 
-  /** Starts it if it has exited, and lets it continue if it is frozen. @throws {NodeFailed} */
+  /** Restarts the process if it has exited, or resumes it if it is frozen. @throws {NodeFailed} */
   async revive(): Promise<void> {
     if (this.#child === undefined) await this.start();
     else this.#child.resume();
@@ -119,7 +119,7 @@ export class LocalProcess {
         onExit(hasServed && !this.#isStopped ? report : undefined);
         if (hasServed) return;
         const exitCode = code === null || code === 0 ? exitCodes.unexpected : code;
-        // What `start` calls --listen is --port here.
+        // The hint names `start --listen`, whose equivalent in `dev` is --port.
         const hint = failureField('hint').replace('--listen HOST:PORT', '--port PORT');
         const reason = failureField('reason');
         reject(new NodeFailed(report, failureField('code') || 'INTERNAL', hint, exitCode, reason));

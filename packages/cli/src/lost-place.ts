@@ -6,9 +6,9 @@ const TIMEOUT_MS = 10_000;
 const AGAIN_MS = 1_000;
 
 /**
- * Lets a node that came without data vote in the place of the member of its name, once that one is down: where names are
- * given out once, as to the pods of a StatefulSet, nobody else can come back under it. Resolves when there is nothing left
- * to do, or `signal` aborts.
+ * Lets a node that joined without data replace the voter of the same name, once that voter is down. This is safe where
+ * names are unique, as for the pods of a StatefulSet, because the old voter cannot return. Resolves when nothing is
+ * left to do, or `signal` aborts.
  */
 export async function takeLostPlace(
   io: Io,
@@ -17,7 +17,7 @@ export async function takeLostPlace(
   signal: AbortSignal,
 ): Promise<void> {
   const client = await io.connect({ nodes: [node.address], timeoutMs: TIMEOUT_MS, token });
-  // What is asked at that moment must not hold up the stop.
+  // A request in flight must not delay the shutdown.
   signal.addEventListener('abort', () => void client.close(), { once: true });
   while (!signal.aborted && !(await isSettled(client, node, log))) {
     await setTimeout(AGAIN_MS, undefined, { signal }).catch(() => {});
@@ -25,7 +25,7 @@ export async function takeLostPlace(
   await client.close();
 }
 
-/** Whether there is nothing left to do. */
+/** Tries the replacement once. Returns true if it succeeded or is not needed. */
 async function isSettled(
   client: SessionClient,
   { name, peerId }: StartedNode,
@@ -35,7 +35,7 @@ async function isSettled(
     const { items } = await client.execute<'members'>({ type: 'members' });
     const own = items.findLast((member) => member.peerId === peerId);
     const lost = items.find((member) => member.name === name && member.peerId !== peerId && member.role === 'voter');
-    // Without another of its name, it begins to vote by itself.
+    // A learner is promoted automatically unless a voter has the same name.
     if (own?.role !== 'learner' || lost === undefined) return true;
     const { nodes } = await client.execute<'status'>({ type: 'status' });
     if (nodes.find((one) => one.peerId === lost.peerId)?.state !== 'down') return false;
@@ -43,7 +43,7 @@ async function isSettled(
     log('warn', 'this node replaced a lost voter', { name, lost: lost.nodeId, node: own.nodeId });
     return true;
   } catch (error) {
-    // It has not caught up, or there is no majority.
+    // This node has not caught up, or there is no quorum.
     log('debug', 'this node is not a voter yet', { problem: problemOf(error) });
     return false;
   }

@@ -3,5 +3,5 @@ import { processIo } from './process-io.ts';
 import { run } from './run.ts';
 
 const io = processIo();
-// What is still open after that (a connection that closes slowly) is no reason to wait.
+// Exit explicitly instead of waiting for open handles, such as a slowly closing connection.
 process.exit(await io.end(await run(process.argv.slice(2), io)));

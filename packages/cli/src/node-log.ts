@@ -3,9 +3,9 @@ import { logLevels } from '@holdfast/base';
 import { printable } from './format.ts';
 import type { Io, LogLevel, NodeSettings } from './io.ts';
 
-/** Lines are dropped while this much waits for the reader: the log must not fill the node's memory. */
+/** Log lines are dropped while this many bytes await the reader of stderr, to bound the node's memory. */
 const backlogBytesMax = 1_048_576;
-/** Undoing one of these takes its time from the log. */
+/** These actions are always logged, because a point-in-time restore that undoes one needs its timestamp. */
 const massDeletions: ReadonlySet<unknown> = new Set(['flushall', 'flushdb', 'delete-matching']);
 
 /** An action that was authorized by a token, or a mass deletion. */
@@ -13,7 +13,7 @@ export function isAudited(fields: Readonly<Record<string, unknown>>): boolean {
   return fields.audit === 'action' && (fields.token !== 'local' || massDeletions.has(fields.action));
 }
 
-/** Prints what is at least as severe as `lowest`, and whatever is audited. */
+/** Returns a logger that prints messages of level `lowest` or higher, and all audited actions. */
 export function nodeLogger(io: Pick<Io, 'stderr' | 'nowMs'>, lowest: LogLevel, json: boolean): NodeSettings['log'] {
   const from = logLevels.indexOf(lowest);
   let dropped = 0;

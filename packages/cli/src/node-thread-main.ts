@@ -38,7 +38,7 @@ running.then(
   },
   (error) => {
     tell({ type: 'failed', error: describe(error) });
-    // Nothing is left to do: without its port the thread ends.
+    // Closing the message port lets the thread exit.
     parentPort?.close();
   },
 );

@@ -1,4 +1,4 @@
-/** Runs a node in a thread of this process, whose memory is set up for it: from here one cannot choose that any more. */
+/** Runs a node in a worker thread, because the main thread's heap limits cannot be changed after startup. */
 
 import { Worker } from 'node:worker_threads';
 import type { SecretsReload } from '@holdfast/node';
@@ -6,7 +6,7 @@ import { type BackupStatus, type Failure, RequestError } from '@holdfast/protoco
 import { tuneGarbageCollector, YOUNG_GENERATION_MB } from './garbage-collector.ts';
 import type { NodeSettings, StartedNode } from './io.ts';
 
-/** What crosses to the thread. Functions and signals do not: logs and stopping travel as messages. */
+/** The settings that can be cloned to the worker. Functions and signals cannot, so messages replace them. */
 export type ThreadSettings = Omit<NodeSettings, 'log' | 'signal' | 'watchRootSecrets'>;
 export type ToThread =
   | { readonly type: 'abort' }
@@ -24,7 +24,7 @@ type NodeFacts = Pick<StartedNode, 'name' | 'peerId' | 'address' | 'advertised' 
 export interface ThreadError {
   readonly message: string;
   readonly stack: string | undefined;
-  /** Of a RequestError. */
+  /** Set if the error was a `RequestError`. */
   readonly failure: Failure | undefined;
 }
 

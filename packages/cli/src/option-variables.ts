@@ -1,4 +1,4 @@
-/** Options from the environment: `--token-file` from HOLDFAST_TOKEN_FILE. What stands on the command line wins. */
+/** Reads options from the environment, such as `--token-file` from HOLDFAST_TOKEN_FILE. Flags take precedence. */
 import { isDeepStrictEqual } from 'node:util';
 import { isRequestError, RequestError } from '@holdfast/protocol';
 import { type Command, InvalidArgumentError, type Option } from 'commander';
@@ -20,12 +20,12 @@ export function withVariables<Options extends object>(
   return async (_, command) => {
     const taken: Option[] = [];
     try {
-      // Those without a value first: whether errors are printed as JSON is one of them.
+      // Boolean flags come first, so that --json already applies to errors in the other variables.
       const options = command.options.filter(({ hidden }) => !hidden).sort((left, right) => words(left) - words(right));
       const ignored = unknownVariables(io.env, options.map(variableOf));
       for (const option of options) {
         const text = io.env[variableOf(option)];
-        // Compose files and manifests set what they leave out to nothing.
+        // Compose files and manifests pass omitted settings as empty strings.
         if (!text) continue;
         if (command.getOptionValueSource(option.attributeName()) === 'cli') {
           if (contradicts(option, text, command.getOptionValue(option.attributeName()))) {
@@ -65,21 +65,21 @@ function parsed(option: Option, text: string): unknown {
   try {
     return option.parseArg === undefined ? text : option.parseArg(text, undefined);
   } catch (error) {
-    // Environment files keep spaces that nobody sees. They count only where they are valid, as in a path.
+    // Environment files keep stray spaces, so retry without them. They are kept where valid, as in a path.
     if (text !== text.trim()) return parsed(option, text.trim());
     if (!(error instanceof InvalidArgumentError)) throw error;
     throw usageError(`${variableOf(option)} ${text} is not valid`, error.message);
   }
 }
 
-/** Undefined, as for a flag that was not given, when it is off. */
+/** Parses a boolean variable. `false` yields undefined, like an omitted flag. */
 function switchOf(option: Option, text: string): boolean | undefined {
   if (text === 'true' || text === '1') return !option.negate;
   if (text === 'false' || text === '0') return undefined;
   throw usageError(`${variableOf(option)} ${text} is not valid`, 'use true or false');
 }
 
-/** Whoever set a variable did not write the flag that the error speaks of. */
+/** Rewrites a validation error to name the environment variables that the user set, instead of their flags. */
 function namingVariables(error: unknown, taken: readonly Option[]): unknown {
   if (!isRequestError(error) || error.failure.code !== 'VALIDATION') return error;
   const rename = (text: string) =>
@@ -88,7 +88,7 @@ function namingVariables(error: unknown, taken: readonly Option[]): unknown {
   return new RequestError({ ...error.failure, problem: rename(problem), hint: rename(hint) }, { cause: error });
 }
 
-/** `--backup` is no part of `--backup-dir`. */
+/** Matches a whole flag, so that `--backup` does not match within `--backup-dir`. */
 function flagPattern({ long }: Option): RegExp {
   return new RegExp(`(?<![\\w-])${long}(?![\\w-])`, 'g');
 }

@@ -1,16 +1,15 @@
-/** A stream of this process as commands see it: writing to it never fails. */
 import { escapeUnicodeControls } from './format.ts';
 import type { OutputStream } from './io.ts';
 
-/** What a reader that went away looks like; anything else means that the result is lost. */
+/** Error codes that mean that the reader closed the stream. Any other error means that output was lost. */
 const readerGone = new Set(['EPIPE', 'EIO', 'ECONNRESET', 'ERR_STREAM_DESTROYED']);
 
 export interface ProcessOutput extends OutputStream {
-  /** Waits until everything is written, or nobody reads it any more. Resolves to why it could not be written. */
+  /** Waits until the output is flushed or the reader is gone. Resolves to the error message if output was lost. */
   end(): Promise<string | undefined>;
 }
 
-/** Writes that go on when nobody reads any more: a node must not die because its log's reader did. */
+/** Wraps a stream so that writes never throw: a node must not die because the reader of its log did. */
 export function outputOf(stream: NodeJS.WriteStream): ProcessOutput {
   let failure: Error | undefined;
   stream.on('error', (error) => {
@@ -39,10 +38,10 @@ export function outputOf(stream: NodeJS.WriteStream): ProcessOutput {
   };
 }
 
-/** Not `drain`: that comes only after a stream was full. */
+/** Waits for an empty write, because `drain` is emitted only after the buffer was full. */
 function flushed(stream: NodeJS.WriteStream): Promise<void> {
   return new Promise((resolve) => {
-    // Also called with an error, which the listener above has heard of.
+    // The callback also runs after an error, which the `error` listener in `outputOf` records.
     stream.write('', () => setImmediate(resolve));
   });
 }

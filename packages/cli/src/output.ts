@@ -5,13 +5,13 @@ import { asTyped } from './command-name.ts';
 import { escapeUnicodeControls, formatRelative, printable } from './format.ts';
 import type { Io, SessionClient } from './io.ts';
 
-/** One value of a table: what a person reads and what a program reads. */
+/** A table cell, formatted for a terminal (`human`) and for a pipe (`plain`). */
 export interface Cell {
   readonly human: string;
   readonly plain: string;
 }
 
-/** The client: this machine's clock may be wrong. */
+/** The cluster's time comes from the client, because the local clock may be wrong. */
 type ClusterClock = Pick<SessionClient, 'clusterNowMs' | 'wallOffsetMs'>;
 
 export class Output {
@@ -19,7 +19,7 @@ export class Output {
   readonly json: boolean;
   readonly #clock: ClusterClock | undefined;
 
-  /** @param clock tells by what time the printed ones were made; without it, this machine's own */
+  /** @param clock the clock that printed times refer to; default: the local clock */
   constructor(io: Io, json: boolean, clock?: ClusterClock) {
     this.#io = io;
     this.json = json;
@@ -44,12 +44,12 @@ export class Output {
     this.#io.stdout.write(this.isTTY ? new TextDecoder().decode(bytes).replace(/[^\t\n]+/g, printable) : bytes);
   }
 
-  /** For people only; not part of the result. */
+  /** Prints a note for the user on stderr, apart from the result. */
   hint(text: string): void {
     this.#io.stderr.write(`${asTyped(text, this.#io.env)}\n`);
   }
 
-  /** A headed, aligned table on a terminal; tab-separated lines without a head in a pipe. */
+  /** Prints an aligned table with a header on a terminal, and tab-separated lines without one in a pipe. */
   table(head: readonly string[], rows: readonly (readonly Cell[])[]): void {
     if (!this.isTTY) {
       for (const row of rows) this.line(row.map(({ plain }) => plain).join('\t'));
@@ -69,7 +69,7 @@ export class Output {
     }
   }
 
-  /** Names and values, one a line. */
+  /** Prints one name and value per line. */
   fields(rows: readonly (readonly [name: string, value: Cell])[]): void {
     const width = Math.max(...rows.map(([name]) => name.length));
     for (const [name, { human, plain }] of rows) {
@@ -87,12 +87,12 @@ export class Output {
     return (this.#clock?.clusterNowMs() ?? this.#io.nowMs()) + this.wallOffsetMs;
   }
 
-  /** A timestamp of a session or token. */
+  /** Formats a session's or token's timestamp, converting it from log time to wall clock time. */
   logTime(timeMs: number | null): Cell {
     return this.time(timeMs === null ? null : timeMs + this.wallOffsetMs);
   }
 
-  /** A time: with its distance from now for people. */
+  /** Formats a wall clock time. A terminal also shows its distance from now. */
   time(timeMs: number | null): Cell {
     if (timeMs === null) return { human: 'never', plain: '' };
     const plain = formatTime(timeMs);

@@ -1,6 +1,6 @@
 /**
- * npm, npx and their like run a program through a shell, and when they are ended the program hears nothing of it. This
- * finds out whether one of them runs this process, and when it has ended.
+ * Package runners such as npm and npx start a program through a shell, so it gets no signal when the runner is killed.
+ * This module detects whether a runner started this process, and when that runner exits.
  */
 import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
@@ -8,7 +8,7 @@ import { readFileSync } from 'node:fs';
 const pollMs = 250;
 const runner = /^(\S*node\S* )?(\S*\/)?(npm|npx|pnpm|pnpx|yarn|bunx?)(-cli)?(\.[cm]?js)?( |$)/;
 const shell = /^(\S*\/)?(sh|dash|bash|ash|zsh) -c /;
-/** `&` between commands, not `&&`, `>&` or `&>`: what the script leaves running shall run on. */
+/** Matches the background operator `&`, but not `&&`, `>&` or `&>`. Background jobs may outlive the runner. */
 const leavesRunning = /(^|[^&>])&($|[^&>])/;
 
 interface ProcessFacts {
@@ -24,7 +24,7 @@ export function onRunnerEnd(listener: () => void): void {
   let endedBefore = false;
   const timer = setInterval(() => {
     const ended = process.ppid !== parent || !isAlive(between);
-    // Told at the second look: a closing terminal ends the runner, and its signal arrives here a moment later.
+    // Wait for a second poll: a closing terminal ends the runner, and its signal arrives here a moment later.
     if (ended && endedBefore) {
       clearInterval(timer);
       listener();
@@ -34,7 +34,7 @@ export function onRunnerEnd(listener: () => void): void {
   timer.unref();
 }
 
-/** The package runner among parent and grandparent, as a process id. */
+/** Returns the package runner's process ID, if it is the parent or grandparent. */
 export function runnerBetween(parent: number, lookUp: (pid: number) => ProcessFacts | undefined): number | undefined {
   const facts = lookUp(parent);
   if (facts === undefined) return undefined;

@@ -1,4 +1,4 @@
-/** Lets client commands on a packaged host use the root secret of its node. */
+/** Lets client commands use the local node's root secret on a host that has the Linux package installed. */
 import { existsSync } from 'node:fs';
 import { access, constants, readFile } from 'node:fs/promises';
 import { hostname } from 'node:os';
@@ -7,14 +7,14 @@ import { isRequestError, RequestError } from '@holdfast/protocol';
 import type { Io } from './io.ts';
 import { variablesIn } from './start/settings-file.ts';
 
-/** The package's token file, if all `nodes` belong to the packaged cluster, and the one that responds demands a token. */
+/** Returns the package's token file, if all `nodes` belong to its cluster and the responding node demands a token. */
 export async function packageTokenFile(
   io: Io,
   nodes: readonly string[],
   timeoutMs: number,
 ): Promise<string | undefined> {
   if (io.packageDirectory === undefined) return undefined;
-  // Whoever sets a variable such as HOLDFAST_TOKEN by mistake does not expect the rights of the root secret.
+  // A user who sets a wrong variable, such as HOLDFAST_TOKEN, must not silently get the root secret's rights.
   if (Object.entries(io.env).some(([name, value]) => value && name.startsWith('HOLDFAST_TOKEN'))) return undefined;
   const tokenFile = join(io.packageDirectory, 'token');
   if (!existsSync(tokenFile)) return undefined;

@@ -1,4 +1,4 @@
-/** Turns the words of the command line into values. All refuse with VALIDATION, so that usage errors are one kind. */
+/** Parsers for command line values. All of them report invalid input as VALIDATION errors. */
 import { existsSync } from 'node:fs';
 import { isIP } from 'node:net';
 import { parseDurationMs, parseSizeBytes, parseTimeMs } from '@holdfast/api-json';
@@ -22,7 +22,7 @@ export function integerOption(name: string, min: number, max: number): (value: s
 /** A duration of at least `minMs`. */
 export function durationOption(name: string, minMs: number): (value: string) => number {
   return (value) => {
-    // Signs are no durations; a negative one deserves the reason, not the grammar.
+    // The parser rejects signs, but a negative duration should get a range error instead of a syntax error.
     const durationMs = value.startsWith('-') ? -1 : parseDurationMs(value, name);
     if (durationMs >= minMs && durationMs <= limits.ttlMsMax) return durationMs;
     const problem =
@@ -40,7 +40,7 @@ export function timeOption(name: string): (value: string) => number {
   return (value) => parseTimeMs(value, name);
 }
 
-/** For options that may be given again. */
+/** Collects the values of a repeatable option. */
 export function collect(value: string, before: readonly string[] | undefined): string[] {
   return [...(before ?? []), value];
 }
@@ -50,7 +50,7 @@ export function addressList(name: string, value: string): string[] {
   return value.split(',').map((part) => address(name, part.trim()));
 }
 
-/** `host:port` or a multiaddr, as it was written. */
+/** Validates a `host:port` or a multiaddr, and returns it unchanged. */
 export function address(name: string, value: string): string {
   const valid = value.startsWith('/')
     ? /^\/(ip4|ip6|dns|dns4|dns6)\/[^/\s]+\/tcp\/\d{1,5}(\/p2p\/[1-9A-HJ-NP-Za-km-z]+)?$/.test(value)
@@ -67,7 +67,7 @@ export function listenAddress(name: string): (value: string) => string {
   };
 }
 
-/** With the address that was meant, where one can tell. */
+/** Builds the error for an invalid address, suggesting the intended one if possible. */
 function notAnAddress(name: string, value: string): RequestError {
   const bare = value.replace(/^[a-z]+:\/\//i, '').replace(/\/$/, '');
   const port = /^:?(\d{1,5})$/.exec(bare)?.[1];
@@ -77,7 +77,7 @@ function notAnAddress(name: string, value: string): RequestError {
   return usageError(`${name} "${value}" is not an address`, `write it as HOST:PORT, ${example}`);
 }
 
-/** Refuses what is evidently no path, unless it exists: data that is stored under such a name must stay reachable. */
+/** Rejects a value that is clearly not a local path, such as a URL, unless it exists: stored data must stay reachable. */
 export function pathOption(name: string): (value: string) => string {
   return (value) => {
     const problem = pathProblem(value);
@@ -90,7 +90,7 @@ export function pathOption(name: string): (value: string) => string {
   };
 }
 
-/** A path that is checked when it is used. One that begins with ~ was meant for the shell, which leaves it alone in quotes. */
+/** Rejects only an empty path, or a ~ that the shell did not expand. Other checks happen when the path is used. */
 export function uncheckedPathOption(name: string): (value: string) => string {
   return (value) => {
     if (value === '') throw usageError(`${name} is empty`, 'specify a path; check for an unset shell variable');

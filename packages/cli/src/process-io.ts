@@ -1,4 +1,4 @@
-/** The real outside world: this process, its streams and signals, the network. */
+/** Implements `Io` with the real process, streams, signals and network. */
 import { spawn } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { createInterface } from 'node:readline';
@@ -9,13 +9,13 @@ import { outputOf } from './output-stream.ts';
 import { StopSignals } from './stop-signals.ts';
 import { openScreen } from './top/screen.ts';
 
-/** A stopped node has this long before it is killed. */
+/** Time that a child process gets to shut down before it is killed. */
 const stopGraceMs = 60_000;
 /** How long a process that has to end waits for readers that have stalled. */
 const readerGraceMs = 2_000;
 
 export interface ProcessIo extends Io {
-  /** Waits for readers. @returns the exit code: a result that could not be written is no success */
+  /** Flushes the output. @returns the exit code, changed to a failure if the result could not be written */
   end(exitCode: number): Promise<number>;
 }
 
@@ -62,7 +62,7 @@ function commandLine(): Uint8Array | undefined {
 
 function stdin(): InputStream {
   return {
-    // Opening stdin costs time and keeps the process alive: only when it is read.
+    // A getter, because opening stdin costs time and keeps the process alive.
     get isTTY() {
       return process.stdin.isTTY === true;
     },
@@ -86,12 +86,12 @@ function stdin(): InputStream {
   };
 }
 
-/** This program again, with an open channel: when it closes, the child stops. */
+/** Runs this program as a child process with an IPC channel. The child stops when the channel closes. */
 function spawnNode(args: readonly string[]): NodeProcess {
   const program = process.argv[1] ?? '';
   const child = spawn(process.execPath, [...process.execArgv, program, ...args], {
     stdio: ['ignore', 'pipe', 'pipe', 'ipc'],
-    // Options in the environment are meant for a node of its own.
+    // HOLDFAST_* variables are meant for a standalone node, not for the children of `dev`.
     env: Object.fromEntries(Object.entries(process.env).filter(([name]) => !name.startsWith('HOLDFAST_'))),
   });
   const result: NodeProcess = {
@@ -107,13 +107,13 @@ function spawnNode(args: readonly string[]): NodeProcess {
       if (process.platform !== 'win32') child.kill('SIGCONT');
     },
     stop: () => {
-      // As a message, because on Windows every signal kills. A child that has ended takes none.
+      // Sent as a message, because on Windows every signal kills. Sending to an exited child fails harmlessly.
       child.send('SIGTERM', () => {});
       const timer = setTimeout(() => child.kill('SIGKILL'), stopGraceMs);
       child.once('exit', () => clearTimeout(timer));
     },
   };
-  // Whoever does not wait for it leaves nothing running: before temporary directories are removed.
+  // Kill the child if this process exits first. Prepended, to run before temporary directories are removed.
   const kill = () => child.kill('SIGKILL');
   process.prependOnceListener('exit', kill);
   child.once('exit', () => process.off('exit', kill));

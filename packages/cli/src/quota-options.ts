@@ -1,4 +1,4 @@
-/** What `token` and `quota` share. */
+/** Quota options and output shared by the commands `token` and `quota`. */
 import { formatBytes, formatDuration } from '@holdfast/base';
 import {
   failureOf,

@@ -15,15 +15,14 @@ interface Report {
   readonly retryable: boolean;
   readonly exitCode: number;
   readonly reason?: string | undefined;
-  /** Of OUTCOME_UNKNOWN. */
+  /** Set for OUTCOME_UNKNOWN. */
   readonly requestId?: string;
 }
 
-/** What was asked for. */
 interface Asked {
   readonly json: boolean;
   readonly command: string | undefined;
-  /** The command takes words that are no options, such as ids. */
+  /** Whether the command takes positional arguments, such as IDs. */
   readonly takesWords: boolean;
 }
 
@@ -74,11 +73,11 @@ function hintOf(failure: Failure, command: string | undefined): string {
     if (command === 'cleanup') return 'it is safe to run cleanup again';
     return `repeat the command with --request-id ${failure.requestId}; it will not be applied twice`;
   }
-  // A node that starts asks members, not clients' nodes.
+  // A starting node connects to the members in --join, so the usual hint for clients does not apply.
   if (failure.code === 'UNREACHABLE' && command === 'start') {
     return 'check that --join names a running member';
   }
-  // It has no client whose sessions could go, and `status` cannot ask it.
+  // A node that cannot start has no clients that could delete sessions, and `status` cannot query it.
   if (failure.code === 'NO_SPACE' && command === 'start') return 'free disk space, then restart the node';
   if (failure.code === 'NO_QUORUM' && command === 'backup') {
     return 'start a majority of the voters; if their data is lost, stop a surviving node and back it up with --data DIR, or see holdfast recover --help';
@@ -117,7 +116,7 @@ function usageHint(code: string, word: string, suggestion: string, { command, ta
   return `${help}; to pass it as an argument, put it after --: holdfast ${command} -- ${word}`;
 }
 
-/** What storage and transport throw at a node that starts: a word that is stable, and perhaps a hint. */
+/** Exit codes for the stable error codes that storage and transport throw while a node starts. */
 const otherExitCodes: Readonly<Record<string, number>> = {
   ADDRESS_IN_USE: exitCodes.usage,
   DIRECTORY_LOCKED: exitCodes.usage,
@@ -135,7 +134,7 @@ function ofOther(error: unknown): Report {
   const code = property(error, 'code') ?? 'INTERNAL';
   const hint =
     code === 'ADDRESS_IN_USE' ? 'stop the process that uses the port, or choose another --listen HOST:PORT' : '';
-  // Errors of storage end with their hint, which is told apart here.
+  // Storage errors append their hint to the message. Remove it, because it is reported separately.
   const message = said.replace(`; ${property(error, 'hint')}`, '');
   return {
     code,
@@ -146,7 +145,7 @@ function ofOther(error: unknown): Report {
   };
 }
 
-/** By shape too: `dev`'s part of the code is loaded only by `dev`. */
+/** Avoids `instanceof NodeFailed`, so that only `dev` loads that class's module. */
 function isNodeFailed(error: unknown): error is NodeFailed {
   return error instanceof Error && error.name === 'NodeFailed' && 'exitCode' in error;
 }

@@ -13,9 +13,9 @@ export async function run(argv: readonly string[], io: Io): Promise<number> {
   try {
     refuseOtherEncodings(argv, io.commandLine);
     const program = await programFor(argv, io);
-    // `help WORD` for a word that is no command would print the general help: let it be an unknown command instead.
+    // Report `help WORD` as an unknown command if WORD is not a command. Commander would print the general help.
     const wanted = commandIn(argv);
-    // Behind an option that stands before the command, the word may be its value: the option is the mistake.
+    // If an option comes first, the word may be its value, so the option is reported as the mistake.
     const isKnown =
       wanted === undefined || argv[0]?.startsWith('-') || commandTable.some(({ name }) => name === wanted);
     named = program.commands.find((command) => command.name() === wanted);
@@ -24,7 +24,7 @@ export async function run(argv: readonly string[], io: Io): Promise<number> {
   } catch (error) {
     if (isExitWith(error)) return error.exitCode;
     if (error instanceof CommanderError && error.exitCode === 0) return exitCodes.ok;
-    // A command with verbs, without one.
+    // The command needs a subcommand, but none was given.
     if (error instanceof CommanderError && error.code === 'commander.help' && named !== undefined) {
       io.stderr.write(named.helpInformation());
       return exitCodes.usage;
@@ -39,7 +39,7 @@ export async function run(argv: readonly string[], io: Io): Promise<number> {
   }
 }
 
-/** Loads the command that `argv` names; of the others, `--help` and suggestions need the names only. */
+/** Loads only the command that `argv` names. The others are stubs, which suffice for `--help` and suggestions. */
 async function programFor(argv: readonly string[], io: Io): Promise<Command> {
   const wanted = commandIn(argv);
   const program = baseCommand(io, 'holdfast')
@@ -63,13 +63,13 @@ async function programFor(argv: readonly string[], io: Io): Promise<Command> {
   return program;
 }
 
-/** The first word that is no option; of `help store` the second. */
+/** Returns the first argument that is not an option, or the second in `help COMMAND`. */
 function commandIn(argv: readonly string[]): string | undefined {
   const words = argv.filter((word) => !word.startsWith('-'));
   return words[0] === 'help' ? words[1] : words[0];
 }
 
-/** Also when the arguments cannot be parsed. */
+/** Detects `--json` even if the arguments cannot be parsed. */
 function wantsJson(argv: readonly string[]): boolean {
   const end = argv.indexOf('--');
   return (end < 0 ? argv : argv.slice(0, end)).includes('--json');

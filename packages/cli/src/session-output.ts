@@ -5,7 +5,7 @@ import type { Session } from '@holdfast/protocol';
 import { Option } from 'commander';
 import type { Output } from './output.ts';
 
-/** @param data of the session, decoded */
+/** @param data the session's decoded data */
 export function printSession(output: Output, session: Session, data: unknown, raw: boolean): void {
   if (output.json) {
     output.document(sessionDocument(session, data, output.wallOffsetMs));

@@ -1,12 +1,10 @@
-/** Asks to stop: signals, and the end of whoever runs this process. */
+/** Handles stop requests: signals, and the exit of the parent process. */
 import { isatty } from 'node:tty';
 import { exitCodes } from './exit-codes.ts';
 import type { StopReason } from './io.ts';
 import { onRunnerEnd } from './package-runner.ts';
 
-/**
- * Signals within this time are one ask: Ctrl-C reaches every process of a terminal, and npm passes on what it gets.
- */
+/** Signals within this time count as one request: Ctrl-C reaches every process of a terminal, and npm also forwards it. */
 const oneAskMs = 500;
 
 export class StopSignals {
@@ -14,13 +12,13 @@ export class StopSignals {
   #askedAtMs: number | undefined;
   #isHungUp = false;
   #onAsked = (): void => {};
-  /** Resolves at the first ask. */
+  /** Resolves at the first stop request. */
   readonly asked = new Promise<void>((resolve) => {
     this.#onAsked = resolve;
   });
 
   constructor() {
-    // Asked now: one that was closed is none any more.
+    // Checked now, because a closed terminal is no longer reported as a TTY.
     const hasTerminal = isatty(0);
     process.on('SIGINT', () => {
       // Ctrl-C reaches the children of `dev` too; their parent decides when they stop.
@@ -28,18 +26,17 @@ export class StopSignals {
     });
     process.on('SIGTERM', () => this.#ask('SIGTERM', exitCodes.terminated));
     process.on('SIGHUP', () => {
-      // Node.js undoes what nohup has set. What it leaves is that no terminal is read.
+      // Node.js resets the SIGHUP handling that nohup sets, so nohup is recognized by stdin not being a terminal.
       this.#isHungUp = !hasTerminal;
       if (!this.#isHungUp) this.#ask('SIGHUP', exitCodes.hungUp);
     });
   }
 
-  /** Whether it was asked to stop. */
   get isAsked(): boolean {
     return this.#askedAtMs !== undefined;
   }
 
-  /** From now on the first ask comes here instead of ending the process. A second one ends it at once. */
+  /** Routes the first stop request to `listener` instead of ending the process. A second request exits at once. */
   listen(listener: (reason: StopReason) => void): void {
     this.#listener = listener;
     // Started by `dev`: do not outlive it, however it died.
@@ -50,7 +47,7 @@ export class StopSignals {
       });
     } else {
       onRunnerEnd(() => {
-        // The terminal that closed has ended it too.
+        // Under nohup, the closing terminal also ends the package runner, which is no reason to stop.
         if (!this.#isHungUp) this.#ask('parent gone', exitCodes.ok);
       });
     }
@@ -62,7 +59,7 @@ export class StopSignals {
     if (isFirst) this.#askedAtMs = performance.now();
     this.#onAsked();
     if (isFirst && this.#listener !== undefined) this.#listener(reason);
-    // The end of a parent is no second wish.
+    // The parent's exit does not count as a second request.
     else if (isFirst || (sinceMs > oneAskMs && reason !== 'parent gone')) process.exit(exitCode);
   }
 }

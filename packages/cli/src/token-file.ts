@@ -9,9 +9,9 @@ import { usageError } from './parse.ts';
 const tokenBytesMax = 4_096;
 
 /**
- * Reads a token; spaces, line ends and a byte-order mark around it do not count.
- * @param warn hears of a file that others can read
- * @throws {RequestError} VALIDATION: unreadable, open to changes by others, not UTF-8, empty, or too long
+ * Reads a token, ignoring surrounding whitespace and a byte-order mark.
+ * @param warn called if other users can read the file
+ * @throws {RequestError} VALIDATION: unreadable, writable by others, not UTF-8, empty, or too long
  */
 export async function readToken(path: string, warn: (warning: string) => void, hint: string): Promise<Uint8Array> {
   try {
@@ -21,7 +21,7 @@ export async function readToken(path: string, warn: (warning: string) => void, h
     if (refusal !== undefined) throw usageError(`the token file ${path}: ${refusal.problem}`, refusal.hint);
     const { size } = stats;
     if (size > tokenBytesMax) throw usageError(`the token file ${path} is larger than ${tokenBytesMax} bytes`, hint);
-    // Two secrets must never become one: what is no text is refused, not read with gaps.
+    // Invalid UTF-8 is rejected, because lossy decoding could map two secrets to the same text.
     const token = decodeText(await file.readFile(), `the token file ${path}`).trim();
     if (token === '') throw usageError(`the token file ${path} is empty`, hint);
     if (warning !== undefined) warn(warning);
@@ -39,8 +39,8 @@ export async function readToken(path: string, warn: (warning: string) => void, h
 export type Secrets = readonly [current: Uint8Array] | readonly [current: Uint8Array, next: Uint8Array];
 
 /**
- * Reads a token file and, if it exists, `FILE.next`. That is not a second line, because one secret may span several.
- * @param hint how to get what the file should contain
+ * Reads a token file and, if it exists, `FILE.next`. The next secret has its own file because a secret may span lines.
+ * @param hint tells the user how to obtain the file's contents
  * @throws {RequestError} VALIDATION
  */
 export async function readSecrets(
@@ -49,7 +49,7 @@ export async function readSecrets(
   hint: string = clientHint,
 ): Promise<Secrets> {
   const nextPath = `${path}.next`;
-  // In this order, renaming one to the other cannot hide the new secret.
+  // Read FILE.next first, so that a concurrent rename to FILE cannot hide the new secret.
   const next = await readToken(nextPath, warn, hint).catch(async (error: unknown) => {
     const stats = await stat(nextPath).catch(() => undefined);
     if (stats !== undefined && stats.size > 0) throw error;
@@ -78,6 +78,6 @@ function isDenied(error: unknown): boolean {
 /** Giving the file to anyone but the node's user would lock the node out. */
 function accessHint(isClient: boolean): string {
   if (isClient) return 'run the command with sudo, or specify a token file that this user can read';
-  // Containers run as users that the machine outside may not know by name.
+  // The hint uses the numeric ID, because a container's user may have no name on the host.
   return `run this as the file's owner, or, if the current user is the service's own, give it the file with chown ${process.getuid?.()}`;
 }

@@ -17,7 +17,7 @@ export function unknownVariables(env: Io['env'], known: readonly string[]): stri
   });
 }
 
-/** Of the names that differ by a few typos, or by words that were added or left out. */
+/** Returns the closest known name that differs by a few typos, or by added or omitted words. */
 function nearest(name: string, known: readonly string[]): string | undefined {
   const hasWordsOf = (whole: string, part: string) => part.split('_').every((word) => whole.includes(word));
   return known

@@ -6,25 +6,25 @@ import { reasonOf } from '@holdfast/storage';
 import type { Io } from './io.ts';
 import { usageError } from './parse.ts';
 
-/** JSON text may be longer than what is stored of it: spaces, escapes. */
+/** JSON text may be longer than the stored value, because of whitespace and escapes. */
 const inputBytesMax = 8 * limits.valueBytesMax;
 const argumentSource = 'the value';
 
-/** Whoever gives nothing for so long may not know that something is awaited. */
+/** After this long, the user is told that the command is waiting for standard input. */
 const noticeAfterMs = 500;
 
 export interface InputOptions {
-  /** Take the bytes as they are. */
+  /** Return the bytes without parsing them as JSON. */
   readonly raw?: boolean | undefined;
-  /** Standard error is for one JSON document. */
+  /** Suppresses notices, because stderr is reserved for one JSON document. */
   readonly json?: true | undefined;
 }
 
 /**
- * Reads the value of `store`, the fields of `patch`, the document of `txn`.
- * @param argument JSON, `-` for standard input, `@FILE`; undefined: standard input, if it is piped
- * @returns bytes when raw, else any JSON value
- * @throws {RequestError} VALIDATION naming the place, TOO_LARGE
+ * Reads the value of `store`, the fields of `patch`, or the document of `txn`.
+ * @param argument JSON, `-` for standard input, or `@FILE`; default: standard input, if it is piped
+ * @returns bytes with `raw`, and otherwise any JSON value
+ * @throws {RequestError} VALIDATION with the position of the error, TOO_LARGE
  */
 export async function readValue(io: Io, argument: string | undefined, options: InputOptions): Promise<unknown> {
   const { bytes, source } = await readBytes(io, argument, options);
@@ -81,7 +81,7 @@ function parseJson(bytes: Uint8Array, source: string, { raw }: InputOptions): un
     );
   }
   const quotes = source === argumentSource ? `inside the shell's quotes: '"text"'` : `around it: "text"`;
-  // Only where it is an option, it is false or true.
+  // `raw` is undefined for commands that have no --raw option.
   const otherwise = `a JSON string needs double quotes ${quotes}${raw === undefined ? '' : '; use --raw to store raw bytes'}`;
   return readJson(bytes, source, otherwise);
 }

@@ -3,7 +3,7 @@ import { type CheckFinding, type ClusterStatus, isRequestError, type Overview } 
 import { printable } from './format.ts';
 import type { SessionClient } from './io.ts';
 
-/** The health of the cluster according to the queried node. Without its overview, the rules run here on its status. */
+/** Returns the health that the queried node reports. If its overview is unavailable, evaluates `status` locally. */
 export async function healthOf(
   client: SessionClient,
   status: ClusterStatus,
@@ -23,7 +23,7 @@ export async function overviewOf(client: SessionClient): Promise<Overview | unde
   try {
     return (await client.execute<'overview'>({ type: 'overview' })).overview;
   } catch (error) {
-    // A scoped token may not read it.
+    // A scoped token may not read the overview.
     if (!isRequestError(error) || (error.code !== 'NOT_SUPPORTED' && error.code !== 'FORBIDDEN')) throw error;
     return undefined;
   }

@@ -1,2 +1,2 @@
-/** Of the published package; a test compares it with package.json. */
+/** The version of the published package. A test compares it with package.json. */
 export const version = '0.7.0';

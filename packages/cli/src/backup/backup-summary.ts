@@ -1,4 +1,3 @@
-/** What commands say of a backup. */
 import { resolve } from 'node:path';
 import { type BackupLinks, bytesOf } from '@holdfast/backup';
 import { formatTime } from '@holdfast/base';
@@ -7,7 +6,7 @@ import { printable } from '../format.ts';
 
 const namesMax = 5;
 
-/** Its last link, the bytes of all, and what lies beside them. */
+/** Summarizes a backup: its last part, its total size, and any stray files in its directory. */
 export function summaryOf({ remaining }: BackupDirectory, directory: string, links: BackupLinks) {
   const { kind, revision, sessions } = lastOf(links);
   return {
@@ -21,7 +20,7 @@ export function summaryOf({ remaining }: BackupDirectory, directory: string, lin
   };
 }
 
-/** For people: files that do not count, and what to do about them. */
+/** Describes the unfinished and unrelated files in a backup directory, with advice for the operator. */
 export function remarksOn({ remaining }: BackupDirectory, directory: string, links: BackupLinks): readonly string[] {
   const { unfinished, others } = remaining;
   const remarks: string[] = [];

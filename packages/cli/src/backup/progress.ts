@@ -1,11 +1,11 @@
-/** How far a long job is, for whoever watches stderr. */
+/** Shows the progress of a long job on stderr. */
 import type { ProgressSink } from '@holdfast/backup';
 import { printable } from '../format.ts';
 import type { Io } from '../io.ts';
 
 const redrawMs = 100;
 const barWidth = 24;
-/** Without a terminal: a line at each of so many steps. */
+/** Without a terminal, the job is divided into this many steps, with a line printed for each. */
 const steps = 10;
 
 export class Progress implements ProgressSink {
@@ -17,7 +17,7 @@ export class Progress implements ProgressSink {
   #drawnAtMs = 0;
   #step = 0;
 
-  /** @param total about how much there is to do, in whatever unit */
+  /** @param total the estimated amount of work, in any unit */
   constructor(io: Io, title: string, total: number, isShown: boolean) {
     this.#io = io;
     this.#title = title;
@@ -26,7 +26,6 @@ export class Progress implements ProgressSink {
     this.#startedAtMs = io.nowMs();
   }
 
-  /** So much of it is done, which is... */
   at(done: number, what: string): void {
     if (!this.#isShown) return;
     const nowMs = this.#io.nowMs();
@@ -43,7 +42,7 @@ export class Progress implements ProgressSink {
     }
   }
 
-  /** Leaves the line of the bar to what comes next. */
+  /** Clears the progress bar's line for other output. */
   end(): void {
     if (this.#isShown && this.#io.stderr.isTTY && this.#drawnAtMs > 0) this.#io.stderr.write('\r\u001b[K');
   }

@@ -1,4 +1,4 @@
-/** `backup create`, `verify` and `inspect`: sessions in a directory of this machine. */
+/** `backup create`, `verify` and `inspect`, which work on a local backup directory. */
 
 import {
   type BackupClient,
@@ -31,7 +31,7 @@ interface CreateOptions extends ClusterOptions, KeyOptions {
 }
 
 interface Taken {
-  /** The chain that got the new link. */
+  /** The directory of the backup chain that received the new part. */
   readonly path: string;
   readonly backup: BackupDirectory;
   readonly holdProblem: string | undefined;
@@ -131,7 +131,7 @@ async function takeInChain(io: Io, client: BackupClient, path: string, options: 
   return { path, backup, holdProblem };
 }
 
-/** One turn of what a node does with `--backup-dir`. */
+/** Takes one backup in the same way as a node's schedule (`--backup-dir`). */
 async function takeInSeries(io: Io, client: BackupClient, directory: string, options: CreateOptions): Promise<Taken> {
   const warn = warningsOf(io, options);
   const log: Logger = (level, message, fields = {}) => {

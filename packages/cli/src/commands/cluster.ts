@@ -1,4 +1,4 @@
-/** `status`, `members` and `check`: the cluster itself. */
+/** The commands `status`, `members` and `check`. */
 
 import { formatTime } from '@holdfast/base';
 import { isVoter, quorumMargin } from '@holdfast/monitoring';
@@ -36,13 +36,13 @@ export function statusCommand(io: Io): Command {
         else printStatus(output, status, verdict, output.nowMs);
         if (offsiteBackup?.copiedAtMs && !output.json)
           output.hint(`last off-site copy: ${output.time(offsiteBackup.copiedAtMs).human}`);
-        // Printed all the same: it shows who is missing.
+        // The status is printed even if the check failed, because it shows which nodes are missing.
         if (problem !== undefined) throw problem;
       });
     });
 }
 
-/** What keeps the cluster from its work. To answer this read the leader must have heard from a majority. */
+/** Tries a linearizable read, which needs a quorum. Returns its error, or undefined if the cluster serves requests. */
 async function problemOfService(client: SessionClient): Promise<unknown> {
   try {
     // Any linearizable read will do: the second suits a monitor token, the third a scoped one.

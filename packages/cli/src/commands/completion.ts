@@ -1,21 +1,21 @@
-/** `completion`: a script that lets a shell complete commands and options, made from the commands themselves. */
+/** `completion`: generates a shell completion script from the command definitions. */
 import { Argument, type Command } from 'commander';
 import { newCommand } from '../command.ts';
 import type { Io } from '../io.ts';
 
-/** A command as the table has it. */
+/** An entry of the command table. */
 interface Entry {
   readonly name: string;
   readonly summary: string;
   load(io: Io): Promise<Command>;
 }
 
-/** What may follow the name of a command. */
+/** A command with the options and subcommands that may follow its name. */
 interface Words {
   readonly name: string;
   readonly summary: string;
   readonly options: readonly { readonly flag: string; readonly description: string }[];
-  /** Verbs of a command that has some, each with its options. */
+  /** Subcommands, such as `create` in `backup create`. */
   readonly verbs: readonly Words[];
 }
 
@@ -47,12 +47,12 @@ function wordsOf(command: Command, summary: string): Words {
   };
 }
 
-/** Options, and verbs where there are some. */
+/** Lists a command's subcommands and options, separated by spaces. */
 function following({ options, verbs }: Words): string {
   return [...verbs.map(({ name }) => name), ...options.map(({ flag }) => flag)].join(' ');
 }
 
-/** What bash offers nothing for is completed as the name of a file. */
+/** If no word matches, bash falls back to completing file names. */
 function bashScript(commands: readonly Words[]): string {
   const cases = commands.flatMap((command) => [
     ...command.verbs.map((verb) => `    '${command.name} ${verb.name}') words='${following(verb)}' ;;`),

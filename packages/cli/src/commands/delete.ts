@@ -32,7 +32,7 @@ export function deleteCommand(io: Io): Command {
     });
 }
 
-/** Otherwise the last value would silently win. */
+/** Rejects a repeated flag, whose last value would otherwise silently win. */
 function once(flag: string): (value: string, previous: string | undefined) => string {
   return (value, previous) => {
     if (previous === undefined) return value;
@@ -65,7 +65,7 @@ async function deleteMany(io: Io, options: DeleteOptions): Promise<void> {
     let steps = 0;
     const onProgress = (deleted: number) => {
       steps += 1;
-      // One step is no progress: the result says it.
+      // A deletion that takes only one step needs no progress line.
       if (steps > 1) output.hint(`deleted ${deleted} so far`);
     };
     const deleted =

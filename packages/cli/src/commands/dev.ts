@@ -1,4 +1,4 @@
-/** `dev`: a local cluster of real processes and a proxy, with a session to show for it. */
+/** `dev`: runs a local cluster of real processes with a proxy, and stores a sample session. */
 
 import { resolve } from 'node:path';
 import type { TemporaryDirectory } from '@holdfast/backup';
@@ -69,7 +69,7 @@ async function runDev(io: Io, { nodes, data, port, redisPort, proxyPort }: DevOp
       io.onUserSignal(() => cluster.revive());
       printWhatNext(io, cluster, data === undefined ? undefined : directory);
     });
-    // After a stop nobody waits for it any more, and it fails since the nodes end.
+    // A stop during startup makes this promise reject when nothing awaits it any more.
     shown.catch(() => undefined);
     const outcome = await Promise.race([shown, stopAsked]);
     const reason = outcome ?? (await Promise.race([cluster.allEnded(), stopAsked]));
@@ -89,7 +89,7 @@ async function loadedDirectory(): Promise<TemporaryDirectory> {
   return (await import('@holdfast/backup')).temporaryDirectory('holdfast-dev-');
 }
 
-/** Starts the nodes and shows that they are one: what is stored through the first is read through the last. */
+/** Starts the nodes, and demonstrates replication by writing through the first and reading through the last. */
 async function bringUp(io: Io, cluster: LocalCluster): Promise<void> {
   await cluster.start();
   await cluster.allVote();
@@ -137,7 +137,7 @@ function printWhatNext(io: Io, cluster: LocalCluster, keptDirectory: string | un
   io.stdout.write(`${lines.join('\n')}\n`);
 }
 
-/** Fewer than three nodes do not survive a failure. */
+/** Instructions for trying a node failure. Omitted with fewer than three nodes, which would not survive one. */
 function failureLines({ nodes, leaderFile, reviveCommand, lastDashboard }: LocalCluster): string[] {
   if (nodes.length < 3 || reviveCommand === undefined) return [];
   const leader = `$(cat ${shellWord(leaderFile)})`;

@@ -27,7 +27,7 @@ async function downgrade(io: Io, options: DowngradeOptions): Promise<void> {
   const outcome = await downgradeNode(stoppedNodeOptions(io, options.data, options));
   if (output.json) output.document({ ...outcome });
   else {
-    // Without a hold, 0.6.0 switches the cluster to its own version.
+    // Without --hold-upgrade, release 0.6.0 switches the cluster to state machine version 6.
     const hold = outcome.machineVersion < 6 ? ', and with --hold-upgrade to stay below version 6' : '';
     output.hint(
       `Checked ${outcome.sessions} sessions at state machine version ${outcome.machineVersion}; nothing needed to change. ` +

@@ -1,4 +1,4 @@
-/** `drain`: a node is about to be stopped. */
+/** `drain`: prepares a node for shutdown. */
 
 import { setTimeout } from 'node:timers/promises';
 import { formatDuration } from '@holdfast/base';

@@ -73,7 +73,7 @@ async function exportToRedis(io: Io, url: string, flags: ExportFlags): Promise<v
   const migration = new Migration(io, flags);
   const { replace, replaceStreams, allowMassDelete } = flags;
   const mayAsk = replace === true && flags.json !== true && io.stdin.isTTY && io.stdout.isTTY && io.stderr.isTTY;
-  // Until the question is answered, Ctrl-C ends the process at once.
+  // Signal handlers are installed after the confirmation prompt, so Ctrl-C during it exits at once.
   const ask = async (massDeletion: string | undefined): Promise<void> => {
     if (massDeletion !== undefined) await confirmDeletion(io);
     migration.handleSignals();

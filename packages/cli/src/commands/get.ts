@@ -1,4 +1,4 @@
-/** `get ID` and `meta ID`: reads one session, or what is known of it. */
+/** `get ID` and `meta ID`: read the data or the metadata of one session. */
 import { checkQuery } from '@holdfast/protocol';
 import type { Command } from 'commander';
 import { type ClusterOptions, clusterCommand, withClient } from '../command.ts';

@@ -54,7 +54,7 @@ export function keyCommand(io: Io): Command {
     .addCommand(status);
 }
 
-/** What cannot be done with a file is for the caller to set right. */
+/** Reports storage errors as usage errors, because a problem with the key file is the user's to fix. */
 async function usable<T>(work: Promise<T>): Promise<T> {
   try {
     return await work;
@@ -120,8 +120,8 @@ function isRotating({ rotation }: KeyReport): boolean {
 type Place = readonly [name: string, address: string];
 
 /**
- * Asks every node for itself.
- * @returns those that did not answer
+ * Connects to each node directly, one at a time, and runs `work` against it.
+ * @returns the nodes that did not respond
  */
 async function eachNode(
   io: Io,
@@ -131,14 +131,14 @@ async function eachNode(
   const silent: Place[] = [];
   await withClient(io, options, async (client, _, connectTo) => {
     const { nodes } = await client.execute<'status'>({ type: 'status' });
-    // Their state is hearsay: a node that has just started takes the others for down.
+    // Nodes reported as down are tried too, because a node that has just started reports its peers as down.
     for (const { name, address } of nodes) {
       const direct = await connectTo(address, options.timeout);
       try {
         await work(async (rotate) => {
           const report = await direct.execute<'keys'>({ type: 'keys', rotate });
           if (report.node === name) return report;
-          // Another one has answered in its place.
+          // The response came from a different node.
           throw new RequestError({ code: 'UNREACHABLE', addresses: [address], problem: `${name} is not responding` });
         });
       } catch (error) {

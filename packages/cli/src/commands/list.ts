@@ -1,4 +1,4 @@
-/** `list` and `count`: which sessions there are. */
+/** The commands `list` and `count`. */
 
 import { hasTimes, inLogTime, itemDocument, toJson } from '@holdfast/api-json';
 import { checkQuery, decodeStored, type ListFilter, type ListItem, limits } from '@holdfast/protocol';
@@ -44,8 +44,8 @@ function filtered(command: Command): Command {
 }
 
 /**
- * Durations become times. They are counted from the cluster's clock, which a first answer tells: this machine's may be
- * wrong by hours.
+ * Builds the filter, converting durations to times by the cluster's clock, because the local clock may be wrong by
+ * hours. The client learns the cluster's time from its first response.
  */
 async function filterByCluster(io: Io, client: SessionClient, options: FilterOptions): Promise<ListFilter> {
   if (options.expiringIn === undefined && options.idleFor === undefined && !hasTimes(options))
@@ -122,7 +122,6 @@ export function listCommand(io: Io): Command {
     });
 }
 
-/** Nothing when the data was not asked for. */
 function dataDocument({ data }: ListItem): { readonly data?: unknown } {
   return data === null ? {} : { data: toJson(decodeStored(data)) };
 }

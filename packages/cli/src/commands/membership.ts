@@ -1,4 +1,4 @@
-/** `step-down`, `promote`, `remove` and `replace`: who leads, and who is in the cluster. */
+/** `step-down`, `promote`, `remove` and `replace`: change the leader or the membership. */
 import type { MemberInfo, RequestError } from '@holdfast/protocol';
 import type { Command } from 'commander';
 import { type ClusterOptions, clusterCommand, withClient } from '../command.ts';
@@ -80,7 +80,7 @@ export function replaceCommand(io: Io): Command {
     });
 }
 
-/** What became of the members: `change` and all of them as a document, or `line` and how many vote. */
+/** Prints a membership change: `change` and all members as JSON, or else `line` and the number of voters. */
 function tell(output: Output, items: readonly MemberInfo[], change: object, line: string): void {
   if (output.json) output.document({ ...change, items });
   else output.line(`${line}; ${votersOf(items)}`);
@@ -99,7 +99,7 @@ function votersOf(items: readonly MemberInfo[]): string {
   return `${voters} ${voters === 1 ? 'voter' : 'voters'}`;
 }
 
-/** @throws {RequestError} VALIDATION when there is none of that name or id, or more than one */
+/** @throws {RequestError} VALIDATION unless exactly one member has that name, address or ID */
 async function memberOf(client: SessionClient, name: string): Promise<MemberInfo> {
   const { items } = await client.execute<'members'>({ type: 'members' });
   const found = items.filter((item) => [item.name, item.address, String(item.nodeId)].includes(name));

@@ -84,7 +84,7 @@ function fieldCommand(io: Io, name: string): Command {
     .option('--unset <field>', 'remove this field (repeatable)', collect);
 }
 
-/** With `--unset` there need not be anything to set. */
+/** Reads the fields to set, which are optional if `--unset` is given. */
 async function readFields(
   io: Io,
   value: string | undefined,

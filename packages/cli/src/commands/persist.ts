@@ -1,4 +1,4 @@
-/** `persist ID`: takes the time to live of one session away. */
+/** `persist ID`: removes the time to live of one session. */
 import type { Command } from 'commander';
 import { sendWrite, type WriteOptions, writeCommand } from '../command.ts';
 import type { Io } from '../io.ts';

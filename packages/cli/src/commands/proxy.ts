@@ -133,7 +133,7 @@ async function runProxy(io: Io, options: ProxyOptions, ignoredVariables: readonl
   exitAfter(reason);
 }
 
-/** As in sd_listen_fds(3). Variables that were meant for a parent process do not count. */
+/** Returns the listener passed by socket activation (sd_listen_fds(3)). Ignores variables meant for a parent process. */
 function inheritedDescriptor({ LISTEN_PID: pid, LISTEN_FDS: count = '0' }: Io['env']): number | undefined {
   if (pid !== String(process.pid) || count === '0') return undefined;
   if (count === '1') return 3;
@@ -148,7 +148,7 @@ function socketMode(value: string): number {
   throw usageError(`--socket-mode ${value} is not valid`, 'use three octal digits, such as 660');
 }
 
-/** Keeps the token that the file had last. */
+/** Reloads the token file periodically, and keeps the last valid token if a reload fails. */
 async function followLocalToken(
   path: string,
   log: ProxyConfig['log'],

@@ -92,7 +92,7 @@ async function findScope(client: SessionClient, name: string | undefined, option
     throw usageError('specify one scope', 'give either the name of a token, or --prefix and --db');
   const { items } = await client.execute<'list-tokens'>({ type: 'list-tokens' });
   const token = items.find((each) => each.name === name);
-  // Not quoted: it may be the token itself, given by mistake.
+  // The error omits the name, because the user may have passed the secret token by mistake.
   if (token === undefined) throw usageError('there is no token with this name', 'see holdfast token list');
   const scope = scopeOf(token);
   if (scope === undefined)

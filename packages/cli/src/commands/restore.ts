@@ -78,7 +78,7 @@ async function restore(io: Io, directory: string, options: RestoreOptions): Prom
     printOutcome(output, restored, options);
     if (restored.restored + restored.skipped === 0 && !restored.pendingSalvage)
       warn('nothing was restored, because the backup has no sessions at that point; choose one from before the loss');
-    // The next step of a script may delete the backup.
+    // A declined restore must not exit with 0, because a script might then delete the backup.
     if (restored.isInDoubt || restored.pendingSalvage) throw new ExitWith(exitCodes.needsAttention);
   });
 }
@@ -188,7 +188,7 @@ function printLoss(output: Output, { dropped, problems, lostWrites }: BackupLoss
   for (const line of lines.length > 0 ? lines : ['nothing was damaged']) output.hint(printable(line));
 }
 
-/** What is there is not removed by a slip of the hand. */
+/** Refuses `--replace` without `--yes` unless the cluster is empty, to prevent accidental data loss. */
 async function refuseUnasked(client: BackupClient): Promise<void> {
   const { totalSessions } = await client.execute<'stats'>({ type: 'stats' });
   if (totalSessions === 0) return;

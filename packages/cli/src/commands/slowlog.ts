@@ -1,4 +1,4 @@
-/** `slowlog` and `clients`: who keeps the cluster busy. */
+/** `slowlog` and `clients`: show which requests and clients load the cluster. */
 import { formatBytes, formatTime } from '@holdfast/base';
 import { type ClientTraffic, isRequestError, RequestError, type SlowEntry, type SlowReason } from '@holdfast/protocol';
 import type { Command } from 'commander';
@@ -48,7 +48,7 @@ export function slowlogCommand(io: Io): Command {
     });
 }
 
-/** A pipe gets one table, with the reason in front. */
+/** Prints one table per reason on a terminal. In a pipe, the reason is the first column of a single table. */
 function printEntries(output: Output, entries: readonly SlowEntry[]): void {
   for (const [reason, title] of Object.entries(sections)) {
     const rows = entries.filter((entry) => entry.reason === reason).map(rowOf);

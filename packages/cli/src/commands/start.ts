@@ -60,7 +60,7 @@ async function runNode(io: Io, options: StartOptions, ignoredVariables: readonly
     ...(secrets && { watchRootSecrets: (onReload) => void secrets.follow(starting.signal, onReload) }),
   };
   const node = await io.startNode(watched).catch((error: unknown) => {
-    // Asked to stop before it served: that is what was wanted.
+    // A start that was aborted by a stop request is not an error.
     if (starting.signal.aborted) return undefined;
     logUnexpected(settings.log, error);
     throw error;
@@ -79,7 +79,7 @@ async function runNode(io: Io, options: StartOptions, ignoredVariables: readonly
   const ended = await Promise.race([stopAsked, node.failed]);
   if (ended instanceof Error) {
     logUnexpected(settings.log, ended);
-    // Its data is safe already; what is left to do may hang on the very fault.
+    // The data is already durable, and the shutdown may hang on the same fault, so the wait is bounded.
     await Promise.race([stop().catch(() => undefined), sleep(stopAfterFailureMs)]);
     throw ended;
   }
@@ -89,7 +89,7 @@ async function runNode(io: Io, options: StartOptions, ignoredVariables: readonly
 
 const stopAfterFailureMs = 2_000;
 
-/** Undefined unless this is the packaged node, which is recognized by its token file. */
+/** Reads holdfast.env if this node belongs to the Linux package, which is recognized by its token file. */
 async function packageSettings({ packageDirectory }: Io, options: StartOptions): Promise<SettingsFile | undefined> {
   if (packageDirectory === undefined || options.tokenFile !== join(packageDirectory, 'token')) return undefined;
   const path = join(packageDirectory, 'holdfast.env');
@@ -103,7 +103,7 @@ function logUnexpected(log: NodeSettings['log'], error: unknown): void {
   log('error', 'the node failed unexpectedly; please report this as a bug', { stack: error.stack ?? error.message });
 }
 
-/** Undefined: this node takes no backups. Else its parts are loaded only now: a start must be quick. */
+/** Returns undefined without scheduled backups. The backup code is loaded lazily, to keep startup fast. */
 async function scheduleOf(
   io: Io,
   node: StartedNode,

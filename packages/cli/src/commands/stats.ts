@@ -1,4 +1,4 @@
-/** `stats` and `cleanup`: the store as a whole. */
+/** The commands `stats` and `cleanup`. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type Answers, limits } from '@holdfast/protocol';
 import type { Command } from 'commander';
@@ -32,7 +32,7 @@ export function statsCommand(io: Io): Command {
     });
 }
 
-/** People get the spread, programs every shard. */
+/** Shows the range of shard sizes on a terminal, and every shard in a pipe. */
 function shardRows(output: Output, shards: Readonly<Record<string, number>>): [string, Cell][] {
   if (!output.isTTY) {
     return Object.entries(shards).map(([shard, sessions]) => [`shardDistribution.${shard}`, text(sessions)]);

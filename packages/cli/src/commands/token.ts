@@ -144,7 +144,7 @@ async function createFromFile(io: Io, name: string, path: string, options: Creat
   });
 }
 
-/** A token restricts nobody who can connect without one. The token exists already, so this must not fail. */
+/** Warns of nodes that accept clients without a token. It must not fail, because the token was already created. */
 async function warnOfOpenNodes(client: SessionClient, warn: (warning: string) => void): Promise<void> {
   const reply = await client.execute<'overview'>({ type: 'overview' }).catch(() => undefined);
   const findings = reply?.overview.checks?.flatMap((check) => check.findings);

@@ -1,4 +1,4 @@
-/** `top`: the cluster as it is now, until it is stopped. */
+/** `top`: shows a live view of the cluster until it is stopped. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { describe, isRequestError, type Overview, RequestError } from '@holdfast/protocol';
 import type { Command } from 'commander';
@@ -38,10 +38,10 @@ export function topCommand(io: Io): Command {
 
 async function follow(io: Io, client: SessionClient, options: TopOptions, stop: AbortController): Promise<void> {
   const { count = Number.POSITIVE_INFINITY } = options;
-  // A wish to end does not wait for a node that does not answer.
+  // Quitting must not wait for an unresponsive node.
   const ended = new Promise<undefined>((resolve) => stop.signal.addEventListener('abort', () => resolve(undefined)));
   const look = () => Promise.race([ask(client), ended]);
-  // Asked before the screen is taken over: an error belongs on the terminal that was there.
+  // Poll before switching to the alternate screen, so that an error stays visible in the terminal.
   let overview = await look();
   let problem = '';
   const redraw = () => {
@@ -61,7 +61,7 @@ async function follow(io: Io, client: SessionClient, options: TopOptions, stop: 
         overview = await look();
         problem = '';
       } catch (error) {
-        // A person sees the last picture, and how it goes on; a program is told by the exit code.
+        // A terminal keeps showing the last data while polling continues. A script gets an exit code instead.
         if (screen === undefined || !isRequestError(error)) throw error;
         problem = describe(error.failure);
       }
@@ -71,7 +71,7 @@ async function follow(io: Io, client: SessionClient, options: TopOptions, stop: 
   }
 }
 
-/** Where no person looks on. */
+/** Formats one update for a pipe or for `--json`. */
 function textOf(overview: Overview, { json }: TopOptions): string {
   if (json === true) return `${JSON.stringify(overview)}\n`;
   return `${pictureOf(overview, { columns: WIDTH_WITHOUT_TERMINAL, hasColours: false }).join('\n')}\n\n`;

@@ -1,4 +1,4 @@
-/** `touch ID`: moves last access and the sliding expiry of one session. */
+/** `touch ID`: updates the last access time and the sliding expiry of one session. */
 import type { Command } from 'commander';
 import { sendWrite, type WriteOptions, writeCommand } from '../command.ts';
 import type { Io } from '../io.ts';

@@ -1,4 +1,3 @@
-/** `version`: of the command itself. */
 import type { Command } from 'commander';
 import { newCommand } from '../command.ts';
 import type { Io } from '../io.ts';

@@ -1,4 +1,4 @@
-/** `watch`: what happens to sessions, until it is stopped. */
+/** `watch`: streams session events until it is stopped. */
 
 import { eventDocument } from '@holdfast/api-json';
 import { checkQuery, describe, formatPlace, isRequestError, parsePlace } from '@holdfast/protocol';
@@ -71,7 +71,10 @@ export function watchCommand(io: Io): Command {
     });
 }
 
-/** The client learns the wall offset when it connects, but a watch may outlast a step of the members' clocks. */
+/**
+ * Refreshes the offset from log time to wall clock time. The client learns it on connecting, but the members' clocks
+ * may be stepped during a long watch.
+ */
 function currentWallOffset(io: Io, client: SessionClient): () => Promise<number> {
   let offsetMs = client.wallOffsetMs();
   let askedAtMs = io.nowMs();
@@ -80,7 +83,7 @@ function currentWallOffset(io: Io, client: SessionClient): () => Promise<number>
     try {
       offsetMs = (await client.execute<'time'>({ type: 'time' }, { timeoutMs: wallOffsetEveryMs })).wallOffsetMs;
     } catch (error) {
-      // Events go on with the last offset, as during an election or on a node that does not know the query.
+      // Keep the last offset, for example during an election or on a node that does not support the query.
       if (!isRequestError(error)) throw error;
     }
     askedAtMs = io.nowMs();

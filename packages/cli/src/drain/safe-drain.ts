@@ -7,13 +7,13 @@ import { isRequestError, isRetryable, type MemberInfo, problemOf, RequestError }
 import { type DrainPorts, type Survey, type SurveyedNode, survey } from './survey.ts';
 
 const RETRY_MS = 500;
-/** How long a marked node waits for the others to give way. Its Redis clients are disconnected after five seconds. */
+/** How long to wait for competing drains to back off. A drained node disconnects its Redis clients after 5 s. */
 const TIE_MS = 3_000;
 
 export interface DrainRequest {
   readonly member: MemberInfo;
   readonly forMs: number;
-  /** Waits out every obstacle, and counts only voters that respond themselves. Otherwise only lag is waited for. */
+  /** If true, retries every temporary obstacle and counts only voters that respond directly. If false, retries only lag. */
   readonly waits: boolean;
   readonly timeoutMs: number;
   readonly report: (message: string) => void;
@@ -29,7 +29,7 @@ export interface Drained {
 export class SafeDrain {
   readonly #ports: DrainPorts;
   readonly #request: DrainRequest;
-  /** A mark from an earlier drain is never removed, because its operator may be about to stop the node. */
+  /** Whether this drain marked the node. An earlier drain's mark stays: its operator may be about to stop the node. */
   #ownsMark = false;
 
   constructor(ports: DrainPorts, request: DrainRequest) {
@@ -62,7 +62,7 @@ export class SafeDrain {
     const { member, waits, report } = this.#request;
     let seen = this.#requireQuorum(await this.#survey());
     if (waits) {
-      // A mark moves clients, so drains that became possible at the same moment try not to collide.
+      // Marking a node moves its clients, so simultaneous drains are staggered by priority to avoid needless marks.
       await sleep(RETRY_MS * seen.otherVoters.filter(this.#hasPriority).length);
       seen = this.#requireQuorum(await this.#survey());
     }

@@ -72,7 +72,7 @@ async function askDirectly(ports: DrainPorts, node: NodeStatus, before: ClusterS
   }
 }
 
-/** For an operator who reaches only one node, as through a forwarded port. */
+/** The fallback for an operator who can reach only one node, for example through a forwarded port. */
 async function askByGossip(
   { client, monotonicMs, sleep }: DrainPorts,
   node: NodeStatus,

@@ -11,7 +11,7 @@ export async function adviceForFile(path: string): Promise<string | undefined> {
   if (head.startsWith('{') || /^[^:]*\.(nd)?jsonl?$/i.test(path))
     return 'nothing loads the output of export --json; to copy a cluster, use holdfast backup create and holdfast restore';
   if (!isFileName(path) && !/^(REDIS|VALKEY)\d/.test(head)) return undefined;
-  // The formats have diverged after version 11, and neither server reads the later ones of the other.
+  // The RDB formats of Redis and Valkey diverged after version 11, and neither reads the other's later versions.
   const redis = /^REDIS/.test(head) && Number(head.slice(5)) > 11 ? 'a Redis, not a Valkey,' : 'a Redis or Valkey';
   const [server, program] = head.startsWith('VALKEY') ? ['a Valkey', 'valkey-server'] : [redis, 'redis-server'];
   const option = /\.aof$/i.test(path) ? '--appendonly yes --appendfilename' : '--dbfilename';

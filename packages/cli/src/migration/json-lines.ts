@@ -30,7 +30,7 @@ export async function writeJsonLines(io: Io, reader: SessionReader, wallOffsetMs
           continue;
         }
         const first = await reader.members(session.id);
-        // It has been deleted or replaced since it was listed.
+        // The collection was deleted or replaced after it was listed.
         if (first === undefined) inexact += 1;
         else if (!(await writeCollection(reader, session, first, lines + head, write))) inexact += 1;
         if (first !== undefined) lines = '';
@@ -87,7 +87,7 @@ async function writeCollection(
   return isExact;
 }
 
-/** In the form that a smaller collection has as one value. */
+/** Formats a page of members in the same JSON form as a small collection that is read as one value. */
 function membersJson(id: string, page: MemberPage): string {
   if (page.kind === 'hash') {
     const json = (part: Uint8Array) => JSON.stringify(toJson(decodeStored(part)));

@@ -32,7 +32,7 @@ export function withTlsOptions(command: Command): Command {
     .option('--redis-key <file>', 'private key of the client certificate (PEM)', pathOption('--redis-key'));
 }
 
-/** A password on the command line is visible to all users of the machine. */
+/** `-` takes the URL from the environment, because a password on the command line is visible to all local users. */
 export function urlOf(io: Io, argument: string): string {
   return argument === '-' ? (io.env.HOLDFAST_REDIS_URL ?? '') : argument;
 }
@@ -41,7 +41,7 @@ export function isFileName(argument: string): boolean {
   return !argument.includes('://') && /\.(rdb|aof|(nd)?jsonl?)$/i.test(argument);
 }
 
-/** The terminal's side of one import or export. */
+/** Handles the progress output, signals and exit code of one import or export. */
 export class Migration {
   readonly #io: Io;
   readonly #flags: MigrationFlags;

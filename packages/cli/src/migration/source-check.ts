@@ -12,7 +12,7 @@ const verdicts = {
   good: 'No problem was found.',
 };
 
-/** These name an option that Holdfast has too, so they do not make the source a worse fit. */
+/** These findings concern options that Holdfast has too, so they do not fail `--strict`. */
 const advisoryCodes = ['idle-timeout', 'client-certificates'];
 
 export function reportCheck(output: Output, check: SourceCheck, isStrict: boolean): void {

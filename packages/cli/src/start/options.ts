@@ -68,7 +68,7 @@ export interface StartOptions {
   readonly json?: true;
 }
 
-/** What most clusters need. `--help` lists the other options as advanced. */
+/** The options that most clusters need. `--help` lists the others as advanced. */
 const commonFlags = new Set([
   ...['--data', '--name', '--listen', '--advertise', '--join', '--expect', '--token-file', '--auth'],
   ...['--http', '--redis', '--max-memory', '--backup-dir', '--backup-every', '--backup-keep', '--log-level'],
@@ -231,7 +231,7 @@ function addOptions(command: Command): Command {
       .option(
         '--backup-dir <dir>',
         'directory for scheduled backups; requires --backup-every',
-        // A node that started with a URL here must start after an upgrade, so only its backups fail.
+        // Earlier releases accepted a URL here. Such a node must start after an upgrade, so only its backups fail.
         uncheckedPathOption('--backup-dir'),
       )
       .option(
@@ -264,11 +264,11 @@ function addOptions(command: Command): Command {
   );
 }
 
-/** Without a value: as without the option. */
+/** An empty value is passed through, and later reported as a missing option. */
 const dataPath = (value: string) => (value === '' ? value : pathOption('--data')(value));
 const interval = durationOption('--cleanup-interval', 0);
 
-/** Below the default, the time limits of scripts would exceed it. After four seconds, a silent peer is disconnected anyway. */
+/** A timeout below the default would be shorter than scripts may run. After 4 s, a silent peer is disconnected anyway. */
 function electionTimeout(value: string): number {
   const timeoutMs = durationOption('--election-timeout', 1)(value);
   if (timeoutMs >= timeouts.electionMs && timeoutMs <= timeouts.electionMsMax) return timeoutMs;

@@ -1,8 +1,8 @@
-/** Finds what holdfast.env asks of a packaged node, but systemd has not passed on to it. */
+/** Finds settings in the Linux package's holdfast.env that systemd has not passed to the running node. */
 import { readFile } from 'node:fs/promises';
 
 const POLL_MS = 5_000;
-/** These matter only to an empty data directory. */
+/** These variables matter only while the data directory is empty. */
 const forFirstStart = ['HOLDFAST_JOIN', 'HOLDFAST_EXPECT'];
 
 export interface SettingsFile {
@@ -11,7 +11,7 @@ export interface SettingsFile {
   readonly text: string;
 }
 
-/** The values have no quotes or spaces. As in systemd, the last assignment counts. */
+/** Parses the variables, stripping quotes and spaces from values. As in systemd, the last assignment wins. */
 export function variablesIn(text: string): Map<string, string> {
   const assignments = text.matchAll(/^[ \t]*(HOLDFAST_\w+)[ \t]*=(.*)/gm);
   return new Map(Array.from(assignments, ([, name = '', value = '']) => [name, value.replaceAll(/["'\s]/g, '')]));

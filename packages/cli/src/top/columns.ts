@@ -1,11 +1,11 @@
-/** The table of nodes: on a narrow terminal the columns that are missed least give way. */
+/** The table of nodes. On a narrow terminal, the least important columns are dropped. */
 import { formatBytes } from '@holdfast/base';
 import type { NodeOverview } from '@holdfast/protocol';
 import { formatRelative, printable } from '../format.ts';
 
 interface Column {
   readonly head: string;
-  /** The lowest go first. */
+  /** Columns with the lowest weight are dropped first. */
   readonly weight: number;
   readonly isText?: true;
   readonly cell: (node: NodeOverview, nowMs: number) => string | null;
@@ -31,14 +31,14 @@ const columns: readonly Column[] = [
   { head: 'BACKUP', weight: 11, isText: true, cell: backupOf },
 ];
 
-/** Head and rows, each at most `width` wide unless even the name is wider. */
+/** Returns the header and rows, each at most `width` wide unless the name column alone is wider. */
 export function nodeTable(nodes: readonly NodeOverview[], nowMs: number, width: number): readonly string[] {
   const filled = columns.map((column) => {
     const cells = nodes.map((node) => column.cell(node, nowMs));
     const size = Math.max(column.head.length, ...cells.map((cell) => cell?.length ?? 1));
     return { ...column, cells, size };
   });
-  // What no node knows says nothing.
+  // Omit columns for which no node has a value.
   let shown = filled.filter(({ cells }) => cells.some((cell) => cell !== null));
   while (shown.length > 1 && widthOf(shown) > width) {
     const least = Math.min(...shown.map(({ weight }) => weight));

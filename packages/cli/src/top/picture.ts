@@ -1,4 +1,4 @@
-/** The cluster as lines of text. */
+/** Renders the cluster overview as lines of text. */
 import { formatBytes } from '@holdfast/base';
 import type { Overview, Verdict } from '@holdfast/protocol';
 import { printable } from '../format.ts';
@@ -7,13 +7,13 @@ import { count, nodeTable } from './columns.ts';
 
 export interface Frame {
   readonly columns: number;
-  /** What does not fit is left out from below; undefined: all is shown. */
+  /** Lines beyond this height are cut off. Default: no limit. */
   readonly rows?: number;
   readonly hasColours: boolean;
 }
 
 const colours = { good: 32, warning: 33, bad: 31 } as const;
-/** Never by colour alone. */
+/** The level is also spelled out, so that color is never the only cue. */
 const words = { good: 'ok', warning: 'WARNING', bad: 'BAD' } as const;
 const bars = '▁▂▃▄▅▆▇█';
 const HISTORY_WIDTH = 30;
@@ -61,7 +61,7 @@ function figures({ clusterId, toldBy, leader, term, atMs, ...cluster }: Overview
   ];
 }
 
-/** The last minutes as bars from nothing to the highest. */
+/** Draws the latest samples as a sparkline, scaled from zero to their maximum. */
 function line(samples: readonly (number | null)[]): string {
   const last = samples.slice(-HISTORY_WIDTH);
   const highest = Math.max(1, ...last.map((sample) => sample ?? 0));
@@ -75,7 +75,7 @@ function cut(text: string, { columns }: Frame): string {
   return characters.length <= columns ? text : `${characters.slice(0, columns - 1).join('')}…`;
 }
 
-/** In the zone of whoever looks. */
+/** Uses the local time zone. */
 function clockTime(timeMs: number): string {
   return new Date(timeMs).toLocaleTimeString('en-GB');
 }

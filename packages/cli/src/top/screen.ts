@@ -1,12 +1,12 @@
-/** A terminal that is taken over for a picture that changes. */
+/** A full-screen display on the terminal's alternate screen. */
 import type { Screen } from '../io.ts';
 
 const ENTER = '\x1b[?1049h\x1b[?25l';
 const LEAVE = '\x1b[?25h\x1b[?1049l';
-/** Terminals that know these show all of a picture at once; others pass over them. */
+/** Synchronized output: terminals that support these sequences draw a frame at once, and others ignore them. */
 const [BEGIN, END] = ['\x1b[?2026h', '\x1b[?2026l'];
 
-/** Undefined when there is no terminal to show it on. @param onChange a key was pressed, or the size is another one */
+/** Returns undefined without a terminal. @param onChange called with each pressed key, or undefined after a resize */
 export function openScreen(onChange: (key: string | undefined) => void): Screen | undefined {
   const { stdout, stdin } = process;
   if (!stdout.isTTY) return undefined;
@@ -24,7 +24,7 @@ export function openScreen(onChange: (key: string | undefined) => void): Screen 
     stdin.setRawMode(false);
     stdin.pause();
   };
-  // However this process ends: a terminal without a cursor is of no use.
+  // Restore the terminal and its cursor however the process exits.
   process.once('exit', close);
   stdout.on('resize', onResize);
   stdout.write(ENTER);
@@ -39,7 +39,7 @@ export function openScreen(onChange: (key: string | undefined) => void): Screen 
     get rows() {
       return stdout.rows;
     },
-    // Each line is written over the one before, and what is left of that erased: nothing is ever blank in between.
+    // Overwrite each line and erase its remainder, because clearing the screen first would flicker.
     show: (lines) => void stdout.write(`${BEGIN}\x1b[H${lines.map((line) => `${line}\x1b[K`).join('\n')}\x1b[J${END}`),
     close,
   };
