@@ -5,22 +5,21 @@ import type { ClusterStatus, Overview } from '@holdfast/protocol';
 /** The kind of request by which readiness is tested. */
 export type Probe = 'read' | 'write';
 
-/** The node behind the port. It can be asked at any time, also while the node starts or builds its engine again. */
+/** The node behind the HTTP listener. It can be called at any time, even while it starts or rebuilds its engine. */
 export interface HttpBackend extends Backend {
   /**
-   * The cluster as this node sees it, also without a majority.
-   * @throws {RequestError} NOT_READY while the node opens what its disk holds
+   * The cluster as this node sees it. Works without a quorum.
+   * @throws {RequestError} NOT_READY while the node loads its data directory
    */
   status(): ClusterStatus;
-  /** What this node has counted and timed since its process began. */
+  /** The counters and histograms since the process started. */
   readonly meters: Meters;
-  /** How this node stands now. */
   gauges(): Gauges;
   /**
-   * All that is known and was seen of the cluster, and what to make of it; also without a majority.
-   * @throws {RequestError} NOT_READY while the node opens what its disk holds
+   * The cluster's status, history and health checks. Works without a quorum.
+   * @throws {RequestError} NOT_READY while the node loads its data directory
    */
   overview(): Overview;
-  /** One line why no requests should be sent to this node; undefined when the probe takes less than a second. */
+  /** Returns a one-line reason why this node should get no requests; undefined if the probe succeeds within a second. */
   notReady(probe: Probe, mustVote: boolean): Promise<string | undefined>;
 }

@@ -28,17 +28,17 @@ import { probes } from './probes/probes.ts';
 import { sessionRoutes } from './sessions/routes.ts';
 import type { HttpSettings } from './settings.ts';
 
-/** Who has not sent a whole head by then is silent, and gives its place up. */
+/** A client that has not sent all request headers within this time is disconnected, to free its slot. */
 const HEAD_TIMEOUT_MS = 10_000;
-/** For a whole request, the largest body included. */
+/** The time limit for receiving a whole request, including the largest body. */
 const REQUEST_TIMEOUT_MS = 60_000;
-/** Longer than load balancers keep a connection that nobody uses: else they send requests into one that just closes. */
+/** Exceeds the idle timeout of load balancers, which could otherwise send a request on a closing connection. */
 const KEEP_ALIVE_MS = 75_000;
 const CHECK_EVERY_MS = 2_000;
 const CONNECTIONS_MAX = 4_096;
 /** The memory of an idle connection, without and with TLS. */
 const CONNECTION_BYTES = { plain: 16_384, tls: 65_536 };
-/** Of them: from here on connections that are kept but not used make room, since a probe must get through. */
+/** Above this share of the connection limit, idle connections are closed, so that probes can still connect. */
 const CROWDED_SHARE = 0.9;
 /** 16 KiB of headers, and a percent-encoded Redis key of 32 KiB in the path. */
 const HEAD_BYTES_MAX = 112 * 1_024;
@@ -56,7 +56,7 @@ export class HttpPort {
   }
 
   /**
-   * Undefined when an optional port is taken; that is told as a warning.
+   * Logs a warning and returns undefined if an optional listener cannot bind.
    * @throws {RequestError} VALIDATION
    */
   static async open(settings: HttpSettings, backend: HttpBackend): Promise<HttpPort | undefined> {
@@ -74,7 +74,7 @@ export class HttpPort {
     );
     const door: Door = {
       authenticator: backend.authenticator,
-      // Whom the certificate names has been asked under that name before: no page can bind it to this address.
+      // Names in the certificate belong to this node, so a foreign page cannot use them for DNS rebinding.
       isOwnName: (name) => names.has(name) || certificate?.current.isFor(name) === true,
       isEncrypted: certificate !== undefined,
       checkCertificate(socket) {
@@ -111,7 +111,7 @@ export class HttpPort {
     return new HttpPort(server, sockets, address);
   }
 
-  /** Ends what is open. */
+  /** Closes the listener and all its connections. */
   async close(): Promise<void> {
     const closed = new Promise<void>((resolve) => this.#server.close(() => resolve()));
     this.#sockets.destroy();
@@ -145,7 +145,7 @@ function createServerFor(certificate: ServedCertificate | undefined, slots: List
   return server;
 }
 
-/** Of this machine: whole, and without its domain. */
+/** This machine's host name, with and without its domain. */
 function ownNames(): readonly string[] {
   const whole = hostname();
   return [whole, whole.replace(/\..*/, '')];

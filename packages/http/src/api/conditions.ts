@@ -6,7 +6,7 @@ import { Refusal } from '../exchange/refusal.ts';
 import type { Call, Operation } from './operation.ts';
 import type { Parameters } from './parameter.ts';
 
-/** What a write can check atomically. The query may give these too. */
+/** The conditions that a write can check atomically. Query parameters can set them too. */
 interface Guard {
   readonly ifRevision?: number;
   readonly ifAbsent?: boolean;
@@ -17,7 +17,7 @@ type Tags = '*' | readonly number[];
 type AnyCall = Call<Parameters, unknown>;
 
 const attemptsMax = 100;
-/** Revisions begin at 1. */
+/** A guard that always fails, because revisions begin at 1. */
 const neverHolds: Guard = { ifRevision: 0 };
 
 export function etagOf(revision: number): string {
@@ -66,7 +66,7 @@ async function conditionalWrite(
     return revision === null ? { ifAbsent: true } : { ifRevision: revision };
   };
   const only = noneMatch === '*' ? null : match !== '*' && match?.length === 1 ? match[0] : undefined;
-  // Sent even if it cannot hold: a repeated request must get the result of its first attempt.
+  // The write is sent even if its guard must fail, because a retried request must get its first attempt's result.
   let guard = guardFor(
     only === undefined ? ((await call.requester.meta(call.id, readOptions))?.revision ?? null) : only,
   );

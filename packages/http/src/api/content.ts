@@ -1,4 +1,4 @@
-/** What requests bring in their bodies. */
+/** Parsers and schemas for request bodies. */
 
 import { asObject, checkShape, guardShapes, readJson, readTransaction } from '@holdfast/api-json';
 import { limits, type Shape, type Transaction, txnShapes } from '@holdfast/protocol';
@@ -8,16 +8,16 @@ import { any, listOf, object, type Schema, schemaOf } from '../openapi/schema.ts
 
 const jsonType = 'application/json';
 export const bytesType = 'application/octet-stream';
-/** What JSON text may come as: `curl -d` calls it a form. */
+/** Media types that are parsed as JSON. The form type is included because `curl -d` sends it. */
 const jsonTypes = /^(application\/(json|x-www-form-urlencoded|.+\+json)|text\/(plain|json))?$/;
-/** JSON text may be longer than what is stored of it: spaces, escapes. */
+/** JSON text may be longer than the stored value, because of whitespace and escapes. */
 const textBytesMax = 3 * limits.valueBytesMax;
 
 export interface Content<T> {
-  /** By media type. */
+  /** The body's schema for each media type. */
   readonly schemas: Readonly<Record<string, Schema>>;
   readonly isOptional: boolean;
-  /** @throws {RequestError} VALIDATION naming the place, TOO_LARGE */
+  /** @throws {RequestError} VALIDATION with the position of the error, TOO_LARGE */
   readonly read: (asked: Asked) => Promise<T>;
 }
 
@@ -35,7 +35,7 @@ export const sessionData: Content<unknown> = {
 };
 const asBytes = `to store raw bytes, send Content-Type: ${bytesType}`;
 
-/** A JSON object with these members, as T says too. */
+/** A body that is a JSON object with the fields in `shape`, which must match `T`. */
 export function fields<T extends object>(shape: Shape, isOptional = false): Content<T> {
   const names = Object.keys(shape);
   const hint = `send it as JSON: {${names.map((name) => `"${name.replace('?', '')}": …`).join(', ')}}`;
@@ -60,7 +60,7 @@ export const transaction: Content<Transaction> = {
   read: async (asked) => readTransaction(readJson(await jsonBytes(asked), 'the transaction', 'send valid JSON')),
 };
 
-/** A list of objects that are told apart by their type. */
+/** The schema of an array of objects that are discriminated by their `type` field. */
 function oneOf(shapes: Readonly<Record<string, Shape>>): Schema {
   const each = Object.entries(shapes).map(([type, shape]) => {
     const { properties, required, ...rest } = schemaOf({ type: 'text', ...shape }) as Record<string, object>;
@@ -75,7 +75,7 @@ async function jsonBytes(asked: Asked): Promise<Uint8Array> {
   return asked.body(textBytesMax);
 }
 
-/** Without its parameters. What is compressed would be stored so, or be taken for damaged text. */
+/** Returns the media type without parameters. Rejects compressed bodies, which would be stored as is or misparsed. */
 function typeOf({ headers }: Asked): string {
   const encoding = headers['content-encoding'] ?? 'identity';
   if (encoding !== 'identity') throw notTaken(`Content-Encoding ${encoding}`, 'send the body uncompressed');

@@ -1,4 +1,4 @@
-/** What the API offers. One definition answers requests and describes them, so that neither is without the other. */
+/** An API operation. One definition drives both the handler and the OpenAPI document, so they cannot diverge. */
 
 import type { RequestOptions } from '@holdfast/client';
 import type { Requester } from '@holdfast/frontend';
@@ -9,34 +9,34 @@ import type { Content } from './content.ts';
 import type { Parameters, Values } from './parameter.ts';
 
 export interface Operation<P extends Parameters = Parameters, B = unknown> {
-  /** Its name in clients that are generated. */
+  /** The operation's name in generated clients. */
   readonly name: string;
   readonly method: Method;
   readonly path: string;
-  /** One sentence without its dot. */
+  /** One sentence, without the final period. */
   readonly summary: string;
   readonly query?: P;
   readonly body?: Content<B>;
-  /** One write: sent again under its request id, it is applied once. Default false. */
+  /** Whether this is a single write, which is applied only once if retried with its request ID. Default false. */
   readonly isRepeatable?: boolean;
-  /** What it answers, by media type. */
+  /** The response schema for each media type. */
   readonly answers: Readonly<Record<string, SchemaName | 'Bytes'>>;
   readonly run: (call: Call<P, B>) => Promise<Answer>;
 }
 
-/** One request, read and checked. */
+/** A parsed and validated request. */
 export interface Call<P extends Parameters, B> {
   readonly requester: Requester;
-  /** Of the session that the path names; empty where it names none. */
+  /** The session ID from the path; empty if the path has none. */
   readonly id: string;
   readonly query: Values<P>;
   readonly body: B;
-  /** For the requester: the time limit, and the id of a write that is repeated. */
+  /** Options to pass to `requester`: the timeout, and the request ID of a retried write. */
   readonly options: RequestOptions;
   readonly asked: Asked;
 }
 
-/** Checks the types of a definition, which a list of them cannot tell. */
+/** Type-checks one definition, and erases its type parameters so that it fits in a list of operations. */
 export function operation<P extends Parameters, B>(definition: Operation<P, B>): Operation {
   return definition as unknown as Operation;
 }

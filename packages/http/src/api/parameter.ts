@@ -1,4 +1,4 @@
-/** What may stand in the query of a URL. */
+/** Parsers and schemas for query parameters. */
 
 import { parseTimeMs } from '@holdfast/api-json';
 import { excerpt, invalid } from '@holdfast/protocol';
@@ -10,7 +10,7 @@ export interface Parameter<T> {
   readonly read: (given: readonly string[], name: string) => T;
 }
 export type Parameters = Readonly<Record<string, Parameter<unknown>>>;
-/** What was given; every parameter may be left out. */
+/** The parsed values. Every parameter is optional. */
 export type Values<P extends Parameters> = {
   readonly [N in keyof P]?: P[N] extends Parameter<infer T> ? T : never;
 };
@@ -25,7 +25,7 @@ export const integer = once({ type: 'integer', minimum: 0, format: 'int64' }, (g
   if (Number.isSafeInteger(value)) return value;
   throw invalid(`invalid value for ${name}: ${excerpt(given)}`, 'specify a non-negative integer');
 });
-/** Also without a value, as `?stale`. */
+/** A boolean parameter. It is true if given without a value, as in `?stale`. */
 export const flag = once({ type: 'boolean' }, (given, name) => {
   if (given === 'true' || given === '') return true;
   if (given === 'false') return false;
@@ -52,7 +52,7 @@ function once<T>(schema: Schema, read: (given: string, name: string) => T): Para
   };
 }
 
-/** @throws {RequestError} VALIDATION, also for a name that means nothing: what is misspelt would be left out */
+/** @throws {RequestError} VALIDATION, also for an unknown parameter, so that a typo is not silently ignored */
 export function readQuery<P extends Parameters>(query: URLSearchParams, parameters: P): Values<P> {
   const values: Record<string, unknown> = {};
   for (const name of new Set(query.keys())) {

@@ -6,7 +6,7 @@ import { runConditionally } from './conditions.ts';
 import type { Call, Operation } from './operation.ts';
 import { integer, type Parameter, type Parameters, readQuery, text } from './parameter.ts';
 
-/** Stands in the path where a URL cannot hold the id: the query has it then. */
+/** A path placeholder for IDs that a URL path cannot hold. The real ID is then in the query. */
 const idInQuery = '-';
 
 const timeout: Parameter<number> = {
@@ -37,7 +37,7 @@ export function routeOf(operation: Operation, backend: HttpBackend): Route {
       const { id, ...others } = given;
       if (!backend.hasStarted()) throw new RequestError({ code: 'NOT_READY', problem: 'this node is starting' });
       const { requester } = asked;
-      // Before the body is read. Also, a deletion by filter that matches nothing would submit no write.
+      // Authorize here, before the body is read. A deletion whose filter matches nothing would never be checked.
       if (method !== 'GET') requester.require('write', operation.name);
       const call = {
         requester,
@@ -52,7 +52,7 @@ export function routeOf(operation: Operation, backend: HttpBackend): Route {
   };
 }
 
-/** @throws {RequestError} VALIDATION for two ids */
+/** @throws {RequestError} VALIDATION if both the path and the query give an ID */
 function idOf(inPath = '', inQuery: string | undefined): string {
   if (inQuery === undefined) return inPath;
   if (inPath === idInQuery) return inQuery;

@@ -6,7 +6,7 @@ import { ref } from '../openapi/schema.ts';
 import { OverviewFeed } from './overview-feed.ts';
 import { slowLogOperation } from './slow-log-route.ts';
 
-/** The whole cluster at one look: once, or every second. And its slow log. */
+/** Routes for the cluster overview, once or streamed every second, and for the slow log. */
 export function clusterRoutes(backend: HttpBackend): readonly Route[] {
   const feed = new OverviewFeed(backend);
   return [

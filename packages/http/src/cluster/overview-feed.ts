@@ -4,7 +4,7 @@ import type { HttpBackend } from '../backend.ts';
 
 const EVERY_MS = 1_000;
 
-/** The overview as server-sent events: made once a second for all who listen, and not at all while nobody does. */
+/** Streams the overview as server-sent events. It is built once a second for all subscribers, and only if any exist. */
 export class OverviewFeed {
   readonly #backend: Pick<HttpBackend, 'overview'>;
   #next: Promise<string> | undefined;
@@ -13,7 +13,7 @@ export class OverviewFeed {
     this.#backend = backend;
   }
 
-  /** Whoever reads slowly is told less often, and always the newest. */
+  /** A slow reader skips updates, and always gets the newest overview. */
   async *follow(signal: AbortSignal): AsyncGenerator<string> {
     yield this.#event();
     while (!signal.aborted) yield await this.#nextEvent();
@@ -27,7 +27,7 @@ export class OverviewFeed {
     return this.#next;
   }
 
-  /** A comment while there is nothing to tell: an error would end the stream for good, as browsers take it. */
+  /** Sends a failure as a comment line, because browsers treat an error response as the permanent end of the stream. */
   #event(): string {
     try {
       return `data: ${JSON.stringify(this.#backend.overview())}\n\n`;

@@ -1,4 +1,4 @@
-/** The overview as OpenAPI tells it: with every field that it has. */
+/** The OpenAPI schema of the cluster overview. */
 import type {
   ClientTraffic,
   Finding,

@@ -3,7 +3,7 @@ import { script, style } from '#page';
 import type { Answer } from '../exchange/answer.ts';
 import type { Route } from '../exchange/route.ts';
 
-/** One document with all that belongs to it: so behind a load balancer no part comes from a node of another version. */
+/** Script and style are inlined, so that a load balancer cannot mix assets from nodes of different versions. */
 const html = `<!doctype html>
 <html lang="en">
 <head>
@@ -23,7 +23,7 @@ const html = `<!doctype html>
 </html>
 `;
 
-/** The browser runs this script alone, asks nobody but this node, and never takes text for markup. */
+/** The Content Security Policy: run only this script, connect only to this node, and never parse strings as markup. */
 const policy = [
   "default-src 'none'",
   `script-src '${hashOf(script)}'`,
@@ -37,7 +37,7 @@ const policy = [
   "trusted-types 'none'",
 ].join('; ');
 
-/** The cluster in a browser. Whoever may not ask for sessions does not get the page either: the browser asks for the token. */
+/** The dashboard page. It requires authentication like the API, which makes the browser prompt for a token. */
 export const dashboard: Route = {
   method: 'GET',
   path: '/',

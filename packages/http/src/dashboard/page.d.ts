@@ -1,3 +1,3 @@
-/** The page as the browser gets it: `scripts/packing/page.mjs` makes it of the folder `page`. */
+/** The dashboard's bundled assets, which `scripts/packing/page.mjs` builds from the folder `page`. */
 export const script: string;
 export const style: string;

@@ -1,4 +1,4 @@
-/** Who may ask what over HTTP. */
+/** Authentication and cross-site protection for HTTP requests. */
 import type { IncomingHttpHeaders, IncomingMessage } from 'node:http';
 import { isIP, type Socket } from 'node:net';
 import { isLoopback, joinHostPort, withoutIPv4Mapping } from '@holdfast/base';
@@ -8,16 +8,16 @@ import { Refusal } from './refusal.ts';
 
 export interface Door {
   readonly authenticator: Authenticator;
-  /** Whether this port may be asked under a name, beside addresses and `localhost`. */
+  /** Whether a name is allowed in the Host header. IP addresses and `localhost` always are. */
   readonly isOwnName: (name: string) => boolean;
   readonly isEncrypted: boolean;
-  /** Why the client lacks a certificate that the port demands. It also counts the refusal. */
+  /** Returns the problem if a required client certificate is missing or invalid, and counts the failure. */
   readonly checkCertificate?: (socket: Socket) => string | undefined;
 }
 
 /**
- * Refuses what a web page of somebody else sends: a browser tells its `Origin`, or that the page is of another site, and a
- * page that rebinds its name to our address tells that name as `Host`.
+ * Rejects requests from other sites' web pages. Browsers identify them by `Origin` or `Sec-Fetch-Site`, and DNS
+ * rebinding shows as an unknown name in `Host`.
  * @throws {RequestError} NOT_AUTHORISED
  */
 export function refuseForeignPages({ headers, method }: IncomingMessage, { isOwnName, isEncrypted }: Door): void {
@@ -35,7 +35,7 @@ export function refuseForeignPages({ headers, method }: IncomingMessage, { isOwn
       "send the request from a server or from the node's dashboard",
     );
   }
-  // A link to a page of ours may be anywhere. An image or a script that names one of ours comes without an origin.
+  // Any site may link to the dashboard. Cross-site image and script loads carry no Origin, and are rejected here.
   const site = headers['sec-fetch-site'];
   const isLink = method === 'GET' && headers['sec-fetch-mode'] === 'navigate';
   if (origin === undefined && (site === 'cross-site' || site === 'same-site') && !isLink) {
@@ -46,7 +46,7 @@ export function refuseForeignPages({ headers, method }: IncomingMessage, { isOwn
   }
 }
 
-/** Without the port, the brackets of an IPv6 address and the dot of a whole name. */
+/** Strips the port, IPv6 brackets and any trailing dot from a Host header. */
 function nameIn(host: string): string {
   return host
     .replace(/:\d+$/, '')
@@ -55,7 +55,7 @@ function nameIn(host: string): string {
     .toLowerCase();
 }
 
-/** Whether a page of that origin came from here. What is not encrypted here may be so in front of a proxy. */
+/** Whether `origin` is this host. A plain listener accepts https too, because a proxy may terminate TLS. */
 function isOf(origin: string, host: string, isEncrypted: boolean): boolean {
   return origin === `https://${host}` || (!isEncrypted && origin === `http://${host}`);
 }
@@ -83,7 +83,7 @@ export async function admit(
   }
 }
 
-/** As a Bearer token, or as the password that a browser asks for. Header lines are bytes, which Node.js tells as Latin-1. */
+/** Extracts a Bearer token or a Basic password. Node.js decodes header bytes as Latin-1. */
 function tokenIn(authorization = ''): Uint8Array | undefined {
   const [, scheme = '', given = ''] = /^(Bearer|Basic) +(.*?) *$/i.exec(authorization) ?? [];
   if (given === '') return undefined;
@@ -95,12 +95,12 @@ function tokenIn(authorization = ''): Uint8Array | undefined {
 /** The standard headers, and those of common proxies, meshes and CDNs, such as X-Real-IP and CF-Connecting-IP. */
 const forwardingHeader = /forwarded|^via$|^x-(envoy|original)-|(real|client|connecting|originating|remote)-?(ip|addr)/;
 
-/** Sent by a local proxy, for a caller who may be anywhere. */
+/** Detects a request relayed by a local proxy, whose real caller may be remote. */
 function isForwarded(headers: IncomingHttpHeaders): boolean {
   return Object.keys(headers).some((name) => forwardingHeader.test(name));
 }
 
-/** No token would help. */
+/** Uses status 403 instead of 401, because no token would help. */
 function forbidden(problem: string, hint: string): RequestError {
   return new Refusal(403, notAuthorised(problem, hint));
 }

@@ -3,9 +3,9 @@ import { Refusal } from './refusal.ts';
 
 export interface Answer {
   readonly status: number;
-  /** One with several values has a line for each. */
+  /** A header with several values is sent as one line per value. */
   readonly headers: Readonly<Record<string, string | string[]>>;
-  /** What comes bit by bit is sent as it comes, no faster than it is read. */
+  /** An iterable is streamed, with backpressure. */
   readonly body: string | Uint8Array | AsyncIterable<string | Uint8Array>;
 }
 
@@ -17,7 +17,7 @@ export function json(document: unknown, status = 200): Answer {
   return { status, headers: { 'content-type': 'application/json' }, body: `${JSON.stringify(document)}\n` };
 }
 
-/** As the command line prints errors with `--json`. */
+/** Uses the same format as the command line's errors with `--json`. */
 export function errorDocument(error: unknown): { readonly error: object } {
   const failure = failureOf(error);
   return {
@@ -38,7 +38,7 @@ export function failed(error: unknown): Answer {
     status,
     headers: {
       ...headers,
-      // Chromium reads one scheme a line, and asks for a password only then.
+      // Chromium prompts for a password only if each scheme is on its own header line.
       ...(status === 401 && { 'www-authenticate': ['Basic realm="holdfast", charset="UTF-8"', 'Bearer'] }),
       ...(status === 503 && { 'retry-after': '1' }),
     },
@@ -46,7 +46,7 @@ export function failed(error: unknown): Answer {
   };
 }
 
-/** Where others name options of the command line. */
+/** Overrides the default hints that name command line options. */
 function hintOf(failure: Failure): string {
   switch (failure.code) {
     case 'OUTCOME_UNKNOWN':

@@ -3,9 +3,9 @@ import { finished } from 'node:stream';
 import { RequestError, tooLarge } from '@holdfast/protocol';
 import { ClientBuffers } from './client-buffers.ts';
 
-/** What all bodies take that are held at once. */
+/** The limit on the total size of all buffered request bodies. */
 export const HELD_BYTES_MAX = 256 * 1_048_576;
-/** What is left of a body when its answer is known is still taken, up to this. */
+/** The most unread body bytes that are discarded before a response is sent. */
 const REST_BYTES_MAX = 48 * 1_048_576;
 const REST_WITHIN_MS = 2_000;
 
@@ -27,8 +27,8 @@ export class Bodies {
   }
 
   /**
-   * The body counts against the limit until `release`.
-   * @throws {RequestError} TOO_LARGE or OVERLOADED, before more than that is held
+   * Reads a body, which counts against the limit until `release`.
+   * @throws {RequestError} TOO_LARGE or OVERLOADED, as soon as a limit is exceeded
    */
   async read(request: IncomingMessage, sizeBytesMax: number): Promise<Uint8Array> {
     const told = Number(request.headers['content-length'] ?? 0);
@@ -77,7 +77,7 @@ export class Bodies {
   }
 }
 
-/** Who still sends does not read the answer yet, and would lose it with the connection. */
+/** Discards the unread body. A client that is still sending would lose the response if the connection closed now. */
 export async function dropRest(request: IncomingMessage): Promise<void> {
   if (request.complete || request.destroyed) return;
   await new Promise<void>((resolve) => {

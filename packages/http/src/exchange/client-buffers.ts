@@ -12,17 +12,17 @@ const COPIES_PER_CHUNK = 3;
 
 const bySocket = new WeakMap<Socket, ClientBuffers>();
 
-/** What one HTTP connection holds, for the memory budget. */
+/** Estimates the buffered bytes of one HTTP connection, for the memory budget. */
 export class ClientBuffers implements BufferHolder {
   readonly listener = 'http';
   readonly address: string;
   readonly #socket: Socket;
   readonly #memory: MemoryBudget;
-  /** Of the socket's input, when the last request was answered. */
+  /** The socket's `bytesRead` at the time of the last response. */
   #answeredBytes = 0;
-  /** Of responses that wait behind another one. */
+  /** The size of pipelined responses that wait behind an earlier one. */
   #queuedBytes = 0;
-  /** Of the body that is arriving. */
+  /** The Content-Length of the body being received. */
   #announcedBytes = 0;
   #isStreaming = false;
   #chunkBytes = 0;
@@ -52,7 +52,7 @@ export class ClientBuffers implements BufferHolder {
     );
   }
 
-  /** An upload that will not fit is then disconnected before it has been read. */
+  /** Counts a body in advance, so that an upload that will not fit is disconnected before it is read. */
   expectBody(sizeBytes: number): void {
     this.#announcedBytes = sizeBytes;
   }

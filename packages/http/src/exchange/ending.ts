@@ -1,16 +1,16 @@
 import type { ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
 
-/** By connection: who waits for the end of a response that stands behind another one. */
+/** The end callbacks of each connection's queued, pipelined responses. */
 const waiting = new WeakMap<Socket, Set<() => void>>();
 
-/** Tells once that a response has left, or never will. */
+/** Calls `onEnd` once, when the response has been sent or can no longer be sent. */
 export function whenEnded(response: ServerResponse, tell: () => void): void {
   const { socket } = response.req;
   if (response.destroyed || socket.destroyed) tell();
   else if (response.socket !== null) response.once('close', tell);
   else {
-    // Node.js tells of a broken connection only the response whose turn it is.
+    // Node.js reports a closed connection only to the active response, not to queued ones.
     const all = waitingAt(socket);
     const end = (): void => {
       if (all.delete(end)) tell();

@@ -1,4 +1,7 @@
-/** One request and its answer. */
+/**
+ * Handles one HTTP request: rejects cross-site callers, finds the route, authenticates unless the route is public, runs
+ * the handler, and sends its response or error. The body is read only when the handler asks for it.
+ */
 
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
@@ -17,7 +20,7 @@ import { refused } from './refusal.ts';
 import type { Method } from './route.ts';
 import type { Router } from './router.ts';
 
-/** What all exchanges of a port share. */
+/** The dependencies shared by all requests of a listener. */
 export interface Ports {
   readonly router: Router;
   readonly door: Door;
@@ -25,7 +28,7 @@ export interface Ports {
   readonly bodies: Bodies;
 }
 
-/** The server sends no response after a client has closed its sending half, so that client has gone too. */
+/** Treats a half-closed connection as a departed client, because the HTTP server sends no response on one. */
 class HttpSender extends Sender {
   readonly #socket: Socket;
 
@@ -41,7 +44,7 @@ class HttpSender extends Sender {
   }
 }
 
-/** Answers whatever is asked. Never fails: there would be nobody to tell. */
+/** Never rejects, because no caller could handle the error. */
 export async function exchange(request: IncomingMessage, response: ServerResponse, ports: Ports): Promise<void> {
   const answer = await answerOf(request, response, ports).catch(
     (error: unknown) => reconnectAnswer(request, error) ?? failed(error),
@@ -51,7 +54,7 @@ export async function exchange(request: IncomingMessage, response: ServerRespons
     if (!request.complete) await dropRest(request);
     await send(request, response, answer);
   } catch {
-    // Whoever asked has gone, or what was told bit by bit ended early: the end of the connection says so.
+    // The client is gone, or a streamed body failed. Closing the connection signals the truncation.
     response.destroy();
   }
 }
@@ -67,7 +70,7 @@ async function answerOf(
   const url = request.url ?? '';
   const [path = ''] = url.split('?', 1);
   const found = router.find(method, path);
-  // What there is, is told to those who may ask for it.
+  // Authenticate before a 404 or 405 too, so that unauthenticated callers cannot discover routes.
   const grant = 'route' in found && found.route.access === 'anyone' ? undefined : await admit(request, door);
   const principal = grant?.principal;
   if (grant?.verifier !== undefined) {
@@ -109,7 +112,7 @@ async function answerOf(
   }
 }
 
-/** @throws {RequestError} VALIDATION for what would be read as other text */
+/** @throws {RequestError} VALIDATION for invalid percent-encoding, which would be decoded as different text */
 function queryOf(query: string): URLSearchParams {
   try {
     if (query.includes('%')) decodeURIComponent(query);
@@ -119,7 +122,7 @@ function queryOf(query: string): URLSearchParams {
   }
 }
 
-/** Made only for those who ask for it: most answers are there at once. */
+/** A signal that aborts when the response ends. It is created on demand, because most routes respond at once. */
 function signalOfEnd(response: ServerResponse): AbortSignal {
   const gone = new AbortController();
   whenEnded(response, () => gone.abort());
@@ -131,7 +134,7 @@ async function send(request: IncomingMessage, response: ServerResponse, answer: 
   const isWhole = typeof body === 'string' || body instanceof Uint8Array;
   const sizeBytes = isWhole ? Buffer.byteLength(body) : 0;
   const buffers = ClientBuffers.of(request.socket);
-  // What was not read of the request would be taken for the next one.
+  // Unread body bytes would be parsed as the next request, so the connection must close.
   const isUnread = !request.complete;
   response.writeHead(status, {
     ...headers,
@@ -145,7 +148,7 @@ async function send(request: IncomingMessage, response: ServerResponse, answer: 
   else if (typeof body === 'string' && sizeBytes > 65_536) response.end(Buffer.from(body));
   else if (isWhole) response.end(body);
   else {
-    // The first bit may be long in coming.
+    // Send the headers now, because the first chunk may take long.
     response.flushHeaders();
     await pipeline(Readable.from(buffers?.stream(body) ?? body, { highWaterMark: 1 }), response);
   }
@@ -157,7 +160,7 @@ function notThere(path: string): Answer {
   return json({ error: { code: 'NOT_FOUND', message: `no endpoint matches ${path}`, hint, retryable: false } }, 404);
 }
 
-/** Ids that a URL does not bring here as they are. */
+/** Gives advice for session IDs that do not survive unchanged in a URL path. */
 function hintAt(path: string): string {
   if (/^\/v1\/(sessions\/)?$/.test(path)) return 'pass the ids "." and ".." in the query, as in /v1/sessions/-?id=..; ';
   return /^\/v1\/sessions\/[^/]+\/.+/.test(path) ? 'encode a slash in an id as %2F; ' : '';

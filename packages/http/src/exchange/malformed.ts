@@ -1,4 +1,4 @@
-/** Answers what is no HTTP, or came too slowly or with too long a head. */
+/** Responds to requests that are not valid HTTP, arrive too slowly, or have oversized headers. */
 import type { Duplex } from 'node:stream';
 import { json } from './answer.ts';
 

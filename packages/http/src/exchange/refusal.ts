@@ -1,6 +1,6 @@
 import { type Failure, RequestError } from '@holdfast/protocol';
 
-/** A refusal whose HTTP status says more than the code of its failure. */
+/** An error with an explicit HTTP status, which overrides the default for its failure code. */
 export class Refusal extends RequestError {
   readonly status: number;
 

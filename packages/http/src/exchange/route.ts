@@ -2,40 +2,38 @@ import type { IncomingHttpHeaders } from 'node:http';
 import type { Requester } from '@holdfast/frontend';
 import type { Answer } from './answer.ts';
 
-/** `anyone` who reaches the port; `members`: who has the cluster's token, or runs on the same machine. */
+/** `anyone` needs no authentication. `members` needs a token, unless local callers are exempt. */
 type Access = 'anyone' | 'members';
 export type Method = 'GET' | 'PUT' | 'POST' | 'PATCH' | 'DELETE';
 
-/** One thing that can be asked. */
 export interface Route {
   readonly method: Method;
-  /** Such as `/v1/sessions/{id}`: a name in braces stands for one part of the path. */
+  /** A pattern such as `/v1/sessions/{id}`, in which a name in braces matches one path segment. */
   readonly path: string;
   readonly access: Access;
-  /** As an operation object of OpenAPI, with a summary. What is below `/v1/` must have one. */
+  /** The OpenAPI operation object. Required for routes under `/v1/`. */
   readonly description?: Description;
-  /** What it throws becomes an answer too. */
+  /** Handles the request. A thrown error becomes an error response. */
   readonly answer: (asked: Asked) => Answer | Promise<Answer>;
 }
 
 export interface Description {
-  /** The name of the operation in clients that are generated. */
+  /** The operation's name in generated clients. */
   readonly operationId: string;
   readonly summary: string;
-  /** Also `parameters`, `requestBody` and `responses`, as OpenAPI has them. */
+  /** Other OpenAPI fields, such as `parameters`, `requestBody` and `responses`. */
   readonly [member: string]: unknown;
 }
 
-/** What somebody asked. */
 export interface Asked {
   /** Submits requests with the caller's rights. Not available on routes for `anyone`. */
   readonly requester: Requester;
-  /** The parts of the path that the route names, decoded. */
+  /** The decoded path parameters. */
   readonly parts: Readonly<Record<string, string>>;
   readonly query: URLSearchParams;
   readonly headers: IncomingHttpHeaders;
-  /** Aborts when whoever asked has gone. */
+  /** Aborts when the response ends or the client disconnects. */
   readonly signal: AbortSignal;
-  /** @throws {RequestError} TOO_LARGE, as soon as that is known */
+  /** Reads the body. @throws {RequestError} TOO_LARGE, as soon as it is known to exceed the limit */
   readonly body: (sizeBytesMax: number) => Promise<Uint8Array>;
 }

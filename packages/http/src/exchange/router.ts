@@ -6,7 +6,7 @@ interface Found {
   readonly parts: Readonly<Record<string, string>>;
 }
 
-/** Finds the route of a request. Paths are few: they are looked through one by one. */
+/** Finds the route of a request by linear search, since there are few routes. */
 export class Router {
   readonly #routes: readonly { readonly route: Route; readonly pattern: readonly string[] }[];
 
@@ -14,7 +14,7 @@ export class Router {
     this.#routes = routes.map((route) => ({ route, pattern: route.path.split('/') }));
   }
 
-  /** The methods that the path takes, when it does not take this one; none for a path that is not there. */
+  /** Returns the matching route, or else the methods that the path allows (none for an unknown path). */
   find(method: Method, path: string): Found | readonly Method[] {
     const words = path.split('/');
     const methods: Method[] = [];

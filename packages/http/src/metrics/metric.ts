@@ -1,6 +1,6 @@
 import { boundsMs, type Durations, type Gauges, type MemberGauges, type Meters } from '@holdfast/monitoring';
 
-/** What a node knows of itself when somebody asks. */
+/** The inputs from which all metrics of one scrape are read. */
 export interface Look {
   readonly meters: Meters;
   readonly gauges: Gauges;
@@ -11,21 +11,21 @@ type Labels = Readonly<Record<string, string | number>>;
 export interface Sample {
   readonly value: number;
   readonly labels?: Labels;
-  /** Of the parts of a histogram. */
+  /** Overrides the name for a histogram's `_bucket`, `_sum` and `_count` series. */
   readonly metricName?: string;
 }
 
-/** One metric, in the units and with the names that Prometheus wants: seconds, bytes, `_total` for what only grows. */
+/** One metric, following Prometheus conventions: seconds, bytes, and `_total` for counters. */
 export interface Metric {
   readonly name: string;
   readonly type: 'counter' | 'gauge' | 'histogram';
-  /** For people who have never seen this product. */
+  /** The HELP text, written for readers who do not know Holdfast. */
   readonly help: string;
-  /** None: not known now. */
+  /** Returns no samples while the value is unknown. */
   readonly read: (look: Look) => readonly Sample[];
 }
 
-/** Undefined: not known now. */
+/** Null and undefined mean that the value is currently unknown. */
 type Value = number | boolean | null | undefined;
 /** One value, or several that are told apart by their labels. */
 export type Reading = Value | readonly Sample[];
@@ -42,12 +42,12 @@ export function counter(name: string, help: string, read: (meters: Meters) => Re
   return metric('counter', name, help, ({ meters }) => read(meters));
 }
 
-/** Of what is known from the start of the process on. */
+/** A gauge that is available from the start of the process. */
 export function nodeGauge(name: string, help: string, read: (look: Look) => Reading): Metric {
   return metric('gauge', name, help, read);
 }
 
-/** Of what is known once the node has opened its disk. */
+/** A gauge that is available only once the node has loaded its data directory. */
 export function gauge(name: string, help: string, read: (member: MemberGauges) => Reading): Metric {
   return nodeGauge(name, help, ({ gauges: { member } }) => member && read(member));
 }
@@ -56,7 +56,7 @@ export function sample(value: Value, labels: Labels = {}): readonly Sample[] {
   return value === undefined || value === null ? [] : [{ value: Number(value), labels }];
 }
 
-/** Several durations are told apart by a label. */
+/** `read` returns one histogram, or several with their labels. */
 export function histogram(
   name: string,
   help: string,

@@ -8,7 +8,7 @@ export interface MetricsBackend {
   gauges(): Gauges;
 }
 
-/** For Prometheus. It answers at any time, also while the node starts and without a majority. */
+/** The Prometheus endpoint. It works even while the node starts, and without a quorum. */
 export function metrics(backend: MetricsBackend): Route {
   const page = new MetricsPage(backend);
   return {
@@ -19,7 +19,7 @@ export function metrics(backend: MetricsBackend): Route {
   };
 }
 
-/** What a node knows of itself, as Prometheus reads it. */
+/** Renders the metrics in Prometheus's text format. */
 export class MetricsPage {
   readonly #backend: MetricsBackend;
   readonly #metrics: typeof nodeMetrics;
@@ -30,7 +30,7 @@ export class MetricsPage {
   }
 
   text(): string {
-    // Once for all metrics: they are of one moment.
+    // Read the gauges once, so that all metrics describe the same moment.
     const look = { meters: this.#backend.meters, gauges: this.#backend.gauges() };
     return this.#metrics.map((metric) => formatMetric(metric, metric.read(look))).join('\n');
   }

@@ -1,4 +1,4 @@
-/** All that `/metrics` tells. Names are used in rules and dashboards: none may change. */
+/** The metrics served at `/metrics`. Their names must not change, because alert rules and dashboards use them. */
 import { isStalled } from '@holdfast/protocol';
 import { healthMetrics } from './health-metrics.ts';
 import { counter, gauge, histogram, type Metric, metric, nodeGauge, sample } from './metric.ts';
@@ -170,7 +170,6 @@ const disk: readonly Metric[] = [
   ),
 ];
 
-/** Of nodes that take backups by themselves. */
 const backups: readonly Metric[] = [
   gauge(
     'holdfast_backup_last_timestamp_seconds',
@@ -218,7 +217,7 @@ const processes: readonly Metric[] = [
     'Memory limit of the container, or total memory of the machine.',
     ({ gauges }) => gauges.process.memoryBytesMax,
   ),
-  // Known by these names from every process that Prometheus watches.
+  // These are Prometheus's standard process metrics.
   nodeGauge(
     'process_start_time_seconds',
     'Unix time at which the process started.',

@@ -1,4 +1,4 @@
-/** What answers look like. */
+/** The schemas of response bodies. */
 import { collectionKinds, eventTypes } from '@holdfast/protocol';
 import { overview } from '../cluster/overview-schema.ts';
 import { slowLog } from '../cluster/slow-log-schema.ts';

@@ -1,4 +1,4 @@
-/** An operation of the API as OpenAPI tells it. */
+/** Builds the OpenAPI description of an operation. */
 import type { Operation } from '../api/operation.ts';
 import type { Parameters } from '../api/parameter.ts';
 import type { Description } from '../exchange/route.ts';
@@ -7,7 +7,7 @@ import { ref, type Schema } from './schema.ts';
 
 const bytes: Schema = { type: 'string', format: 'binary' };
 
-/** @param parameters all that its query takes */
+/** @param parameters all of the operation's query parameters */
 export function describe(operation: Operation, parameters: Parameters): Description {
   const { name, method, summary, path, body, answers } = operation;
   const isOfOne = path.includes('{id}');

@@ -1,4 +1,4 @@
-/** The API as a document that programs make clients from: `/v1/openapi.json`. */
+/** Serves `/v1/openapi.json`, from which clients can be generated. */
 import { json } from '../exchange/answer.ts';
 import type { Route } from '../exchange/route.ts';
 import { schemas } from './components.ts';
@@ -7,8 +7,8 @@ import { ref } from './schema.ts';
 const path = '/v1/openapi.json';
 
 /**
- * The routes, and one more that describes those that have a description.
- * @throws for one of the API without: what is offered is described
+ * Returns `routes` plus a route that serves their OpenAPI document.
+ * @throws if a route under `/v1/` has no description
  */
 export function withDocument(routes: readonly Route[]): readonly Route[] {
   const own: Route = {
@@ -45,9 +45,9 @@ function documentOf(routes: readonly Route[]): object {
         'HTTP API of Holdfast, a fault-tolerant session store. Any node accepts any request, and reads are linearizable by default.',
       license: { name: 'MIT', identifier: 'MIT' },
     },
-    // Wherever this was read from.
+    // Relative to the node that served this document.
     servers: [{ url: '/' }],
-    // On the machine of the node no token is needed.
+    // The empty entry makes the token optional, since local callers may need none.
     security: [{}, { token: [] }],
     paths,
     components: {

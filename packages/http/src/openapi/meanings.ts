@@ -1,11 +1,11 @@
-/** What the names of parameters and fields mean: the same wherever they stand. */
+/** Descriptions of parameters and fields by name, shared by all operations. */
 const meanings: ReadonlyMap<string, string> = new Map([
   ['id', 'Session id'],
   ['newId', 'New session id; fails with CONFLICT if it is already in use'],
   ['ids', 'Session ids; ids that do not exist are ignored'],
   ['data', 'Session data: any JSON value'],
   ['metadata', 'Session metadata; null if the session does not exist'],
-  // Of a session.
+  // Session metadata.
   ['createdAt', 'Creation time, according to the cluster clock'],
   ['lastAccessedAt', 'Time of the last read, store or touch'],
   ['expiresAt', 'Expiry time; null if the session does not expire'],
@@ -17,7 +17,7 @@ const meanings: ReadonlyMap<string, string> = new Map([
   ['user', 'User who owns the session'],
   ['tags', 'Tags for filtering sessions'],
   ['tag', 'Session tag'],
-  // What a write takes.
+  // Parameters and results of writes.
   ['userLimit', 'Maximum number of sessions for the user, including this one'],
   ['sessions', 'Maximum number of sessions'],
   [
@@ -45,7 +45,7 @@ const meanings: ReadonlyMap<string, string> = new Map([
   ['else', 'Operations to run if any guard is false'],
   ['succeeded', 'Whether all guards were true'],
   ['results', 'Result of each executed operation'],
-  // Many sessions.
+  // Filters, paging and statistics.
   ['prefix', 'Only sessions whose id starts with this prefix'],
   ['shard', 'Only sessions in this shard'],
   ['sizeBytesMin', 'Minimum session size in bytes'],
@@ -78,7 +78,7 @@ const meanings: ReadonlyMap<string, string> = new Map([
   ['fromRevision', 'Starts at the first event of this revision'],
   ['next', 'Stream position after this event; pass it as `from` to resume'],
   ['time', 'Time of the event, according to the cluster clock'],
-  // Every request.
+  // Common request parameters.
   ['stale', "Reads this node's local state without contacting a quorum; faster, but may return stale data"],
   ['timeoutMs', 'Request timeout in milliseconds. Default 5000'],
   ['requestId', 'Idempotency key: a write retried with the same request id is applied only once'],
@@ -90,7 +90,7 @@ const meanings: ReadonlyMap<string, string> = new Map([
   ['retryable', 'Whether the request is safe to retry unchanged'],
 ]);
 
-/** @throws for a name without a meaning: nothing is offered undescribed */
+/** @throws for an unknown name, so that no parameter or field stays undocumented */
 export function meaningOf(name: string): string {
   const meaning = meanings.get(name);
   if (meaning === undefined) throw new Error(`openapi/meanings.ts does not say what ${name} means`);

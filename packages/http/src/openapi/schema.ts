@@ -1,4 +1,4 @@
-/** JSON Schema, as OpenAPI 3.1 has it. */
+/** Builders for the JSON Schema dialect of OpenAPI 3.1. */
 import type { Kind, Shape } from '@holdfast/protocol';
 import { meaningOf } from './meanings.ts';
 
@@ -9,7 +9,7 @@ export const integer: Schema = { type: 'integer', format: 'int64' };
 export const number: Schema = { type: 'number' };
 export const boolean: Schema = { type: 'boolean' };
 export const time: Schema = { type: 'string', format: 'date-time' };
-/** Anything that JSON can say. */
+/** Any JSON value. */
 export const any: Schema = {};
 
 export function listOf(items: Schema): Schema {
@@ -22,12 +22,12 @@ export function orNull(schema: Schema): Schema {
     : { anyOf: [schema, { type: 'null' }] };
 }
 
-/** With what it means, where its name alone does not tell. */
+/** Adds a description, for a field that the shared descriptions in `meanings.ts` do not cover. */
 export function is(schema: Schema, description: string): Schema {
   return { description, ...schema };
 }
 
-/** Of one that stands in the components of the document. */
+/** A reference to a schema in the document's `components`. */
 export function ref(name: string): Schema {
   return { $ref: `#/components/schemas/${name}` };
 }
@@ -37,7 +37,7 @@ export function object(members: Readonly<Record<string, Schema>>): Schema {
   const names = Object.keys(members);
   const properties = Object.entries(members).map(([name, schema]) => {
     const plain = name.replace('?', '');
-    // What stands beside a reference would be lost on some readers.
+    // A `$ref` gets no description, because some tools ignore its sibling keys.
     return [plain, '$ref' in schema || 'description' in schema ? schema : is(schema, meaningOf(plain))] as const;
   });
   return {
@@ -57,7 +57,7 @@ const kinds: Readonly<Record<Kind, Schema>> = {
   any,
 };
 
-/** What an operation takes, as its definition says. Whole numbers are told apart by their names. */
+/** Converts an operation's input shape to a schema. Integer fields are recognized by their names. */
 export function schemaOf(shape: Shape): Schema {
   const members = Object.entries(shape).map(([name, kind]) => {
     const isWhole = kind === 'number' && /(Ms|[rR]evision)\??$/.test(name);

@@ -2,7 +2,7 @@ import type { HttpBackend } from '../backend.ts';
 import { text } from '../exchange/answer.ts';
 import type { Route } from '../exchange/route.ts';
 
-/** For load balancers and supervisors. */
+/** Liveness and readiness probes, for load balancers and supervisors. */
 export function probes(backend: HttpBackend): readonly Route[] {
   return [
     { method: 'GET', path: '/livez', access: 'anyone', answer: () => text('ok\n') },

@@ -1,4 +1,4 @@
-/** What happens to sessions, as it happens: for `EventSource` in browsers, or a JSON object a line. */
+/** Streams session events, as server-sent events or as NDJSON. */
 
 import { eventDocument } from '@holdfast/api-json';
 import type { WatchApi, WatchEvent } from '@holdfast/client';
@@ -11,9 +11,9 @@ import { failureEvent, streamType } from '../exchange/event-source.ts';
 import { wallOffsetOf } from './session-answer.ts';
 
 const linesType = 'application/x-ndjson';
-/** Proxies end what is silent for a minute. */
+/** Heartbeats are needed because proxies close connections that are idle for a minute. */
 const HEARTBEAT_MS = 15_000;
-/** Event streams of one node. */
+/** The maximum number of event streams per node. */
 const LISTENERS_MAX = 512;
 
 const listeners = new WeakMap<RequestService, number>();
@@ -26,11 +26,11 @@ export const events = operation({
   query: { id: text, prefix: text, user: text, touches: flag, from: text, fromRevision: integer },
   answers: { [streamType]: 'Event', [linesType]: 'Event' },
   async run({ requester, query: { from: fromQuery, fromRevision, ...filter }, options, asked }) {
-    // A browser that connects again asks under the same address.
+    // A reconnecting browser repeats the original URL, so Last-Event-ID takes precedence.
     const from = asked.headers['last-event-id']?.toString() || fromQuery;
     const { signal } = asked;
     const place = placeOf(from, fromQuery, fromRevision);
-    // Asked for here, so that events that are gone have a status of their own.
+    // Check the cursor before streaming, so that compacted events are reported by an HTTP status.
     if (place !== undefined)
       await requester.execute<'watch'>({ type: 'watch', from: place, filter, waitMs: 0 }, options);
     takeSeat(requester.service, signal);
@@ -65,15 +65,15 @@ function takeSeat(service: RequestService, signal: AbortSignal): void {
   signal.addEventListener('abort', () => listeners.set(service, (listeners.get(service) ?? 1) - 1), { once: true });
 }
 
-/** How events are written down. */
+/** The wire format of a stream. */
 interface Form {
   readonly event: (event: WatchEvent<unknown>, wallOffsetMs: number) => string;
-  /** That the watch goes on, and has come so far although nothing passed its filter. */
+  /** Keeps the connection alive, and may report the position reached while no event matched the filter. */
   readonly heartbeat: (position: string) => string;
   readonly failure: (error: unknown) => string;
 }
 
-/** An event without data is not handed out, but its id is what a browser goes on from. */
+/** A heartbeat has an ID but no data, so browsers dispatch no event for it but resume from that ID. */
 const stream: Form = {
   event: (event, wallOffsetMs) => `id: ${event.next}\ndata: ${JSON.stringify(eventDocument(event, wallOffsetMs))}\n\n`,
   heartbeat: (position) => `id: ${position}\n\n`,
@@ -115,7 +115,7 @@ export async function* eventStream(
   }
 }
 
-/** Undefined when it takes longer. */
+/** Resolves to undefined on timeout. */
 async function within<T>(promise: Promise<T>, timeoutMs: number): Promise<T | undefined> {
   let timer: NodeJS.Timeout | undefined;
   const late = new Promise<undefined>((resolve) => {

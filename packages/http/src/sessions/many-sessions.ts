@@ -1,4 +1,4 @@
-/** What can be asked of several sessions, or of all. */
+/** API operations on several or all sessions. */
 
 import { inLogTime, itemDocument, toJson, txnDocument } from '@holdfast/api-json';
 import { checkQuery, decodeStored, invalid, type ListFilter, txnCommand, txnShapes } from '@holdfast/protocol';

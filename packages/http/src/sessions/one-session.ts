@@ -1,4 +1,4 @@
-/** What can be asked of one session. */
+/** API operations on a single session. */
 
 import { readMembersDocument } from '@holdfast/api-json';
 import {
@@ -22,7 +22,7 @@ const path = '/v1/sessions/{id}';
 const session = { 'application/json': 'Session', [bytesType]: 'Bytes' } as const;
 const changed = { 'application/json': 'Changed' } as const;
 
-/** What an operation takes beside the id, as it does in a transaction. Conditions stand in the header or the query. */
+/** An operation's body fields: those it has in a transaction, except the ID and condition, which the URL or headers give. */
 function shapeOf(type: string): Shape {
   return Object.fromEntries(
     Object.entries(txnShapes[type] ?? {}).filter(([name]) => !/^(id|ifRevision\?)$/.test(name)),

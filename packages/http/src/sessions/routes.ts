@@ -5,7 +5,6 @@ import { events } from './events.ts';
 import { manySessions } from './many-sessions.ts';
 import { oneSession } from './one-session.ts';
 
-/** Sessions for programs in any language. */
 export function sessionRoutes(backend: HttpBackend): readonly Route[] {
   return [...oneSession, ...manySessions, events].map((operation) => routeOf(operation, backend));
 }

@@ -1,4 +1,3 @@
-/** How one session is answered. */
 
 import { metadataDocument, sessionDocument } from '@holdfast/api-json';
 import type { Requester } from '@holdfast/frontend';
@@ -8,7 +7,7 @@ import { bytesType } from '../api/content.ts';
 import { type Answer, json } from '../exchange/answer.ts';
 import type { Asked } from '../exchange/route.ts';
 
-/** With its data: bytes as they are to those who ask for them. */
+/** Responds with a session and its data. Binary data is sent raw if the Accept header asks for it. */
 export function sessionAnswer(session: Session, { headers, requester }: Asked): Answer {
   const data = decodeStored(session.data);
   if (!(data instanceof Uint8Array) || !headers.accept?.includes(bytesType)) {
@@ -17,7 +16,7 @@ export function sessionAnswer(session: Session, { headers, requester }: Asked): 
   return withRevision({ status: 200, headers: { 'content-type': bytesType }, body: data }, session.metadata);
 }
 
-/** After a change, or without the data. */
+/** Responds with a session's metadata, without its data. */
 export function changedAnswer(requester: Requester, id: string, metadata: SessionMetadata, details?: object): Answer {
   const document = { id, ...details, metadata: metadataDocument(metadata, wallOffsetOf(requester)) };
   return withRevision(json(document), metadata);

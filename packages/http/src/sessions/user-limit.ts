@@ -1,6 +1,6 @@
 import { invalid, type UserLimit } from '@holdfast/protocol';
 
-/** @throws {RequestError} VALIDATION for what happens at a limit that is not there */
+/** @throws {RequestError} VALIDATION if `whenFull` is given without a limit */
 export function userLimitOf(
   sessions: number | undefined,
   whenFull: UserLimit['whenFull'] | undefined,

@@ -78,7 +78,7 @@ addEventListener('hashchange', () => {
   address = readAddress(location.hash);
   page = pageOf(address);
   draw();
-  // Who uses a keyboard or a screen reader goes on at the top of the new page.
+  // Move keyboard and screen reader users to the top of the new page.
   scrollTo(0, 0);
   document.querySelector<HTMLElement>('h1')?.focus({ preventScroll: true });
 });
@@ -88,5 +88,5 @@ showHints(document.getElementById('hint') as HTMLElement);
 moveByArrows();
 redraw();
 void feed.follow();
-// Ages grow, also while nothing is told.
+// Displayed ages must advance even when no update arrives.
 setInterval(redraw, 1_000);

@@ -1,9 +1,9 @@
-/** How a node tells an error. */
+/** The JSON body of an error response. */
 export interface ErrorDocument {
   readonly error?: { readonly code: string; readonly message: string; readonly hint?: string | null };
 }
 
-/** Why something was not done, in the words of the node. */
+/** A failed request, with the node's error code, message and hint. */
 export class Refusal extends Error {
   readonly code: string;
   /** May be empty. */
@@ -17,8 +17,8 @@ export class Refusal extends Error {
 }
 
 /**
- * Asks the node that this page came from. Paths are relative, so the page also works below a path of a proxy.
- * @throws {Refusal}
+ * Sends a request to the node that served this page. Paths are relative, to work under a proxy's path prefix.
+ * @throws {ApiError}
  */
 export async function ask(path: string, options: RequestInit = {}): Promise<Response> {
   const response = await fetch(path, options).catch(() => {
@@ -32,16 +32,16 @@ export async function ask(path: string, options: RequestInit = {}): Promise<Resp
   );
 }
 
-/** Any error as one that can be shown. */
+/** Converts any error to a form that the page can display. */
 export function refusalOf(error: unknown): Refusal {
   if (error instanceof Refusal) return error;
   return new Refusal({ code: 'INTERNAL', message: error instanceof Error ? error.message : String(error) });
 }
 
-/** With these a change may have been made, and only its answer is missing. */
+/** After these errors, a write may have been applied although its response is missing. */
 const unknownOutcomes = ['OUTCOME_UNKNOWN', 'TIMEOUT', 'UNREACHABLE', 'INTERNAL'];
 
-/** Of a change that failed: `ann is not logged out: …`. */
+/** Describes a failed write, such as `ann is not logged out: …`. */
 export function notDone(who: string, done: string, error: unknown): string {
   const { code, message } = refusalOf(error);
   if (unknownOutcomes.includes(code)) return `${who} may or may not be ${done}: ${message}. Try again.`;

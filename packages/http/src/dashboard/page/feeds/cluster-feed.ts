@@ -5,16 +5,15 @@ import { documents } from './documents.ts';
 
 const AGAIN_MS = 1_000;
 const SILENT_MS_MAX = 5_000;
-/** A hidden page keeps no connection, of which a browser has few for each node. Its title and icon still tell the state. */
+/** A hidden tab polls instead of streaming, as browsers allow few connections per host. Its title and icon still update. */
 const HIDDEN_EVERY_MS = 10_000;
 
-/** What this node told last of the cluster, and why it tells no more. */
+/** Holds the latest overview from the node, and the error if updates have stopped. */
 export class ClusterFeed {
   overview: Overview | undefined;
   refusal: Refusal | undefined;
   #toldAtMs = 0;
 
-  /** How old the overview is. */
   get ageMs(): number {
     return performance.now() - this.#toldAtMs;
   }
@@ -28,7 +27,7 @@ export class ClusterFeed {
     return this.overview === undefined ? Date.now() : this.overview.atMs + this.ageMs;
   }
 
-  /** Goes on as long as the page is open. */
+  /** Keeps the overview up to date for as long as the page is open. */
   async follow(): Promise<never> {
     for (;;) {
       const turn = new AbortController();
@@ -36,7 +35,7 @@ export class ClusterFeed {
       document.addEventListener('visibilitychange', end, { once: true });
       try {
         const signal = AbortSignal.any([turn.signal, AbortSignal.timeout(SILENT_MS_MAX)]);
-        // Asked for by itself first: a refusal has a reason, which the stream has no place for.
+        // Fetch one overview first, because a plain request reports the cause of a failure and the stream does not.
         this.#take((await (await ask('v1/cluster', { signal })).json()) as Overview);
         if (!document.hidden) {
           for await (const told of documents<Overview>('v1/cluster/stream', SILENT_MS_MAX, turn.signal))

@@ -1,10 +1,10 @@
 import { ask, type ErrorDocument, Refusal } from './ask.ts';
 
 /**
- * The documents of a stream of server-sent events, as they come. Unlike an `EventSource` it tells why it was refused.
- * @param silentMsMax after which the stream counts as broken: a machine that is cut off does not say so
- * @param onSign is called for whatever comes, also when there is no document in it
- * @throws {Refusal}
+ * Yields the JSON documents of a server-sent event stream. Unlike `EventSource`, it reports why a request failed.
+ * @param silentMsMax idle time after which the stream counts as broken, since a partition closes no connection
+ * @param onActivity called for every received chunk, even one without a document
+ * @throws {ApiError}
  */
 export async function* documents<T>(
   path: string,
@@ -28,7 +28,7 @@ export async function* documents<T>(
       const lines = (rest + value).split(/\r?\n/);
       rest = lines.pop() ?? '';
       for (const line of lines) {
-        // A node that cannot tell anything says so in a comment. Whoever asks again is told why.
+        // The node sends a comment line when it cannot report. The caller's next request gets the reason.
         if (line.startsWith(':')) return;
         if (line.startsWith('data:')) yield read<T>(line.slice('data:'.length));
       }
@@ -39,7 +39,7 @@ export async function* documents<T>(
   }
 }
 
-/** @throws {Refusal} when the node ends its stream for a reason */
+/** @throws {ApiError} if the node ends the stream with an error document */
 function read<T>(text: string): T {
   const { error, ...document } = JSON.parse(text) as T & ErrorDocument;
   if (error !== undefined) throw new Refusal(error);

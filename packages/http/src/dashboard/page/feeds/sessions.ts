@@ -1,4 +1,4 @@
-/** Sessions, as the HTTP API of the node tells them. */
+/** Calls to the session routes of the node's HTTP API. */
 import { ask, Refusal, refusalOf } from './ask.ts';
 
 /** Times are ISO-8601. */
@@ -41,7 +41,7 @@ export async function findSessions(conditions: URLSearchParams, cursor: string |
   return (await (await ask(`v1/sessions?${query}`)).json()) as SessionPage;
 }
 
-/** Takes sizes as the command line does, and as this page shows them. @throws {Refusal} */
+/** Parses a size in the format of the command line or of this page. @throws {ApiError} */
 function bytesIn(size: string): number {
   const [, amount, unit = ''] = /^\s*(\d+(?:\.\d+)?)\s*([kmg]?)(?:i?b)?\s*$/i.exec(size) ?? [];
   if (amount !== undefined) return Math.ceil(Number(amount) * 1_024 ** ['', 'k', 'm', 'g'].indexOf(unit.toLowerCase()));
@@ -49,14 +49,14 @@ function bytesIn(size: string): number {
 }
 
 /**
- * What is known of a session; reading it counts no access. Without a majority the node tells what it has.
- * @throws {Refusal}
+ * Reads a session's metadata without counting an access. Falls back to a stale read without a quorum.
+ * @throws {ApiError}
  */
 export async function readMetadata(id: string): Promise<SessionItem & { readonly isStale: boolean }> {
   return read<SessionItem>(id, '/metadata');
 }
 
-/** What is in it. That counts as an access. */
+/** Reading the data counts as an access. */
 export async function readData(id: string): Promise<unknown> {
   return (await read<{ readonly data: unknown }>(id, '')).data;
 }
@@ -91,7 +91,7 @@ export async function logOut(user: string): Promise<number> {
   return ((await response.json()) as { readonly deleted: number }).deleted;
 }
 
-/** The id stands in the query, where any may: `..` in a path would mean another one. */
+/** The ID goes in the query, because an ID such as `..` would change the path. */
 function pathOf(id: string, part = ''): string {
   return `v1/sessions/-${part}?${new URLSearchParams({ id })}`;
 }

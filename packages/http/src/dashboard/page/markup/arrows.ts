@@ -1,6 +1,6 @@
 /**
- * Arrow keys within whatever has `data-arrows`: its parts with a hint are one stop for the Tab key, so that a keyboard
- * reaches each exact value and need not pass through all of them.
+ * Arrow key navigation inside elements with `data-arrows`. Their descendants with tooltips share one tab stop, so
+ * keyboard users can reach every tooltip without tabbing through all of them.
  */
 
 const steps: Readonly<Record<string, readonly [right: number, down: number]>> = {
@@ -23,7 +23,7 @@ export function moveByArrows(): void {
   });
 }
 
-/** The nearest one in that direction, as it looks: rows may be broken differently on each screen. */
+/** Finds the nearest element in a direction by its rendered position, because rows wrap differently on each screen. */
 function nearest(from: Element, all: readonly HTMLElement[], [right, down]: readonly [number, number]) {
   const start = middleOf(from);
   let found: { readonly element: HTMLElement; readonly distance: number } | undefined;
@@ -31,7 +31,7 @@ function nearest(from: Element, all: readonly HTMLElement[], [right, down]: read
     const { x, y } = middleOf(element);
     const along = (x - start.x) * right + (y - start.y) * down;
     const aside = Math.abs((x - start.x) * down) + Math.abs((y - start.y) * right);
-    // What lies aside is another column, or another row.
+    // Penalize sideways distance, to stay in the same row or column.
     const distance = along + aside * 4;
     if (along > 1 && aside <= along * 4 && distance < (found?.distance ?? Number.POSITIVE_INFINITY)) {
       found = { element, distance };

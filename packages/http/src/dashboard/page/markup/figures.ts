@@ -1,4 +1,4 @@
-/** Numbers and times as people read them. Exact ones are for hints. */
+/** Formats numbers and times for display. The exact forms are for tooltips. */
 
 const MINUTE_MS = 60_000;
 const HOUR_MS = 60 * MINUTE_MS;
@@ -13,7 +13,7 @@ export function count(value: number): string {
   return whole.format(value);
 }
 
-/** A rate: below ten a second, its tenths matter. */
+/** Formats a rate, with one decimal below ten per second. */
 export function rate(perSecond: number): string {
   return perSecond > 0 && perSecond < 9.95 ? perSecond.toFixed(1) : whole.format(perSecond);
 }
@@ -27,7 +27,7 @@ export function many(value: number, what: string, plural = `${what}s`): string {
   return `${count(value)} ${value === 1 ? what : plural}`;
 }
 
-/** As the command line writes sizes. */
+/** Formats a size as the command line does. */
 export function bytes(value: number): string {
   if (value < 1_024) return `${whole.format(value)} B`;
   const power = Math.min(4, Math.floor(Math.log2(value) / 10));
@@ -35,7 +35,7 @@ export function bytes(value: number): string {
   return `${size < 99.95 ? size.toFixed(1) : whole.format(size)} ${['', 'KiB', 'MiB', 'GiB', 'TiB'][power]}`;
 }
 
-/** A latency. */
+/** Formats a latency. */
 export function millis(valueMs: number): string {
   const size = Math.abs(valueMs);
   if (size >= 10_000) return duration(valueMs);
@@ -43,7 +43,7 @@ export function millis(valueMs: number): string {
   return `${size >= 9.95 || size === 0 ? whole.format(valueMs) : valueMs.toFixed(1)} ms`;
 }
 
-/** How long something takes or is ago, in its two largest units at most. */
+/** Formats a duration or age in at most its two largest units. */
 export function duration(valueMs: number): string {
   const ms = Math.max(0, valueMs);
   if (ms < MINUTE_MS) return `${Math.floor(ms / 1_000)} s`;
@@ -57,14 +57,14 @@ function both(ms: number, large: number, largeName: string, small: number, small
   return `${Math.floor(ms / large)} ${largeName}${rest === 0 ? '' : ` ${rest} ${smallName}`}`;
 }
 
-/** In the viewer's zone; with the day when that is not today. */
+/** Formats a time in the viewer's zone, with the date unless it is today. */
 export function time(atMs: number, nowMs: number): string {
   const date = new Date(atMs);
   const isToday = date.toDateString() === new Date(nowMs).toDateString();
   return isToday ? clock.format(date) : `${day.format(date)} ${clock.format(date)}`;
 }
 
-/** In the viewer's zone, and as logs have it. */
+/** Formats a time both in the viewer's zone and in ISO-8601, as logs print it. */
 export function exactTime(atMs: number): string {
   return `${exactly.format(atMs)} = ${new Date(atMs).toISOString()}`;
 }

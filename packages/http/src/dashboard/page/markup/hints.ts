@@ -1,7 +1,4 @@
-/**
- * Exact values, shown beside what has a `data-hint` while the pointer is on it, or else the focus of a keyboard. Escape
- * hides them.
- */
+/** Shows an element's `data-hint` as a tooltip while it is hovered or has keyboard focus. Escape hides it. */
 
 const GAP_PX = 6;
 
@@ -24,7 +21,7 @@ export function showHints(box: HTMLElement): void {
   document.addEventListener('pointerover', tell);
   document.addEventListener('focusin', tell);
   document.addEventListener('focusout', hide);
-  // What the focus moves to is scrolled into view afterwards.
+  // The browser scrolls an element into view after focusing it, so the tooltip must follow.
   addEventListener('scroll', () => shown !== null && placeBeside(shown, box), { capture: true, passive: true });
   addEventListener('keydown', ({ key }) => {
     if (key !== 'Escape') return;

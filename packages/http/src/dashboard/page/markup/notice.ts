@@ -1,7 +1,7 @@
 const SHOWN_MS = 4_000;
 let timer = 0;
 
-/** Says for a moment what was done. Screen readers read it out. */
+/** Briefly shows a status message, which screen readers announce. */
 export function notice(text: string): void {
   const box = document.getElementById('notice');
   if (box === null) return;

@@ -1,10 +1,10 @@
-/** What the page shows, as plain values. Text is only ever text: nothing here takes markup. */
+/** A minimal virtual DOM. Strings always become text nodes, and are never parsed as markup. */
 
 type Attribute = string | number | boolean | null | undefined | ((event: never) => void);
 
 export interface Piece {
   readonly tag: string;
-  /** `key` tells a piece from its neighbours: it keeps its element when others come before it. */
+  /** A `key` identifies a node among its siblings, so it keeps its DOM element when others are inserted before it. */
   readonly attributes: Readonly<Record<string, Attribute>>;
   readonly children: readonly Child[];
 }

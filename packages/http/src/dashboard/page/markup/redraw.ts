@@ -1,4 +1,4 @@
-/** Sessions may change thousands of times a second. */
+/** Redraws are coalesced for this long, because sessions may change thousands of times a second. */
 const WITHIN_MS = 20;
 
 let draw = () => {};
@@ -8,7 +8,7 @@ export function drawWith(drawAll: () => void): void {
   draw = drawAll;
 }
 
-/** Shows what has changed, once for all changes of a moment. A hidden page draws too: its title is still seen. */
+/** Schedules one redraw for all recent changes. A hidden tab redraws too, because its title is still visible. */
 export function redraw(): void {
   if (isDue) return;
   isDue = true;

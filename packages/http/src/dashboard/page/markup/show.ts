@@ -1,12 +1,12 @@
 import type { Child, Piece } from './piece.ts';
 
 const svgTags = new Set(['svg', 'path', 'circle', 'line']);
-/** What each element was made to show last. */
+/** The virtual node that each element last rendered. */
 const shown = new WeakMap<Element, Piece>();
 
 /**
- * Makes the children of an element what they should be. Whatever is right already stays untouched, and with it focus,
- * selection and scroll positions, though the page is drawn anew each second.
+ * Updates an element's children to match the virtual nodes. Unchanged DOM nodes are kept, so focus, selection and
+ * scroll positions survive the redraw every second.
  */
 export function show(parent: Element, children: readonly Child[]): void {
   const keyed = new Map<unknown, Element>();

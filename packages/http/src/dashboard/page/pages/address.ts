@@ -1,8 +1,8 @@
-/** Where in the page one is: the part of its address behind `#`, which no server and no log of a proxy is told. */
+/** The current route. It is kept in the URL fragment, which never reaches a server or a proxy's log. */
 export interface Address {
-  /** Such as `sessions`; empty for the overview. */
+  /** The page's name, such as `sessions`; empty for the overview. */
   readonly name: string;
-  /** The session that is looked at. */
+  /** The ID of the session being viewed. */
   readonly id: string | undefined;
   readonly query: URLSearchParams;
 }
@@ -17,7 +17,7 @@ export function sessionAddress(id: string): string {
   return `#/sessions/${encodeURIComponent(id)}`;
 }
 
-/** The pages that show what meets conditions. */
+/** The pages that take search filters. */
 export type ConditionedPage = 'sessions' | 'events' | 'slowlog';
 
 export function conditionsAddress(page: ConditionedPage, conditions: Readonly<Record<string, string>>): string {
@@ -28,7 +28,7 @@ export function listAddress(conditions: Readonly<Record<string, string>>): strin
   return conditionsAddress('sessions', conditions);
 }
 
-/** Somebody may have typed it. */
+/** Tolerates invalid percent-encoding, because the URL may have been typed by hand. */
 function decode(text: string): string {
   try {
     return decodeURIComponent(text);

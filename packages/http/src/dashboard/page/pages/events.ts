@@ -22,7 +22,7 @@ const columns = [
   { name: 'Revision', isFigure: true },
 ];
 
-/** What happens to the sessions that meet the conditions, as it happens. After an interruption it goes on where it was. */
+/** Shows live events of the sessions that match the filters. After an interruption, it resumes at the last event. */
 export function eventsPage(conditions: URLSearchParams): Page {
   const end = new AbortController();
   let events: readonly SessionEvent[] = [];
@@ -49,7 +49,7 @@ export function eventsPage(conditions: URLSearchParams): Page {
         }
       } catch (error) {
         refusal = refusalOf(error);
-        // The cluster has forgotten what came next: from now on, then.
+        // The missed events are no longer retained, so continue with new ones.
         if (refusal.code === 'COMPACTED') from = undefined;
       }
       redraw();

@@ -81,7 +81,7 @@ function sum(values: readonly number[]): number {
   return values.reduce((total, value) => total + value, 0);
 }
 
-/** How many more there are than a minute ago. */
+/** Describes the change in the number of sessions over the last minute. */
 function growth(sessions: readonly (number | null)[], everyMs: number): string | undefined {
   const now = sessions.at(-1) ?? null;
   const before = sessions.at(-1 - Math.round(60_000 / everyMs)) ?? null;

@@ -1,10 +1,10 @@
 import type { ClusterFeed } from '../feeds/cluster-feed.ts';
 import type { Child } from '../markup/piece.ts';
 
-/** What an address shows. It is asked anew whenever something has changed. */
+/** One view of the dashboard. `draw` is called again after every change. */
 export interface Page {
   readonly title: string;
   readonly draw: (feed: ClusterFeed) => readonly Child[];
-  /** Ends what goes on for this page alone. */
+  /** Stops the page's background work when the user navigates away. */
   readonly leave?: () => void;
 }

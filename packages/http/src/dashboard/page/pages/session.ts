@@ -15,13 +15,13 @@ import type { Page } from './page.ts';
 
 type Known = Awaited<ReturnType<typeof readMetadata>>;
 
-/** One session: what is known of it, and on demand what is in it. */
+/** Shows one session's metadata and, on demand, its data. */
 export function sessionPage(id: string): Page {
   let known: Known | undefined;
   let data: Child | undefined;
   let refusal: Refusal | undefined;
 
-  /** Shows what has changed, or why nothing has. */
+  /** Runs an action, then redraws with its result or error. */
   const attempt = async (act: () => Promise<void>) => {
     try {
       await act();

@@ -20,7 +20,7 @@ const columns = [
   { name: 'Expires', isFigure: true },
 ];
 
-/** The sessions that meet all conditions of the address. */
+/** Lists the sessions that match all filters in the URL. */
 export function sessionsPage(conditions: URLSearchParams): Page {
   let items: readonly SessionItem[] = [];
   let cursor: SessionPage['cursor'] = null;
@@ -50,7 +50,7 @@ export function sessionsPage(conditions: URLSearchParams): Page {
       piece('h1', { tabindex: -1 }, 'Sessions'),
       searchForm('sessions', ['user', 'prefix', 'tag', 'minSize', 'shard'], conditions),
       refusal !== undefined && refused(refusal),
-      // A list needs a majority. One session does not, for who knows its id.
+      // Listing needs a quorum, but one session can be read from the local copy by its ID.
       refusal !== undefined &&
         prefix !== null &&
         piece('a', { href: sessionAddress(prefix) }, `View the local copy of ${prefix}`),

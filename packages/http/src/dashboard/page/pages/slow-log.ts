@@ -99,7 +99,7 @@ function rowOf(entry: SlowEntry, nowMs: number): Row {
   };
 }
 
-/** A large key leads to the large sessions that start like it. */
+/** The key of a large request links to a search for large sessions with that prefix. */
 function keyOf({ key, reason, database, sizeBytes }: SlowEntry): Child {
   if (key === null) return '';
   if (reason !== 'size' || database !== 0) return piece('code', {}, key);

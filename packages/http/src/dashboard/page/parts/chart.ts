@@ -6,7 +6,7 @@ import { redraw } from '../markup/redraw.ts';
 const WIDTH = 240;
 const HEIGHT = 40;
 
-/** The sample that is looked at in each chart, by the chart's name. */
+/** The index of each chart's selected sample, by chart name. */
 const looked = new Map<string, number>();
 
 /** The time ranges on offer. A node keeps ten minutes of history. */
@@ -31,15 +31,15 @@ export function rangeChoice(): Child {
 interface Samples {
   readonly values: readonly (number | null)[];
   readonly everyMs: number;
-  /** When the last one was taken. */
+  /** The time of the last sample. */
   readonly endMs: number;
   readonly elections: readonly Happening[];
   readonly write: (value: number) => string;
-  /** Said below the line while no sample is looked at. Default: the highest one. */
+  /** The caption while no sample is selected. Default: the peak value. */
   readonly note?: string | undefined;
 }
 
-/** A line from 0 up, with a gap where nothing was measured. The pointer and the arrow keys read single samples. */
+/** A zero-based line chart, with gaps for missing samples. The pointer and the arrow keys select single samples. */
 export function chart(name: string, { values: all, everyMs, endMs, elections, write, note }: Samples): Child {
   const values = sinceFirst(all.slice(-1 - (rangeMinutes * 60_000) / everyMs), everyMs);
   const peak = Math.max(0, ...values.filter((value) => value !== null));
@@ -122,7 +122,7 @@ function axisMaximum(peak: number): number {
   return Math.max(1, Math.ceil(peak / step)) * step;
 }
 
-/** Without the time before the node ran, which would leave a sliver of a line; a minute at least. */
+/** Drops the empty samples from before the node started, which would squeeze the line. Keeps at least a minute. */
 function sinceFirst(values: Samples['values'], everyMs: number): Samples['values'] {
   const first = values.findIndex((value) => value !== null);
   return values.slice(Math.max(0, Math.min(first, values.length - 1 - 60_000 / everyMs)));
@@ -132,7 +132,7 @@ function heightOf(value: number, top: number): number {
   return HEIGHT - (value / top) * HEIGHT;
 }
 
-/** Samples without a gap between them. */
+/** Splits the samples into runs without gaps. */
 function runsOf(values: readonly (number | null)[]): readonly { readonly from: number; readonly run: number[] }[] {
   const runs: { from: number; run: number[] }[] = [];
   for (const [at, value] of values.entries()) {

@@ -17,7 +17,7 @@ async function copy({ currentTarget }: Event, text: string): Promise<void> {
     await navigator.clipboard.writeText(text);
     notice('Copied to the clipboard.');
   } catch {
-    // Browsers may forbid it. Then the text is chosen, for the keys that copy.
+    // The browser may deny clipboard access. Select the text instead, so that the user can press Ctrl-C.
     if (code !== null) getSelection()?.selectAllChildren(code);
     notice('Command selected. Press Ctrl-C to copy it.');
   }

@@ -1,7 +1,7 @@
 import { exactTime, time } from '../markup/figures.ts';
 import { type Child, piece } from '../markup/piece.ts';
 
-/** What a figure says when nobody knows it. Never 0. */
+/** The placeholder for an unknown value, which must never appear as 0. */
 export const unknown: Child = piece(
   'span',
   { class: 'unknown' },

@@ -5,7 +5,7 @@ import { moment } from './exact.ts';
 
 const LATEST = 3;
 
-/** Newest first. All but the latest are folded into one line. */
+/** Lists cluster events, newest first. Older events are collapsed into one line. */
 export function happened(all: readonly Happening[], nowMs: number): Child {
   if (all.length === 0) return piece('p', {}, 'No events since this node started.');
   const earlier = all.slice(LATEST);

@@ -6,7 +6,7 @@ import { table } from './table.ts';
 const charactersMax = 1_000;
 const typeNames = { hash: 'Hash', set: 'Set', list: 'List', zset: 'Sorted set', stream: 'Stream' } as const;
 
-/** @param offsets of this page, and of the pages that led to it: large members make a page shorter */
+/** @param offsets the start of each page up to this one; they are recorded because large members shorten a page */
 export function members(
   { type, count, items, nextOffset }: MemberPage,
   offsets: readonly number[],

@@ -8,12 +8,12 @@ export function dashboardUrl({ http, address, state }: NodeOverview): string | u
   if (http === null || state === 'down') return undefined;
   // A link to the loopback address of another host would open the wrong node.
   if (loopback.test(http) && !loopback.test(address)) return undefined;
-  // Who listens on all addresses is reached at the one that it has for the others.
+  // A wildcard listen address is replaced by the node's advertised host.
   const host = address.slice(0, address.lastIndexOf(':'));
   return `${location.protocol}//${http.replace(/^(0\.0\.0\.0|\[::\])(?=:)/, host)}/${location.hash}`;
 }
 
-/** For when the node behind this page can tell nothing any more. */
+/** Links to the other nodes' dashboards, for when this node stops responding. */
 export function otherDashboards(overview: Overview | undefined): Child {
   const others =
     overview?.nodes.filter((node) => node.name !== overview.toldBy && dashboardUrl(node) !== undefined) ?? [];

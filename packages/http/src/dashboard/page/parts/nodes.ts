@@ -25,7 +25,6 @@ const columns: readonly Column[] = [
   { name: 'Version', isFigure: true },
 ];
 
-/** One row each, with what an operator compares. */
 export function nodes({ nodes: all, toldBy }: Overview, nowMs: number): Child {
   return table(
     'Nodes',
@@ -90,7 +89,7 @@ function figure(
   return value === null ? { shown: unknown } : { shown: write(value), hint: exact(value) };
 }
 
-/** A rate, and how long one in a hundred takes at least. */
+/** A cell with a rate and its p99 latency. */
 function flow(perSecond: number | null, p99Ms: number | null): Row['cells'][number] {
   return {
     ...figure(

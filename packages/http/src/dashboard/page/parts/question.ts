@@ -4,11 +4,11 @@ import { show } from '../markup/show.ts';
 interface Question {
   readonly title: string;
   readonly text: string;
-  /** What the button says that does it. */
+  /** The label of the confirming button. */
   readonly yes: string;
 }
 
-/** Asks before something is done that cannot be undone. Escape means no, and the focus begins there. */
+/** Asks the user to confirm an irreversible action. Escape cancels, and Cancel has the initial focus. */
 export async function question({ title, text, yes }: Question): Promise<boolean> {
   const dialog = document.createElement('dialog');
   dialog.setAttribute('aria-labelledby', 'question');

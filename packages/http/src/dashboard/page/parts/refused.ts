@@ -1,7 +1,7 @@
 import type { Refusal } from '../feeds/ask.ts';
 import { type Child, piece } from '../markup/piece.ts';
 
-/** Why something was not done, and what helps. */
+/** Shows an error message and its hint. */
 export function refused({ message, hint }: Refusal): Child {
   return piece(
     'div',

@@ -1,7 +1,6 @@
 import { type Child, piece } from '../markup/piece.ts';
 import { type ConditionedPage, conditionsAddress } from '../pages/address.ts';
 
-/** What may be asked for. */
 const labels = {
   user: 'User',
   prefix: 'ID prefix',
@@ -11,7 +10,7 @@ const labels = {
   token: 'Token',
 } as const;
 
-/** Leads to the same page under other conditions, so that each search has an address. */
+/** A form that puts its filters into the URL, so that each search can be linked. */
 export function searchForm(
   page: ConditionedPage,
   names: readonly (keyof typeof labels)[],
@@ -21,7 +20,7 @@ export function searchForm(
     event.preventDefault();
     const given = [...new FormData(event.target as HTMLFormElement)].map(([name, value]) => [name, String(value)]);
     const address = conditionsAddress(page, Object.fromEntries(given.filter(([, value]) => value !== '')));
-    // Whoever searches again wants to know what has changed.
+    // Repeating a search reloads its results.
     if (location.hash === address) dispatchEvent(new Event('hashchange'));
     else location.hash = address;
   };
@@ -39,7 +38,7 @@ export function searchForm(
       }),
     ),
   );
-  // What was typed for other conditions goes with its form.
+  // Other filters get a new form element, which discards any typed text.
   const key = conditions.toString();
   return piece(
     'form',

@@ -4,7 +4,7 @@ export type Level = 'good' | 'notice' | 'warning' | 'bad' | 'unknown';
 
 const words = { good: 'OK', notice: 'Notice', warning: 'Warning', bad: 'Critical', unknown: 'Unknown' } as const;
 
-/** Each level has a shape of its own: colours alone do not tell everybody. */
+/** Each level has its own shape, because not everyone can distinguish the colors. */
 export const shapes: Readonly<Record<Level, string>> = {
   good: 'M12 2a10 10 0 1 0 0 20 10 10 0 0 0 0-20zm-1.6 14.6-4.3-4.3 1.7-1.7 2.6 2.6 5.8-5.8 1.7 1.7z',
   notice: 'M12 2a10 10 0 1 0 0 20 10 10 0 0 0 0-20zm-1.2 4.5h2.4v2.4h-2.4zm0 4h2.4v7h-2.4z',

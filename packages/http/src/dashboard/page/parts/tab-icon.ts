@@ -9,7 +9,7 @@ const colours: Readonly<Record<Level, string>> = {
 };
 let shown: Level | undefined;
 
-/** The state of the cluster in the tab of the browser, for those who look at something else. */
+/** Shows the cluster's health in the favicon, which stays visible while the tab is in the background. */
 export function tabIcon(level: Level): void {
   if (level === shown) return;
   shown = level;

@@ -2,13 +2,13 @@ import { type Child, piece } from '../markup/piece.ts';
 
 export interface Column {
   readonly name: string;
-  /** Figures stand at the right, so that their digits are below each other. */
+  /** Numeric columns are right-aligned, so that their digits line up. */
   readonly isFigure?: boolean;
 }
 
 export interface Row {
   readonly key: string;
-  /** Such as `down`. */
+  /** Sets `data-state` for styling, such as `down`. */
   readonly state?: string;
   /** One for each column. */
   readonly cells: readonly Cell[];
@@ -16,15 +16,15 @@ export interface Row {
 
 interface Cell {
   readonly shown: Child;
-  /** Smaller, below it. */
+  /** A smaller second line. */
   readonly below?: Child | undefined;
-  /** The exact value. */
+  /** A tooltip with the exact value. */
   readonly hint?: string | undefined;
 }
 
-/** On a narrow screen each row becomes a card, whose figures have the names of their columns. */
+/** On a narrow screen, each row becomes a card whose values are labeled with their column names. */
 export function table(label: string, columns: readonly Column[], rows: readonly Row[]): Child {
-  // One stop for the Tab key: arrows go on from there.
+  // Only the first cell with a tooltip is a tab stop. Arrow keys reach the others.
   const first = rows.flatMap(({ cells }) => cells).find(({ hint }) => hint !== undefined);
   const heads = columns.map(({ name, isFigure }) =>
     piece('th', { role: 'columnheader', scope: 'col', class: isFigure && 'figure' }, name),

@@ -1,7 +1,7 @@
 import { type Child, piece } from '../markup/piece.ts';
 import { listAddress } from '../pages/address.ts';
 
-/** Each leads to the sessions that have it. */
+/** Each tag links to the sessions that have it. */
 export function tags(all: readonly string[]): Child {
   return piece('span', {}, ...all.map((tag) => piece('a', { class: 'tag', href: listAddress({ tag }) }, tag)));
 }

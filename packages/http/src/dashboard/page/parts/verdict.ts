@@ -13,7 +13,7 @@ export interface Stand {
   readonly findings: readonly { readonly text: string; readonly command: string | null }[];
 }
 
-/** What the cluster said last is worth nothing once the node behind this page has fallen silent. */
+/** Returns the cluster's verdict while it is current, and otherwise describes why this node is not reporting. */
 export function standOf(feed: ClusterFeed): Stand {
   const { overview, refusal, isOld } = feed;
   if (overview !== undefined && !isOld) return overview.verdict;
@@ -23,7 +23,7 @@ export function standOf(feed: ClusterFeed): Stand {
   return { level, title, findings: [overview === undefined ? ofStranger(feed) : ofSilent(feed, overview)] };
 }
 
-/** Of not telling anything, by the code of the refusal. */
+/** The banner's level and wording when the node does not report, by error code. */
 const ways: Readonly<Record<string, readonly [Level, string]>> = {
   NOT_READY: ['warning', 'is starting'],
   TIMEOUT: ['bad', 'is not responding'],
@@ -66,7 +66,7 @@ export function verdict(feed: ClusterFeed, isWhole: boolean): Child {
         'ul',
         {},
         ...findings.map(({ text, command: helps }, at) => {
-          // Once, beside the last one that it helps: that one names the node.
+          // Show a shared command only once, beside its last finding, which is the one that names the node.
           const isLast = findings.map((finding) => finding.command).lastIndexOf(helps) === at;
           return piece(
             'li',
@@ -81,7 +81,7 @@ export function verdict(feed: ClusterFeed, isWhole: boolean): Child {
   );
 }
 
-/** A command connects to the local node by default. While a node is down, that may be the one. */
+/** Adds `--node` to a suggested command while a node is down, because the default local node may be that one. */
 function addressed(text: string, overview: Overview | undefined): string {
   const { nodes = [] } = overview ?? {};
   const up = nodes.filter(({ state }) => state === 'up').map(({ address }) => address);
