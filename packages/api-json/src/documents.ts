@@ -1,5 +1,5 @@
 /**
- * Sessions and answers as JSON: what `--json` prints, and what the HTTP API says. Times are ISO-8601 in UTC, and
+ * The JSON forms of sessions and responses, for `--json` and the HTTP API. Times are ISO-8601 in UTC, and
  * `wallOffsetMs` converts them from log time to the members' wall clocks.
  */
 
@@ -27,12 +27,12 @@ export function itemDocument({ id, metadata }: Item, wallOffsetMs: number): Reco
   return { id, metadata: metadataDocument(metadata, wallOffsetMs) };
 }
 
-/** @param data of the session, decoded */
+/** @param data the session's decoded data */
 export function sessionDocument({ id, metadata }: Item, data: unknown, wallOffsetMs: number): object {
   return { id, data: toJson(data), metadata: metadataDocument(metadata, wallOffsetMs) };
 }
 
-/** What happened to a session; `data` only of one that has ended. */
+/** A session event. `data` is present only if the session has ended. */
 interface Event extends Omit<SessionEvent, 'order' | 'data'> {
   readonly next: string;
   readonly data?: unknown;
@@ -47,7 +47,6 @@ export function eventDocument(
   return { ...event, ...data, metadata: metadataDocument(metadata, wallOffsetMs) };
 }
 
-/** @param command that had this answer */
 export function txnDocument(command: TxnCommand, { succeeded, results }: TxnAnswer, wallOffsetMs: number): object {
   const operations = succeeded ? command.thenDo : command.elseDo;
   return {
@@ -70,15 +69,15 @@ export function txnDocument(command: TxnCommand, { succeeded, results }: TxnAnsw
   };
 }
 
-/** Under which id the session is afterwards. */
+/** Returns the ID that the session has after the operation. */
 function idAfter(operation: TxnOperation | undefined): string {
   if (operation === undefined || operation.type === 'delete') return '';
   return operation.type === 'regenerate' ? operation.newId : operation.id;
 }
 
 /**
- * Applications may store what JSON has no word for. Bytes become `{"base64": …}`, integers beyond 2^53 text, infinite
- * numbers `inf` or `-inf`, times ISO-8601, maps objects; JSON's own values stay as they are.
+ * Converts stored values that JSON cannot represent. Bytes become `{"base64": …}`, bigints become strings, infinities
+ * `inf` or `-inf`, dates ISO-8601 strings, and maps objects. JSON values are unchanged.
  */
 export function toJson(value: unknown): unknown {
   if (typeof value === 'bigint') return value.toString();

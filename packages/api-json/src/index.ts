@@ -1,4 +1,4 @@
-/** The JSON of the command line and of the HTTP API: what people write, and what they get. */
+/** Parses and formats the JSON of the command line and the HTTP API. */
 export * from './documents.ts';
 export { hasTimes, inLogTime } from './filter-times.ts';
 export { membersDocument, readMembersDocument } from './members-document.ts';

@@ -1,4 +1,4 @@
-/** What to change in text that is almost JSON. */
+/** Suggests fixes for common JSON syntax errors. */
 
 const nextSteps: readonly (readonly [pattern: RegExp, hint: string])[] = [
   [/^```/, 'remove the Markdown code fence around the JSON'],
@@ -13,8 +13,8 @@ const nextSteps: readonly (readonly [pattern: RegExp, hint: string])[] = [
 ];
 
 /**
- * @param offset of the place where `text` stops being JSON
- * @param otherwise when the place does not tell
+ * @param offset the position of the syntax error in `text`
+ * @param otherwise the hint to return if no specific one applies
  */
 export function jsonHint(text: string, offset: number, otherwise: string): string {
   if (text.trim() === '') return 'the input is empty; use null for no value, or "" for an empty string';

@@ -1,26 +1,26 @@
-/** Finds numbers in JSON text that JavaScript cannot hold: `JSON.parse` changes them without a word. */
+/** Finds numbers in JSON text that a double cannot hold, which `JSON.parse` would silently change. */
 
 export interface LostNumber {
-  /** As it is written. */
+  /** The number as written in the text. */
   readonly literal: string;
-  /** What would be stored instead. */
+  /** The value that would be stored instead. */
   readonly stored: number;
   /** `$` for the value itself, then `.name`, `["odd name"]` or `[index]`. */
   readonly path: string;
 }
 
-/** Every number that does not survive contains this, and most text does not: it is searched once and no more. */
+/** A fast pre-check: every lossy number matches this pattern, and most documents do not. */
 const suspicious = /\d{16}|\d[eE][+-]?\d/;
 const number = /-?\d+(?:\.\d+)?(?:[eE][+-]?\d+)?/y;
 
 /**
- * The first number that does not survive: too large, too small, or a whole number that would become another one.
- * Fractions are rounded to the nearest double, as everywhere.
- * @param text sound JSON
+ * Returns the first number that overflows, underflows to zero, or is an integer that would change. Fractions may be
+ * rounded to the nearest double, as usual.
+ * @param text valid JSON
  */
 export function findLostNumber(text: string): LostNumber | undefined {
   if (!suspicious.test(text)) return undefined;
-  /** What encloses the current place: the name of the current member, or the index of the current item. */
+  /** The current key or index in each enclosing object or array. */
   const open: (string | number)[] = [];
   let isName = false;
   let at = 0;
@@ -52,7 +52,7 @@ export function findLostNumber(text: string): LostNumber | undefined {
   return undefined;
 }
 
-/** Just behind the closing quote of the string that begins at `start`. */
+/** Returns the offset after the closing quote of the string that begins at `start`. */
 function endOfString(text: string, start: number): number {
   for (let quote = text.indexOf('"', start + 1); quote >= 0; quote = text.indexOf('"', quote + 1)) {
     let backslashes = 0;
@@ -72,12 +72,12 @@ function survives(literal: string, stored: number): boolean {
   return kept.digits === written.digits && kept.exponent === written.exponent;
 }
 
-/** Digits without zeros at either end, times a power of ten; the digits of zero are empty. The sign is left out. */
+/** Normalizes a number to digits times a power of ten, without sign or leading and trailing zeros. Zero has no digits. */
 function decimalOf(literal: string): { digits: string; exponent: number } {
   const [mantissa = '', power = '0'] = literal.replace(/^-/, '').toLowerCase().split('e');
   const [whole = '', fraction = ''] = mantissa.split('.');
   const digits = `${whole}${fraction}`.replace(/^0+/, '');
-  // Not by a pattern: that would try again at each of many zeros.
+  // A loop, because /0+$/ takes quadratic time on long runs of zeros.
   let end = digits.length;
   while (digits[end - 1] === '0') end -= 1;
   return { digits: digits.slice(0, end), exponent: Number(power) - fraction.length + digits.length - end };

@@ -1,4 +1,4 @@
-/** Finds where JSON text breaks. JSON.parse reads it; its messages do not always say where. */
+/** Locates JSON syntax errors, because the messages of `JSON.parse` do not always give a position. */
 
 export interface JsonProblem {
   /** UTF-16 units from the beginning. */
@@ -7,17 +7,14 @@ export interface JsonProblem {
 }
 
 const whitespace = /[ \t\n\r]*/y;
-/** A string up to what ends or spoils it. Nothing follows the repetition, so it never backtracks. */
+/** Matches a string up to its closing quote or first invalid character. It cannot backtrack, as nothing follows the `*`. */
 const stringStart = /"(?:[ !#-[\]-\uffff]+|\\(?:["\\/bfnrt]|u[0-9a-fA-F]{4}))*/y;
 const scalar = /(?:-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][+-]?\d+)?|true|false|null)/y;
 
-/**
- * The first place where `text` stops being JSON; undefined when it is sound.
- * Walks without recursion: depth is the caller's business.
- */
+/** Returns the first syntax error, or undefined for valid JSON. It does not recurse, and sets no depth limit. */
 export function findJsonProblem(text: string): JsonProblem | undefined {
   let at = 0;
-  /** What encloses the current place: objects and arrays. */
+  /** The closing brackets of the enclosing objects and arrays. */
   const open: ('}' | ']')[] = [];
   const skip = (pattern: RegExp): boolean => {
     pattern.lastIndex = at;
@@ -61,7 +58,7 @@ export function findJsonProblem(text: string): JsonProblem | undefined {
     } else if (!skip(scalar)) {
       return fail('a value');
     }
-    // A value ended here: close what it closes, or go on to the next.
+    // A value has ended. Consume closing brackets until a comma introduces the next value.
     for (;;) {
       skip(whitespace);
       const close = open.at(-1);

@@ -6,8 +6,8 @@ const durationPart = /(\d{1,15}(?:\.\d{1,6})?)(us|ms|s|m|h|d)/g;
 const unitsMs: Readonly<Record<string, number>> = { us: 0.001, ...durationUnits };
 
 /**
- * A duration in ms: numbers with units, such as `1.5h` or `1h30m`, or `0` alone. Signs are not allowed.
- * @param what names it in the error: `--ttl`
+ * Parses a duration to milliseconds: numbers with units, such as `1.5h` or `1h30m`, or `0`. Signs are not allowed.
+ * @param what the name to use in errors, such as `--ttl`
  * @throws {RequestError} VALIDATION
  */
 export function parseDurationMs(text: string, what = 'the duration'): number {
@@ -39,7 +39,7 @@ export function parseSizeBytes(text: string, what = 'the size'): number {
   );
 }
 
-/** Undefined if the result is out of range. Nothing is rounded to 0, which turns many settings off. */
+/** Returns undefined if out of range. A positive value never rounds to 0, which would turn many settings off. */
 function rounded(value: number): number | undefined {
   const whole = value > 0 ? Math.max(1, Math.round(value)) : value;
   return Number.isSafeInteger(whole) ? whole : undefined;

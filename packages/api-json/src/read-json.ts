@@ -1,4 +1,4 @@
-/** Reads a value that somebody wrote as JSON. What would be stored as something else is refused, with its place. */
+/** Parses user-supplied JSON, and rejects values that would not be stored exactly. */
 import { invalid, limits, tooLarge } from '@holdfast/protocol';
 import { jsonHint } from './json-hint.ts';
 import { findLostNumber } from './json-numbers.ts';
@@ -8,10 +8,10 @@ import { decodeText, utf16Error } from './utf8-text.ts';
 const depthMax = 200;
 
 /**
- * @param bytes UTF-8, perhaps with a byte-order mark
+ * @param bytes UTF-8, with an optional byte-order mark
  * @param source names the text in errors
- * @param otherwise what to do about text that is no JSON, where the place does not tell
- * @param sizeBytesMax of the value as it is stored
+ * @param otherwise the hint for syntax errors that have no specific one
+ * @param sizeBytesMax the limit on the stored value
  * @throws {RequestError} VALIDATION naming line and column, or the path to the value; TOO_LARGE
  */
 export function readJson(
@@ -35,8 +35,8 @@ export function readJson(
 }
 
 /**
- * The value takes at least a byte for every number, list and character. Text of this length may hold millions of
- * values, and to parse them takes seconds, in which a node does nothing else.
+ * Rejects oversized input before parsing, by a lower bound of one stored byte per item and character. Parsing millions
+ * of values would block the node for seconds.
  */
 function checkSize(json: Uint8Array, source: string, sizeBytesMax: number, itemsMax: number): void {
   let textBytes = 0;
@@ -62,7 +62,7 @@ function parse(text: string, source: string, otherwise: string): unknown {
     return JSON.parse(text);
   } catch {
     const found = findJsonProblem(text) ?? { offset: text.length, problem: 'syntax error' };
-    // Nothing in JSON is a NUL: every other byte is one.
+    // JSON never contains NUL, but every second byte of ASCII text in UTF-16 is one.
     if (text.includes('\0')) throw utf16Error(source);
     const before = text.slice(0, found.offset).split('\n');
     const where = `line ${before.length}, column ${(before.at(-1)?.length ?? 0) + 1} (position ${found.offset})`;
@@ -70,7 +70,7 @@ function parse(text: string, source: string, otherwise: string): unknown {
   }
 }
 
-/** Refuses what would come back different: halves of surrogate pairs have no UTF-8. */
+/** Rejects excessive nesting, and unpaired surrogates, which UTF-8 cannot encode. */
 function checkStorable(value: unknown, source: string, depth: number): void {
   if (typeof value === 'string') {
     if (value.isWellFormed()) return;
@@ -91,7 +91,7 @@ function checkStorable(value: unknown, source: string, depth: number): void {
   }
 }
 
-/** Of what may be very long. */
+/** Truncates text for an error message. */
 function start(text: string): string {
   return text.length <= 80 ? text : `${text.slice(0, 79)}…`;
 }

@@ -1,4 +1,4 @@
-/** Checks objects that were read from JSON against what an operation takes, and says where they are wrong. */
+/** Validates parsed JSON objects against an operation's input shape. */
 
 import type { Kind, Shape } from '@holdfast/protocol';
 import { excerpt, invalid } from '@holdfast/protocol';
@@ -6,8 +6,8 @@ import { excerpt, invalid } from '@holdfast/protocol';
 export type JsonObject = Readonly<Record<string, unknown>>;
 
 /**
- * @param place names the object in errors
- * @throws {RequestError} VALIDATION for a member that is missing, unknown or of another kind
+ * @param location names the object in errors
+ * @throws {RequestError} VALIDATION for a field that is missing, unknown or of the wrong type
  */
 export function checkShape(object: JsonObject, shape: Shape, place: string): void {
   const names = Object.keys(shape).map((name) => name.replace('?', ''));
@@ -49,7 +49,7 @@ export function asObject(value: unknown, place: string, hint: string): JsonObjec
   throw invalid(`${place} is not a JSON object`, hint);
 }
 
-/** A misspelt member would be left out without a word. @throws {RequestError} VALIDATION */
+/** Rejects unknown fields, so that a typo is not silently ignored. @throws {RequestError} VALIDATION */
 export function checkNames(object: JsonObject, known: readonly string[], place: string): void {
   const unknown = Object.keys(object).find((name) => !known.includes(name));
   if (unknown === undefined) return;

@@ -1,4 +1,4 @@
-/** Reads a transaction written as JSON, and says where it is wrong. */
+/** Validates a transaction written as JSON. */
 
 import type { Shape, Transaction, TxnGuard, TxnWrite } from '@holdfast/protocol';
 import { invalid, txnShapes } from '@holdfast/protocol';
@@ -11,11 +11,11 @@ export const guardShapes: Readonly<Record<TxnGuard['type'], Shape>> = {
   field: { id: 'text', field: 'text', value: 'any' },
 };
 
-/** @throws {RequestError} VALIDATION naming the place. Limits are checked later, with the command. */
+/** @throws {RequestError} VALIDATION naming the invalid item. Limits are checked later, with the command. */
 export function readTransaction(document: unknown): Transaction {
   const parts = asObject(document, 'the transaction', 'write it as {"guards": […], "then": […], "else": […]}');
   checkNames(parts, ['guards', 'then', 'else'], 'the transaction');
-  // Every member was checked against the shape of its type.
+  // The casts are safe, because `readList` checks each item against the shape of its type.
   return {
     guards: readList(parts, 'guards', guardShapes) as unknown as readonly TxnGuard[],
     thenDo: readList(parts, 'then', txnShapes) as unknown as readonly TxnWrite[],

@@ -1,4 +1,4 @@
-/** Text that people saved or piped: UTF-8, and nothing that only looks like it. */
+/** Strict UTF-8 decoding for users' files and piped input. */
 import { invalid, textOfBytes } from '@holdfast/protocol';
 
 /**
