@@ -3,20 +3,20 @@ import { type ClusterStatus, isStalled, type NodeStatus, stalledMs } from '@hold
 const graceMsMin = 3_000;
 const graceMsMax = 60_000;
 const clockDifferenceMsMax = 60_000;
-/** What a node goes by that takes backups by itself. */
+/** The inputs from which a node decides whether to take a scheduled backup. */
 export interface BackupDuty {
-  /** Of this node. */
+  /** This node's peer ID. */
   readonly peerId: string;
   readonly everyMs: number;
-  /** Since when this node looks whether one is due. */
+  /** When this node's schedule started. */
   readonly sinceMs: number;
   readonly nowMs: number;
 }
 
 /**
- * Whether this node is the one that takes the next backup now. There is one for the cluster in each span: it is the
- * leader's, if the leader takes any. Should nothing come of it, or should it hang, the others have their turn, one after
- * the other.
+ * Whether this node should take the next backup now. The cluster takes one backup per interval, without a lock. Nodes
+ * with a schedule are ranked, the leader first and then by peer ID, and each waits one more grace period than the
+ * previous node. The next node thus takes over if a backup fails or stalls.
  */
 export function isBackupDue({ nodes }: ClusterStatus, { peerId, everyMs, sinceMs, nowMs }: BackupDuty): boolean {
   const able = nodes.filter(({ state, backup }) => state === 'up' && backup !== null);
@@ -25,21 +25,21 @@ export function isBackupDue({ nodes }: ClusterStatus, { peerId, everyMs, sinceMs
   if (takers.some(({ backup }) => typeof backup?.runningMs === 'number')) return false;
   const turn = takers.findIndex((node) => node.peerId === peerId);
   if (turn === -1) return false;
-  // Told by a clock that was set back since, a time says nothing.
+  // Ignore times in the future, which come from a clock that has since been set back.
   const began = isNotAhead(sinceMs, nowMs) ? sinceMs : 0;
   const times = nodes.flatMap(({ backup }) => backup?.timeMs ?? []).filter((timeMs) => isNotAhead(timeMs, nowMs));
   const dueMs = times.length === 0 ? began : Math.max(...times) + everyMs;
   const stalledAtMs = hanging.map(({ backup }) => (backup?.runningMs ?? 0) + stalledMs);
-  // After a start of all, or a backup that hung, long after it was due, it is still the turn of one first.
+  // Turns also count from the start or the stall, so that a long overdue backup is not taken by all nodes at once.
   return nowMs >= Math.max(dueMs, began, ...stalledAtMs) + turn * graceMs(everyMs);
 }
 
-/** Whether a time has come, as far as the clocks of two nodes agree. */
+/** Whether `timeMs` is not in the future, allowing for clock skew between nodes. */
 export function isNotAhead(timeMs: number, nowMs: number): boolean {
   return timeMs <= nowMs + clockDifferenceMsMax;
 }
 
-/** For so long a node waits before it tries again what failed, or does what is another's turn. */
+/** How long a node waits before it retries a failed backup, or takes over another node's turn. */
 export function graceMs(everyMs: number): number {
   return Math.min(Math.max(everyMs / 4, graceMsMin), graceMsMax);
 }

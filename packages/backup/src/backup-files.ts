@@ -1,4 +1,4 @@
-/** Backups in directories of this machine. */
+/** Opens and locks local backup directories. */
 import { randomBytes } from 'node:crypto';
 import { stat } from 'node:fs/promises';
 import { resolve } from 'node:path';
@@ -15,7 +15,7 @@ import {
 } from '@holdfast/storage';
 import { isBackupName } from './series-names.ts';
 
-/** The links of a backup chain: the full backup, followed by its incremental backups. */
+/** The parts of a backup chain: the full backup, followed by its incremental backups. */
 export type BackupLinks = readonly [BackupLink, ...BackupLink[]];
 
 export interface KeyOptions {
@@ -67,7 +67,7 @@ export async function lockBackup(directory: string): Promise<() => Promise<void>
   return () => lock.remove();
 }
 
-/** Returns the complete links of a backup. @throws {RequestError} CORRUPT, VALIDATION if there are none */
+/** Returns the complete parts of a backup. @throws {RequestError} CORRUPT, VALIDATION if there are none */
 export function linksOf(backup: BackupDirectory, directory: string): BackupLinks {
   const [first, ...rest] = backup.links;
   if (first !== undefined) return [first, ...rest];
@@ -77,7 +77,7 @@ export function linksOf(backup: BackupDirectory, directory: string): BackupLinks
       'run holdfast backup create again; it overwrites the incomplete backup',
     );
   }
-  // Where nodes take backups by themselves each has a directory below.
+  // Scheduled backups are in subdirectories, and the user may have named their parent.
   const below = backup.remaining.others.filter(isBackupName);
   const [newest] = below.slice(-1);
   throw invalid(

@@ -1,4 +1,4 @@
-/** A node's backups by itself, beside its thread: they cost the node what any other reader does. */
+/** Scheduled backups. They run as a client outside the node's thread, so they cost it no more than any other reader. */
 import { setTimeout } from 'node:timers/promises';
 import { formatTime } from '@holdfast/base';
 import { type BackupStatus, invalid, isRequestError, isStalled, problemOf, stalledMs } from '@holdfast/protocol';
@@ -9,9 +9,9 @@ import type { BackedUpNode, BackupClient, BackupLog } from './ports.ts';
 
 const lookMsMin = 200;
 const lookMsMax = 5_000;
-/** A backup that is given up has ended by then, unless its disk hangs. */
+/** An aborted backup ends within this time, unless its disk hangs. */
 const stopMsMax = 1_000;
-/** That one comes on is told no more often than this. */
+/** The minimum interval between progress reports to the node. */
 const tellEveryMs = 10_000;
 
 export interface BackupSchedulePorts {
@@ -29,7 +29,7 @@ export class BackupSchedule {
   readonly #ports: BackupSchedulePorts;
   readonly #sinceMs: number;
   #status: BackupStatus = { timeMs: null, runningMs: null, problem: null, warning: null };
-  /** After a failure nothing is tried before. */
+  /** The earliest time for a retry after a failure. */
   #notBeforeMs = 0;
   readonly #stopping = new AbortController();
   #running: Promise<void> = Promise.resolve();
@@ -56,7 +56,7 @@ export class BackupSchedule {
     try {
       this.#tell({ timeMs: await series.newestMs() });
     } catch (error) {
-      // A wrong setting is reported at once, because this node may never get a turn. Anything else may pass until then.
+      // Report a wrong setting now, because this node may never get a turn. Other errors may be temporary.
       const problem = isRequestError(error) && error.code === 'VALIDATION' ? problemOf(error) : null;
       if (problem !== null) log('error', 'backup failed', { problem });
       this.#tell({ problem });
@@ -75,7 +75,7 @@ export class BackupSchedule {
       const status = await client.execute<'status'>({ type: 'status' });
       return isBackupDue(status, { peerId: node.peerId, everyMs, sinceMs: this.#sinceMs, nowMs: nowMs() });
     } catch (error) {
-      // The node is busy with itself: another one has its turn.
+      // This node cannot respond now, so another node will take the backup.
       log('debug', 'cannot determine whether a backup is due', { problem: problemOf(error) });
       return false;
     }
@@ -91,7 +91,7 @@ export class BackupSchedule {
       this.#tell({ timeMs, runningMs: null, problem: null, warning: await series.warning() });
     } catch (error) {
       this.#notBeforeMs = nowMs() + graceMs(everyMs);
-      // Two nodes with one directory.
+      // Another node is writing a backup to the same directory.
       const isTaken = error instanceof StorageError && error.code === 'DIRECTORY_LOCKED';
       if (isTaken || this.#stopping.signal.aborted) {
         this.#tell({ runningMs: null });

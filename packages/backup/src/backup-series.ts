@@ -1,4 +1,4 @@
-/** Backups that are taken again and again, in directories below one: each is a full link and those that followed it. */
+/** A series of backup chains, one per subdirectory. A chain is a full backup followed by incremental parts. */
 import { access } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { problemOf, RequestError, stalledMs } from '@holdfast/protocol';
@@ -13,9 +13,9 @@ import { requireQuorum } from './require-quorum.ts';
 import { backupsBelow, nameOf } from './series-names.ts';
 import { releaseHold, type TakenLink, takeLink } from './take-link.ts';
 
-/** To restore the last link all before it are read: a new backup begins when they have outgrown the full one... */
+/** A restore reads a whole chain, so a new chain starts when the incremental parts outgrow both this and the full part. */
 const followingBytesMin = 16 * 1_048_576;
-/** ...or are so many. */
+/** A new chain also starts after this many parts. */
 const linksMax = 1_000;
 
 export interface BackupSeriesOptions extends KeyOptions {
@@ -27,7 +27,7 @@ export interface BackupSeriesOptions extends KeyOptions {
   readonly nowMs: () => number;
 }
 
-/** A link, and the backup that it belongs to. */
+/** A new part, and the directory of its chain. */
 export interface TakenInSeries extends TakenLink {
   readonly path: string;
 }
@@ -36,13 +36,13 @@ export class BackupSeries {
   readonly #options: BackupSeriesOptions;
   readonly #directory: string;
   readonly #check = new ChainCheck();
-  /** Of the backup that went on last: its log is held. */
+  /** The current chain, for which the cluster retains its log. */
   #chainId: string | undefined;
-  /** The last one that was found damaged, while it is there. */
+  /** The last chain that was found damaged, until the operator moves it away. */
   #damaged: { readonly path: string; readonly problem: string } | undefined;
-  /** Why old ones could not be removed the last time. */
+  /** Why the last removal of old chains failed. */
   #removalProblem: string | undefined;
-  /** One that another process has been adding to, and since when. */
+  /** A chain that another process has locked, and when that was first seen. */
   #locked: { readonly path: string; readonly sinceMs: number } | undefined;
 
   constructor(options: BackupSeriesOptions) {
@@ -90,7 +90,7 @@ export class BackupSeries {
     return this.#takeInto(join(this.#directory, nameOf(this.#options.nowMs())), client, onProgress);
   }
 
-  /** Undefined when there should be a new backup instead. */
+  /** Appends a part to the chain at `path`. Returns undefined if a new chain should be started instead. */
   async #takeNext(path: string, client: BackupClient, onProgress: () => void): Promise<TakenInSeries | undefined> {
     const { log, nowMs } = this.#options;
     try {
@@ -124,7 +124,7 @@ export class BackupSeries {
       if (number === 1) this.#check.passed(path, this.#options.nowMs());
       const before = this.#chainId;
       this.#chainId = chainId;
-      // Nothing goes on from the one before: no node needs to keep its log for it.
+      // The previous chain will not be continued, so the nodes need not retain their log for it.
       if (before !== undefined && before !== chainId) await releaseHold(client, before);
       return { path, ...taken };
     } finally {
@@ -132,7 +132,7 @@ export class BackupSeries {
     }
   }
 
-  /** The link that was taken is good all the same. */
+  /** Logs a failure instead of throwing, because the new backup is valid regardless. */
   async #removeOld(client: BackupClient, onProgress: () => void): Promise<void> {
     const { keep, log } = this.#options;
     if (keep === undefined) return;
@@ -148,7 +148,7 @@ export class BackupSeries {
     }
   }
 
-  /** Whoever adds to it hangs: a backup of another process goes on only while that process does. */
+  /** Whether another process has held the chain's lock for so long that its backup counts as stalled. */
   #isLockedForLong(path: string): boolean {
     const nowMs = this.#options.nowMs();
     if (this.#locked?.path !== path || !isNotAhead(this.#locked.sinceMs, nowMs))
@@ -175,7 +175,10 @@ function isGrown(links: readonly BackupLink[]): boolean {
   return links.length >= linksMax || bytesOf(following) >= Math.max(full.bytes, followingBytesMin);
 }
 
-/** The log is gone, or the backup is of another cluster, damaged, sealed with a key that is not there any more, or not sealed. */
+/**
+ * Whether a new chain is needed: the log is gone, or the chain is another cluster's, damaged, from a newer release,
+ * encrypted with a missing key, or unencrypted.
+ */
 function cannotGoOn(error: unknown): boolean {
   if (error instanceof RequestError) return error.code === 'BACKUP_GAP' || error.code === 'WRONG_CLUSTER';
   return (

@@ -1,24 +1,24 @@
-/** Whether what the next link builds on is still there. */
+/** Checks that a backup chain is intact before an incremental backup extends it. */
 import { setTimeout } from 'node:timers/promises';
 import type { BackupDirectory } from '@holdfast/storage';
 
-/** Every byte of a backup that goes on is read again after so long. */
+/** The interval at which every byte of the current chain is verified again. */
 const bytesEveryMs = 24 * 3_600_000;
-/** No faster than this, so that the disk is there for others, too. */
+/** Limits the read rate, to leave disk bandwidth for other work. */
 const bytesPerSecond = 32 * 1_048_576;
 
 export class ChainCheck {
-  /** The backup of which every byte was read or written last, and when. */
+  /** The chain that was last fully verified or written, and when. */
   #read: { readonly path: string; readonly atMs: number } | undefined;
 
-  /** Every byte of it is known to be right now. */
+  /** Records that the whole chain at `path` is known to be intact. */
   passed(path: string, atMs: number): void {
     this.#read = { path, atMs };
   }
 
   /**
-   * The sizes of its files each time, every byte once a day, and by a process that has not read them yet.
-   * @param onProgress while bytes are read
+   * Checks file sizes on every call. Verifies all bytes once a day, and when this process first meets the chain.
+   * @param onProgress called while bytes are read
    * @throws {StorageError} `BACKUP_DAMAGED`, `IO`
    */
   async check(path: string, backup: BackupDirectory, nowMs: number, onProgress: () => void): Promise<void> {

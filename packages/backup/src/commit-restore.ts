@@ -1,10 +1,10 @@
-/** The last step of a restore. Nodes answer nothing while they apply a blocking one, which can take minutes. */
+/** The last step of a restore. Nodes serve no requests while they apply a blocking restore, which can take minutes. */
 import { describe, type Failure, isRequestError, RequestError, type RestoreOutcome } from '@holdfast/protocol';
 import type { BackupClient, ProgressSink, RestoreHost } from './ports.ts';
 
 const pollMs = 5_000;
 const pauseMs = 100;
-/** Two minutes in which no node says that it is busy. */
+/** Give up after two minutes in which no node reports that it is busy. */
 const unansweredPollsMax = 120_000 / pollMs;
 const pollsMax = (6 * 3_600_000) / pollMs;
 
@@ -24,7 +24,7 @@ export async function commitRestore(
     if (!isPending(failureOf(error))) throw error;
   });
   const query = { type: 'restore-status', restoreId } as const;
-  /** Of a repeated commit. It is final if the restore is still staging afterwards. */
+  /** The error of a repeated commit. It is final if the restore is still staging at the next poll. */
   let refusal: Failure | undefined;
   for (let polls = 0, unanswered = 0; polls < pollsMax && unanswered < unansweredPollsMax; polls += 1) {
     unanswered += 1;
@@ -33,7 +33,7 @@ export async function commitRestore(
       if (outcome.state === 'done') return outcome;
       if (outcome.state === 'unknown') break;
       if (refusal !== undefined) throw new RequestError(refusal);
-      // The commit was lost or is still in flight. Only one of the two can take effect.
+      // The first commit was lost or is still in flight. Repeating it is safe, because only one can take effect.
       await commit(pollMs);
     } catch (error) {
       const failure = failureOf(error);

@@ -1,4 +1,4 @@
-/** A backup belongs to one node, but the client leaves a node that is slow or down. */
+/** A backup streams from one node, so it must restart if the client fails over from a slow or dead node. */
 import { failureOf, reasonOf } from '@holdfast/protocol';
 
 const ATTEMPTS_MAX = 4;

@@ -9,7 +9,7 @@ import { writeLink } from './take-link.ts';
 
 interface OfflineBackupOptions extends KeyOptions {
   readonly clusterId: string;
-  /** In bytes. */
+  /** Receives the progress in bytes. */
   readonly progress: ProgressSink;
 }
 

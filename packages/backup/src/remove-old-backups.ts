@@ -1,4 +1,3 @@
-/** Old backups give way to new ones, as far as that is safe. */
 import { readdir, rename, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { invalid, recoveryRevisionGap } from '@holdfast/protocol';
@@ -9,12 +8,12 @@ import { salvageRevisionOf } from './restore-guards.ts';
 import { backupsBelow } from './series-names.ts';
 import { verifyBackup } from './verify-backup.ts';
 
-/** What is being removed; what a crash leaves of it is removed the next time. */
+/** A chain is renamed to this pattern before deletion. The next run removes any leftovers of a crash. */
 const removedName = /^\d{8}T\d{6}Z\.removed$/;
 
 export interface RemovalOptions extends KeyOptions {
   readonly directory: string;
-  /** How many whole backups stay, the newest among them. */
+  /** The number of intact chains to keep, including the newest. */
   readonly keep: number;
   readonly client: BackupClient;
   readonly log: BackupLog;
@@ -22,10 +21,11 @@ export interface RemovalOptions extends KeyOptions {
 }
 
 /**
- * Removes backups of the same cluster that are older than the newest `keep` whole ones, once every byte of the newest is
- * verified. What cannot be read, or is of another cluster, stays, and counts for nothing. While a salvage may await its
- * merge, the last whole chain before each recovery stays too, because a second salvage can precede the merge of the first.
- * @throws {RequestError | StorageError} when the newest is damaged: nothing is removed then
+ * Removes this cluster's chains that are older than the newest `keep` intact ones, after fully verifying the newest.
+ * Unreadable chains and those of other clusters are neither removed nor counted. While sessions dropped by `recover
+ * --salvage` may still await a merge, the last intact chain before each recovery is kept too, because a second salvage
+ * can precede the merge for the first.
+ * @throws {RequestError | StorageError} if the newest chain is damaged; nothing is removed then
  */
 export async function removeOldBackups(options: RemovalOptions, progress: ProgressSink): Promise<void> {
   const { directory, keep, client, log, nowMs } = options;
@@ -44,7 +44,7 @@ export async function removeOldBackups(options: RemovalOptions, progress: Progre
     const backup = await ofCluster(path, clusterId, options);
     if (backup === undefined) continue;
     const chain = linksOf(backup, path);
-    // A backup can be ahead of the survivor, so the gap after it can be smaller.
+    // A recovery skips revisions. Half the gap suffices, because a backup can be ahead of the recovered node.
     const precedesRecovery = keptRevision - (chain.at(-1) ?? chain[0]).revision > recoveryRevisionGap / 2;
     const isKept = whole < keep || (precedesRecovery && (await salvageRevisionOf(client)) !== 0);
     if (!isKept) old.unshift(path);
@@ -61,7 +61,7 @@ export async function removeOldBackups(options: RemovalOptions, progress: Progre
   }
 }
 
-/** Undefined: it is another's, has no finished link, or cannot be read. */
+/** Returns undefined if the chain is another cluster's, has no complete part, or cannot be read. */
 async function ofCluster(path: string, clusterId: string, options: KeyOptions): Promise<BackupDirectory | undefined> {
   const backup = await openBackup(path, options).catch(() => undefined);
   return backup?.links[0]?.clusterId === clusterId ? backup : undefined;
@@ -74,7 +74,7 @@ async function isWhole(backup: BackupDirectory): Promise<boolean> {
   );
 }
 
-/** Under another name it is no backup any more: nobody sees a part of one. */
+/** Renames the chain first, so that a partly deleted one is never mistaken for a backup. */
 async function removeBackup(path: string): Promise<void> {
   const unlock = await lockBackup(path);
   const removed = `${path}.removed`;

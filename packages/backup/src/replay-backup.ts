@@ -1,4 +1,4 @@
-/** The state of a backup at some moment, as the chunks of a restore. */
+/** Reconstructs the state at a restore point, as chunks to upload. */
 import { corrupt, type RequestError } from '@holdfast/protocol';
 import {
   checkedRestoreChunks,
@@ -30,12 +30,11 @@ export interface BackupLoss {
   readonly lostWrites: readonly LoggedWrite[];
 }
 
-/** What is to be restored. */
 export interface StateAtPoint
   extends Pick<StateFacts, 'revision' | 'logTimeMs' | 'wallOffsetMs' | 'sessions' | 'sizeBytes'> {
-  /** The last log entry that it includes whole. */
+  /** The last log entry that is fully included. */
   readonly index: number;
-  /** Verified only once the iteration has ended. @param skipsPlain as for `checkedRestoreChunks` */
+  /** The chunks count as verified only once the iteration ends. @param skipsPlain passed to `checkedRestoreChunks` */
   readonly chunks: (skipsPlain?: boolean) => AsyncIterable<RestoreChunk>;
   /** Set for a salvage. */
   readonly loss?: BackupLoss;
@@ -123,7 +122,7 @@ async function* snapshotOf(machine: SessionMachine): AsyncGenerator<Uint8Array> 
   try {
     yield* chunks;
   } catch (error) {
-    // The audit has failed. The temporary engine only holds what the backup led to.
+    // The snapshot's integrity check failed. The backup is at fault, since the scratch engine holds nothing else.
     if (!(error instanceof StorageError) || error.failure.code !== 'ENGINE_DAMAGED') throw error;
     throw needsSalvage(`replaying the backup leads to a damaged state: ${error.failure.problem}`);
   } finally {

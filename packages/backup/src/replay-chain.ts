@@ -6,7 +6,7 @@ import { type BackupLink, checksum, type Engine, StorageError } from '@holdfast/
 import type { ProgressSink, ReplaySource } from './ports.ts';
 import type { RestorePoint } from './restore-point.ts';
 
-/** Changes are written out at so many bytes. */
+/** The state machine is flushed when it has this many dirty bytes. */
 const flushBytes = 64 * 1_048_576;
 const byteOrderMark = Buffer.from('\ufeff');
 
@@ -15,7 +15,7 @@ export interface Replay {
   readonly machine: SessionMachine;
   readonly engine: Engine;
   readonly close: () => Promise<void>;
-  /** The first difference from a manifest. */
+  /** The first difference between the replayed state and a manifest. */
   mismatch?: string;
   /** The entry at which the replay ended, because applying it failed. */
   failure?: { readonly index: number; readonly problem: string };
@@ -27,7 +27,7 @@ interface Attempt extends Replay {
 
 interface AttemptOptions {
   readonly hasExactText: boolean;
-  /** Known from an earlier attempt. */
+  /** The entry that failed in an earlier attempt. This attempt stops before it. */
   readonly failure?: Replay['failure'];
 }
 
@@ -41,8 +41,8 @@ export async function replayChain(source: ReplaySource, point: RestorePoint, pro
   const isWhole = point.timeMsMax === Number.POSITIVE_INFINITY && point.revisionMax === Number.POSITIVE_INFINITY;
   let hasExactText = false;
   let replay = await run(point, { hasExactText });
-  // Before version 4, a node dropped a leading byte order mark unless it had msgpackr's addon. Only the digest at the
-  // end of a link tells which kind of node took the backup.
+  // Before state machine version 4, a node dropped a leading byte order mark unless it had msgpackr's addon. Only the
+  // digest at the end of a part shows which kind of node took the backup, so both behaviors are tried.
   if (point.full.machineVersion < sinceVersion.exactText && replay.hasByteOrderMark && !(isWhole && isExact(replay))) {
     await replay.close();
     const whole = { ...point, timeMsMax: Number.POSITIVE_INFINITY, revisionMax: Number.POSITIVE_INFINITY };
@@ -53,12 +53,12 @@ export async function replayChain(source: ReplaySource, point: RestorePoint, pro
     replay = await run(point, { hasExactText });
   }
   if (replay.failure === undefined) return replay;
-  // The failed entry is half applied.
+  // The failed entry was half applied, so replay again and stop before it.
   await replay.close();
   return run(point, { hasExactText, failure: replay.failure });
 }
 
-/** The log entries of a chain up to the point's time, each with its link. */
+/** Yields the log entries of a chain up to the point's time, each with the part that contains it. */
 export async function* entriesUpTo(
   backup: ReplaySource['backup'],
   point: RestorePoint,
@@ -137,7 +137,7 @@ async function applyLinks(
   }
 }
 
-/** The replay must reach what the cluster recorded at that entry. */
+/** Records a mismatch if the replayed state differs from the part's manifest. */
 function compare(replay: Replay, link: BackupLink): void {
   const { facts } = replay.machine;
   const names = ['revision', 'logTimeMs', 'sessions', 'shardsDigest'] as const;

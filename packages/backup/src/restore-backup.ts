@@ -25,7 +25,10 @@ export async function restoreBackup(
   return { ...outcome, pendingSalvage: { ...pendingSalvage, backup: better } };
 }
 
-/** Chains are compared by their last link, because their names tell only when they began, by some node's clock. */
+/**
+ * Finds the newest sibling chain from before the salvage, or null if none beats `given`. Chains are compared by their
+ * last part, because their names show only when they began, by some node's clock.
+ */
 async function betterChain(
   given: string,
   { clusterId, revision }: PendingSalvage,

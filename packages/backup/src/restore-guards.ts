@@ -1,21 +1,24 @@
-/** What a cluster knows that speaks against restoring a backup, or against removing one. */
+/**
+ * Queries whether a backup is safe to restore or remove. A backup is "in doubt" if the cluster has lost the record of
+ * later changes, as after `recover --salvage`, so that merging it might undo logouts.
+ */
 import { type BackupPosition, isRequestError, type RestoreOutcome, type RestoreStatusQuery } from '@holdfast/protocol';
 import { positionOfOtherCluster } from '@holdfast/sessions';
 import type { BackupClient } from './ports.ts';
 
-/** A node before 0.4.0 does not know the question, and its salvages record no doubt. */
+/** Returns false on nodes before 0.4.0, which neither support the query nor record doubt. */
 export async function isInDoubt(client: BackupClient, { revision, index }: BackupPosition): Promise<boolean> {
   return (await statusOf(client, { backup: { revision, index } }))?.isInDoubt === true;
 }
 
-/** A node before 0.6.0 would judge the position as one of its own backups, so `withSalvage` makes it refuse the question. */
+/** A node before 0.6.0 would treat the position as its own cluster's, so `withSalvage` makes it reject the query. */
 export async function isOtherClusterInDoubt(client: BackupClient): Promise<boolean> {
   return (await statusOf(client, { backup: positionOfOtherCluster, withSalvage: true }))?.isInDoubt === true;
 }
 
 /**
- * While a salvage awaits its merge, the backups from before it are those below this revision.
- * @returns 0 if none does, and undefined if the node cannot tell, as before 0.6.0 or state machine version 6
+ * Returns the revision of a salvage whose dropped sessions still await a merge. Earlier backups have lower revisions.
+ * @returns 0 if there is none, and undefined if the node cannot tell, as before 0.6.0 or state machine version 6
  */
 export async function salvageRevisionOf(client: BackupClient): Promise<number | undefined> {
   return (await statusOf(client, { backup: { revision: 0, index: 0 }, withSalvage: true }))?.salvageRevision;

@@ -1,4 +1,4 @@
-/** Which moment of a backup is restored, and what must be read for it. */
+/** Selects the point of a backup to restore, and the parts needed to reach it. */
 
 import { formatTime } from '@holdfast/base';
 import { invalid } from '@holdfast/protocol';
@@ -7,11 +7,11 @@ import type { BackupLinks } from './backup-files.ts';
 
 export interface RestorePoint {
   readonly full: BackupLink;
-  /** What is applied to the full link, in order. */
+  /** The incremental parts to replay on the full backup, in order. */
   readonly replayed: readonly BackupLink[];
-  /** No entry of a later log time (ms) counts; infinite: all do. */
+  /** Entries after this log time are excluded. Infinity means no limit. */
   readonly timeMsMax: number;
-  /** No change of a later revision counts; infinite: all do. */
+  /** Changes after this revision are excluded. Infinity means no limit. */
   readonly revisionMax: number;
 }
 
@@ -42,7 +42,7 @@ export function restorePoint(links: BackupLinks, { at, toRevision, warn }: Point
     const { wallOffsetMs = 0 } = last;
     if (links.some((link) => (link.wallOffsetMs ?? 0) !== wallOffsetMs)) warn?.(steppedWarning);
     const timeMsMax = at - wallOffsetMs;
-    // What follows a link may still have its very time.
+    // The comparison is strict, because the next part may begin with entries of the same time.
     return { ...endless, replayed: upTo(incremental, ({ logTimeMs }) => logTimeMs > timeMsMax), timeMsMax };
   }
   if (toRevision !== undefined) {
@@ -53,7 +53,7 @@ export function restorePoint(links: BackupLinks, { at, toRevision, warn }: Point
   return { ...endless, replayed: incremental };
 }
 
-/** Links up to the first that reaches far enough, that one included. */
+/** Returns the parts up to and including the first that satisfies `reaches`. */
 function upTo(links: readonly BackupLink[], reaches: (link: BackupLink) => boolean): readonly BackupLink[] {
   const end = links.findIndex(reaches);
   return end === -1 ? links : links.slice(0, end + 1);

@@ -10,7 +10,7 @@ import type { BackupClient, RestoreHost } from './ports.ts';
 const timeout = { timeoutMs: 60_000 };
 const renewalsPerIdlePeriod = 4;
 const attemptMs = 2_000;
-/** Several times as long as an idle restore takes to give way. */
+/** Enough attempts to outlast an idle restore's timeout several times. */
 const attemptsMax = 100;
 /** How a cluster before state machine version 5 refuses `restore-copy`. */
 const unsupported: readonly FailureCode[] = ['NOT_SUPPORTED', 'UPGRADE_REQUIRED'];
@@ -25,7 +25,7 @@ export class Registration {
   readonly #client: BackupClient;
   readonly #host: RestoreHost;
   #terms: Terms;
-  /** Cleared if the cluster turns out to be too old to record anything for a registration. */
+  /** Whether the cluster records deletions for this restore. Cleared if it turns out to be too old for that. */
   #isRecorded = true;
 
   constructor(client: BackupClient, host: RestoreHost, terms: Terms) {
@@ -94,7 +94,7 @@ export class Registration {
       } catch (error) {
         if (!isRequestError(error) || attempt === attemptsMax) throw error;
       }
-      // Finds out whether the cluster records anything that is worth the wait.
+      // The copy reveals whether the cluster records deletions. If not, there is no reason to wait.
       if (attempt === 1) await this.copy();
       onWaiting();
       await this.#host.sleep(restoreIdleMs.value / 60);

@@ -1,4 +1,12 @@
-/** The steps of a restore, in order: register, verify, replay, upload and commit. */
+/**
+ * The steps of a restore:
+ * 1. Register with the cluster, which records deletions from then on, so that the restore does not undo them.
+ * 2. Verify the chain, and replay its incremental parts in a scratch engine up to the restore point.
+ * 3. Upload the resulting sessions in chunks, which the cluster stages.
+ * 4. Commit, which applies all of them atomically.
+ *
+ * A backup is "in doubt" if the cluster has lost the record of later changes, as after `recover --salvage`.
+ */
 import { formatTime, Threshold } from '@holdfast/base';
 import { invalid, isRequestError, type RestoreOutcome } from '@holdfast/protocol';
 import { latestExpiryIn, type RestoreChunk, revisionOfOtherCluster, tombstoneKeptMs } from '@holdfast/sessions';
@@ -58,7 +66,7 @@ export interface PendingSalvage {
   readonly clusterId: string;
   /** The backups from before the salvage are those below this revision. */
   readonly revision: number;
-  /** The newest of them among the scheduled chains next to the given backup, unless that is as new. */
+  /** The newest such backup among the scheduled chains beside the given one; null if none is newer. */
   readonly backup: string | null;
 }
 
@@ -96,7 +104,7 @@ export async function runRestore(
   const point = restorePoint(links, options);
   await requireQuorum(client);
   if (options.mode === undefined) await refuseOverwrite(client);
-  // Otherwise a session that has expired early would count as existing, or its sweep as a deletion after the registration.
+  // Remove expired sessions first. One that expired early would count as existing, or its removal as a later deletion.
   if (options.includeDeleted && !(await sweep(client)))
     options.warn?.('sessions that have expired early may be skipped; if so, run cleanup and repeat the restore');
   const { clusterId } = await client.execute<'status'>({ type: 'status' });
@@ -135,7 +143,7 @@ function declined(sessions: number): RestoreOutcome {
   return { state: 'done', restored: 0, skipped: sessions, skippedDeleted: 0, revision: 0 };
 }
 
-/** Each start begins a new term. */
+/** Whether the restore point may lie after a restart with wrong clocks. Every restart begins a new Raft term. */
 function mayFollowWrongStart(point: RestorePoint, outcome: RestoredBackup): boolean {
   if (outcome.isInDoubt) return false;
   return outcome.restored === 0 || (!Number.isFinite(point.revisionMax) && lastLinkOf(point).term > point.full.term);
@@ -170,7 +178,7 @@ async function upload(run: Run, state: StateAtPoint): Promise<RestoredBackup> {
   const { client, host, options, registration, isOtherCluster, pendingSalvage, signal } = run;
   const { mode, includeDeleted = false, progressOf = () => noProgress } = options;
   const target = await timeOf(client);
-  // The log time of one cluster is continuous.
+  // Within one cluster, log time is continuous, so its own backups need no shift.
   const elapsedShiftMs = isOtherCluster ? shiftBetween(state, target) : 0;
   const { resumeTtls = false } = options;
   const shiftMs = resumeTtls ? (target?.logTimeMs ?? host.nowMs()) - state.logTimeMs : elapsedShiftMs;
@@ -204,7 +212,7 @@ async function upload(run: Run, state: StateAtPoint): Promise<RestoredBackup> {
     onBlocking: () => options.warn?.(blockingWarning(seconds)),
     signal,
   };
-  // A cluster that tells its time also checks every session before it stages it. Only valid chunks can be shifted.
+  // A cluster that supports the `time` query validates sessions itself. Shifting times still needs local validation.
   const chunks = shifted(state.chunks(target !== undefined && shiftMs === 0), shiftMs);
   const nowMs = target?.logTimeMs ?? host.nowMs();
   let hasExpired = state.sessions > 0;
@@ -221,7 +229,7 @@ async function upload(run: Run, state: StateAtPoint): Promise<RestoredBackup> {
   return { ...outcome, ...source, ...(hasExpired && { hasExpired }) };
 }
 
-/** If the backup is the cause, our own check names the session and the next step. */
+/** After a refusal, validates the backup locally, because that error names the faulty session and the next step. */
 async function explainRefusal(error: unknown, state: StateAtPoint): Promise<never> {
   const isRefusal = isRequestError(error) && ['VALIDATION', 'TOO_LARGE'].includes(error.code);
   if (isRefusal) for await (const _chunk of state.chunks());
@@ -255,7 +263,7 @@ function blockingWarning(seconds: number): string {
   return `after the upload, the cluster will serve no requests for ${duration} while it applies the restore`;
 }
 
-/** Before anything is staged, so that the operator can still interrupt. */
+/** Called before anything is staged, so that the operator can still interrupt. */
 function warnOfUndoneLogouts({ host, isOtherCluster, options: { warn } }: Run, backupTimeMs: number): void {
   if (isOtherCluster) {
     warn?.(`the backup is from another cluster: logouts and deletions after ${formatTime(backupTimeMs)} are undone`);
@@ -265,7 +273,7 @@ function warnOfUndoneLogouts({ host, isOtherCluster, options: { warn } }: Run, b
   }
 }
 
-/** An empty cluster is filled; of one that holds sessions it must be said what becomes of them. */
+/** Requires an explicit mode if the cluster already holds sessions. */
 async function refuseOverwrite(client: BackupClient): Promise<void> {
   const { totalSessions } = await client.execute<'stats'>({ type: 'stats' });
   if (totalSessions === 0) return;

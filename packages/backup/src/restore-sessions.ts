@@ -19,7 +19,7 @@ interface UploadPorts {
 }
 
 interface RestorePlan {
-  /** A merge may block the cluster, because it is small. That saves copying the existing sessions. */
+  /** Whether the merge is small enough to block the cluster briefly, which saves copying the existing sessions. */
   readonly mayBlock: boolean;
   /** Called before the upload if the commit will block the cluster. */
   readonly onBlocking: () => void;
@@ -64,7 +64,7 @@ export async function restoreSessions(
   return commitRestore(client, { restoreId, chunks: upload.count }, progress, host.sleep);
 }
 
-/** Returns false if the cluster cannot do that before its upgrade is complete. */
+/** Has the cluster copy its existing sessions. Returns false if it cannot until its upgrade is complete. */
 async function copyExisting(
   registration: Registration,
   progress: ProgressSink,

@@ -1,6 +1,6 @@
 /**
- * Backups below one directory: each in a directory of its own, whose name is the time at which it began. So the last one
- * is the newest, of those that are not ahead of the clock.
+ * Each chain of a series has a subdirectory named after its start time. The last name in sort order is thus the newest
+ * chain, ignoring names in the future.
  */
 import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -10,7 +10,6 @@ import { isNotAhead } from './backup-duty.ts';
 
 const backupName = /^\d{8}T\d{6}Z$/;
 
-/** Whether a directory of this name is one of them. */
 export function isBackupName(name: string): boolean {
   return backupName.test(name);
 }
@@ -19,11 +18,11 @@ export function isBackupName(name: string): boolean {
 export async function backupsBelow(directory: string, nowMs: number): Promise<readonly string[]> {
   await makeDirectories(directory);
   const names = (await readdir(directory)).filter(isBackupName).sort();
-  // One that was begun by a clock which was set back since stays the last for long, though newer ones are begun.
+  // Skip future names, left by a clock that was since set back. They would keep sorting after newer chains.
   return names.filter((name) => isNotAhead(timeOf(name), nowMs)).map((name) => join(directory, name));
 }
 
-/** `20260131T235959Z`. */
+/** Formats a time such as `20260131T235959Z`. */
 export function nameOf(timeMs: number): string {
   return formatTime(timeMs).replace(/[-:]|\.\d+/g, '');
 }

@@ -4,21 +4,21 @@ import { countSessions, readLogRange, sessionBatches } from '@holdfast/sessions'
 import { awaitedLater, type BackupDirectory, type BackupLink, checksum } from '@holdfast/storage';
 import type { BackupClient, ProgressSink } from './ports.ts';
 
-/** A node first writes what is only in memory: that may take a while. */
+/** The timeout is long because the node first flushes its in-memory changes. */
 const timeout = { timeoutMs: 120_000 };
 const holdTimeout = { timeoutMs: 10_000 };
 
 export interface TakenLink {
   readonly link: BackupLink;
-  /** Why the cluster does not keep its log for the next link; undefined: it does. */
+  /** Why the cluster might not retain its log for the next part; undefined if it will. */
   readonly holdProblem: string | undefined;
 }
 
 /**
- * Takes the next link of a backup while writes go on: the first is the whole state of one node at one revision, the
- * others are the log since the link before.
- * @param progressOf `total` is in bytes for the first link, in log entries for others
- * @throws {RequestError | StorageError} then nothing is left that could be taken for a link
+ * Takes the next part of a backup without blocking writes. The first part is one node's whole state at one revision,
+ * and each later part is the log since the previous one.
+ * @param progressOf `total` is in bytes for the first part, and in log entries for the others
+ * @throws {RequestError | StorageError} a failure leaves nothing that could pass for a complete part
  */
 export async function takeLink(
   client: BackupClient,
@@ -26,7 +26,7 @@ export async function takeLink(
   progressOf: (total: number) => ProgressSink,
 ): Promise<TakenLink> {
   const before = backup.links.at(-1);
-  // Another cluster's log has other entries there, or none: that would be told first.
+  // Check the cluster ID first, or the wrong cluster would be reported as a mismatch or gap in the log.
   if (before !== undefined) refuseCluster(before, await client.execute<'status'>({ type: 'status' }));
   const since = before === undefined ? null : placeOf(before);
   const begun = await client.execute<'backup-begin'>({ type: 'backup-begin', since }, timeout);
@@ -34,7 +34,7 @@ export async function takeLink(
   const chainId = before?.chainId ?? backupId;
   try {
     refuseWrong(begun, backup, before);
-    // A whole state takes long to read: its hold must not begin only then. The next links have that of the one before.
+    // A full backup takes long, so retain the log from its start. Later parts are covered by the previous hold.
     if (before === undefined) await hold(client, chainId, begun.index);
     const progress = progressOf(before === undefined ? begun.sizeBytes : begun.index - before.index);
     try {
@@ -61,7 +61,7 @@ function refuseCluster(before: BackupLink, { clusterId }: { readonly clusterId: 
 }
 
 function refuseWrong(begun: BackupBegun, backup: BackupDirectory, before: BackupLink | undefined): void {
-  // The next node that was asked may have been another.
+  // Check again, because the client may have switched nodes since the status query.
   if (before !== undefined) refuseCluster(before, begun);
   if (begun.isSealed && !backup.isSealing) {
     throw invalid(
@@ -98,7 +98,7 @@ export async function writeLink(
   }
   try {
     let count = 0;
-    // Whoever counts also proves that all of it came, and nothing else.
+    // Counting the items also verifies that the stream is complete and has nothing extra.
     if (before === undefined) {
       for await (const items of sessionBatches(kept(), checksum)) {
         count += countSessions(items);
@@ -131,7 +131,7 @@ async function* download(client: BackupClient, { backupId, machineVersion }: Bac
   }
 }
 
-/** @returns why the cluster cannot; the link is good all the same */
+/** Asks the cluster to retain its log after `index`. Returns the reason on failure, which leaves the part valid. */
 async function hold(client: BackupClient, chainId: string, index: number): Promise<string | undefined> {
   try {
     await client.execute<'backup-hold'>({ type: 'backup-hold', chainId, index }, holdTimeout);
@@ -141,7 +141,7 @@ async function hold(client: BackupClient, chainId: string, index: number): Promi
   }
 }
 
-/** Nothing goes on from a backup: its log need not be kept. A hold that stays ends by itself. */
+/** Stops retaining the log for a chain that will not continue. Errors are ignored, because holds end by themselves. */
 export async function releaseHold(client: BackupClient, chainId: string): Promise<void> {
   await client.execute<'backup-release'>({ type: 'backup-release', chainId }, holdTimeout).catch(() => undefined);
 }

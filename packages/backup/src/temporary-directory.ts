@@ -1,4 +1,4 @@
-/** Directories that go with this process, however it ends: when it was killed, the next one that makes some removes them. */
+/** Temporary directories that are removed on exit or, after a kill, by the next process that creates one. */
 import { existsSync, rmSync } from 'node:fs';
 import { lstat, mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -24,13 +24,13 @@ export async function temporaryDirectory(prefix: string): Promise<TemporaryDirec
     const hint = 'set TMPDIR to a writable directory';
     throw invalid(`cannot create a temporary directory in ${tmpdir()}: ${reasonOf(error)}`, hint);
   });
-  // Ends by a second Ctrl-C too.
+  // The exit hook also covers a forced exit by a second Ctrl-C.
   const removeNow = () => rmSync(path, removal);
   process.once('exit', removeNow);
-  // Shows others that it is in use. What cannot be locked is only not tidied up later.
+  // The lock marks the directory as in use. If locking fails, other processes merely never clean it up.
   const lock = await acquireLock(path).catch(() => undefined);
   await writeFile(join(path, markerFile), basename(path)).catch(() => undefined);
-  // No reason to wait, or to fail.
+  // Best effort, in the background.
   removeAbandoned(prefix).catch(() => {});
   return {
     path,
@@ -42,10 +42,10 @@ export async function temporaryDirectory(prefix: string): Promise<TemporaryDirec
   };
 }
 
-/** One after the other: to look whether a directory is locked makes it again, if another has just removed it. */
+/** Serializes cleanups, because testing a lock would recreate a directory that another cleanup has just removed. */
 let removing: Promise<void> = Promise.resolve();
 
-/** Removes what processes have left that did not end by themselves. */
+/** Removes the directories that killed processes have left. */
 export function removeAbandoned(prefix: string): Promise<void> {
   const removed = removing.then(() => removeUnused(prefix));
   removing = removed.catch(() => {});
@@ -61,11 +61,11 @@ async function removeUnused(prefix: string): Promise<void> {
 
 async function isOwn(path: string): Promise<boolean> {
   const found = await lstat(path).catch(() => undefined);
-  // On Windows every user has a temporary folder, and no number.
+  // Windows has no numeric user IDs, but each user has a separate temporary folder.
   return found?.isDirectory() === true && (process.getuid === undefined || found.uid === process.getuid());
 }
 
-/** Locked by nobody, neither itself nor the directories of nodes in it; and somebody had locked it. */
+/** A directory is abandoned if it or its node subdirectories have lock files, and none of those locks is held. */
 async function isAbandoned(path: string): Promise<boolean> {
   if ((await readFile(join(path, markerFile), 'utf8').catch(() => '')) !== basename(path)) return false;
   const below = await readdir(path);

@@ -1,4 +1,4 @@
-/** Backups hold log time, and that of another cluster may be any distance from the target's. */
+/** Shifts the timestamps in a backup. They are in log time, which can differ by any amount between two clusters. */
 import { type Answers, isRequestError } from '@holdfast/protocol';
 import { type RestoreChunk, shiftTimes } from '@holdfast/sessions';
 import type { BackupClient } from './ports.ts';

@@ -7,8 +7,8 @@ import { restorePoint } from './restore-point.ts';
 import { verifyLinks } from './verify-links.ts';
 
 /**
- * Does all that a restore of the backup's latest state does, except for the upload.
- * @param progress in bytes of the links
+ * Performs every step of restoring the backup's latest state, except for the upload.
+ * @param progress receives the progress in bytes
  * @throws {RequestError | StorageError} CORRUPT or `BACKUP_DAMAGED`
  */
 export async function verifyBackup(backup: BackupDirectory, links: BackupLinks, progress: ProgressSink): Promise<void> {
