@@ -35,7 +35,7 @@ export class PendingDeletions {
 
   #retryLater(key: string): void {
     if (this.#isClosed) return;
-    // At the end, so that a key that always fails does not hold up the others.
+    // Move the key to the end, so that one that always fails does not hold up the others.
     this.#keys.delete(key);
     this.#keys.add(key);
     const [oldest = key] = this.#keys;

@@ -1,22 +1,22 @@
 import { idOf } from '@holdfast/key-store';
 
-/** Windows are short, so that few are open; a flood of addresses or paths must not fill the memory. */
+/** Bounds the memory in a flood of addresses or paths. Rate limit windows are short, so normally few are open. */
 const countsMax = 10_000;
 
 /**
- * Attempts that this process counts alone, while the cluster does not answer. Better Auth counts attempts before anything
- * else it does with a request, where nobody catches an error: one that failed would end the process.
+ * Falls back to per-process rate limit counters while the cluster is unavailable. Better Auth counts a request before
+ * anything else, outside its error handling, so a failed increment would end the process.
  */
 export class RateLimits {
   readonly #counts = new Map<string, { count: number; readonly endsAt: number }>();
   #isAlone = false;
 
-  /** Whether a key is one of Better Auth's limiter, `ADDRESS|PATH`. Errors of all others reach who asked. */
+  /** Whether a key belongs to Better Auth's rate limiter (`ADDRESS|PATH`). Errors for other keys reach the caller. */
   static counts(key: string): boolean {
     return /^([\da-f.:]+|no-trusted-ip)\|/.test(key);
   }
 
-  /** Adds one in the cluster, or here when that fails. */
+  /** Increments the counter in the cluster, or locally if that fails. */
   async count<T>(key: string, ttlMs: number | undefined, inCluster: () => Promise<T>): Promise<T | number> {
     try {
       const sum = await inCluster();
@@ -40,13 +40,13 @@ export class RateLimits {
       return known.count;
     }
     this.#makeRoom(now);
-    // At the end, where the youngest are.
+    // Reinsert the key, to keep the map ordered by age.
     this.#counts.delete(key);
     this.#counts.set(key, { count: 1, endsAt: now + ttlMs });
     return 1;
   }
 
-  /** From the oldest on: those that are over, and one more if there is no room. */
+  /** Evicts expired counters from the oldest on, and one live counter if the map is full. */
   #makeRoom(now: number): void {
     for (const [key, { endsAt }] of this.#counts) {
       if (now < endsAt && this.#counts.size < countsMax) return;

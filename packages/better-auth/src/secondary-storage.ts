@@ -38,7 +38,7 @@ export interface HoldfastSecondaryStorage {
   close(): Promise<void>;
 }
 
-/** Counters are the field of a session, so that additions are made in the cluster. */
+/** A counter is stored in this field of a session, so that the cluster can increment it atomically. */
 const counter = 'count';
 /** Unlike Better Auth's other keys, a session token is never reused, so a late deletion cannot remove a newer value. */
 const sessionToken = /^[a-z\d]{32}$/i;
@@ -57,7 +57,7 @@ export function secondaryStorage(options: SecondaryStorageOptions): HoldfastSeco
     async increment(key, ttlSeconds) {
       const ttlMs = ttlMsOf(ttlSeconds, 1_000);
       const count = () => store.increment(key, counter, ttlMs);
-      // What is over at once is gone after it was counted.
+      // A TTL of 0 creates no counter, so this attempt counts as the first.
       return (RateLimits.counts(key) ? await limits.count(key, ttlMs, count) : await count()) ?? 1;
     },
     async set(key, value, ttlSeconds) {
