@@ -29,7 +29,7 @@ import type { HoldfastStoreOptions } from './options.ts';
 export class HoldfastStore extends Store {
   readonly #options: HoldfastStoreOptions;
   readonly #store: SessionStore;
-  /** Requests of the same session have objects of their own. */
+  /** Keyed by session object, because concurrent requests for one session each have their own. */
   readonly #chains = new SaveChains();
 
   /** @throws {RequestError} VALIDATION */
@@ -144,9 +144,9 @@ export class HoldfastStore extends Store {
     const ttlMs = ttlMsOf(session, this.#options);
     if (ttlMs !== null && ttlMs <= 0) return this.#store.destroy(sessionId);
     const value = cookieOf(session);
-    // Saved only when more of it changed than the time, which the cluster keeps.
+    // The cookie is saved only if more than its expiry changed, since the cluster tracks the expiry.
     const cookie = value === undefined ? undefined : { name: 'cookie', value, isSame: isSameCookie };
-    // After the saves under way: they may be all that it would do.
+    // The touch waits for the saves in flight, which may make it unnecessary.
     await this.#store.touch(sessionId, ttlMs, this.#chains.of(session, sessionId), cookie);
   }
 
