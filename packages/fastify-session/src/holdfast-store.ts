@@ -20,12 +20,12 @@ export interface HoldfastStoreOptions extends SessionStoreOptions, CookieTtlOpti
 
 type Session = Parameters<FastifySessionStore['set']>[1];
 
-/** The field in which a session carries what of it the store has: @fastify/session copies fields, and nothing else. */
+/** The field that carries the state as read (the baseline) to the next save. @fastify/session copies only fields. */
 const carrier = '@holdfast';
 /** The field in which @fastify/session keeps a session's generation. */
 const metadataField = '__fastifySessionMetadata';
 
-/** Of no consequence to JSON: a field with it is left out. */
+/** Wraps a baseline so that JSON serialization omits its field. */
 class Carried {
   readonly baseline: Baseline;
   constructor(baseline: Baseline) {
@@ -46,7 +46,7 @@ class Carried {
 export class HoldfastStore implements FastifySessionStore {
   readonly #options: HoldfastStoreOptions;
   readonly #store: SessionStore;
-  /** Of sessions that were saved: newer than what they carry. */
+  /** After a save, a session's chain has a newer baseline than the one in its carrier field. */
   readonly #chains = new SaveChains();
 
   /** @throws {RequestError} VALIDATION */
@@ -114,7 +114,7 @@ export class HoldfastStore implements FastifySessionStore {
     return fields as unknown as Session;
   }
 
-  /** @param generation that the stored session must have, if any */
+  /** @param generation if given, the stored session must have this generation */
   async #set(sessionId: string, session: Session, generation?: string): Promise<void> {
     prepareClassOf(session);
     const { [carrier]: carried, ...fields } = session as unknown as SessionFields;

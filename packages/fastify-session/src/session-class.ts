@@ -4,8 +4,9 @@ import { makeSessionsIgnorable } from '@holdfast/session-store';
 const names = ['destroy', 'save', 'regenerate', 'reload'];
 
 /**
- * Prepares the class of sessions before the first request, which may be the one that leaves a promise alone.
- * @fastify/session does not export it. Where it is not found, as in a bundle, `prepareClassOf` does it at the first save.
+ * Patches the session class before the first request, so that an ignored promise cannot cause an unhandled rejection.
+ * @fastify/session does not export the class. If it is not found, as in a bundle, the first save calls
+ * `prepareClassOf`.
  */
 export function prepareSessionClass(): void {
   try {
