@@ -1,20 +1,18 @@
 import { type ReadSession, SaveChain, type SessionFields, type SessionStore } from '@holdfast/session-store';
 
-/** How the sessions of a request are kept. */
 export interface RequestSettings {
   readonly ttlMs: number;
   readonly disableTouch: boolean;
 }
 
 /**
- * The storage of one request, as @hono/session wants it: it writes without waiting, so the request waits for its writes
- * in the end. Of each session the request sees one state, however often it reads.
+ * The storage of one request. @hono/session does not await its writes, so `settle` awaits them at the end of the
+ * request. Repeated reads of a session return the same state.
  */
 export class RequestStorage {
   readonly #store: SessionStore;
   readonly #settings: RequestSettings;
   readonly #reads = new Map<string, ReadSession | undefined>();
-  /** By session id. */
   readonly #chains = new Map<string, SaveChain>();
   readonly #written = new Set<string>();
   readonly #writes: Promise<unknown>[] = [];
@@ -27,7 +25,7 @@ export class RequestStorage {
   async get(sessionId: string): Promise<SessionFields | null> {
     if (!this.#reads.has(sessionId)) this.#reads.set(sessionId, await this.#read(sessionId));
     const found = this.#reads.get(sessionId);
-    // A copy: what the request does to it is a change only once it is set.
+    // Return a copy, so that the request's changes take effect only through `set`.
     return found === undefined ? null : structuredClone(found.fields);
   }
 
@@ -40,7 +38,7 @@ export class RequestStorage {
     this.#write(sessionId, this.#store.destroy(sessionId));
   }
 
-  /** Resolves when all is written, and sessions that were only read live on from now. @throws {RequestError} */
+  /** Awaits all writes, then resets the time to live of sessions that were only read. @throws {RequestError} */
   async settle(): Promise<void> {
     await Promise.all(this.#writes);
     if (this.#settings.disableTouch) return;
@@ -65,7 +63,7 @@ export class RequestStorage {
   #write(sessionId: string, write: Promise<unknown>): void {
     this.#written.add(sessionId);
     this.#writes.push(write);
-    // Told by `settle`, unless the request fails before.
+    // `settle` reports the error, unless the request fails first.
     write.catch(() => {});
   }
 }
