@@ -35,9 +35,9 @@ interface BulkWrite {
  * after the earlier writes of its keys, and before later calls for them. Timeouts start when the wait is over.
  */
 export class CallOrder {
-  /** Single writes that the client has, with their keys. */
+  /** Single-key writes in flight, with their keys. */
   readonly #writes = new Map<Promise<unknown>, string>();
-  /** In the order of their calls. */
+  /** Unfinished bulk writes, in call order. */
   readonly #bulkWrites: BulkWrite[] = [];
   #waitingCalls = 0;
 
@@ -82,7 +82,7 @@ export class CallOrder {
 
   /** Waits for the bulk writes that affect these keys. Resolves to the error of one that met an outage. */
   async afterBulkWrites(range: KeyRange): Promise<RequestError | undefined> {
-    // The last one with the same range waits for those before it.
+    // The last bulk write with the same range already waits for the earlier ones.
     const same = this.#bulkWrites.findLastIndex((other) => other.range === range);
     const ahead = this.#bulkWrites.slice(Math.max(0, same)).filter((other) => overlap(other.range, range));
     return (await Promise.all(ahead.map(({ ended }) => ended))).find((outage) => outage !== undefined);

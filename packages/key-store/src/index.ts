@@ -1,4 +1,4 @@
-/** Keys and values of applications in Holdfast: what the stores for Keyv, unstorage and Better Auth have in common. */
+/** The key-value store shared by the adapters for Keyv, unstorage and Better Auth. */
 export { KeyStore } from './key-store.ts';
 export { idOf } from './long-keys.ts';
 export { type AnyClient, type KeyStoreOptions, ttlMsOf } from './options.ts';

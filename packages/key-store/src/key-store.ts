@@ -7,14 +7,14 @@ import { mapPages, pagesOf, readMany } from './pages.ts';
 
 export interface Found {
   readonly value: unknown;
-  /** How long it lives on; undefined: for good. Not a time, since clocks of machines differ. */
+  /** The remaining time to live; undefined for no expiry. It is relative because machines' clocks differ. */
   readonly leftMs: number | undefined;
 }
 
 interface PutOptions {
   /** Default: no expiry. */
   readonly ttlMs?: number | undefined;
-  /** The value ends so long after the key was first put, however often it is put again. Default: never so. */
+  /** The maximum lifetime from the key's creation, regardless of later writes. Default: unlimited. */
   readonly lifetimeMs?: number | undefined;
 }
 
@@ -24,9 +24,9 @@ interface Entry extends PutOptions {
 }
 
 /**
- * Keys of any length below one prefix, each with a value. Methods fail with a `RequestError`. The timeout applies to
- * each request, so a call for many keys takes as long as it needs.
- * A key that is too long for an id is stored under its hash, and beside its value, so that lists can tell it.
+ * Stores keys of any length under one prefix. Methods reject with a `RequestError`. The timeout applies to each
+ * request, so a bulk call takes as long as it needs. A key that is too long for an ID is stored under its hash, with
+ * the full key beside the value so that it can be listed.
  */
 export class KeyStore {
   readonly client: AnyClient;
@@ -44,13 +44,12 @@ export class KeyStore {
     this.#deadline = { timeoutMs };
   }
 
-  /** Undefined when there is none. */
   async get(key: string): Promise<Found | undefined> {
     const session = await this.#order.run(key, () => this.client.get(this.#idOf(key), this.#deadline));
     return session && this.#found(session);
   }
 
-  /** Reads and deletes: of several who ask, one gets the value. */
+  /** Atomically reads and deletes a key. Only one of several concurrent callers gets the value. */
   async take(key: string): Promise<Found | undefined> {
     const session = await this.#order.run(key, () => this.client.take(this.#idOf(key), this.#deadline));
     return session && this.#found(session);
@@ -72,7 +71,7 @@ export class KeyStore {
   }
 
   async #put({ key, value, ttlMs, lifetimeMs }: Entry, calledAtMs: number): Promise<void> {
-    // A value must not expire later because its write has waited. Whole seconds keep other times to live exact.
+    // Subtract the time spent queued from the TTL. Only whole seconds count, so short waits leave the TTL exact.
     const waitedMs = Math.floor((performance.now() - calledAtMs) / 1_000) * 1_000;
     const options = { ttlMs: ttlMs && waitedMs > 0 ? Math.max(1, ttlMs - waitedMs) : ttlMs, lifetimeMs };
     const name = this.#prefix + key;
@@ -82,15 +81,15 @@ export class KeyStore {
   }
 
   /**
-   * Adds one to a counter, which is a field of an object, and answers the sum; undefined when there is none.
-   * @param ttlMs of a counter that is made; 0: none is made
+   * Increments a field by one and returns the new value, or undefined if the counter does not exist.
+   * @param ttlMs the time to live of a new counter; with 0, none is created
    */
   async increment(key: string, field: string, ttlMs: number | undefined): Promise<number | undefined> {
     const options = { ...this.#deadline, create: ttlMs !== 0, ...givenOf({ ttlMs: ttlMs || undefined }) };
     return (await this.#order.write(key, () => this.client.increment(this.#idOf(key), field, options)))?.value;
   }
 
-  /** Whether it was there; true if the cluster no longer knows. */
+  /** Returns whether the key existed, or true if the cluster has dropped that result. */
   async delete(key: string): Promise<boolean> {
     return this.#order.run(key, () => this.#delete(key));
   }
@@ -113,12 +112,12 @@ export class KeyStore {
     return this.#order.bulkWrite(new KeyList(() => pages.flat().map(keyOf)), () => mapPages(pages, write));
   }
 
-  /** What is known of a key, without counting an access; undefined when there is none. */
+  /** Returns a key's metadata without counting an access, or undefined if it does not exist. */
   async meta(key: string): Promise<SessionMetadata | undefined> {
     return this.#order.run(key, () => this.client.meta(this.#idOf(key), this.#deadline));
   }
 
-  /** All keys that begin with `start`, in no particular order. Those made or deleted meanwhile may be told or not. */
+  /** Lists the keys that begin with `start`, unordered. Keys created or deleted meanwhile may or may not appear. */
   async keys(start = ''): Promise<string[]> {
     await this.#order.afterBulkWrites(start);
     return this.#keys(start);
@@ -164,9 +163,9 @@ export class KeyStore {
     return mapPages(pagesOf(await this.#keys(start)), (key) => this.#delete(key));
   }
 
-  /** How long a key lives on by the cluster's time; undefined: for good. */
+  /** The remaining time to live by the cluster's clock; undefined for no expiry. */
   leftMsOf({ expiresAt }: SessionMetadata): number | undefined {
-    // Of another installed copy of the client, an old one may not know that time.
+    // A client from an older installed copy of the package may lack `clusterNowMs`.
     return expiresAt === null ? undefined : Math.max(1, expiresAt - (this.client.clusterNowMs?.() ?? Date.now()));
   }
 
@@ -183,7 +182,7 @@ export class KeyStore {
     return idOf(this.#prefix + key);
   }
 
-  /** Without the prefix; undefined for the name of another. */
+  /** Strips the store's prefix. Returns undefined unless `name` begins with that prefix and `start`. */
   #keyIn(name: string | undefined, start: string): string | undefined {
     return name?.startsWith(this.#prefix + start) === true ? name.slice(this.#prefix.length) : undefined;
   }
@@ -199,13 +198,13 @@ function bytesOf({ value }: Entry): number {
   return typeof value === 'string' || value instanceof Uint8Array ? value.length : 0;
 }
 
-/** What is kept under a hash. */
+/** The record stored under a hashed ID: the full key and its value. */
 interface Named {
   readonly name: string;
   readonly value: unknown;
 }
 
-/** Undefined for a counter, which is made without its name. */
+/** Returns undefined for an unhashed ID, and for a counter, which is stored without its key. */
 function namedOf({ id, data }: LoadedSession<unknown>): Named | undefined {
   if (!isHashed(id) || typeof data !== 'object' || data === null) return undefined;
   return 'name' in data && 'value' in data ? (data as Named) : undefined;
@@ -225,7 +224,7 @@ function filterOf(start: string): { prefix?: string } {
   return prefix === '' ? {} : { prefix };
 }
 
-/** Without what is undefined. */
+/** Omits undefined options. */
 function givenOf({ ttlMs, lifetimeMs }: PutOptions): { ttlMs?: number; lifetimeMs?: number } {
   return { ...(ttlMs === undefined ? {} : { ttlMs }), ...(lifetimeMs === undefined ? {} : { lifetimeMs }) };
 }

@@ -6,11 +6,11 @@ const mark = '#holdfast-sha256=';
 const hashed = /#holdfast-sha256=[\w-]{43}$/;
 const headBytesMax = legacyLimits.idBytesMax - mark.length - 43;
 
-/** The session id of a key: the key itself wherever that can be one. */
+/** Returns a key's session ID, which is the key itself unless it must be hashed. */
 export function idOf(key: string): string {
-  // What looks like a hash is hashed too, so that no two keys share an id.
+  // A key that resembles a hashed ID is hashed too, so that no two keys share an ID.
   if (Buffer.byteLength(key) <= legacyLimits.idBytesMax && !/\p{Surrogate}/u.test(key) && !isHashed(key)) return key;
-  // JSON writes half of a surrogate pair as its number; UTF-8 has no form for it.
+  // JSON escapes unpaired surrogates, which UTF-8 cannot encode.
   return headOf(key) + mark + createHash('sha256').update(JSON.stringify(key)).digest('base64url');
 }
 
@@ -18,12 +18,12 @@ export function isHashed(id: string): boolean {
   return hashed.test(id);
 }
 
-/** How the ids of all keys begin that begin with `text`: hashed ids begin as their keys do, so that lists find them. */
+/** Returns the leading part of `text` that a hashed ID preserves, so that prefix listings find hashed keys too. */
 export function headOf(text: string): string {
   const bytes = Buffer.from(text);
   if (bytes.length <= headBytesMax) return bytes.toString();
   let end = headBytesMax;
-  // Not in the middle of a character.
+  // Do not cut within a UTF-8 character.
   while (((bytes[end] ?? 0) & 0xc0) === 0x80) end -= 1;
   return bytes.toString('utf8', 0, end);
 }

@@ -54,9 +54,9 @@ function clientOf({ nodes, token }: KeyStoreOptions): Client {
 }
 
 /**
- * A time to live in milliseconds, at most the longest that the cluster knows; undefined for none.
- * @param unitMs what the framework counts in
- * @throws {RequestError} VALIDATION for what is no number
+ * Converts a time to live to milliseconds, capped at the cluster's maximum; undefined for no expiry.
+ * @param unitMs the length of the framework's time unit
+ * @throws {RequestError} VALIDATION if `ttl` is not a number
  */
 export function ttlMsOf(ttl: unknown, unitMs: number): number | undefined {
   if (ttl === undefined || ttl === null) return undefined;
@@ -69,7 +69,7 @@ export function ttlMsOf(ttl: unknown, unitMs: number): number | undefined {
 
 const neededHint = "pass { client } with a Holdfast Client, or { nodes: ['127.0.0.1:7400'] }";
 
-/** A wrong value as it would be written, and short: an object may hold secrets. */
+/** Describes an invalid value briefly. Objects are not printed, because they may hold secrets. */
 function shown(value: unknown): string {
   if (typeof value === 'string') return JSON.stringify(value.slice(0, 40));
   return typeof value === 'object' && value !== null ? 'an object' : String(value);
