@@ -115,7 +115,7 @@ export abstract class Entries extends EventEmitter {
   }
 }
 
-/** Escaped, so that the keys of `a` are none of `a:b`. */
+/** The namespace is escaped, so that the keys of namespaces `a` and `a:b` cannot overlap. */
 function scopeOf(namespace: string | undefined): string {
   return namespace === undefined ? '' : `${encodeURIComponent(namespace)}:`;
 }

@@ -2,7 +2,7 @@ import { Entries } from './entries.ts';
 
 /** A store for Keyv 5: times to live are in milliseconds from now. */
 export class Keyv5Holdfast extends Entries {
-  /** Keyv 5 offers `iterator` for the dialects it lists only; of those, this one is closest. */
+  /** Keyv 5 offers `iterator` only for dialects that it knows, of which etcd is the closest. */
   readonly opts = { dialect: 'etcd', url: '' };
 
   /**

@@ -34,6 +34,6 @@ export class Keyv6Holdfast extends Entries {
 }
 
 function ttlUntil(expiresAt: number | undefined): number | undefined {
-  // What is over at this moment is over: a time to live of 0 would mean none.
+  // An expiry of exactly now becomes -1 (expired), because 0 would mean no expiry.
   return expiresAt === undefined ? undefined : expiresAt - Date.now() || -1;
 }

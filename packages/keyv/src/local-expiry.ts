@@ -1,9 +1,9 @@
-/** Clocks that differ by less are taken for the same, and what Keyv wrote stays as exact as it is. */
+/** Below this clock skew, the expiry that Keyv wrote is left unchanged. */
 const sameClockMs = 5_000;
 
 /**
- * A stored value as Keyv reads it here. Keyv writes into it when it ends, by the clock of the machine that set it, and
- * deletes what is over by the clock of the one that reads. Where the two differ, that time is told by this machine's.
+ * Converts the expiry inside a stored value to the local clock. Keyv writes it by the writer's clock but checks it by
+ * the reader's, so clock skew could make it delete live entries.
  */
 export function withLocalExpiry(stored: unknown, leftMs: number | undefined): unknown {
   if (leftMs === undefined) return stored;
