@@ -27,7 +27,7 @@ interface CallOptions {
 const OLD_VERSION_WARNING =
   'with this version of koa-session, concurrent requests can overwrite each other and undo a logout: upgrade it to 6.1 or later';
 
-/** `_expire` moves with every save, and stands in the time to live; `get` puts it back. */
+/** `_expire` changes with every save, so it is not compared. `get` derives it from the session's expiry. */
 const isSameField: IsSameField = (field) => field === '_expire';
 
 /**
@@ -39,7 +39,7 @@ const isSameField: IsSameField = (field) => field === '_expire';
 export class HoldfastStore {
   readonly #ttlMs: number;
   readonly #store: SessionStore;
-  /** Per request: koa-session makes a new object at every read. */
+  /** Keyed by request context, because koa-session creates a new session object at every read. */
   readonly #chains = new SaveChains();
   #hasWarned = false;
 
@@ -64,7 +64,7 @@ export class HoldfastStore {
     if (found === undefined) return undefined;
     const { fields, baseline, expiresAt } = found;
     const { _maxAge: maxAgeMs } = fields;
-    // The cluster keeps a session for longer than its cookie, by as much as koa-session asked for.
+    // koa-session requests a TTL longer than the cookie's `maxAge`, so subtract that margin.
     if (typeof maxAgeMs === 'number' && expiresAt !== null && baseline.ttlMs !== null) {
       const { createdAt, lifetimeMs, ttlMs } = baseline;
       const isAtItsLimit = lifetimeMs !== null && baseline.expiresAt === createdAt + lifetimeMs;
@@ -83,7 +83,7 @@ export class HoldfastStore {
   }
 
   async #set(key: string, session: object, maxAgeMs: unknown, ctx: CallOptions['ctx']): Promise<void> {
-    // The session is there when it is saved; to ask for it before would make one.
+    // `ctx.session` exists during a save. Accessing it earlier would create a session.
     if (ctx !== undefined) prepareClassOf(Object(ctx.session));
     const ttlMs = typeof maxAgeMs === 'number' ? maxAgeMs : this.#ttlMs;
     if (ttlMs <= 0) return this.#store.destroy(key);

@@ -9,9 +9,9 @@ interface KoaSession {
 }
 
 /**
- * Prepares the class of sessions before the first request, which may be the one that leaves a promise alone.
- * koa-session does not export it, and has one for `import` and one for `require`. Where koa-session is not found, as in
- * a bundle, `prepareClassOf` does it at the first save.
+ * Patches the session classes before the first request, so that an ignored promise cannot cause an unhandled rejection.
+ * koa-session has one class for `import` and one for `require`, and exports neither. If it is not found, as in a
+ * bundle, the first save calls `prepareClassOf`.
  */
 export async function prepareSessionClasses(): Promise<void> {
   const ways = [
@@ -33,7 +33,7 @@ export function prepareClassOf(session: object): void {
   makeSessionsIgnorable(Object.getPrototypeOf(session), names);
 }
 
-/** A session of an application that is never served. */
+/** Creates a session on a dummy application, to reach its class. */
 function anySessionOf({ createSession }: KoaSession): object {
   const app = { use: unused, context: {} };
   createSession({ store: { get: unused, set: unused, destroy: unused } }, app);
