@@ -106,7 +106,7 @@ export function createHoldfastSessionStorage<Data = SessionData, FlashData = Dat
       const chain = chainOf(session);
       const { maxAge, expires = cookie.expires } = serializeOptions ?? {};
       const ttlMs = typeof maxAge === 'number' ? maxAge * 1_000 : expires ? expires.getTime() - Date.now() : idleMs;
-      // First, so that invalid cookie options change nothing.
+      // Serialize before saving, so that invalid cookie options change nothing.
       const header = await cookie.serialize(chain.sessionId, serializeOptions);
       if (ttlMs <= 0) return destroy(session).then(() => header);
       const { baseline } = chain;
