@@ -5,14 +5,14 @@ import type { SessionIds } from './session-ids.ts';
 
 const PROBE_AFTER_MS = 500;
 /**
- * Longer than the calls of a store may take: what gives up early never gets to the nodes that are tried last, and an
- * answer is used as soon as it is there.
+ * Longer than the store's default timeout, because a probe that gives up early never reaches the nodes that are tried
+ * last. It does not delay recovery, since a response is used as soon as it arrives.
  */
 const PROBE_TIMEOUT_MS = 5_000;
 /** The session that a probe reads, under the store's prefix. It need not exist. */
 const PROBE_ID = 'holdfast-probe';
 
-/** Whether the cluster answers, learned from the calls; once it does not, it is asked until it does. */
+/** Tracks the cluster's availability from the outcomes of calls. During an outage, it probes until the cluster responds. */
 export class Availability {
   readonly #client: StoreClient;
   readonly #ids: SessionIds;
@@ -32,7 +32,7 @@ export class Availability {
     return this.#isAvailable;
   }
 
-  /** Passes on what a call ends in. */
+  /** Updates the availability from a call's outcome, and passes that outcome on. */
   async watch<T>(call: Promise<T>): Promise<T> {
     const recoveries = this.#recoveries;
     try {
@@ -73,7 +73,7 @@ export class Availability {
 
   #probeLater(): void {
     clearTimeout(this.#timer);
-    // A process that has nothing else to do need not wait for a cluster.
+    // Probing must not keep an otherwise idle process alive.
     this.#timer = setTimeout(() => void this.#probe(), PROBE_AFTER_MS).unref();
   }
 

@@ -17,7 +17,7 @@ export class Baseline {
   readonly createdAt: number;
   readonly lifetimeMs: number | null;
   readonly user: string | null;
-  /** When the cluster answered, by its clock: an answer to a read or save is the last access itself. */
+  /** The cluster's time at the response. It equals `lastAccessedAt`, because the read or save was itself an access. */
   readonly #answeredAt: number;
   readonly #heardAt = performance.now();
   readonly #read: () => StoredFields;
@@ -61,7 +61,7 @@ export class Baseline {
   after(changed: readonly string[], revision: number, metadata: SessionMetadata, fields: StoredFields): Baseline {
     const ownChanges = new Map(this.ownChanges);
     for (const field of changed) ownChanges.set(field, revision);
-    // What others changed is no part of what this request saw: the next save must leave it alone, and conflict with it.
+    // Keep the read's revision. This request has not seen others' changes, so its next save must keep them or conflict.
     return new Baseline(this.id, { ...metadata, revision: this.revision }, () => fields, ownChanges);
   }
 

@@ -22,7 +22,7 @@ export function deliver<T>(result: Promise<T>, callback: Callback<T> | undefined
 
 let count = 0;
 
-/** How many promises were made ignorable so far: tells whether a function asked a store. */
+/** Counts the calls of `ignorable`. An increase across a function call shows that the function used a store. */
 export function ignorableCount(): number {
   return count;
 }

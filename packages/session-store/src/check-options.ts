@@ -1,4 +1,4 @@
-/** Checks of options, when a store is made: applications in plain JavaScript have no others. */
+/** Validates a store's options at run time, since plain JavaScript applications have no type checks. */
 
 import { parseDurationMs } from '@holdfast/api-json';
 import { excerpt, invalid, limits } from '@holdfast/protocol';
@@ -6,10 +6,13 @@ import { excerpt, invalid, limits } from '@holdfast/protocol';
 /** A number in the option's unit, or a string with a unit, such as `30m`. */
 export type Duration = number | string;
 
-/** Sessions live for a day where neither cookie nor option says how long. */
+/** Applies if neither the cookie nor an option sets a time to live. */
 export const DEFAULT_TTL_MS = 86_400_000;
 
-/** By its methods, not by its class: a client may come from another copy of its package. @throws {RequestError} VALIDATION */
+/**
+ * Checks methods, not the class, as a client may come from another copy of the package. @throws {RequestError}
+ * VALIDATION
+ */
 export function checkClient(client: unknown): void {
   const { getRaw, delete: deletes } = Object(client) as Record<string, unknown>;
   if (typeof getRaw === 'function' || typeof deletes === 'function') return;
@@ -39,9 +42,9 @@ export function checkFunction(name: string, value: unknown, hint: string): void 
 }
 
 /**
- * An amount of time, in the unit of its option. Text may tell its own unit, as settings of a process do.
- * @param unit of a number without one
- * @throws {RequestError} VALIDATION for what is no time above 0
+ * Converts a duration option to `unit`. A string may carry its own unit, as in `30m`.
+ * @param unit also the unit of a plain number
+ * @throws {RequestError} VALIDATION unless the value is a positive duration
  */
 export function durationOf(name: string, value: unknown, unit: 's' | 'ms', hint?: string): number {
   const amount = amountOf(value, unit);
@@ -50,7 +53,7 @@ export function durationOf(name: string, value: unknown, unit: 's' | 'ms', hint?
   throw invalid(`${name} is ${told(value)}`, hint ?? `use a positive number of ${unitName}, or a duration such as 30m`);
 }
 
-/** NaN for what is no amount of time. */
+/** Returns NaN if `value` is not a duration. */
 export function amountOf(value: unknown, unit: 's' | 'ms'): number {
   if (typeof value !== 'string') return typeof value === 'number' ? value : Number.NaN;
   if (/^\d+(\.\d+)?$/.test(value)) return Number(value);
@@ -69,7 +72,7 @@ export function ttlMsOption(options: { readonly ttlMs?: Duration | undefined }):
   return Math.min(durationOf('ttlMs', ttlMs, 'ms'), limits.ttlMsMax);
 }
 
-/** A value as an error names it. */
+/** Describes a value for an error message. */
 export function told(value: unknown): string {
   if (typeof value === 'string') return excerpt(value);
   if (typeof value === 'function') return 'a function';

@@ -1,4 +1,4 @@
-/** The cookie within session data: when it ends, and whether it is still the same. */
+/** Handles the cookie inside session data: its expiry, and whether it has changed. */
 import { isDeepStrictEqual } from 'node:util';
 import { amountOf, checkSwitch, DEFAULT_TTL_MS, type Duration, durationOf, told } from './check-options.ts';
 import type { IsSameField } from './fields.ts';
@@ -22,7 +22,7 @@ export interface CookieTtlOptions {
   readonly disableTTL?: boolean | undefined;
 }
 
-/** What the way to the cluster may take off a time to live, or add to it. */
+/** Differences in expiry below this are attributed to network latency. */
 const WAY_MS = 50;
 
 /** @throws {RequestError} VALIDATION */
@@ -68,16 +68,17 @@ export function reviveExpiry(session: SessionFields, expiresAt: number | null, o
   if (savedExpiry === undefined) return;
   const cookie = cookieOf(session);
   const maxAgeMs = cookie?.originalMaxAge;
-  // An end without a maximum age is fixed: what a touch moved is no news of it.
+  // An expiry without a maximum age is a fixed date, which touches do not move.
   if (typeof maxAgeMs !== 'number') return;
-  // With these options the session does not end with its cookie: as long as it lives, its use begins the cookie anew.
+  // With these options, the session's expiry is independent of the cookie's, so each use restarts the cookie's maximum
+  // age.
   const isApart = options.disableTTL === true || typeof options.ttl === 'function' || expiresAt === null;
   const expiry = isApart ? Date.now() + maxAgeMs : expiresAt;
   if (!isApart && Math.abs(expiry - savedExpiry) < WAY_MS) return;
   session.cookie = { ...cookie, expires: new Date(expiry).toISOString() };
 }
 
-/** Milliseconds since 1970 at which the cookie of a session ends; undefined when that is not said. */
+/** Returns the cookie's expiry in milliseconds since 1970, or undefined if it has none. */
 function cookieExpiry(session: object): number | undefined {
   const expires = cookieOf(session)?.expires;
   const atMs = expires instanceof Date || typeof expires === 'string' ? new Date(expires).getTime() : Number.NaN;

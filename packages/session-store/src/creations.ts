@@ -1,14 +1,14 @@
-/** New sessions whose saves have failed, of which so many are remembered. */
+/** The maximum number of new sessions that are remembered after a failed save. */
 const failedMax = 10_000;
 
 /** A session object that has been saved, but is not known to be stored. Its next save would create the session. */
 export class Creation {
   readonly sessionId: string;
-  /** Of its latest save. */
+  /** The user in the latest save. */
   user: string | undefined;
   /** The session was destroyed, or may have been: nothing may create it any more. */
   isEnded = false;
-  /** Settles with its latest save; undefined once that has ended. */
+  /** Resolves when the latest save finishes; undefined if no save is in flight. */
   saving: Promise<void> | undefined;
 
   constructor(sessionId: string) {
@@ -22,7 +22,7 @@ export class Creation {
  */
 export class Creations {
   readonly #bySession = new Map<string, Set<Creation>>();
-  /** Oldest first. */
+  /** Creations whose latest save failed, oldest first. */
   readonly #failed = new Set<Creation>();
 
   /** Remembers a creation until one of its saves succeeds. */
@@ -61,7 +61,7 @@ export class Creations {
   #keep(creation: Creation): void {
     this.#failed.add(creation);
     const [oldest] = this.#failed;
-    // Its logout could no longer be noticed.
+    // An evicted creation is ended, because a later logout could no longer reach it.
     if (oldest !== undefined && this.#failed.size > failedMax) this.#end(oldest);
   }
 

@@ -1,4 +1,4 @@
-/** Fields of a session between the form of the application and the form that is stored. */
+/** Converts session fields between the application's form and the stored form. */
 
 import { isDeepStrictEqual } from 'node:util';
 import { fieldPath } from '@holdfast/protocol';
@@ -16,8 +16,8 @@ export interface Changes {
 }
 
 /**
- * What is to be stored of a session. The result shares nothing with it: it may change while the save is under way.
- * @throws {RequestError} VALIDATION for what JSON refuses: circles, bigints
+ * Returns the stored form as a deep copy, because the session may change while the save is in flight.
+ * @throws {RequestError} VALIDATION for values that JSON rejects, such as cycles and bigints
  */
 export function storedFields(session: object, serializer: Serializer | undefined): StoredFields {
   if (serializer === undefined) return plain(session);
@@ -41,7 +41,6 @@ export function sessionFields(stored: unknown, serializer: Serializer | undefine
   return Object.fromEntries(fields);
 }
 
-/** What a session changed since it was read. */
 export function changesSince(
   before: StoredFields,
   after: StoredFields,
@@ -52,19 +51,19 @@ export function changesSince(
     ([field, value]) => !Object.hasOwn(before, field) || !isUnchanged(field, before[field], value),
   );
   const unset = Object.keys(before).filter((field) => !Object.hasOwn(after, field));
-  // Not by assignment: a field may be called __proto__.
+  // `fromEntries` is used instead of assignment, because a field may be named __proto__.
   return { set: Object.fromEntries(set), unset };
 
   function isUnchanged(field: string, was: unknown, is: unknown): boolean {
     if (isDeepStrictEqual(was, is)) return true;
     if (serializer === undefined) return isSame?.(field, was, is) ?? false;
-    // It may write the same value in several ways, as encryption does.
+    // A serializer may encode one value in several ways, as encryption does, so compare the parsed values.
     const [before, after] = [serializer.parse(String(was)), serializer.parse(String(is))];
     return isDeepStrictEqual(before, after) || (isSame?.(field, before, plain({ after }).after) ?? false);
   }
 }
 
-/** Whether one field means the same in both. */
+/** Whether the field `name` has equivalent values in `before` and `after`. */
 export function isSameField(
   name: string,
   before: StoredFields,
@@ -89,7 +88,7 @@ function plain(value: object): SessionFields {
   }
 }
 
-/** The way to what JSON refuses. In a circle it ends where that has been seen. */
+/** Returns the path to the value that JSON rejects. For a cycle, it ends at the first repeated object. */
 function pathToProblem(value: unknown, seen: readonly unknown[] = []): (string | number)[] {
   if (typeof value !== 'object' || value === null || seen.includes(value)) return [];
   const [key, part] = Object.entries(value).find(([, part]) => !isJson(part)) ?? [];

@@ -1,9 +1,6 @@
 import type { StoreClient } from './options.ts';
 
-/**
- * The same client for sessions that are kept as connect-redis keeps them: as one JSON text. Those that were stored as fields
- * are read too.
- */
+/** Wraps a client to store each session as one JSON string, as connect-redis does. It also reads the field format. */
 export function jsonTextClient(client: StoreClient): StoreClient {
   return {
     getRaw: (id, options) => client.getRaw(id, options),
@@ -25,7 +22,7 @@ export function jsonTextClient(client: StoreClient): StoreClient {
   };
 }
 
-/** What is no JSON is left to whoever finds that it is no session. */
+/** Invalid JSON is returned unchanged, and later rejected as not being a session. */
 function fieldsIn(value: unknown): unknown {
   if (typeof value !== 'string') return value;
   try {

@@ -22,7 +22,7 @@ import { type UserName, userNameOf } from './user-name.ts';
 
 export { invalid };
 
-/** What a store calls of its client, which may come from any copy of its package. */
+/** The client methods that a store calls. The client may come from any copy of the package. */
 type NeededMethod =
   | 'getRaw'
   | 'store'

@@ -11,13 +11,13 @@ export interface SendOptions extends RequestOptions {
 /** Sends a save or touch. Resolves to the baseline that it leaves; undefined when the session had ended. */
 export type Send = (options: SendOptions) => Promise<Baseline | undefined>;
 
-/** What to send, given what the store has of the session; undefined for nothing. */
+/** Builds the request from the session's last known state. Returns undefined if nothing needs to be sent. */
 export type Prepare = (base: Baseline | Creation) => Send | undefined;
 
-/** Bounds the memory of an object that is saved under ever new IDs, as a template is. */
+/** Bounds the memory for an object that is saved under many IDs, such as a template. */
 const idsPerObjectMax = 8;
 
-/** With these the cluster refused a save: it was not applied, neither then nor now. */
+/** These errors prove that a save was applied neither by its first attempt nor by its retry. */
 const refusals: readonly FailureCode[] = [
   'CONFLICT',
   'USER_LIMIT',
@@ -35,10 +35,10 @@ export class SaveChain {
   readonly sessionId: string;
   #base: Baseline | Creation;
   #inDoubt: { readonly send: Send; readonly requestId: string } | undefined;
-  /** Settles with the last turn; undefined once that is over. */
+  /** Resolves when the last queued request finishes; undefined while the chain is idle. */
   #last: Promise<void> | undefined;
 
-  /** @param baseline of the read; undefined for a new session */
+  /** @param baseline the state that was read; undefined for a new session */
   constructor(sessionId: string, baseline?: Baseline) {
     this.sessionId = sessionId;
     this.#base = baseline ?? new Creation(sessionId);
@@ -77,7 +77,7 @@ export class SaveChain {
     return send === undefined ? this.baseline : this.#send(send, { timeoutMs: timeLeft(untilMs) });
   }
 
-  /** Finds out whether a save was applied: sent again as what it was, it is applied once. */
+  /** Resolves an unknown outcome by resending the save with its request ID, so that it is applied at most once. */
   async #repeat(
     { send, requestId }: { readonly send: Send; readonly requestId: string },
     untilMs: number,
@@ -86,7 +86,7 @@ export class SaveChain {
       await this.#send(send, { timeoutMs: timeLeft(untilMs), requestId });
     } catch (error) {
       const code = failureOf(error)?.code;
-      // Nobody can tell any more: what is sent anew has an outcome. A creation never ends with this code.
+      // The cluster has forgotten the outcome, so send a new request. A first save never fails with this code.
       if (code === 'CLIENT_EXPIRED') await this.#send(send, { timeoutMs: timeLeft(untilMs) });
       else if (code !== undefined && refusals.includes(code)) this.#inDoubt = undefined;
       else throw error;
@@ -101,7 +101,7 @@ export class SaveChain {
       return left;
     } catch (error) {
       if (isResultDropped(error)) {
-        // Of a touch, which leaves the baseline as it is. Saves read the session instead.
+        // Only a touch gets here, and it leaves the baseline unchanged. Saves handle this error by rereading.
         this.#inDoubt = undefined;
         return this.baseline;
       }
@@ -112,7 +112,7 @@ export class SaveChain {
   }
 }
 
-/** What those before it took is gone from the time of a turn. */
+/** Time spent waiting for earlier requests counts against a request's timeout. */
 function timeLeft(untilMs: number): number {
   return Math.max(1, untilMs - performance.now());
 }

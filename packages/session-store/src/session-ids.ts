@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import { legacyLimits, utf8Bytes } from '@holdfast/protocol';
 
-/** What the cluster calls the sessions of one store. */
+/** Maps a store's session IDs to their IDs in the cluster. */
 export class SessionIds {
   readonly prefix: string;
   readonly #isHashed: boolean;
@@ -12,8 +12,8 @@ export class SessionIds {
   }
 
   /**
-   * The digest stands for an invalid id or one over 512 bytes, too: any text may come in a cookie, and is the id of a
-   * session that is not there, no error.
+   * IDs that are invalid or over 512 bytes are always hashed. A cookie may contain any text, which must read as a
+   * missing session instead of causing an error.
    */
   of(sessionId: string): string {
     if (this.#isHashed) return this.prefix + createHash('sha256').update(sessionId).digest('base64url');
@@ -22,12 +22,12 @@ export class SessionIds {
     return this.prefix + createHash('sha256').update(sessionId, 'utf16le').digest('base64url');
   }
 
-  /** Of what the cluster calls it: the session id, or its digest. */
+  /** Strips the prefix, leaving the session ID or its hash. */
   sessionIdOf(id: string): string {
     return id.slice(this.prefix.length);
   }
 
-  /** For lists of all sessions of the store. */
+  /** The list filter that matches all sessions of the store. */
   get filter(): { readonly prefix?: string } {
     return this.prefix === '' ? {} : { prefix: this.prefix };
   }

@@ -65,7 +65,7 @@ export class SessionStore {
     const client = settings.format === 'json' ? jsonTextClient(options.client) : options.client;
     const ids = new SessionIds(settings.prefix, settings.hashIds);
     const availability = new Availability(client, ids, (isAvailable, failure) =>
-      // As with `tell`.
+      // Deferred, so that a listener that throws cannot fail the call.
       queueMicrotask(() => options.onAvailability?.(isAvailable, failure)),
     );
     this.#settings = settings;
@@ -73,7 +73,7 @@ export class SessionStore {
     this.#client = client;
     this.#ids = ids;
     this.#availability = availability;
-    // Outside of any promise: a listener that throws must not fail what was saved.
+    // Deferred, so that a listener that throws cannot fail a successful save.
     const tell = (saved: SavedEvent) => queueMicrotask(() => onSaved?.call(this, saved));
     this.#writes = new SessionWrites({ client, settings, ids, availability, spared: this.#spared, tell });
   }
@@ -142,7 +142,7 @@ export class SessionStore {
   ids(user?: UserName): Promise<string[]> {
     return this.#inPages(async (options) => {
       const name = userNameOf(user);
-      // Nobody has no sessions; without an argument it is everybody.
+      // An empty user name matches no session, whereas an omitted one matches all.
       return user !== undefined && name === undefined ? [] : this.#listIds(name, options);
     });
   }
@@ -194,7 +194,7 @@ export class SessionStore {
     if (session === undefined) return undefined;
     const stored = () => this.#client.decodeValue(session.data);
     const fields = sessionFields(stored(), this.#settings.serializer, id);
-    // Decoded once more: the application may change what it is given.
+    // The baseline decodes its own copy, because the application may modify `fields`.
     const baseline = new Baseline(sessionId, session.metadata, () => stored() as StoredFields);
     const endsAt = this.#spared.endOf(baseline);
     return { fields, baseline, expiresAt: endsAt === null ? null : baseline.localTime(endsAt) };
@@ -263,7 +263,7 @@ export class SessionStore {
     base: Baseline | SaveChain | undefined,
     field: TouchedField | undefined,
   ): Promise<void> {
-    // As it is now: it may change while others are under way.
+    // Copy the field now, because it may change while earlier requests are in flight.
     const set = field === undefined ? {} : storedFields({ [field.name]: field.value }, this.#settings.serializer);
     const prepare: Prepare = (known) => {
       if (known instanceof Baseline) return this.#writes.touch(known, set, ttlMs, field?.isSame);
@@ -274,7 +274,7 @@ export class SessionStore {
 
   async #destroy(sessionId: string): Promise<void> {
     const { timeoutMs } = this.#settings;
-    // The client sends the deletion after the writes of this session that it already has.
+    // The client orders the deletion after this session's pending writes.
     this.#creations.endSession(sessionId);
     try {
       await this.#availability.watch(this.#client.delete(this.#ids.of(sessionId), { timeoutMs }));
@@ -288,7 +288,7 @@ export class SessionStore {
     if (!isStaleAllowed) return this.#availability.watch(this.#client.getRaw(id, { timeoutMs }));
     if (this.#availability.isAvailable) {
       try {
-        // Leaves time to ask again.
+        // Half the timeout is reserved for the stale read below.
         return await this.#availability.watch(this.#client.getRaw(id, { timeoutMs: timeoutMs / 2 }));
       } catch (error) {
         if (absenceOf(error) === undefined) throw error;
@@ -321,7 +321,7 @@ export class SessionStore {
     return count;
   }
 
-  /** Undefined for what another store or serializer wrote: it must not keep the others from being listed. */
+  /** Returns undefined for data from another store or serializer, which must not fail the whole listing. */
   #readable(data: unknown, id: string): SessionFields | undefined {
     try {
       return sessionFields(data, this.#settings.serializer, id);

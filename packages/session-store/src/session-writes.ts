@@ -1,4 +1,8 @@
-/** What a save or touch of a session sends. */
+/**
+ * Builds the requests for saves and touches. A new session is stored whole. A session that was read has a baseline, its
+ * state at that read, and sends only the changed fields with the baseline's revision. The cluster merges them with
+ * concurrent saves, and drops the save if the session has ended. Touches that barely move the expiry are skipped.
+ */
 import type { RequestOptions, SaveOptions } from '@holdfast/client';
 import {
   type FieldChanges,
@@ -21,11 +25,11 @@ import type { SparedTouches } from './spared-touches.ts';
 import { writeWithinLimit } from './user-limits.ts';
 import { saveChanges, saveWhole } from './whole-save.ts';
 
-/** What a save makes of a session. */
+/** The state that a save should store. */
 export interface SavedState {
   readonly fields: StoredFields;
   readonly user: string | undefined;
-  /** From now on; null: no expiry, or as it was. */
+  /** The time to live from now. Null means no expiry, or unchanged when only changes are saved. */
   readonly ttlMs: number | null;
 }
 
@@ -57,7 +61,7 @@ export class SessionWrites {
     this.#tell = tell;
   }
 
-  /** Of a session that was not read: makes or replaces it. Undefined when it was destroyed meanwhile. */
+  /** Creates or replaces a session that was not read. Returns undefined if it was destroyed meanwhile. */
   make(creation: Creation, { fields, user, ttlMs }: SavedState): Send | undefined {
     const { sessionId } = creation;
     if (creation.isEnded) return this.#drop(creation);
@@ -89,7 +93,7 @@ export class SessionWrites {
     const id = this.#ids.of(baseline.id);
     const isText = this.#settings.format === 'json';
     const data = isText ? JSON.stringify(fields) : fields;
-    // Saves of other fields must not keep the old session alive, so the revision is compared only if the field cannot be.
+    // Guard on the field if possible, so that saves of other fields cannot block this. Otherwise guard on the revision.
     const value = isText ? undefined : baseline.fields[field];
     const guards: TxnGuard[] = [
       value === undefined ? { type: 'revision', id, revision: baseline.revision } : { type: 'field', id, field, value },
@@ -117,7 +121,7 @@ export class SessionWrites {
    */
   async #find(creation: Creation, { timeoutMs }: SendOptions, saved?: StoredFields): Promise<Baseline | undefined> {
     const { sessionId } = creation;
-    // Also if this read fails, no later save may create the session.
+    // Even if this read fails, no later save may create the session.
     if (saved !== undefined) creation.isEnded = true;
     const session = await this.#availability.watch(this.#client.getRaw(this.#ids.of(sessionId), { timeoutMs }));
     if (session === undefined) return this.#drop(creation);
@@ -130,7 +134,7 @@ export class SessionWrites {
     this.#tell({ id: creation.sessionId, conflicts: 0, isDropped: true });
   }
 
-  /** What changed of a session since it was read; undefined when nothing did, and a touch would do next to nothing. */
+  /** Saves the changes since the baseline. Returns undefined if there are none and the expiry would barely move. */
   change(baseline: Baseline, { fields, user, ttlMs }: SavedState, isSame: IsSameField | undefined): Send | undefined {
     const { conflict, touchAfterMs, serializer, userOf } = this.#settings;
     const hasUsers = userOf !== undefined;
@@ -182,7 +186,7 @@ export class SessionWrites {
     }
   }
 
-  /** Of a session that was not read. */
+  /** Touches a session that was not read. */
   touchUnseen(sessionId: string, set: StoredFields, ttlMs: number | null): Send {
     const id = this.#ids.of(sessionId);
     const ttl = ttlOption(ttlMs);
@@ -204,7 +208,7 @@ export class SessionWrites {
     };
   }
 
-  /** A field of a text cannot be replaced unseen. */
+  /** A session stored as JSON text must be read before one of its fields can be replaced. */
   async #touchText(
     sessionId: string,
     set: StoredFields,
@@ -219,7 +223,7 @@ export class SessionWrites {
     await this.#availability.watch(this.#save(baseline, { set }, { ...ttl, ...options }));
   }
 
-  /** Undefined when it would do next to nothing. */
+  /** Returns undefined if the touch would change no field and barely move the expiry. */
   touch(
     baseline: Baseline,
     set: StoredFields,
@@ -276,7 +280,7 @@ export class SessionWrites {
   }
 
   async #save(baseline: Baseline, changes: FieldChanges, options: SaveOptions): Promise<SaveAnswer> {
-    // The cluster merges fields. A text is merged here, and written if nobody else has meanwhile.
+    // The cluster merges fields. JSON text is merged here, and written only if the revision is unchanged.
     const save = this.#settings.format === 'json' ? saveWhole : saveChanges;
     const id = this.#ids.of(baseline.id);
     try {
@@ -289,7 +293,7 @@ export class SessionWrites {
     }
   }
 
-  /** A session of before the option was given, or changed, gets its limit when it is saved or touched. */
+  /** Whether the session predates the current `lifetimeMs` option, which its next save or touch then applies. */
   #isToBeLimited(baseline: Baseline): boolean {
     const { lifetimeMs } = this.#settings;
     return lifetimeMs !== undefined && lifetimeMs !== baseline.lifetimeMs;
@@ -301,7 +305,7 @@ export class SessionWrites {
   }
 }
 
-/** The cluster counts whole milliseconds, and no more than a hundred years of them. */
+/** The cluster takes a TTL in whole milliseconds, up to a hundred years. */
 function ttlOption(ttlMs: number | null): { ttlMs?: number } {
   return ttlMs === null ? {} : { ttlMs: Math.min(Math.ceil(ttlMs), limits.ttlMsMax) };
 }

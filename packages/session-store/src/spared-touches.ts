@@ -1,28 +1,28 @@
 import type { Baseline } from './baseline.ts';
 
-/** Beyond it the oldest are forgotten: whoever reads those sessions is told an end that is a little too early. */
+/** Beyond this limit, the oldest entries are evicted. Their sessions then report a slightly early expiry. */
 const SESSIONS_MAX = 10_000;
 
-/** Touches that were not sent, since they do next to nothing: whoever reads the session here sees them all the same. */
+/** Remembers touches that were skipped as negligible, so that reads in this process still report the extended expiry. */
 export class SparedTouches {
   readonly #ends = new Map<string, { readonly expiresAt: number | null; readonly endsAt: number }>();
 
   note(baseline: Baseline, ttlMs: number | null): void {
     const { id, expiresAt } = baseline;
     if (ttlMs === null) return;
-    // The newest stand last.
+    // Reinsert the entry, to keep the map ordered by age.
     this.#ends.delete(id);
     this.#ends.set(id, { expiresAt, endsAt: baseline.endIfTouched(ttlMs) });
     const [oldest] = this.#ends.keys();
     if (this.#ends.size > SESSIONS_MAX && oldest !== undefined) this.#ends.delete(oldest);
   }
 
-  /** When a session that was just read ends, by the cluster's clock; null: it does not. */
+  /** Returns a session's expiry by the cluster's clock, including skipped touches; null for no expiry. */
   endOf({ id, expiresAt }: Pick<Baseline, 'id' | 'expiresAt'>): number | null {
     const spared = this.#ends.get(id);
     if (spared === undefined) return expiresAt;
     if (spared.expiresAt === expiresAt) return spared.endsAt;
-    // Moved since, by a touch or save that was sent.
+    // A real touch or save has since moved the expiry.
     this.#ends.delete(id);
     return expiresAt;
   }

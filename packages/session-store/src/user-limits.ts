@@ -4,21 +4,21 @@ import { failureOf, isResultDropped } from './errors.ts';
 import type { StoreClient } from './options.ts';
 import type { SendOptions } from './save-chains.ts';
 
-/** A session that is to be its user's. */
+/** A session that is being assigned to a user. */
 export interface OwnedSession {
-  /** As the cluster has it. */
+  /** The ID in the cluster, including the prefix. */
   readonly id: string;
   readonly prefix: string;
   readonly user: string;
-  /** Whether it was destroyed before it was stored. It is then neither written nor made room for. */
+  /** Whether the session was destroyed before it was stored. It is then not written, and evicts no other session. */
   isEnded(): boolean;
 }
 
 /**
- * Writes a session that a user gets, who may have so many under the prefix. The cluster counts those of a user under
- * every prefix, and refuses one too many; then it is looked where they are. If all are of this prefix, the cluster itself
- * ends the oldest, in one step with the write. Else that is done here, and the cluster is told how many there may be in
- * all; one that came meanwhile makes it refuse again.
+ * Writes a session while limiting its user's sessions under one prefix. The cluster counts across all prefixes, so
+ * after it rejects the write, the user's sessions are listed. If all have this prefix, the cluster drops the oldest
+ * atomically with the write. Otherwise they are deleted from here, and the write is retried with a limit for all
+ * prefixes. A concurrent login causes another rejection and another round.
  * @throws {RequestError} USER_LIMIT
  */
 export async function writeWithinLimit<T>(
@@ -35,7 +35,7 @@ export async function writeWithinLimit<T>(
     try {
       return await write(inAll, { ...options, ...inTime() });
     } catch (error) {
-      // What is repeated only asks what became of it.
+      // A retry with a request ID only fetches the earlier attempt's outcome.
       const isFinal = options.requestId !== undefined || performance.now() >= untilMs;
       if (isFinal || failureOf(error)?.code !== 'USER_LIMIT') throw error;
     }
@@ -44,7 +44,7 @@ export async function writeWithinLimit<T>(
   }
 }
 
-/** The limit for the sessions of all prefixes that leaves this one to its own. Ends the oldest of those where the cluster cannot. */
+/** Converts this prefix's limit to one for all prefixes. Deletes the prefix's oldest sessions if the cluster cannot. */
 async function limitInAll(
   client: StoreClient,
   { id, prefix, user, isEnded }: OwnedSession,
@@ -69,7 +69,7 @@ async function limitInAll(
   try {
     await client.delete(oldest, options);
   } catch (error) {
-    // The caller would repeat its own write under the request ID of this deletion.
+    // Report a timeout, or the caller would retry its own write with this deletion's request ID.
     if (failureOf(error)?.code === 'OUTCOME_UNKNOWN')
       throw new RequestError({ code: 'TIMEOUT', ...options }, { cause: error });
     if (!isResultDropped(error)) throw error;

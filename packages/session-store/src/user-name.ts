@@ -4,7 +4,7 @@ import { told } from './check-options.ts';
 /** Identifies a session's user. Other types, such as numbers and database ids, are converted to strings. */
 export type UserName = string | number | bigint | { toString(): string };
 
-/** Undefined for nobody: null, empty text and false too. @throws {RequestError} VALIDATION for what names nobody */
+/** Returns undefined for null, undefined, '' and false. @throws {RequestError} VALIDATION for an unusable name */
 export function userNameOf(user: unknown): string | undefined {
   if (user === undefined || user === null || user === '' || user === false) return undefined;
   const name = typeof user === 'function' || user === true ? '' : String(user);

@@ -1,4 +1,4 @@
-/** Saves of any number of fields, whatever their names. */
+/** Saves changes regardless of one command's limits on the number and names of fields. */
 import { isDeepStrictEqual } from 'node:util';
 import type { SaveOptions } from '@holdfast/client';
 import { type FieldChanges, fitsOneCommand, RequestError, type SaveAnswer, withDeadline } from '@holdfast/protocol';
@@ -18,7 +18,7 @@ export function saveChanges(
   options: SaveOptions,
 ): Promise<SaveAnswer> {
   if (!fitsOneCommand(changes)) return saveWhole(client, id, baseline, changes, options);
-  // Of other fields it makes no difference, and there may be too many.
+  // Send the revisions of this save's fields only. The others are irrelevant, and may be too many.
   const { set = {}, unset = [] } = changes;
   const named = [...Object.keys(set), ...unset].flatMap((field) => {
     const revision = baseline.ownChanges.get(field);
@@ -27,7 +27,7 @@ export function saveChanges(
   return client.save(id, baseline.revision, changes, { ...options, ownChanges: new Map(named) });
 }
 
-/** Replaces the data with what is there, changed. When another request saves in between, it begins again. */
+/** Reads the session, applies the changes, and writes it back whole. Retries if another request saved in between. */
 export function saveWhole(
   client: StoreClient,
   id: string,
@@ -36,11 +36,11 @@ export function saveWhole(
   { timeoutMs = 3_000, requestId, ...options }: SaveOptions,
 ): Promise<SaveAnswer> {
   return withDeadline(timeoutMs, async (each) => {
-    // Asks for the outcome of an earlier try, if that was never known.
+    // The first write reuses the request ID of any earlier attempt whose outcome is unknown.
     let asked = requestId === undefined ? {} : { requestId };
     for (;;) {
       const session = await client.getRaw(id, each);
-      // Logout wins: it is gone, or a later one of the same id.
+      // Drop the save if the session was deleted or recreated, so that a logout wins.
       if (session?.metadata.createdAt !== baseline.createdAt) return { metadata: null, conflicts: 0 };
       const { revision, ttlMs, lifetimeMs, user, tags } = session.metadata;
       const there = client.decodeValue(session.data) as StoredFields;
@@ -75,7 +75,7 @@ function changed(before: StoredFields, { set = {}, unset = [] }: FieldChanges): 
   return Object.fromEntries(Object.entries({ ...before, ...set }).filter(([field]) => !gone.has(field)));
 }
 
-/** Fields that change here and were changed by others since, to something else. */
+/** Counts the fields in this save that another writer has since changed to a different value. */
 function conflictsOf(seen: StoredFields, there: StoredFields, { set = {}, unset = [] }: FieldChanges): number {
   return [...Object.keys(set), ...unset].filter(
     (field) =>
