@@ -1,4 +1,4 @@
-/** The methods of a store as promises, and sessions to give them. */
+/** Promise wrappers for a store's methods, and sample sessions. */
 import { randomUUID } from 'node:crypto';
 import type { SessionData, Store } from './types.ts';
 
@@ -12,7 +12,7 @@ export function sessionData(fields: object = {}, maxAgeMs = 60_000): SessionData
   return { cookie: { originalMaxAge: maxAgeMs, expires, httpOnly: true, path: '/' }, ...fields };
 }
 
-/** What `get` answers; undefined when there is none. A store may say so with ENOENT. */
+/** Resolves to undefined for a missing session, which a store may also report as ENOENT. */
 export function get(store: Store, id: string): Promise<SessionData | undefined> {
   return new Promise((resolve, reject) => {
     store.get(id, (error, session) => {

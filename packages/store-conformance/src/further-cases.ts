@@ -1,4 +1,4 @@
-/** Methods that express-session recommends or leaves to the store. A store without one passes over its cases. */
+/** Cases for express-session's recommended and optional methods. They are skipped if the store lacks the method. */
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { all, clear, freshId, get, length, sessionData, set, touch } from './calls.ts';

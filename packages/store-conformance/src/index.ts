@@ -1,4 +1,4 @@
-/** What a session store of express-session's shape must do. */
+/** A conformance suite for express-session stores. */
 import { basicCases } from './basic-cases.ts';
 import { concurrentCases } from './concurrent-cases.ts';
 import { furtherCases } from './further-cases.ts';
