@@ -60,19 +60,19 @@ export function holdfastDriver<C extends AnyClient = Client>(
   };
 }
 
-/** Typed arrays and views as their bytes, as the drivers for files keep them. */
+/** Converts typed arrays and views to bytes, as unstorage's file drivers do. */
 function bytesOf(value: unknown): unknown {
   return ArrayBuffer.isView(value) ? Buffer.from(value.buffer, value.byteOffset, value.byteLength) : value;
 }
 
-/** What unstorage parses: text. Bytes that were set raw are given as their text, as files would be. */
+/** Converts a value to the text that unstorage parses. Raw bytes are decoded, as the file drivers do. */
 function textOf(value: unknown): string | null {
   if (value === undefined) return null;
   if (value instanceof Uint8Array) return Buffer.from(value).toString();
   return typeof value === 'string' ? value : JSON.stringify(value);
 }
 
-/** Undefined for none, which 0 means too. */
+/** Converts seconds to milliseconds. An absent TTL and 0 both yield undefined. */
 function ttlOf(seconds: unknown): number | undefined {
   const ttlMs = ttlMsOf(seconds, 1_000);
   if (ttlMs === undefined || ttlMs >= 0) return ttlMs || undefined;
