@@ -10,7 +10,7 @@ const V8_FLAGS = [
   '--heap-growing-percent=200',
   // A burst of requests that waited must not teach V8 that all requests live long.
   '--no-allocation-site-pretenuring',
-  // So little survives that waking other threads costs more than they help.
+  // So few objects survive a scavenge that waking helper threads costs more than it saves.
   '--no-parallel-scavenge',
   '--no-concurrent-array-buffer-sweeping',
 ];
