@@ -1,4 +1,4 @@
-/** A cluster of one machine, for those who take backups of it. */
+/** A fake single-node cluster for backup tests. */
 import {
   type BackupStatus,
   type Command,
@@ -17,26 +17,26 @@ import type { BackupClient } from '../src/ports.ts';
 export class FakeCluster {
   readonly machine: SessionMachine;
   readonly entries: LogEntry[] = [];
-  /** What was asked for, but for chunks. */
+  /** The requests received, except for chunk reads. */
   readonly asked: string[] = [];
   clusterId = 'c';
   isSealed = false;
   /** The size of the sessions that `store` writes. */
   dataBytes = 1;
-  /** From this chunk on there is no answer. */
+  /** Reads get no response from this chunk on. */
   failsAtChunk = Number.POSITIVE_INFINITY;
   failsToHold = false;
-  /** The log is gone that the next link would need. */
+  /** The log that the next incremental backup needs has been compacted. */
   hasGap = false;
-  /** Of the only node, as `status` tells it. */
+  /** The node's backup state, as reported by `status`. */
   backup: BackupStatus | null = null;
-  /** Told instead of the right one. */
+  /** Overrides the correct value in responses. */
   shardsDigest: number | undefined;
-  /** Added to the revision of each link, as by recoveries. */
+  /** Added to the revision of each backup part, as recoveries do. */
   revisionOffset = 0;
-  /** Undefined: the node is of a release that refuses the question. */
+  /** Undefined imitates an older release that rejects the query. */
   salvageRevision: number | undefined = 0;
-  /** Backups that nothing goes on from. */
+  /** The chains whose log hold was released. */
   readonly released: string[] = [];
   #begun = 0;
   #chunks: Uint8Array[] = [];

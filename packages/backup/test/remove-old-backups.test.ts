@@ -101,7 +101,7 @@ describe('old backups', () => {
     const client = {
       ...cluster.client,
       execute: async (request: { readonly type: string }) => {
-        // The link is finished by then.
+        // The backup part is complete by then.
         if (request.type === 'backup-end') await truncate(file('02', '0001.data'), 50);
         return execute(request as never);
       },

@@ -209,7 +209,7 @@ describe('the steps of a restore', () => {
     });
 
     for (const refusal of [undefined, 'withSalvage'])
-      it(`accepts the backup after that merge${refusal ? ', on a node that refuses the question' : ''}`, async () => {
+      it(`accepts the backup after that merge${refusal ? ', on a node that rejects the query' : ''}`, async () => {
         refused = refusal;
         await execute({ type: 'restore-begin', restoreId: 'r', mode: 'merge', deletedAfter: 3 } as Command);
         await execute({ type: 'restore-commit', restoreId: 'r', chunks: 0 } as Command);
@@ -226,7 +226,7 @@ describe('the steps of a restore', () => {
       assert.ok((await mergeWith()).includes('d'));
     });
 
-    it('works with a node that refuses the question', async () => {
+    it('works with a node that rejects the query', async () => {
       refused = 'withSalvage';
       assert.deepEqual(await mergeWith(), ['b', 'c', 'd', 'kept']);
     });

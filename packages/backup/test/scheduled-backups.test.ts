@@ -110,7 +110,7 @@ describe('backups that are taken again and again', () => {
     });
   const take = (taken = series()) => taken.take(cluster.client, () => {});
   const names = async () => (await readdir(join(directory, 'backups'))).sort();
-  /** The kinds of the links of each. */
+  /** The kinds of the parts in each chain. */
   async function kinds(): Promise<string[][]> {
     const backups = await names();
     return Promise.all(

@@ -102,7 +102,7 @@ describe('a backup that release 0.2.0 cannot restore, or restores wrongly', () =
     'broken-list': { holds: { [plain]: undefined, [marked]: undefined }, loses: [plain, marked] },
     // With msgpackr's addon, the release decoded the marks exactly.
     addon: { holds: { [plain]: undefined, [marked]: ['a', 'b'] } },
-    // One link replays only without the addon, and the next then has an entry that cannot be applied.
+    // One part replays only without the addon, and the next then has an entry that cannot be applied.
     'poisoned-entry': poisonedEntry,
     'poisoned-entry-encrypted': poisonedEntry,
   };

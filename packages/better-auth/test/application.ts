@@ -43,7 +43,7 @@ export function serveBetterAuth(options: SecondaryStorageOptions): RequestListen
     const logIn = async () => {
       const body = JSON.stringify({ email: `${name}@example.com`, password: 'correct horse', name });
       const signedUp = await ask('sign-up/email', { method: 'POST', body });
-      // They are known already, perhaps from a try that got no session.
+      // The user already exists, perhaps from an attempt that got no session.
       return signedUp.status === 422 ? ask('sign-in/email', { method: 'POST', body }) : signedUp;
     };
     const answer = await (page === 'login' ? logIn() : ask('get-session'));

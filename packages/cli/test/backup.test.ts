@@ -1,4 +1,4 @@
-/** Taking links of backups, and the state of one at a moment, without a cluster. */
+/** Tests taking backup parts and reconstructing a restore point, without a cluster. */
 import assert from 'node:assert/strict';
 import { mkdtemp, readdir, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -20,7 +20,7 @@ function openBackup(disk: MemoryDisk, keyring?: Keyring): Promise<BackupDirector
   return BackupDirectory.open({ disk, directory: '/b', keyring, randomBytes });
 }
 
-describe('a link of a backup', () => {
+describe('a part of a backup', () => {
   let disk: MemoryDisk;
   let cluster: FakeCluster;
 
@@ -47,7 +47,7 @@ describe('a link of a backup', () => {
     assert.equal((await openBackup(disk)).links.length, 1);
   });
 
-  it('that breaks off is none, and the next one takes its place', async () => {
+  it('is ignored if interrupted, and replaced by the next one', async () => {
     cluster.failsAtChunk = 0;
     await assert.rejects(take(), { code: 'TIMEOUT' });
     assert.ok(cluster.asked.includes('backup-release'), 'nothing will go on from it');
@@ -95,7 +95,7 @@ describe('the state of a backup at a moment', () => {
     await rm(temporary, { recursive: true, force: true });
   });
 
-  /** Links at revisions 2, 4 and 5, at 1, 2 and 3 s. */
+  /** Parts at revisions 2, 4 and 5, at 1, 2 and 3 s. */
   async function chain(cluster: FakeCluster): Promise<BackupDirectory> {
     const backup = await openBackup(new MemoryDisk());
     for (const [i, ids] of [['a', 'b'], ['a', 'c'], ['d']].entries()) {
@@ -138,7 +138,7 @@ describe('the state of a backup at a moment', () => {
     assert.deepEqual(await readdir(temporary), [], 'nothing is left');
   });
 
-  it('is read from no more links than it takes, and from all that have its time', () => {
+  it('is read from no more parts than it takes, and from all that have its time', () => {
     const link = (number: number, revision: number, logTimeMs: number) =>
       ({ number, revision, logTimeMs }) as unknown as BackupLink;
     const links: BackupLinks = [link(1, 10, 1_000), link(2, 20, 2_000), link(3, 20, 2_000), link(4, 30, 3_000)];

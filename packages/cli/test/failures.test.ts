@@ -60,7 +60,7 @@ describe('failures', () => {
     });
   }
 
-  it('a start for which there is no room is not told to delete sessions: it has no cluster yet', async () => {
+  it('a start without free disk space is not told to delete sessions: it has no cluster yet', async () => {
     const io = new FakeIo();
     io.startNode = async () => {
       throw new RequestError({ code: 'NO_SPACE', problem: 'no space for n1/log (ENOSPC)' });

@@ -1,4 +1,4 @@
-/** An outside world made of values: commands run in it without a process, a clock or a network. */
+/** An in-memory `Io`, in which commands run without a process, a clock or a network. */
 import assert from 'node:assert/strict';
 import type { DeleteManyOptions, RequestOptions, WatchEvent, WatchOptions } from '@holdfast/client';
 import {
@@ -47,7 +47,7 @@ export class FakeIo implements Io {
   readonly #stderr: string[] = [];
   readonly requests: { request: Request; options: RequestOptions | undefined }[] = [];
   readonly deletions: ListFilter[] = [];
-  /** What deletions of many tell of their progress. */
+  /** The progress that bulk deletions report. */
   deletionSteps: readonly number[] = [0];
   readonly connections: ConnectOptions[] = [];
   readonly started: NodeSettings[] = [];
@@ -59,16 +59,16 @@ export class FakeIo implements Io {
   /** Nobody reads stdout. */
   gone = false;
   readonly watches: WatchOptions[] = [];
-  /** What watchers are told. */
+  /** The events that watchers receive. */
   happen: () => AsyncGenerator<WatchEvent<unknown>> = async function* () {};
   stdinText: string | undefined;
   /** The answer to a prompt. */
   typedLine = '';
-  /** What stdin gives comes to its end then. */
+  /** Standard input ends when this resolves. */
   stdinEnds: Promise<void> = Promise.resolve();
-  /** The answer to each request; may throw. */
+  /** Returns the response to each request; may throw. */
   answer: (request: Request) => unknown = () => metadata;
-  /** Undefined: the cluster is of the first release, which has none. */
+  /** Undefined imitates the first release, which has no overview. */
   overview: (() => Overview) | undefined;
   node: () => Promise<StartedNode> = async () => {
     throw new Error('no node expected');
@@ -153,7 +153,7 @@ export class FakeIo implements Io {
     for (const deleted of this.deletionSteps) options?.onProgress?.(deleted);
     return this.deletionSteps.at(-1) ?? 0;
   }
-  /** A terminal of this size, and what it showed; undefined: there is none. */
+  /** The terminal's size; undefined for no terminal. */
   screen: { columns: number; rows: number; readonly pictures: string[][]; isOpen: boolean } | undefined;
   press: (key: string) => void = () => {};
   openScreen(onChange: (key: string | undefined) => void): Screen | undefined {

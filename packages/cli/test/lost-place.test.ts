@@ -27,7 +27,7 @@ describe('a node that came without data, with --replace-lost', () => {
     return made;
   }
 
-  it('takes the place of the member of its name, once that one is down', async () => {
+  it('replaces the member of the same name once it is down', async () => {
     const replacement = { type: 'replace-member', oldId: 2, newId: 4 };
     assert.deepEqual(await changes(comesBack, ['up', 'down']), [replacement]);
     let refusals = 1;

@@ -32,7 +32,7 @@ describe('addresses', () => {
   }
 });
 
-describe('figures for people', () => {
+describe('formatting for display', () => {
   it('name distances in one unit', () => {
     assert.deepEqual(
       [0, 59_999, -60_000, 7_200_000, -90_000_000].map((distanceMs) => formatRelative(1e12 + distanceMs, 1e12)),

@@ -81,7 +81,7 @@ describe('store', () => {
     assert.deepEqual((await back.run('get s1 --raw')).bytes, Buffer.from('no json \u0001'));
   });
 
-  it('names a number that does not survive, its place, and the way out', async () => {
+  it('names a number that does not survive, its path, and the fix', async () => {
     const { exitCode, stderr } = await new FakeIo().run(['store', 's1', '{"cart":[{"price":1e400}]}']);
     assert.equal(exitCode, 2);
     assert.equal(

@@ -64,7 +64,7 @@ const until = async (isSo: () => boolean) => {
 };
 
 describe('top', () => {
-  it('shows the judgement first, then figures, nodes and what happened; q gives the terminal back', async () => {
+  it('shows the verdict first, then metrics, nodes and events; q restores the terminal', async () => {
     const io = ioWith(120);
     io.env.NO_COLOR = '1';
     const running = io.run('top');

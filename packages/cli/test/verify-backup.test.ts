@@ -1,4 +1,4 @@
-/** `backup verify` and `inspect` on directories that hold more, or less, than finished links. */
+/** `backup verify` and `inspect` on directories that hold more, or less, than finished parts. */
 
 import assert from 'node:assert/strict';
 import { copyFile, mkdir, readdir, rm, writeFile } from 'node:fs/promises';
@@ -34,7 +34,7 @@ describe('verifying a backup', () => {
     assert.deepEqual([unfinishedFiles, otherFiles], [[], []]);
   });
 
-  it('tells a link that was cut off behind good ones, where the backup ends, and what to do', async () => {
+  it('reports an interrupted part after complete ones, where the backup ends, and what to do', async () => {
     await copyFile(join(directory, '0002.data'), join(directory, '0003.data.partial'));
     const { exitCode, stdout, stderr } = await verify();
     assert.equal(exitCode, 0, 'what counts is good');
@@ -76,7 +76,7 @@ describe('verifying a backup', () => {
     );
   });
 
-  it('is not for a second one who adds a link at the same time: that is a usage error', async () => {
+  it('rejects a concurrent backup with a usage error', async () => {
     const unlock = await lockBackup(directory);
     const { exitCode, stderr } = await new FakeIo().run(['backup', 'create', directory, '--incremental']);
     assert.equal(exitCode, 2);
@@ -98,14 +98,14 @@ describe('verifying a backup', () => {
     }
   });
 
-  it('refuses one of which no link is finished', async () => {
+  it('refuses one of which no part is finished', async () => {
     await remove('0001.manifest', '0002.manifest', '0002.data');
     const { exitCode, stderr } = await verify();
     assert.equal(exitCode, 9);
     assert.match(stderr, /was interrupted and is incomplete/);
   });
 
-  it('refuses one that has lost a link in the middle, whatever is left of the others', async () => {
+  it('refuses one that has lost a part in the middle, whatever is left of the others', async () => {
     await remove('0001.manifest', '0001.data');
     assert.equal((await verify()).exitCode, 9);
     await remove('0002.manifest');

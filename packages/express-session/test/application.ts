@@ -32,7 +32,7 @@ export function serveExpress(
     res.json({ user: req.session?.user });
   });
   app.use(((_error, _req, res, _next) => {
-    // express-session ends an answer that it has begun.
+    // express-session ends a response that it has begun.
     if (!res.headersSent) res.status(503).json({});
   }) as express.ErrorRequestHandler);
   return app;

@@ -11,7 +11,7 @@ export function data(fields: object = {}, maxAge: number | undefined = 60_000): 
   return { cookie, ...fields };
 }
 
-/** As one request reads the session `s`. */
+/** Reads the session `s` as a request would. */
 export async function read(store: HoldfastStore): Promise<SessionData> {
   return (await store.get('s')) ?? fail('no session');
 }

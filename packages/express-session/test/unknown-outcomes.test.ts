@@ -9,7 +9,7 @@ import { code, data } from './session-data.ts';
 
 type Fields = SessionData & Record<string, unknown>;
 
-/** What becomes of the next write: its answer is lost, it never arrives, or it is refused. */
+/** How the next write fails: its response is lost, it never arrives, or it is refused. */
 type Fate = 'answer-lost' | 'request-lost' | 'forgotten' | 'refused' | undefined;
 
 /** A client whose writes meet what a test wants of them, and which repeats them as the cluster does: once. */
@@ -121,7 +121,7 @@ describe('a save whose outcome is not known', () => {
   });
 });
 
-describe('a new session that is destroyed while its saves are under way', () => {
+describe('a new session that is destroyed while its saves are in flight', () => {
   const nodes = useLocalCluster();
 
   it('stays destroyed, though the first of them failed', async () => {

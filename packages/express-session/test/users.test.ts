@@ -64,7 +64,7 @@ describe('the sessions of a user in Express', () => {
     assert.equal((await store.ids(2)).length, 2);
   });
 
-  it('lets all of many logins of one user at once in, where the oldest sessions make room', async () => {
+  it('accepts many concurrent logins of one user by dropping the oldest sessions', async () => {
     const { store } = open({ user, userLimit: { sessions: 3, whenFull: 'drop-oldest' } });
     await Promise.all(Array.from({ length: 40 }, (_, i) => store.set(`login-${i}`, data({ user: 3 }))));
     assert.equal((await store.ids(3)).length, 3);

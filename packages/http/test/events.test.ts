@@ -11,7 +11,7 @@ interface Told {
 describe('events over HTTP', () => {
   const http = useHttpNode();
 
-  /** Resolves when the answer has begun. */
+  /** Resolves when the response has begun. */
   async function open(path: string, headers: Record<string, string>): Promise<AsyncIterable<string>> {
     const { status, body } = await fetch(`http://${http.address}${path}`, { headers });
     assert.equal(status, 200);
@@ -46,7 +46,7 @@ describe('events over HTTP', () => {
 
   it('come in order, and go on behind the last one that was told', async () => {
     const first = events('/v1/events?user=ann');
-    // Before anything has happened there is a place to go on from.
+    // A resume cursor is sent even before the first event.
     const begun = await take(first);
     assert.equal(begun.data, undefined);
     await http.ask('PUT /v1/sessions/e1?user=ann', { n: 1 });
@@ -67,7 +67,7 @@ describe('events over HTTP', () => {
   });
 
   it('come as a JSON object a line to those who ask for that', async () => {
-    // The answer begins at once, though there is nothing to tell.
+    // The response begins at once, although there are no events.
     const lines = parts(await open('/v1/events?id=e3', { accept: 'application/x-ndjson' }), '\n');
     await http.ask('PUT /v1/sessions/e3', {});
     assert.equal(JSON.parse((await lines.next()).value ?? '').id, 'e3');

@@ -102,13 +102,13 @@ describe('the HTTP port', () => {
     assert.deepEqual(statuses, ['200', '404', '503', '405', '200']);
   });
 
-  it('has room for a probe when others keep all connections that there are', async () => {
+  it('accepts a probe while idle clients hold all connections', async () => {
     const small = await HttpPort.open({ listen: '127.0.0.1:0', connectionsMax: 10 }, startingNode);
     const agent = new Agent({ keepAlive: true });
     try {
       const live = (agent?: Agent) => ask(small?.address ?? '', 'GET /livez', undefined, {}, agent);
       await Promise.all(Array.from({ length: 10 }, () => live(agent)));
-      // When all came at once, only who is turned away makes room.
+      // If all connections arrived at once, idle ones are closed only after a client is rejected.
       await live().catch(() => {});
       assert.equal((await live()).status, 200);
     } finally {

@@ -56,7 +56,7 @@ describe('sessions over HTTP', () => {
     assert.deepEqual([raw.headers['content-type'], raw.bytes], [type, bytes]);
   });
 
-  it('are refused where they would come back changed, with the place', async () => {
+  it('are refused where they would come back changed, with the position', async () => {
     for (const [body, message] of [
       ['{"a":\n[1,}', /line 2, column 4/],
       ['{"user":{"id":9007199254740993}}', /9007199254740993 at \$\.user\.id/],

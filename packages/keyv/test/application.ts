@@ -12,7 +12,7 @@ export function serveKeyv6(options: KeyvHoldfastOptions): RequestListener {
   return serve(new Keyv6({ store: new Keyv6Holdfast(options) }));
 }
 
-/** What is the same in both versions. */
+/** The part that Keyv 5 and 6 have in common. */
 interface Cache {
   on(event: 'error', listener: () => void): unknown;
   get(key: string): Promise<unknown>;

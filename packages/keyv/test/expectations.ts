@@ -1,4 +1,4 @@
-/** The few words of vitest that the suite for Keyv uses, so that it runs under mocha. */
+/** The subset of vitest's API that Keyv's suite uses, so that it runs under mocha. */
 import assert from 'node:assert/strict';
 
 function expectations(actual: unknown) {

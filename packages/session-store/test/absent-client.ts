@@ -6,7 +6,7 @@ import type { StoreClient } from '../src/index.ts';
 export const absentClient: StoreClient = new Proxy({} as StoreClient, {
   get: (_client, name) => {
     const failure = new RequestError({ code: 'NO_QUORUM', problem: 'no majority answers' });
-    // As the real one, which waits for an answer first.
+    // Like the real client, it first waits for a response.
     const fail = () => sleep(1).then(() => Promise.reject(failure));
     const isList = name === 'listAll' || name === 'loadAll';
     return isList ? () => ({ [Symbol.asyncIterator]: () => ({ next: fail }) }) : fail;
@@ -26,7 +26,7 @@ export function clientUntilLost(client: StoreClient): { readonly client: StoreCl
   return { client: new Proxy(client, { get: (_client, name) => call(name as keyof StoreClient) }), lose };
 }
 
-/** Rejections that nobody takes when these are called and left alone, and how they ended. */
+/** Makes calls without awaiting them, and returns the unhandled rejections and the outcomes. */
 export async function untakenOf(
   calls: readonly (() => unknown)[],
 ): Promise<{ readonly untaken: readonly unknown[]; readonly codes: readonly unknown[] }> {
@@ -40,12 +40,12 @@ export async function untakenOf(
   return { untaken, codes };
 }
 
-/** Rejections that nobody takes during a run: each would end a process. */
+/** Collects the unhandled rejections during a run, each of which would end a process. */
 export async function untakenDuring(run: () => Promise<unknown>): Promise<readonly unknown[]> {
   const untaken: unknown[] = [];
   const listeners = process.listeners('unhandledRejection');
   const note = (reason: unknown) => untaken.push(reason);
-  // Mocha's own would end the run.
+  // Mocha's own handler would end the run.
   process.removeAllListeners('unhandledRejection').on('unhandledRejection', note);
   try {
     await run();

@@ -1,6 +1,6 @@
 type Send = (path: string, init: { readonly headers: { readonly cookie: string } }) => Response | Promise<Response>;
 
-/** Asks an application with the cookies that it has given. */
+/** Sends requests to an application, with the cookies that it has set. */
 export class Browser {
   readonly #send: Send;
   readonly #cookies = new Map<string, string>();

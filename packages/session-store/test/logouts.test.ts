@@ -92,7 +92,7 @@ describe('a new session', () => {
   };
   for (const [name, logOut] of Object.entries(logouts)) {
     describe(`stays deleted after ${name}`, () => {
-      it('if its first save is still making room at the user limit', async () => {
+      it('if its first save is still evicting sessions at the user limit', async () => {
         cluster.faults.push({ failure: { code: 'USER_LIMIT', user: 'ada', sessionsMax: 1 } });
         await Promise.all([save(1), logOut(cluster.store)]);
         assert.equal(cluster.sessions.size, 0);

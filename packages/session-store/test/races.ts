@@ -11,7 +11,7 @@ export class HeldRequests {
     return new Promise((resolve) => this.#waiting.set(name, resolve));
   }
 
-  /** Resolves once a request of that name is held, with what lets it go on. */
+  /** Resolves once a request of that name is held, to a function that releases it. */
   async held(name: string): Promise<() => void> {
     for (;;) {
       const release = this.#waiting.get(name);
@@ -31,7 +31,7 @@ export async function changeAtOnce(browser: Browser, requests: HeldRequests): Pr
   await b;
 }
 
-/** What changes at once leave of a session, and a logout during a third change of another one. */
+/** Races two changes of one session, and a logout against a change of another. */
 export async function afterRaces(
   serve: () => Promise<{ readonly browser: Browser; readonly requests: HeldRequests }>,
 ): Promise<{ changed: unknown; afterLogout: unknown }> {

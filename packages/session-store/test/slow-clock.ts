@@ -1,7 +1,7 @@
 import type { SessionMetadata } from '@holdfast/protocol';
 import type { StoreClient } from '../src/index.ts';
 
-/** The cluster of a client as it looks from a machine whose clock is `aheadMs` ahead of the cluster's. */
+/** Wraps a client to imitate a local clock that is `aheadMs` ahead of the cluster's. */
 export function clientOfSlowCluster(client: StoreClient, aheadMs: number): StoreClient {
   return new Proxy(client, {
     get(target, name) {

@@ -69,7 +69,7 @@ describeInBrowser('the dashboard', function (browser: () => Browser) {
     }
   });
 
-  it('leads to the other nodes, and says of a figure that nobody knows that it is not known', async () => {
+  it('links to the other nodes, and marks unknown metrics', async () => {
     const nodes = [nodeOf('n1'), nodeOf('n2', { http: '0.0.0.0:8402' }), silentNode('n3')];
     port.overview = overviewOf({ nodes, leader: null, writeParts: [] });
     await open();
@@ -140,7 +140,7 @@ describeInBrowser('the dashboard', function (browser: () => Browser) {
     await press('Home');
     // Just after midnight that was on another day, which is then named.
     await page.getByText(/^12\d,\d{3} at (.+ )?\d\d:\d\d:\d\d$/).waitFor();
-    // Another page, a search, and a logout with its question.
+    // Another page, a search, and a logout with its confirmation.
     await page.getByRole('link', { name: 'Sessions', exact: true }).focus();
     await press('Enter');
     await heading('Sessions');

@@ -1,4 +1,4 @@
-/** A cluster to draw, as `/v1/cluster` tells it. */
+/** Sample responses of `/v1/cluster`. */
 import type { NodeOverview, Overview, SlowEntry } from '@holdfast/protocol';
 
 const SAMPLES = 120;
@@ -31,7 +31,7 @@ export function nodeOf(name: string, changes: Partial<NodeOverview> = {}): NodeO
   };
 }
 
-/** Of which nothing is known but that it is a member. */
+/** A member for which no metrics are known. */
 export function silentNode(name: string): NodeOverview {
   const { address, http } = nodeOf(name);
   const known: Partial<NodeOverview> = { name, address, http, state: 'down', downSinceMs: Date.now() - 41_000 };
@@ -90,7 +90,7 @@ export function trafficOf(name: string): Pick<Overview, 'tokens' | 'clients'> {
   return { tokens: [token], clients: [{ ...token, host: name, address: name }] };
 }
 
-/** With this name wherever there is text. */
+/** An overview with this name in every text field. */
 export function slowEntryOf(name: string): SlowEntry {
   const names = { node: name, operation: name, outcome: name, token: name, address: name, script: name };
   const phases = { executionMs: 0, busyMs: 90, diskMs: 0, quorumMs: 30 };

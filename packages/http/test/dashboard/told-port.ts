@@ -1,4 +1,4 @@
-/** Serves the dashboard, and tells it whatever a test wants to see drawn. */
+/** Serves the dashboard with data that the test chooses. */
 import { once } from 'node:events';
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
@@ -16,7 +16,7 @@ export interface ToldSession {
 const TOLD_EVERY_MS = 200;
 
 export class ToldPort implements AsyncDisposable {
-  /** An error is what the node answers then. */
+  /** If this is an error, the node responds with it. */
   overview: Overview | Error;
   sessions: readonly ToldSession[] = [];
   slowLog: readonly SlowEntry[] = [];
