@@ -20,7 +20,7 @@ import { entriesUpTo, type Replay, replayChain } from './replay-chain.ts';
 import type { RestorePoint } from './restore-point.ts';
 import { wrongCount } from './verify-links.ts';
 
-/** What a salvage leaves out of a backup. */
+/** The data that a restore with `salvage` omits from a damaged backup. */
 export interface BackupLoss {
   /** Damaged sessions and Redis keys. */
   readonly dropped: readonly DroppedSession[];
@@ -36,7 +36,7 @@ export interface StateAtPoint
   readonly index: number;
   /** The chunks count as verified only once the iteration ends. @param skipsPlain passed to `checkedRestoreChunks` */
   readonly chunks: (skipsPlain?: boolean) => AsyncIterable<RestoreChunk>;
-  /** Set for a salvage. */
+  /** Present only with the `salvage` option. */
   readonly loss?: BackupLoss;
   readonly close: () => Promise<void>;
 }

@@ -61,7 +61,7 @@ export interface RestoreOptions extends PointOptions {
   readonly cancellation?: (() => AbortSignal) | undefined;
 }
 
-/** A salvage whose dropped sessions have not been merged yet. */
+/** A `recover --salvage` whose dropped sessions have not yet been merged back from a backup. */
 export interface PendingSalvage {
   readonly clusterId: string;
   /** The backups from before the salvage are those below this revision. */
@@ -81,11 +81,11 @@ export interface RestoredBackup extends RestoreOutcome {
   readonly hasExpired?: boolean;
   /** Set if the backup was declined, and nothing restored, while a salvage awaits its merge. */
   readonly pendingSalvage?: PendingSalvage;
-  /** Set with `salvage`. */
+  /** The omitted data. Present only with the `salvage` option. */
   readonly loss?: BackupLoss;
 }
 
-/** What the steps after the registration share. */
+/** The state shared by the steps after the registration. */
 interface Run extends RestorePorts {
   readonly options: RestoreOptions;
   readonly registration: Registration;

@@ -9,7 +9,7 @@ import type { Registration } from './restore-registration.ts';
 /** Enough to keep the cluster busy. Other writes queue behind these bytes. */
 const inFlightBytesMax = 1_500_000;
 const timeout = { timeoutMs: 60_000 };
-/** Below the minute after which another restore may take over. */
+/** Shorter than the idle minute after which another restore may replace this one. */
 const sweepTimeoutMs = 30_000;
 
 interface UploadPorts {

@@ -18,7 +18,7 @@ export async function timeOf(client: BackupClient): Promise<ClusterTime | undefi
   }
 }
 
-/** What to add to the times in a backup, so that its TTLs lose the time that has passed on the wall clocks. */
+/** Returns the offset to add to a backup's times, so that its TTLs shrink by the elapsed wall clock time. */
 export function shiftBetween(backup: ClusterTime, target: ClusterTime | undefined): number {
   const shiftMs = backup.wallOffsetMs - (target?.wallOffsetMs ?? 0);
   // A backup from the future was taken with clocks that were ahead. It counts as taken now.

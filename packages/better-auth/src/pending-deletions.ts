@@ -2,7 +2,7 @@ const RETRY_MS = 500;
 /** Bounds the memory in a long outage. Beyond it, the deletion that has waited longest is given up. */
 const PENDING_MAX = 10_000;
 
-/** Deletions that failed, which this process retries until they succeed. They do not keep it alive. */
+/** Retries failed deletions until they succeed. The retries do not keep the process alive. */
 export class PendingDeletions {
   readonly #delete: (key: string) => Promise<unknown>;
   readonly #keys = new Set<string>();

@@ -31,7 +31,7 @@ export interface LocalProcessOptions {
   readonly portOption: string;
   onReady?(ready: JsonLine): void;
   onLog?(entry: JsonLine): void;
-  /** @param report says how it ended; undefined if it never served, or was asked to stop */
+  /** @param report describes the exit; undefined if the process never served, or was stopped on request */
   onExit(report: string | undefined): void;
 }
 

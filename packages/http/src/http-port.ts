@@ -136,7 +136,7 @@ function createServerFor(certificate: ServedCertificate | undefined, slots: List
           ...options,
           handshakeTimeout: HEAD_TIMEOUT_MS,
           ...certificate.serverOptions,
-          // Probes have no certificate, so it is checked for each request.
+          // Probes have no client certificate, so certificates are checked per request instead of in the handshake.
           rejectUnauthorized: false,
         });
   server.on('connection', () => {

@@ -24,7 +24,7 @@ type KeyRange = string | KeyList;
 /** A write that takes several requests, from its call to its end. */
 interface BulkWrite {
   readonly range: KeyRange;
-  /** Starts the single calls that wait for it. */
+  /** Callbacks that start the single-key calls waiting for this bulk write. */
   readonly waiting: (() => void)[];
   /** Resolves to its error if it failed because the cluster is unavailable. */
   readonly ended: Promise<RequestError | undefined>;

@@ -1,4 +1,4 @@
-/** What express-session needs of every store. */
+/** Cases for the behavior that express-session requires of every store. */
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { destroy, freshId, get, sessionData, set } from './calls.ts';

@@ -22,7 +22,7 @@ interface DevOptions {
 
 const portMax = 65_535;
 const defaultRedisPort = 6379;
-/** Below the nodes' ports, however many nodes there are. */
+/** The nodes' Redis ports count upwards from 6379, so this port never collides with them. */
 const defaultProxyPort = 6378;
 
 export function devCommand(io: Io): Command {

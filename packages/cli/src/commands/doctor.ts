@@ -41,7 +41,7 @@ export function doctorCommand(io: Io): Command {
         else print(output, health);
         const { verdict, checks } = health;
         if (verdict.level === 'bad') throw new ExitWith(exitCodes.notReady);
-        // One mistaken command of any client must not fail a deployment's checks for an hour.
+        // The `commands` check is exempt: one client's unsupported command must not fail a deployment for an hour.
         const failsStrict =
           options.strict === true && checks.some(({ name, level }) => level !== 'good' && name !== 'commands');
         if (verdict.level === 'warning' || failsStrict) throw new ExitWith(exitCodes.needsAttention);

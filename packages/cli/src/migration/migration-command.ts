@@ -1,4 +1,4 @@
-/** What `import` and `export` share: the Redis URL, TLS options, progress, signals and the lists of keys in a report. */
+/** Shared by `import` and `export`: the Redis URL, TLS options, progress, signals and the key lists in a report. */
 import type { MigrationOptions, NotedKeys } from '@holdfast/redis-import';
 import type { Command } from 'commander';
 import type { ClusterOptions } from '../command.ts';

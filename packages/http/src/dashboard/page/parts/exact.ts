@@ -9,7 +9,7 @@ export const unknown: Child = piece(
   piece('span', { class: 'spoken' }, 'unknown'),
 );
 
-/** A point in time, short, with the exact one as a hint. In a list, the Tab key reaches the first and arrows the others. */
+/** A short time with the exact time as a tooltip. In a list, only the first is a tab stop; arrow keys reach the rest. */
 export function moment(atMs: number, nowMs: number, isFirst = true): Child {
   const datetime = new Date(atMs).toISOString();
   return piece('time', { datetime, 'data-hint': exactTime(atMs), tabindex: isFirst ? 0 : -1 }, time(atMs, nowMs));
