@@ -139,7 +139,9 @@ await isolated(undefined, async (place) => {
     await using store = await start(site);
     for (const [title, open] of parts.has('speed') ? Object.entries(store.speedClients(await store.leader())) : []) {
       await using client = await open();
-      speeds.set(title, await measureSpeed(client, seconds));
+      const figures = await measureSpeed(client, seconds);
+      print(`  ${title}: ${figures.join(' ')}`);
+      speeds.set(title, figures);
     }
     if (!parts.has('faults')) continue;
     const figures = [await lostWrites(store, site), await pauseInFreezeMs(store), await slowDiskWriteMs(store)];
