@@ -74,6 +74,29 @@ describe('traffic benchmark', () => {
     await Promise.all(three().map((request) => assert.rejects(request, /unexpected reply: ":0/)));
   });
 
+  it('alternates between GET and SET in the mixed workload', async () => {
+    const commands: string[] = [];
+    let stored = '';
+    const address = await serve(([command = '', , value = stored]) => {
+      commands.push(command);
+      stored = value;
+      return command === 'SET' ? '+OK\r\n' : `$8\r\n${stored}\r\n`;
+    });
+    const traffic = {
+      system: 'proxy',
+      request: 'GET+SET',
+      addresses: [address],
+      pipeline: 1,
+      keys: 1,
+      valueBytes: 8,
+    } as const;
+    const client = new TrafficClient();
+    await client.prepare({ ...traffic, connections: 2 });
+    for (let count = 0; count < 4; count += 1) await client.request();
+    await client.prepare({ ...traffic, connections: 0 });
+    assert.deepEqual(commands.slice(1).sort(), ['GET', 'GET', 'SET', 'SET']);
+  });
+
   it('draws intervals with a mean of 1, of which 63% are shorter', () => {
     const choice = new Choice(1);
     const intervals = Array.from({ length: 20_000 }, () => choice.exponential());
