@@ -1,4 +1,4 @@
-/** Whether a history could have come from one copy of the sessions that does one operation after another. */
+/** Checks whether a single server, executing one operation at a time, could have produced a history. */
 import { explainContradiction, explainRevisions, explainSearch } from './explain.ts';
 import type { FinalState, History, Operation } from './history.ts';
 import { prepareKey } from './key-history.ts';

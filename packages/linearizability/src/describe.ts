@@ -1,10 +1,10 @@
-/** Operations, states and obstacles in words. */
+/** Formats operations and states for the explanation of a violation. */
 import { isWrite, type Operation } from './history.ts';
 import type { KeyHistory, PreparedOperation } from './key-history.ts';
 import type { PartialOrder } from './search.ts';
 import type { SessionState } from './session-model.ts';
 
-/** One line: when, who, what, and how it ended. */
+/** One line with the operation's times, client, request and outcome. */
 export function describeOperation(operation: Operation): string {
   const { client, node, callNs, returnNs, status } = operation;
   const until = status === 'info' ? '?' : ms(returnNs);
@@ -46,7 +46,6 @@ function describeEnd({ op, status, output }: Operation): string {
   return op === 'get' || op === 'touch' ? 'not found' : `conflict${rev}`;
 }
 
-/** "the session holds …", or that there is none. */
 export function describeState({ order, state }: PartialOrder, key: KeyHistory): string {
   const { rev, earliestGoneNs, latestAliveNs } = state;
   if (state.writer === -1) return 'there is no session';
@@ -60,7 +59,7 @@ export function describeState({ order, state }: PartialOrder, key: KeyHistory): 
   return `the session holds ${valueHeld(order, state, key)}${rev === null ? '' : ` at revision ${rev}`} (${expiry})`;
 }
 
-/** Why `operation` cannot come next; `nameOf` tells the others. */
+/** Explains why `operation` cannot come next. `nameOf` labels other operations. */
 export function describeObstacle(
   operation: PreparedOperation,
   reached: PartialOrder,
@@ -94,7 +93,7 @@ export function describeObstacle(
   return describeWait(operation, reached, key, nameOf);
 }
 
-/** It fits, but others need what it replaces. */
+/** Explains why an operation must wait: others still need the value or revision that it would replace. */
 function describeWait(
   operation: PreparedOperation,
   reached: PartialOrder,
@@ -116,7 +115,7 @@ function describeWait(
 }
 
 function valueHeld(order: readonly PreparedOperation[], { writer }: SessionState, key: KeyHistory): string {
-  // A value that nobody refers to is the one that was written last.
+  // If no operation refers to the value, the state names no writer, so use the last write.
   const written = key.operations[writer] ?? order.findLast(({ source, isRefused }) => isWrite(source) && !isRefused);
   return written !== undefined && isWrite(written.source) ? quote(written.source.value) : 'a value written before';
 }

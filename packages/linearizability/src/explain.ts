@@ -1,4 +1,4 @@
-/** Makes of a contradiction something that a developer can follow on paper. */
+/** Turns a violation into an explanation that a developer can follow on paper. */
 import { describeObstacle, describeOperation, describeState, quote } from './describe.ts';
 import { isWrite, type Operation } from './history.ts';
 import type { Contradiction, KeyHistory } from './key-history.ts';
@@ -8,7 +8,7 @@ import type { Tolerance } from './session-model.ts';
 import { smallestViolation, writersOf } from './smallest-violation.ts';
 import type { Violation } from './verdict.ts';
 
-/** More operations than that are not listed, only those around the point where the order ends. */
+/** A longer list is cut to the operations around the point where the search got stuck. */
 const LISTED_MAX = 14;
 const LISTED_BEFORE_END = 8;
 
@@ -26,7 +26,7 @@ export function explainRevisions({ operations, reason }: RevisionConflict): Viol
   return violation(key, [`${keys}: ${reason}`, ...numbered(operations)], operations, []);
 }
 
-/** @param reached how far the search came with all operations of the key, `prepared`. */
+/** @param reached the longest order that the search found for `prepared`, the key's whole history */
 export function explainSearch(
   key: string,
   sources: readonly Operation[],
@@ -78,7 +78,7 @@ function numbered(operations: readonly Operation[]): string[] {
   return operations.map((operation, index) => `  (${index + 1}) ${describeOperation(operation)}`);
 }
 
-/** Its number in the list, or what it is. */
+/** The operation's number in the list, or a short description if it is not listed. */
 function placeOf(operation: Operation, shown: readonly Operation[]): string {
   const index = shown.indexOf(operation);
   if (index >= 0) return `(${index + 1})`;

@@ -142,7 +142,7 @@ function parseOutput(output: unknown, op: string): Output {
   const rev = optional(output, 'rev', quantity);
   const value = optional(output, 'value', string);
   const deleted = optional(output, 'deleted', quantity);
-  // Of a get, `value: null` says the same as `ok: false`.
+  // For a get, `value: null` means the same as `ok: false`.
   const ok = op === 'get' && output.value === null ? false : output.ok;
   if (typeof ok !== 'boolean') throw new HistoryError('output.ok must be true or false');
   if (op === 'get' && ok && value === undefined) throw new HistoryError('output.value is missing');

@@ -95,7 +95,6 @@ export interface FinalState {
   readonly hash: string;
 }
 
-/** One run. */
 export interface History {
   /** The seed that reproduces the run, or null. */
   readonly seed: number | null;

@@ -1,19 +1,19 @@
-/** The operations of one key, made ready for the search: who saw whose value, what must have happened, and by when. */
+/** Prepares one key's operations for the search: matches reads to writes, and infers which writes took effect by when. */
 import { HistoryError, isWrite, type Operation, type WriteOperation } from './history.ts';
 
 /** An operation that took effect, or may have. */
 export interface PreparedOperation {
-  /** Its place in `KeyHistory.operations`. */
+  /** Index in `KeyHistory.operations`. */
   readonly number: number;
   readonly source: Operation;
   readonly callNs: number;
-  /** The latest time of its effect. Of an unknown outcome infinite, or the first answer that shows it. */
+  /** The latest time of its effect. For an unknown outcome: when a response first revealed the effect, or infinity. */
   returnNs: number;
-  /** False: it may be left out. */
+  /** False if a valid order may omit the operation. */
   isRequired: boolean;
   /** Answered with a conflict or "no such session". */
   readonly isRefused: boolean;
-  /** It could only look: it changes no state, wherever it stands. */
+  /** The operation changes no state, wherever it is ordered. */
   readonly isPassive: boolean;
   /** Number of the operation whose value it read or expected; `NOBODY` if there is none. */
   sees: number;
@@ -21,44 +21,43 @@ export interface PreparedOperation {
   isReferred: boolean;
   /** It was called before the history begins: its value may be there at the beginning. */
   readonly isBefore: boolean;
-  /** It was answered before the history begins, and has no place in it. */
+  /** The operation returned before the history begins, so it is never ordered. */
   readonly isOver: boolean;
-  /** Of an unknown outcome, the operation that shows it was done. */
+  /** For an unknown outcome, the operation that proves that this one took effect. */
   shownBy: PreparedOperation | undefined;
-  /** The revision it answered; null: not known. */
+  /** The revision in the response; null if unknown. */
   rev: number | null;
   readonly deleted: number | null;
-  /** No revision above this one may be made before it; null: any. */
+  /** No higher revision may be created before this operation; null means no bound. */
   readonly revisionAtMost: number | null;
 }
 
 /** `sees` of an operation that read and expected nothing. */
 const NOBODY = -3;
 
-/** An answer that no order can explain, whatever else happened. */
+/** A response that no order can explain. */
 export interface Contradiction {
   readonly reader: Operation;
-  /** Why `reader` was certainly done, if its own outcome is unknown. */
+  /** The operations that prove that `reader` took effect, if its own outcome is unknown. */
   readonly evidence: readonly Operation[];
   /** The operation that should have written the value. */
   readonly writer: Operation | undefined;
   readonly reason: string;
 }
 
-/** What the search needs of one key. */
 export interface KeyHistory {
-  /** By call time. */
+  /** Sorted by call time. */
   readonly operations: readonly PreparedOperation[];
   readonly contradiction: Contradiction | undefined;
-  /** The history begins in the middle: with any state. */
+  /** The history's start was cut off, so the initial state is unknown. */
   readonly isPartial: boolean;
 }
 
 /**
- * @param sources all operations of one key.
- * @param beginNs the history begins then, in any state: what was answered by then is forgotten but for the values it wrote,
- * what was only called by then may have been before. Minus infinity: it begins with nothing.
- * @throws {HistoryError} two writes have the same value.
+ * @param sources all operations of one key
+ * @param beginNs starts the history at this time, in an unknown state. Operations that had returned contribute only
+ *   their values, and those in flight may already have taken effect. By default, the key starts absent.
+ * @throws {HistoryError} if two writes have the same value
  */
 export function prepareKey(sources: readonly Operation[], beginNs = -Infinity): KeyHistory {
   const isPartial = beginNs !== -Infinity;
@@ -69,7 +68,7 @@ export function prepareKey(sources: readonly Operation[], beginNs = -Infinity): 
     .map((source, number) => prepare(source, number, beginNs));
   const numberOf = new Map(operations.map(({ source, number }) => [source, number]));
 
-  // What is certain makes what it saw certain: follow until nothing new comes.
+  // If an operation took effect, so did the write that it observed. Propagate this to a fixed point.
   const certain = operations.filter(({ isRequired }) => isRequired);
   for (let reader = certain.pop(); reader !== undefined; reader = certain.pop()) {
     const value = valueRead(reader);
@@ -100,7 +99,7 @@ export function prepareKey(sources: readonly Operation[], beginNs = -Infinity): 
   return { operations, contradiction: undefined, isPartial };
 }
 
-/** What failed did nothing; a read without an answer says nothing. */
+/** Failed operations, and reads without a response, do not constrain the order. */
 function mayHaveEffect({ op, status }: Operation): boolean {
   return status === 'ok' || (status === 'info' && op !== 'get');
 }
@@ -151,7 +150,7 @@ function valueRead({ source, isRefused }: PreparedOperation): string | undefined
   return source.op === 'cas' ? source.expect : undefined;
 }
 
-/** Conditions that failed, or whose outcome is unknown, also tell values apart. */
+/** Matches each refused or unknown `cas` to the write that it expected, since it also distinguishes values. */
 function linkExpectations(
   operations: readonly PreparedOperation[],
   writes: ReadonlyMap<string, WriteOperation>,
@@ -168,7 +167,7 @@ function linkExpectations(
   }
 }
 
-/** A write of unknown outcome made the revision that readers of its value saw, unless touches gave that value others. */
+/** A write of unknown outcome gets the revision that its readers saw, unless a touch may have changed that revision. */
 function inferRevisions(operations: readonly PreparedOperation[]): void {
   if (operations.some(({ source }) => source.op === 'touch' && (source.ttlMs ?? null) !== null)) return;
   for (const { source, sees, rev } of operations) {

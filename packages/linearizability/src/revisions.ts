@@ -1,6 +1,6 @@
 /**
- * Revisions over all keys. The state machine counts them, so a write that was called after any revision was seen must have
- * a higher one, and no two writes have the same. That finds two leaders that both acknowledge, in one sorted pass.
+ * Checks revisions across keys. They come from one counter, so a write must get a higher revision than any returned
+ * before its call, and only a transaction's writes share one. This detects two leaders that both acknowledge writes.
  */
 import { isWrite, type Operation } from './history.ts';
 
@@ -25,7 +25,7 @@ export function findRevisionConflict(operations: readonly Operation[]): Revision
   return findShared(sightings, transactionsOf(operations)) ?? findBackward(sightings);
 }
 
-/** A revision belongs to one value of one key; or of each key of one transaction. */
+/** Finds a revision with two values. Only writes to different keys in one transaction may share a revision. */
 function findShared(sightings: readonly Sighting[], transactions: Transactions): RevisionConflict | undefined {
   const first = new Map<number, Map<string, Operation>>();
   for (const { operation, rev } of sightings) {
@@ -46,7 +46,7 @@ function findShared(sightings: readonly Sighting[], transactions: Transactions):
   return undefined;
 }
 
-/** By key and value, the transaction that wrote it. */
+/** Maps a key and value to the transaction that wrote them. */
 type Transactions = ReadonlyMap<string, ReadonlyMap<string, string>>;
 
 function transactionsOf(operations: readonly Operation[]): Transactions {
@@ -80,7 +80,7 @@ function findBackward(sightings: readonly Sighting[]): RevisionConflict | undefi
   return undefined;
 }
 
-/** The value that had the revision of the answer, as far as the operation tells. */
+/** The value at the response's revision, if the operation reveals it. */
 function valueAt(operation: Operation): string | undefined {
   if (operation.output?.ok !== true) return undefined;
   return isWrite(operation) ? operation.value : operation.output.value;

@@ -1,17 +1,20 @@
 /**
- * Looks for an order of the operations of one key that explains every answer: the search of Wing and Gong (1993) with
- * Lowe's memory of what was tried (2017), and with what unique values and revisions rule out at once.
+ * Searches depth-first for an order of one key's operations that explains every response (Wing and Gong 1993).
+ *
+ * Each step appends an operation that was called before any remaining required one returned, and backtracks if the
+ * model accepts none. Visited configurations are skipped (Lowe 2017). A move is also pruned if it replaces a value that
+ * a remaining operation read, or creates a higher revision than a remaining operation saw.
  */
 import type { KeyHistory, PreparedOperation } from './key-history.ts';
 import type { SessionModel, SessionState } from './session-model.ts';
 import { TriedConfigurations } from './tried-configurations.ts';
 
-/** Where the search came furthest. */
+/** The deepest dead end of the search. */
 export interface PartialOrder {
   /** As many operations as can be put in order. */
   readonly order: readonly PreparedOperation[];
   readonly state: SessionState;
-  /** Those of which one had to come next. */
+  /** The candidates for the next position, none of which fits. */
   readonly blocked: readonly PreparedOperation[];
 }
 
@@ -30,7 +33,7 @@ interface Step {
   readonly before: SessionState;
   readonly fromNsBefore: number;
   readonly moves: readonly Move[];
-  /** Of the move that is being tried. */
+  /** Index of the move being tried. */
   moveNumber: number;
 }
 
@@ -40,9 +43,7 @@ interface Front {
   readonly untilNs: number;
 }
 
-/**
- * @param configurationsMax gives up after so many; each costs some microseconds.
- */
+/** @param configurationsMax the search budget; each configuration costs a few microseconds */
 export function searchOrder(key: KeyHistory, model: SessionModel, configurationsMax: number): SearchResult {
   let furthest: PartialOrder = { order: [], state: model.absent, blocked: [] };
   let configurations = 0;
@@ -58,10 +59,10 @@ export function searchOrder(key: KeyHistory, model: SessionModel, configurations
 class Search {
   readonly #model: SessionModel;
   readonly #operations: readonly PreparedOperation[];
-  /** The required operations that are not yet in the order: a linked list by call time; `length` is its head and end. */
+  /** Required operations not yet ordered, as a linked list by call time. Index `#operations.length` is the sentinel. */
   readonly #following: Int32Array;
   readonly #previous: Int32Array;
-  /** Operations that may be left out, in classes of the same effect; of a class the earlier called serves at least as well. */
+  /** Optional operations, grouped by equal effect. Within a group, it suffices to try the earliest unused call. */
   readonly #optional: readonly (readonly PreparedOperation[])[];
   readonly #optionalUsed: number[];
   readonly #classOf: ReadonlyMap<PreparedOperation, number>;
@@ -164,7 +165,7 @@ class Search {
     }
     this.#requiredLeft += 1;
     this.#tried.remove(operation.number);
-    // Its own links still name its neighbours: moves are taken back in the reverse order.
+    // The operation's own pointers still name its neighbors, because moves are undone in reverse order.
     const { number } = operation;
     this.#following[this.#previous[number] ?? 0] = number;
     this.#previous[this.#following[number] ?? 0] = number;
@@ -172,19 +173,19 @@ class Search {
     while (this.#boundsMet > 0 && !this.#isOrdered(this.#bounds[this.#boundsMet - 1])) this.#boundsMet -= 1;
   }
 
-  /** All that may come next; none if that leads nowhere new. */
+  /** The possible next moves; none if this configuration was already covered. */
   #moves(): readonly Move[] {
     const front = this.#front();
     const results = front.candidates.map((operation) => this.#results(this.#state, operation, front, this.#fromNs));
     for (const [index, operation] of front.candidates.entries()) {
-      // Who only looks, and may do so now, loses nothing by coming first.
+      // A read-only operation that fits now can always go first, so no alternative needs trying.
       if (operation.isPassive && results[index]?.includes(this.#state)) return [{ operation, next: this.#state }];
     }
     if (!this.#tried.isNew(this.#state, this.#optionalUsed)) return [];
     const moves = front.candidates.flatMap((operation, index) =>
       (results[index] ?? []).map((next): Move => ({ operation, next })),
     );
-    // Who had to be done first was mostly done first.
+    // Heuristic: operations that returned first usually took effect first.
     moves.sort((left, right) => left.operation.returnNs - right.operation.returnNs);
     moves.push(...this.#optionalMoves(front, results));
     if (moves.length === 0 && this.#order.length > (this.#furthest?.order.length ?? -1)) {
@@ -206,7 +207,7 @@ class Search {
     return { candidates, untilNs };
   }
 
-  /** The states after `operation` from which all others can still find their place. */
+  /** The possible states after `operation`, except those that make a remaining operation impossible. */
   #results(
     state: SessionState,
     operation: PreparedOperation,
@@ -233,8 +234,8 @@ class Search {
   }
 
   /**
-   * An operation that may be left out is put in only directly before one that ends differently for it, or before one that
-   * would be too late for it: any order with it can be brought into that form, or does without it.
+   * Inserts an optional operation only directly before an operation whose result it changes, or that was called after
+   * it returned. Any valid order can be rearranged into that form, or stays valid without the optional operation.
    */
   #optionalMoves(front: Front, results: readonly (readonly SessionState[])[]): readonly Move[] {
     const available = this.#optional.flatMap((members, index) => {
@@ -290,7 +291,7 @@ function bound({ revisionAtMost }: PreparedOperation): number {
   return revisionAtMost ?? Infinity;
 }
 
-/** Those that may be left out, by what they would do. `operations` are by call time, and so is each class. */
+/** Groups the optional operations by effect, keeping their call order. */
 function classesOfEffect(operations: readonly PreparedOperation[]): readonly (readonly PreparedOperation[])[] {
   const classes = new Map<string, PreparedOperation[]>();
   for (const operation of operations) {
@@ -300,7 +301,7 @@ function classesOfEffect(operations: readonly PreparedOperation[]): readonly (re
     const keepTtl = 'keepTtl' in source && source.keepTtl === true;
     const expectRev = source.op === 'cas' ? source.expectRev : undefined;
     const expects = source.op === 'cas' && source.expect !== undefined;
-    // Who refers to its value can tell it from others; and so can what it answered.
+    // An operation with a response, or whose value another refers to, is distinguishable and gets its own group.
     const own = operation.isReferred || source.status === 'ok' ? number : '';
     const effect = [source.op, ttlMs ?? '', keepTtl, expects, sees, expectRev ?? '', own].join(' ');
     const members = classes.get(effect);

@@ -4,15 +4,15 @@
  */
 
 export type KeyAccess =
-  /** Appends the transaction's id to a list. `length`: of the list afterwards, if known. */
+  /** Appends the transaction's id to a list. `length` is the list's new length, if known. */
   | { readonly type: 'append'; readonly key: string; readonly length?: number }
   /** Replaces the key by the transaction's id. The sets of one key must take effect in the order of their ids. */
   | { readonly type: 'set'; readonly key: string }
   | { readonly type: 'read'; readonly key: string; readonly ids: readonly number[] };
 
-/** It writes a key at most once. Its id is its index in the history. */
+/** A transaction, which writes each key at most once. Its id is its index in the history. */
 export interface ObservedTransaction {
-  /** Those of one connection must take effect in the order of their ids. */
+  /** The transactions of one connection must take effect in the order of their ids. */
   readonly connection: string;
   readonly description: string;
   readonly callMs: number;
@@ -74,7 +74,7 @@ function byKey(committed: readonly [number, ObservedTransaction][]): Map<string,
   return keys;
 }
 
-/** Returns what contradicts any order. */
+/** Adds the dependency edges of one key. Returns an explanation if its accesses fit no order. */
 function addKeyOrder(graph: Graph, key: string, { isRegister, writers, reads }: KeyHistory): string | undefined {
   const order = isRegister
     ? [...writers.keys()]
@@ -102,7 +102,7 @@ function addKeyOrder(graph: Graph, key: string, { isRegister, writers, reads }: 
   return undefined;
 }
 
-/** A chain of time points stands for the edges between all pairs. */
+/** Adds the real-time order. A chain of time points avoids an edge for each pair of transactions. */
 function addRealTime(graph: Graph, committed: readonly [number, ObservedTransaction][], firstPoint: number): void {
   const calls = committed.map(([id, { callMs }]) => ({ id, atMs: callMs, isCall: true }));
   const returns = committed.flatMap(([id, { status, returnMs }]) =>

@@ -1,8 +1,8 @@
 /**
- * What one session may do, as a sequential object: which answers fit a state, and which state follows.
+ * The sequential specification of one session: which responses fit a state, and which state follows.
  *
- * Expiry is an interval: a session written or touched in [call, return] must be seen before call + ttl - skew, must not be
- * seen after return + ttl + skew + late, and may be either in between. Gone is final.
+ * Expiry is an interval: a session written or touched in [call, return] must be visible before call + ttl - skew,
+ * absent after return + ttl + skew + late, and may be either in between. An expired session never reappears.
  */
 import { isWrite } from './history.ts';
 import type { KeyHistory, PreparedOperation } from './key-history.ts';
@@ -18,16 +18,16 @@ export interface SessionState {
   readonly id: number;
   /** Number of the operation that wrote the value. */
   readonly writer: number;
-  /** Null: not known. */
+  /** Null if unknown. */
   readonly rev: number | null;
   readonly ttlMs: number | null;
-  /** From here on it may be gone. */
+  /** The earliest time at which the session may have expired. */
   readonly earliestGoneNs: number;
-  /** Up to here it may be served. */
+  /** The latest time at which the session may be served. */
   readonly latestAliveNs: number;
 }
 
-/** Tolerances of one history. */
+/** Allowed errors in expiry times: see `History`. */
 export interface Tolerance {
   readonly skewMs: number;
   readonly lateMs: number;
@@ -55,7 +55,7 @@ export class SessionModel {
     const writers = operations.filter(({ isBefore, isReferred, source }) => isBefore && isReferred && isWrite(source));
     return [
       this.absent,
-      // It may expire at any time or never: nothing is known of its deadline.
+      // The deadline of an earlier session is unknown, so it may expire at any time or never.
       ...[UNSEEN, ...writers.map(({ number }) => number)].map((writer) =>
         this.#state(writer, null, null, -Infinity, Infinity),
       ),
@@ -63,9 +63,9 @@ export class SessionModel {
   }
 
   /**
-   * The states that `operation` can lead to with the answer it got, when it takes effect between `fromNs` and `untilNs`; none
-   * if the answer does not fit. Where a session may be taken as expired or not, and both fit without a change, it is not:
-   * whatever is possible after an expiry is possible after a later one.
+   * The states that `operation` can lead to if it takes effect between `fromNs` and `untilNs`; none if its response
+   * does not fit. If a read-only operation fits both a live and an expired session, the session stays live: it can
+   * still expire later.
    */
   step(state: SessionState, operation: PreparedOperation, fromNs: number, untilNs: number): readonly SessionState[] {
     const mayBeAlive = state !== this.absent && fromNs <= state.latestAliveNs;

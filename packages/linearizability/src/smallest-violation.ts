@@ -1,30 +1,30 @@
-/** The least of a key's history that still has no order: what remains is the explanation. */
+/** Shrinks a key's non-linearizable history to a small counterexample. */
 import { isWrite, type Operation } from './history.ts';
 import { type KeyHistory, prepareKey } from './key-history.ts';
 import { type PartialOrder, searchOrder } from './search.ts';
 import { SessionModel, type Tolerance } from './session-model.ts';
 
-/** A weakened history of one key: what is certain of it, and what only may have been. */
+/** A weakened history of one key, in which only some outcomes count as known. */
 export interface SmallestViolation {
-  /** Their answers contradict each other. */
+  /** The operations whose responses contradict each other. */
   readonly certain: readonly Operation[];
   /** Writes that are needed to tell values apart; nothing is assumed of their outcome. */
   readonly assumed: readonly Operation[];
   readonly key: KeyHistory;
-  /** How far an order of these goes; undefined if a value that was met was not even written. */
+  /** The longest valid order; undefined if an observed value was never written. */
   readonly furthest: PartialOrder | undefined;
 }
 
-/** Configurations for one attempt to make the history smaller, and for all of them together: a fraction of a second. */
+/** Search budgets for one shrinking attempt, and for all attempts together (a fraction of a second). */
 const CONFIGURATIONS_OF_ONE = 3_000;
 const CONFIGURATIONS_OF_ALL = 60_000;
 
 /**
- * Cuts the history after the first answer that cannot be, and before the last state from which it cannot be, whatever that
- * state was. Then forgets, in halves, quarters and so on, the answers that the contradiction does not need (delta debugging,
- * Zeller and Hildebrandt 2002).
+ * Finds the shortest prefix that is a violation, then its shortest suffix that is a violation from any initial state.
+ * Then drops the responses that the contradiction does not need, in halves, quarters and so on (delta debugging, Zeller
+ * and Hildebrandt 2002).
  *
- * @returns undefined if the budget was too small for the first step.
+ * @returns undefined if the budget was too small for the first step
  */
 export function smallestViolation(
   operations: readonly Operation[],
@@ -66,7 +66,7 @@ export function smallestViolation(
   return smallest;
 }
 
-/** The smallest count from 1 to `last` for which `holds`, if that never changes back; `last` if there is none. */
+/** Binary search for the smallest count in 1..`last` that satisfies the monotonic `holds`; `last` if none does. */
 function firstIndex(last: number, holds: (count: number) => boolean): number {
   let [below, found] = [0, last];
   while (found - below > 1) {
@@ -77,7 +77,7 @@ function firstIndex(last: number, holds: (count: number) => boolean): number {
   return found;
 }
 
-/** Of an answer that is not taken as certain, a read says nothing, and a write may have been, or may be later. */
+/** Forgets the responses outside `certain`: reads are dropped, and writes get an unknown outcome. */
 function weaken(
   operations: readonly Operation[],
   certain: ReadonlySet<Operation>,
@@ -95,7 +95,7 @@ function weaken(
   });
 }
 
-/** Those of `writes` whose value one of `readers` names. */
+/** The writes whose value a reader returned or expected. */
 export function writersOf(readers: readonly Operation[], writes: readonly Operation[]): Operation[] {
   const values = new Set<string | undefined>();
   for (const reader of readers) {

@@ -7,21 +7,24 @@ interface Tried {
   readonly added: readonly number[];
 }
 
-/** Which configurations of a search were tried: the set of operations in the order so far, the state, and what was added. */
+/**
+ * The visited configurations of a search. Each is a set of ordered operations, a state, and counts of optional
+ * operations.
+ */
 export class TriedConfigurations {
-  /** One bit an operation: it is in the order, or not one that must be. */
+  /** One bit per operation, set if the operation is ordered or optional. */
   readonly #bits: Uint32Array;
   readonly #initial: Uint32Array;
-  /** All words below are full. */
+  /** All words of `#bits` below this index are full. */
   #firstWord = 0;
-  /** All words above are as they were at first. */
+  /** All words of `#bits` above this index have their initial value. */
   #lastWord = 0;
-  /** For each set and session, those that allow most. */
+  /** The most permissive configurations visited, by operation set and session. */
   readonly #tried = new Map<string, readonly Tried[]>();
 
   /**
-   * @param size how many operations there are.
-   * @param numbers those that make up the set.
+   * @param size the total number of operations
+   * @param numbers the required operations
    */
   constructor(size: number, numbers: Iterable<number>) {
     this.#bits = new Uint32Array((size >>> 5) + 1).fill(FULL);
@@ -46,10 +49,10 @@ export class TriedConfigurations {
   }
 
   /**
-   * Notes the present set in `state`; false if everything that is possible from here was possible from an earlier one: the
-   * same, but for a deadline that allows more, and no more additions.
+   * Records the current configuration. Returns false if an earlier one covers it: the same operations and session, an
+   * expiry interval at least as wide, and no more optional operations used.
    *
-   * @param added how many of each class of operations that may be left out are in the order.
+   * @param added the number of ordered operations from each group of optional operations
    */
   isNew(state: SessionState, added: readonly number[]): boolean {
     const key = this.#key(`${state.writer} ${state.rev} ${state.ttlMs}`);
@@ -60,7 +63,7 @@ export class TriedConfigurations {
     return true;
   }
 
-  /** Full words at the front and untouched ones at the end are told by their number alone. */
+  /** To stay short, the key omits the leading full words and the trailing untouched words. */
   #key(session: string): string {
     const bits = this.#bits;
     while (this.#lastWord > 0 && bits[this.#lastWord] === this.#initial[this.#lastWord]) this.#lastWord -= 1;

@@ -1,4 +1,4 @@
-/** What a check ends with. */
+/** The results of a check. */
 import type { Operation } from './history.ts';
 
 export interface Violation {
