@@ -1,11 +1,11 @@
-/** What the commands of this package share: how they read numbers, and how they end. */
+/** Number parsing and exit codes for this package's commands. */
 
-/** A command was called in a way that cannot be; the message names the option and what it takes. */
+/** Invalid arguments. The message names the option and its valid values. */
 export class UsageError extends Error {}
 
 /**
- * Runs a command and sets the exit code of the process: what `main` answers, 2 with the usage for a {@link UsageError}
- * or an option that there is not, 1 for whatever else is thrown.
+ * Runs a command and sets the exit code: the result of `main`, 2 for a {@link UsageError} or an unknown option (which
+ * also print the usage), or 1 for any other error.
  */
 export async function runCommand(usage: string, main: () => number | Promise<number>): Promise<void> {
   try {

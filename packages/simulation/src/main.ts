@@ -16,7 +16,7 @@ async function main(): Promise<number> {
 }
 
 async function replay({ seed, profile: options, isTraced, historyPath }: Replay): Promise<number> {
-  // Before the run: its minutes should not end in a file that cannot be written.
+  // Open the file first, so that a bad path fails before a long run.
   const historyFile = historyPath === undefined ? undefined : openForWriting(historyPath);
   const simulation = new Simulation(
     seed,

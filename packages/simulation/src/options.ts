@@ -35,7 +35,7 @@ export interface Replay {
   readonly profile: ProfileOptions;
   readonly seed: number;
   readonly isTraced: boolean;
-  /** Where to write what the recorded callers saw. */
+  /** The output file for the linearizability history. */
   readonly historyPath: string | undefined;
 }
 

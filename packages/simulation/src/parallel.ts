@@ -6,8 +6,8 @@ import type { SeedReport, Task } from './task.ts';
 import { newCounts } from './world/counts.ts';
 
 /**
- * One thread collects garbage while the other cores run seeds of their own; and as a run makes much that dies young, it
- * gets room to die in.
+ * GC uses one thread because the other cores run seeds too. The young generation is large because most objects die
+ * young.
  */
 const WORKER_FLAGS = ['--single-threaded-gc', '--min-semi-space-size=16', '--max-semi-space-size=32'];
 /** Node.js keeps the waits that a simulated crash leaves unfinished, and with them a few MiB for each seed. */

@@ -5,12 +5,11 @@ import { formatLine, type TraceLine } from './world/trace.ts';
 /** Lines of the trace before a violation that are shown with it. */
 const LINES_SHOWN = 60;
 
-/** Runs one seed. */
 export function runSeed(seed: number, options: ProfileOptions, sink?: (line: TraceLine) => void): Promise<RunResult> {
   return new Simulation(seed, profileOf(seed, options), sink).run();
 }
 
-/** Everything there is to say about a violation. Runs the seed again for the last lines of its trace. */
+/** Formats a violation report. Runs the seed again to get the last lines of its trace. */
 export async function explain(result: RunResult, options: ProfileOptions): Promise<string> {
   const { seed, violation, profile } = result;
   if (violation === undefined) return `seed ${seed}: no violation`;

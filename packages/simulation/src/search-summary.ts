@@ -6,7 +6,7 @@ import { addCounts, newCounts } from './world/counts.ts';
 export class SearchSummary {
   seeds = 0;
   violations = 0;
-  /** By invariant. */
+  /** The failed seeds, by violated invariant. */
   readonly #failedSeeds = new Map<string, number[]>();
   readonly #counts = newCounts();
   readonly #hits: Record<string, number> = {};

@@ -28,7 +28,7 @@ export class Cluster {
     return running;
   }
 
-  /** The leader of the newest term among the running. */
+  /** The running leader with the highest term. */
   get leader(): { readonly machine: Machine; readonly node: RunningNode } | undefined {
     let leader: ReturnType<Cluster['running']['at']>;
     for (const candidate of this.running) {
@@ -42,7 +42,7 @@ export class Cluster {
     return this.machines.find(({ member }) => member?.nodeId === nodeId);
   }
 
-  /** Everyone who should run serves, follows one leader, and has applied all that is committed. */
+  /** Every installed node serves, follows the same leader, and has applied all committed entries. */
   get hasConverged(): boolean {
     const { leader } = this;
     if (leader === undefined) return false;

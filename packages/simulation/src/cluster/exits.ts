@@ -8,12 +8,12 @@ const DISK_ERRORS: ReadonlySet<string> = new Set(['LOG_FAILED', 'NO_SPACE', 'IO'
 const PREDECESSOR_SEEMS_ALIVE = /is already named|is already running at that address/;
 
 export interface ExitCircumstances {
-  /** Its disk has refused something during this process. */
+  /** A disk operation has failed during this process. */
   readonly hasDiskRefused: boolean;
-  /** Its disk was given other bytes than were written, or an old copy. */
+  /** The disk was corrupted, or rolled back to an old copy. */
   readonly wasTampered: boolean;
   readonly isRemoved: boolean;
-  /** It has not been a member since its disk was emptied. */
+  /** The node has not been a member since its disk was emptied. */
   readonly isJoining: boolean;
   /** An earlier member has run on this machine, or at its address. */
   readonly hasPredecessor: boolean;

@@ -6,18 +6,18 @@ import { MachineClock } from './machine-clock.ts';
 const PORT = 7_400;
 export const NORMAL_MEMORY_SHARE = 1 / 32;
 
-/** What outlasts the processes of a machine. */
+/** The parts of a machine that survive a restart of its process. */
 export class Hardware {
-  /** Also its host name, and the name of its node. */
+  /** The machine's host name, and the name of its node. */
   readonly name: string;
   readonly disk: MemoryDisk;
   readonly trouble: DiskTrouble;
   readonly clock: MachineClock;
   /** Newest version of the state machine that its program can run. */
   version: number;
-  /** What its memory gauge reads, as a share of its memory. */
+  /** The fraction of memory that the gauge reports as used. */
   memoryShare = NORMAL_MEMORY_SHARE;
-  /** Most of that is free, but the allocator keeps it. */
+  /** Most of `memoryShare` is free memory that the allocator has not returned. */
   retainsMemory = false;
   readonly #dns: Map<string, string>;
 
@@ -40,7 +40,7 @@ export class Hardware {
     this.#dns.set(this.name, ip);
   }
 
-  /** Where its node listens, and what it advertises. */
+  /** The node's listen and advertised address. */
   get address(): string {
     return `${this.ip}:${PORT}`;
   }

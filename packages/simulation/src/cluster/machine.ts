@@ -28,7 +28,7 @@ export type StartArguments = Pick<NodeConfig, 'join' | 'expect'> | undefined;
 
 /** One machine, on which a supervisor runs the product's node. */
 export class Machine extends Hardware {
-  /** Asked at every start. Undefined while no node is installed. */
+  /** Supplies the arguments of each start. Undefined while no node is installed. */
   service: (() => StartArguments) | undefined;
   /** For tests: overrides the settings of later starts. */
   config: Partial<NodeConfig> = {};
@@ -40,7 +40,7 @@ export class Machine extends Hardware {
   expectedExit: RegExp | undefined;
   /** Why a process last stopped by itself. */
   exit: unknown;
-  /** Who ran here last, since the disk was emptied. */
+  /** The last member that ran here since the disk was emptied. */
   member: Member | undefined;
   /** Known before `member`, from the first start on. */
   peerId: string | undefined;
@@ -52,13 +52,13 @@ export class Machine extends Hardware {
   redisPort: RedisPort | undefined;
   /** The next process crashes at this effect, and is restarted. */
   crashAtNextStart: number | undefined;
-  /** Something was done to its disk that a start has yet to repair. */
+  /** A fault has damaged the disk, and no start has repaired it yet. */
   isSuspect = false;
   /** An old copy of its disk was taken, and may be put back. */
   isMarked = false;
   /** Its disk holds an old copy. */
   #isRolledBack = false;
-  /** Since it was last empty, its disk was given other bytes than were written, or an old copy. */
+  /** The disk was corrupted or rolled back since it was last empty. */
   #wasTampered = false;
   #isEngineDamaged = false;
   #hasPredecessor = false;
@@ -87,7 +87,7 @@ export class Machine extends Hardware {
     this.trouble.onStep = (operation, path) => check.onStep(operation, path);
   }
 
-  /** Starts a process; whether it gets to serve shows later. */
+  /** Starts a process without waiting for it to serve. */
   start(): void {
     const startArguments = this.life === undefined && !this.clock.isAsleep ? this.service?.() : undefined;
     if (startArguments === undefined) return;
@@ -154,7 +154,7 @@ export class Machine extends Hardware {
     });
   }
 
-  /** Nothing runs on it until it is woken by what this returns. */
+  /** Suspends the machine. Returns a function that wakes it. */
   sleep(): () => void {
     const { clock, life } = this;
     if (clock.isAsleep) return () => {};
@@ -169,7 +169,7 @@ export class Machine extends Hardware {
     };
   }
 
-  /** Puts the newer program in place of the old one; it runs from the next start on. */
+  /** Installs the newest version and kills the process. */
   upgrade(): void {
     this.#world.trace.line(this.who, () => 'is upgraded');
     this.version = machineVersionMax;
@@ -184,7 +184,7 @@ export class Machine extends Hardware {
     this.#hasPredecessor = true;
   }
 
-  /** Puts an old copy in place of its disk. */
+  /** Replaces the disk's contents with an old copy. */
   rollBack(copy: DiskCopy): void {
     this.#world.trace.line(this.who, () => 'goes back in time');
     if (this.member === undefined) return;
@@ -194,7 +194,7 @@ export class Machine extends Hardware {
     this.#world.checker.wentBack(this.member.nodeId);
   }
 
-  /** A bit on its disk is not what was written. */
+  /** Flips the bits of `mask` in one byte of a file. */
   corrupt(path: string, position: number, mask: number): void {
     this.disk.corrupt(path, position, mask);
     this.isSuspect = true;
@@ -219,7 +219,7 @@ export class Machine extends Hardware {
     life?.enter(() => damage(node.stored.engine));
   }
 
-  /** Uninstalls the node and empties its disk; the member that it held is no more. */
+  /** Uninstalls the node and empties its disk, which destroys the member's identity. */
   clear({ keepsKey = false } = {}): void {
     this.crash();
     this.trouble.heal();
@@ -235,11 +235,11 @@ export class Machine extends Hardware {
     this.#keepOnly((path) => keepsKey && path === `${DATA_DIRECTORY}/peer.key`);
   }
 
-  /** Whether its disk may be worse than it promised, and nobody has noticed yet. */
+  /** Whether the disk may have lost acknowledged data without the cluster having noticed. */
   get isInDoubt(): boolean {
     const { node } = this;
     if (this.#isRolledBack && node !== undefined && node.replica.raft.lead !== NONE) {
-      // A peer that has not met it yet may know better than those that admitted it.
+      // A peer that has not reconnected yet may still detect the rollback.
       const peers = this.#machines().flatMap((other) => (other === this ? [] : (other.member ?? [])));
       if (peers.every(({ nodeId }) => node.isLinkUp(nodeId))) this.#isRolledBack = false;
     }

@@ -13,7 +13,7 @@ import type { World } from '../world/world.ts';
 import type { Life } from './life.ts';
 import type { MachineClock } from './machine-clock.ts';
 
-/** Who a node is. A machine that lost its disk holds another member. */
+/** A node's identity. A machine that loses its disk gets a new one. */
 export type Member = MemberInternals['identity'];
 
 /** One incarnation of the product's member, as the checker watches it. It need not be serving yet. */

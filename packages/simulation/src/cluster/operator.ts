@@ -9,7 +9,7 @@ import type { RunningNode } from './node.ts';
 const POLL_EVERY_MS = 300;
 /** The node that was asked may die, and never answer. */
 const COMMAND_TIMEOUT_MS = 2_000;
-/** At each poll. Until then, a removed node finds out by itself, and stops. */
+/** The chance per poll of uninstalling a removed node. Until then, the node may notice its removal and stop. */
 const UNINSTALL_CHANCE = 0.4;
 
 /**
@@ -22,9 +22,9 @@ export class Operator {
   readonly wanted = new Set<Machine>();
   readonly #world: World;
   readonly #cluster: Cluster;
-  /** Those that the cluster began with. */
+  /** The machines of the initial members. */
   #initial: readonly Machine[] = [];
-  /** Those whose last start had `--expect`. */
+  /** The machines whose last start had `--expect`. */
   readonly #expecting = new Set<Machine>();
   readonly #reinstalled = new Set<Machine>();
   #busyUntilMs = 0;
@@ -56,7 +56,7 @@ export class Operator {
     );
   }
 
-  /** The members are those that are wanted, all of them voters, and nothing is under way. */
+  /** Exactly the wanted machines are members, all are voters, and no change is in flight. */
   get isSettled(): boolean {
     const state = this.#cluster.leader?.node.replica.machine;
     if (state === undefined || state.conf.learners.length > 0 || !this.#areWantedVoters(state.conf)) return false;
@@ -68,12 +68,12 @@ export class Operator {
   /** Sets a machine up to run a node, and starts it. */
   install(machine: Machine): void {
     machine.service = () => this.#argumentsFor(machine);
-    // Whoever joins takes the newest program there is.
+    // A joining node runs the newest version of any machine.
     machine.version = Math.max(...this.#cluster.machines.map(({ version }) => version));
     machine.start();
   }
 
-  /** The data of this machine is gone or not to be trusted: it comes back as another member, the old one is dropped. */
+  /** Empties a machine whose data is lost or untrusted. It rejoins as a new member, and the old member is removed. */
   reinstall(machine: Machine, options: { readonly keepsKey?: boolean } = {}): void {
     this.#world.trace.line('operator', () => `reinstalls ${machine.name}${options.keepsKey ? ' with its key' : ''}`);
     this.#reinstalled.add(machine);
@@ -137,7 +137,7 @@ export class Operator {
     this.#expecting.delete(machine);
     this.#hasGrown ||= !this.#initial.includes(machine);
     const others = this.#cluster.machines.filter((other) => other !== machine && other.member !== undefined);
-    // Without data and without `--join`, it would bootstrap a cluster.
+    // A node without data and without `--join` would bootstrap a new cluster.
     const mayBeAlone = machine.member !== undefined || (!isBootstrapped && machine === this.#initial[0]);
     return others.length > 0 || mayBeAlone ? { join: others.map(({ hostAddress }) => hostAddress) } : undefined;
   }
@@ -153,7 +153,7 @@ export class Operator {
     });
   }
 
-  /** All machines that are wanted join at the same time. */
+  /** Installs, restarts or uninstalls one machine as needed. All wanted machines join concurrently. */
   #tend(machine: Machine, { replica }: RunningNode): void {
     const { service, member } = machine;
     const isWanted = this.wanted.has(machine);
@@ -202,7 +202,7 @@ export class Operator {
     const wanted = [...this.wanted];
     // The earlier ID of a node that came back with its key is dropped by the cluster itself.
     const unwanted = members.filter((id) => !wanted.some(({ peerId }) => peerId === state.member(id)?.peerId));
-    // Those that are down first: while they count, the cluster refuses to part with one that runs.
+    // Remove stopped members first: while they count toward the quorum, the cluster refuses to remove a running one.
     const down = unwanted.find((id) => this.#cluster.machineOf(id)?.node === undefined);
     const oldId = down ?? unwanted[0];
     const haveAllJoined = wanted.every(({ member }) => member !== undefined && members.includes(member.nodeId));

@@ -17,7 +17,7 @@ export const DATA_DIRECTORY = '/data';
 /** The root secret of every simulated cluster. */
 export const ROOT_SECRET: Uint8Array = Buffer.from('the root secret of a simulated cluster');
 
-/** What waits for it runs when all that came in at once was taken in. Cheaper than `queueMicrotask`. */
+/** Callbacks chained to this promise run after the current event's inputs. Cheaper than `queueMicrotask`. */
 const endOfTurn = Promise.resolve();
 /** Treats `touch` as a new command, so that native clients also meet refusals before an upgrade. */
 const ofCommand = (code: number, body: Uint8Array): number =>
@@ -50,7 +50,7 @@ export function configOf({ profile, seed }: World, hardware: Hardware): Omit<Nod
     token: ROOT_SECRET,
     staleReadGraceMs: staleReadGraceMsOf({ profile, seed }),
     shards: SHARDS,
-    // The simulated engine, if any, takes its place.
+    // `storagePorts` replaces this backend if the seed uses the simulated engine.
     backend: 'memory',
     // An incremental backup needs the log since the previous backup.
     backupLogBytesMax: profile.workload === 'restores' ? 32 * profile.logSegmentBytes : 0,
@@ -136,7 +136,7 @@ export function soonOf({ profile, random }: World, life: Life): Platform['soon']
   };
 }
 
-/** Of a process that starts now. */
+/** The gauges of a process that starts now. */
 export function gaugesOf(clock: Clock): Platform['process']['gauges'] {
   const startedAtMs = clock.wallMs();
   return () => ({
@@ -155,7 +155,7 @@ export function observed<Ports extends Pick<StorageBootPorts, 'machineOptions'>>
   return { ...ports, machineOptions: { ...ports.machineOptions, observer } };
 }
 
-/** For a node, and for offline commands. */
+/** The storage dependencies of a node or an offline command. */
 export function storagePorts(world: World, hardware: Hardware, life: Life, report: Logger): StorageBootPorts {
   const path = DATA_DIRECTORY;
   const { random, profile, counts } = world;
@@ -183,7 +183,7 @@ export function storagePorts(world: World, hardware: Hardware, life: Life, repor
     compression: noCompression,
     randomBytes: random.product.bytes,
     hashBytes: checksum,
-    // Entries are applied between two pieces of a long job.
+    // A real delay, so that entries are applied between the steps of a long job.
     yieldTurn: () => new Promise((resolve) => life.after(1, resolve)),
     versions: { min: 1, max: hardware.version, ofCommand },
     logCacheBytes: profile.logCacheBytes,

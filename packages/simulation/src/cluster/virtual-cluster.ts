@@ -63,7 +63,7 @@ export class VirtualCluster extends Cluster {
     return cluster;
   }
 
-  /** Until the members are those that the operator wants, and all of them serve and have applied everything. */
+  /** Runs until exactly the wanted machines are members, and all serve and have applied every entry. */
   settle(): Promise<void> {
     return this.until(() => this.operator.isSettled && this.hasConverged, 'the cluster settles');
   }

@@ -2,24 +2,23 @@ import type { DiskOperation, MemoryDiskOptions } from '@holdfast/storage';
 import type { Life } from '../cluster/life.ts';
 import type { Random } from '../world/random.ts';
 
-/** How long the operations of a sound disk take, ms. */
+/** The duration of a sync on a healthy disk. */
 const SYNC_MS_MIN = 0.2;
 const SYNC_MS_MAX = 2;
 const SLOW_SYNC_MS = 20;
 
-/** Room that a node keeps free on its disk, bytes. */
+/** The space that a node keeps free on its disk. */
 export const RESERVE_BYTES = 1_048_576;
 
-/** What is wrong with one machine's disk at the moment. */
+/** The active faults of one machine's disk. */
 export class DiskTrouble {
   readonly #random: Random;
   /** The process that uses the disk. */
   life: Life | undefined;
-  /** Less is free than is to be kept free. */
+  /** Free space is below the reserve. */
   isLow = false;
-  /** Nothing more fits on it. */
   isFull = false;
-  /** Every operation takes up to this long; 0: as a sound disk. */
+  /** Every operation takes up to this long; 0 means normal speed. */
   slowMs = 0;
   /** Only paths with this prefix are slow, as on a volume of their own. */
   slowPath = '';
@@ -27,7 +26,7 @@ export class DiskTrouble {
   syncMs: (() => number) | undefined;
   /** The next fsync fails, once. */
   failsNextSync = false;
-  /** It has refused something since the process that runs now was started. */
+  /** An operation has failed since the current process started. */
   hasRefused = false;
   /** Called before each write of the engine. */
   onEngineWrite: (() => void) | undefined;
@@ -53,7 +52,7 @@ export class DiskTrouble {
     return false;
   }
 
-  /** Asynchronous operations neither end nor fail until it is let go. */
+  /** Blocks all asynchronous operations until `unblock`. */
   hang(): void {
     this.#isHung = true;
   }
@@ -73,7 +72,7 @@ export class DiskTrouble {
     this.letGo();
   }
 
-  /** Binds this to a disk. Every operation counts as an effect of the process, when it begins and when it ends. */
+  /** The hooks that inject these faults into a disk. The process can crash at the start or end of any operation. */
   get options(): MemoryDiskOptions {
     return {
       isFull: () => {

@@ -2,10 +2,10 @@ import { isLeader, type LocalState, type LocalStep, termOf } from './local-state
 import type { NetworkMessage } from './network-message.ts';
 
 /**
- * Whether a message will never do anything any more, so that states with and without it need not be told apart: it does
- * nothing now, and its receiver is past what it was about, also after a crash. A vote counts only in a campaign, and a
- * campaign only begins by raising the term; an acknowledgement counts only while its term is led.
- * @param step what the message does to its receiver now
+ * Whether a message can never have an effect, so that states with and without it are equivalent. That holds if it has
+ * no effect now and stays obsolete even after its receiver crashes: a vote counts only in a campaign, every campaign
+ * raises the term, and an acknowledgement counts only while the receiver leads its term.
+ * @param step computes the effect of delivering the message now
  */
 export function isDead(receiver: LocalState, { message }: NetworkMessage, step: () => LocalStep): boolean {
   const { type, term } = message;

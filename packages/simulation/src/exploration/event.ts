@@ -2,31 +2,31 @@ import type { NodeId } from '@holdfast/raft';
 import type { NetworkMessage } from './network-message.ts';
 
 const KINDS = [
-  // a message arrives; a message arrives and will arrive again
+  // Network events. `repeat` delivers a message and keeps it in flight.
   'deliver',
   'repeat',
-  // what the node or its user begins
+  // Timeouts and client requests.
   'campaign',
   'propose',
   'read',
   'heartbeat',
   'forget',
-  // what storage does
+  // Storage events.
   'write',
   'apply',
   'crash',
 ] as const;
 export type EventKind = (typeof KINDS)[number];
 
-/** One thing that may happen next. */
+/** A possible transition of the cluster. */
 export interface Event {
   readonly kind: EventKind;
   readonly node: NodeId;
-  /** Only of `deliver` and `repeat`. */
+  /** Set only for `deliver` and `repeat`. */
   readonly message?: NetworkMessage;
 }
 
-/** An event as a number, from which {@link decodeEvent} makes it again in the same exploration. */
+/** Encodes an event as a number, which is valid only within one exploration. */
 export function encodeEvent({ kind, node, message }: Event): number {
   return KINDS.indexOf(kind) + KINDS.length * (message?.id ?? node);
 }

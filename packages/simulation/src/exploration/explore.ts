@@ -17,14 +17,13 @@ export interface Exploration {
   readonly depth: number;
   /** Every state within the scope was reached. */
   readonly isComplete: boolean;
-  /** No shorter way leads to any violation. */
+  /** A violation with the shortest possible trace. */
   readonly violation: Violation | undefined;
 }
 
 /**
- * Visits every state that the scope allows and checks each. The nearest ones come first, so that what is found is found
- * on a shortest way.
- * @param onLevel called before each further event, with the number of events and of states so far
+ * Checks every state in the scope. The search is breadth-first, so a violation has a shortest trace.
+ * @param onLevel called before each level, with its depth and the number of states so far
  */
 export function explore(scope: Scope, onLevel: (depth: number, states: number) => void = () => {}): Exploration {
   const worlds = new Worlds(scope);

@@ -1,6 +1,6 @@
 /**
- * Remembers which states were seen, by 64 bits each: that two of n states share a fingerprint, and one of them is left
- * out, has a probability of about n² / 2⁶⁵ (3 in 10⁶ for ten million).
+ * The visited states, as 64-bit hashes. With n states, the probability that a collision hides one is about n² / 2⁶⁵ (3
+ * in 10⁶ for ten million).
  */
 export class FingerprintSet {
   #high = new Uint32Array(2 ** 16);
@@ -11,7 +11,7 @@ export class FingerprintSet {
     return this.#size;
   }
 
-  /** False when such numbers were added before. */
+  /** Returns false if the encoded state was already present. */
   add(numbers: readonly number[]): boolean {
     let high = 0x9e3779b9;
     let low = 0x85ebca6b;
@@ -23,7 +23,7 @@ export class FingerprintSet {
       low = (low + high) | 0;
     }
     high = Math.imul(high ^ (low >>> 16), 0xc2b2ae3d) >>> 0;
-    // 0, 0 marks a free place.
+    // Zero marks a free slot.
     low = Math.imul(low ^ (high >>> 13), 0x27d4eb2f) >>> 0 || 1;
     if (!this.#insert(high, low)) return false;
     this.#size += 1;

@@ -4,16 +4,16 @@ import { commitOf, isLeader, type LocalState, termOf } from './local-state.ts';
 import { type LogPrefix, upTo } from './log-prefix.ts';
 import { BASE } from './stable-log.ts';
 
-/** What happened so far and binds the future, though no node may know it any more. Equal histories are one object. */
+/** Past events that invariants depend on, even if no node remembers them. Equal histories are one object. */
 export interface History {
   readonly id: number;
-  /** Who led which term. */
+  /** The leader of each term. */
   readonly leaders: readonly (readonly [Term, NodeId])[];
-  /** The log as far as anybody ever knew it to be committed. */
+  /** The longest log prefix that any node has considered committed. */
   readonly committed: LogPrefix;
   /** In which term each entry was committed first, from the first entry on. */
   readonly commitTerms: readonly Term[];
-  /** What was committed when each read was asked for: its answer must include it. */
+  /** The commit index when each read was requested. Its read index must not be lower. */
   readonly readFloors: readonly LogIndex[];
 }
 
@@ -32,12 +32,12 @@ export class Histories {
     return this.#interning.at(id);
   }
 
-  /** A read is asked for; reads are numbered from 1. */
+  /** Records a read request. Reads are numbered from 1. */
   withRead(history: History): History {
     return this.#of({ ...history, readFloors: [...history.readFloors, history.committed.index] });
   }
 
-  /** Takes in what a node has become: election safety, and that what is committed stays (Raft thesis Figure 3.2). */
+  /** Records a node's new state. Checks reads, election safety and state machine safety (Raft thesis Figure 3.2). */
   observe(history: History, local: LocalState, reads: readonly ReadState[]): Observation {
     for (const { index, context } of reads) {
       const floor = history.readFloors[context - 1] ?? BASE.index;

@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 
-/** Gives equal things one object, numbered from 0, so that whole states are compared by numbers. */
+/** Interns values and numbers them from 0, so that states can be compared by their IDs. */
 export class Interning<Thing extends { readonly id: number }> {
   readonly #byDigest = new Map<string, Thing>();
   readonly #all: Thing[] = [];
@@ -9,7 +9,7 @@ export class Interning<Thing extends { readonly id: number }> {
     return this.#all.length;
   }
 
-  /** The thing of this description; `create` makes it when it is new. */
+  /** Returns the value with this description, calling `create` if it is new. */
   of(description: unknown, create: (id: number) => Thing): Thing {
     const digest = createHash('md5').update(JSON.stringify(description)).digest('base64');
     const known = this.#byDigest.get(digest);

@@ -3,7 +3,7 @@ import { isLeader, type LocalState, termOf } from './local-state.ts';
 import { type LogPrefix, upTo } from './log-prefix.ts';
 import { BASE } from './stable-log.ts';
 
-/** What is wrong among the nodes (Raft thesis Figure 3.2); undefined when nothing. `changed` is the one that moved. */
+/** Describes a violated cluster invariant, if any (Raft thesis Figure 3.2). `changed` is the node that took a step. */
 export function brokenInvariant(
   locals: readonly LocalState[],
   changed: LocalState,
@@ -17,7 +17,7 @@ export function brokenInvariant(
   const { committed, commitTerms } = history;
   for (const local of locals) {
     if (!isLeader(local)) continue;
-    // Commits of its own term and later ones need not be known to it.
+    // Leader completeness covers only entries committed in earlier terms.
     const bound = commitTerms.findLastIndex((term) => term < termOf(local)) + 1 + BASE.index;
     if (upTo(local.log, bound) !== upTo(committed, bound)) {
       return `node ${local.node} leads term ${termOf(local)} without committed entry ${bound}`;

@@ -2,7 +2,7 @@ import type { Message } from '@holdfast/raft';
 import { commitOf, isLeader, type LocalState, termOf } from './local-state.ts';
 import { upTo } from './log-prefix.ts';
 
-/** What one node did wrong in a step, whatever the others do; undefined when nothing. */
+/** Describes a single-node invariant that the step violated, if any. */
 export function brokenPromise(
   before: LocalState,
   after: LocalState,
@@ -34,7 +34,7 @@ export function brokenPromise(
   return undefined;
 }
 
-/** A message that tells of what is not on disk. */
+/** Describes the violation if a message depends on state that is not yet durable. */
 function toldTooEarly(
   { node, disk, durable }: LocalState,
   { type, to, term, reject, index, logTerm }: Message,

@@ -10,25 +10,24 @@ export interface LocalState {
   readonly node: NodeId;
   readonly saved: SavedRawNode;
   readonly disk: StableLog;
-  /** Writes handed out and not done, oldest first. */
+  /** Pending disk writes, oldest first. */
   readonly writes: readonly Message[];
   /** Committed entries handed out and not applied. */
   readonly applies: readonly Message[];
-  /** The log as the core sees it, and what of it is on disk. */
+  /** The log as the Raft core sees it. `durable` is the log on disk. */
   readonly log: LogPrefix;
   readonly durable: LogPrefix;
-  /** What the state machine was given. */
   readonly applied: LogPrefix;
-  /** What events were found to lead to. */
+  /** Memoized transitions from this state, by event. */
   readonly steps: Map<string, LocalStep>;
 }
 
-/** What an event does to the node it happens to. */
+/** The effect of an event on its node. */
 export interface LocalStep {
   readonly after: LocalState;
   readonly sent: readonly NetworkMessage[];
   readonly reads: readonly ReadState[];
-  /** What the node did wrong, whatever the others do. */
+  /** The single-node invariant that the step violated, if any. */
   readonly problem: string | undefined;
 }
 
@@ -44,7 +43,7 @@ export function commitOf({ saved }: LocalState): LogIndex {
   return saved.core.log.committed;
 }
 
-/** The log as a core sees it: what is unstable replaces what is on disk. */
+/** The log as the Raft core sees it: unstable entries override those on disk. */
 export function logOf({ core }: SavedRawNode, empty: LogPrefix, disk: StableLog): LogPrefix {
   const durable = grow(empty, disk.held);
   const { entries, offset } = core.log.unstable;

@@ -21,7 +21,7 @@ import { ONE_ENTRY, StableLog } from './stable-log.ts';
 interface Draft {
   readonly node: NodeId;
   raw: RawNode;
-  /** What the core reads; a write replaces its inside. */
+  /** The log that the Raft core reads. Each write replaces this object. */
   disk: StableLog;
   readonly writes: Message[];
   readonly applies: Message[];
@@ -58,9 +58,7 @@ export class LocalSteps {
     return this.#stateOf(draft);
   }
 
-  /**
-   * @param number of the proposal or read that the event makes: its payload or context
-   */
+  /** @param number the payload of the event's proposal, or the context of its read */
   step(before: LocalState, event: Event, number: number): LocalStep {
     const code = `${event.kind} ${event.message?.id ?? number}`;
     const known = before.steps.get(code);
@@ -76,7 +74,7 @@ export class LocalSteps {
     try {
       this.#perform(draft, event, number);
     } catch (error) {
-      // The core refuses to go on: it found out itself that a rule was broken.
+      // An assertion in the Raft core failed.
       problem = `node ${before.node} stops: ${error instanceof Error ? error.message : error}`;
     }
     const after = problem === undefined ? this.#stateOf(draft) : before;
@@ -113,7 +111,7 @@ export class LocalSteps {
         this.#apply(draft);
         break;
       case 'crash':
-        // What was handed out and not done is gone. A crash in the middle of it is one before it, or after it.
+        // Pending storage work is lost. Writes are atomic, so a crash during one needs no event of its own.
         Object.assign(draft, this.#draft(draft.node, draft.disk));
         break;
     }
@@ -124,7 +122,7 @@ export class LocalSteps {
     const work = draft.writes.shift();
     if (work === undefined) return;
     draft.disk = draft.disk.write(work);
-    // The core goes on over the new disk.
+    // Disks are immutable, so reload the core with the new one.
     draft.raw = this.#load(draft.node, draft.disk, draft.raw.save());
     for (const response of work.responses) {
       if (response.to === draft.node) draft.raw.step(response);
@@ -139,7 +137,7 @@ export class LocalSteps {
     for (const response of work.responses) draft.raw.step(response);
   }
 
-  /** A driver takes what there is to do at the end of each turn. */
+  /** Processes all `Ready` output, as the real driver does at the end of each turn. */
   #drain(draft: Draft): void {
     while (draft.raw.hasReady()) {
       const { messages, readStates } = draft.raw.ready();
@@ -154,7 +152,7 @@ export class LocalSteps {
     }
   }
 
-  /** A write of nothing but a commit index, which the disk does not keep, and which nothing waits for, is none. */
+  /** Skips a write that changes only the commit index, which the disk does not store, if no response waits for it. */
   #queueWrite({ writes, disk }: Draft, work: Message): void {
     const last = writes.findLast(({ term }) => term > 0);
     const { term, vote } = last ?? { term: disk.durableTerm, vote: disk.durableVote };

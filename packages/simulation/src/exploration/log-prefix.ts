@@ -6,9 +6,9 @@ export interface LogPrefix {
   readonly index: LogIndex;
   readonly term: Term;
   readonly before: LogPrefix | undefined;
-  /** Names it: terms and payloads from the first entry on. */
+  /** A unique key: the terms and payloads of all entries. */
   readonly path: string;
-  /** What may follow, by term and payload. */
+  /** The known extensions by one entry, keyed by term and payload. */
   readonly next: Map<string, LogPrefix>;
 }
 

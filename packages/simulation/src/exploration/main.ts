@@ -1,4 +1,4 @@
-/** `npm run explore`: visits every state of a small cluster, or goes random ways through a larger one. */
+/** `npm run explore`: visits every state of a small cluster, or takes random walks through a larger one. */
 import { parseArgs } from 'node:util';
 import { runCommand, UsageError, wholeNumber } from '../command-line.ts';
 import { Random, SEED_MAX } from '../world/random.ts';

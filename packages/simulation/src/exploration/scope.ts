@@ -1,6 +1,6 @@
 import { UsageError } from '../command-line.ts';
 
-/** How far an exploration goes. All counts are over a whole run, whichever node it happens to; 15 at most. */
+/** The bounds of an exploration. Event counts are totals over all nodes of a run, and at most 15. */
 export interface Scope {
   /** Voters, 1 to 5. */
   readonly nodes: number;
@@ -12,7 +12,7 @@ export interface Scope {
   readonly entries: number;
   /** Crashes, each with a restart from what was durable. */
   readonly crashes: number;
-  /** Messages that arrive once more. */
+  /** Duplicated messages. */
   readonly duplicates: number;
   /** Heartbeat timeouts of leaders. */
   readonly heartbeats: number;
@@ -26,7 +26,7 @@ export interface Scope {
   readonly applyLater: boolean;
   /** Storage does each write within the event that asks for it: a crash loses what is in memory only. */
   readonly writeAtOnce: boolean;
-  /** Tells states apart also by messages that can do nothing any more. */
+  /** Also distinguishes states by messages that can no longer have an effect. */
   readonly keepAll: boolean;
   /** Gives up after so many states. */
   readonly statesMax: number;
@@ -49,7 +49,7 @@ export const DEFAULT_SCOPE: Scope = {
   statesMax: 20_000_000,
 };
 
-/** What is counted against the scope, in the order of its digits in {@link Used}. */
+/** The bounded counters, in the order of their bit fields in {@link Used}. */
 const BUDGETS = ['campaigns', 'entries', 'crashes', 'duplicates', 'heartbeats', 'reads', 'touched'] as const;
 export type Budget = (typeof BUDGETS)[number];
 

@@ -1,6 +1,6 @@
 import type { ConfState, Entry, LogIndex, LogView, Message, NodeId, SnapshotMeta, Term } from '@holdfast/raft';
 
-/** Where all logs begin: nothing before this index, in this term. */
+/** The index and term that precede the first entry of every log. */
 export const BASE = { index: 1, term: 1 } as const;
 
 /**
@@ -47,7 +47,7 @@ export class StableLog implements LogView {
     return undefined;
   }
 
-  /** Does one write: all of it, or the process is gone before any of it. */
+  /** Returns the disk after one atomic write. */
   write({ term, vote, entries }: Message): StableLog {
     const first = entries[0]?.index;
     const all = first === undefined ? this.held : [...this.held.slice(0, first - this.firstIndex()), ...entries];

@@ -52,7 +52,7 @@ export class Origins {
   readonly #parents = new NumberList();
   readonly #events = new NumberList();
 
-  /** @param parent the number of the state before; of the start, its own */
+  /** @param parent the number of the preceding state; the initial state is its own parent */
   add(parent: number, event: number): void {
     this.#parents.push(parent);
     this.#events.push(event);

@@ -3,14 +3,14 @@ import { commitOf, type LocalState, termOf } from './local-state.ts';
 import { describeEntry, describeMessage } from './network-message.ts';
 import type { Worlds } from './world.ts';
 
-/** A way to a broken promise. */
+/** A violated invariant and the events that lead to it. */
 export interface Violation {
   readonly problem: string;
-  /** A line for each event, from the start on; the last one broke the promise. */
+  /** The events from the initial state on. The last one violated the invariant. */
   readonly trace: readonly string[];
 }
 
-/** Goes the way once more and tells of it. */
+/** Replays the encoded events to build a readable trace. */
 export function describeViolation(worlds: Worlds, codes: readonly number[], problem: string): Violation {
   const trace: string[] = [];
   let world = worlds.start();

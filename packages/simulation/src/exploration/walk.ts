@@ -15,7 +15,7 @@ export interface Walks {
 /** A walk that is this long goes in circles. */
 const EVENTS_MAX = 10_000;
 
-/** Goes random ways to where nothing can happen any more, with every check: for scopes too large to visit whole. */
+/** Takes checked random walks, each until no event is possible. For scopes too large to search exhaustively. */
 export function walk(scope: Scope, walks: number, random: Random): Walks {
   const worlds = new Worlds(scope);
   let transitions = 0;

@@ -12,16 +12,16 @@ import { BASE } from './stable-log.ts';
 /** The whole cluster at one moment. Never changed. */
 export interface World {
   readonly locals: readonly LocalState[];
-  /** On their way, ordered by number; one that is never delivered is lost. */
+  /** Messages in flight, sorted by ID. Loss is modeled by never delivering a message. */
   readonly network: readonly NetworkMessage[];
   readonly history: History;
   readonly used: Used;
 }
 
-/** Where an event leads. */
+/** The state after an event, or the violation that it caused. */
 export type Outcome = { readonly world: World; readonly problem?: never } | { readonly problem: string };
 
-/** The cluster within one scope: what may happen, and what it leads to. */
+/** The transition system of the cluster within one scope. */
 export class Worlds {
   readonly #scope: Scope;
   readonly #steps: LocalSteps;
@@ -49,11 +49,11 @@ export class Worlds {
     return { locals, network: [], history: this.#histories.start(this.#steps.emptyLog), used: 0 };
   }
 
-  /** All that may happen next. */
+  /** The events that are possible in this state. */
   events({ locals, network, used }: World): Event[] {
     const events: Event[] = [];
     const scope = this.#scope;
-    // Nodes that nothing has happened to differ in nothing but their number: only the first of them may be next.
+    // Symmetry reduction: nodes that have had no event are interchangeable, so only the first of them may be next.
     const nodeMax = countUsed(used, 'touched') + 1;
     const isLeft = (budget: Exclude<Budget, 'touched'>) => countUsed(used, budget) < scope[budget];
     let previous: NetworkMessage | undefined;
@@ -81,7 +81,7 @@ export class Worlds {
     return events;
   }
 
-  /** What becomes of the cluster when `event` happens; every check is made on the way. */
+  /** Applies `event` and checks all invariants. */
   after(world: World, event: Event): Outcome {
     const budget = budgetOf(event);
     let used = budget === undefined ? world.used : spend(world.used, budget);
@@ -105,7 +105,6 @@ export class Worlds {
     return { world: { locals, network: living, history: observed.history, used } };
   }
 
-  /** A world as numbers, from which {@link decode} makes it again. */
   encode({ locals, network, history, used }: World): number[] {
     return [used, history.id, ...locals.map(({ id }) => id), ...network.map(({ id }) => id)];
   }
@@ -155,7 +154,7 @@ function budgetOf({ kind }: Event): Budget | undefined {
   }
 }
 
-/** One message fewer, some more, in order. */
+/** Removes `taken` and adds `sent`, keeping the messages sorted. */
 function exchange(
   network: readonly NetworkMessage[],
   taken: NetworkMessage | undefined,

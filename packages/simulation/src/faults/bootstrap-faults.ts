@@ -1,4 +1,4 @@
-/** The `bootstrap` fault: trouble while the first nodes bootstrap and join. */
+/** The `bootstrap` fault: crashes and network faults while the first nodes bootstrap and join. */
 import type { Machine } from '../cluster/machine.ts';
 import { DATA_DIRECTORY } from '../cluster/platform.ts';
 import type { Target } from './fault.ts';
@@ -11,7 +11,7 @@ const FAULT_EVERY_MS = 400;
 const DURATION_MS = 2_000;
 const POLL_EVERY_MS = 20;
 
-/** Leaves nodes down, and traps set: heal the cluster afterwards. */
+/** Leaves nodes down and stream resets armed, so heal the cluster afterwards. */
 export async function bootstrapUnderFaults(target: Target): Promise<void> {
   const { world, operator } = target;
   const { scheduler, profile, random } = world;
@@ -20,7 +20,7 @@ export async function bootstrapUnderFaults(target: Target): Promise<void> {
   networkFaults['stream-reset'](target)();
   nemesis.start(KINDS, FAULT_EVERY_MS);
   operator.bootstrap();
-  // With fewer, one lost disk may be a lost quorum, or make room for a second cluster: see `bootstrap/rules.ts`.
+  // With fewer expected nodes, one lost disk could lose the quorum or allow a second cluster: see `bootstrap/rules.ts`.
   if (profile.expect === profile.nodes && profile.nodes >= 3 && random.nemesis.chance(0.5)) {
     void wipeAfterPromise(target, random.nemesis.pick([...operator.wanted]));
   }
@@ -28,7 +28,7 @@ export async function bootstrapUnderFaults(target: Target): Promise<void> {
   nemesis.stop();
 }
 
-/** The others have either bootstrapped with it, and must replace it, or have to withdraw from their agreement. */
+/** Wipes a node that has agreed to bootstrap. The others must replace it if they have bootstrapped, or else withdraw. */
 async function wipeAfterPromise({ world, operator }: Target, machine: Machine): Promise<void> {
   const { scheduler, random, counts } = world;
   while (!machine.disk.paths().includes(`${DATA_DIRECTORY}/founding.json`)) {

@@ -16,7 +16,7 @@ const busyUntilMs = new WeakMap<World, number>();
 const isBusy = (world: World): boolean => world.scheduler.nowMs < (busyUntilMs.get(world) ?? 0);
 
 export const clockFaults = {
-  /** Laptops at night, or virtual machines: all at once, some, or one. */
+  /** Suspends one, some or all machines, as happens to laptops and virtual machines. */
   sleep: (target) => {
     const { nemesis } = target.world.random;
     const { machines } = target.cluster;
@@ -28,7 +28,7 @@ export const clockFaults = {
     };
   },
 
-  /** Somebody sets one clock, or all; some are set right again. */
+  /** Steps one wall clock or all, and sometimes corrects them later. */
   'clock-jump': (target) => {
     const { nemesis } = target.world.random;
     const { machines } = target.cluster;

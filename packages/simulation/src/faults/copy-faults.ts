@@ -55,7 +55,7 @@ class Copy {
     }
   }
 
-  /** One process, until its power is cut. It often cannot reach its original. */
+  /** Runs the copy until a power cut. In half of the runs, it cannot reach the original. */
   async #run(): Promise<'was refused' | 'ran' | 'did not start'> {
     const { world } = this.#target;
     const { network, random, scheduler } = world;

@@ -2,7 +2,7 @@ import type { Machine } from '../cluster/machine.ts';
 import { DATA_DIRECTORY } from '../cluster/platform.ts';
 import { type Fault, type Target, victim } from './fault.ts';
 
-/** By then peers have noted durably what a node promised before it went down, ms. */
+/** After this time, peers have durably recorded the last acknowledgements of a stopped node. */
 const MEMORY_MS = 7_000;
 
 export const diskFaults = {
@@ -15,7 +15,7 @@ export const diskFaults = {
   'disk-full': (target) => {
     const { nemesis } = target.world.random;
     const { machines } = target.cluster;
-    // All at once only run low: without a majority that can write there is nothing to see.
+    // If all disks are hit, they only run low: without a majority that can write, nothing would be tested.
     const areAll = nemesis.chance(0.25);
     const troubles = (areAll ? machines : [nemesis.pick(machines)]).map(({ trouble }) => trouble);
     const isFull = !areAll && nemesis.chance(0.7);
@@ -47,7 +47,7 @@ export const diskFaults = {
     return () => trouble?.letGo();
   },
 
-  /** A bit of a file is not what was written, when the process starts again. */
+  /** Crashes a node and flips a bit in one of its files. */
   'bit-flip': (target) => {
     const machine = spare(target);
     if (machine === undefined) return undefined;
@@ -56,7 +56,7 @@ export const diskFaults = {
     return () => machine.start();
   },
 
-  /** The node loses its log, all but its key, or its whole disk: whoever comes back is another member. */
+  /** The node loses its log, all but its key, or its whole disk, and returns as a new member. */
   wipe: (target) => {
     const machine = spare(target);
     if (machine === undefined) return undefined;
@@ -73,7 +73,7 @@ export const diskFaults = {
     return undefined;
   },
 
-  /** An old copy of the disk is put back. What the node has promised since, only its peers remember. */
+  /** Restores an old copy of the disk. Only the peers remember the node's later votes and acknowledgements. */
   rollback: (target) => {
     const machine = spare(target);
     if (machine !== undefined) rollBack(target, machine);
@@ -82,8 +82,8 @@ export const diskFaults = {
 } satisfies Record<string, Fault>;
 
 /**
- * A machine whose data may be lost: of three voters or more that all run, and only while nothing else is lost or on the
- * move. More losses than a minority are beyond what any replication survives.
+ * Picks a machine that may lose its data. Replication survives only the loss of a minority, so this requires at least
+ * three voters, all running, with no other loss or membership change in flight.
  */
 function spare({ world, cluster, operator }: Target): Machine | undefined {
   const { leader, machines } = cluster;
@@ -92,10 +92,7 @@ function spare({ world, cluster, operator }: Target): Machine | undefined {
   return world.random.nemesis.pick([...operator.wanted]);
 }
 
-/**
- * Flips a bit of a file that must be found damaged. Not in the newest log file: what was written last of all there
- * cannot be told from a write that a crash tore.
- */
+/** Flips a bit where the node must detect it. Spares the newest log file, in whose tail damage looks like a torn write. */
 function flipBit({ world }: Target, machine: Machine): void {
   const { member, disk } = machine;
   if (member === undefined) return;
@@ -113,8 +110,8 @@ function flipBit({ world }: Target, machine: Machine): void {
 }
 
 /**
- * Peers note what they were promised every five seconds. So a node that goes back in time is surely noticed only if it
- * was down for that long, and none of the others was meanwhile: so much is claimed, and no more is tried.
+ * Peers persist a node's progress every five seconds. Detection of a rollback is therefore guaranteed only if the node
+ * was down for that long while all others ran, and only that case is injected.
  */
 function rollBack({ world, operator }: Target, machine: Machine): void {
   const { scheduler, random } = world;

@@ -4,7 +4,7 @@ import { electionTimeoutMs } from '@holdfast/replica';
 import type { Interceptor } from '../host/network.ts';
 import type { Fault, Target } from './fault.ts';
 
-/** Until the leader has sent the awaited message and a successor is elected, in election timeouts. */
+/** Election timeouts allowed for the leader to send the awaited message, and for a successor to be elected. */
 const DEPOSAL_TIMEOUTS = 4;
 /** Less than the successor needs to commit its first entry. */
 const LATE_MS_MAX = 1;
@@ -34,8 +34,8 @@ export const electionFaults = {
   },
 
   /**
-   * The leader is no longer heard, from its next append or its next commit on. Each follower receives the missing
-   * messages right after the first append of the successor. The leader's disk may stall until then, too.
+   * Holds back the leader's messages, from its next append or commit on. Each follower receives them right after the
+   * successor's first append. The leader's disk may stall until then, too.
    */
   deposal: (target) => {
     const { world, cluster } = target;
@@ -45,7 +45,7 @@ export const electionFaults = {
     const { id, term } = leader.node.replica.raft;
     const isFirstUnheard = nemesis.pick([hasEntries, isCommitNotice]);
     const trouble = isFirstUnheard === hasEntries && nemesis.chance(0.5) ? leader.machine.trouble : undefined;
-    /** By receiver. */
+    /** The held deliveries, by receiver. */
     const held = new Map<NodeId, (() => void)[]>();
     const informed = new Set<NodeId>();
     trouble?.hang();
@@ -98,7 +98,7 @@ export const electionFaults = {
   },
 } satisfies Record<string, Fault>;
 
-/** Until the returned function is called, or the network heals. */
+/** Intercepts Raft messages until the returned function is called or the network heals. */
 export function intercept({ world: { network } }: Target, interceptor: Interceptor): () => void {
   network.interceptor = interceptor;
   return () => {

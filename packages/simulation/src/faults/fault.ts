@@ -3,7 +3,6 @@ import type { Machine } from '../cluster/machine.ts';
 import type { Operator } from '../cluster/operator.ts';
 import type { World } from '../world/world.ts';
 
-/** What a fault works on. */
 export interface Target {
   readonly world: World;
   readonly cluster: Cluster;
@@ -12,10 +11,10 @@ export interface Target {
   readonly aim?: Machine | undefined;
 }
 
-/** Makes the fault happen. What it returns ends it; undefined: it ends by itself, or did not happen. */
+/** Injects a fault. Returns a function that ends it, or undefined if it ends by itself or was skipped. */
 export type Fault = (target: Target) => (() => void) | undefined;
 
-/** A machine that runs a node; the leader's half of the time, since it has most to lose. */
+/** Picks a running machine: `aim` if possible, or else a random one, favoring the leader. */
 export function victim({ world, cluster, aim }: Target): Machine | undefined {
   if (aim?.life !== undefined) return aim;
   const { nemesis } = world.random;

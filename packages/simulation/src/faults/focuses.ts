@@ -19,10 +19,10 @@ type Fixed = Partial<Record<Size, number> & Record<'awaitsLeader' | 'hasDiskEngi
 
 export interface Focus {
   readonly workload: WorkloadKind;
-  /** Undefined: all are drawn. */
+  /** If undefined, the seed draws all faults. */
   readonly faults?: readonly FaultKind[];
   readonly nodes?: number;
-  /** Most Redis clients use one of these. Undefined: some seeds have proxies, for a part of their clients. */
+  /** The number of proxies, which most Redis clients then use. If undefined, some seeds have proxies for some clients. */
   readonly proxies?: number;
   readonly seconds?: number;
   /** Mean time between two faults of one kind. */
@@ -31,7 +31,7 @@ export interface Focus {
   readonly thresholds?: readonly string[];
   /** Each is lowered in half of the seeds, because it can keep the load from reaching the others. */
   readonly someThresholds?: readonly string[];
-  /** Replaces what the seed draws. */
+  /** Profile fields that override the seed's draws. */
   readonly fixed?: Fixed;
 }
 
@@ -67,7 +67,7 @@ const caching = { workload: 'caching', thresholds: ['redis.changeLagMs'] } as co
 const proxied = { ...three, proxies: 2, seconds: 10, faultEveryMs: 4_000 } as const;
 const outages = ['proxy-crash', 'proxy-partition', 'kill', 'pause'] as const;
 const credentials = ['proxy.tokenGraceMs', 'proxy.credentialChecks', 'proxy.idleUpstreamMs'];
-/** Few ticks make the idle minutes cheap. Its faults spare the processes, which so go through each of them many times. */
+/** Few ticks make idle minutes cheap. These focuses kill no process, so one process meets each fault many times. */
 const long = {
   seconds: 45,
   faultEveryMs: 6_000,

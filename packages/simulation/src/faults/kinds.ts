@@ -8,7 +8,7 @@ export const slowFaultKinds = ['throttled-disk', 'starved-cpu', 'slow-links', 'b
 export const timedFaultKinds = ['even-slowness', 'slow-node', 'slow-leaders', 'message-moves', 'failing-node'] as const;
 export type TimedFaultKind = (typeof timedFaultKinds)[number];
 
-/** Every kind of fault. A seed uses some of them: what one fault hides, another seed without it shows (swarm testing). */
+/** Each seed uses only some kinds of fault, because one fault can hide the bugs that another reveals (swarm testing). */
 export const faultKinds = [
   'loss',
   'duplication',
@@ -85,7 +85,7 @@ export const secondFaultKinds: readonly FaultKind[] = [
   'transfer',
 ];
 
-/** Parts of the mix: see `mix/presets.ts`. */
+/** Subsets of the mixed random workload: see `mix/presets.ts`. */
 const presets = [
   'mix',
   'sessions',
@@ -99,7 +99,7 @@ const presets = [
   'callers',
 ] as const;
 type Preset = (typeof presets)[number];
-/** What the clients do. The others check what the model does not, and run beside a mix. */
+/** Client workloads. Those that are not presets run beside a preset, and check properties that the model does not. */
 export const workloadKinds = [
   ...presets,
   'restores',

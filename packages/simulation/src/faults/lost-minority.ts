@@ -24,7 +24,7 @@ const CUT_AGAIN_MS = 50;
 
 interface LostMinority {
   readonly rest: readonly Machine[];
-  /** The final checks compare all members. The links stay cut until the network is healed. */
+  /** Ends the fault, because the final checks compare all members. Links stay cut until the network is healed. */
   readonly end: () => void;
 }
 
@@ -50,7 +50,7 @@ export function loseMinority(target: Target): LostMinority | undefined {
   return { rest: [...rest], end };
 }
 
-/** @returns a function that ends it, but neither starts the node nor opens its links */
+/** @returns a function that ends the fault, but neither starts the node nor opens its links */
 export function breakMachine(target: Target, machine: Machine, way: Way): () => void {
   const { life, service } = machine;
   switch (way) {
@@ -72,7 +72,7 @@ export function breakMachine(target: Target, machine: Machine, way: Way): () => 
   }
 }
 
-/** Clients still reach it, and must leave it by themselves. So do some proxies. */
+/** Cuts a node off from its peers. Clients and some proxies still reach it, and must leave it by themselves. */
 function cutOff({ world, cluster }: Target, machine: Machine, inbound: LinkState, outbound: LinkState): () => void {
   const { network, scheduler, random } = world;
   const proxies = cluster.proxies.filter(() => random.nemesis.chance(0.5));

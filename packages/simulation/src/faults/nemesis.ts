@@ -16,7 +16,7 @@ import { proxyFaults } from './proxy-faults.ts';
 import { slowFaults } from './slow-faults.ts';
 import { timeoutFaults } from './timeout-faults.ts';
 
-/** The others are phases of a run. */
+/** Faults that the nemesis injects repeatedly. The excluded kinds are phases of a run. */
 type RecurringKind = Exclude<FaultKind, 'lost-quorum' | 'lost-minority' | 'idle' | 'bootstrap' | TimedFaultKind>;
 
 const faults: Readonly<Record<RecurringKind, Fault>> = {
@@ -33,18 +33,18 @@ const faults: Readonly<Record<RecurringKind, Fault>> = {
   ...slowFaults,
 };
 
-/** Between a trigger and its fault: within the step, within its fsync, or within its round trips. */
+/** Maximum delays from a trigger to its fault, to hit the triggering step, its fsync or its round trips. */
 const DELAYS_MS = [0, 0.2, 2, 6];
 const AWAIT_MS = 300;
 const RARITY = 5;
-/** For each kind of recovery step. Every second fault causes further steps, so without a limit no request would be served. */
+/** Limits the faults aimed at each kind of recovery step. Each causes more recovery, which could starve all requests. */
 const SECOND_FAULTS_MAX = 2;
-/** During the step, or just after it. */
+/** Maximum delays that put a second fault during a recovery step, or just after it. */
 const SECOND_DELAYS_MS = [0.2, 3, 20, 200];
-/** A fault that recurs meets the recovery from its last time. */
+/** Short delays, so that a recurring fault hits the recovery from its previous occurrence. */
 const RECURS_WITHIN_MS = [20, 300, 1_500];
 
-/** Makes the faults of a profile happen, each kind by itself, and ends them. */
+/** Injects and ends a profile's faults, scheduling each kind independently. */
 export class Nemesis {
   readonly #target: Target;
   readonly #open = new Set<() => void>();
@@ -98,7 +98,7 @@ export class Nemesis {
       scheduler.after(nemesis.between(0, nemesis.pick(SECOND_DELAYS_MS)), () => {
         if (this.#isOver) return;
         counts.secondFaults += 1;
-        // The other side of the step may fail too.
+        // Sometimes pick a random victim, since the recovering node's peer may fail too.
         this.#begin(nemesis.pick(profile.secondFaults.filter(isRecurring)), nemesis.chance(0.75) ? aim : undefined);
         this.#interrupt(step, count - 1);
       });

@@ -25,7 +25,7 @@ export const networkFaults = {
     return changeWeather(world, { streamResets: nemesis.pick([0.03, 0.1, 0.3]) });
   },
 
-  /** Two halves that hear nothing of each other. */
+  /** Splits the machines into two groups that cannot communicate. */
   partition: (target) => {
     const { nemesis } = target.world.random;
     const left = new Set(installed(target).filter(() => nemesis.chance(0.5)));
@@ -37,7 +37,7 @@ export const networkFaults = {
     return setLinks(target, kindOfCut(target), (from, to) => from === alone || to === alone);
   },
 
-  /** One node hears nothing, or is not heard, by some or by all. */
+  /** Cuts some or all of one node's links, either inbound or outbound. */
   'one-way': (target) => {
     const { nemesis } = target.world.random;
     const deaf = someone(target);
@@ -78,7 +78,7 @@ export const networkFaults = {
     };
   },
 
-  /** Frames of some links stay on their way, and arrive together. */
+  /** Stalls some links, whose frames later arrive in a burst. */
   clog: (target) => setLinks(target, 'stalled', () => target.world.random.nemesis.chance(0.3)),
 } satisfies Record<string, Fault>;
 

@@ -5,7 +5,7 @@ import { NODES_MAX } from './profile.ts';
 
 const drainedUntilMs = new WeakMap<World, number>();
 
-/** What an operator may do at any time, and what goes wrong then. */
+/** Operator actions, injected at random times. */
 export const operationFaults = {
   transfer: ({ world, cluster: { leader, machines }, operator }) => {
     if (leader === undefined) return undefined;
@@ -50,11 +50,11 @@ export const operationFaults = {
     };
   },
 
-  /** The cluster is to have one member more or less, or another in place of one. */
+  /** Adds, removes or replaces one member. */
   membership: ({ world, cluster, operator }) => {
     const { nemesis } = world.random;
     const { wanted } = operator;
-    // Losing a disk was allowed with the members that there were.
+    // A disk fault in progress is survivable only with the current members.
     if (cluster.machines.some(({ isInDoubt }) => isInDoubt)) return undefined;
     const free = cluster.machines.filter((machine) => !wanted.has(machine) && machine.service === undefined);
     const action = nemesis.pick(['grow', 'shrink', 'replace'] as const);

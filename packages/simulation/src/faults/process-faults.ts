@@ -2,9 +2,9 @@ import { NORMAL_MEMORY_SHARE } from '../cluster/hardware.ts';
 import type { Machine } from '../cluster/machine.ts';
 import { type Fault, type Target, victim } from './fault.ts';
 
-/** Effects that a process may have before it crashes at one. */
+/** A scheduled crash happens within this many effects (disk operations and sends). */
 const EFFECTS_MAX = 60;
-/** About as many as a join and the start after it have. */
+/** Roughly the number of effects in a join and the following start. */
 const START_EFFECTS_MAX = 150;
 const SYNC_WAIT_MS = 500;
 
@@ -12,7 +12,7 @@ export const processFaults = {
   'memory-pressure': (target) => {
     const { nemesis } = target.world.random;
     const machines = nemesis.chance(0.25) ? target.cluster.machines : [nemesis.pick(target.cluster.machines)];
-    // One for each step of the memory budget.
+    // One usage level for each stage of the memory budget.
     const share = nemesis.pick([0.77, 0.82, 0.9]);
     const set = (machine: Machine, memoryShare: number, retainsMemory = false): void => {
       Object.assign(machine, { memoryShare, retainsMemory });

@@ -13,26 +13,26 @@ import {
 } from './kinds.ts';
 import { drawThresholds, type ThresholdNumbers } from './thresholds.ts';
 
-/** What one seed is like. */
+/** The cluster, workload and faults of one seed. */
 export interface Profile {
-  /** Voters to begin with. */
+  /** The initial number of voters. */
   readonly nodes: number;
-  /** They bootstrap together with `--expect`; undefined: one bootstraps alone, and the others join it. */
+  /** The value of `--expect`. If undefined, one node bootstraps alone and the others join it. */
   readonly expect: number | undefined;
   /** Machines that membership changes may use. */
   readonly machines: number;
   /** Length of the phase with faults. */
   readonly faultMs: number;
   readonly faults: ReadonlySet<FaultKind>;
-  /** Those of them that are outside the focus, and happen less often. */
+  /** The faults outside the seed's focus (see `focuses.ts`), which happen less often. */
   readonly rareFaults: ReadonlySet<FaultKind>;
-  /** Those of them that are also aimed at the steps of a recovery. */
+  /** The faults that are also aimed at the steps of a recovery. */
   readonly secondFaults: readonly FaultKind[];
   /** Mean time between two faults of one kind. */
   readonly faultEveryMs: number;
   /** Faults last longer, often recur, and end link by link. */
   readonly hasLastingFaults: boolean;
-  /** This share of the faults waits for one of these steps of a node. */
+  /** The fraction of faults that wait for one of `triggers`. */
   readonly triggeredShare: number;
   readonly triggers: readonly TriggerKind[];
   /** Most faults wait until the cluster has a leader again, so that there is something to disturb. */
@@ -42,7 +42,7 @@ export interface Profile {
   /** Older entries are read from the log's files. */
   readonly logCacheBytes: number;
   readonly cleanupIntervalMs: number;
-  /** Time between two ticks: how fast nodes are beside network and disks. */
+  /** The Raft tick interval, which sets the nodes' speed relative to the network and disks. */
   readonly tickMs: number;
   /** The end of a turn of the event loop comes up to this much later; 0: at once. */
   readonly turnMsMax: number;
@@ -50,7 +50,7 @@ export interface Profile {
   readonly stallMsMax: number;
   /** Code that yields to the event loop with a timer resumes up to this much later. */
   readonly yieldMsMax: number;
-  /** Those that differ from their defaults. */
+  /** The thresholds that differ from their defaults. */
   readonly thresholds: ThresholdNumbers;
   /** The largest boundary input. */
   readonly inputBytesMax: number;
@@ -67,13 +67,13 @@ export interface Profile {
   readonly redis: boolean;
   /** Redis proxies, apart from one that is compromised. */
   readonly proxies: number;
-  /** Of the Redis connections, if there are proxies. */
+  /** The fraction of Redis connections that use a proxy, if there is one. */
   readonly proxyShare: number;
-  /** Of collections. */
+  /** The page size of collections. */
   readonly pageBytes: number;
   /** The state machine version before any upgrade. */
   readonly firstVersion: number;
-  /** Otherwise the memory engine, which restarts from snapshot files. */
+  /** If false, nodes use the memory engine, which restarts from snapshot files. */
   readonly hasDiskEngine: boolean;
   readonly blockBytes: number;
   readonly checkpointBytes: number;
@@ -97,7 +97,7 @@ export interface ProfileOptions {
   /** Exactly these thresholds are lowered, as far as possible. */
   readonly thresholds?: readonly string[] | undefined;
   readonly inputBytes?: number | undefined;
-  /** Exactly these faults. */
+  /** Injects exactly these faults. */
   readonly faults?: readonly FaultKind[] | undefined;
   /** Lowers the mean time between two faults of one kind to this. */
   readonly faultEveryMs?: number | undefined;
@@ -111,16 +111,16 @@ const SECONDS: Partial<Record<WorkloadKind, readonly number[]>> = {
   'late-writes': [30],
 };
 const PRESET_SECONDS = [2, 2, 3, 3, 3, 5, 5, 15];
-/** The load of the other workloads grows with their length. */
+/** Run lengths for workloads that are not presets. Short, because their load grows with the length. */
 const BUSY_SECONDS = [2, 3, 4];
-/** More voters than this no cluster has: each costs every commit another answer. */
+/** The most voters in a cluster. Each voter adds a response to every commit. */
 export const NODES_MAX = 7;
 export const PROXIES_MAX = 3;
-/** Of the default seeds whose focus has no proxies. */
+/** The chance that a default seed has proxies if its focus specifies none. */
 const PROXY_CHANCE = 0.35;
-/** That a focus for three nodes runs on five. */
+/** The chance that a focus for three nodes runs on five. */
 const ENLARGED_CHANCE = 0.1;
-/** These keep to keys of their own, and inject few faults themselves. */
+/** Workloads that can run beside another: they use their own keys, and inject few faults. */
 const COMPANIONS: readonly WorkloadKind[] = [
   'queues',
   'streams',
@@ -130,7 +130,7 @@ const COMPANIONS: readonly WorkloadKind[] = [
   'tokens',
   'quotas',
 ];
-/** The checks of these also hold if their keys are flushed or restored. */
+/** Companion workloads whose checks also hold if their keys are flushed or restored. */
 const RESTORE_COMPANIONS: readonly WorkloadKind[] = ['caching', 'iterators', 'tokens'];
 /** The load of a companion grows with the length of the run. */
 const COMPANION_SECONDS_MAX = 10;
@@ -158,7 +158,7 @@ const PRODUCTION_TIMING: Partial<Profile> = {
   checkpointBytes: 64 * KIBIBYTE,
 };
 
-/** Draws the profile of a seed; `options` fix what they name. */
+/** Draws the profile of a seed. `options` override the draws. */
 export function profileOf(seed: number, options: ProfileOptions = {}): Profile {
   const random = new Random(seed, 'profile');
   const drawn = random.pick([...Array(11).fill(3), 5, 5, 6, 1, 1, 4, 2, 4, 5, 5, 7]);
@@ -189,7 +189,7 @@ export function profileOf(seed: number, options: ProfileOptions = {}): Profile {
     if (kind === 'upgrade') return random.chance(0.2 * breadth);
     // It costs little, and happens only once in a run.
     if (kind === 'bootstrap' && nodes > 1) return new Random(seed, kind).chance(0.4);
-    // A stream for each, so that a new kind does not change the others. Few other faults reach the forwarding code.
+    // Each kind has its own random stream, so adding one changes no other. Few other faults reach the forwarding code.
     return new Random(seed, kind).chance(kind === 'forwarding' ? 0.5 * breadth : share);
   };
   const swarm = new Random(seed, 'swarm');
@@ -197,7 +197,7 @@ export function profileOf(seed: number, options: ProfileOptions = {}): Profile {
   const secondFaults = hasSecondFaults ? [swarm.pick(secondFaultKinds), swarm.pick(secondFaultKinds)] : [];
   const faults = new Set(options.faults ?? [...faultKinds.filter(isDrawn), ...(focus.faults ?? []), ...secondFaults]);
   const isTimed = timedFaultKinds.some((kind) => faults.has(kind));
-  // A few kibibytes of log make trimming and whole states common; a lot makes them rare.
+  // Small segments make log compaction and snapshot transfers common, and large ones make them rare.
   const logSegmentBytes = random.pick([4, 4, 8, 32, 256]) * KIBIBYTE;
   const edges = random.stream('edges');
   const leases = new Random(seed, 'leases');

@@ -39,7 +39,7 @@ export const proxyFaults = {
         if (way !== 'requests') network.setLink(name, proxy.name, state);
       };
       setLinks(way === 'broken' ? 'broken' : 'stalled');
-      // One after the other, so that what waits on one link arrives after what was sent on another.
+      // Reopen the links at different times, so that requests held on one arrive after later requests on another.
       scheduler.after(nemesis.between(0.8, 1.2) * lengthMs, () => setLinks('open'));
     }
     return undefined;

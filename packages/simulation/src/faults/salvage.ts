@@ -10,7 +10,7 @@ import type { World } from '../world/world.ts';
 
 type Backup = Awaited<ReturnType<typeof backUpCheckpoint>>;
 
-/** What an intact survivor holds. Its merge may write to the disk. */
+/** Reads the expected sessions from the undamaged node, before and after a merge. May write to the disk. */
 export async function readIntact(ports: StorageBootPorts, record: NodeRecord) {
   const backup = await backUpCheckpoint(ports, record);
   const intact = await openSurvivor(ports, record);
@@ -55,7 +55,7 @@ export async function checkSalvage(
   const named = new Set(losses.sessions.map(({ id }) => id));
   if (!awaitsBackup) check('a salvage reports its losses', [...named], 'are dropped, but await no merge');
   const unnamed = [...expected.keys()].filter((id) => !found.has(id) && !named.has(id));
-  // Nobody can count the sessions of a lost restore.
+  // The number of sessions in a lost restore is unknown.
   if (!losses.lostRestore) check('a salvage reports its losses', unnamed, 'are missing', losses.unidentifiedSessions);
   counts.salvages += 1;
   counts.sessionsLostInSalvages += losses.sessions.length + losses.unidentifiedSessions;

@@ -6,12 +6,12 @@ import { type Fault, victim } from './fault.ts';
 
 /** TCP's shortest retransmission timeout. */
 const RETRANSMIT_MS = 200;
-/** That a second machine becomes slow too. Nodes react only to a slow minority. */
+/** The chance that a second machine becomes slow too. Nodes react only to a slow minority. */
 const OVERLAP_CHANCE = 0.1;
 
 export interface Slowness {
   readonly description: string;
-  /** @returns a function that ends it */
+  /** @returns a function that ends the slowness */
   readonly begin: (machine: Machine) => () => void;
 }
 
@@ -107,7 +107,7 @@ export function limitedBandwidth({ network }: World, bytesPerSecond: number): Sl
   };
 }
 
-/** @returns a function that ends it */
+/** @returns a function that ends the slowness */
 export function slowDown({ trace, slowMachines }: World, machine: Machine, slowness: Slowness): () => void {
   trace.line('nemesis', () => `${machine.who} has ${slowness.description}`);
   slowMachines.add(machine.name);

@@ -5,7 +5,7 @@ import { Random } from '../world/random.ts';
 /** By threshold name. */
 export type ThresholdNumbers = Readonly<Record<string, number>>;
 
-/** Each of these throttles the whole load, and so hides what lies behind it. Seeds lower them less often. */
+/** Thresholds that throttle the whole load, and so keep it from reaching others. Seeds lower them less often. */
 const THROTTLES: readonly string[] = [
   'frontend.admissionBytes',
   'frontend.admissionWindow',
@@ -29,14 +29,14 @@ export function thresholdNames(): string[] {
 }
 
 /**
- * @param lowest exactly these are lowered, as far as possible; undefined: the seed decides
- * @param breadth scales the share of those that the seed lowers
+ * @param lowest the thresholds to set to their minimum; if undefined, the seed decides
+ * @param breadth scales the fraction of thresholds that the seed lowers
  */
 export function drawThresholds(seed: number, lowest: readonly string[] | undefined, breadth = 1): ThresholdNumbers {
   const share = breadth * new Random(seed, 'thresholds').pick([0, 0.2, 0.5, 0.5, 0.9]);
   const values: Record<string, number> = {};
   for (const threshold of allThresholds()) {
-    // A stream for each, so that a new threshold does not change the others.
+    // Each threshold has its own random stream, so adding one changes no other.
     const random = new Random(seed, threshold.name);
     const chance = THROTTLES.includes(threshold.name) ? THROTTLE_SHARE * share : share;
     if (lowest?.includes(threshold.name)) values[threshold.name] = threshold.simulatedRange[0];

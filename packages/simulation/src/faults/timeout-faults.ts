@@ -53,7 +53,7 @@ export const timeoutFaults = {
   },
 } satisfies Record<string, Fault>;
 
-/** Forwarding to a peer must not help, so either all disks hang, or the node hears nobody. */
+/** Hangs all disks or stalls all links from the node's peers, so that forwarding cannot help. */
 function withholdResponses(target: Target, machine: Machine, kind: 'write' | 'read'): void {
   const { scheduler, random, counts, trace } = target.world;
   const machines = installed(target);
@@ -71,7 +71,7 @@ function withholdResponses(target: Target, machine: Machine, kind: 'write' | 're
   });
 }
 
-/** Between the machine and the other machines. What it sends includes its responses to native clients and proxies. */
+/** The machine's links to or from its peers. Outbound links include those to native clients and proxies. */
 function linksOf(target: Target, { name }: Machine, direction: 'to' | 'from'): Link[] {
   const { network, proxies } = target.world;
   const peers = installed(target).flatMap((other) => (other.name === name ? [] : other.name));

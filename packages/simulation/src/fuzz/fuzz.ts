@@ -2,21 +2,21 @@ import { Random } from '../world/random.ts';
 import { type Mutation, mutate } from './mutate.ts';
 import { type FuzzReader, isNamedFailure } from './reader.ts';
 
-/** What came of the inputs of one reader. */
+/** The outcomes of one reader's inputs. */
 export interface FuzzTally {
   readonly reader: string;
   inputs: number;
-  /** Read as what was written: the change hit nothing that matters. */
+  /** Inputs that were read correctly despite the mutation. */
   unharmed: number;
   /** Refused, by error code. */
   readonly refused: Map<string, number>;
 }
 
-/** An input that was not handled as it must be. */
+/** An input that the reader mishandled. */
 export interface FuzzFinding {
   readonly reader: string;
   readonly mutation: Mutation;
-  /** What was wrong with the data that was taken for good, or the error that has no name. */
+  /** Describes the wrong data that was accepted, or the unexpected error. */
   readonly problem: string;
 }
 

@@ -1,9 +1,9 @@
-/** A database as an engine module gives it, over records that a test made: what an engine reads, and nothing more. */
+/** A fake engine module over records that the fuzzer supplies. It implements only the methods that the engine calls. */
 import type { CreateEngine } from '@holdfast/storage';
 
 type Record = readonly [key: Uint8Array, stored: Uint8Array];
 
-/** What databases made here hold; what is written to one is put here too. */
+/** The records that all instances read and write. */
 export const given: { records: readonly Record[] } = { records: [] };
 
 export const createEngine = (() => new GivenDatabase()) as unknown as CreateEngine;
@@ -50,7 +50,7 @@ class GivenDatabase {
     return { nextv: async (size: number) => found.splice(0, size), close: async () => {} };
   }
 
-  /** Nothing is written while one is used. */
+  /** Needs no isolation, because the fuzzer never writes while a snapshot is open. */
   snapshot() {
     return { close: async () => {} };
   }
@@ -60,7 +60,7 @@ class GivenDatabase {
   }
 }
 
-/** One record a key, in the order of keys: as a database has them. */
+/** Sorts records by key, keeping the last of any duplicates. */
 export function databaseOf(records: readonly Record[]): readonly Record[] {
   return [...new Map(records.map((record) => [nameOf(record[0]), record])).values()].sort(byKey);
 }

@@ -1,6 +1,6 @@
 /**
- * `npm run prove -- fuzz`: changed files against every reader of stored bytes. Each input must end in what was written or
- * in a named failure. The readers run in a process of their own, so that one that never ends is noticed and named.
+ * `npm run prove -- fuzz`: feeds mutated files to every reader of stored bytes. Each input must yield the original data
+ * or a known error. The readers run in a child process, so that a hang can be detected and reported.
  */
 import { fork } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
@@ -21,7 +21,7 @@ interface Task {
   readonly seed: number;
   /** Inputs of each reader. */
   readonly count: number;
-  /** Undefined: all. */
+  /** The readers to fuzz; all if undefined. */
   readonly readers: readonly string[] | undefined;
 }
 
@@ -94,7 +94,7 @@ async function main(): Promise<number> {
   for (const line of end.summary) console.log(line);
   const seconds = (performance.now() - startedAtMs) / 1_000;
   console.log(`seed ${task.seed}: ${end.inputs} inputs in ${seconds.toFixed(0)} s, ${findings} findings`);
-  // A reader that does not exist would hold without having shown anything.
+  // A misspelled reader name must not pass with zero inputs.
   const holds = findings === 0 && end.inputs > 0;
   console.log(holds ? 'holds' : 'DOES NOT HOLD');
   return holds ? 0 : 1;

@@ -1,12 +1,12 @@
 import type { Random } from '../world/random.ts';
 
-/** One change of one file, in one place. */
+/** One change to one file. */
 export interface Mutation {
   readonly path: string;
   readonly what: string;
-  /** First byte that is another than before. */
+  /** Offset of the first changed byte. */
   readonly from: number;
-  /** After the last one; infinity when all that follows has moved or is gone. */
+  /** Offset after the last changed byte; infinity if the rest of the file moved or was cut off. */
   readonly to: number;
 }
 
@@ -15,7 +15,7 @@ type Change = (
   random: Random,
 ) => readonly [changed: Uint8Array, what: string, from: number, to: number];
 
-/** What disks, file systems and people do to files. */
+/** Typical damage from disks, file systems and people. */
 const changes: readonly Change[] = [
   flipBit,
   flipBit,
@@ -58,7 +58,7 @@ function setByte(bytes: Uint8Array, random: Random): ReturnType<Change> {
   return [changed, `byte ${at} set to ${value}`, at, at + 1];
 }
 
-/** Lengths and counts are what readers trust. */
+/** Writes an extreme 32-bit number, because readers tend to trust lengths and counts. */
 function setNumber(bytes: Uint8Array, random: Random): ReturnType<Change> {
   const at = random.below(Math.max(1, bytes.length - 4));
   const value = random.pick([0, 1, 0xff, 0x10000, 0x7fffffff, 0xffffffff]);
@@ -107,7 +107,7 @@ function remove(bytes: Uint8Array, random: Random): ReturnType<Change> {
   return [changed, `${length} bytes removed at ${at}`, at, Number.POSITIVE_INFINITY];
 }
 
-/** Good bytes in a wrong place: checksums over them alone would pass. */
+/** Copies valid bytes to a wrong offset, which a checksum of the contents alone would miss. */
 function copyWithin(bytes: Uint8Array, random: Random): ReturnType<Change> {
   const align = random.pick([1, 8, 512]);
   const place = () => align * random.below(Math.ceil(bytes.length / align));

@@ -8,7 +8,7 @@ const DIRECTORY = '/backup';
 const PATH = 'chunks';
 const FIRST_INDEX = 5;
 
-/** A backup of two links: every byte of its files. */
+/** Fuzzes all files of a backup with two parts. */
 export async function backupReader(name: string, random: Random, keyring?: Keyring): Promise<FuzzReader> {
   const disk = new MemoryDisk();
   const ports = { directory: DIRECTORY, keyring, randomBytes: random.bytes };
@@ -40,7 +40,7 @@ export async function backupReader(name: string, random: Random, keyring?: Keyri
   };
 }
 
-/** The entries of an incremental link: the bytes of all chunks, without the file around them. */
+/** Fuzzes the log chunks of an incremental backup, without their enclosing file. */
 export async function logRangeReader(name: string, random: Random): Promise<FuzzReader> {
   const entries = Array.from({ length: 30 }, (_, i): LogEntry => {
     const header = { originNode: 1, originIncarnation: 7, batchNumber: i, timeMs: 1_000 + i };

@@ -6,17 +6,17 @@ import type { FuzzReader } from './reader.ts';
 
 const BATCHES = 5;
 const RECORDS = 12;
-/** The first byte of keys; the others are secret. */
+/** The first byte of each key. The remaining bytes are secret. */
 const KIND = 0x6b;
 const whole = { from: new Uint8Array(0), to: Uint8Array.of(0xff, 0xff, 0xff, 0xff), limit: 1_000, sizeBytesMax: 1e9 };
 
-/** All that a database keeps for an engine: records, sealed or not, the markers of batches, and the book of keys. */
+/** Fuzzes everything that an engine stores: plain or encrypted records, batch markers, and encryption key metadata. */
 export async function engineReader(name: string, random: Random, keyring?: Keyring): Promise<FuzzReader> {
-  // As the engine imports it: loaded in another way it would be another instance.
+  // Import dynamically, as the engine does, to get the same module instance.
   const { given, databaseOf }: typeof import('./given-database.ts') = await import('./given-database.ts');
   const backend = fileURLToPath(new URL('given-database.ts', import.meta.url));
   const secretParts = (key: Uint8Array) => (key[0] === KIND ? [{ start: 1, end: key.length }] : []);
-  // What is not empty holds an engine that was made before.
+  // A non-empty directory makes the engine open as an existing one.
   const open = (directory = dirname(backend)): Promise<Engine> =>
     openEngine({
       backend,
@@ -46,7 +46,7 @@ export async function engineReader(name: string, random: Random, keyring?: Keyri
       const records = good.map(
         ([storedKey, stored], i) => [files.get(`${i} key`) ?? storedKey, files.get(`${i} value`) ?? stored] as const,
       );
-      // Where a changed key is that of another record, the changed one hides that.
+      // If a mutated key collides with another record's key, the mutated record wins.
       const isChanged = ([found]: (typeof records)[number]) => !good.some(([storedKey]) => storedKey === found);
       given.records = databaseOf([...records.filter((one) => !isChanged(one)), ...records.filter(isChanged)]);
       const engine = await open();

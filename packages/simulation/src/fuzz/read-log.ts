@@ -6,7 +6,7 @@ import type { FuzzReader } from './reader.ts';
 
 const DIRECTORY = '/log';
 const ENTRIES = 120;
-/** Where a segment's header says how far it was durable: if that is gone too, a lost tail may be one never synced. */
+/** The header bytes that record a segment's durable length. Without them, a lost tail looks like an unsynced one. */
 const FLOOR_SLOT = { from: 512, to: 524 };
 const conf: ConfState = { voters: [1, 2, 3], votersOutgoing: [], learners: [], learnersNext: [], autoLeave: false };
 const hardState = { term: 3, vote: 2, commit: ENTRIES };
@@ -64,7 +64,7 @@ function entryOf(index: number): Entry {
   return { term: index < 60 ? 1 : 3, index, type: 'EntryNormal', data: new TextEncoder().encode(text) };
 }
 
-/** One change may take the tail and the proof that it was durable. No disk does that by a flipped bit. */
+/** Whether the mutation may have destroyed both the tail and its durable length, which no single bit flip can. */
 function mayBeTorn({ path, from, to }: Mutation, last: string | undefined): boolean {
   return path === last && from < FLOOR_SLOT.to && to > FLOOR_SLOT.from;
 }

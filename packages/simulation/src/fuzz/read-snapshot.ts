@@ -11,7 +11,6 @@ const meta: SnapshotMeta = {
   conf: { voters: [1, 2, 3], votersOutgoing: [], learners: [4], learnersNext: [], autoLeave: false },
 };
 
-/** A snapshot file of some chunks. */
 export async function snapshotReader(name: string, random: Random, keyring?: Keyring): Promise<FuzzReader> {
   const disk = new MemoryDisk();
   const envelope = { compression: defaultCompression, keyring, randomBytes: random.bytes };

@@ -30,7 +30,7 @@ const options: SessionMachineOptions = {
   cursorSecret: 'cluster',
 };
 
-/** The state machine's own snapshot, as it is installed: the bytes of all chunks, without the file around them. */
+/** Fuzzes the installation of state machine snapshot chunks, without their enclosing file. */
 export async function stateReader(name: string): Promise<FuzzReader> {
   const machine = await SessionMachine.open(await openEngine({ backend: 'memory', directory: '' }), options);
   const member = { name: 'n1', address: 'a' };

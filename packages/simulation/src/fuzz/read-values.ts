@@ -35,7 +35,7 @@ class PagedKeyspace extends PlainKeyspace {
   }
 }
 
-/** The name and the value of each row are files. */
+/** Fuzzes a stream's rows. Each row's name and value are mutated as separate files. */
 export function streamReader(name: string): FuzzReader {
   const good = new PagedKeyspace(new History().at());
   run(good, streamWrites);

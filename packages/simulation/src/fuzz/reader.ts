@@ -2,19 +2,19 @@ import { RequestError } from '@holdfast/protocol';
 import { StorageError } from '@holdfast/storage';
 import type { Mutation } from './mutate.ts';
 
-/** A reader of bytes that a disk may have changed, with good bytes to begin from. To add one: list it in `readers.ts`. */
+/** A fuzz target: a reader of stored bytes, with valid files to mutate. List new targets in `readers.ts`. */
 export interface FuzzReader {
   readonly name: string;
-  /** What was written, by path. */
+  /** The valid files, by path. */
   readonly files: ReadonlyMap<string, Uint8Array>;
   /**
-   * Reads changed files as the product does. Throws what the product throws; else resolves with what is wrong about
-   * what it took for good, or undefined.
+   * Reads mutated files with the product's code, and passes on its errors. Resolves to a description of any wrong data
+   * that was accepted.
    */
   attempt(files: ReadonlyMap<string, Uint8Array>, mutation: Mutation): Promise<string | undefined>;
 }
 
-/** Whether this is how the product says no, and not a mistake of its own. */
+/** Whether the error is a deliberate rejection rather than a bug. */
 export function isNamedFailure(error: unknown): error is StorageError | RequestError {
   const isNamed = error instanceof StorageError || error instanceof RequestError;
   return isNamed && error.code !== 'INTERNAL';

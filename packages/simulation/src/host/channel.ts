@@ -21,7 +21,7 @@ export class SimulatedChannel implements Channel {
   readonly selfId: string;
   frameBytesMax = defaultHostLimits.frameBytesMax;
   onDrain: (() => void) | undefined;
-  /** Itself until the far end has accepted the stream. */
+  /** The other end; `this` until the peer has accepted the stream. */
   far: SimulatedChannel = this;
   readonly #connection: Connection;
   readonly #ports: ChannelPorts;
@@ -194,7 +194,7 @@ function tooLarge({ length }: Uint8Array, sizeBytesMax: number): TransportError 
 export function joined(parts: readonly Uint8Array[]): Uint8Array {
   let sizeBytes = 0;
   for (const part of parts) sizeBytes += part.length;
-  // From Node's pool, but no Buffer: their `slice` does not copy.
+  // Allocate from Node's pool, but return a Uint8Array, because `Buffer.slice` does not copy.
   const { buffer, byteOffset } = Buffer.allocUnsafe(sizeBytes);
   const bytes = new Uint8Array(buffer, byteOffset, sizeBytes);
   let at = 0;

@@ -7,12 +7,12 @@ const QUEUE_POLL_MS = 50;
 
 /** One process on the network. */
 export interface Endpoint {
-  /** Of its machine. Links are between these names. */
+  /** The machine's name, which identifies its network links. */
   readonly name: string;
   readonly life: Life;
 }
 
-/** What packets travel through. */
+/** The network, as a connection uses it. */
 export interface Medium {
   readonly scheduler: Scheduler;
   link(from: string, to: string): Link;

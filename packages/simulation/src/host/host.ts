@@ -12,7 +12,7 @@ import { Connection, type Endpoint, type Medium } from './connection.ts';
 
 /** The network, as a host uses it. */
 export interface Fabric extends Medium {
-  /** Who listens at `host:port`. */
+  /** The host that listens at `host:port`. */
   listenerAt(address: string): SimulatedHost | undefined;
   /** Whether a dial to an address without a listener fails at once. Otherwise it times out. */
   refusesDial(): boolean;
@@ -50,7 +50,7 @@ export class SimulatedHost implements Host {
   readonly gossip: Gossip | undefined;
   onPeerDisconnect: ((peerId: string) => void) | undefined;
   readonly endpoint: Endpoint;
-  /** Including those whose handshake is in progress. */
+  /** All connections, including those still in their handshake. */
   readonly connections = new Set<Connection>();
   readonly #fabric: Fabric;
   readonly #ip: string;
@@ -249,7 +249,7 @@ export class SimulatedHost implements Host {
     });
   }
 
-  /** To every connected peer, as flood publishing does. Peers do not relay. */
+  /** Sends to every connected peer, as flood publishing does. Peers do not relay. */
   #publish(topic: string, message: Uint8Array): void {
     checkGossipSize(message);
     if (!this.endpoint.life.isAlive) return;

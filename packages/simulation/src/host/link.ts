@@ -9,7 +9,7 @@ export type LinkState = 'open' | 'stalled' | 'broken' | 'lossy';
 
 /** One direction between two machines. */
 export class Link {
-  /** How much longer than usual a packet takes that is sent now. */
+  /** Extra latency for a packet that is sent now. */
   lagMs: (() => number) | undefined;
   #state: LinkState = 'open';
   #waiting: (() => void)[] = [];

@@ -1,4 +1,4 @@
-/** Of Ethernet, IP, TCP and TLS. */
+/** The overhead per packet of Ethernet, IP, TCP and TLS. */
 const HEADER_BYTES = 80;
 
 /** A line of limited bandwidth: a packet takes time by its size, and waits for all that were sent before it. */
@@ -17,7 +17,7 @@ export class TransmitQueue {
   }
 }
 
-/** What all links of one machine share, including those to clients and proxies. Empty while it is healthy. */
+/** Faults that affect all links of one machine, including those to clients and proxies. Empty while it is healthy. */
 export interface NetworkCard {
   /** How much longer than usual the next packet takes, in either direction. */
   delayMs?: (() => number) | undefined;

@@ -25,11 +25,11 @@ export interface Weather {
   readonly lost: number;
   readonly duplicated: number;
   readonly reorderMsMax: number;
-  /** That a frame, or a copy of it, is overtaken by seconds of later ones. */
+  /** The chance that a frame, or a copy of it, is delayed by seconds while later frames pass. */
   readonly straggling: number;
-  /** That a stream other than a Raft lane breaks: a join, a snapshot transfer, a peer or client request. */
+  /** The chance that a non-Raft stream breaks: a join, a snapshot transfer, a peer or client request. */
   readonly streamResets: number;
-  /** That the end of a process, or a cut, resets its connections. Otherwise they fall silent. */
+  /** The chance that a process exit or a partition resets connections. Otherwise they fall silent. */
   readonly noticed: number;
 }
 
@@ -47,7 +47,7 @@ const fairWeather: Weather = {
 /** Gets each frame of Raft messages on arrival, and decides whether and when the node receives it. */
 export type Interceptor = (messages: readonly Message[], deliver: () => void, from: NodeId, to: NodeId) => void;
 
-/** Rare and short, so that a fault of limited duration would seldom meet them. */
+/** Protocols whose streams are so rare and short that a timed fault would seldom hit them: see `traps`. */
 export const trappedProtocols = ['join', 'found', 'snapshot', 'forward'] as const;
 type TrappedProtocol = (typeof trappedProtocols)[number];
 
@@ -157,14 +157,13 @@ export class Network implements Fabric {
     return false;
   }
 
-  /** Of a machine, by name. */
   card(name: string): NetworkCard {
     const card = this.#cards.get(name) ?? {};
     this.#cards.set(name, card);
     return card;
   }
 
-  /** Between two machines, by name. */
+  /** The one-way link between two named machines. */
   link(from: string, to: string): Link {
     const key = `${from}>${to}`;
     let link = this.#links.get(key);

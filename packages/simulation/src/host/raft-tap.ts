@@ -64,7 +64,7 @@ export function raftTap(
   };
 }
 
-/** A leader writes its time into the bytes of a proposal. */
+/** Duplicates need a deep copy, because a leader writes its time into the bytes of a proposal. */
 function copyOf(messages: readonly Message[]): readonly Message[] {
   return decodeMessages(joined(encodeMessages({ epoch: 0, logTimeMs: 0, wallMs: 0 }, messages))).messages;
 }

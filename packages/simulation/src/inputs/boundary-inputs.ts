@@ -6,7 +6,7 @@ const EDGES = [1, 16, 32, 64, 128, 256, 512, 1_024, 32_768, 45_056, 65_536, 131_
 const BYTE_ORDER_MARK = '\uFEFF';
 /** Characters that decoders, patterns, protocols or JavaScript objects treat specially. */
 const PREFIXES = ['', '', BYTE_ORDER_MARK, BYTE_ORDER_MARK.repeat(2), '\0', '\uFFFD', '\uFFFF', '\r\n', '*', '%2F'];
-/** Of one to four bytes in UTF-8. */
+/** Characters of one to four bytes in UTF-8. */
 const FILLERS = ['k', 'k', 'é', '€', '😀'];
 const RESERVED_NAMES = ['__proto__', 'constructor', 'toString', 'length', '0', '-0', '4294967295'];
 const INVALID_UTF8 = [[0xff], [0x80], [0xc0, 0x80], [0xed, 0xa0, 0x80], [0xe2, 0x82], [0xf4, 0x90, 0x80, 0x80]];

@@ -12,7 +12,7 @@ import { LogMirror } from './log-mirror.ts';
 import { StateDigests } from './state-digests.ts';
 import { Violation } from './violation.ts';
 
-/** What was last seen of one life of a node; `look` compares. */
+/** The last observed state of one incarnation of a node, against which `check` compares. */
 interface Seen {
   readonly nodeId: NodeId;
   readonly replica: Replica;
@@ -21,12 +21,16 @@ interface Seen {
   isLeader: boolean;
   applied: LogIndex;
   logTimeMs: number;
-  /** As told to the log with the entries that it covers; the core may be ahead by a turn. */
+  /** The commit index last passed to the log. The Raft core may be one turn ahead. */
   commit: LogIndex;
   quorums: Quorums;
 }
 
-/** Checks after every event what it has changed, in all nodes that it reached. Each check costs a few comparisons. */
+/**
+ * Checks Raft's invariants incrementally. It wraps each node's log and state machine, and compares every append and
+ * applied entry with a cluster-wide record that survives crashes. After each event, it checks only the nodes that the
+ * event reached, at the cost of a few comparisons.
+ */
 export class Checker {
   readonly committed = new CommittedLog();
   readonly #mirrors = new Map<NodeId, LogMirror>();
@@ -34,11 +38,11 @@ export class Checker {
   readonly #digests = new StateDigests();
   readonly #work = new WorkBound();
   readonly #reads = new CountedReads();
-  /** The newest life of each node. */
+  /** The newest incarnation of each node. */
   readonly #seen = new Map<NodeId, Seen>();
   readonly #leaders = new Map<Term, NodeId>();
-  /** Configuration changes in each log that were not yet applied when they came. */
   readonly #removed = new Set<NodeId>();
+  /** The configuration changes in each node's log that were unapplied when the last one was appended. */
   readonly #openChanges = new Map<NodeId, { readonly index: LogIndex; readonly term: Term }[]>();
 
   mirror(nodeId: NodeId): LogMirror {
@@ -51,8 +55,8 @@ export class Checker {
   }
 
   /**
-   * A node has opened its log; from now on all that goes into it is watched.
-   * @param mayHaveLostState then its log may begin anew, behind the snapshot of a peer
+   * Checks a log that a node has opened, and watches all later appends.
+   * @param mayHaveLostState allows the log to restart after a peer's snapshot
    */
   opened(nodeId: NodeId, log: Log, mayHaveLostState: boolean): void {
     const mirror = this.mirror(nodeId);
@@ -75,7 +79,7 @@ export class Checker {
     return this.#removed.has(nodeId);
   }
 
-  /** The disk of a node holds less than it did: its next start is judged by what is there. */
+  /** Records that a fault rolled back the node's disk, so that its next start may lack durable entries. */
   wentBack(nodeId: NodeId): void {
     this.mirror(nodeId).wentBack();
   }
@@ -118,7 +122,7 @@ export class Checker {
     for (const message of messages) checkDeparture(nodeId, message, mirror);
   }
 
-  /** Something happened in this node. */
+  /** Checks a node after an event has reached it. */
   look(seen: Seen): void {
     const { nodeId, replica } = seen;
     const { raft, machine } = replica;
@@ -152,14 +156,14 @@ export class Checker {
     const { written } = this.mirror(nodeId);
     const applied = this.#seen.get(nodeId)?.replica.machine.appliedIndex ?? 0;
     const first = entries[0]?.index ?? 0;
-    // A change that a crash took, or another leader's entry, is open no more.
+    // A change that was lost in a crash or overwritten by another leader is no longer pending.
     const isOpen = ({ index, term }: { readonly index: LogIndex; readonly term: Term }) =>
       index > applied && index < first && written.term(index) === term;
     const open = (this.#openChanges.get(nodeId) ?? []).filter(isOpen);
     const term = hardState?.term ?? written.hardState.term;
     for (const { type, index, term: entryTerm } of entries) {
       if (type === 'EntryNormal') continue;
-      // Only what a leader takes in: a follower may get several at once, some of them applied elsewhere already.
+      // Only leaders are checked: a follower may receive several changes at once, some already applied elsewhere.
       if (open.length > 0 && entryTerm === term && this.#leaders.get(term) === nodeId) {
         throw new Violation(
           'one open configuration change',
@@ -207,7 +211,7 @@ export class Checker {
     const { term } = seen.replica.raft;
     if (term < seen.term) throw new Violation('terms grow', `node ${seen.nodeId} goes from ${seen.term} to ${term}`);
     seen.term = term;
-    // A leader of the term before was one until now; whoever leads this term is a new leader.
+    // A node that leads consecutive terms must be checked as a new leader in each.
     seen.isLeader = false;
   }
 
@@ -231,7 +235,7 @@ export class Checker {
     seen.commit = commit;
     const before = seen.quorums;
     seen.quorums = quorumsOf(replica);
-    // It may have been committed under the configuration before the one that it brings into force.
+    // A configuration change may have been committed under the previous configuration.
     if (isNews && isLeader) {
       this.committed.checkOwnTerm(nodeId, term, commit);
       this.committed.checkQuorum(nodeId, commit, this.#mirrors, [before, seen.quorums]);

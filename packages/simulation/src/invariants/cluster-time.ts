@@ -7,11 +7,11 @@ import { type MachineClock, WALL_START_MS } from '../cluster/machine-clock.ts';
 import type { FaultKind } from '../faults/kinds.ts';
 import { Violation } from './violation.ts';
 
-/** A wall clock is wrong when it is off by more. */
+/** A wall clock counts as wrong if its error exceeds this. */
 const WRONG_MS = 1_000;
 /** Log time runs at most this much faster or slower than real time. */
 const SLEW_MAX = 0.1;
-/** The same on a machine whose clocks run at twice their speed. */
+/** Replaces `SLEW_MAX` if a machine's clocks may run at twice their speed. */
 const DRIFTING_SLEW_MAX = 1.2;
 /** A first leader takes its time from wall clocks, and a later one from frames, which may be late. */
 const EARLY_MS_MAX = 2 * WRONG_MS;
@@ -29,7 +29,7 @@ interface Process {
   readonly clock: MachineClock;
   readonly life: Life;
   readonly startedAtMs: number;
-  /** The processes that had ended by then. */
+  /** The processes that had ended when this one started. */
   readonly ended: ReadonlySet<Life>;
   /** The latest term in which it has led or followed, or 0. */
   term: Term;
@@ -51,7 +51,7 @@ interface Measurement {
   /** The time of the last entry, and the number of recorded offsets. */
   readonly entryMs: number;
   readonly steps: number;
-  /** Those that came after it. */
+  /** The cluster starts since this measurement. */
   readonly starts: Start[];
 }
 
@@ -124,12 +124,12 @@ export class ClusterTime {
     this.#electedTerm = Math.max(this.#electedTerm, raft.term);
   }
 
-  /** After every event that has reached a node. */
+  /** Call after every event that has reached a node. */
   noteEvent(replica: Replica): void {
     this.#clockReaders.get(replica)?.();
   }
 
-  /** After a node has applied entries. */
+  /** Call after a node has applied entries. */
   observe({ machine }: Replica): void {
     this.#hasRunVersion5 ||= machine.version === sinceVersion.wallOffset;
     if (machine.appliedIndex <= this.#appliedIndex) return;
@@ -173,7 +173,7 @@ export class ClusterTime {
     const highestMs = Math.max(...offsetsMs, ...(mayForgive ? this.#history.map(({ offsetMs }) => offsetMs) : []));
     let [leastMs, mostMs] = [aheadMs, aheadMs];
     for (const { sinceMs, quorum, clocks } of starts) {
-      // Clocks that only return to where they recently were end nothing.
+      // Clocks that only return to a recent offset must not expire sessions.
       const recent = this.#history.slice(0, steps).filter(({ untilMs }, index) => {
         return trueMs + mostMs + WRONG_MS - untilMs < recentMs && (index === 0 || !this.#hasRunVersion5);
       });

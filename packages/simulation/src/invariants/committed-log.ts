@@ -7,11 +7,11 @@ export type Quorums = readonly (readonly NodeId[])[];
 
 interface Committed {
   readonly term: Term;
-  /** The term of the node that was first seen to know; the entry was committed in that term or before. */
+  /** The term of the first node seen to commit the entry, which was thus committed in that term or earlier. */
   readonly knownInTerm: Term;
 }
 
-/** All that any node has ever called committed. It may only grow. */
+/** Every entry that any node has considered committed. It may only grow. */
 export class CommittedLog {
   readonly #entries = new Map<LogIndex, Committed>();
   #lastIndex: LogIndex = 0;
@@ -24,7 +24,7 @@ export class CommittedLog {
     return this.#entries.get(index)?.term;
   }
 
-  /** A node calls entries up to `to` committed; those up to `from` were looked at before. */
+  /** Records that a node's commit index rose from `from` to `to`, and checks the entries between. */
   advance(nodeId: NodeId, inTerm: Term, from: LogIndex, to: LogIndex, mirror: LogMirror): void {
     const { written } = mirror;
     for (let index = Math.max(from, written.base.index) + 1; index <= to; index += 1) {
@@ -44,7 +44,7 @@ export class CommittedLog {
     this.#lastIndex = Math.max(this.#lastIndex, to);
   }
 
-  /** By counting a leader commits entries of its own term only; those before them come along (Raft paper §5.4.2). */
+  /** A leader commits only entries of its own term by counting replicas (Raft paper §5.4.2). */
   checkOwnTerm(nodeId: NodeId, inTerm: Term, index: LogIndex): void {
     const term = this.term(index);
     if (term === undefined || term === inTerm) return;
@@ -54,7 +54,7 @@ export class CommittedLog {
     );
   }
 
-  /** What a leader calls committed lies durably on a majority of the voters, of one configuration it had. */
+  /** A committed entry must be durable on a quorum of at least one of the configurations in `either`. */
   checkQuorum(
     nodeId: NodeId,
     index: LogIndex,
@@ -78,8 +78,8 @@ export class CommittedLog {
     const { written } = mirror;
     for (let index = this.#lastIndex; index > written.base.index; index -= 1) {
       const committed = this.#entries.get(index);
-      // Committed in its own term or later: a leader that is late and does not know it. By log matching one entry vouches
-      // for all before it.
+      // A stale leader may lack entries committed in its term or later. By log matching, checking the newest other
+      // entry covers all before it.
       if (committed === undefined || committed.knownInTerm >= term) continue;
       if (written.term(index) === committed.term) return;
       throw new Violation(

@@ -2,9 +2,9 @@ import type { Replica } from '@holdfast/replica';
 import { Violation } from './violation.ts';
 
 /**
- * A node that is connected to a member must refuse a copy of it. To any other node, a copy is indistinguishable from a
- * move, and the operator must prevent that: here it is refused on the operator's behalf.
- * @param copyLives the incarnation numbers that copies claim
+ * A node that is connected to a member must refuse a copy of it. Other nodes cannot tell a copy from a move, which the
+ * operator must prevent, so this hook refuses the copy for them.
+ * @param copyIncarnations the incarnation numbers that copies claim
  */
 export function watchCopies(
   { trust, raft }: Replica,

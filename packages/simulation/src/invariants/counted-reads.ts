@@ -4,7 +4,7 @@ import { type Applied, isLive, type LogEntry, type SessionMachine, type SessionR
 import { StorageError } from '@holdfast/storage';
 import { Violation } from './violation.ts';
 
-/** Few, because looking at a session brings it into the cache under test. */
+/** Entries between checks. Checks are sparse, because reading a session loads it into the cache under test. */
 const CHECK_EVERY = 3;
 const RECENT_SESSIONS = 16;
 
@@ -17,7 +17,7 @@ interface Total {
 interface ReadSession {
   readonly id: string;
   readonly createdRevision: number;
-  /** After each entry that counts reads of it. */
+  /** The running totals after each entry that counts reads of the session. */
   readonly totals: Total[];
 }
 
@@ -27,13 +27,13 @@ export class CountedReads {
   readonly #sessions: ReadSession[] = [];
   /** The requests that were counted. A repeated one must count once. */
   readonly #requests = new Set<string>();
-  /** These sessions, and those created up to that revision, may have begun with reads. */
+  /** Regenerated sessions, and those created up to `#inheritedRevision`, may start with a nonzero count. */
   readonly #regenerated = new Set<string>();
   #inheritedRevision = 0;
   #index: LogIndex = 0;
   #revision = 0;
 
-  /** @param revisionBefore of the machine, before it applied the entry */
+  /** @param revisionBefore the state machine's revision before the entry */
   applied(nodeId: NodeId, machine: SessionMachine, entry: LogEntry, applied: Applied, revisionBefore: number): void {
     if (entry.index > this.#index) {
       // An offline command has applied the entries between.

@@ -2,7 +2,7 @@ import type { Message, NodeId } from '@holdfast/raft';
 import type { LogMirror } from './log-mirror.ts';
 import { Violation } from './violation.ts';
 
-/** Promises that leave a node: what they rest on is durable by then (Raft thesis §3.8, §10.2.1). */
+/** Checks that an outgoing vote, vote request or acknowledgement rests on durable state (Raft thesis §3.8, §10.2.1). */
 export function checkDeparture(nodeId: NodeId, message: Message, mirror: LogMirror): void {
   if (message.reject) return;
   const { durable } = mirror;
@@ -31,7 +31,7 @@ export function checkDeparture(nodeId: NodeId, message: Message, mirror: LogMirr
 
 function isCovered({ term, index }: Message, { durable, written }: LogMirror): boolean {
   if (durable.lastIndex < index || durable.hardState.term < term) return false;
-  // What an acknowledgement of an older term was about may be replaced by now.
+  // Entries acknowledged in an older term may have been overwritten since.
   if (term !== written.hardState.term || index < durable.base.index || index < written.base.index) return true;
   return durable.term(index) === written.term(index);
 }

@@ -4,7 +4,7 @@ import { DATA_DIRECTORY } from '../cluster/platform.ts';
 import type { World } from '../world/world.ts';
 import { Violation } from './violation.ts';
 
-/** A second, and time for a slow sync. */
+/** An idle log records its durable end after a second. The rest allows for a slow sync. */
 const IDLE_MS = 1_100;
 const IDLE_WAITS_MAX = 4;
 const RECORD_MAGIC = 'HFRC';

@@ -5,7 +5,7 @@ interface Identity {
   readonly clusterId: string;
   readonly epoch: number;
   readonly nodeId: NodeId;
-  /** Of the data directory. */
+  /** Identifies the data directory. */
   readonly nonce: string;
 }
 

@@ -2,7 +2,7 @@ import type { RawNode } from '@holdfast/raft';
 import type { CommittedLog } from './committed-log.ts';
 import { Violation } from './violation.ts';
 
-/** A leader would serve stale reads under such a lease, whether or not a client happens to send one. */
+/** A leader must hold no lease once a later term has committed, even if no client happens to read. */
 export function checkLease(raft: RawNode, committed: CommittedLog): void {
   if (!raft.isLeader) return;
   const term = committed.term(committed.lastIndex) ?? 0;

@@ -2,20 +2,20 @@ import { crc32 } from 'node:zlib';
 import type { Entry, LogIndex, Term } from '@holdfast/raft';
 import { Violation } from './violation.ts';
 
-/** What is at one index in one term: the entry itself, and what it follows. */
+/** Identifies the entry at one index and term, and its predecessor. */
 interface Place {
   readonly previousTerm: Term;
   readonly checksum: number;
 }
 
 /**
- * Log matching (Raft paper §5.3): an entry is determined by index and term, and so is the one before it. By induction
- * two logs that agree at one place agree at all places before it.
+ * Log matching (Raft paper §5.3): an index and term determine an entry and its predecessor. By induction, two logs that
+ * agree at one index agree at all earlier ones.
  */
 export class LogMatching {
   readonly #places = new Map<number, Place>();
 
-  /** @param previousTerm of the entry before the first of `entries` */
+  /** @param previousTerm the term of the entry before `entries` */
   appended(nodeId: number, entries: readonly Entry[], previousTerm: Term): void {
     let previous = previousTerm;
     for (const entry of entries) {

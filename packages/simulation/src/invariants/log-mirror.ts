@@ -2,7 +2,7 @@ import type { HardState, LogIndex, Term } from '@holdfast/raft';
 import type { AppendWork, Log } from '@holdfast/storage';
 import { Violation } from './violation.ts';
 
-/** What a log says: term and vote, and the terms of its entries. */
+/** A summary of a log: its hard state and the terms of its entries. */
 class LogImage {
   base: { readonly index: LogIndex; readonly term: Term };
   terms: Term[];
@@ -66,11 +66,11 @@ class LogImage {
 
 type Work = Pick<AppendWork, 'hardState' | 'entries' | 'snapshot'>;
 
-/** The log of one member, over all its lives: what was handed in, and how much of it was reported as durable. */
+/** Tracks one member's log across restarts: the appends submitted, and those reported as durable. */
 export class LogMirror {
   #written: LogImage | undefined;
   #durable: LogImage | undefined;
-  /** Handed in and not reported as durable, oldest first. */
+  /** Appends not yet reported as durable, oldest first. */
   #pending: Work[] = [];
 
   get written(): LogImage {
@@ -97,7 +97,7 @@ export class LogMirror {
     return durable !== undefined && (index < durable.base.index || durable.term(index) === term);
   }
 
-  /** The log was opened: what was reported as durable must be there, and nothing that was never handed in. */
+  /** Checks that a reopened log holds every durable append, and nothing that was never submitted. */
   opened(nodeId: number, log: Log): void {
     const found = LogImage.of(log);
     if (found.hardState.term < (found.term(found.lastIndex) ?? 0))
@@ -114,7 +114,7 @@ export class LogMirror {
     this.#pending = [];
   }
 
-  /** An old copy took its place: whatever is found next counts. */
+  /** After an injected rollback, accepts whatever the log holds when it is next opened. */
   wentBack(): void {
     this.#durable = undefined;
     this.#pending = [];
@@ -135,13 +135,13 @@ export class LogMirror {
     this.#pending.push({ hardState: work.hardState, entries: work.entries, snapshot: work.snapshot });
   }
 
-  /** The oldest that was pending is durable now. */
+  /** Marks the oldest pending append as durable. */
   madeDurable(): void {
     const work = this.#pending.shift();
     if (work !== undefined) this.durable.apply(work);
   }
 
-  /** Of what was pending, any first part may have reached the disk. */
+  /** Any prefix of the pending appends may have reached the disk. */
   #canBe(found: LogImage): boolean {
     const image = this.durable.copy();
     if (image.matches(found)) return true;

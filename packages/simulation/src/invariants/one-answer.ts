@@ -3,7 +3,7 @@ import type { Replica } from '@holdfast/replica';
 import type { TriggerKind } from '../world/triggers.ts';
 import { Violation } from './violation.ts';
 
-/** A replica answers each request once. Connections ignore a second answer, so no client would notice. */
+/** Checks that a replica responds only once per request. Connections ignore a second response, so no client would notice. */
 export function watchAnswers(
   { requests }: Replica,
   fire: (kind: TriggerKind) => void,

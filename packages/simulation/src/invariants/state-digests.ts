@@ -4,12 +4,12 @@ import type { LogIndex, NodeId } from '@holdfast/raft';
 import type { Applied, Reply, SessionMachine } from '@holdfast/sessions';
 import { Violation } from './violation.ts';
 
-/** Entries after which also members, configuration and versions are compared: every eighth. */
+/** The interval, in entries, at which members, configuration and versions are also compared. */
 const WHOLE_EVERY = 8;
 
 interface Answered {
   readonly nodeId: NodeId;
-  /** Of the replies without their long outputs, and with them. */
+  /** Hash of the replies without their long outputs. `whole` includes them. */
   readonly digest: number;
   readonly whole: number;
   readonly longOutputs: number;
@@ -21,11 +21,11 @@ interface State {
   readonly revision: number;
   /** Hash of the sessions. */
   readonly shards: number;
-  /** Hash of everything but the kept replies; empty where it is not compared. */
+  /** Hash of everything but the cached responses; empty where it is not compared. */
   readonly whole: string;
 }
 
-/** Replicas at one applied index hold the same, and have answered the same. */
+/** Checks that replicas have equal states and replies at each applied index. */
 export class StateDigests {
   readonly #states = new Map<LogIndex, State>();
   readonly #replies = new Map<LogIndex, Answered>();

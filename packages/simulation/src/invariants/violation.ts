@@ -1,4 +1,4 @@
-/** A promise that was broken. */
+/** A violated invariant. */
 export class Violation extends Error {
   override readonly name = 'Violation';
   readonly invariant: string;

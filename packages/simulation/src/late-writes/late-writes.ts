@@ -149,7 +149,7 @@ export class LateWrites implements Scenario {
     return random.chance(0.6) ? random.between(TIMEOUT_MS, 2 * TIMEOUT_MS) : 500 + 4_500 * random.next() ** 2;
   }
 
-  /** Writes wait in its sockets, ahead of the news that their clients have gone. */
+  /** Pauses a proxy, so that writes wait in its sockets ahead of their clients' disconnects. */
   async #freezeProxy(): Promise<void> {
     const { scheduler, proxies } = this.#world;
     const proxy = this.#random.pick(proxies.honest);
@@ -180,7 +180,7 @@ export class LateWrites implements Scenario {
     await proxy.stop();
   }
 
-  /** What the proxy has sent to one node arrives after what it has since sent to another. */
+  /** Stalls a proxy's links, so that its writes to one node arrive after its later writes to another. */
   async #cutProxy(): Promise<void> {
     const { scheduler, network, proxies, counts } = this.#world;
     const random = this.#random;
@@ -233,7 +233,7 @@ export class LateWrites implements Scenario {
     if (fencers.every((life) => life?.isAlive !== false)) this.#loggedOut.set(id, steps.join(', '));
   }
 
-  /** A client of a node fails over to the next. One of a proxy connects again, or its user goes on at another host. */
+  /** A node's client fails over to the next node. A proxy's client reconnects, or its user moves to another proxy. */
   #next(server: Server): Server {
     const machines = this.#machines;
     if (!isProxy(server)) return machines[(machines.indexOf(server) + 1) % machines.length] ?? server;
@@ -282,7 +282,7 @@ export class LateWrites implements Scenario {
     return { answered: reply.then(isDone), close: redis.end };
   }
 
-  /** As the HTTP listener submits it. A patient client's write may share its log entry. */
+  /** Submits a write as the HTTP listener does. The write of a client that keeps waiting may share its log entry. */
   #sendHttp({ life, node }: Machine, id: string, action: 'save' | 'logout'): Sent {
     let onClose = (): void => {};
     const isLarge = this.#random.chance(0.3);

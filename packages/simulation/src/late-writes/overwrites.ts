@@ -61,7 +61,7 @@ export class Overwrites {
     const paused = (random.chance(0.7) ? running : [leader]).map(({ life }) => life);
     const marginMs = Object.keys(profile.thresholds).length > 0 ? DELAYED_MS : RACE_MS;
     for (const life of paused) life?.pause();
-    // A process that resumes reads its sockets in any order. This one comes last.
+    // A resumed process reads its sockets in any order. Make the proxy's socket the last.
     network.setLink(proxy.name, leader.name, 'stalled');
     await scheduler.sleep(TIMEOUT_MS + marginMs + random.between(100, 500));
     for (const life of paused) life?.resume();

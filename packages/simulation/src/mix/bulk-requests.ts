@@ -11,7 +11,7 @@ import type { Inputs } from './inputs.ts';
 
 const LIST_ITEMS = 8;
 
-/** Most belong to users and outlast the run. Lists give backups paged collections, some of several pages. */
+/** Creates sessions, most of which have a user and outlast the run. Lists add paged collections, some of several pages. */
 export function population(inputs: Inputs): Request[] {
   const { random, state } = inputs;
   const ids = [0, 1].flatMap((database) => inputs.keys.map((key) => idOf(database, Buffer.from(key))));

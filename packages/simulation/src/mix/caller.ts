@@ -5,10 +5,10 @@ import type { World } from '../world/world.ts';
 import type { Inputs } from './inputs.ts';
 import type { Shape } from './shape.ts';
 
-/** What a caller of the mix works with. */
+/** The dependencies of one simulated client in the mixed workload. */
 export interface CallerPorts {
   readonly world: World;
-  /** With only one, it stays with that node whatever happens to it. */
+  /** Given only one machine, the caller stays with that node through any fault. */
   readonly machines: readonly Machine[];
   readonly inputs: Inputs;
   readonly principal: Principal;
@@ -29,7 +29,10 @@ export interface Caller {
   abandon?(): boolean;
 }
 
-/** Call it when a request is sent, and the function that it returns when the reply arrives. */
+/**
+ * Call when a request is sent. Call the returned function on its reply, to get the range of states that it may have
+ * seen.
+ */
 export function beginWindow(world: World): () => Window {
   const { leader, model } = world;
   const from = model.history.position;

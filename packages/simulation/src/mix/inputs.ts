@@ -4,11 +4,11 @@ import { isWithin, type Session, type State } from '../model/history.ts';
 import type { Random } from '../world/random.ts';
 import type { World } from '../world/world.ts';
 
-/** A run has this many times its largest input. After that, its inputs are small. */
+/** A run's total input budget, in multiples of its largest input. Once that is spent, inputs are small. */
 const LARGE_INPUTS = 4;
 const NAME_BYTES_MAX = 70_000;
 
-/** The keys, names and values of one seed. There are few of each, so that commands meet. */
+/** The keys, names and values of one seed. There are few of each, so that commands conflict. */
 export class Inputs {
   readonly random: Random;
   readonly keys: readonly string[];
@@ -19,7 +19,7 @@ export class Inputs {
   readonly #ttlMsMax: number;
   readonly #valueBytesMax: number;
   readonly #usualOptionShare: number;
-  /** Of the request that is being drawn. */
+  /** The chance of using each option in the request being drawn. */
   #optionShare = 0.5;
   #scope: Scope | undefined;
   #focus: readonly string[] | undefined;
@@ -42,7 +42,7 @@ export class Inputs {
     this.#budgetBytes = LARGE_INPUTS * world.profile.inputBytesMax;
   }
 
-  /** Call it before each request, which then mostly names keys in that scope, or only those in `focus`. */
+  /** Call before drawing a request. Its keys then come mostly from `scope`, and only from `focus` if that is given. */
   begin(scope: Scope | undefined, focus?: readonly string[]): this {
     this.#scope = scope && { ...scope, db: 0 };
     this.#focus = focus;
@@ -51,7 +51,7 @@ export class Inputs {
     return this;
   }
 
-  /** What the cluster holds now, so that conditions often hold, or only just fail. */
+  /** The cluster's current state, used to draw conditions that hold or only just fail. */
   get state(): State {
     return this.#world.model.history.at();
   }
@@ -81,7 +81,7 @@ export class Inputs {
     return Math.max(1, (this.session(id)?.revision ?? 1) - this.random.pick([0, 0, 0, 1, 5, 50]));
   }
 
-  /** Of a field or member. */
+  /** A field or member name. */
   name(): string {
     return this.random.pick(this.#names);
   }
@@ -95,23 +95,23 @@ export class Inputs {
     return names;
   }
 
-  /** Never the same twice. */
+  /** A unique number. */
   serial(): string {
     return String(++this.#count);
   }
 
-  /** Never the same twice, and often a number. */
+  /** A unique value, often numeric. */
   value(): string {
     const number = this.serial();
     if (this.random.chance(0.4)) return number;
-    // A change often leaves the size as it was.
+    // Favor one length, so that many changes keep the value's size.
     const length = this.random.pick([this.#valueBytesMax, this.random.below(this.#valueBytesMax)]);
     const value = this.#boundary?.text(this.#largest(), number) ?? number.padEnd(length, 'v');
     this.#budgetBytes -= value.length;
     return value;
   }
 
-  /** For Redis: one character for each byte, and not always UTF-8. */
+  /** A Redis value with one character per byte, not always valid UTF-8. */
   bytes(): string {
     const binary = this.random.chance(0.2) ? this.#boundary?.bytes(300) : undefined;
     return Buffer.from(binary ?? '').toString('latin1') + bytesOf(this.value());

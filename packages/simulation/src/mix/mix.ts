@@ -30,7 +30,7 @@ const rights: readonly { readonly role: 'app' | 'read'; readonly scope: Scope | 
   { role: 'read', scope: undefined },
 ];
 const listOfAll = { type: 'list', filter: {}, limit: limits.listLimitMax, cursor: null, withData: true } as const;
-/** How many waves a caller waits for a burst, before it goes on beside it. */
+/** The number of waves that a caller waits for a pending burst before it starts another concurrently. */
 const PATIENCE_WAVES = 6;
 const OPEN_BURSTS_MAX = 3;
 /** A caller gives up within a round trip, within a commit, or during a fault. */
@@ -40,7 +40,7 @@ const WAVES_MAX = 60;
 const LEAD = 0.15;
 const ENTRIES_PER_CALLER = 12;
 const REQUESTS_PER_ENTRY = 10;
-/** Before each wave, a caller may change its habits, or fall silent for up to half of the run. */
+/** Before each wave, a caller may change its mix of requests, or fall silent for up to half of the run. */
 const NEW_HABITS_CHANCE = 0.1;
 const SILENCE_CHANCE = 0.01;
 /** About how many log entries a companion workload writes. */
@@ -49,16 +49,19 @@ const CALM_BURST = 8;
 const KEPT_REPLIES = 60;
 const REFUSALS_MAX = 30;
 
-/** Native, HTTP and Redis callers that send any request on the same few keys. The model checks every reply. */
+/**
+ * The mixed workload: native, HTTP and Redis callers send random requests on a few keys, and the model checks every
+ * reply. Callers work in waves: all send bursts of requests at once, and then rest.
+ */
 export class Mix implements Scenario {
-  /** Of the recorded callers. */
+  /** The operations of all `RecordedCaller`s, for the linearizability checker. */
   readonly history: Operation[] = [];
   readonly #world: World;
   readonly #machines: readonly Machine[];
   readonly #random: Random;
   readonly #shape: Shape;
   readonly #inputs: Inputs;
-  /** Those that may write. */
+  /** The tokens that may write. */
   readonly #tokens: Identity[] = [];
   readonly #databaseTokens: Identity[] = [];
   #startMs: number;
@@ -214,7 +217,7 @@ export class Mix implements Scenario {
     // Long bursts would only add to the refusals of an unavailable node.
     let isServed = true;
     const open = new Map<Caller, Promise<void>>();
-    // A caller's next request may repair what its last one has left behind, so some send none.
+    // A caller's next request may repair damage from its last one and hide a bug, so some callers leave for good.
     let hasDeparted = false;
     const abandon = (own: Caller): void => {
       if (own.abandon?.() !== true) return;
@@ -310,7 +313,7 @@ export class Mix implements Scenario {
     } while (isAhead() && !this.#isOver);
   }
 
-  /** The root identity if that fails. */
+  /** Falls back to the root identity if the token cannot be created. */
   async #createToken(label: string, { role, scope } = this.#random.pick(rights)): Promise<Identity> {
     const name = `${label}-${Math.round(this.#world.scheduler.nowMs)}`;
     const token = formatToken(name, this.#random.bytes(tokenSecretBytes));

@@ -1,4 +1,4 @@
-/** Which part of the mix a seed uses. What one kind of request hides, a seed without it shows (swarm testing). */
+/** Each seed uses a subset of the mixed workload, because one kind of request can hide another's bugs (swarm testing). */
 import { isPreset, type WorkloadKind } from '../faults/kinds.ts';
 import type { Profile } from '../faults/profile.ts';
 import type { Random } from '../world/random.ts';
@@ -6,7 +6,7 @@ import { type RedisCommand, redisCommands } from './redis-commands.ts';
 import { type SessionOperation, sessionRequests } from './session-requests.ts';
 import type { Form, Shape } from './shape.ts';
 
-/** If one is lowered, a long burst would use up the run's log entries. */
+/** If any of these thresholds is lowered, a long burst would use up the run's budget of log entries. */
 const BATCH_LIMITS = ['redis.openCommands', 'redis.runUnits', 'redis.runBytes'];
 
 const named = (pattern: RegExp): RedisCommand[] =>
@@ -93,7 +93,7 @@ export function drawShape(random: Random, { workload, companions, thresholds, pr
     'Expiry',
     ...subset(['Strings', 'Hashes', 'Lists', 'Sets', 'Sorted sets', 'Streams', 'Databases'], 0.4),
   ];
-  // The keys of another workload must stay.
+  // A flush must not delete another workload's keys.
   const mayFlush = workload === 'restores' || (isAlone && companions.length === 0);
   const usable = redisCommands.filter(
     ({ name, group }) => groups.includes(group) && (mayFlush || !name.startsWith('flush')),

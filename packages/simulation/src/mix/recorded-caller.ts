@@ -31,7 +31,7 @@ export class RecordedCaller implements Caller {
     return endings.some(({ status }) => status === 'ok');
   }
 
-  /** Its client changes processes by itself. */
+  /** Does nothing, because `#client` restarts its process by itself. */
   leave(): void {}
 
   async #record(): Promise<Ending> {

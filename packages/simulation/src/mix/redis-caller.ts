@@ -24,21 +24,21 @@ const writeNames = new Set(
     .filter(({ access }) => access === 'write')
     .map(({ name }) => name),
 );
-/** That a connection closes its sending half while it waits for replies. */
+/** The chance that a connection closes its sending half while it waits for replies. */
 const CLOSE_CHANCE = 0.05;
-/** That a burst through a proxy is followed by GETs alone, which the proxy sends as a batch. */
+/** The chance that a burst through a proxy is followed by GETs alone, which the proxy sends as a batch. */
 const GETS_CHANCE = 0.3;
 const sha = createHash('sha1').update(script).digest('hex');
 
 interface Session {
   readonly client: RespClient;
   readonly isProxied: boolean;
-  /** Its proxy refuses nothing. A node then refuses all commands of a request, if one of them is forbidden. */
+  /** The proxy checks no permissions, so the node refuses a whole request if any command in it is forbidden. */
   readonly isUnchecked: boolean;
   database: number;
-  /** Of its last answered unit. No later one may precede it. */
+  /** The history position of the last completed command or transaction. Later ones must not take effect before it. */
   position: Position;
-  /** Its units with an unknown outcome. None may take effect after a later one. */
+  /** Commands and transactions with an unknown outcome. None may take effect after a later one. */
   readonly unknown: Account[];
 }
 
@@ -47,7 +47,7 @@ export class RedisCaller implements Caller {
   readonly #ports: CallerPorts;
   #session: Promise<Session | undefined> | undefined;
   #server: RedisServer | undefined;
-  /** Where it has last given up. It continues through another proxy, if there is one. */
+  /** The server on which the caller last gave up. It continues through another proxy, if there is one. */
   #avoided: RedisServer | undefined;
 
   constructor(ports: CallerPorts) {
@@ -116,7 +116,7 @@ export class RedisCaller implements Caller {
     await Promise.all(keys.map((key) => this.#send(session, 'command', [['get', key]])));
   }
 
-  /** In the middle of a pipeline. */
+  /** Switches databases in the middle of a pipeline. */
   #select(session: Session): void {
     const { inputs, principal } = this.#ports;
     if (principal.scope !== undefined || session.client.hasEnded) return;
@@ -124,7 +124,7 @@ export class RedisCaller implements Caller {
     void session.client.send('SELECT', String(session.database));
   }
 
-  /** Leaves time for others to change the keys, and often changes them itself. */
+  /** Sends WATCH, leaves time for others to change the keys, and often changes them itself. */
   async #watch(session: Session, habits: Shape): Promise<Watched> {
     const { client, database } = session;
     const { world, inputs, principal } = this.#ports;
@@ -158,13 +158,13 @@ export class RedisCaller implements Caller {
     if (form === 'command') return [draw()];
     const commands = inputs.some(1, 4, draw);
     if (form !== 'script') return commands;
-    // It declares one key at most, whichever it uses.
+    // The script declares at most one key, regardless of the keys that it uses.
     const keys = inputs.some(0, 1, () => bytesOf(inputs.key()));
     const args = commands.flatMap((words) => [String(words.length), ...words]);
     return [[inputs.random.chance(0.2) ? 'eval_ro' : 'eval', script, String(keys.length), ...keys, ...args]];
   }
 
-  /** Resolves to whether it was answered. */
+  /** Resolves to false if the commands were refused or their outcome is unknown. */
   async #send(session: Session, form: Form, commands: Words[], watched: Watched = new Map()): Promise<boolean> {
     const { world, principal, name, isCalm } = this.#ports;
     const { client, database } = session;
@@ -178,7 +178,7 @@ export class RedisCaller implements Caller {
     world.trace.line(name, () => `sends ${form} ${show(commands)} in database ${database}`);
     const endWindow = beginWindow(world);
     const endFlushes = world.model.oracle.beginFlushes(flushesIn(unit));
-    // Only the last promise, so that the replies of a connection are checked in their order.
+    // Await only the last promise, so that a connection's replies are checked in order.
     const reply = await this.#linesOf(form, commands)
       .map((words) => client.send(...words))
       .at(-1);

@@ -10,7 +10,7 @@ const trim = 'MAXLEN n|MAXLEN = 12|MINID id|MAXLEN ~ n LIMIT by';
 const zcombine = '2 k k [WEIGHTS n n] [AGGREGATE SUM|AGGREGATE MIN|AGGREGATE MAX]';
 
 /**
- * The arguments of commands, by their names. Words in small letters are drawn: see `draws`. One of the alternatives in
+ * Argument syntax by command name. Lowercase words are placeholders: see `draws`. Exactly one of the alternatives in
  * parentheses is used, and at most one of those in brackets.
  */
 const syntax: Readonly<Record<string, string>> = {
@@ -126,9 +126,9 @@ const types: Readonly<Record<string, string>> = {
 
 export interface RedisCommand {
   readonly name: string;
-  /** Its heading in the manual. */
+  /** The command's heading in the manual. */
   readonly group: string;
-  /** Each part has alternatives, and each of those has words. */
+  /** The parsed `syntax` of the command's arguments. */
   readonly parts: readonly { readonly isOptional: boolean; readonly alternatives: readonly Words[] }[];
 }
 
@@ -176,7 +176,7 @@ const draws: Readonly<Record<string, (inputs: Inputs) => string | number | Words
   lookup: ({ random }) => random.pick(['a/*', 'b/*', 'a/*->1']),
 };
 
-/** Of one of the streams that exist now. */
+/** The entry IDs of a random existing stream. */
 function entryIds(inputs: Inputs): string[] {
   const tree = inputs.session(inputs.key((key) => inputs.session(key)?.tree?.kind === 'stream'))?.tree;
   const rows = tree?.kind === 'stream' ? tree.members.map(decodeStreamRow) : [];

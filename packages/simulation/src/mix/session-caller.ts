@@ -30,11 +30,11 @@ import { sessionRequests } from './session-requests.ts';
 import type { Shape } from './shape.ts';
 
 const TIMEOUTS_MS = [10, 30, 100, 300, 1_000, 3_000, null];
-/** Failures that state what the session was like. */
+/** Failures that reveal a session's state, which the model must therefore explain. */
 const verdicts = ['NOT_FOUND', 'CONFLICT', 'USER_LIMIT'];
 /** Writes that can create a session. */
 const creators = ['store', 'increment', 'regenerate', 'txn', 'load-members'];
-/** The cluster has forgotten something. */
+/** Failures that mean that the cluster has discarded old events, a client or a result. */
 const expirations = ['COMPACTED', 'CLIENT_EXPIRED', 'RESULT_DROPPED'];
 
 interface Call {
@@ -44,7 +44,7 @@ interface Call {
   readonly window: Window;
   /** An earlier attempt ended with an unknown outcome. */
   readonly isRepeat: boolean;
-  /** Of a native client. */
+  /** Set only for a native client. */
   readonly process: ClientProcess | undefined;
 }
 
@@ -57,7 +57,7 @@ export class SessionCaller implements Caller {
   readonly #timeoutsMs: readonly (number | null)[];
   /** Writes whose outcome is unknown. */
   readonly #abandoned: Call[] = [];
-  /** The writes with IDs of its own that have succeeded. */
+  /** Successful writes whose request IDs this caller chose. */
   readonly #answered: { readonly request: Request; readonly requestId: string; readonly outcome: Outcome }[] = [];
   /** A request ID without its sequence number. */
   #idPrefix: string | undefined;
@@ -93,7 +93,7 @@ export class SessionCaller implements Caller {
     return this.run(Array.from({ length: size }, draw));
   }
 
-  /** Resolves to whether the cluster has answered most of them. */
+  /** Sends and checks the requests. Resolves to true if fewer than half ended in a retryable failure. */
   async run(requests: readonly Request[], requestId?: string): Promise<boolean> {
     const calls = await Promise.all(requests.filter(isValid).map((request) => this.#call(request, requestId)));
     // The native client keeps the requests on one session in order, after each write.
@@ -129,7 +129,7 @@ export class SessionCaller implements Caller {
     }
   }
 
-  /** Its reply may have been dropped. The model notices if it is applied again. */
+  /** Resends a completed write, whose cached response may be gone. The model detects if it is applied again. */
   async #repeatOldWrite(): Promise<void> {
     const { request, requestId, outcome } = this.#ports.inputs.random.pick(this.#answered);
     this.#ports.world.counts.repeatedRequests += 1;
@@ -207,7 +207,7 @@ export class SessionCaller implements Caller {
     }
   }
 
-  /** Returns the position of an answered request. */
+  /** Checks a call against the model. Returns the history position at which it took effect, if known. */
   #check({ request, account, outcome, window, isRepeat }: Call): Position | undefined {
     const { world, principal } = this.#ports;
     const { model, counts } = world;

@@ -14,20 +14,23 @@ export interface Shape {
   readonly keys: number;
   readonly hasBoundaries: boolean;
   readonly hasQuota: boolean;
-  /** Of the callers: those with a token of their own, and those that stay with one node. */
+  /** The fraction of callers with their own token. `pinnedShare` is the fraction that stay with one node. */
   readonly scopedShare: number;
   readonly pinnedShare: number;
   /** In each wave, a caller waits up to `spreadMs`, and then sends up to `rounds` bursts of up to `burstMax` requests. */
   readonly spreadMs: number;
   readonly rounds: number;
   readonly burstMax: number;
-  /** That a caller starts a wave with a new process or connection. */
+  /** The chance that a caller starts a wave with a new process or connection. */
   readonly leaveChance: number;
-  /** That a caller gives up a burst if its replies take a while. */
+  /** The chance that a caller gives up a burst whose replies are slow. */
   readonly abandonChance: number;
 }
 
-/** What one caller does for a while. A caller that only reads, or only writes, repairs less of what a fault has left behind. */
+/**
+ * Sometimes narrows a caller to a few kinds of request, so that it is less likely to repair a fault's damage by
+ * accident.
+ */
 export function drawHabits(random: Random, shape: Shape): Shape {
   if (random.chance(0.6)) return shape;
   const few = <T>(all: readonly T[]): T[] => Array.from({ length: random.pick([1, 2, 5]) }, () => random.pick(all));

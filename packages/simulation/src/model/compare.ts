@@ -18,18 +18,18 @@ export function matches(expected: unknown, actual: unknown): boolean {
   return true;
 }
 
-/** A failure that is kept for repeats names only the beginning of a long ID. */
+/** A cached failure holds only the beginning of a long ID. */
 function isShortened(id: unknown, given: unknown): boolean {
   if (typeof id !== 'string' || id.length <= legacyLimits.idBytesMax) return false;
   return given === `${id.slice(0, legacyLimits.idBytesMax).toWellFormed()}…`;
 }
 
-/** Bytes in the value get the class of the data. */
+/** Decoded byte arrays inherit the input's class, so copy it to make Buffers and Uint8Arrays compare equal. */
 function decode(data: Uint8Array): unknown {
   return decodeStored(new Uint8Array(data));
 }
 
-/** For messages. */
+/** Formats a value for an error message. */
 export function show(value: unknown): string {
   return inspect(readable(value), {
     depth: 8,

@@ -7,7 +7,7 @@ import type { Unit } from './redis-units.ts';
 
 export type Deletion =
   | { readonly id: string }
-  /** Without a user, it is a flush. */
+  /** A deletion by user, or a flush if `user` is absent. */
   | { readonly user?: string; readonly prefix: string; readonly scope: Scope | undefined };
 
 export function covers(deletion: Deletion, id: string, session: Session): boolean {
@@ -16,7 +16,7 @@ export function covers(deletion: Deletion, id: string, session: Session): boolea
   return user === session.user && id.startsWith(prefix) && isWithin(scope, id);
 }
 
-/** What a client may rely on after this answer. @param answer undefined for NOT_FOUND */
+/** The deletions that this response acknowledges. An undefined response means NOT_FOUND. */
 export function acknowledgedBy(request: Request, answer: object | undefined, scope: Scope | undefined): Deletion[] {
   if (request.type === 'take') return [{ id: request.id }];
   if (answer === undefined || ('left' in answer && answer.left !== 0)) return [];
@@ -26,7 +26,7 @@ export function acknowledgedBy(request: Request, answer: object | undefined, sco
   return branch.flatMap((part) => acknowledgedBy(part, {}, scope));
 }
 
-/** What a Redis client may rely on after this reply. */
+/** The deletions that this Redis reply acknowledges. */
 export function acknowledgedByReply(unit: Unit, reply: Resp): Deletion[] {
   const replies = unit.isTransaction ? reply : [reply];
   if (!Array.isArray(replies)) return [];
@@ -37,7 +37,7 @@ export function acknowledgedByReply(unit: Unit, reply: Resp): Deletion[] {
   });
 }
 
-/** Including those among the arguments of a script. */
+/** The unit's flushes, including those in a script's arguments. */
 export function flushesIn(unit: Unit): Deletion[] {
   return unit.commands.flat().flatMap((word) => flushBy(unit, word));
 }

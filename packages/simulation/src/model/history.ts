@@ -3,7 +3,7 @@ import { keyOf } from '@holdfast/redis/values';
 
 /** A session in the model. Never changed: a write makes a new one. */
 export interface Session {
-  /** As native clients read it. */
+  /** The value as native clients read it. */
   readonly data: Uint8Array;
   /** Set for a collection that is stored as a tree. */
   readonly tree?: { readonly kind: CollectionKind; readonly members: readonly CollectionMember[] } | undefined;
@@ -24,18 +24,18 @@ interface Time {
   readonly timeMs: number;
   /** Wall clock time minus log time. */
   readonly wallOffsetMs: number;
-  /** Of the state machine. */
+  /** The state machine version. */
   readonly version: number;
 }
 
 /** The live sessions at one moment. */
 export interface State extends Time {
   get(id: string): Session | undefined;
-  /** May include absent ones. */
+  /** May include the IDs of deleted and expired sessions. */
   ids(): Iterable<string>;
 }
 
-/** Counts the states of a history. Each log entry and each command in it begins a new one. */
+/** The index of a state in the history. Each log entry, and each command in it, adds a state. */
 export type Position = number;
 
 /** Every state that the cluster has had. */
@@ -92,7 +92,7 @@ export function isLive(session: Session | undefined, timeMs: number): session is
   return session !== undefined && (session.expiresAt === null || session.expiresAt > timeMs);
 }
 
-/** Shares no code with the product's test, which is under test. */
+/** Deliberately shares no code with the product's scope check, which is under test. */
 export function isWithin(scope: Scope | undefined, id: string): boolean {
   return scope === undefined || keyOf(scope.db, id)?.toString('latin1').startsWith(scope.prefix) === true;
 }

@@ -20,10 +20,10 @@ import type { Expected } from './session-writes.ts';
 
 /** One execution of a request in the log. */
 export interface Application {
-  /** Of the state after it. Redis units that share a command have fractions below that position. */
+  /** The history position after the request. Redis units that share a log command get fractions below that position. */
   readonly order: number;
   readonly hasWritten: boolean;
-  /** For a native command. */
+  /** The model's result, if the request was a native command. */
   readonly expected?: Expected;
   /** A deletion has stopped early. */
   readonly isPartial?: boolean;
@@ -35,10 +35,10 @@ export interface Application {
 /** All calls with the same request. At most one of them is pending, so that each application has one claimant. */
 export class Account {
   isPending = false;
-  /** Since the latest call began. */
+  /** The executions since the latest call began. */
   applications: Application[] = [];
   readonly #describe: () => string;
-  /** Calls that may have written, and applications that have. */
+  /** The number of calls that may have written. `#writes`, the executions that did write, must not exceed it. */
   #calls = 0;
   #writes = 0;
   #lastWrite = 0;
@@ -55,13 +55,13 @@ export class Account {
     this.#fence = Number.POSITIVE_INFINITY;
   }
 
-  /** @param mayHaveWritten false if its reply says that it has not @throws {Violation} */
+  /** @param mayHaveWritten false if the reply rules out a write @throws {Violation} */
   end(mayHaveWritten: boolean, outcome: () => string): void {
     this.isPending = false;
     if (!mayHaveWritten) this.withdraw(outcome);
   }
 
-  /** One call has not written, and never will. @throws {Violation} */
+  /** Records that one call has not written, and never will. @throws {Violation} */
   withdraw(outcome: () => string): void {
     this.#calls -= 1;
     if (this.#writes <= this.#calls) return;
@@ -79,7 +79,7 @@ export class Account {
     throw new Violation(this.#calls === 0 ? 'errors are true' : 'commands once', problem);
   }
 
-  /** If it has had only one call, that must not write after this position. @throws {Violation} */
+  /** Forbids writes after `position`, provided that the request has only one call. @throws {Violation} */
   fence(position: Position): void {
     if (this.#calls !== 1) return;
     this.#fence = Math.min(this.#fence, position);
@@ -87,12 +87,12 @@ export class Account {
       throw new Violation('no late write', `${this.#describe()} has written after a later request of its client`);
   }
 
-  /** A node sends a request of its own, which equals this one. */
+  /** Allows for an equal request that a node sends by itself. */
   allowOneMore(): void {
     this.#calls += 1;
   }
 
-  /** The first that fits, preferably one that has written. */
+  /** The first matching execution after a position, preferring one that wrote. */
   find(after: Position, fits: (application: Application) => boolean): Application | undefined {
     const fitting = this.applications.filter((application) => application.order > after && fits(application));
     return fitting.find(({ hasWritten }) => hasWritten) ?? fitting[0];
@@ -112,7 +112,7 @@ export function watchExecutions(
   };
 }
 
-/** Equal for equal requests. The scope matters only where it limits the sessions of a user. */
+/** A key that identifies equal requests. The scope matters only for commands that affect a user's sessions. */
 export function nameOfCommand(command: Command, scope?: Scope): string {
   const body = encodeCommandBody(command);
   const isScoped = scope !== undefined && affectedUsers(command as never).length > 0;
@@ -120,7 +120,7 @@ export function nameOfCommand(command: Command, scope?: Scope): string {
   return `${command.type} ${isScoped ? `${scope.db}:${scope.prefix}` : ''} ${text}`;
 }
 
-/** A plain SET, EXPIRE or DEL may reach the log as a native command, and so has the name of that. */
+/** A plain SET, EXPIRE or DEL may reach the log as a native command, so it gets that command's name. */
 export function nameOfUnit(unit: Unit): string {
   const { principal, database, commands, isTransaction } = unit;
   const [words = []] = commands;

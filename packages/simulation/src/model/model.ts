@@ -38,15 +38,16 @@ interface Point {
 interface Step {
   readonly identity: RequestIdentity | undefined;
   readonly reply: Reply;
-  /** That its changes have got, if it made any. */
+  /** The revision of the command's changes, if it made any. */
   readonly revision: number;
   readonly isStored: (id: string) => boolean;
   readonly version: number;
 }
 
 /**
- * Follows the log, as the first node applies it. The log gives only the order: the model computes every reply and every
- * change itself, and keeps all states, so that each reply to a client can be checked against those during its call.
+ * The reference model. It observes each log entry when the first node applies it, takes only the order of commands from
+ * the log, and computes every reply and change itself. It keeps all past states, so that a client's reply can be
+ * checked against the states between its call and its return.
  */
 export class Model {
   readonly #history = new History();
@@ -55,11 +56,11 @@ export class Model {
   readonly points: Point[] = [];
   /** The state machines that run now. They show what a restore has decided where it had a choice. */
   machines = (): readonly SessionMachine[] => [];
-  /** As a watch reports them, without touches and expiries. */
+  /** The events that a watch must report, except touches and expiries. */
   readonly events: (Write['events'][number] & { readonly revision: number })[] = [];
   /** The revision at which watches have reported the expiry of a session, by its ID and own revision. */
   readonly expiries = new Map<string, number>();
-  /** The rights that tokens were created with, by name. They count, whatever rights a request claims. */
+  /** Each token's rights at creation, by name. They override any rights that a request claims. */
   readonly tokens = new Map<string, Principal>();
   readonly #accounts = new Map<string, Account>();
   /** The inputs of `execute` requests, by request ID. The log has only their effects. */
@@ -95,7 +96,7 @@ export class Model {
     if (machine !== undefined) this.#completeRestore(isDone, (id) => machine.get(id)?.revision);
   }
 
-  /** Of the last point that fits. */
+  /** The position of the last matching point. */
   positionAt(fits: (point: Point) => boolean): Position {
     return (this.history && this.points.findLast(fits)?.position) ?? 0;
   }
@@ -138,7 +139,7 @@ export class Model {
     };
   };
 
-  /** The keys that Redis commands have written must be as they are at that position, and no other may have changed. */
+  /** Checks that the state at `position` has exactly the changes that the model's Redis commands made to `keyspace`. */
   checkKeys(keyspace: PlainKeyspace, position: Position, changed: Iterable<string>, describe: () => string): void {
     const [before, after] = [this.#history.at(position - 1), this.#history.at(position)];
     for (const id of new Set([...keyspace.written, ...changed])) {
@@ -209,7 +210,7 @@ export class Model {
     let expected = write.run(left === 0 ? command : this.#withoutLast(command, left));
     if (expected === undefined) return;
     if (left > 0 && command.type === 'delete-by-user' && step.version < 4) {
-      // It then stops at a number of bytes.
+      // Before version 4, the deletion stops at a byte limit, so take the removed sessions from the state machine.
       const removed = [...write.changes.keys()].filter((id) => !step.isStored(id));
       write = new Write(this.#history.at(), step.revision);
       expected = { ok: true, answer: { deleted: write.remove(removed) } };
@@ -303,7 +304,7 @@ export class Model {
     this.#accounts.get(nameOfUnit(unit))?.apply({ order, hasWritten, reply, writtenBefore });
   }
 
-  /** Undefined if the model cannot run them all. */
+  /** The Redis commands and transactions of a request; undefined if the model cannot run them all. */
   #unitsOf(identity: RequestIdentity | undefined): Unit[] | undefined {
     const input = identity && this.#inputs.get(idOf(identity));
     if (input === undefined) return undefined;
@@ -339,7 +340,7 @@ export class Model {
   }
 }
 
-/** Does not depend on the product's checks, which the commands in the model share. @throws {Violation} */
+/** Checks roles and scopes independently, because the model's commands share the product's checks. @throws {Violation} */
 export function checkRights({ keys, written }: PlainKeyspace, { principal, commands }: Unit): void {
   const foreign = principal.scope && [...keys.keys()].find((id) => !isWithin(principal.scope, id));
   const id = foreign ?? (principal.role === 'read' ? written[0] : undefined);

@@ -39,7 +39,7 @@ export class PlainKeyspace {
   readonly environment = { random: (): number => 0, subscriberCount: (): number => 0 };
   /** Every key that was used. Undefined: it is absent. */
   readonly keys = new Map<string, Key | undefined>();
-  /** The keys of all changes, in order, and those that were deleted at some point. */
+  /** The key of each change, in order. `ended` holds the keys that were deleted at some point. */
   readonly written: string[] = [];
   readonly ended = new Set<string>();
   readonly #state: State;
@@ -66,7 +66,7 @@ export class PlainKeyspace {
     return 0;
   }
 
-  /** The oracle of restores takes flushes from what clients send. */
+  /** Does nothing, because `RestoreOracle` learns of flushes from the clients. */
   noteFlush(): void {}
 
   expiresAt(id: string): number | null {
@@ -115,7 +115,7 @@ export class PlainKeyspace {
     };
   }
 
-  /** @param expiresAt undefined: as before */
+  /** @param expiresAt undefined keeps the current expiry */
   set(id: string, bytes: Buffer, expiresAt?: number | null): void {
     const value = { type: 'string', content: encodeText(bytes) } as const;
     if (expiresAt === undefined) this.#changed(id, value, 1);
@@ -195,7 +195,7 @@ function valueOfSession({ data, tree }: Session): Value {
   return { type, content: type === 'string' ? data : decodeValue(data) } as Value;
 }
 
-/** In a form that can be compared. */
+/** A canonical string for comparing keys. */
 export function describeKey(key: Key | undefined, nowMs: number): string {
   if (key === undefined) return 'nothing';
   const { value, user, endsAt } = key;
@@ -253,9 +253,9 @@ class PlainList<Item> {
   }
 }
 
-/** The rows of a stream. They are sorted by name alone, so a score that sorts differently shows. */
+/** The rows of a stream, sorted by name alone, which exposes any score that sorts differently in the product. */
 class PlainRows extends PlainList<CollectionMember> {
-  /** Decides how much `~` trims. */
+  /** This size decides how much approximate trimming (`~`) removes. */
   get sizeBytes(): number {
     const headerBytes = this.size < 16 ? 1 : 3;
     return this.items.reduce(

@@ -6,7 +6,7 @@ import { ReplyError } from '@holdfast/redis/values';
 import { type Resp, RespClient } from '../redis/resp-client.ts';
 import type { PlainKeyspace } from './plain-keyspace.ts';
 
-/** One character for each byte. The name is in small letters. */
+/** A command's lowercase name and its arguments, with one character per byte. */
 export type Words = readonly string[];
 
 /** What takes effect atomically: a command, a script or a transaction. */
@@ -17,7 +17,10 @@ export interface Unit {
   readonly isTransaction: boolean;
 }
 
-/** Runs the commands in its arguments, each of which follows its length. After a GET it runs on until its time limit is checked. */
+/**
+ * Runs the length-prefixed commands in its arguments. If the first is GET, it then spins until its time limit is
+ * checked.
+ */
 export const script = `local replies, at = {}, 1
 while at <= #ARGV do
   local length = tonumber(ARGV[at])
@@ -34,7 +37,7 @@ export function withScriptText(words: Words): Words {
   return name.startsWith('evalsha') && sha === scriptSha ? [name.replace('sha', ''), script, ...rest] : words;
 }
 
-/** As much of a node as commands on keys use. */
+/** A stub with only the parts of the request service that key commands use. */
 export const service = {
   clock: { monotonicMs: () => 0 },
   meter: { countLookup: () => {}, unsupported: { add: () => false } },
@@ -67,7 +70,7 @@ export function callOf({ principal, database }: Unit, words: Words): Call {
   return new Call({ principal, service } as Requester, command, args, idsOfKeys(command, args, database), database);
 }
 
-/** One unit on a keyspace. Wherever Redis allows several replies, it expects the actual one if that is among them. */
+/** Computes a unit's expected reply. Where Redis allows several replies, it accepts the actual one if that is among them. */
 export class UnitRun {
   readonly #keyspace: PlainKeyspace;
   readonly #unit: Unit;

@@ -24,11 +24,11 @@ import { type Expected, metadataOf, Write } from './session-writes.ts';
 export interface Window {
   readonly from: Position;
   readonly to: Position;
-  /** The cluster's time when it began, if that is known. Log time stands still between two entries. */
+  /** The cluster's time when the call began, or 0 if unknown. Needed because log time stands still between entries. */
   readonly earliestMs: number;
 }
 
-/** The keys that a connection watches, each with the last position at which it may have begun to. */
+/** Maps each watched key to the latest position at which its WATCH may have taken effect. */
 export type Watched = ReadonlyMap<string, Position>;
 
 /** The first position whose state gives the reply, also at the earliest time of the call. */
@@ -49,7 +49,7 @@ function unexplained(request: unknown, actual: unknown, expected: unknown, { fro
   );
 }
 
-/** For a write, or a read of one session. Ends the call, and returns its position. @throws {Violation} */
+/** Checks the response to a write or single-session read. Ends the call, and returns its position. @throws {Violation} */
 export function checkAnswer(
   model: Model,
   request: Request,
@@ -88,7 +88,7 @@ function expectedRead(request: Request, state: State): Expected {
   return { ok: true, answer: { revision, ...(tree && { kind: tree.kind, size: tree.members.length }), ...items } };
 }
 
-/** Ends the call, and returns its position. @throws {Violation} */
+/** Checks a Redis reply. Ends the call, and returns its position. @throws {Violation} */
 export function checkReply(
   model: Model,
   unit: Unit,
@@ -132,7 +132,7 @@ export function checkReply(
   return position;
 }
 
-/** Undefined if that depends on what the model does not know. */
+/** Whether a session matches the filter; undefined if the model cannot tell. */
 function passes(filter: ListFilter, id: string, session: Session): boolean | undefined {
   const {
     prefix = '',
@@ -152,7 +152,7 @@ function passes(filter: ListFilter, id: string, session: Session): boolean | und
   return Object.keys(rest).length === 0 && (expiresAfter === undefined || expiresAt !== null) ? true : undefined;
 }
 
-/** Each session may be seen at another moment. @param found the items of all pages, or their number */
+/** Checks a listing, which may see each session at a different moment. @param found all items, or their number */
 export function checkListing(
   model: Model,
   filter: ListFilter,

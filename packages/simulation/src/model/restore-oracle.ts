@@ -43,12 +43,11 @@ type Window = Readonly<Record<'from' | 'to', Position>>;
 interface Logged {
   readonly position: Position;
   readonly deletion: Deletion;
-  /** The session that it removed. */
+  /** The session that the write removed. */
   readonly removed?: Session | undefined;
 }
 
 export class RestoreOracle {
-  /** By restore ID. */
   readonly restores = new Map<string, Restore>();
   /** Sessions of backups that came back, and those that had to stay deleted although only the backup held them. */
   readonly counts = { restoredSessions: 0, logoutsOfMissingSessions: 0 };
@@ -56,14 +55,14 @@ export class RestoreOracle {
   /** Every write in the log that has or may have deleted something. */
   readonly #logged: Logged[] = [];
   readonly #acknowledged: { readonly window: Window; readonly deletion: Deletion }[] = [];
-  /** Those of clients that are in progress, or whose outcome is unknown. */
+  /** Client flushes that are in flight, or whose outcome is unknown. */
   readonly #flushes = new Set<Deletion>();
 
   constructor(history: History) {
     this.#history = history;
   }
 
-  /** After a write in the log, which has named these IDs and made these changes. */
+  /** Records the possible deletions of an applied write, given the IDs that it named and the changes that it made. */
   written(
     named: readonly string[],
     changes: ReadonlyMap<string, Session | undefined>,
@@ -81,7 +80,7 @@ export class RestoreOracle {
       const isNew = old?.user === null && old.expiresAt === null && after.timeMs - old.createdAt < CREATION_MS;
       const isUnrecorded = !isExact && isNew && changes.get(id) !== undefined;
       if (now === undefined) this.#logged.push({ position, deletion: { id }, removed: isUnrecorded ? undefined : old });
-      // It may have been deleted and created again.
+      // The session may have been deleted and created again.
       else if (now.createdRevision !== old?.createdRevision) this.#logged.push({ position, deletion: { id } });
     }
   }
@@ -94,7 +93,7 @@ export class RestoreOracle {
     };
   }
 
-  /** The log has a flush. It may reach as far as some client has asked, whatever the log says about its scope. */
+  /** Records an applied flush. Its allowed scope comes from the clients' requests, not from the log, which is under test. */
   flushed(): void {
     for (const deletion of this.#flushes) this.#logged.push({ position: this.#history.position, deletion });
   }

@@ -22,7 +22,7 @@ import {
 import { isLive, isWithin, type Session, type State } from './history.ts';
 import { changeTree } from './trees.ts';
 
-/** An answer or failure. Fields that it omits are not compared. */
+/** An expected result or failure. Omitted fields are not compared. */
 export type Expected =
   | { readonly ok: true; readonly answer: object }
   | { readonly ok: false; readonly failure: object };
@@ -38,16 +38,16 @@ class Refusal {
   }
 }
 
-/** One command on top of a state. */
+/** Executes one command against a state, and collects its changes. */
 export class Write {
   readonly changes = new Map<string, Session | undefined>();
-  /** As a watch reports them, without touches and expiries. */
+  /** The events that a watch must report, except touches and expiries. */
   readonly events: { readonly type: string; readonly id: string; readonly user: string | null }[] = [];
   readonly #state: State;
   readonly #revision: number;
   readonly #scope: Scope | undefined;
 
-  /** @param revision that its changes get */
+  /** @param revision the revision that the command's changes get */
   constructor(state: State, revision: number, scope?: Scope) {
     this.#state = state;
     this.#revision = revision;
@@ -67,7 +67,7 @@ export class Write {
     }
   }
 
-  /** What the leader has logged for Redis commands. */
+  /** Applies the effects that the leader has logged for Redis commands. */
   applyEffects(effects: readonly Effect[]): void {
     for (const effect of effects) {
       if (effect.type === 'touch') this.#touch(effect, true);
@@ -224,7 +224,7 @@ export class Write {
     return this.#storeTree(store, kind, base?.id ?? null, changes);
   }
 
-  /** Enforces the limit of a user who gets a session. */
+  /** Enforces the per-user session limit before `user` gets a session. */
   #admit(id: string, user: string | null, limit: UserLimit | null): void {
     if (user === null || limit === null || this.#get(id)?.user === user) return;
     const others = this.#idsOf(user);
@@ -264,7 +264,7 @@ export class Write {
     return { after, changed };
   }
 
-  /** With its TTL counted from now. */
+  /** Returns the session with its TTL counted from now. */
   #restarted(session: Session): Session {
     const { ttlMs, lifetimeMs, createdAt } = session;
     const never = Number.POSITIVE_INFINITY;
@@ -272,7 +272,7 @@ export class Write {
     return { ...session, expiresAt: endMs === never ? null : endMs };
   }
 
-  /** Unless `after` has this command's revision, it is a touch. */
+  /** Stores `after`. The change counts as a touch unless `after` has this command's revision. */
   #revise(id: string, after: Session): object {
     if (after.revision === this.#revision && after !== this.#get(id) && this.#differs(id, after))
       return this.#put(id, after);
@@ -280,7 +280,7 @@ export class Write {
     return metadataOf(after);
   }
 
-  /** An earlier operation of a transaction may have given it the revision. */
+  /** Compares data too, because an earlier operation of the transaction may already have set the revision. */
   #differs(id: string, after: Session): boolean {
     const before = this.#get(id);
     return before?.revision !== after.revision || before.data !== after.data;
@@ -311,7 +311,7 @@ export class Write {
   }
 }
 
-/** The model knows no sizes and no reads. */
+/** Omits sizes and read counts, which the model does not track. */
 export function metadataOf({ createdAt, expiresAt, ttlMs, lifetimeMs, revision, user, tags }: Session): object {
   return { createdAt, expiresAt, ttlMs, lifetimeMs, revision, user, tags };
 }

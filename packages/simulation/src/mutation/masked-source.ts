@@ -1,6 +1,6 @@
 /**
- * A TypeScript source with comments, strings and templates blanked out, of the same length: an operator that is found
- * in it is code. Regular expressions are not known; none may hold a quote or begin a comment.
+ * Blanks out comments, strings and templates while keeping offsets, so that every remaining operator is code. Regular
+ * expressions are not recognized, and must not contain a quote or the start of a comment.
  */
 export function maskSource(source: string): string {
   let masked = '';

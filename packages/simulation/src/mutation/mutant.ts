@@ -2,10 +2,10 @@ import type { SourcePatch } from '../patching/source-patch.ts';
 import type { Random } from '../world/random.ts';
 import { findPlaces, type Place } from './places.ts';
 
-/** One change of one place. */
+/** A source file with one comparison or assignment changed. */
 export interface Mutant {
   readonly file: string;
-  /** From 1. */
+  /** One-based. */
   readonly line: number;
   /** The whole line before and after. */
   readonly originalLine: string;
@@ -19,7 +19,7 @@ export interface SourceFile {
   readonly source: string;
 }
 
-/** `count` different places of the sources, or all when there are fewer, each changed in one of the ways it can be. */
+/** Mutates up to `count` distinct random sites, each with a random replacement. */
 export function drawMutants(sources: readonly SourceFile[], count: number, random: Random): readonly Mutant[] {
   const all = sources.flatMap((from) => findPlaces(from.source).map((place) => ({ from, place })));
   const mutants: Mutant[] = [];
@@ -41,7 +41,7 @@ function mutate({ file, source }: SourceFile, { offset, original }: Place, repla
   return { file, line, originalLine: lineOf(source), mutantLine: lineOf(changed), patch: { file, find, replace } };
 }
 
-/** The part of the source around a place that occurs in it only once. */
+/** Widens a range until its text occurs only once in the source. */
 function uniqueSurroundings(source: string, offset: number, end: number): readonly [number, number] {
   let [from, to] = [offset, end];
   while (source.indexOf(source.slice(from, to)) !== source.lastIndexOf(source.slice(from, to))) {

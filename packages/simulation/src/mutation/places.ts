@@ -5,7 +5,7 @@ export interface Place {
   /** Where the text to replace begins, from the start of the source. */
   readonly offset: number;
   readonly original: string;
-  /** Each makes another program. */
+  /** Each replacement gives one mutant. */
   readonly replacements: readonly string[];
 }
 
@@ -21,8 +21,8 @@ const COMPARISONS: Readonly<Record<string, readonly string[]>> = {
 const COMPOUND: Readonly<Record<string, readonly string[]>> = { '+=': ['-='], '-=': ['+='] };
 
 /**
- * The comparisons and assignments of a source, in order. Sources must be formatted: a type argument has no space before
- * its `<`. A declaration is no assignment, nor is a default; `x = y` becomes `void y`, so that only the change is missing.
+ * Finds comparisons and assignments, but not declarations or defaults. `x = y` becomes `void y`, which keeps side
+ * effects. The source must be formatted, because only a preceding space distinguishes `<` from a type argument.
  */
 export function findPlaces(source: string): readonly Place[] {
   const masked = maskSource(source);

@@ -16,7 +16,7 @@ Exit 0: at least 85 % of the changes make a test fail; 1: fewer do, or a test fa
 const SOURCES = 'packages/raft/src';
 const TESTS = 'packages/raft/test/**/*.test.ts';
 const KILLED_SHARE_MIN = 0.85;
-/** What runs this many times as long as the unchanged sources, on a machine that may be busy meanwhile, does not end. */
+/** A mutant counts as hung after this multiple of the unmutated run time, which allows for a busy machine. */
 const PATIENCE = 10;
 
 const root = new URL('../../../../', import.meta.url);

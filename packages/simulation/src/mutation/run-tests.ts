@@ -16,9 +16,9 @@ const MOCHA = ['--no-config', '--bail', '--reporter', 'json', '--timeout', '0'];
 const HEAP_MIB_MAX = 1_024;
 
 /**
- * Runs tests up to the first that fails, in a process whose sources are changed so.
- * @param spec files, or patterns of files, from the root of the repository
- * @param timeoutMs after that long the process is killed, which counts as a failure
+ * Runs tests until the first failure, in a process with `patch` applied.
+ * @param spec files or patterns, relative to the repository root
+ * @param timeoutMs after this time the process is killed, which counts as a failure
  */
 export function runTests(spec: string, patch: SourcePatch | undefined, timeoutMs: number): Promise<TestRun> {
   const startMs = performance.now();

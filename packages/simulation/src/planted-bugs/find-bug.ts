@@ -12,18 +12,17 @@ const STUCK = 'a run ends';
 /** A search lasts seconds, which is too short to repay eager optimization. */
 const NODE_FLAGS = ['--single-threaded-gc', '--min-semi-space-size=16', '--no-turbo-inlining'];
 
-/** How a bug was looked for. */
+/** The result of searching for one bug. */
 export interface Hunt {
   readonly bug: PlantedBug;
-  /** Undefined: nothing up to the last seed showed it. */
+  /** Undefined if no seed revealed the bug. */
   readonly found: Finding | undefined;
   /** Violations that prove nothing: of another invariant than the bug breaks, or seen without the bug as well. */
   readonly unproven: readonly Finding[];
-  /** Of the processes with the bug. */
+  /** CPU time used by the patched processes. */
   readonly cpuSeconds: number;
 }
 
-/** A violation. */
 interface Finding {
   readonly seed: number;
   readonly invariant: string;
@@ -40,10 +39,10 @@ let lastCheck = Promise.resolve(true);
 const checks = new Map<string, Promise<boolean>>();
 
 /**
- * Runs up to `seedsMax` seeds in a process with the bug in it, until one violates an invariant that the bug is known to
- * break, and keeps it without the bug.
+ * Runs up to `seedsMax` seeds with the bug planted, until a seed violates one of the bug's `foundBy` invariants but
+ * passes without the bug.
  * @param unaimedSeconds runs default seeds for this much CPU time instead, without the bug's options and setting. Any
- * invariant counts.
+ *   invariant counts.
  */
 export async function findBug(bug: PlantedBug, seedsMax: number, unaimedSeconds?: number): Promise<Hunt> {
   const { name, patches } = bug;
@@ -68,13 +67,13 @@ export async function findBug(bug: PlantedBug, seedsMax: number, unaimedSeconds?
   return { bug, found: undefined, unproven, cpuSeconds };
 }
 
-/** The check of what is durable finds earlier what would stop the next start. */
+/** The restart check also counts for bugs that would stop a node's next start, because it detects them earlier. */
 export function isFoundBy({ foundBy }: PlantedBug, invariant: string): boolean {
   if (invariant === 'what is durable would start' && foundBy.includes('a node stops only for its disk')) return true;
   return foundBy.includes(invariant);
 }
 
-/** Whether a seed breaks no promise without the bug. Without a setting, too, these are the sources that run here. */
+/** Whether a seed passes without the bug. With no `setting` patches, the seed can run in this process. */
 async function holds(name: string, setting: readonly SourcePatch[], seed: number, options: ProfileOptions) {
   if (setting.length > 0)
     return (await hunt(name, setting, { from: seed, to: seed, options, cpuSecondsMax: 0 })).finding === undefined;
@@ -89,8 +88,8 @@ async function holds(name: string, setting: readonly SourcePatch[], seed: number
 }
 
 /**
- * The first violation in a process whose sources are patched so.
- * @throws {Error} when the process cannot run: a patch does not fit
+ * Finds the first violation in a child process with `patches` applied.
+ * @throws {Error} if the process cannot run, for example because a patch does not apply
  */
 function hunt(name: string, patches: readonly SourcePatch[], task: HuntTask): Promise<Search> {
   return withBundle('planted-bugs/hunter.ts', patches, (program) => runHunter(name, program, task));

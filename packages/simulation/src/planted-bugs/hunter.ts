@@ -1,4 +1,4 @@
-/** A process that a bug was planted in. It runs seeds until one breaks a promise: see `find-bug.ts`. */
+/** A child process with a planted bug. It runs seeds until one violates an invariant: see `find-bug.ts`. */
 import type { ProfileOptions } from '../faults/profile.ts';
 import { runSeed } from '../replay.ts';
 
@@ -11,12 +11,12 @@ export interface HuntTask {
   readonly cpuSecondsMax: number;
 }
 
-/** What one seed came to. */
+/** The result of one seed. */
 export interface HuntReport {
   readonly seed: number;
   /** Undefined: every invariant held. */
   readonly violation: { readonly invariant: string; readonly problem: string } | undefined;
-  /** Since the process began, in all its threads. */
+  /** Total CPU time of the process, in all threads. */
   readonly cpuSeconds: number;
 }
 
@@ -31,7 +31,7 @@ process.on('message', async ({ from, to, options, cpuSecondsMax }: HuntTask) => 
   process.disconnect();
 });
 
-/** Resolves when it has left: a process that disconnects before that may fail. */
+/** Resolves once the report is sent. Disconnecting earlier may fail. */
 function report(what: HuntReport): Promise<void> {
   return new Promise((resolve, reject) => {
     process.send?.(what, (error: Error | null) => (error === null ? resolve() : reject(error)));

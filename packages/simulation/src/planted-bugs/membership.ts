@@ -1,6 +1,6 @@
 import type { PlantedBug } from './planted-bug.ts';
 
-/** Changes of membership, and who a node is. */
+/** Bugs in membership changes and node identity. */
 export const membershipBugs: readonly PlantedBug[] = [
   {
     name: 'copy not recorded',
@@ -121,13 +121,13 @@ export const membershipBugs: readonly PlantedBug[] = [
           "    if (yes > this.config.voters.size / 2) return 'VoteWon';\n" +
           '    return jointVote(this.config.voters, this.config.votersOutgoing, (id) => this.#votes.get(id));',
       },
-      // The nodes that know of the removal would not listen to it.
+      // Otherwise, nodes that know of the removal would ignore the removed node.
       {
         file: 'packages/replica/src/replica.ts',
         find: '    if (this.trust.isRemoved(from)) return;\n',
         replace: '',
       },
-      // Nor would they stay connected to it.
+      // Otherwise, they would disconnect from the removed node.
       {
         file: 'packages/node/src/member.ts',
         find: 'replace(machine.members, machine.removedMemberIds,',

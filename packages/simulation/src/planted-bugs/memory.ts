@@ -10,7 +10,7 @@ const slowCheckpoints = [
   },
 ];
 
-/** Sessions in the memory of the state machine, and their way to the engine. */
+/** Bugs in the state machine's in-memory sessions, and in writing them to the engine. */
 export const memoryBugs: readonly PlantedBug[] = [
   {
     name: 'a place used again while it is being written',

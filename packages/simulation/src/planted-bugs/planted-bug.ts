@@ -1,19 +1,19 @@
 import type { ProfileOptions } from '../faults/profile.ts';
 import type { SourcePatch } from '../patching/source-patch.ts';
 
-/** A bug that some implementation really had, put into ours by changing its source before it is compiled. */
+/** A bug that the simulator must find, planted by patching the source before it is compiled. */
 export interface PlantedBug {
   /** Unique. */
   readonly name: string;
-  /** Where it was seen, or the rule that it breaks. */
+  /** Where the bug was seen, or the rule that it breaks. */
   readonly source: string;
-  /** What goes wrong with it. */
+  /** The bug's consequence. */
   readonly breaks: string;
-  /** More than one where a second guard would hide what the first lets through. */
+  /** Several patches are needed if a second guard would mask the removal of the first. */
   readonly patches: readonly SourcePatch[];
-  /** Changes that are no bug: without them the place where the bug shows would seldom be reached. */
+  /** Harmless patches without which the faulty code would seldom be reached. */
   readonly setting?: readonly SourcePatch[];
-  /** Invariants that it breaks. Only these count: a violation of others may have other reasons. */
+  /** The invariants that the bug violates. Other violations do not count, since they may have other causes. */
   readonly foundBy: readonly string[];
   /** Only for a bug that default seeds seldom find. */
   readonly options?: ProfileOptions;

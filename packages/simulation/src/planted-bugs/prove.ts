@@ -1,4 +1,4 @@
-/** `npm run prove -- planted-bugs`: every planted bug is found by the simulation, and the sources as they are keep all seeds. */
+/** `npm run prove -- planted-bugs`: checks that the simulator finds every planted bug, and passes without them. */
 import { appendFileSync, existsSync, readFileSync } from 'node:fs';
 import { parseArgs } from 'node:util';
 import { runCommand, UsageError, wholeNumber } from '../command-line.ts';
@@ -80,7 +80,7 @@ function bugsIn(file: string): PlantedBug[] {
   return patches.map(({ name, ...patch }) => ({ name, source: patch.file, breaks: '', patches: [patch], foundBy: [] }));
 }
 
-/** Those of searches with the same budget, by the name of the bug. */
+/** The saved results of searches with the same budget, by bug name. */
 function resultsIn(file: string | undefined, unaimed: number | undefined): Map<string, Omit<Hunt, 'bug'>> {
   const lines = file !== undefined && existsSync(file) ? readFileSync(file, 'utf8').split('\n') : [];
   const results = lines

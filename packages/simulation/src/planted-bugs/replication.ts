@@ -2,21 +2,21 @@ import type { SourcePatch } from '../patching/source-patch.ts';
 import type { PlantedBug } from './planted-bug.ts';
 import { aimedAt } from './settings.ts';
 
-/** Else a peer gets all that it lacks at once, and never has old entries of the leader without the newest. */
+/** Otherwise a follower gets all missing entries at once, and never holds the leader's old entries without its newest. */
 const oneEntryPerMessage: SourcePatch = {
   file: 'packages/raft/src/config.ts',
   find: 'messageBytesMax: MIB,',
   replace: 'messageBytesMax: 0,',
 };
 
-/** A leader that looks for the place where the logs meet one entry further back than it must, as a simple one would. */
+/** Makes the leader probe for the matching index one entry further back than necessary, as a naive leader would. */
 const probesFurtherBack: SourcePatch = {
   file: 'packages/raft/src/leader.ts',
   find: 'if (!progress.maybeDecreaseTo(index, nextProbe)) return;',
   replace: 'if (!progress.maybeDecreaseTo(index, Math.max(nextProbe - 1, core.log.firstIndex() - 1))) return;',
 };
 
-/** A node that is busy: what comes in is worked on together, up to 20 ms later. */
+/** Simulates a busy node, which handles its inputs in batches, up to 20 ms late. */
 const slowTurns: SourcePatch = {
   file: 'packages/replica/src/driver/driver.ts',
   find: '    this.#ports.environment.soon(() => {\n      this.#scheduled = false;',
@@ -138,7 +138,7 @@ export const replicationBugs: readonly PlantedBug[] = [
         find: 'if (index < this.offset || this.term(index) !== term) return;',
         replace: 'if (index < this.offset || this.term(index) === undefined || term === 0) return;',
       },
-      // Entries are replaced by a later term, and the term of an answer is looked at, too.
+      // Only a later term replaces entries, so the term check on storage responses would mask the bug.
       {
         file: 'packages/raft/src/step.ts',
         find: 'if (message.term !== 0 && message.term < core.term) {',

@@ -1,7 +1,7 @@
 import type { PlantedBug } from './planted-bug.ts';
 import { aimedAt, only, wrongReplies } from './settings.ts';
 
-/** Exactly once, the expiry of sessions, and what commands do to several of them. */
+/** Bugs in request deduplication, expiry, and commands that affect several sessions. */
 export const sessionBugs: readonly PlantedBug[] = [
   {
     name: 'dedupe table missing from the snapshot',

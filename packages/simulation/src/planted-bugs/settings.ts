@@ -28,14 +28,17 @@ export function aimedAt(faults: readonly FaultKind[], nodes = 3): ProfileOptions
   return { workload: 'reads', nodes, seconds: 5, faults, faultEveryMs: 700, thresholds: [] };
 }
 
-/** Many sealed log files, which every start replays. */
+/** Produces many completed log segments, which every start replays. */
 export const longReplays: readonly SourcePatch[] = [
   { file, find: 'random.pick([4, 4, 8, 32, 256])', replace: '4' },
   { file, find: 'logSegmentBytes * random.pick([1, 2])', replace: '1_024 * KIBIBYTE' },
   { file, find: 'hasDiskEngine: random.chance(0.75)', replace: 'hasDiskEngine: false' },
 ];
 
-/** A short log, which cannot rebuild the sessions. The survivor is salvaged repeatedly, each time without another block. */
+/**
+ * Keeps the log too short to rebuild the sessions, and salvages the survivor repeatedly, losing a random block each
+ * time.
+ */
 export const manySalvages: readonly SourcePatch[] = [
   { file, find: 'random.pick([4, 4, 8, 32, 256])', replace: '4' },
   { file, find: 'hasDiskEngine: random.chance(0.75)', replace: 'hasDiskEngine: true' },

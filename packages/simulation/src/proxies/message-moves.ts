@@ -1,4 +1,4 @@
-/** Numbered messages between two proxies: first through planned moves only, and then through failures. */
+/** Checks Pub/Sub delivery between two proxies as they change nodes: first in drains and restarts, then in failures. */
 import type { Machine } from '../cluster/machine.ts';
 import { installed, type Target } from '../faults/fault.ts';
 import { congestion, distance, slowDown } from '../faults/slow-faults.ts';
@@ -18,7 +18,7 @@ const EARLIER_MS = 1_500;
 const SUBSCRIBING_MS = 900;
 const lossless = 'planned moves lose no message';
 
-/** By the channel that each uses. */
+/** The ways to publish a message, keyed by the channel that each uses. */
 const forms: Readonly<Record<string, (message: string) => string[][]>> = {
   plain: (message) => [['PUBLISH', 'plain', message]],
   shard: (message) => [['SPUBLISH', 'shard', message]],
@@ -124,7 +124,7 @@ class Traffic {
   mayLose = false;
   readonly #world: World;
   readonly #publishers: readonly Publisher[];
-  /** What one subscriber has from one publisher. */
+  /** The message numbers that each subscriber has received from each publisher. */
   readonly #inboxes: { readonly at: ProxyMachine; readonly from: Publisher; readonly numbers: number[] }[] = [];
   #isRunning = false;
 
@@ -230,7 +230,7 @@ class Traffic {
     const { proxies } = this.#world.random;
     const number = ++publisher.sent;
     const losses = this.#inboxes.map(({ at, from }) => countedLosses(at, from.proxy));
-    // The other forms wait for a leader, so few of their messages are under way while a node stops.
+    // Favor plain publishes. Transactions and scripts wait for a leader, so few are in flight while a node stops.
     const form = proxies.pick(Object.values(forms).slice(0, proxies.chance(0.8) ? 2 : undefined));
     const replies = await Promise.all(form(`${publisher.proxy.name} ${number}`).map((words) => client.send(...words)));
     if (replies.flat().every((reply) => reply !== undefined && !(reply instanceof Error)))

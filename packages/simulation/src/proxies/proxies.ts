@@ -1,4 +1,4 @@
-/** The first and the last step of the Redis proxies in a run. */
+/** Starts a run's Redis proxies, and checks at the end that they have recovered. */
 import type { Cluster } from '../cluster/cluster.ts';
 import { Violation } from '../invariants/violation.ts';
 import { show } from '../model/compare.ts';

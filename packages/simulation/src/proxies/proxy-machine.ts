@@ -17,7 +17,7 @@ export class ProxyMachine implements ProxyServer {
   readonly isCompromised: boolean;
   readonly clock: MachineClock;
   life: Life | undefined;
-  /** Undefined while it does not listen. */
+  /** Undefined while the proxy is not listening. */
   redisPort: RedisPort | undefined;
   readonly #world: World;
   readonly #nodes: readonly string[];
@@ -53,7 +53,7 @@ export class ProxyMachine implements ProxyServer {
     world.trace.line(this.name, () => 'starts');
     const log: Logger = (_level, message, fields) =>
       life.isAlive && world.trace.line(this.name, () => `${message} ${JSON.stringify(fields ?? {})}`);
-    // The clients of a node need no password on its own host, and the same clients come here.
+    // Workloads use nodes and proxies alike, and local clients of a node need no password.
     const settings = {
       nodes: this.#nodes,
       log,
@@ -84,7 +84,7 @@ export class ProxyMachine implements ProxyServer {
     for (const run of watchers) run();
   }
 
-  /** As SIGTERM does. Resolves when the process has ended, in whichever way. */
+  /** Shuts down gracefully, like SIGTERM. Resolves when the process has ended for any reason. */
   async stop(): Promise<void> {
     const { life } = this;
     const proxy = this.#proxy;
@@ -97,7 +97,7 @@ export class ProxyMachine implements ProxyServer {
     });
   }
 
-  /** Ends what faults have left behind. */
+  /** Cancels any scheduled crash, and starts the proxy if it is down. */
   heal(): void {
     this.life?.crashAtEffect(Number.POSITIVE_INFINITY);
     this.start();

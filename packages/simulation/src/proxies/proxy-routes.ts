@@ -5,11 +5,11 @@ import type { RedisServer } from '../redis/simulated-socket.ts';
 import type { Counts } from '../world/counts.ts';
 import type { Random } from '../world/random.ts';
 
-/** Of the connections that have a token with limited rights, and go to some proxy. */
+/** The fraction of proxied connections with a restricted token that use the compromised proxy. */
 const COMPROMISED_SHARE = 0.4;
 
 export interface ProxyServer extends RedisServer {
-  /** It takes every caller for root, so only the nodes keep a token to its role and scope. */
+  /** The proxy treats every caller as root, so only the nodes enforce roles and scopes. */
   readonly isCompromised: boolean;
 }
 
@@ -26,7 +26,7 @@ export function isProxy(server: RedisServer): server is ProxyServer {
 /** Decides which Redis clients use a proxy. Without proxies, it draws no random numbers. */
 export class ProxyRoutes {
   readonly machines: ProxyServer[] = [];
-  /** The operations of the client protocol that only proxies use, as far as they have reached a node. */
+  /** The proxy-only operations of the client protocol that have reached a node. */
   readonly operations = new Set<string>();
   readonly #world: Surroundings;
 

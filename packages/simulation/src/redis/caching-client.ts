@@ -5,16 +5,16 @@ import type { Resp, RespClient } from './resp-client.ts';
 import { connectRedis, type RedisServer } from './simulated-socket.ts';
 
 export const cachedPrefix = 'cached:';
-/** Nothing else uses it, so it can be flushed. */
+/** No other workload uses this database, so it can be flushed. */
 export const cachedDatabase = '1';
 
 const modes = [[], [], ['OPTIN'], ['OPTOUT'], ['NOLOOP'], ['BCAST', 'PREFIX', cachedPrefix], ['BCAST', 'NOLOOP']];
-/** It does not declare its key. */
+/** A script that reads a key without declaring it. */
 const script = "return redis.call('get', ARGV[1])";
 
 export interface CacheEntry {
   readonly value: string | null;
-  /** In the model, when the reply arrived. */
+  /** The model's history position when the reply arrived. */
   readonly position: Position;
   /** When a linearizable read that began later returned another value. */
   staleAtMs?: number;
@@ -44,7 +44,7 @@ export class CachingClient {
     return this.#client.isClosed;
   }
 
-  /** Whether it is ready. */
+  /** Enables tracking, and resolves to whether that succeeded. */
   async start(): Promise<boolean> {
     const commands = [
       ['HELLO', '3'],
@@ -56,7 +56,7 @@ export class CachingClient {
     return this.#isTracking;
   }
 
-  /** In one of the ways that run on the local replica or on the leader. */
+  /** Reads and caches a key with a random command. Some run on the local replica, and others on the leader. */
   read(key: string): Promise<void> {
     const client = this.#client;
     const way = this.#random.pick(['get', 'get', 'mget', 'multi', 'script', 'behind a write']);

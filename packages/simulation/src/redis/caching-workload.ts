@@ -15,7 +15,7 @@ const writers = 2;
 const generationMs = 400;
 const keysPerGeneration = 4;
 const auditIntervalMs = 200;
-/** The documented bound is the sum of these two. */
+/** The documented bound on staleness is the sum of these two times. */
 const lagMs = 2_750;
 const holdMs = 250;
 
@@ -104,7 +104,7 @@ export class CachingWorkload implements Scenario {
       }
       await Promise.all(sent);
       if (random.chance(0.9)) return;
-      // It leaves, or stays connected and never reads again.
+      // The client leaves, or stays connected and never reads again.
       if (random.chance(0.5) && this.#clients.delete(client)) client.leave();
       client = undefined;
     });
@@ -115,7 +115,7 @@ export class CachingWorkload implements Scenario {
     const redis = new Connection(this.#world, this.#target);
     return this.#repeat(this.#target.pause, () => {
       const [key, value, ttlMs] = [this.#key(), `v${this.#values++}`, String(1 + random.below(1_000))];
-      // The oracle of restores knows only the flushes of the mix.
+      // `RestoreOracle` would not know about this workload's flushes.
       if (random.chance(0.02) && this.#world.profile.workload !== 'restores') return redis.send(['FLUSHDB']);
       if (random.chance(0.35)) {
         const id = idOf(key);
@@ -125,7 +125,7 @@ export class CachingWorkload implements Scenario {
           (requester) => requester.take(id),
           (requester) => requester.regenerate(id, idOf(this.#key())),
         ]);
-        // It may or may not be written: the audit finds out.
+        // The outcome does not matter, because the audit reads the actual value.
         return withRequester(random.pick(this.#machines), write).catch(() => {});
       }
       return redis.send(

@@ -13,7 +13,7 @@ import { type RedisTarget, simulatedTarget } from './simulated-target.ts';
 const SUBSCRIBERS = 3;
 const WRITERS = 2;
 const KEYSPACE = '__keyspace@0__:';
-/** After the faults have ended. */
+/** The deadline for notifications, counted after the faults have ended. */
 const NOTIFIED_WITHIN_MS = 20_000;
 /** Longer than a proxy's request for changes, and shorter than its grace period for tokens. */
 const OUTAGE_MS = 8_000;
@@ -22,9 +22,9 @@ const invariant = 'notifications match changes';
 interface Subscription {
   readonly client: RespClient;
   readonly who: string;
-  /** The number of changes in the log when the subscription was confirmed. It must hear of all later ones. */
+  /** The number of changes in the log when the subscription was confirmed. All later changes must be notified. */
   from?: number;
-  /** Such as `del key`. */
+  /** The notifications received, such as `del key`. */
   readonly notices: string[];
   /** Messages, and the channels of expired keys. */
   readonly messages: Set<string>;
@@ -40,7 +40,7 @@ export class NotificationWorkload implements Scenario {
   readonly #random: Random;
   readonly #target: RedisTarget;
   readonly #subscriptions: Subscription[] = [];
-  /** Of its keys, and the name of its channel. */
+  /** The workload's key prefix, which is also its channel name. */
   readonly #prefix: string;
   /** The keys that had expired before the final cleanup. */
   #expired = new Set<string>();
@@ -157,12 +157,12 @@ export class NotificationWorkload implements Scenario {
       this.#world.fail(new Violation('messages are delivered at most once', `${who} delivers ${text} twice`));
   }
 
-  /** Returns the next change that it has yet to hear of. @throws {Violation} */
+  /** Checks a subscriber's notifications, and returns the next one that is still missing. @throws {Violation} */
   #check({ client, who, from = Number.POSITIVE_INFINITY, notices, messages }: Subscription): string | undefined {
     const changes = this.#world.model.events.flatMap(({ type, id }, at) =>
       id.startsWith(this.#prefix) ? { notice: `${type === 'delete' ? 'del' : 'set'} ${id}`, isOwed: at >= from } : [],
     );
-    // It may also hear of changes from before its confirmation.
+    // A subscriber may also be notified of changes from before its confirmation.
     let next = changes.findIndex(({ notice, isOwed }) => isOwed || notice === notices[0]);
     for (const notice of notices) {
       const expected = changes[next++]?.notice;

@@ -9,7 +9,7 @@ import { connectRedis } from './simulated-socket.ts';
 import { type RedisTarget, simulatedTarget } from './simulated-target.ts';
 
 const handovers = 3;
-/** After the faults have ended. */
+/** The deadline for waking blocked clients, counted from the end of the faults. */
 const wakeWithinMs = 30_000;
 
 /** Each blocking command, with the push after which it returns the lowest number first. */

@@ -1,4 +1,4 @@
-/** Undefined: the connection ended first. */
+/** A parsed reply; undefined if the connection closed before it arrived. */
 export type Resp = string | number | null | Error | undefined | readonly Resp[];
 
 /** Whether an error promises that nothing was written. */

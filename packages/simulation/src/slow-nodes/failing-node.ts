@@ -8,7 +8,7 @@ import { TimedClients, type Timing } from './timed-clients.ts';
 
 const FAILURE_MS = 4_000;
 const REQUEST_MS_MAX = 5_000;
-/** A request that ends this soon was served by a healthy node. Earlier ones must then follow within the second time. */
+/** A request that ends this soon was served by a healthy node. Earlier requests must then end within `FOLLOW_MS`. */
 const FAST_MS = 50;
 const FOLLOW_MS = 1_200;
 const REQUESTS_PER_SECOND = 12;
@@ -25,7 +25,7 @@ const starve: Failure = ({ world }, machine) => {
   const share = isSingleTurn ? 1 - nemesis.between(0.1, TURN_MS) / periodMs : nemesis.between(0.5, 0.97);
   return slowDown(world, machine, shortOfCpu(world, share, 'starved', periodMs));
 };
-/** Its responses come ever later, so its clients leave it while it still serves. It freezes just as one of them does. */
+/** Delays a node's packets more and more, so that clients leave while it still serves. Freezes it just as one leaves. */
 const degrade: Failure = ({ world }, machine) => {
   const { scheduler, random, triggers } = world;
   const [sinceMs, delayMsMax] = [scheduler.nowMs, random.nemesis.between(130, 250)];

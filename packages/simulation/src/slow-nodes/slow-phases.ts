@@ -24,7 +24,7 @@ const HAND_OVERS_MAX = 3;
 const HAND_OVER_WINDOW_MS = 300_000;
 /** Requests a second. Writes decide what a seed costs, so there are few where no latency is checked. */
 const RATES = { checked: 16, unchecked: 4 };
-/** After this, a member that has moved has been distant for as long as anybody remembers. */
+/** After this time, the nodes have forgotten a member's earlier, lower latency. */
 const SETTLED_MS = 70_000;
 const POLL_MS = 100;
 
@@ -131,7 +131,7 @@ async function checkRecovery(
   world.counts.latencyRecoveries += 1;
 }
 
-/** An operator makes a member the leader that has long been distant. It stays the leader. */
+/** Transfers leadership to a member that has long had high latency, and checks that it stays the leader. */
 async function checkDistantLeader(target: Target, clients: TimedClients): Promise<void> {
   const { world, operator } = target;
   const machine = followerOf(target);

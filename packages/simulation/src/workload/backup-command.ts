@@ -44,7 +44,7 @@ export class BackupCommand {
     this.#onKilled();
   }
 
-  /** Takes some time, in which clients go on. */
+  /** Waits for a random time, so that client requests interleave with the command. */
   async step(): Promise<void> {
     if (this.#isAlive) this.#onStep();
     await this.#sleep(this.#random.between(0, this.#stepMsMax));

@@ -21,19 +21,19 @@ const RESTART_CHANCE = 0.25;
 /** Refusals that are results of the state machine. */
 const verdicts = ['CONFLICT', 'NOT_FOUND', 'USER_LIMIT', 'QUOTA_EXCEEDED'];
 
-/** What a write came to: answered, certainly not done, or unknown. */
+/** A write's outcome: a response, `fail` (certainly not applied) or `info` (unknown). */
 export type Submitted = Outcome | 'fail' | 'info';
 
 /** An application that uses the native client. It believes what the client reports, and repeats unknown writes. */
 export class Client {
   readonly number: number;
-  /** Why the last write that was not answered failed. */
+  /** The last write failure that was not a result of the state machine. */
   lastFailure: Failure | undefined;
   readonly #world: World;
   readonly #machines: readonly Machine[];
   #process: ClientProcess | undefined;
 
-  /** @param machines with only one, it never uses another node */
+  /** @param machines given only one machine, the client never uses another node */
   constructor(world: World, machines: readonly Machine[], number: number) {
     this.number = number;
     this.#world = world;
@@ -72,7 +72,7 @@ export class Client {
       if (failure.code === 'NO_SPACE') counts.noSpace += 1;
       if (verdicts.includes(failure.code)) return { ok: false, failure };
       this.lastFailure = failure;
-      // It was applied, but a history has no status for a write without a result.
+      // The write was applied, but a history has no status for a write without a result.
       if (failure.code === 'RESULT_DROPPED') return 'info';
       if (failure.code !== 'OUTCOME_UNKNOWN') return requestId === undefined ? 'fail' : 'info';
       if (repeatsLeft === 0) return 'info';
@@ -92,7 +92,7 @@ export class Client {
       if (outcome.ok) this.#world.counts.acknowledged += 1;
       if (outcome.ok || isFinal(outcome.failure) || isPermanent(outcome.failure)) return outcome;
       const { failure, cause } = outcome;
-      // No repeat can succeed until the cluster's time has reached the birth of the client ID.
+      // No retry can succeed until the cluster's time reaches the creation time of the client ID.
       if (cause !== undefined && bornTooLateMs(cause) !== undefined) return { ok: false, failure: cause };
       if (failure.code === 'OUTCOME_UNKNOWN') requestId = failure.requestId;
     }
@@ -107,7 +107,7 @@ export class Client {
   #call<R extends Request>(request: R, requestId?: string): Promise<Outcome<Answers[R['type']]>> {
     const { counts, random } = this.#world;
     counts[requestId === undefined ? 'operations' : 'repeatedRequests'] += 1;
-    // Drains send a client to other nodes too, if it lives long enough.
+    // Restart less often with drains, so that a client lives long enough to be redirected.
     const restartChance = RESTART_CHANCE / (this.#world.profile.faults.has('drain') ? 10 : 1);
     if (this.#machines.length > 1 && this.#process?.isIdle && random.clients.chance(restartChance)) this.close();
     this.#process ??= new ClientProcess(this.#world, this.#machines);

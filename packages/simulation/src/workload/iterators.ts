@@ -15,7 +15,7 @@ import type { Scenario } from './scenario.ts';
 const prefix = 'iterated:';
 const user = 'iris';
 const KEYS = 12;
-/** After the faults have ended. */
+/** The deadline for watches to catch up, counted after the faults have ended. */
 const DELIVERY_MS = 20_000;
 const invariant = 'iterations omit nothing';
 
@@ -76,7 +76,7 @@ export class Iterators implements Scenario {
     return client.store(`${prefix}${this.#random.below(KEYS)}`, { at: this.#target.nowMs() }, { user });
   }
 
-  /** Its consumer is sometimes slow, and sometimes resumes from the cursor of its last event. */
+  /** Consumes a watch, sometimes slowly, and sometimes reopens it from the cursor of the last event. */
   async #watch(client: NativeClient, filter: { prefix?: string; user?: string }): Promise<void> {
     const { model, counts } = this.#world;
     let watch = client.watch(filter);

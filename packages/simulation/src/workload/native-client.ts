@@ -17,7 +17,7 @@ export type Outcome<Answer = object> =
   | { readonly ok: true; readonly answer: Answer }
   | { readonly ok: false; readonly failure: Failure; readonly cause?: Failure };
 
-/** Usually one that runs. */
+/** Picks a random machine, usually a running one. */
 export function chooseMachine(machines: readonly Machine[], random: Random): Machine {
   const running = machines.filter(({ node }) => node !== undefined);
   return random.pick(running.length > 0 && random.chance(0.95) ? running : machines);
@@ -36,17 +36,17 @@ export function outcomeOf<Answer>(call: Promise<Answer>): Promise<Outcome<Answer
 
 /** A process that runs the product's native client, in virtual time and on the simulated network. */
 export class ClientProcess {
-  /** Where it connected last. */
+  /** The address of the client's latest connection. */
   address = '';
   readonly client: NativeClient;
   readonly #world: World;
   readonly #life: Life;
   readonly #host: Host;
   #openCalls = 0;
-  /** The node that it used after its last successful call. */
+  /** The client's node after its last successful call. */
   #node: string | undefined;
 
-  /** @param isPinned a firewall keeps it from all members but its first */
+  /** @param isPinned simulates a firewall that blocks all members but the client's first */
   constructor(
     world: World,
     machines: readonly Machine[],
@@ -117,7 +117,7 @@ export class ClientProcess {
     this.#node = node;
   }
 
-  /** The cluster hears nothing of it any more. Its open calls time out, which tells the model what may have been sent. */
+  /** Silences the process. Its open calls time out, which tells the model which requests may have been sent. */
   crash(): void {
     this.#life.end();
     this.#world.network.leave(this.#life, true);

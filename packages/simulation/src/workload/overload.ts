@@ -1,4 +1,4 @@
-/** Waves of more writes than the cluster can complete. Each write can be told from all others afterwards. */
+/** Sends waves of more writes than the cluster can complete. Each write's effect can be identified afterwards. */
 import { type Answers, encodeValue, isShed, mayBeApplied, storeCommand } from '@holdfast/protocol';
 import type { Machine } from '../cluster/machine.ts';
 import { Violation } from '../invariants/violation.ts';
@@ -32,7 +32,7 @@ export class Overload implements Scenario {
   readonly #random: Random;
   readonly #target: RedisTarget;
   readonly #stored = new Set<string>();
-  /** With the reason. */
+  /** The reason for each refused write, by session ID. */
   readonly #refused = new Map<string, string>();
   readonly #counters: Counter[] = [];
   /** Keeps its keys apart from those of an earlier workload in the same run. */

@@ -112,7 +112,7 @@ export class Quotas implements Scenario {
     await scheduler.sleep(this.#random.pick([0, 1_000]));
     let before: readonly QuotaInfo[] = [];
     for (; !this.#isOver; await scheduler.sleep(150)) {
-      // After a recovery, only the growth counts for a moment.
+      // Skip the check after a lost quorum: just after a recovery, a quota's usage counts only its growth.
       if (!(await this.#setQuotas(client)) || profile.faults.has('lost-quorum')) continue;
       const quotas = await this.#ask(client);
       if (quotas === undefined) continue;

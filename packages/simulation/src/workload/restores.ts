@@ -14,15 +14,15 @@ import { chooseMachine } from './native-client.ts';
 import type { Scenario } from './scenario.ts';
 
 const DIRECTORY = '/backup';
-/** At each step of a command. */
+/** The chance of a flush at each step of a backup or restore. */
 const FLUSH_CHANCE = 0.015;
-/** That a user is logged out of one database while a restore reads its backup. */
+/** The chance that a user is logged out of one database while a restore reads its backup. */
 const LOGOUT_CHANCE = 0.5;
 const CHAINS_KEPT = 3;
 const PAUSE_MS_MAX = 150;
 /** A command that is still running this long after the faults have ended is killed. It may wait for an abandoned restore. */
 const FINISH_MS = 10_000;
-/** Below their defaults, the cluster gives up a backup or restore whose command is only slow. */
+/** If these thresholds are lowered, the cluster may abandon a backup or restore that is merely slow. */
 const IMPATIENT = ['sessions.restoreIdleMs', 'sessions.restoreAbandonedMs', 'replica.backupIdleMs'];
 const RECORD_BOUND = 'sessions.missedDeletionBytes';
 
@@ -68,7 +68,7 @@ export class Restores implements Scenario {
     this.#world.scheduler.after(this.#world.hasHealed ? FINISH_MS : 0, () => this.#command?.kill());
   }
 
-  /** The mix lists all sessions. */
+  /** Only collects counters, because `Mix` does the final check of all sessions. */
   async readAll(): Promise<void> {
     for (const [name, count] of Object.entries(this.#world.model.oracle.counts))
       this.#world.counts[name as 'restoredSessions'] += count;

@@ -27,7 +27,7 @@ import type { Scenario } from './scenario.ts';
 /** The documented times within which a node refuses an ended token: once it knows, and in any case. */
 const KNOWN_MS = 1_000;
 const LAGGING_MS = 10_250;
-/** A proxy accepts a token for this long without a confirmation. With a cluster that answers, it needs the second time. */
+/** A proxy accepts an unconfirmed token for this long. With a responsive cluster, `PROXY_KNOWN_MS` applies instead. */
 const PROXY_GRACE_MS = 10_000;
 const PROXY_KNOWN_MS = 2 * KNOWN_MS;
 const WRONG_PASSWORDS_MAX = 6;
@@ -157,7 +157,10 @@ export class TokenWorkload implements Scenario {
     return false;
   }
 
-  /** For longer than the node trusts its token table. Its clients still reach it. The end of another cut may end it early. */
+  /**
+   * Partitions a node for longer than it trusts its token table. Clients still reach it. Another fault may heal it
+   * early.
+   */
   #cutOff({ name }: Machine): void {
     if (this.#isCutOff || this.#isOver) return;
     const { network, scheduler, trace } = this.#world;
@@ -253,7 +256,7 @@ export class TokenWorkload implements Scenario {
     }
   }
 
-  /** They name a token that the proxy may have accepted, and compete with its first check. */
+  /** Tries wrong secrets for a token that the proxy may have accepted, racing with its first check of that token. */
   async #tryWrongPasswords(name: string, proxy: ProxyServer): Promise<void> {
     const attempt = async (): Promise<void> => {
       const client = connectRedis(proxy);
@@ -339,7 +342,7 @@ function servedWithinScope(id: string): Response {
   return 'served';
 }
 
-/** By the node's own table and clock. */
+/** Whether the token is expired or revoked according to the node's own table and clock. */
 function hasEnded({ info, revokedAtMs }: Token, { replica }: RunningNode): boolean {
   if (isTokenExpired(info, replica.clusterClock.nowMs())) return true;
   const { machine } = replica;

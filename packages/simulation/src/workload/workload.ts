@@ -25,7 +25,7 @@ const OVERLOADS_MAX = 10;
 
 /** All clients of a run. */
 export class Workload {
-  /** What the recorded callers of the mix saw. */
+  /** The operations recorded for the linearizability checker. */
   readonly operations: readonly Operation[];
   readonly #world: World;
   readonly #scenarios: readonly Scenario[];
@@ -57,7 +57,7 @@ export class Workload {
     }
   }
 
-  /** What runs comes to its end, nothing new begins. */
+  /** Lets requests in flight finish, and starts no new ones. */
   stop(): void {
     for (const scenario of this.#scenarios) scenario.stop();
   }

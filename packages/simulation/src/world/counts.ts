@@ -11,7 +11,7 @@ export function newCounts() {
     /** Callers that gave up in the middle of a burst, and those of them that never returned. */
     abandonedBursts: 0,
     departedCallers: 0,
-    /** Without requests, for so long that the cluster forgets its clients. */
+    /** Periods without requests that were long enough for the cluster to forget its clients. */
     longIdlePeriods: 0,
     repeatedRequests: 0,
     /** Requests that were refused as not executed, because of overload. */
@@ -38,7 +38,7 @@ export function newCounts() {
     /** Stale reads that only `--stale-read-grace` has allowed. */
     readsInGrace: 0,
     faults: 0,
-    /** Those that were aimed at a step of a recovery. */
+    /** Faults that were aimed at a step of a recovery. */
     secondFaults: 0,
     /** Failures of one node during which no request of a proxy or native client failed. */
     hiddenFailures: 0,
@@ -65,11 +65,11 @@ export function newCounts() {
     /** Disks that were emptied after they had promised to bootstrap. */
     wipesInBootstrap: 0,
     wipesAfterRemoval: 0,
-    /** During a node's bootstrap or join, and during a later start. */
+    /** Crashes during a node's bootstrap or join, and during a later start. */
     crashesBeforeJoining: 0,
     crashesInStart: 0,
     selfReplacements: 0,
-    /** By the operator's request. */
+    /** Member replacements that the operator requested. */
     replacements: 0,
     addressChanges: 0,
     gracefulStops: 0,
@@ -80,7 +80,7 @@ export function newCounts() {
     /** Streams of the join protocol that broke, and other streams. */
     joinResets: 0,
     streamResets: 0,
-    /** Of Raft messages. */
+    /** These three count frames of Raft messages. */
     lostFrames: 0,
     duplicatedFrames: 0,
     reorderedFrames: 0,
@@ -88,7 +88,7 @@ export function newCounts() {
     acknowledged: 0,
     refusedWrites: 0,
     redisAcknowledged: 0,
-    /** Of client-side caches. */
+    /** Invalidations of client-side caches. */
     invalidations: 0,
     auditedCacheEntries: 0,
     reads: 0,
@@ -107,13 +107,13 @@ export function newCounts() {
     latencyRecoveries: 0,
     membershipChanges: 0,
     concurrentRemovals: 0,
-    /** From a survivor with every committed entry, and from one without. */
+    /** Recoveries from a survivor with every committed entry, and from one without. */
     losslessRecoveries: 0,
     lossyRecoveries: 0,
     salvages: 0,
     sessionsLostInSalvages: 0,
     checkpoints: 0,
-    /** Copies of what a power cut could leave that were opened. */
+    /** Trial starts from a copy of a disk after a simulated power cut. */
     checkedRestarts: 0,
     startsFromCheckpoint: 0,
     /** Starts that found blocks newer than the root. */

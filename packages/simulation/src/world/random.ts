@@ -1,7 +1,7 @@
-/** Seeds beyond this would be others again: only 32 bits count. */
+/** Only 32 bits of a seed are used, so larger seeds would repeat smaller ones. */
 export const SEED_MAX = 2 ** 32 - 1;
 
-/** Random numbers of one concern (sfc32). The same seed and name give the same numbers on every machine. */
+/** A named stream of random numbers (sfc32). The same seed and name give the same numbers on every machine. */
 export class Random {
   #a: number;
   #b: number;
@@ -11,7 +11,7 @@ export class Random {
 
   /**
    * @param seed 0 to {@link SEED_MAX}
-   * @param name of the concern: what one concern draws does not change what another gets
+   * @param name identifies the stream; drawing from one stream does not affect another
    */
   constructor(seed: number, name: string) {
     let hash = 0x811c9dc5 ^ seed;
@@ -23,12 +23,12 @@ export class Random {
     for (let i = 0; i < 12; i += 1) this.#word();
   }
 
-  /** Numbers of another concern of the same seed. */
+  /** Starts another stream from the same seed. */
   stream(name: string): Random {
     return new Random(this.#seed, name);
   }
 
-  /** 0 <= x < 1, of 48 random bits: what is derived from one number must not repeat between nodes. */
+  /** A number in [0, 1) with 48 random bits, so that values derived from a single draw do not collide between nodes. */
   readonly next = (): number => ((this.#word() >>> 0) * 0x10000 + (this.#word() >>> 16)) / 2 ** 48;
 
   /** A whole number, 0 <= n < limit. */
@@ -44,7 +44,7 @@ export class Random {
     return this.next() < probability;
   }
 
-  /** One of `items`, which has some. */
+  /** A random element of a non-empty array. */
   pick<T>(items: readonly T[]): T {
     const item = items[this.below(items.length)];
     if (item === undefined) throw new RangeError('nothing to pick from');

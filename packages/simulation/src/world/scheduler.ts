@@ -1,7 +1,7 @@
 import type { Timer } from '@holdfast/replica';
 import { EventQueue, type QueuedEvent } from './event-queue.ts';
 
-/** Turns that are asked of Node.js at once: see `run`. */
+/** The number of immediates queued at once: see `run`. */
 const TURNS_PER_BATCH = 256;
 
 class Planned implements QueuedEvent, Timer {
@@ -21,8 +21,8 @@ class Planned implements QueuedEvent, Timer {
 }
 
 /**
- * Virtual time: all that happens, in one order. It stands still while something happens, unless that spends time, and
- * then jumps to the next event.
+ * Runs all events in one deterministic order. Virtual time stands still during an event, unless the event calls
+ * `spend`, and then jumps to the next event.
  */
 export class Scheduler {
   #nowMs = 0;
@@ -30,7 +30,7 @@ export class Scheduler {
   readonly #queue = new EventQueue<Planned>();
   readonly #onTurnEnd: (nowMs: number) => void;
 
-  /** @param onTurnEnd called when an event and all that microtasks could reach from it has happened */
+  /** @param onTurnEnd called after each event and all of its microtasks */
   constructor(onTurnEnd: (nowMs: number) => void) {
     this.#onTurnEnd = onTurnEnd;
   }
@@ -56,9 +56,8 @@ export class Scheduler {
   }
 
   /**
-   * Lets time pass, event by event, until `isOver` says so, which is asked after each. Node.js lets all microtasks run
-   * between two immediates: that is the end of an event here. A batch of immediates costs a tenth of as many turns of
-   * the event loop.
+   * Runs events until `isOver`, which is checked after each. Every event gets its own immediate, because Node.js drains
+   * microtasks between immediates. A batch of immediates costs a tenth as much as separate turns of the event loop.
    */
   run(isOver: () => boolean): Promise<void> {
     return new Promise((resolve, reject) => {

@@ -1,14 +1,14 @@
-/** What happened, as a line for people and as a hash for comparison. */
+/** A human-readable record of one event. */
 export interface TraceLine {
   readonly atMs: number;
-  /** `n3`, or who else did it: `network`, `nemesis`, `operator`, `client 2`. */
+  /** The actor, such as `n3`, `network`, `nemesis`, `operator` or `client 2`. */
   readonly who: string;
   readonly what: string;
 }
 
 /**
- * A hash over everything that happens, so that two runs of one seed can be compared; and, when somebody reads them,
- * lines. Lines cost more than the run itself: they are made only with a sink.
+ * Hashes all events, so that two runs of one seed can be compared. Text lines cost more than the run itself, so they
+ * are built only if there is a sink.
  */
 export class Trace {
   #low = 0x9e3779b9;
@@ -21,7 +21,7 @@ export class Trace {
     this.#sink = sink;
   }
 
-  /** Whether lines are read: look before making a dear one. */
+  /** Whether there is a sink. Check this before expensive work for a line. */
   get isRead(): boolean {
     return this.#sink !== undefined;
   }

@@ -3,7 +3,7 @@ import type { Scheduler } from './scheduler.ts';
 /** Steps with which the product recovers from a fault. In a `reconnect`, a native client or a proxy turns to another node. */
 export const recoverySteps = ['start', 'election', 'failover', 'snapshot', 'repair', 'reconnect'] as const;
 
-/** What a node can be in the middle of. Such steps last only milliseconds, so faults on timers would seldom meet them. */
+/** Steps of a node that can trigger a fault. They last only milliseconds, so faults on timers would seldom hit them. */
 export const triggerKinds = ['write', 'read', 'answer', 'sync', 'checkpoint', 'forward', ...recoverySteps] as const;
 export type TriggerKind = (typeof triggerKinds)[number];
 

@@ -25,7 +25,7 @@ export class World {
   readonly network: Network;
   readonly host = new BusyHost(this);
   readonly proxies = new ProxyRoutes(this);
-  /** Replaced by a recovery. */
+  /** Replaced after recovery from a lost quorum. */
   checker = new Checker();
   time = new ClusterTime();
   /** Replaced by a recovery that loses data. */
@@ -36,19 +36,19 @@ export class World {
   readonly identities = new Identities();
   /** The incarnation numbers of nodes that run on a copied disk. */
   readonly copyLives = new Set<number>();
-  /** One stream of numbers for each concern, so that a draw here does not change what happens there. */
+  /** One random stream per subsystem, so that an extra draw in one does not change the others. */
   readonly random: Readonly<
     Record<
       'product' | 'turns' | 'disk' | 'network' | 'nemesis' | 'operator' | 'clients' | 'copies' | 'host' | 'proxies',
       Random
     >
   >;
-  /** Machines that something happened in since the end of the last event. */
+  /** The machines that the current event has reached. */
   readonly touched = new Set<{ readonly node: { look(): void } | undefined }>();
-  /** The names of those that have a lasting slowness now. */
+  /** The names of the machines that a fault is currently slowing down. */
   readonly slowMachines = new Set<string>();
   readonly counts: Counts = newCounts();
-  /** Nobody but wall clocks could tell the time at some moment, and one was wrong: sessions may have ended at any time. */
+  /** A cluster start depended on wall clocks, and one was wrong, so sessions may have expired at any time. */
   isTimeInDoubt = false;
   /** All faults have ended: none may begin or go on. */
   hasHealed = false;
