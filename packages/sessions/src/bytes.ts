@@ -1,4 +1,4 @@
-/** Text to bytes and back without Node: the machine is pure. */
+/** Byte helpers, and conversions between strings and UTF-8. */
 
 import { viewOf } from '@holdfast/base';
 import { setText, textAt } from '@holdfast/protocol';
@@ -27,9 +27,8 @@ function setHiddenId(bytes: Uint8Array, id: string): number {
   return id.length;
 }
 
-/** The UTF-8 of the text that was asked for last. */
+/** Caches the UTF-8 encoding of the most recently encoded string. */
 class LastText {
-  /** It grows for longer text. */
   bytes = new Uint8Array(4_096);
   view = viewOf(this.bytes);
   length = 0;
@@ -61,12 +60,11 @@ export function utf8(text: string): Utf8 {
   return lastText.of(text);
 }
 
-/** The same, in a buffer for ids: a command asks for that of its session again and again. */
+/** Like `utf8`, with a separate buffer for IDs, because a command encodes its session's ID many times. */
 export function utf8OfId(id: string): Utf8 {
   return lastId.of(id);
 }
 
-/** How many bytes `text` takes as UTF-8. */
 export function utf8Length(text: string): number {
   return utf8(text).length;
 }
@@ -99,7 +97,7 @@ export function prefixEnd(prefix: Uint8Array): Uint8Array {
   return end;
 }
 
-/** Order of keys in an engine: byte by byte, the shorter first. */
+/** Compares keys in the storage engine's order: bytewise, with a prefix before any longer key. */
 export function compareBytes(left: Uint8Array, right: Uint8Array): number {
   const length = Math.min(left.length, right.length);
   for (let i = 0; i < length; i++) {

@@ -24,7 +24,7 @@ import { refuseAbove } from './versions.ts';
 /** After this much work, memory is freed before the next command. It changes no result. */
 const tidyAfterBytes = new Threshold('sessions.tidyAfterBytes', 4 * 1_048_576, [1, 8_192]);
 
-/** For a salvage: decides what runs in place of a logged command. @param workBytes of the entry so far */
+/** Lets a salvage skip or replace a logged command. @param workBytes the entry's work so far */
 export type CommandFilter = (
   logged: BatchCommand,
   decoded: Command,
@@ -43,7 +43,7 @@ interface ApplierParts {
   readonly observer: ApplyObserver | undefined;
 }
 
-/** Takes the entries of the log in order: log time, what ends with it, and every command once. */
+/** Applies log entries in order: advances log time, expires idle clients, and runs each command at most once. */
 export class EntryApplier {
   readonly #parts: ApplierParts;
   #isApplying = false;
@@ -52,7 +52,7 @@ export class EntryApplier {
     this.#parts = parts;
   }
 
-  /** An entry is half applied; also after one that failed. */
+  /** Whether an entry is partly applied. It stays true after an entry has failed. */
   get isApplying(): boolean {
     return this.#isApplying;
   }
@@ -118,13 +118,13 @@ export class EntryApplier {
     let run = (): Reply => runner.run(command, index);
     if ('type' in command && budget.defers(command, identity)) {
       if (command.type !== 'effects' || command.revision === null) return refused(deferral);
-      // These effects are stale from now on. Their request comes again under a new identity, so this answer must be kept.
+      // Deferred effects are stale. The request is executed again under a new identity, so this reply must be cached.
       run = retryExecution;
     }
     return identity === undefined ? run() : clients.once(identity, context.times.timeMs, run);
   }
 
-  /** No leader proposes what the cluster is not ready for; should it happen, all nodes refuse it alike. */
+  /** Leaders propose no command that needs a newer state machine version. If one does, all nodes refuse it alike. */
   #decode({ operationCode, body }: BatchCommand): Command | Failure {
     const { state, versions } = this.#parts.context;
     const needed = versions.ofCommand(operationCode, body);

@@ -1,7 +1,7 @@
 /** Hashes that are part of the replicated state: none of them may ever change. */
 import { shortTextMax, utf8, utf8OfId } from './bytes.ts';
 
-/** A checksum of bytes that goes on from another, the seed; see `SessionMachineOptions.hashBytes`. */
+/** A checksum that continues from `seed`, the checksum of the preceding bytes, as CRC-32 does. */
 export type HashBytes = (bytes: Uint8Array, seed: number) => number;
 
 /** MurmurHash3, x86, 32 bits (Austin Appleby, public domain), over `bytes` up to `length`. */
@@ -42,7 +42,7 @@ export function hashId(id: string): number {
   return murmur3(bytes, length, 0);
 }
 
-/** The same of an id that stands among other bytes. */
+/** Like `hashId`, for an encoded ID within a buffer. */
 export function hashIdAt(view: DataView, from: number, to: number, seed = 0): number {
   let hash = seed | 0;
   let next = from;
@@ -57,7 +57,7 @@ export function shardOf(id: string, shards: number): number {
   return hashId(id) % shards;
 }
 
-/** Hash of user and tags. Lengths go in, so that `a,b` and `ab` differ. */
+/** Hash of user and tags. It includes their lengths, so that `a,b` and `ab` differ. */
 export function hashLabels(user: string | null, tags: readonly string[]): number {
   if (user === null && tags.length === 0) return 0;
   let hash = user === null ? 1 : mixText(2, user);
@@ -72,7 +72,7 @@ export function hashFields(fields: readonly { readonly field: string; readonly r
   return hash >>> 0;
 }
 
-/** All bits of a safe integer in one word. */
+/** Folds all bits of a safe integer into 32 bits. */
 export function foldNumber(value: number): number {
   return (value | 0) ^ Math.imul((value / 4_294_967_296) | 0, 0x9e3779b1);
 }
@@ -84,7 +84,7 @@ function mixText(seed: number, text: string): number {
 
 /** Adds one 32-bit word to a running hash. */
 export function mix(hash: number, word: number): number {
-  // Within 32 bits, or every call would make an object of its number.
+  // Stay within signed 32 bits, or V8 would allocate a heap number for every call.
   const mixed = hash ^ scramble(word);
   return (Math.imul((mixed << 13) | (mixed >>> 19), 5) + 0xe6546b64) | 0;
 }

@@ -15,7 +15,7 @@ const defaultFounding = {
   conf: { voters: [1], votersOutgoing: [], learners: [], learnersNext: [], autoLeave: false },
 };
 
-/** What a machine holds in memory from its first moment on. */
+/** The parts of a state machine that are loaded at startup. */
 export interface Loaded {
   readonly state: MachineState;
   readonly store: TableStore;

@@ -1,4 +1,4 @@
-/** Everything of the machine that is neither a session nor a client: one value in the engine, one item in a snapshot. */
+/** The replicated state other than sessions and clients. It is one value in the engine, and one item in a snapshot. */
 
 import { decodeArray, encodeArray, Fields, parts, sinceVersion, unsupportedFormat } from '@holdfast/protocol';
 import { type CollectionCounters, newCollectionCounters } from './collections/record-ids.ts';
@@ -16,28 +16,27 @@ import type { StepBack, WallOffset } from './wall-offset.ts';
 const stateFormat = 1;
 const packLimits = { depthMax: 4, itemsMax: 100_000 };
 
-/** The mutable middle of the machine. */
 export interface MachineState extends WallOffset {
-  /** As which the machine works: changed by an entry, from the next one on. */
+  /** The active state machine version, which the `set-version` command raises. */
   version: number;
   appliedIndex: number;
   appliedTerm: number;
-  /** Of the newest entry; never falls. */
+  /** The highest timestamp of any applied entry. */
   logTimeMs: number;
-  /** One more for every command that changed a session. */
+  /** Incremented by every command that changes a session. */
   revision: number;
-  /** Sessions removed by sweeps, ever, and up to the last cleanup. */
+  /** The number of sessions that sweeps have removed: in total, and as of the last cleanup. */
   expiredTotal: number;
   expiredAtCleanup: number;
-  /** Fields that saves wrote although others had changed them since their base, ever. */
+  /** The total number of fields that saves overwrote although they had changed since the save's base revision. */
   conflictsTotal: number;
   members: MemberTable;
   counters: ShardCounters;
-  /** Null until the first, and after one that was dropped. */
+  /** The current or last restore. Null if there was none, or if it was dropped. */
   restore: RestoreState | null;
-  /** Unchanged, and not encoded, before version 6. */
+  /** The bookkeeping for deletions of missing sessions. Unused, and not encoded, before version 6. */
   misses: MissState;
-  /** Backups that the log is kept for; some may be over. */
+  /** The backups for which the log is retained. Some holds may have expired. */
   holds: readonly BackupHold[];
   /** Empty, and not encoded, before version 3. */
   tokens: TokenTable;
@@ -50,8 +49,8 @@ export interface MachineState extends WallOffset {
 }
 
 /**
- * All founders must compute the same state. Those of release 0.2.0 compute it at the first version, and so does a
- * lone founder, whose state is not stored. Such a cluster switches in its first entries.
+ * All initial members must compute the same state. Release 0.2.0 computes it at the first version, and so does a node
+ * that bootstraps alone, whose initial state is not stored. Such a cluster raises its version in its first entries.
  */
 function foundingVersion(members: NonNullable<Founding['members']>): number {
   const common = Math.min(...members.map(({ machineVersion }) => machineVersion));
@@ -84,18 +83,17 @@ export function foundingState(shards: number, founding: Founding): MachineState 
   };
 }
 
-/** What a state is, in numbers. */
 export interface StateFacts {
   readonly revision: number;
   /** Ms since 1970. */
   readonly logTimeMs: number;
   /** Wall clock time minus log time. */
   readonly wallOffsetMs: number;
-  /** Of the state machine. */
+  /** The state machine version. */
   readonly version: number;
-  /** Those past their expiry and not swept are counted too. */
+  /** Includes expired sessions that are not swept yet. */
   readonly sessions: number;
-  /** Of their data. */
+  /** The total size of the sessions' data. */
   readonly sizeBytes: number;
   /** Hash of all sessions. */
   readonly shardsDigest: number;

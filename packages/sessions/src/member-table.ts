@@ -8,10 +8,10 @@ import type { ConfState, NodeId } from '@holdfast/raft';
 import type { MemberRecord } from './types.ts';
 import { firstVersion } from './versions.ts';
 
-/** Nodes that were given an id and never became members are bounded by this. */
+/** Bounds the table, which includes nodes that got an ID but never joined. */
 const membersMax = 1_000;
 
-/** Which Raft id belongs to which node. Ids are given out once and never again. */
+/** Maps Raft IDs to nodes. IDs are never reused. */
 export class MemberTable {
   readonly #members = new Map<NodeId, MemberRecord>();
   #removedIds: NodeId[] = [];
@@ -39,14 +39,14 @@ export class MemberTable {
     return this.#members.get(nodeId);
   }
 
-  /** Ids that were members once: refused for ever. */
+  /** The IDs of former members, which are refused forever. */
   removedIds(): readonly NodeId[] {
     return this.#removedIds;
   }
 
   /**
-   * Gives a node an id; the same peer id and nonce get the same one again. A new name or address is taken over.
-   * @throws {RequestError} OVERLOADED when too many nodes asked for an id
+   * Assigns an ID to a node. The same peer ID and nonce get the same ID again, and update the name and address.
+   * @throws {RequestError} OVERLOADED if the table is full
    */
   allocate({ peerId, nonce, name, address }: AllocateMemberCommand): SystemAnswers['allocate-member'] {
     for (const member of this.#members.values()) {
@@ -86,7 +86,7 @@ export class MemberTable {
     return this.all().filter(({ nodeId, machineVersion }) => machineVersion < version && ids.includes(nodeId));
   }
 
-  /** A configuration took effect: who was in the one before and is in no half of this one has been removed. */
+  /** Adopts a configuration. Nodes of the previous one that have no role in it, even as outgoing voters, are removed. */
   applyConf(conf: ConfState): void {
     const now = new Set(idsOf(conf));
     for (const nodeId of idsOf(this.#conf)) {

@@ -1,6 +1,6 @@
 /** The fixed cost of handling a record, expressed in bytes copied. */
 const recordCostBytes = 384;
-/** A job that rests is giving way to requests, which wait for a whole slice. Its slices are this much of the usual size. */
+/** While `rest` throttles a job, its slices shrink to this share, because requests wait for a whole slice. */
 const restingShare = 1 / 8;
 
 /** Delays a background job between two slices. Undefined lets it continue in the next turn. */

@@ -1,21 +1,21 @@
 import { textOf, viewOf } from './bytes.ts';
 
 const nothing = 0xc0;
-/** Of each kind of value, by its first byte: how many bytes of a number, or of a length, stand behind that. */
+/** By MessagePack type byte: the size of the number or length that follows it. */
 const bytesBehind = new Uint8Array(256);
 for (const token of [0xc4, 0xcc]) bytesBehind[token] = 1;
 for (const token of [0xc5, 0xcd, 0xda]) bytesBehind[token] = 2;
 for (const token of [0xc6, 0xce]) bytesBehind[token] = 4;
 bytesBehind[0xcb] = 8;
 
-/** Reads what `PackWriter` wrote, and nothing else: bytes of others go through `decodeArray`. */
+/** Reads only the MessagePack subset that `PackWriter` writes. Use `decodeArray` for any other input. */
 export class PackReader {
   #bytes: Uint8Array = new Uint8Array(0);
-  /** Only for large numbers: many who read have none, and go from bytes to bytes. */
+  /** Created lazily: only large numbers need it, and callers switch buffers often. */
   #view: DataView | undefined;
   #at = 0;
 
-  /** Goes to a value. */
+  /** Positions the reader at a value. */
   open(bytes: Uint8Array, at: number): void {
     if (bytes !== this.#bytes) {
       this.#bytes = bytes;
@@ -29,7 +29,7 @@ export class PackReader {
     return this.#at;
   }
 
-  /** Goes into an array; returns how many values it has. */
+  /** Reads an array header, and returns the number of elements. */
   array(): number {
     const token = this.#token();
     return token === 0xdc ? this.#unsigned(2) : token & 0x0f;
@@ -56,7 +56,7 @@ export class PackReader {
     return this.#skipNull() ? null : this.text();
   }
 
-  /** Whether the next value is a text with these bytes, or begins with them. Passes over it. */
+  /** Consumes the next string or null, and returns whether it equals `wanted` or, with `isPrefix`, begins with it. */
   hasText(wanted: Uint8Array, isPrefix: boolean): boolean {
     if (this.#skipNull()) return false;
     const end = this.#endOfNext();
@@ -68,7 +68,7 @@ export class PackReader {
     return true;
   }
 
-  /** A view on them. */
+  /** Returns a view, not a copy. */
   binary(): Uint8Array {
     const end = this.#endOfNext();
     const start = this.#at;
@@ -80,7 +80,7 @@ export class PackReader {
     return this.#skipNull() ? null : this.binary();
   }
 
-  /** Passes over a value that is no array; returns how many bytes a text or binary value has, else 0. */
+  /** Skips any value but an array. Returns the length of a string or binary value, and otherwise 0. */
   skip(): number {
     const end = this.#endOfNext();
     const sizeBytes = end - this.#at;
@@ -98,7 +98,7 @@ export class PackReader {
     return true;
   }
 
-  /** Goes to where the content of a text or of bytes begins, or behind a number; returns where it ends. */
+  /** Skips a number, or the header of a string or binary value. Returns the offset at which the value ends. */
   #endOfNext(): number {
     const token = this.#token();
     const behind = bytesBehind[token] ?? 0;

@@ -1,13 +1,13 @@
 /**
- * msgpack by hand, for what is kept as bytes: values go one after the other into one buffer that is used again and again,
- * so nothing is allocated for any of them. `decodeArray` reads them, and so does `PackReader`.
+ * A minimal MessagePack encoder that appends to a reusable buffer, so it allocates nothing per value. Both
+ * `decodeArray` and `PackReader` can read its output.
  */
 import { ByteBuffer } from '@holdfast/base';
 import { setText } from '@holdfast/protocol';
 import { invariant } from './invariant.ts';
 
 export class PackWriter extends ByteBuffer {
-  /** An array of less than 65,536 values, which follow; in the form that `encodeArray` gives it. */
+  /** Writes the header of an array of fewer than 65,536 values, as `encodeArray` would. */
   array(count: number): void {
     this.reserve(3);
     if (count < 16) {
@@ -24,7 +24,7 @@ export class PackWriter extends ByteBuffer {
     this.uint8(0xc0);
   }
 
-  /** In the form that `encodeArray` gives it, if it is not negative. */
+  /** Non-negative integers get the same encoding as in `encodeArray`. */
   integer(value: number): void {
     this.reserve(9);
     const { bytes, length } = this;
@@ -55,7 +55,7 @@ export class PackWriter extends ByteBuffer {
     else this.integer(value);
   }
 
-  /** Of less than 64 KiB, as ids, users and tags are. */
+  /** The string must be under 64 KiB, as IDs, users and tags are. */
   text(value: string): void {
     this.reserve(3 + 3 * value.length);
     const { bytes } = this;
@@ -67,13 +67,12 @@ export class PackWriter extends ByteBuffer {
     this.length = end;
   }
 
-  /** A copy of them. */
   binary(value: Uint8Array): void {
     this.#binaryHead(value.length);
     this.append(value);
   }
 
-  /** Says that so many bytes follow, in the form that `encodeArray` gives it. */
+  /** Writes the header of a binary value, as `encodeArray` would. */
   #binaryHead(sizeBytes: number): void {
     this.reserve(5);
     const { bytes, length } = this;

@@ -44,7 +44,7 @@ import type { TableStore } from './tables/table-store.ts';
 import type { Applied, LogEntry, MemberRecord, Reply, SessionMachineOptions, SessionRecord } from './types.ts';
 import { builtInVersions, type MachineVersions } from './versions.ts';
 
-/** The machine that has an engine; an engine given to another is taken from the first. */
+/** The machine that owns each engine. Opening another machine on an engine closes the previous owner. */
 const owners = new WeakMap<Engine, SessionMachine>();
 
 /**
@@ -64,7 +64,7 @@ export class SessionMachine {
   readonly #lister: Lister;
   readonly #due: DueFinder;
   readonly #clients: ClientTable;
-  /** What this machine could run. */
+  /** The state machine versions that this code supports. */
   readonly versions: MachineVersions;
   readonly #flusher: Flusher;
   readonly restores: Restores;
@@ -109,9 +109,9 @@ export class SessionMachine {
   }
 
   /**
-   * Takes up the state in `engine`, or begins a new one when the engine is empty. A machine that had this engine
-   * before is closed.
-   * @throws {RequestError} UPGRADE_REQUIRED, or CORRUPT: then clear the engine and rebuild it by snapshot and log
+   * Loads the state from `engine`, or starts a new one if the engine is empty. Closes the engine's previous machine.
+   * @throws {RequestError} UPGRADE_REQUIRED, or CORRUPT: then clear the engine and rebuild it from a snapshot and the
+   *   log
    */
   static async open(engine: Engine, options: SessionMachineOptions): Promise<SessionMachine> {
     await owners.get(engine)?.close();
@@ -119,9 +119,8 @@ export class SessionMachine {
   }
 
   /**
-   * Replaces all that `engine` holds by a snapshot, and serves it. A machine that had this engine before is closed.
-   * When it fails, the engine is left empty.
-   * @param chunks what another machine's `snapshotChunks` gave
+   * Replaces the engine's contents by a snapshot, and closes its previous machine. A failure leaves the engine empty.
+   * @param chunks the output of another machine's `snapshotChunks`
    * @param eventRows the stored event log of a data directory that is being converted
    * @throws {RequestError} CORRUPT when totals or hashes do not match, UPGRADE_REQUIRED
    */
@@ -134,7 +133,7 @@ export class SessionMachine {
     return (await SessionMachine.stage(engine, chunks, options))(eventRows);
   }
 
-  /** The long part of `install`. After a crash the engine is empty, until the returned function has completed it. */
+  /** The slow part of `install`. The returned function commits it; a crash before that leaves the engine empty. */
   static async stage(engine: Engine, chunks: AsyncIterable<Uint8Array>, options: SessionMachineOptions) {
     await owners.get(engine)?.close();
     const staged = await stageSnapshot(engine, chunks, options);
@@ -150,7 +149,7 @@ export class SessionMachine {
     return this.#state.appliedTerm;
   }
 
-  /** Applied index of what is in the engine. */
+  /** The applied index of the last checkpoint. */
   get flushedIndex(): LogIndex {
     return this.#flusher.flushedIndex;
   }
@@ -191,12 +190,11 @@ export class SessionMachine {
     return this.#state.tokens;
   }
 
-  /** Ids of nodes that were removed. */
   get removedMemberIds(): readonly NodeId[] {
     return this.#state.members.removedIds();
   }
 
-  /** What a write came to that was applied here, as long as that is kept. */
+  /** The reply to an applied write, as long as it is cached. */
   replyTo(identity: RequestIdentity): Reply | undefined {
     return this.#clients.replyTo(identity);
   }
@@ -205,17 +203,16 @@ export class SessionMachine {
     return this.#state.members.get(nodeId);
   }
 
-  /** The state as applied, in numbers. */
   get facts(): StateFacts {
     return factsOf(this.#state);
   }
 
-  /** Log indices from which on backups need the log, ascending. */
+  /** The indices after which backups need the log, ascending. */
   get heldIndices(): readonly LogIndex[] {
     return heldIndices(this.#state.holds, this.#state.logTimeMs);
   }
 
-  /** As which the machine works now; all nodes change it at the same entry. */
+  /** The active state machine version. All nodes change it at the same entry. */
   get version(): number {
     return this.#state.version;
   }
@@ -234,7 +231,7 @@ export class SessionMachine {
     return this.#store.dirtyBytes + this.#context.staging.dirtyBytes;
   }
 
-  /** What sessions take in memory, those included that the engine has too, and how much they may take. */
+  /** The usage and budget of the session cache, including flushed sessions. */
   get memory(): RecordStore['memory'] {
     return this.#records.memory;
   }
@@ -257,14 +254,14 @@ export class SessionMachine {
     return this.#applier.apply(entry, revisionMax, filter);
   }
 
-  /** A configuration change took effect. It is an entry of its own; `conf` is what Raft made of it. */
+  /** Applies a configuration change entry. `conf` is the resulting Raft configuration. */
   applyConfChange(index: LogIndex, term: Term, conf: ConfState): void {
     this.#applier.applyConfChange(index, term, conf);
   }
 
   /**
-   * The session as applied, also one past its expiry that no sweep has removed yet: the caller compares `expiresAt`
-   * with its time. Good until the next call of `get` or `apply`; who keeps its data makes a copy.
+   * The session as applied, even if it has expired: the caller must check `expiresAt`. The record is valid until the
+   * next `get` or `apply`, so copy its data to keep it.
    */
   get(id: string): SessionRecord | undefined {
     return isHiddenId(id) ? undefined : this.#records.look(id, hashId(id));
@@ -288,15 +285,15 @@ export class SessionMachine {
     return new Overlay(this.#context, timeMs);
   }
 
-  /** These will be asked for next: that is quicker then. @param withReads their read counts too */
+  /** Speeds up the next lookups of these sessions. @param withReads their read counts will be needed too */
   prefetch(ids: readonly string[], withReads: boolean): void {
     this.#records.prefetch(ids.map(hashId), withReads);
   }
 
   /**
-   * What happened to sessions from a place on, in order. Ask again from `next`; nothing is told twice or left out. The
-   * log of events is bounded, and begins anew with a snapshot.
-   * @throws {RequestError} COMPACTED when events from there on are gone; it names the first revision to ask for
+   * Returns session events in order, starting at `from`. Continuing from `next` neither repeats nor skips any. The
+   * event log is bounded, and installing a snapshot resets it.
+   * @throws {RequestError} COMPACTED if events were dropped; it names the first available revision
    */
   events(from: EventPlace, filter: EventFilter, bounds: EventPageBounds): EventPage {
     return this.#events.read(from, filter, bounds, this.#state.revision);
@@ -316,13 +313,13 @@ export class SessionMachine {
     return this.census.count(filter, nowMs, visit);
   }
 
-  /** Totals from the counters; with what is not yet swept. */
+  /** Totals from the counters, including expired sessions that are not swept yet. */
   stats(): Omit<Answers['stats'], 'backendStats'> {
     const { counters, conflictsTotal } = this.#state;
     return { ...counters.stats(), conflictsTotal };
   }
 
-  /** Hash of each shard's sessions at the applied index, 16 hexadecimal digits: equal on nodes that hold the same. */
+  /** The hash of each shard at the applied index, as 16 hexadecimal digits. Nodes with equal sessions have equal hashes. */
   shardHashes(): string[] {
     return this.#state.counters.hashes();
   }
@@ -332,12 +329,15 @@ export class SessionMachine {
     return this.#state.counters.digest();
   }
 
-  /** Hash of everything but the kept replies: version, configuration, members, log time, and by its counters each session. */
+  /**
+   * A hash of the version, configuration, members, log time and, through the counters, all sessions. It omits cached
+   * replies.
+   */
   stateHash(): string {
     return (this.#context.hashBytes(encodeState(this.#state), 0) >>> 0).toString(16).padStart(8, '0');
   }
 
-  /** The hashes as of the mark command at `index`; undefined when it was not applied here or eight others came since. */
+  /** The shard hashes at the `mark` command at `index`. Undefined unless it is among the last eight applied here. */
   markAt(index: LogIndex): readonly string[] | undefined {
     return this.#runner.markAt(index);
   }
@@ -348,7 +348,7 @@ export class SessionMachine {
     return this.#due.find(nowMs, limit);
   }
 
-  /** Nothing is written to the engine while `hasRoom` says no. */
+  /** Sets the check for free disk space. Nothing is written to the engine while it returns false. */
   flushOnlyIf(hasRoom: Flusher['hasRoom']): void {
     this.#flusher.hasRoom = hasRoom;
   }
@@ -370,17 +370,17 @@ export class SessionMachine {
     return this.#flusher.compact(rest);
   }
 
-  /** There is no one state to be looked through. */
+  /** Throws if there is no consistent state to scan: after `close`, or during a blocking restore. */
   #refuseScans(): void {
     if (this.#isClosed) throw closed();
     this.restores.refuseWhileMoving();
   }
 
   /**
-   * The whole state at one applied index, for a peer or a file, read from a frozen view: applying goes on meanwhile.
-   * Call `release` when done, also when the chunks were not read to the end.
-   * @param options.withoutMembers for a backup: what may leave the cluster
-   * @throws {StorageError} `ENGINE_DAMAGED`, as do the chunks; the engine tells it too
+   * Streams the whole state at one applied index from a frozen view, while applying continues. Always call `release`,
+   * even if the chunks were not read to the end.
+   * @param options.withoutMembers for a backup: omits the members, backup holds and tokens
+   * @throws {StorageError} `ENGINE_DAMAGED`, as may the chunks; it is also reported to the engine
    */
   async snapshotChunks(options: SnapshotOptions = {}): Promise<StateSnapshot> {
     this.restores.refuseWhileMoving();
@@ -403,7 +403,7 @@ export class SessionMachine {
     }
   }
 
-  /** Ends this machine: a write that runs is waited for, nothing more is written or scanned. */
+  /** Waits for the running write. After that, nothing is written or scanned. */
   async close(): Promise<void> {
     this.#isClosed = true;
     await this.#flusher.close();

@@ -31,7 +31,7 @@ export class TokenTable {
     return this.#byName.get(name);
   }
 
-  /** Without verifiers. */
+  /** Lists the tokens without their authentication keys. */
   list(): TokenInfo[] {
     return Array.from(this.#byName.values(), ({ storedKey: _stored, serverKey: _server, ...info }) => info);
   }

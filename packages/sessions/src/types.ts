@@ -1,22 +1,22 @@
-/** The words of the state machine. */
+/** The state machine's public types. */
 
 import type { BatchCommand, BatchHeader, Command, CommandType, Failure, RequestIdentity } from '@holdfast/protocol';
 import type { ConfState, LogIndex, NodeId, Term } from '@holdfast/raft';
 import type { BlockOptions } from './blocks/block-io.ts';
 import type { MachineVersions } from './versions.ts';
 
-/** A session as the cluster keeps it. Never changed: a change makes a new one. Times are ms since 1970, log time. */
+/** A stored session. It is immutable: a change creates a new record. Times are log time, in ms since 1970. */
 export interface SessionRecord {
   readonly id: string;
   readonly shard: number;
   readonly data: Uint8Array;
-  /** Of `data`. */
+  /** The length of `data`. */
   readonly sizeBytes: number;
   /** If `data` is the head of a collection, the size of that collection. Otherwise 0. */
   readonly collectionBytes: number;
   readonly createdAt: number;
   readonly lastAccessedAt: number;
-  /** Gone from this log time on; null: never. A record may be read after that until a sweep removes it. */
+  /** The log time at which the session expires, or null for never. Its record stays readable until a sweep removes it. */
   readonly expiresAt: number | null;
   readonly ttlMs: number | null;
   /** The absolute limit, counted from `createdAt`. */
@@ -30,14 +30,17 @@ export interface SessionRecord {
   readonly tags: readonly string[];
   /** A top-level field of the data that is not among `fields` was last changed at this revision, or before. */
   readonly fieldsRevision: number;
-  /** Fields changed since, removed ones too; oldest change first. */
+  /** The fields that were changed or removed since `fieldsRevision`, oldest change first. */
   readonly fields: readonly FieldRevision[];
-  /** Hashes of what rarely changes, so that a touch does not look at the data again. */
+  /** Cached hashes of the parts that rarely change, so that a touch need not hash the data again. */
   readonly idHash: number;
   readonly dataHash: number;
   readonly labelsHash: number;
   readonly fieldsHash: number;
-  /** What its row holds, if the fields above include later reads. The state's hashes cover only this. */
+  /**
+   * The stored `accessCount` and `lastAccessedAt`, if those above include later reads. The state hashes cover only
+   * these.
+   */
   readonly storedReads?: SessionReads | undefined;
 }
 
@@ -49,12 +52,12 @@ export interface FieldRevision {
   readonly revision: number;
 }
 
-/** What one command came to. Kept as objects; encoded only when they leave the process. */
+/** The result of one command. */
 export type Reply =
   | { readonly ok: true; readonly operation: CommandType; readonly answer: object }
   | { readonly ok: false; readonly failure: Failure };
 
-/** What one log entry came to. */
+/** The result of one log entry. */
 export interface Applied {
   readonly index: LogIndex;
   /** Undefined for the empty entry of a new leader. */
@@ -79,20 +82,20 @@ export type ApplyObserver = (
 export interface MemberRecord {
   readonly nodeId: NodeId;
   readonly peerId: string;
-  /** Of its data directory: a wiped node of the same peer id is another member. */
+  /** Identifies the node's data directory, so that a wiped node with the same peer ID is a new member. */
   readonly nonce: string;
   readonly name: string;
   readonly address: string;
-  /** The newest version of the state machine it can run, by its own word. */
+  /** The newest state machine version that the node has reported it can run. */
   readonly machineVersion: number;
 }
 
-/** What a state begins with. */
+/** The initial state of a new cluster. */
 export interface Founding {
   readonly index: LogIndex;
   readonly term: Term;
   readonly conf: ConfState;
-  /** Who has an id from the beginning. Default: nobody, and the first to ask becomes node 1. */
+  /** The initial members. By default there are none, and the first node to request an ID becomes node 1. */
   readonly members?: readonly MemberRecord[];
 }
 
@@ -104,26 +107,25 @@ export interface LogEntry {
 }
 
 export interface SessionMachineOptions {
-  /** Only for an empty engine; one that holds state knows its number. 1 to `limits.shardsMax`. Default 64. */
+  /** The number of shards, from 1 to `limits.shardsMax`. Default 64. Ignored if the engine already holds a state. */
   readonly shards?: number;
   /**
-   * Memory for sessions, used only as far as there are any. The others are read from the engine, which costs tens of
-   * microseconds, so what is in use should fit. What the engine does not have yet stays beyond it. Default 256 MiB.
+   * The budget of the session cache, allocated on demand. A miss costs tens of microseconds, so the working set should
+   * fit. Unflushed changes stay in memory even beyond the budget. Default 256 MiB.
    */
   readonly memoryBytes?: number;
   /**
-   * A fast 32-bit hash of bytes, the same on every node for ever, since shard hashes are compared between nodes:
-   * CRC-32 (node's `zlib.crc32`). Hashing two pieces one after the other, the first's hash as the second's seed, must
-   * equal hashing them together.
+   * A fast 32-bit hash: CRC-32 (`zlib.crc32`). It must never change, because nodes compare shard hashes. Hashing two
+   * buffers in turn, with the first hash as the second's seed, must equal hashing their concatenation.
    */
   readonly hashBytes: (bytes: Uint8Array, seed: number) => number;
-  /** Makes list cursors of this cluster recognisable: its cluster id. */
+  /** The cluster ID, by which list cursors from other clusters are rejected. */
   readonly cursorSecret?: string;
   /** Lets other work run between two slices of a long job. Default: a turn of the microtask queue. */
   readonly yieldTurn?: () => Promise<void>;
   /** Smaller sizes let tests reach many blocks and compactions with little data. */
   readonly blocks?: Partial<BlockOptions>;
-  /** Default: what this code can run. */
+  /** The supported state machine versions. Default: `builtInVersions`. */
   readonly versions?: MachineVersions;
   /** State of an empty engine. Default: index 1, term 1, node 1 the only voter, as every log begins. */
   readonly founding?: Founding;

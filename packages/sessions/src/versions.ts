@@ -13,7 +13,7 @@ import {
 
 /** The version of an empty log. A new cluster leaves it before it serves. */
 export const firstVersion = 1;
-/** The lowest version at which this release or the previous one can hold a cluster. */
+/** The lowest version at which a cluster of this release or the previous one can be kept running. */
 export const oldestPeerVersion = 3;
 /** The newest version of the previous release. */
 export const previousVersion = 6;
@@ -35,8 +35,8 @@ export const builtInVersions: MachineVersions = {
 };
 
 /**
- * The cluster is at a version this code cannot run: the node must stop, since going on would make it differ.
- * @param what was met: an entry, a state, a snapshot
+ * The error for an unsupported version. The node must stop, because its state would otherwise diverge.
+ * @param what the subject of the message, such as "the state"
  */
 export function upgradeRequired(what: string, version: number, { min, max }: MachineVersions): RequestError {
   const known = min === max ? `${max}` : `${min} to ${max}`;

@@ -63,7 +63,7 @@ export class BlockIo {
     this.options = { ...defaultOptions, ...options };
   }
 
-  /** The caller should `send` before it adds more. */
+  /** Whether the current batch is full. If so, the caller should `send` it before adding more. */
   get isFull(): boolean {
     return this.#filling.sizeBytes >= this.options.batchBytes;
   }
@@ -129,7 +129,7 @@ export class BlockIo {
       batch.blocks.clear();
       batch.buffer.length = 0;
     });
-    // The next `send` or `drain` reports it.
+    // The next `send` or `drain` reports the failure.
     this.#written.catch(() => {});
   }
 
@@ -155,7 +155,7 @@ export class BlockIo {
   }
 }
 
-/** The error of a machine whose engine was taken over by another. */
+/** The error for using an engine that another state machine has taken over. */
 export function closed(): RequestError {
   return new RequestError({ code: 'NOT_READY', problem: 'this node is installing a snapshot' });
 }

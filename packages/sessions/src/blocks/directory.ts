@@ -116,7 +116,7 @@ export class Directory {
 
 export class DirectoryBuilder {
   rows = 0;
-  /** Of the rows. */
+  /** The total size of the rows. */
   sizeBytes = 0;
   readonly #format: RowFormat;
   readonly #rows = new ByteBuffer();

@@ -44,7 +44,7 @@ export function readRoot(engine: Engine): Root | undefined {
 export class Manifest {
   readonly #io: BlockIo;
   #sets: readonly RunSet[] = [];
-  /** They stay in the root until they are deleted, so that a crash leaks nothing. */
+  /** Blocks to be deleted. The root lists them until they are gone, so that a crash leaks nothing. */
   #obsolete: BlockRange[] = [];
 
   constructor(io: BlockIo) {

@@ -13,9 +13,9 @@ export class Row {
   hash = 0;
   /** Rows are ordered by partition, then by key. The partition of a session is its shard. */
   partition = 0;
-  /** Its location in the index, or 0 for a row in a slab. */
+  /** The row's segment slot and ordinal as one number, or 0 for a row in a slab. */
   location = 0;
-  /** Its place in the heap, or 0 for a row in a block. */
+  /** The row's heap address, or 0 for a row in a block. */
   place = 0;
 
   get key(): Uint8Array {
@@ -57,7 +57,7 @@ export interface Cursor {
   next(): Row | undefined;
 }
 
-/** What is indexed besides the key. */
+/** Describes how a table's rows are partitioned, and indexed by expiry and label. */
 export interface RowFormat {
   readonly partitions: number;
   /** Infinity if the row does not expire. */

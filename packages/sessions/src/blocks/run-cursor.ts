@@ -14,7 +14,7 @@ export class RunCursor implements Cursor {
   readonly #labelHash: number | undefined;
   readonly #row = new Row();
   #segment = 0;
-  /** Of that segment, which may not keep it in memory. */
+  /** The directory of the current segment, cached because the segment may not keep it in memory. */
   #directory: Directory | undefined;
   #ordinal = 0;
   #partition: number | undefined;
@@ -79,7 +79,7 @@ export class RunCursor implements Cursor {
   }
 }
 
-/** Looks up a key without the index, which only describes the present. */
+/** Looks up a key by binary search in each run. Unlike the hash index, this also works for a frozen view. */
 export function findInRuns(
   runs: readonly RunView[],
   partition: number,

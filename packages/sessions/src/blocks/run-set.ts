@@ -15,10 +15,10 @@ const collisionsMax = 2;
 /** Segments with ascending, disjoint key ranges. */
 export class Run {
   segments: Segment[] = [];
-  /** It is an input or the output of a compaction. */
+  /** Whether the run is an input or the output of a compaction. */
   isCompacting = false;
 
-  /** Not frozen. See `RunSet.pin`. */
+  /** A view that reflects later deletions. `RunSet.pin` returns frozen views. */
   get view(): RunView {
     return this.segments.map((segment) => ({ segment, live: segment.live }));
   }
@@ -104,7 +104,7 @@ export class RunSet {
     return this.#index.only(hash);
   }
 
-  /** Removes the row with the same key, if any. @param isPresent it is known to exist, which usually saves a read */
+  /** Removes the row with the same key, if any. @param isPresent the row is known to exist, which usually saves a read */
   removeKey({ hash, bytes, keyAt, valueAt }: Row, isPresent: boolean, pacer: Pacer): void {
     let location = isPresent ? this.onlyLocation(hash) : 0;
     if (location === 0) {

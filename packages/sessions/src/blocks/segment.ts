@@ -26,15 +26,15 @@ export class Segment {
   readonly lastBlock: number;
   readonly rows: number;
   readonly sizeBytes: number;
-  /** Its number in the locations of the index. */
+  /** The segment's number within its run set. It forms the high bits of a row's location. */
   readonly slot: number;
   bounds = new ExpiryBounds();
   live: Uint8Array;
   liveRows = 0;
   liveBytes = 0;
-  /** `liveRows` according to the engine. A segment without dead rows has no stored bitmap. */
+  /** `liveRows` as of the last commit. A segment without dead rows has no stored bitmap. */
   committedRows: number;
-  /** Open views. The blocks are not deleted while there are any. */
+  /** The number of open views. The blocks are not deleted while there are any. */
   pins = 0;
   readonly #io: BlockIo;
   readonly #partitions: number;
@@ -55,7 +55,7 @@ export class Segment {
     this.committedRows = directory.rows;
   }
 
-  /** After `unloadDirectory`, each access reads it. Loops therefore keep it, and pass it to the methods that take one. */
+  /** After `unloadDirectory`, each access reads a block. Loops should keep the result and pass it to other methods. */
   get directory(): Directory {
     return this.#directory ?? this.#io.readDirectory(this.lastBlock);
   }
@@ -119,7 +119,7 @@ export class Segment {
     return read;
   }
 
-  /** As stored: `directory` may have lost expiries. */
+  /** Reads the stored directory. The copy in memory may differ, because `clearExpiry` changes it. */
   readDirectory(): Uint8Array {
     return this.#io.read(this.lastBlock).bytes;
   }

@@ -25,16 +25,16 @@ export class SparseIndex {
   readonly #valueBytes: number;
   readonly #filter: BloomFilter;
   readonly #firstOrdinals: Uint16Array;
-  /** By block, according to the directory: the hash of its first key, and a hash of that and the sizes of its rows. */
+  /** Checksums for each block: the hash of its first key, and that hash mixed with the sizes of its rows. */
   readonly #firstHashes: Uint32Array;
   readonly #layoutHashes: Int32Array;
-  /** Of every `#stride`th block. */
+  /** The fence of every `#stride`th block. */
   #fences: string[] = [];
   #stride = 1;
   #fenceBytes: number;
   #firstKey: string | undefined;
 
-  /** @param valueBytes the usual size of a value. Blocks do not store it, so any other size takes the directory. */
+  /** @param valueBytes the usual size of a value. Blocks store no value sizes, so other sizes require the directory. */
   constructor(io: BlockIo, segment: Segment, directory: Directory, valueBytes: number) {
     this.#io = io;
     this.#segment = segment;

@@ -9,7 +9,7 @@ import { type Run, RunSet } from './run-set.ts';
 import { isSet, keyLengthBytes, type Segment } from './segment.ts';
 import { SparseIndex, sortKeyOf } from './sparse-index.ts';
 
-/** The budget of the indexes beside a session cache of up to `baseCacheBytes`. It grows in proportion to a larger one. */
+/** The memory budget of all indexes. It grows in proportion if the session cache exceeds `baseCacheBytes`. */
 const indexBytesMax = new Threshold('sessions.sparseIndexBytes', 8 * 1_048_576, [0, 16]);
 const baseCacheBytes = 64 * 1_048_576;
 /** Removing expired rows reads the directory, so it waits until this share of a segment has expired, or for this long. */
@@ -37,7 +37,7 @@ export interface SparseOptions {
  */
 export class SparseRunSet extends RunSet {
   readonly #options: SparseOptions;
-  /** Both by slot. */
+  /** This array and the next are indexed by segment slot. */
   readonly #indexes: (SparseIndex | undefined)[] = [];
   readonly #expiries: Expiries[] = [];
   #indexBytes = 0;
@@ -126,7 +126,7 @@ export class SparseRunSet extends RunSet {
     return empty;
   }
 
-  /** A lookup visits each run once, whatever its size, so memory saves the fewest reads in the run that has the most. */
+  /** Shrinks the run with the largest indexes. A lookup visits each run once, so memory saves the fewest reads there. */
   #shrinkIndexes(): void {
     const runs = this.runs.map(({ segments }) => {
       const indexes = segments.map((segment) => this.#indexOf(segment));

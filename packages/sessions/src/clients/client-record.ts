@@ -1,4 +1,4 @@
-/** What the cluster remembers of one client, and its encoding in the system table. */
+/** The deduplication record of one client, and its encoding in the system table. */
 import { decodeArray, Fields } from '@holdfast/protocol';
 import { PackWriter } from '../pack-writer.ts';
 import { KeptReplies } from './kept-replies.ts';
@@ -13,10 +13,10 @@ export interface Client {
   readonly replies: KeptReplies;
 }
 
-/** Sums of these properties of `KeptReplies`, over all clients in memory. */
+/** Sums of these properties of `CachedReplies`, over all clients in memory. */
 export type ReplyTotals = Record<'count' | 'sizeBytes' | 'droppableBytes' | 'largeBytes', number>;
 
-/** Room for what precedes the replies of an encoded client. */
+/** Space for the fields that precede the replies of an encoded client. */
 const clientHeadBytes = 32;
 
 /** A client ID as a string of eight characters, for use as a map key. */

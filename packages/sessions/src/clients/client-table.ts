@@ -15,9 +15,9 @@
  *
  * Invariants:
  * 1. A client is in memory or spilled, never both.
- * 2. It has one reply or marker for each applied write within `limits.clientWindow` of its lowest unanswered one, and
+ * 2. It has one reply or marker for each applied write within `limits.clientWindow` of its lowest pending one, and
  *    no other. Writes outside that window are refused.
- * 3. It is forgotten only when its birth is too old for a new client, so it is never mistaken for one.
+ * 3. It is forgotten only when its creation time is too old for a new client, so it is never mistaken for one.
  * 4. Every decision depends on the log alone. A restart loses the order among clients last used in the same
  *    millisecond, so those are always treated together.
  * 5. Whether a write is applied depends neither on where its client is nor on which bodies were dropped.
@@ -41,15 +41,15 @@ import { refuseNewClient, refuseReply } from './version-3-limits.ts';
 interface ClientWrite {
   readonly changed: ReadonlySet<string>;
   readonly removed: ReadonlySet<string>;
-  /** Values of those that changed again before they were written. */
+  /** The encoded earlier state of clients that changed again before the checkpoint wrote them. */
   readonly early: Map<string, Uint8Array>;
 }
 
-/** A client's birth may lie this far after the entry's time: the node that told it the time may run ahead a little. */
+/** How far a client's creation time may exceed the entry's time. It comes from a node whose clock may run ahead. */
 export const bornAheadMs = 60_000;
 const forgottenAfterMs = limits.clientIdleMs + bornAheadMs;
 
-/** What the objects of a client take in memory besides its replies. */
+/** The memory overhead of a client, excluding its replies. */
 const clientOverheadBytes = 512;
 const memoryBytes = new Threshold('sessions.clientTableBytes', 32 * 1_048_576, [512, 8_192]);
 /** A client must fit into one item of a snapshot. */
@@ -68,18 +68,18 @@ export class ClientTable {
   readonly #state: Readonly<Pick<MachineState, 'version' | 'logTimeMs'>>;
   /** In the order of last use, oldest first. */
   readonly #clients = new Map<string, Client>();
-  /** Those with large bodies, in the same order. */
+  /** The clients that have large reply bodies, in the same order. */
   readonly #withLarge = new Map<string, Client>();
   readonly #spilled: SpilledClients;
   readonly #longOutputs = new LongOutputs();
   readonly #totals: ReplyTotals = { count: 0, sizeBytes: 0, droppableBytes: 0, largeBytes: 0 };
   /** By client name: the size of its large replies in the current entry. */
   readonly #entryBytes = new Map<string, number>();
-  /** The last in the map. */
+  /** The last client in `#clients`. */
   #newest: Client | undefined;
-  /** Who asked last: most often it is the next too. */
+  /** Caches the map key of the previous request's client, which usually sends the next request too. */
   #named: { readonly id: Uint8Array; readonly name: string } | undefined;
-  /** Since the last checkpoint began. */
+  /** The names of the clients that were changed or removed since the last checkpoint began. */
   #changed = new Set<string>();
   #removed = new Set<string>();
   #write: ClientWrite | undefined;
@@ -130,8 +130,8 @@ export class ClientTable {
   }
 
   /**
-   * Runs `execute` unless this request was applied before, or nobody can tell whether it was.
-   * @returns the reply: a new one, the one kept, or a refusal
+   * Runs `execute` unless this request was applied before, or the table cannot tell whether it was.
+   * @returns the new reply, the cached reply or a refusal
    */
   once(identity: RequestIdentity, timeMs: number, execute: () => Reply): Reply {
     const { clientId, sequence } = identity;
@@ -180,7 +180,7 @@ export class ClientTable {
     return kept && this.#longOutputs.complete(name, sequence, kept);
   }
 
-  /** Version 3 keeps temporary refusals. After the switch, they must not block their retries. */
+  /** Version 3 caches temporary refusals. After an upgrade they are ignored, so that retries can succeed. */
   #unlessTemporary(reply: Reply | undefined): Reply | undefined {
     return isTemporaryRefusal(reply) && this.#state.version >= sinceVersion.spilledClients ? undefined : reply;
   }
@@ -194,7 +194,7 @@ export class ClientTable {
         this.#state.version < sinceVersion.spilledClients ? refuseNewClient(this.#clients.size) : undefined;
       if (problem !== undefined) return { code: 'OVERLOADED', problem };
     } else if (identity.sequence < known.lowestUnanswered) {
-      // Acknowledged and forgotten: a late copy that nobody waits for.
+      // The client has acknowledged this write, so the request is a late duplicate that nobody waits for.
       return { code: 'CLIENT_EXPIRED' };
     }
     return identity.sequence < identity.lowestUnanswered ? contradiction : undefined;
@@ -216,7 +216,7 @@ export class ClientTable {
       if (largeReplyBytes.isExceededBy(sizeBytes)) {
         this.#entryBytes.set(name, (this.#entryBytes.get(name) ?? 0) + sizeBytes);
       }
-      // Dropping copies the remaining replies, so it makes room for more than one.
+      // Dropping copies the remaining replies, so free enough space for several more.
       if (clientBytes.isExceededBy(replies.sizeBytes)) replies.dropBodies(0.75 * clientBytes.value);
     }
     this.#count(client, 1);
@@ -236,7 +236,7 @@ export class ClientTable {
     this.#newest = client;
   }
 
-  /** The caller changes a client in memory, and then counts it again. */
+  /** Marks a client as changed and subtracts it from the totals. The caller must `#count` it after the change. */
   #beginChange(name: string, client: Client): void {
     this.#keepForWrite(name, client);
     this.#changed.add(name);
@@ -262,7 +262,7 @@ export class ClientTable {
     totals.largeBytes += sign * replies.largeBytes;
   }
 
-  /** Sets the changes up to now apart, to be written. One such set at a time. */
+  /** Freezes the changes so far for a checkpoint, and returns their writes. Only one checkpoint may run at a time. */
   beginWrite(): Iterable<EngineWrite> {
     const write = { changed: this.#changed, removed: this.#removed, early: new Map<string, Uint8Array>() };
     this.#write = write;
@@ -275,7 +275,7 @@ export class ClientTable {
     this.#write = undefined;
   }
 
-  /** Encoded on demand: clients may be many. */
+  /** Encodes clients lazily, because there may be many. */
   *#writes({ changed, removed, early }: ClientWrite): Generator<EngineWrite> {
     for (const name of removed) yield { type: 'del', key: clientKey(idOf(name)) };
     for (const name of changed) {
@@ -292,7 +292,7 @@ export class ClientTable {
     if (write?.changed.has(name) && !write.early.has(name)) write.early.set(name, encodeClient(client));
   }
 
-  /** Loads what was written. Call `sortLoaded` after the last. */
+  /** Loads a stored client. Call `sortLoaded` after the last one. */
   load(clientId: Uint8Array, value: Uint8Array): void {
     const client = decodeClient(value);
     invariant(this.#spilled.get(clientId, this.#state.logTimeMs) === undefined, 'a client is in memory or spilled');
@@ -312,7 +312,7 @@ export class ClientTable {
   }
 }
 
-/** Ends only between clients with different times of last use. */
+/** Yields the oldest clients while `isNeeded`, but never stops between clients with the same time of last use. */
 function* oldestWhile(clients: ReadonlyMap<string, Client>, isNeeded: () => boolean): Generator<[string, Client]> {
   let usedMs: number | undefined;
   for (const entry of clients) {

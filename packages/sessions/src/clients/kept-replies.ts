@@ -6,28 +6,29 @@ import { PackWriter } from '../pack-writer.ts';
 import type { Reply } from '../types.ts';
 import { decodeReply, droppedReply, failureCode, largeBytesOf, writeReply } from './reply-codec.ts';
 
-/** Memory that a client may keep unused at a flush, besides as much as its replies take. */
+/** A flush shrinks the buffer if it exceeds twice the size of the replies by more than this. */
 const spareBytesMax = 1_024;
-/** More is kept until then, so that a busy client does not allocate for each burst. */
+/** Between flushes more unused space is allowed, so that a busy client does not allocate for each burst. */
 const spareBytesBetweenFlushes = 262_144;
 
 /** Larger replies are dropped first. */
 export const largeReplyBytes = new Threshold('sessions.largeReplyBytes', 1_024, [32, 256]);
-/** Dropping a shorter body would save little. This includes that of effects that were not applied. */
+/** Shorter bodies are never dropped, since that saves little. They include the `retry` result of an `effects` command. */
 const droppedBodyBytesMin = 16;
 
 const reader = new PackReader();
-/** For one reply at a time. */
+/** Scratch space for encoding one reply. */
 const writer = new PackWriter(4_096);
 
 /**
- * The replies that one client may still ask for, by sequence. They lie one after the other in one buffer, as msgpack
- * values: its large bytes as `largeBytesOf` counts them, then what the engine gets, `sequence, operation or 0, answer`.
- * So a client that has paused takes little more than its last answer does, and nothing is an object for each reply.
+ * The cached replies that one client may still retry for, ordered by sequence number. They share one buffer, so there
+ * is no object per reply, and an idle client takes little more memory than its last reply. Each is four MessagePack
+ * values: `largeBytesOf` the reply, sequence number, operation code (0 for a failure) and body. The last three are
+ * stored.
  */
 export class KeptReplies {
   #bytes: Uint8Array = new Uint8Array(0);
-  /** Where the first begins, and where the last ends. */
+  /** The range of `#bytes` that holds replies. */
   #start = 0;
   #end = 0;
   #count = 0;
@@ -70,22 +71,22 @@ export class KeptReplies {
     return this.#droppableBytes;
   }
 
-  /** As version 3 estimates them. */
+  /** The sum of `largeBytesOf` over all replies, which state machine version 3 limits. */
   get largeBytes(): number {
     return this.#largeBytes;
   }
 
   get(sequence: number): Reply | undefined {
-    // Every new request that comes in order ends here.
+    // The fast path for a new request that arrives in order.
     if (this.#count === 0 || sequence > this.#last) return undefined;
     this.#open(this.#placeOf(sequence));
     if (reader.integer() !== sequence) return undefined;
     const code = reader.integer();
-    // A copy: the place will be used for others.
+    // Copy the body, because the buffer is reused.
     return decodeReply(code, reader.binary().slice());
   }
 
-  /** @returns the bytes that it takes */
+  /** @returns the encoded size of the reply */
   add(sequence: number, reply: Reply): number {
     const largeBytes = largeBytesOf(reply);
     writer.length = 0;
@@ -191,7 +192,7 @@ export class KeptReplies {
     if (this.#bytes.length > 4 * this.sizeBytes + spareBytesBetweenFlushes) this.trim();
   }
 
-  /** Writes three values for each. */
+  /** Writes the sequence number, operation code and body of each reply. */
   writeTo(to: PackWriter): void {
     for (let at = this.#start; at < this.#end; ) {
       this.#open(at);
@@ -202,17 +203,17 @@ export class KeptReplies {
     }
   }
 
-  /** Gives back what is left of a time with more replies. */
+  /** Shrinks the buffer if it is mostly unused. */
   trim(): void {
     const used = this.#end - this.#start;
     if (this.#bytes.length > 2 * used + spareBytesMax) this.#moveTo(new Uint8Array(used));
   }
 
-  /** Makes room behind the last. */
+  /** Ensures free space after the last reply. */
   #reserve(moreBytes: number): void {
     if (this.#end + moreBytes <= this.#bytes.length) return;
     const needed = this.#end - this.#start + moreBytes;
-    // A single reply gets its room and no more: most clients that are remembered have one.
+    // The first reply gets an exact fit, because most clients have only one.
     if (this.#count === 0) this.#moveTo(new Uint8Array(needed));
     else this.#moveTo(4 * needed <= 3 * this.#bytes.length ? this.#bytes : new Uint8Array(2 * needed));
   }
@@ -225,7 +226,7 @@ export class KeptReplies {
     this.#end = used;
   }
 
-  /** Of the first reply with this sequence or a higher one. */
+  /** The offset of the first reply with this sequence number or a higher one. */
   #placeOf(sequence: number): number {
     let at = this.#start;
     while (at < this.#end) {
@@ -236,7 +237,7 @@ export class KeptReplies {
     return at;
   }
 
-  /** Puts the reader before the sequence of a reply; returns its large bytes. */
+  /** Positions the reader at the sequence number of the reply at `at`, and returns its `largeBytesOf` value. */
   #open(at: number): number {
     reader.open(this.#bytes, at);
     return reader.integer();
@@ -249,7 +250,7 @@ function skipBody(): boolean {
   return reader.skip() >= droppedBodyBytesMin && code !== failureCode;
 }
 
-/** Where the reply ends whose sequence was just read. */
+/** Skips the rest of the reply whose sequence number was just read, and returns its end offset. */
 function behindReply(): number {
   reader.skip();
   reader.skip();

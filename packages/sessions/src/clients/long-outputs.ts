@@ -7,7 +7,7 @@ const bytesMax = new Threshold('sessions.longOutputBytes', 16 * 1_048_576, [512,
 const OUTPUT_BYTES_MAX = limits.valueBytesMax + 1_048_576;
 /** Outputs above this share of the cache displace each other first, so that two of them do not displace all others. */
 const LARGE_SHARE = 1 / 4;
-/** What the objects of an output take in memory besides its bytes. */
+/** The memory overhead of each cached output. */
 const OVERHEAD_BYTES = 256;
 /** Longer than any listener or proxy retries a request. */
 const KEPT_MS = 30_000;
@@ -60,7 +60,7 @@ export class LongOutputs {
 
   acknowledge(client: string, lowestUnanswered: number): void {
     if (this.#sizeBytes === 0) return;
-    // Outputs are in the order of the log. One that a retry has put out of sequence leaves with those before it.
+    // Outputs are in log order. If a retry has put one out of sequence, it is removed once the earlier ones are.
     for (const kept of this.#byClient.get(client)?.values() ?? []) {
       if (kept.sequence >= lowestUnanswered) break;
       this.#remove(kept);

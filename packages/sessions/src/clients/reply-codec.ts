@@ -1,4 +1,4 @@
-/** Kept replies as bytes: operation code and body inside the dedupe table's values. */
+/** Encodes the cached replies of the deduplication table. */
 import {
   type CommandType,
   decodeAnswer,
@@ -26,7 +26,7 @@ export const droppedReply: Reply = {
 };
 const noBody = new Uint8Array(0);
 
-/** Writes two values. */
+/** Writes the operation code and the body. */
 export function writeReply(to: PackWriter, reply: Reply): void {
   if (!reply.ok) {
     to.integer(failureCode);
@@ -35,7 +35,7 @@ export function writeReply(to: PackWriter, reply: Reply): void {
   }
   const { operation, answer } = reply;
   to.integer(operationCodes[operation]);
-  // The machine made the answer for this operation: see the `run` functions.
+  // The cast is safe: each command returns the result type of its own operation.
   to.binary(encodeAnswer(operation, answer as never));
 }
 
@@ -52,12 +52,12 @@ export function decodeReply(code: number, body: Uint8Array): Reply {
   return { ok: true, operation, answer: decodeAnswer(operation, body) };
 }
 
-/** The estimate by which version 3 limits replies. */
+/** The size estimate by which state machine version 3 limits cached replies. */
 export function largeBytesOf(reply: Reply): number {
   return reply.ok ? keptBytesOf(reply.operation, reply.answer) : 0;
 }
 
-/** Keeps failures small. Whoever retries knows the full id. */
+/** Truncates a long session ID to keep the cached failure small. The retrying client knows the full ID. */
 function withShortId(failure: Failure): Failure {
   if (!('id' in failure) || failure.id.length <= legacyLimits.idBytesMax) return failure;
   return { ...failure, id: `${failure.id.slice(0, legacyLimits.idBytesMax).toWellFormed()}…` };

@@ -20,7 +20,7 @@ export function refuseReply(client: Client, sequence: number, totals: ReplyTotal
   if (totals.count >= repliesMax) {
     return `the cluster has reached its limit of ${repliesMax} unacknowledged write replies`;
   }
-  // The lowest is accepted, because the replies above it can be forgotten only after it.
+  // The lowest pending write is always accepted, because later replies cannot be acknowledged before it.
   if (largeBytes >= clientKeptBytesMax && sequence !== client.lowestUnanswered) {
     return `this client has ${largeBytes} bytes of unacknowledged take and transaction replies; the limit is ${clientKeptBytesMax}`;
   }

@@ -16,7 +16,7 @@ const float = new DataView(new ArrayBuffer(8));
 export class CollectionAudit {
   /** Why a record could not be read. The records may be unverified bytes. */
   malformed: string | undefined;
-  /** References less pages. */
+  /** The number of references minus the number of pages. */
   #balance = 0;
   #sum = 0;
   #problem: string | undefined;
@@ -39,7 +39,7 @@ export class CollectionAudit {
     return this.#sum >>> 0;
   }
 
-  /** After the last record. */
+  /** Describes the inconsistency, if any. Call it after the last record. */
   problem(): string | undefined {
     if (this.malformed !== undefined) return `a collection is malformed: ${this.malformed}`;
     if (this.#balance > 0) return `pages of collections are missing (${this.#balance})`;

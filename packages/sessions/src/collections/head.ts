@@ -25,7 +25,7 @@ export interface Head {
   /** A branch used as a stack of detached subtrees that are yet to be freed. */
   garbage: Page;
   members: Page;
-  /** Of a sorted set: the scores by member. */
+  /** For sorted sets only: the root of the tree that maps members to scores. */
   index: Page;
 }
 

@@ -16,7 +16,7 @@ export interface PageStore {
   readonly counters: { nextId: number };
 }
 
-/** Changes that count for the state hashes, but cause no event, tombstone or revision. For use while applying an entry. */
+/** Internal records, for use during apply. Changes affect the state hashes, but cause no event, tombstone or revision. */
 export class HiddenRecords implements PageStore {
   readonly #state: Counters;
   readonly #records: RecordStore;
@@ -76,7 +76,7 @@ export class HiddenRecords implements PageStore {
     });
   };
 
-  /** Replaces a head by one with the same members. */
+  /** Rewrites the head (root record) of a collection whose members have not changed. */
   rewriteHead(before: SessionRecord, data: Uint8Array): void {
     this.#put(before, { ...plain(before), data, sizeBytes: data.length, dataHash: this.#hashBytes(data, 0) >>> 0 });
   }

@@ -15,7 +15,7 @@ import type { ReadPage } from './pager.ts';
 
 type Stored = Pick<SessionRecord, 'data' | 'collectionBytes'>;
 
-/** Up to this length, a loop copies faster than a native call. No page size moves so few bytes to an overflow page. */
+/** Up to this length, a loop copies faster than a native call. Such short content is never in an overflow page. */
 const shortBytesMax = 32;
 const radix = 1_024;
 /** Encoding an entry of a stream counts as this many members, because its ID must be formatted. */
@@ -41,7 +41,7 @@ export function isStream({ data, collectionBytes }: Stored): boolean {
   return collectionBytes > 0 && collectionKindOf(data) === 'stream';
 }
 
-/** For the work budget. 0 for a session that is not a collection. */
+/** The number of members that the work budget charges for. 0 for a session that is not a collection. */
 export function memberCountOf(record: Stored, read: ReadPage): number {
   if (record.collectionBytes === 0) return 0;
   const { kind, size } = openCollection(record.data, read);

@@ -13,7 +13,7 @@ export const pageTypes = { positional: 0, scored: 1, hashed: 2, branch: 3, overf
 export const firstEntry = 1;
 export const childBytes = 24;
 
-/** By leaf type. */
+/** Indexed by leaf type. */
 const entryHeaderBytes = [4, 12, 16];
 const overflowFlag = 0x8000;
 const lengthMask = 0x7fff;
@@ -42,7 +42,7 @@ export interface Entry<Content = Uint8Array> {
 export class Page {
   readonly type: number;
   readonly isBranch: boolean;
-  /** Has spare room after `end`. */
+  /** May have spare capacity after `end`. */
   buffer: Uint8Array;
   end: number;
   isChanged = false;
@@ -76,7 +76,7 @@ export class Page {
     return at + (this.isBranch ? childBytes : this.#headerBytes + contentBytes(this.#view, at));
   }
 
-  /** In a leaf. */
+  /** Returns the offset that lies `entries` entries after `from`. For leaves only. */
   skip(from: number, entries: number): number {
     const view = this.#view;
     const headerBytes = this.#headerBytes;
@@ -182,7 +182,7 @@ export class Page {
     return children;
   }
 
-  /** What a parent records of this page. */
+  /** Computes the branch entry that refers to this page. */
   summary(page: number): Child {
     let count = 0;
     let bytes = 0;

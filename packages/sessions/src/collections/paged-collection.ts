@@ -50,7 +50,7 @@ export class PagedCollection implements Collection {
     return this.members.count;
   }
 
-  /** As one MessagePack value. For a stream, it is an upper bound. */
+  /** The collection's size when encoded as one MessagePack value. For a stream, it is an upper bound. */
   get sizeBytes(): number {
     const { count, bytes } = this.members;
     const headerBytes = count <= 0x0f ? 1 : count <= 0xffff ? 3 : 5;

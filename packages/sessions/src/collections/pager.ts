@@ -15,7 +15,7 @@ const freedAtOncePagesMax = 16;
 export class Pager {
   readonly head: Head;
   readonly #read: ReadPage;
-  /** Bytes: a new overflow page. */
+  /** Loaded and new pages by number. A new overflow page is held as plain bytes. */
   readonly #pages = new Map<number, Page | Uint8Array>();
   readonly #freed: number[] = [];
   readonly #firstNewPage: number;
@@ -73,7 +73,7 @@ export class Pager {
     else this.free(overflow.page);
   }
 
-  /** Leaves a subtree to be freed later. A full stack becomes the bottom entry of a new one. */
+  /** Pushes a subtree onto the garbage stack, to be freed later. A full stack becomes the bottom entry of a new one. */
   discard(child: Child): void {
     const { head } = this;
     if (head.garbage.end + childBytes > head.pageBytes) {

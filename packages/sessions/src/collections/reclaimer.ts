@@ -17,7 +17,7 @@ export function namesLiveCollection(job: Uint8Array): boolean {
 
 export class Reclaimer {
   readonly #records: HiddenRecords;
-  /** By collection ID: how many heads the current command has added less those it has removed, and the last of them. */
+  /** By collection ID: the number of heads that the current command added minus those it removed, and the latest head. */
   readonly #moves = new Map<number, { readonly balance: number; readonly head: Uint8Array }>();
 
   constructor(records: HiddenRecords) {
@@ -41,7 +41,7 @@ export class Reclaimer {
     if (hasGarbage(current.data) && !isQueued) this.#enqueue(liveJobOf(current));
   }
 
-  /** Queues the collections that have lost their head. Before the end of a command, a rename looks the same. */
+  /** Queues deleted collections. This waits for the end of the command, because a rename first looks like a deletion. */
   settle(): void {
     if (this.#moves.size === 0) return;
     for (const { balance, head } of this.#moves.values()) if (balance < 0) this.#enqueue(head);

@@ -35,7 +35,7 @@ export function pageNumberOf(id: string): number {
   return Number.parseInt(id.slice(id.indexOf('.') + 1), radix);
 }
 
-/** Of a head, a page or a job. The data of heads and jobs begins with it. */
+/** The collection to which a head, page or job belongs. The data of heads and jobs begins with this ID. */
 export function collectionIdOf({ id, data }: Pick<SessionRecord, 'id' | 'data'>): number {
   return isPageId(id) ? Number.parseInt(id.slice(pagePrefix.length), radix) : viewOf(data).getFloat64(0);
 }

@@ -12,7 +12,7 @@ export interface Position {
   readonly at: number;
 }
 
-/** The position is that of the last entry counted, if there is one. */
+/** The result of `Tree.bound`. Its position is that of the last entry counted, if there is one. */
 export interface Bound extends Position {
   readonly count: number;
   readonly isEqual: boolean;
@@ -32,7 +32,7 @@ interface Insertion {
 
 export class Tree {
   count: number;
-  /** Of all names and values. */
+  /** The total size of all names and values. */
   bytes: number;
   readonly #pager: Pager;
   readonly #root: 'members' | 'index';
@@ -105,7 +105,7 @@ export class Tree {
     const pager = this.#pager;
     const entry = { hash, score, name: pager.inlineOrOverflow(name), value: pager.inlineOrOverflow(value) };
     const bytes = name.length + value.length;
-    // Growth at either end leaves full pages behind.
+    // Appending or prepending splits unevenly, so that the pages left behind are full.
     const leftShare = rank === this.count ? 1 : rank === 0 ? 0 : 0.5;
     const root = pager.head[this.#root];
     const right = this.#insert(root, rank, { entry, bytes, leftShare });

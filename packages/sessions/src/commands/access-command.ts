@@ -1,4 +1,4 @@
-/** Counted reads are too many to be changes like others, and nobody but the counters need know. */
+/** Applies batches of read counts. They are too frequent to be ordinary changes, so they cause no events. */
 import { type AccessCommand, type AccessRow, type AccessRows, limits, sinceVersion } from '@holdfast/protocol';
 import { hashIdAt } from '../hash.ts';
 import type { AccessTable } from '../records/access-table.ts';
@@ -10,7 +10,7 @@ import { lookupBytes } from './work-meter.ts';
 
 export function runAccess(context: Context, { accesses }: AccessCommand): Reply {
   const { state, records } = context;
-  // A non-blocking merge copies each change to its own generation, which has no access table.
+  // A non-blocking merge restore copies each change to its staged generation, which has no access table.
   const isMerging = state.restore?.mode === 'merge' && state.restore.generation !== null;
   const table = state.version >= sinceVersion.accessTable && !isMerging ? records.accesses : undefined;
   const counted = table === undefined ? countInSessions(context, accesses) : countInTable(context, table, accesses);
@@ -58,7 +58,7 @@ function hashesOfGroup(accesses: AccessRows, first: AccessRow): number[] {
   return hashes;
 }
 
-/** False: the session that was read is gone. */
+/** Adds one row's reads to its session. Returns false if that session no longer exists. */
 function count(
   { state, records, times, work }: Context,
   accesses: AccessRows,

@@ -66,13 +66,13 @@ function open({ changes, pages }: Context, { kind }: CollectionEffect, source: s
   return openCollection(record.data, pages.read);
 }
 
-/** Takes the IDs that `draftCollections` gave to new collections. */
+/** Advances the ID counter past the IDs that `draftCollections` gave to new collections. */
 export function reserveCollectionIds({ pages }: Context, operations: readonly Effect[]): void {
   for (const effect of operations) if (effect.type === 'collection' && effect.source === null) pages.counters.nextId++;
 }
 
 export function runReclaim({ state, reclaimer }: Context, { pages }: RequestOf<'reclaim'>): Reply {
-  // The hashes change, and one revision stands for one state.
+  // Reclaiming changes the state hashes, and each revision must identify exactly one state.
   if (reclaimer.hasJobs) state.revision += 1;
   reclaimer.step(pages);
   return done('reclaim', { isDone: !reclaimer.hasJobs });

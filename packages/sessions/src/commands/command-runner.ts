@@ -38,12 +38,12 @@ import { runTxn } from './txn.ts';
 import { runDeleteByUser, runDeleteUnchanged, runRevokeSessions } from './user-commands.ts';
 
 const marksMax = 8;
-/** What a command may be refused with by an error; CORRUPT is about this node, and must not pass for an answer. */
+/** Thrown errors that become a command's reply. Others, such as CORRUPT, concern only this node and must propagate. */
 const refusals: readonly FailureCode[] = ['VALIDATION', 'TOO_LARGE', 'OVERLOADED', 'QUOTA_EXCEEDED'];
 
 type Run<T extends CommandType> = (context: Context, command: RequestOf<T>) => Reply;
 
-/** What each command does. The compiler asks for one for every command of the protocol. */
+/** The handler of each command. The type requires one for every command of the protocol. */
 const runs: { readonly [T in Exclude<CommandType, 'mark'>]: Run<T> } = {
   store: withinQuotas(runStore),
   touch: runTouch,
@@ -76,16 +76,16 @@ const runs: { readonly [T in Exclude<CommandType, 'mark'>]: Run<T> } = {
   'scoped-write': runScoped,
   'scoped-delete': runScoped,
   effects: runEffects,
-  // The leader replaces it before it reaches the log.
+  // The leader replaces this command by its effects before it reaches the log.
   execute: retryExecution,
-  // The node that receives these from a proxy replaces them.
+  // These never reach the log either: the node that receives them from a proxy replaces them.
   'redis-write': retryExecution,
   'redis-set': retryExecution,
   'redis-expire': retryExecution,
   'redis-flush': retryExecution,
   'redis-begin-flush': retryExecution,
   expire: runExpire,
-  // Only the record of missed deletions needs it.
+  // Deletes nothing. It is logged only so that `recordMisses` sees the flush.
   flush: () => done('flush', {}),
   reclaim: runReclaim,
   access: runAccess,
@@ -96,7 +96,7 @@ const runs: { readonly [T in Exclude<CommandType, 'mark'>]: Run<T> } = {
 };
 
 function runCommand(context: Context, command: Exclude<Command, RequestOf<'mark'>>): Reply {
-  // The table has it by its type: the command is one that it takes.
+  // The cast is safe, because the handler was selected by the command's type.
   return (runs[command.type] as Run<CommandType>)(context, command);
 }
 
@@ -139,26 +139,26 @@ export class CommandRunner {
     this.#changes = changes;
   }
 
-  /** Shard hashes as of the mark at `index`, of the last eight marks. */
+  /** The shard hashes at the `mark` command with this log index. Only the last eight marks are kept. */
   markAt(index: LogIndex): readonly string[] | undefined {
     return this.#marks.get(index);
   }
 
   /**
-   * @param index of the entry that the command stands in
-   * @throws {RequestError} UPGRADE_REQUIRED for a switch to a version this code cannot run: nothing may be kept of the entry
+   * @param index the log index of the command's entry
+   * @throws {RequestError} UPGRADE_REQUIRED for a switch to an unsupported version; none of the entry may be persisted
    */
   run(command: Command | Failure, index: LogIndex): Reply {
     if ('code' in command) return refused(command);
     const { state } = this.#context;
     const reply = this.#runOrRefuse(command, index);
     recordMisses(this.#context, command, reply);
-    // One revision for all that a command changed, however many sessions that is.
+    // All changes of a command share one revision.
     if (this.#changes.endCommand()) state.revision += 1;
     return reply;
   }
 
-  /** What a command finds wrong when it looks, it finds before it changes anything. */
+  /** Turns a thrown refusal into a reply. Commands throw those only before they change anything. */
   #runOrRefuse(command: Command, index: LogIndex): Reply {
     try {
       return command.type === 'mark' ? this.#mark(index) : runCommand(this.#context, command);
@@ -178,7 +178,7 @@ export class CommandRunner {
   }
 }
 
-/** The members decide, as they are registered in the log: who cannot run the new version must not meet it. */
+/** Raises the state machine version, but only if every member has registered its support in the log. */
 function runSetVersion({ state, versions, marks }: Context, { version }: RequestOf<'set-version'>): Reply {
   if (version > state.version && version <= state.members.commonVersion) {
     if (version > versions.max) throw upgradeRequired('the cluster', version, versions);

@@ -22,7 +22,7 @@ import type { WorkMeter } from './work-meter.ts';
 export interface Context {
   readonly versions: MachineVersions;
   readonly state: MachineState;
-  /** Only for counted reads. */
+  /** Direct access to the stored records, for counting reads. Other writes go through `changes`. */
   readonly records: RecordStore;
   readonly changes: SessionChanges;
   /** Only for eviction and for atomic writes, which charge their work before they commit. */
@@ -39,7 +39,7 @@ export interface Context {
   readonly contents: Contents;
   readonly times: EntryTimes;
   readonly hashBytes: (bytes: Uint8Array, seed: number) => number;
-  /** Set in the leader's overlay: what its earlier effects will add to the quotas. */
+  /** Set when the leader executes ahead of the log: the quota usage of earlier effects that are not applied yet. */
   readonly pendingCharge?: QuotaCharge;
   /** Set for a command that must not stop at `limits.endedBytesPerCommandMax`. */
   readonly isAtomic?: boolean;

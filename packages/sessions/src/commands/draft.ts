@@ -19,7 +19,7 @@ export class Draft implements SessionChanges {
   readonly #steps: Step[] = [];
   /** By session ID. */
   readonly #lastSteps = new Map<string, Step>();
-  /** Data of replaced versions that is kept for their events. */
+  /** The size of the data that replaced versions retain for their delete or expire events. */
   #endedBytes = 0;
 
   constructor(context: Context) {

@@ -43,7 +43,7 @@ export function runEffects(context: Context, command: RequestOf<'effects'>): Rep
   return done('effects', { outcome: 'applied', output });
 }
 
-/** Does not rely on the leader's list of pending keys: if that is wrong, the request is executed again. */
+/** Whether the effects' reads are still current. If the leader missed a pending write, the request is executed again. */
 function holds({ state, changes, times, recent }: Context, { round, position, reads }: EffectsDependencies): boolean {
   if (position > 0 && (state.lastRound?.round !== round || state.lastRound.applied !== position)) return false;
   const isCurrent = reads.every(({ id, revision, expiresAt }) => {

@@ -8,10 +8,10 @@ import { entryWorkBytes } from './entry-budget.ts';
 const endedBytesMax = new Threshold('sessions.endedBytes', limits.endedBytesPerCommandMax, [1, 4_096]);
 
 /**
- * Ends sessions one after the other until their data comes to the threshold: what one command ends has to fit beside what
- * others ended, for those who are told of it. It also stops after the work of a whole log entry.
- * @param end ends what stands at one place of the list, if it is there; its answer is the bytes of data that ended
- * @returns how many at the end of the list were not looked at
+ * Removes sessions in order until their data reaches the threshold, so that one command cannot fill the event log that
+ * watchers read. It also stops after a whole log entry's work budget. An atomic command never stops early.
+ * @param end removes the session of one item, if it exists, and returns the size of its data
+ * @returns the number of items left unprocessed
  */
 export function endInTurn<T>(
   { isAtomic, work }: Context,
@@ -29,7 +29,7 @@ export function endInTurn<T>(
   return 0;
 }
 
-/** Removes sessions by their ids, in turn; those that are past their expiry go, and count as none. */
+/** Removes sessions by ID, within the same bounds. Expired sessions are removed too, but not counted as deleted. */
 export function removeInTurn(
   context: Context,
   ids: readonly string[],

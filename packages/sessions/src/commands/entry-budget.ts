@@ -66,7 +66,7 @@ const accounts: { readonly [T in CommandType]: 'writes' | 'deletions' | 'exempt'
 export class EntryBudget {
   readonly #work: WorkMeter;
   #deletionBytes = 0;
-  /** The count when the previous command began, if that was a deletion. */
+  /** The work meter's value when the previous command began, if that command was a deletion. */
   #deletionFrom: number | undefined;
   #deferredClients: Set<string> | undefined;
 

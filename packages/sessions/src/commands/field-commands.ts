@@ -1,4 +1,4 @@
-/** Commands on top-level fields of session data. The data's other bytes stay as their writers chose them. */
+/** Commands on top-level fields of session data. All other bytes of the data are preserved exactly. */
 
 import {
   dataOfFields,
@@ -39,7 +39,7 @@ export function runSave(context: Context, command: RequestOf<'save'>): Reply {
   const { timeMs } = context.times;
   const { id, baseRevision, ownChanges, policy, labels } = command;
   const record = getLive(context, id);
-  // Logout wins: what the base was read from is gone, whatever came after it.
+  // A logout wins: the session that the client read was deleted, even if its ID has been reused since.
   if (record === undefined || record.createdRevision > baseRevision)
     return done('save', { metadata: null, conflicts: 0 });
 
@@ -131,7 +131,7 @@ function wantedBy(set: readonly FieldValue[], unset: readonly string[]): Map<str
   return wanted;
 }
 
-/** Those of the wanted values that are not there already. */
+/** The requested changes that differ from the current values. */
 function differing({ data, places }: Fields, wanted: FieldChanges): FieldChanges {
   const changes = new Map<string, Uint8Array | undefined>();
   for (const [name, value] of wanted) {
@@ -166,7 +166,7 @@ function isSameLabels(record: SessionRecord, user: string | null, tags: readonly
   return user === record.user && tags.length === record.tags.length && tags.every((tag, i) => tag === record.tags[i]);
 }
 
-/** Whole numbers must stay exact: a counter that stands still would be a lie. */
+/** Integers must stay exact, or an increment could succeed without changing the counter. */
 function isCountable(value: number): boolean {
   return Number.isFinite(value) && (!Number.isInteger(value) || Number.isSafeInteger(value));
 }

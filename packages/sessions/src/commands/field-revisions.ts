@@ -5,8 +5,8 @@ import { hashFields } from '../hash.ts';
 import type { FieldRevision, SessionRecord } from '../types.ts';
 
 /**
- * Fields whose last change is kept apart. Beyond it the oldest count as changed with the newest of those left out:
- * later than they were, so that no conflict is missed.
+ * The most fields with a revision of their own. Older ones share `fieldsRevision`, the newest revision that was
+ * dropped. It may be later than their real change, so no conflict is missed.
  */
 const fieldsMax = new Threshold('sessions.fieldRevisions', 256, [1, 4]);
 const none: readonly FieldRevision[] = [];
@@ -18,12 +18,12 @@ export function allChanged(revision: number): Fields {
   return { fieldsRevision: revision, fields: none, fieldsHash: 0 };
 }
 
-/** The revision of the last change of a field, of its removal too. */
+/** The revision at which a field was last changed or removed. */
 export function revisionOfField({ fields, fieldsRevision }: Fields, field: string): number {
   return fields.find((known) => known.field === field)?.revision ?? fieldsRevision;
 }
 
-/** Some fields changed at `revision`. @param version of the state machine */
+/** Records that some fields changed at `revision`. @param version the state machine version */
 export function withChanged(
   before: Fields,
   changed: ReadonlyMap<string, unknown>,

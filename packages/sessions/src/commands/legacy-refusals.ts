@@ -26,7 +26,7 @@ export function legacyRefusal(machine: Machine, operationCode: number, body: Uin
     if (machine.version >= sinceVersion.boundedFields || !removesLongField(machine, operationCode, body))
       return undefined;
   } catch (error) {
-    // The state machine gives the answer for a malformed command, and for data without fields.
+    // The state machine itself refuses a malformed command, or data without fields.
     if (error instanceof RequestError) return undefined;
     throw error;
   }

@@ -1,4 +1,4 @@
-/** Commands after which a session is no longer under its id. */
+/** Commands that take a session away from its ID: `regenerate` and `take`. */
 
 import { limits, type RequestOf, type Session, tooLarge } from '@holdfast/protocol';
 import { copyOf } from '../bytes.ts';
@@ -10,7 +10,7 @@ import { type Context, conflict, done, notFound } from './context.ts';
 import { allChanged } from './field-revisions.ts';
 import { parseBytes } from './work-meter.ts';
 
-/** Under its new id it is a later session: a save based on the old one must not reach it, if ids come back. */
+/** Moves a session to a new ID. It counts as newly created, so an older save cannot reach it even if IDs are reused. */
 export function runRegenerate({ state, changes, times }: Context, { id, newId }: RequestOf<'regenerate'>): Reply {
   const { timeMs } = times;
   const record = changes.get(id, hashId(id));

@@ -1,4 +1,4 @@
-/** What a logged command names, for the record of missed deletions and for a salvage. */
+/** Finds the session IDs in a logged command, for the record of missed deletions and for a salvage. */
 import {
   type ClientCommand,
   type Command,
@@ -8,7 +8,7 @@ import {
   isRequestError,
 } from '@holdfast/protocol';
 
-/** The cluster repeats these by itself, or can do without them. */
+/** Maintenance commands, which the cluster repeats by itself or can do without. */
 const routineTypes: readonly string[] = ['access', 'expire', 'reclaim', 'mark', 'quota-baseline', 'evict'];
 
 /** Effects without operations only carry a reply. */

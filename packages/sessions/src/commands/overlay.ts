@@ -14,7 +14,7 @@ import type { SessionChanges } from './session-changes.ts';
 export class Overlay implements SessionChanges {
   /** The state's revision once the effects so far are applied. */
   revision: number;
-  /** Undefined: removed. */
+  /** The changed sessions by ID. Undefined marks a removed session. */
   readonly changed = new IdMap<SessionRecord | undefined>();
   readonly #pages = new Map<string, Uint8Array | undefined>();
   readonly #context: Context;

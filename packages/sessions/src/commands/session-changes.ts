@@ -19,25 +19,25 @@ import { parseBytes, type WorkMeter, writtenBytesOf } from './work-meter.ts';
 export const eventDataBytes = new Threshold('sessions.eventDataBytes', limits.eventDataBytesPerCommandMax, [64, 8_192]);
 
 /**
- * The sessions as a command sees and changes them. The revision of what a command changes is one above the state's; the
- * runner counts it once the command is through.
+ * The sessions as a command reads and changes them. Its changes get revision `state.revision + 1`, and the runner
+ * increments the state's revision after the command.
  */
 export interface SessionChanges {
-  /** The session as applied, also past its expiry until it is removed. */
+  /** Returns the session, even if it has expired. */
   get(id: string, idHash: number): SessionRecord | undefined;
   /** Like `get`, for a command that does not use the data, and is not charged for it. */
   peek(id: string, idHash: number): SessionRecord | undefined;
-  /** The sessions of a user, also those past their expiry. */
+  /** The sessions of a user, including expired ones. */
   rosterOf(user: string): Roster;
   /**
-   * @param before what `get` gave for this id
-   * @param isTouch nothing changed but times
+   * @param before the result of `get` for this ID
+   * @param isTouch only timestamps changed
    */
   put(before: SessionRecord | undefined, after: SessionRecord, isTouch?: boolean): SessionMetadata;
   remove(before: SessionRecord): void;
 }
 
-/** Puts `after` in the place of `before`, unless they are the same to the millisecond. */
+/** Replaces `before` by `after`, unless this is a touch that changes no timestamp. */
 export function revise(
   changes: SessionChanges,
   before: SessionRecord,
@@ -71,7 +71,7 @@ export interface AppliedChangesPorts {
   readonly reclaimer: Reclaimer;
 }
 
-/** Changes that take effect at once, in everything that tells of sessions: records, counters, rosters, events. */
+/** Applies each change immediately to the records, counters, user indexes and event log. */
 export class AppliedChanges implements SessionChanges {
   readonly #ports: AppliedChangesPorts;
   readonly #records: LazyRecords;
@@ -117,7 +117,7 @@ export class AppliedChanges implements SessionChanges {
     return this.#put(before, after, isTouch, false);
   }
 
-  /** For a draft, which has charged the step already. */
+  /** Applies a step of a transaction's draft, which has already charged its work. */
   applyStep({ before, after, isTouch, isReplaced }: Step): void {
     if (after !== undefined) this.#put(before, after, isTouch, isReplaced);
     else if (before !== undefined) this.remove(before);
@@ -148,7 +148,7 @@ export class AppliedChanges implements SessionChanges {
     else if (before !== undefined && isLive(before, timeMs)) {
       events.changed('update', after.id, revision, timeMs, metadata, null);
     } else {
-      // Its time was over before a sweep came: that is an event of its own.
+      // The old session expired before it was swept, so it needs its own event.
       if (before !== undefined) this.#ended('expire', before, revision);
       events.changed('create', after.id, revision, timeMs, metadata, null);
     }
@@ -195,7 +195,10 @@ export class AppliedChanges implements SessionChanges {
     events.changed(type, record.id, revision, times.timeMs, metadataOf(record), this.#lastData(record));
   }
 
-  /** Null once the command has put enough into events. Collections have a lower bound, because all their pages are read. */
+  /**
+   * The data for a delete or expire event, or null over the command's limit. Collections are costlier, so theirs is
+   * lower.
+   */
   #lastData(record: SessionRecord): Uint8Array | null {
     const { collectionBytes } = record;
     const sizeBytes = logicalBytes(record);
@@ -204,7 +207,7 @@ export class AppliedChanges implements SessionChanges {
     // A stream is no session, and its entries are slow to assemble.
     if (isStream(record)) return null;
     const data = nativeData(record, this.#ports.pages.read);
-    // A draft may have dropped it.
+    // A transaction's draft may have dropped the data.
     if (data?.length !== sizeBytes) return null;
     this.#eventBytes += sizeBytes;
     this.#assembledBytes += collectionBytes;

@@ -1,4 +1,4 @@
-/** What commands on whole sessions do. Pure: everything comes from the context and the command. */
+/** Commands on whole sessions. They depend only on the context and the command. */
 
 import type { ExpireCommand, RequestOf } from '@holdfast/protocol';
 import { hashId, hashLabels } from '../hash.ts';
@@ -57,7 +57,7 @@ export function runStore(context: Context, command: RequestOf<'store'>, collecti
   return done('store', changes.put(stored, record));
 }
 
-/** @param isChange it gets a new revision even if the TTL stays the same */
+/** @param isChange the session gets a new revision even if its TTL stays the same */
 export function runTouch(context: Context, command: RequestOf<'touch'>, isChange = false): Reply {
   const { state, changes } = context;
   const { timeMs } = context.times;

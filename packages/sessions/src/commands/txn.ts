@@ -40,7 +40,7 @@ function holds(context: Context, guard: Guard): boolean {
   }
 }
 
-/** Data without fields has no field of that value. */
+/** Whether the field has this value. False if the data is not a map of fields. */
 function hasField(context: Context, record: SessionRecord, field: string, value: Uint8Array): boolean {
   try {
     const { data, places } = parseFields(context, record);

@@ -9,15 +9,15 @@ import { type Context, done, peekLive, refused } from './context.ts';
 import { endInTurn, removeInTurn } from './end-in-turn.ts';
 import { lookupBytes } from './work-meter.ts';
 
-/** Keeps the logins of one transaction to as many lookups as those of a log entry: about 30,000, perhaps all from disk. */
+/** An extra charge that limits a transaction to about 30,000 lookups, like a log entry. All may go to disk. */
 const atomicLookupSurchargeBytes = 3 * lookupBytes;
 
 type Age = Pick<SessionRecord, 'id' | 'createdRevision'>;
 
 /**
- * Before a session is given to a user: removes as many of the user's oldest sessions as the limit asks for.
- * @param from the user that the session has now, if any
- * @returns why it may not be given; undefined when it may
+ * Enforces the limit before a session is assigned to the user `to`, by refusing or by removing the oldest sessions.
+ * @param from the session's current user, if any
+ * @returns the refusal, or undefined if the session may be assigned
  */
 export function makeRoom(
   context: Context,
@@ -29,7 +29,7 @@ export function makeRoom(
   if (limit === null || to === null || from === to) return undefined;
   const { ids, untracked } = sessionsOf(context, to);
   if (untracked > 0) return refused(tooMany(to, ids.length + untracked));
-  // Not the records: together they can be large.
+  // Keep only IDs and revisions, because the records together can be large.
   const live: Age[] = [];
   for (const other of ids) {
     if (context.isAtomic === true) context.work.charge(atomicLookupSurchargeBytes);
@@ -80,8 +80,8 @@ export function runDeleteUnchanged(context: Context, { sessions }: RequestOf<'de
 }
 
 /**
- * The user's sessions that the command may see. Sessions outside the scope can fill the user's roster, so that those inside
- * are untracked: the ids listed in the command stand in for them.
+ * The user's sessions that the command may see. Sessions outside the token's scope can fill the user index and leave
+ * those inside untracked. The IDs listed in the command are then used as well.
  */
 function sessionsOf({ changes, scope }: Context, user: string): Roster {
   const roster = changes.rosterOf(user);
@@ -93,7 +93,7 @@ function sessionsOf({ changes, scope }: Context, user: string): Roster {
   return { ids: [...new Set([...tracked, ...current])], untracked: listed?.isComplete === true ? 0 : 1 };
 }
 
-/** Sessions of one transaction have one revision; their ids then decide, alike on every node. */
+/** Oldest first. Sessions created by one transaction share a revision, so their IDs break the tie deterministically. */
 function byAge(left: Age, right: Age): number {
   return left.createdRevision - right.createdRevision || (left.id < right.id ? -1 : 1);
 }

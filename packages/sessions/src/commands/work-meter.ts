@@ -25,7 +25,7 @@ export function writtenBytesOf({ id, sizeBytes, fields }: SessionRecord): number
 }
 
 export class WorkMeter {
-  /** Since the current entry began. */
+  /** The work since the current entry began. */
   bytes = 0;
   readonly #state: Pick<MachineState, 'version'>;
   /** The count at which the running `bounded` action began. */

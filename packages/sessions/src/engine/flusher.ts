@@ -20,7 +20,7 @@ export interface FlusherPorts {
 
 /** Runs checkpoints and compaction steps one at a time. After a failure nothing more is written. */
 export class Flusher {
-  /** Whether the disk has room for the unflushed changes and `extraBytes`. Running out of space ends the engine. */
+  /** Whether the disk has space for the unflushed changes and `extraBytes`. A full disk is fatal to the engine. */
   hasRoom: (extraBytes: number) => boolean = () => true;
   readonly #ports: FlusherPorts;
   #flushedIndex: LogIndex;
@@ -81,7 +81,7 @@ export class Flusher {
     await this.#ports.store.io.close();
   }
 
-  /** Starts the job synchronously if no other is running. It rests only while no other is waiting. */
+  /** Starts the job synchronously if no other is running. `rest` throttles it only while no other job is waiting. */
   #enqueue<Result>(isUrgent: boolean, job: () => Promise<Result>, rest?: Rest): Promise<Result> {
     const run = async (): Promise<Result> => {
       try {
@@ -133,7 +133,7 @@ export class Flusher {
   }
 }
 
-/** A restore makes progress without log entries, and a salvage records its doubts without them. */
+/** A fingerprint of the state that changes without log entries: a restore's progress and a salvage's findings. */
 function progressOf({ restore, misses }: MachineState): string {
   return [restore?.phase, restore?.moved, misses.salvageRevision, misses.doubtedRevision, misses.doubtedIndex].join();
 }

@@ -15,7 +15,7 @@ import { utf8Copy } from '../bytes.ts';
 import type { PackReader } from '../pack-reader.ts';
 import type { PackWriter } from '../pack-writer.ts';
 
-/** Copies everything: nothing of the event is held. */
+/** Copies the event, and keeps no reference to it. */
 export function writeEvent(to: PackWriter, event: SessionEvent): void {
   to.array(7);
   to.integer(event.revision);
@@ -28,7 +28,7 @@ export function writeEvent(to: PackWriter, event: SessionEvent): void {
   else to.binary(event.data);
 }
 
-/** As `metadataPart` has it. */
+/** Must match the encoding of the protocol's `metadataPart`. */
 function writeMetadata(to: PackWriter, metadata: SessionMetadata): void {
   const { user, tags } = metadata;
   to.array(10);
@@ -59,7 +59,7 @@ export function readEvent(from: PackReader): SessionEvent {
 
 function readMetadata(from: PackReader): SessionMetadata {
   from.array();
-  // In the order in which they were written.
+  // The properties must be in the order of `writeMetadata`.
   return {
     createdAt: from.integer(),
     lastAccessedAt: from.integer(),
@@ -80,7 +80,7 @@ function readTags(from: PackReader): string[] {
   return tags;
 }
 
-/** What an event carries besides id, user, tags and data, about. */
+/** The approximate size of an event without its ID, user, tags and data. */
 const otherBytes = 128;
 
 export function sizeOf({ id, data, metadata }: SessionEvent): number {
@@ -89,7 +89,7 @@ export function sizeOf({ id, data, metadata }: SessionEvent): number {
   return sizeBytes;
 }
 
-/** What an event counts against the byte limit of the event log: its last data, and the excess of a long id. */
+/** An event's charge against the event log's byte limit: its data, plus any ID bytes beyond the legacy limit. */
 export function dataBytesOf({ id, data }: SessionEvent): number {
   return (data?.length ?? 0) + (id.length * 3 > legacyLimits.idBytesMax ? excessOf(utf8Bytes(id)) : 0);
 }
@@ -98,10 +98,10 @@ function excessOf(idBytes: number): number {
   return Math.max(0, idBytes - legacyLimits.idBytesMax);
 }
 
-/** `dataBytesOf` an encoded event. */
+/** Like `dataBytesOf`, for an encoded event. */
 export function readDataBytes(from: PackReader): number {
   from.array();
-  // Up to the metadata, and up to its tags.
+  // Skip to the data, which is the last value, and note the ID's length on the way.
   for (let i = 0; i < 3; i++) from.skip();
   const idBytes = from.skip();
   from.skip();
@@ -116,7 +116,7 @@ export function readPlace(from: PackReader): EventPlace {
   return { revision: from.integer(), order: from.integer() };
 }
 
-/** Whether an event passes a filter, by its bytes: most watchers want few, so most are never decoded. */
+/** Returns a test of encoded events against the filter. Most watchers want few events, so most are never decoded. */
 export function matcherOf(filter: Narrowed<EventFilter>): (from: PackReader) => boolean {
   const { id, prefix = '', user, scope } = filter;
   if (id === undefined && prefix === '' && user === undefined && scope === undefined) return () => true;

@@ -1,4 +1,4 @@
-/** What the engine has of events: pages, since one record for each would cost as much again as the sessions do. */
+/** Events are stored in pages, because one row per event would cost as much as writing the sessions. */
 
 import {
   decodeArray,
@@ -13,15 +13,14 @@ import { eventHeadsKey, eventKinds, rangeOf } from '../engine/keys.ts';
 import type { Pacer } from '../pacer.ts';
 import type { TableView } from '../tables/table-view.ts';
 
-/** What an engine holds of the event log. */
+/** The stored event log. */
 export interface LoadedEvents {
-  /** From where on changes, and touches, are all there. */
+  /** The positions from which changes and touches, respectively, are complete. */
   readonly keptFrom: readonly [EventPlace, EventPlace];
   readonly changes: readonly StoredPage[];
   readonly touches: readonly StoredPage[];
 }
 
-/** What stands under one key. */
 export interface StoredPage {
   readonly key: Uint8Array;
   readonly events: readonly SessionEvent[];
@@ -49,7 +48,7 @@ function decodeEvent(fields: Fields): SessionEvent {
   return event;
 }
 
-/** From where on each kind of event is kept. */
+/** Encodes `LoadedEvents.keptFrom`. */
 export function encodeHeads(keptFrom: readonly [EventPlace, EventPlace]): Uint8Array {
   return encodeArray(keptFrom.flatMap(({ revision, order }) => [revision, order]));
 }
@@ -58,7 +57,7 @@ function readPlace(fields: Fields): EventPlace {
   return { revision: fields.integer('revision'), order: fields.integer('order') };
 }
 
-/** Undefined for an engine that came from a snapshot: the log begins anew. */
+/** Undefined if no event log is stored, as after a snapshot was installed. */
 export async function loadEvents(system: TableView, pacer: Pacer): Promise<LoadedEvents | undefined> {
   const heads = system.get(eventHeadsKey())?.value;
   if (heads === undefined) return undefined;

@@ -15,30 +15,30 @@ import { encodeHeads, type LoadedEvents } from './event-codec.ts';
 import { EventRing } from './event-ring.ts';
 
 const keptEvents = new Threshold('sessions.keptEvents', 32_768, [8, 256]);
-/** Touches have a place of their own, and push out no change. */
+/** Touches have their own ring, so that they never evict other events. */
 const keptTouches = new Threshold('sessions.keptTouches', 8_192, [2, 64]);
 
 /** How much one page may hold. */
 export interface EventPageBounds {
   readonly events: number;
-  /** Of what events carry, about; a single event may have more. */
+  /** The approximate total size of the events. A page with a single event may exceed it. */
   readonly bytes: number;
 }
 
 /**
- * What happened to sessions, as far back as there is room. Apply writes it; a node that begins with a snapshot begins a
- * new one, so it is no part of what nodes compare. Revision and order of an event are the same on every node.
+ * A bounded history of session changes, written during apply. Installing a snapshot resets it, so the state hashes
+ * exclude it. An event's revision and order are the same on every node.
  */
 export class EventLog {
   readonly #changes: EventRing;
   readonly #touches: EventRing;
   #revision = 0;
-  /** Of the next event of this revision. */
+  /** The order of the next event within `#revision`. */
   #order = 0;
 
   /**
-   * @param revision of the state
-   * @param loaded what the engine holds; undefined: nothing, the log begins behind `revision`
+   * @param revision the state's current revision
+   * @param loaded the stored events; without them, the log begins after `revision`
    */
   constructor(revision: number, loaded: LoadedEvents | undefined) {
     const start = behind(revision);
@@ -62,9 +62,9 @@ export class EventLog {
   }
 
   /**
-   * Events from a place on that pass the filter.
-   * @param revision of the state now
-   * @throws {RequestError} COMPACTED when events from there on are gone
+   * Returns the events that match the filter, starting at `from`.
+   * @param revision the state's current revision
+   * @throws {RequestError} COMPACTED if events at or after `from` were dropped
    */
   read(from: EventPlace, filter: EventFilter, bounds: EventPageBounds, revision: number): EventPage {
     const rings = filter.touches === true ? [this.#changes, this.#touches] : [this.#changes];
@@ -72,7 +72,7 @@ export class EventLog {
     if (gaps.length > 0) throw new RequestError({ code: 'COMPACTED', revision: Math.max(...gaps.map(wholeRevision)) });
     const parts = rings.map((ring) => ring.read(from, filter, bounds));
     let next = behind(revision);
-    // What one ring has not looked at must not be overtaken by the other.
+    // End the page where the first ring stopped reading, so that none of its events is skipped.
     for (const part of parts) if (part.next !== undefined && isBefore(part.next, next)) next = part.next;
     const found = parts.flatMap((part) => part.events).filter((event) => isBefore(event, next));
     found.sort((left, right) => left.revision - right.revision || left.order - right.order);
@@ -90,13 +90,13 @@ export class EventLog {
     return { events, next: { revision: next.revision, order: next.order } };
   }
 
-  /** Forgets all: the log begins anew behind `revision`. */
+  /** Drops all events. The log then begins after `revision`. */
   restart(revision: number): void {
     this.#changes.restart(behind(revision));
     this.#touches.restart(behind(revision));
   }
 
-  /** What the engine must learn since the last call; later changes do not show in it. */
+  /** The writes that persist all changes since the last call. Later changes do not affect them. */
   beginWrite(): Iterable<EngineWrite> {
     const heads = encodeHeads([this.#changes.keptFrom, this.#touches.keptFrom]);
     const [changes, touches] = [this.#changes.beginWrite(), this.#touches.beginWrite()];
@@ -116,12 +116,12 @@ export class EventLog {
   }
 }
 
-/** Where the first event of the next revision will stand. */
+/** The position of the first event of the next revision. */
 function behind(revision: number): EventPlace {
   return { revision: revision + 1, order: 0 };
 }
 
-/** The first revision of which nothing is missing. */
+/** The first revision whose events all lie at or after this position. */
 function wholeRevision({ revision, order }: EventPlace): number {
   return order === 0 ? revision : revision + 1;
 }

@@ -3,20 +3,20 @@ import { PackReader } from '../pack-reader.ts';
 import { PackWriter } from '../pack-writer.ts';
 import { dataBytesOf, readDataBytes, readEvent, readPlace, writeEvent } from './event-bytes.ts';
 
-/** Bounds of what stands under one key in the engine. A start takes such pages up again: never lower them. */
+/** The limits of one page. Never lower them, because stored pages must fit when they are loaded. */
 const pageEvents = 128;
 const pageDataBytes = 65_536;
-/** A page with fewer is written once more, with those that follow: else many flushes would leave many small ones. */
+/** A page with fewer events stays open after a flush and is rewritten, so that frequent flushes leave no tiny pages. */
 export const wholePageEvents = 16;
-/** The page is an array of so many events: a msgpack head of three bytes, whatever their number. */
+/** A page is a MessagePack array whose header always takes three bytes. */
 const headBytes = 3;
 
-/** Events that stand together under one key in the engine, in memory as the bytes that are there. */
+/** Consecutive events that are stored under one key, held in memory in their stored encoding. */
 export class EventPage {
   readonly key: Uint8Array;
-  /** How many of the first are dropped. */
+  /** The number of leading events that were dropped. */
   dropped = 0;
-  /** How many the engine has; undefined as long as it was not given any. */
+  /** The number of events handed to a checkpoint. Undefined if the page was never written. */
   written: number | undefined;
   readonly #events: PackWriter;
   /** Where each event begins, and where the last one ends. */
@@ -26,7 +26,7 @@ export class EventPage {
   #dataBytes = 0;
   #isClosed = false;
 
-  /** @param capacityBytes what its events will take, about */
+  /** @param capacityBytes the expected size of the page */
   constructor(key: Uint8Array, capacityBytes: number) {
     this.key = key;
     this.#events = new PackWriter(capacityBytes);
@@ -34,7 +34,7 @@ export class EventPage {
     this.#starts[0] = headBytes;
   }
 
-  /** Dropped ones too. */
+  /** The number of events, including dropped ones. */
   get count(): number {
     return this.#count;
   }
@@ -60,7 +60,7 @@ export class EventPage {
     this.#dataBytes += dataBytesOf(event);
   }
 
-  /** Its data is a view: bytes of events never change, they only become more. */
+  /** The event's data is a view of the page, which is safe because pages are append-only. */
   eventAt(position: number): SessionEvent {
     return readEvent(this.#at(position));
   }
@@ -69,7 +69,7 @@ export class EventPage {
     return readPlace(this.#at(position));
   }
 
-  /** Bytes of the last data that the event carries. */
+  /** The event's charge against the byte limit of the event log. */
   dataBytesAt(position: number): number {
     return this.#dataBytes === 0 ? 0 : readDataBytes(this.#at(position));
   }

@@ -7,20 +7,17 @@ import { dataBytesOf, matcherOf, sizeOf } from './event-bytes.ts';
 import type { StoredPage } from './event-codec.ts';
 import { EventPage, wholePageEvents } from './event-page.ts';
 
-/**
- * Bytes of the last data that deletions and expiries keep. What one command ended is kept whole, and goes as later events
- * come, by at most twice their data.
- */
+/** The limit on session data in delete and expire events. See `EventRing` for when it can be exceeded. */
 const dataBytesMax = new Threshold('sessions.keptEventDataBytes', 16 * 1_048_576, [64, 8_192]);
 
-/** Data that any event may push out, besides twice as much as it brings. */
+/** Over that limit, a new event evicts about twice its own data, or this much if that is more. */
 const pushedOutBytes = 4_096;
-/** A page is made as large as the one before it became: at first, and at most. */
+/** A new page is allocated with the size of the previous one. These are the initial and the largest capacity. */
 const capacityBytes = { first: 4_096, max: 131_072 } as const;
 
 /**
- * The newest events of one kind, bounded by number and by the data they carry. What one command did may carry more: it is
- * kept until others come, and goes little by little then, so that who reads meanwhile loses nothing.
+ * The newest events of one kind, bounded by count and by the size of their data. One command's events may exceed the
+ * size limit. Later commands evict them gradually, so that watchers have time to read them.
  */
 export class EventRing {
   readonly #kind: number;
@@ -29,7 +26,7 @@ export class EventRing {
   #pages: EventPage[] = [];
   #count = 0;
   #dataBytes = 0;
-  /** As of the last page that went. */
+  /** The value of `keptFrom` when the last whole page was dropped. */
   #keptFrom: EventPlace;
   /** Keys of pages of which every event was dropped. */
   #emptied: Uint8Array[] = [];
@@ -40,15 +37,15 @@ export class EventRing {
     this.#countMax = countMax;
   }
 
-  /** From there on none is missing. */
+  /** The position from which no event is missing. */
   get keptFrom(): EventPlace {
     const [oldest] = this.#pages;
-    // Not kept at hand: one is dropped for every one that comes.
+    // Computed on demand, because in a full ring it changes with every event.
     if (oldest === undefined || oldest.dropped === 0) return this.#keptFrom;
     return placeAfter(oldest.placeAt(oldest.dropped - 1));
   }
 
-  /** Copies the event: nothing of it is held. */
+  /** Copies the event, and keeps no reference to it. */
   add(event: SessionEvent): void {
     this.#append(event);
     let mayPushOut = Math.max(pushedOutBytes, 2 * dataBytesOf(event));
@@ -64,10 +61,10 @@ export class EventRing {
     }
   }
 
-  /** A page that the engine has; some of its events may have been dropped before this start. */
+  /** Loads a stored page, without the events that were dropped before the restart. */
   load({ key, events }: StoredPage): void {
     const kept = events.filter((event) => !isBefore(event, this.#keptFrom));
-    // Small ones are put together, and written anew.
+    // Small pages are merged and written again.
     const isWhole = kept.length >= wholePageEvents;
     if (isWhole) this.#begin(key);
     else this.#emptied.push(key);
@@ -79,8 +76,8 @@ export class EventRing {
   }
 
   /**
-   * Events from a place on that pass the filter, as many as the bounds allow.
-   * @returns and the place of the first that was not looked at; undefined when there is none
+   * Returns the events that match the filter, starting at `from` and within the bounds. `next` is the position at which
+   * to continue, or undefined at the end of the ring.
    */
   read(
     from: EventPlace,
@@ -118,7 +115,7 @@ export class EventRing {
     })();
   }
 
-  /** Drops all; the next event is at or behind `keptFrom`. */
+  /** Drops all events. The next one must be at or after `keptFrom`. */
   restart(keptFrom: EventPlace): void {
     for (const page of this.#pages) if (page.written !== undefined) this.#emptied.push(page.key);
     this.#pages = [];
@@ -145,7 +142,7 @@ export class EventRing {
     return page;
   }
 
-  /** @returns bytes of the data that went with it */
+  /** @returns the size of the dropped event's data */
   #dropFirst(page: EventPage): number {
     const at = page.dropped;
     const dataBytes = page.dataBytesAt(at);
@@ -160,7 +157,7 @@ export class EventRing {
     return dataBytes;
   }
 
-  /** Position of the page that a place lies in, or of the first behind it. */
+  /** The index of the last page that begins at or before this position, or 0 if there is none. */
   #pageOf(place: EventPlace): number {
     const { length } = this.#pages;
     const behind = firstWhere(0, length, (at) => {

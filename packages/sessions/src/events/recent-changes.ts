@@ -3,22 +3,22 @@ import type { ChangeCause, Effects, SessionChange } from '@holdfast/protocol';
 import { hashId } from '../hash.ts';
 import type { SessionRecord } from '../types.ts';
 
-/** Two generations are kept. One is twice as long as the event log. */
+/** Each map below has a current and a previous generation of up to this size, twice the length of the event log. */
 const generationSize = 65_536;
 const removalsMax = new Threshold('sessions.recentRemovals', generationSize, [1, 16]);
 
-/** Facts about recent changes that the state does not hold. They are local to a node: no command may depend on them. */
+/** Details of recent changes that the state does not hold. They are local to a node: no command may depend on them. */
 export class RecentChanges {
   /** Collects every change, if an observer has set it. */
   journal: SessionChange[] | undefined;
-  /** Of the last restore that this machine has applied. */
+  /** The revision of the last restore that this machine has applied. */
   restoredRevision = 0;
   /** Effects that were refused because a session had changed since it was read. A correct leader proposes none. */
   staleEffects = 0;
   /** The last revisions of removed sessions, by the hashes of their ids. */
   #removed = new Map<number, number>();
   #removedBefore = new Map<number, number>();
-  /** No removed session that is missing there had a higher revision. */
+  /** An upper bound for the revisions of removed sessions that are in neither map. */
   #forgottenRevision: number;
   #causes = new Map<string, ChangeCause>();
   #causesBefore = new Map<string, ChangeCause>();

@@ -7,7 +7,7 @@ import { PlaceList } from './place-list.ts';
 
 /** The changed entries at one point in time. */
 export interface ChangesView {
-  /** By partition. A place of 0 is a gap. */
+  /** The entries' addresses, by partition. Address 0 is a gap. */
   readonly lists: readonly (readonly Uint32Array[] | undefined)[];
   readonly view: View;
 }
@@ -83,7 +83,7 @@ export class Changes {
     this.add(by);
   }
 
-  /** @param place a fresh entry */
+  /** The entry must be fresh (see `isFresh`). */
   noteExpiry(place: Place, expiresAt: number): void {
     this.#listOf(place).bounds.note(this.entries.positionOf(place), expiresAt);
   }

@@ -1,8 +1,12 @@
 /**
- * Keys with values, both bytes, in a heap of our own. What a view sees is never changed but made anew elsewhere, so
- * that it goes on seeing what it began with. An entry is: u32 hash, u32 position among the changes, f64 moment, u32 bytes of
- * the value, u16 bytes of the key, u8 marks, u8 zero, key, value. The moment is that of its birth; once it is retired, that
- * of its retirement, below zero; and 0 in a free slot.
+ * A table's cache: keys and values in a slab heap, found through a hash table.
+ *
+ * Memory is reclaimed by epochs. Opening a view starts a new epoch, and the view sees the entries created before it.
+ * Those entries are copied on write. A replaced or removed entry is retired, and `freeMemory` frees it once no open
+ * view can see it. Over the memory budget, `freeMemory` also evicts unchanged entries by the CLOCK algorithm.
+ *
+ * An entry is: u32 hash, u32 position in its change list, f64 epoch, u32 value length, u16 key length, u8 marks, u8
+ * zero, key, value. The epoch is that of its creation, the negated epoch of its retirement, or 0 in a free slot.
  */
 
 import { copyBytes, debugChecks } from '@holdfast/base';
@@ -15,57 +19,57 @@ const at = { hash: 0, position: 4, moment: 8, valueBytes: 16, keyBytes: 20, mark
 const headBytes = 24;
 const cacheLineBytes = 64;
 
-/** What is noted of an entry, as bits. */
+/** The flag bits of an entry. */
 export const marks = {
-  /** The engine does not have it. */
+  /** The entry is dirty: no checkpoint has written it. */
   changed: 1,
-  /** Which of two generations of changes it belongs to. */
+  /** Which of the two generations of changes a dirty entry belongs to. */
   generation: 2,
-  /** It was looked up since the last round of the clock. */
+  /** The entry was looked up since the CLOCK hand last passed it. */
   used: 4,
-  /** Its key is in the engine, and is to be deleted there. */
+  /** The entry is a deletion marker for its key. */
   gone: 8,
   /** Changed entries only: the runs are known to hold an older row with this key. */
   stored: 16,
-  /** The same for the overflow of that row. */
+  /** Like `stored`, for that row's overflow: the separately stored end of a large value. */
   storedOverflow: 32,
   /** The stored overflow is still current and need not be written. */
   sameOverflow: 64,
 } as const;
 
-/** Moments are numbered by the views that were opened; 0 is none. So many may come that 32 bits do not hold them. */
+/** Starts at 1 and increases with every opened view. It may exceed 32 bits. */
 type Moment = number;
 
-/** Somebody who reads entries over many turns. */
+/** A point-in-time view, for a reader that spans many turns of the event loop. */
 export interface View {
-  /** It shows what was there then. */
+  /** The view sees the entries that were current when this epoch began. */
   readonly at: Moment;
 }
 
-/** Work between two entries of the log: some in any case, and more for each place that is new. */
+/** The work of one `freeMemory` call: a fixed amount, plus some steps for each new entry. */
 const freedPerTurn = 2_048;
 const clockStepsPerTurn = 256;
 const stepsPerPlace = 8;
 /** A large entry may have to displace many small ones. */
 const bytesPerStep = 64;
-/** Beyond this excess, or a 64th of the budget, recently used entries go too: the process keeps its peak of slabs. */
+/** Beyond this excess and a 64th of the budget, even recently used entries are evicted: peak memory is never returned. */
 const excessBytesMin = 1_048_576;
 const movesPerTurn = 64;
-/** Memory is put in order when so much of it, and a quarter, is free in slabs that are in use. */
+/** Defragmentation starts when the slabs' free space exceeds both this size and a quarter of their total. */
 const spareBytes = 32 * 1_048_576;
 
 export interface EntriesOptions {
-  /** Beyond it, entries that the engine has are let go. */
+  /** The budget above which unchanged entries are evicted. */
   readonly memoryBytes: number;
-  /** What those take that it does not have. */
+  /** The size of the changed entries, which cannot be evicted. */
   readonly changedBytes: () => number;
-  /** An entry has another place now. */
+  /** Called when defragmentation has moved an entry. */
   readonly onMoved: (from: Place, to: Place) => void;
 }
 
 export class Entries {
   memoryBytes: number;
-  /** Its entries count against `memoryBytes` too. */
+  /** Another cache whose entries count against `memoryBytes` too. */
   sharesWith: Entries | undefined;
   readonly #options: EntriesOptions;
   readonly heap = new Heap();
@@ -76,16 +80,15 @@ export class Entries {
   #now: Moment = 1;
   /** Open views, oldest first. */
   #views: readonly View[] = [];
-  /** Places that a view may still see, in the order in which they were given up. */
+  /** Retired entries that a view may still see, in the order of their retirement. */
   readonly #seen = new PlaceList();
-  /** Places that only the running entry of the log may still know. */
+  /** Retired entries that only the log entry being applied may still refer to. */
   readonly #passing = new PlaceList();
   #clock = 0;
-  /** The work that the places made since the last turn call for. */
+  /** Extra steps that the next `freeMemory` must take for the entries allocated since the last one. */
   #stepsOwed = 0;
-  /** Of entries that were not given up. */
   #currentBytes = 0;
-  /** Of a slab that is being emptied. */
+  /** The remaining slots of the slab that is being emptied. */
   #toMove: Place[] = [];
 
   constructor(options: EntriesOptions) {
@@ -93,12 +96,12 @@ export class Entries {
     this.memoryBytes = options.memoryBytes;
   }
 
-  /** Places were taken since the last `tidy`. */
+  /** Whether entries were allocated since the last `freeMemory`. */
   get hasNew(): boolean {
     return this.#stepsOwed > 0;
   }
 
-  /** @param key `keyBytes` of its bytes count. @returns 0 when there is none */
+  /** Finds the entry whose key is the `keyBytes` bytes at `keyFrom`. Returns 0 if there is none. */
   find(hash: number, key: DataView, keyBytes: number, keyFrom = 0): Place {
     this.#wantedKey = key;
     this.#wantedFrom = keyFrom;
@@ -106,7 +109,7 @@ export class Entries {
     return this.#table.find(hash);
   }
 
-  /** Four bytes at a time: byte by byte this is a third of a look-up. */
+  /** Compares four bytes at a time. A bytewise comparison would take a third of a lookup's time. */
   #hasWantedKey(place: Place): boolean {
     const length = this.#wantedBytes;
     if (this.keyBytesOf(place) !== length) return false;
@@ -121,9 +124,9 @@ export class Entries {
   }
 
   /**
-   * Brings entries into the processor's cache. A look-up waits for memory several times, one after the other, which is a
-   * fifth of a read. In a loop that does nothing else, the waits for many entries overlap.
-   * @param hashes are overwritten: what is read must be used, or the compiler leaves it out
+   * Loads entries into the CPU cache. A lookup has several consecutive cache misses, which take a fifth of a read's
+   * time. In a tight loop, the misses of many entries overlap.
+   * @param hashes overwritten with the loaded bytes, so that the compiler cannot eliminate the loads
    */
   prefetch(hashes: Uint32Array): void {
     this.#table.guess(hashes);
@@ -138,7 +141,7 @@ export class Entries {
     }
   }
 
-  /** An entry that is in no table yet; the caller writes its value. */
+  /** Allocates an entry without adding it to the hash table. The caller writes its value. */
   make(hash: number, key: Uint8Array, keyBytes: number, valueBytes: number, keyFrom = 0): Place {
     invariant(keyBytes <= 0xffff, 'a key length fits into 16 bits');
     const place = this.heap.allocate(headBytes + keyBytes + valueBytes);
@@ -175,12 +178,12 @@ export class Entries {
     this.#table.add(this.hashOf(place), place);
   }
 
-  /** What those that can be found take. */
+  /** The memory of all entries that are not retired. */
   get currentBytes(): number {
     return this.#currentBytes;
   }
 
-  /** Puts an entry in the place of another with the same key. */
+  /** Replaces an entry by another with the same key. */
   replace(place: Place, by: Place): void {
     this.#table.replace(this.hashOf(place), place, by);
     this.#retire(place);
@@ -191,7 +194,7 @@ export class Entries {
     this.#retire(place);
   }
 
-  /** Nobody finds it any more. It stays as it is until the end of the turn, and for views that may see it. */
+  /** Queues an unlinked entry to be freed. It stays intact until the next `freeMemory`, and while a view may see it. */
   #retire(place: Place): void {
     invariant(this.isCurrent(place), 'an entry is retired once');
     this.#currentBytes -= this.sizeOf(place);
@@ -200,7 +203,7 @@ export class Entries {
     this.#setMoment(place, -this.#now);
   }
 
-  /** An open view sees it, so it must not be changed in place. */
+  /** Whether an open view sees the entry. If so, it must not be changed in place. */
   isSeen(place: Place): boolean {
     const youngest = this.#views.at(-1);
     return youngest !== undefined && this.isSeenBy(youngest, place);
@@ -210,7 +213,7 @@ export class Entries {
     return this.#momentOf(place) < view.at;
   }
 
-  /** What is there now stays readable until `closeView`. */
+  /** The current entries stay readable until `closeView`. */
   openView(): View {
     this.#now += 1;
     const view = { at: this.#now };
@@ -230,7 +233,7 @@ export class Entries {
     return this.#numberAt(place, at.hash);
   }
 
-  /** Of an entry that is changed. */
+  /** The position of a changed entry in its change list. */
   positionOf(place: Place): number {
     return this.#numberAt(place, at.position);
   }
@@ -252,7 +255,7 @@ export class Entries {
     const offset = this.heap.offsetOf(place) + at.marks;
     const before = view.getUint8(offset);
     const after = isSet ? before | mark : before & ~mark;
-    // What is only read need not be written back to memory.
+    // Avoid dirtying the CPU cache line of an entry that is only read.
     if (after !== before) view.setUint8(offset, after);
   }
 
@@ -273,13 +276,13 @@ export class Entries {
     return this.heap.slabOf(place).view.getUint16(this.heap.offsetOf(place) + at.keyBytes);
   }
 
-  /** A view, good until the end of the turn. */
+  /** Not a copy: valid until the next `freeMemory`. */
   keyOf(place: Place): Uint8Array {
     const start = this.heap.offsetOf(place) + headBytes;
     return this.heap.slabOf(place).bytes.subarray(start, start + this.keyBytesOf(place));
   }
 
-  /** Below 0 when the key of the entry stands before this one, byte by byte. */
+  /** Negative if the entry's key sorts before `key`, bytewise. */
   compareKey(place: Place, key: Uint8Array): number {
     const { bytes, view } = this.heap.slabOf(place);
     const start = this.heap.offsetOf(place);
@@ -291,7 +294,7 @@ export class Entries {
     return ownBytes - key.length;
   }
 
-  /** Four bytes of the key as a number; zeros stand behind its end. */
+  /** Four bytes of the key as a big-endian number, padded with zeros past its end. */
   keyWordOf(place: Place, from: number): number {
     const { bytes } = this.heap.slabOf(place);
     const start = this.heap.offsetOf(place) + headBytes;
@@ -301,20 +304,20 @@ export class Entries {
     return word;
   }
 
-  /** A view, good until the end of the turn. */
+  /** Not a copy: valid until the next `freeMemory`. */
   valueOf(place: Place): Uint8Array {
     const start = this.valueAt(place);
     return this.heap.slabOf(place).bytes.subarray(start, start + this.valueBytesOf(place));
   }
 
-  /** What an entry takes in memory. */
+  /** The size of the entry's slot. */
   sizeOf(place: Place): number {
     return this.heap.slabOf(place).slotBytes;
   }
 
   /**
-   * Between two entries of the log, when nobody knows a place but the table, the changes and open views: gives places
-   * back, lets go what is too much, and moves what keeps slabs from being given back. A bounded piece of work.
+   * Does a bounded amount of freeing retired entries, evicting and defragmenting. Call it only when no address is held
+   * outside the hash table, the change lists and open views, as between log entries.
    */
   tidy(extraSteps = 0): void {
     if (this.heap.usedBytes === 0) return;
@@ -332,7 +335,7 @@ export class Entries {
     for (const place of this.#toMove.splice(-movesPerTurn)) this.#move(place);
   }
 
-  /** Up to so many places that nobody reads any more. */
+  /** Frees up to `count` retired entries that no view can see. */
   #giveBack(count: number): void {
     let left = count;
     for (; left > 0 && this.#passing.length > 0; left -= 1) this.#free(this.#passing.pop());
@@ -346,12 +349,12 @@ export class Entries {
     this.#seen.dropFirst(unseen);
   }
 
-  /** What was given up does not count: it goes by itself, once nobody reads it. */
+  /** The memory over budget. Retired entries do not count, because they will be freed without eviction. */
   #excessBytes(): number {
     return this.#currentBytes + (this.sharesWith?.currentBytes ?? 0) - this.memoryBytes;
   }
 
-  /** Returns whether more must go. */
+  /** One CLOCK step: evicts an unchanged entry, or gives it a second chance. Returns whether to continue. */
   #letGo(place: Place): boolean {
     if (this.hasMark(place, marks.changed)) return true;
     const excessBytes = this.#excessBytes();

@@ -1,6 +1,9 @@
 /**
- * Memory for many small pieces of bytes that change all the time. The garbage collector sees a few large buffers and
- * none of the pieces. A piece has a place, which is one number, and its place is all that anybody keeps of it.
+ * A slab allocator for many small, frequently replaced byte strings. The garbage collector sees only a few large
+ * buffers, because an allocation is referred to by a numeric address.
+ *
+ * Sizes are rounded up to a size class. Each slab holds slots of one class and has its own free list. To defragment,
+ * the caller closes a sparse slab and moves its allocations, after which the slab is released.
  */
 
 import { Threshold } from '@holdfast/base';
@@ -8,7 +11,7 @@ import { viewOf } from '../bytes.ts';
 import { invariant } from '../invariant.ts';
 import { SlabBuffers, slabBytesMax } from './slab-buffers.ts';
 
-/** Where a piece lies: its slab and its slot there. 0 is no place. */
+/** A slab number and a slot within that slab, packed into 32 bits. 0 is the null address. */
 export type Place = number;
 
 /** A buffer cut into slots of one size. */
@@ -20,34 +23,34 @@ export interface Slab {
 
 interface OwnedSlab extends Slab {
   readonly slots: number;
-  /** That of its room. */
+  /** The size class's list of slabs that may have free slots. */
   readonly open: number[];
   /** Slots in use. */
   used: number;
-  /** The first slot that was given back; each such slot begins with the number of the next. */
+  /** The head of the free list. Each free slot begins with the number of the next. */
   firstFree: number;
   /** Slots from here on were never used. */
   untouched: number;
-  /** It stands in the list of those that may have free slots. */
+  /** Whether the slab is listed in `open`. */
   isOpen: boolean;
-  /** Nothing new comes here: it is being emptied. */
+  /** The slab is being emptied, and takes no new allocations. */
   isClosing: boolean;
   isRetired: boolean;
 }
 
-/** The first slab of each size of slots is small, and every next one twice as large as that before. */
+/** The first slab of a size class is small, and each further one is twice as large, up to a maximum. */
 const slabBytesMin = 4_096;
 const slotBits = 12;
 const slotMask = (1 << slotBits) - 1;
 const slotBytesMin = slabBytesMax >> slotBits;
-/** Larger pieces have a slab of their own. */
+/** Larger allocations get a slab of their own. */
 const sharedBytesMax = new Threshold('sessions.sharedSlabEntryBytes', 32_768, [128, 2_048]);
 const none = -1;
-/** So many slabs' worth may be free in slots of one size before a slab of them is emptied, one that is free so far. */
+/** A slab is emptied only if its size class has over two slabs' worth of free slots, and it is over a quarter free. */
 const spareSlabs = 2;
 const sparseFrom = 0.25;
 
-/** Sizes differ by 16 bytes, and above 1 KiB by an eighth: what a slot is larger than its piece is lost. */
+/** Rounds up to a size class. Classes are 16 bytes apart, and above 1 KiB at most an eighth, which bounds the waste. */
 function slotBytesFor(sizeBytes: number): number {
   if (sizeBytes <= 1_024) return Math.max(slotBytesMin, (sizeBytes + 15) & ~15);
   const step = 1 << (28 - Math.clz32(sizeBytes - 1));
@@ -56,39 +59,39 @@ function slotBytesFor(sizeBytes: number): number {
 
 /** Slabs with slots of one size. */
 interface Room {
-  /** Numbers of those that may have free slots. The last is filled first. */
+  /** The numbers of the slabs that may have free slots. The last is filled first. */
   readonly open: number[];
-  /** Of the next slab. */
+  /** The size of the next slab. */
   slabBytes: number;
 }
 
 export class Heap {
-  /** By number; the first is never used, so that no place is 0. */
+  /** Indexed by slab number. Slab 0 is never used, so that no address is 0. */
   readonly #slabs: (OwnedSlab | undefined)[] = [undefined];
   readonly #freeNumbers: number[] = [];
-  /** By the size of slots. */
+  /** Keyed by slot size. */
   readonly #rooms = new Map<number, Room>();
   #buffers = new SlabBuffers();
   #usedBytes = 0;
   #heldBytes = 0;
   #retiredBytes = 0;
 
-  /** What the pieces take, in whole slots. */
+  /** The total size of the slots in use. */
   get usedBytes(): number {
     return this.#usedBytes;
   }
 
-  /** What the slabs take. */
+  /** The total size of the slabs. */
   get heldBytes(): number {
     return this.#heldBytes;
   }
 
-  /** What the pieces in retired slabs take. */
+  /** The size of the slots in use in retired slabs. */
   get retiredBytes(): number {
     return this.#retiredBytes;
   }
 
-  /** Never reuses the present slabs, so that the garbage collector frees their blocks after the last piece. */
+  /** Stops reusing the current slabs, so that their memory is garbage-collected after their last allocation is freed. */
   retire(): void {
     for (const { open } of this.#rooms.values()) open.length = 0;
     for (const [number, slab] of this.#slabs.entries()) {
@@ -102,7 +105,7 @@ export class Heap {
     this.#buffers = new SlabBuffers();
   }
 
-  /** A place for a piece. What its bytes are is left to chance. */
+  /** Allocates a slot. Its contents are uninitialized. */
   allocate(sizeBytes: number): Place {
     const isShared = !sharedBytesMax.isExceededBy(sizeBytes);
     const slotBytes = slotBytesFor(sizeBytes);
@@ -130,7 +133,7 @@ export class Heap {
     if (slab.isRetired) this.#retiredBytes -= slotBytes;
     slab.used -= 1;
     const { open } = slab;
-    // One that is empty stays: the next piece may come soon.
+    // An empty slab is kept if its size class is short of open slabs, because it may be needed again soon.
     if (slab.used === 0 && (slots === 1 || slab.isClosing || open.length > 1)) {
       this.#dropSlab(number, slab, open);
       return;
@@ -152,15 +155,15 @@ export class Heap {
     return this.#slabs[place >>> slotBits] as OwnedSlab;
   }
 
-  /** Where a piece begins in its slab. */
+  /** The byte offset of an allocation in its slab. */
   offsetOf(place: Place): number {
     return (place & slotMask) * (this.#slabs[place >>> slotBits] as OwnedSlab).slotBytes;
   }
 
   /**
-   * Chooses the slab that is free most, where sizes have drifted and much is: its pieces should move, so that it can be
-   * given back. Nothing new comes there.
-   * @returns the places of its slots, also of those that are free; undefined when there is no such slab
+   * Finds a size class with much free space, and closes its emptiest slab to new allocations. The caller should move
+   * that slab's allocations, so that it can be released.
+   * @returns the addresses of the slab's slots, including freed ones; undefined if no slab qualifies
    */
   closeSparse(): readonly Place[] | undefined {
     for (const { open } of this.#rooms.values()) {
@@ -184,7 +187,7 @@ export class Heap {
     return undefined;
   }
 
-  /** The slab of this place is still being emptied. */
+  /** Whether the slab of this address is still being emptied. */
   isClosing(place: Place): boolean {
     return this.#slabs[place >>> slotBits]?.isClosing === true;
   }

@@ -4,7 +4,7 @@ import type { Place } from './heap.ts';
 const placesMin = 32;
 const nothing = new Uint32Array(0);
 
-/** A list of places that grows, in memory that the collector does not look into. */
+/** A growable list of heap addresses, in a typed array that the garbage collector does not scan. */
 export class PlaceList {
   #places = nothing;
   #length = 0;
@@ -13,7 +13,7 @@ export class PlaceList {
     return this.#length;
   }
 
-  /** @returns its position */
+  /** @returns the position of the new element */
   push(place: Place): number {
     if (this.#length === this.#places.length) {
       const larger = new Uint32Array(Math.max(placesMin, 2 * this.#length));
@@ -38,7 +38,6 @@ export class PlaceList {
     this.#places[position] = place;
   }
 
-  /** As it is now. */
   copy(): Uint32Array {
     return this.#places.slice(0, this.#length);
   }

@@ -1,27 +1,27 @@
 import type { Place } from './heap.ts';
 
-/** Chosen by the highest bits of a hash. Each grows by itself, so that no growth takes long. */
+/** The top bits of a hash select a segment. Segments grow independently, so that no rehash takes long. */
 const segmentBits = 8;
 const segmentShift = 32 - segmentBits;
 const slotsMin = 8;
 const segments = 1 << segmentBits;
-/** Of an unused segment. Never written. */
+/** Shared by all unused segments, and never written. */
 const noSlots = new Uint32Array(2);
 
-/** Finds places by the hash of what lies there. */
+/** A hash table from key hashes to addresses, with linear probing. It does not store the keys. */
 export class PlaceTable {
   size = 0;
   readonly #isWanted: (place: Place) => boolean;
-  /** By segment: hash and place in turn; place 0 is an empty slot. Collisions go to the next slot that is free. */
+  /** For each segment, pairs of hash and address. Address 0 marks an empty slot. */
   readonly #slots = Array.from({ length: segments }, (): Uint32Array => noSlots);
   readonly #counts = new Uint32Array(segments);
 
-  /** @param isWanted tells, of places with equal hashes, which one is meant */
+  /** @param isWanted whether an address with a matching hash holds the key that `find` is looking for */
   constructor(isWanted: (place: Place) => boolean) {
     this.#isWanted = isWanted;
   }
 
-  /** 0: there is none. */
+  /** Returns 0 if there is no match. */
   find(hash: number): Place {
     const slots = this.#slotsOf(hash);
     const mask = slots.length - 1;
@@ -39,7 +39,7 @@ export class PlaceTable {
     return false;
   }
 
-  /** The place with this hash, or 0 unless there is exactly one. */
+  /** The address with this hash, or 0 unless there is exactly one. */
   only(hash: number): Place {
     const slots = this.#slotsOf(hash);
     const mask = slots.length - 1;
@@ -52,7 +52,7 @@ export class PlaceTable {
     return found;
   }
 
-  /** Puts in the place of each hash the first place that has it, or 0. See `Entries.prefetch`. */
+  /** Overwrites each hash with the first address that has it, or with 0. See `Entries.prefetch`. */
   guess(hashes: Uint32Array): void {
     let sum = 0;
     for (let i = 0; i < hashes.length; i += 1) {
@@ -84,7 +84,8 @@ export class PlaceTable {
     const slots = this.#slotsOf(hash);
     const mask = slots.length - 1;
     this.#count(hash, -1);
-    // Those behind move up, unless they stand where their hash wants them: no search ends too early.
+    // Backward-shift deletion: later entries fill the hole, but never move before their home slot, so no probe ends
+    // early.
     let hole = this.#slotOf(slots, hash, place);
     for (let at = (hole + 2) & mask; slots[at + 1] !== 0; at = (at + 2) & mask) {
       const wanted = homeOf(slots[at] as number) & mask;
@@ -96,7 +97,7 @@ export class PlaceTable {
     slots[hole + 1] = 0;
   }
 
-  /** Goes round all places, a few at a time, and stops early when `visit` returns false. @returns where to go on */
+  /** Visits up to `steps` slots in a cycle, and stops early if `visit` returns false. @returns the next call's `from` */
   walk(from: number, steps: number, visit: (place: Place) => boolean): number {
     let segment = from >>> segmentShift;
     let at = from & ((1 << segmentShift) - 1);
@@ -118,7 +119,7 @@ export class PlaceTable {
     return this.#slots[hash >>> segmentShift] as Uint32Array;
   }
 
-  /** Returns the new number of places in the segment. */
+  /** Returns the new number of addresses in the segment. */
   #count(hash: number, change: number): number {
     const count = (this.#counts[hash >>> segmentShift] as number) + change;
     this.#counts[hash >>> segmentShift] = count;

@@ -1,10 +1,10 @@
 export const slabBytesMax = 262_144;
 /**
- * Memory allocators give pieces up to 32 MiB back to the system late or never, once they have seen such large ones come
- * and go. A block is larger. Its pages cost nothing before they are written.
+ * Slabs are cut from blocks of this size. Once malloc has freed allocations of up to 32 MiB, it returns such memory to
+ * the system late or never, so blocks are larger. Their pages cost nothing until they are written.
  */
 const blockBytes = 64 * 1_048_576;
-/** As much is taken in single pieces first: many machines stay small. */
+/** Slabs are allocated individually up to this total, because many heaps stay small. */
 const singleBytesMax = 8 * 1_048_576;
 
 /** Where slabs get their memory. */

@@ -4,7 +4,7 @@ import type { SessionRecord } from '../types.ts';
 import { type Quota, quotaBytesOf, type UsageChange } from './quota.ts';
 import type { QuotaTable } from './quota-table.ts';
 
-/** What quotas need to know of a version of a session. */
+/** The fields of a session that affect quotas. */
 export type Charged = Pick<SessionRecord, 'sizeBytes' | 'collectionBytes' | 'user'>;
 
 /** The net effect on all quotas of changes that are not applied yet. */

@@ -15,13 +15,13 @@ import type { SessionHead } from '../records/record-codec.ts';
 export interface UsageChange {
   sessions: number;
   sizeBytes: number;
-  /** Of `sessions`, those without a user. */
+  /** The part of `sessions` that has no user. */
   anonymous: number;
 }
 
 type Evictable = Pick<SessionHead, 'user' | 'expiresAt' | 'accessCount' | 'lastAccessedAt'>;
 
-/** What a session counts towards a limit on bytes. @param dataBytes its size as clients see it */
+/** A session's charge against a byte limit. @param dataBytes its size as clients see it */
 export function quotaBytesOf(id: string, dataBytes: number): number {
   return dataBytes + (3 * id.length <= quotaKeyBytesMin ? quotaKeyBytesMin : Math.max(quotaKeyBytesMin, utf8Bytes(id)));
 }
@@ -55,7 +55,7 @@ export class Quota implements QuotaUsage {
     return { ...this.limits, ...usage, isCounted: this.countingSince === null, evictedTotal: this.evictedTotal };
   }
 
-  /** Eviction starts here. */
+  /** Whether the usage is over a limit, which starts eviction. */
   get isExceeded(): boolean {
     const { sessionsMax, sizeBytesMax } = this.limits;
     return this.sessions > (sessionsMax ?? this.sessions) || this.sizeBytes > (sizeBytesMax ?? this.sizeBytes);
@@ -74,7 +74,7 @@ export class Quota implements QuotaUsage {
     return sessions > 0 || sizeBytes > 0;
   }
 
-  /** Expired sessions are swept early from here on. */
+  /** Whether the usage has reached 90% of a limit. Expired sessions are then swept early. */
   get isNearlyFull(): boolean {
     const { sessionsMax, sizeBytesMax } = this.limits;
     const isNear = (used: number, max: number | null) => max !== null && used >= Math.floor(0.9 * max) && used > 0;
@@ -90,7 +90,8 @@ export class Quota implements QuotaUsage {
   /**
    * Only growth is refused, so a scope above its quota can still be rewritten and shrink.
    * @param pending changes that will be applied first
-   * @param isDelivery of stream entries. It may use a further tenth, so that a full queue can be worked off.
+   * @param isDelivery the write delivers stream entries. It may use a further tenth, so that a full queue can be
+   *   drained.
    */
   refusalOf(change: UsageChange, pending: QuotaUsage | undefined, isDelivery: boolean): Failure | undefined {
     const { sessionsMax, sizeBytesMax } = this.limits;

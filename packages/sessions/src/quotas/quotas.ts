@@ -5,7 +5,7 @@ import type { SessionRecord } from '../types.ts';
 import { isUnclaimed, type Quota, quotaBytesOf } from './quota.ts';
 import type { QuotaTable } from './quota-table.ts';
 
-/** Quotas as those around the machine see them. */
+/** The read-only interface to quotas for callers outside the state machine. */
 export class Quotas {
   readonly #table: QuotaTable;
   readonly #lister: Lister;

@@ -19,7 +19,7 @@ import { type ReadsOf, recordHeadAt } from './stored-record.ts';
 export const accessValueBytes = 24;
 const at = { createdRevision: 0, count: 8, lastAccessedAt: 16 } as const;
 
-/** The reads in a value, unless they are those of another session with the same ID. */
+/** Decodes a row's value. Undefined if it belongs to another session with the same ID. */
 export function readsIn(view: DataView, valueAt: number, createdRevision: number): SessionReads | undefined {
   if (view.getFloat64(valueAt + at.createdRevision) !== createdRevision) return undefined;
   return {
@@ -61,7 +61,8 @@ export class AccessTable {
     let place: Place;
     if (known !== undefined) place = table.edit(found);
     else {
-      // Only the session can tell which of two rows is its own. That takes a key that was deleted and created again.
+      // A row with another `createdRevision` means that the key was recreated. Only then is the session loaded, to see
+      // which is current.
       const session =
         found === 0
           ? sessions.entries.find(idHash, accesses.view, to - from, from)
@@ -80,7 +81,7 @@ export class AccessTable {
     if (known === undefined) table.insert(place, entries.find(idHash, accesses.view, to - from, from));
   }
 
-  /** The session is being replaced or removed. */
+  /** Deletes the row of a session that is being replaced or removed. */
   remove({ id, idHash }: SessionRecord): void {
     const key = utf8OfId(id);
     if (this.table.find(idHash, key.bytes, key.view, 0, key.length) !== 0) this.table.set(key, undefined, idHash);

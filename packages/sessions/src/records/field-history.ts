@@ -22,7 +22,7 @@ export interface FieldRange {
   readonly count: number;
 }
 
-/** Where the field revisions of a head are. Its user and tags are known to be sound. */
+/** Locates the field revisions in a record's head, whose user and tags must be valid. */
 export function fieldRangeIn(source: ViewedBytes, start: number, headBytes: number): FieldRange {
   const { view } = source;
   const isCollection = (view.getUint8(start + headAt.flags) & headFlags.collection) !== 0;
@@ -51,8 +51,8 @@ export function readFieldRevisions(source: ViewedBytes, range: FieldRange): Fiel
 }
 
 /**
- * As versions 1 to 3 define it: after an overflow, parts of the name are taken for further fields, and enter the digest.
- * Undefined where earlier releases stopped, or read beyond the record.
+ * Decodes as versions 1 to 3 do: after an overflow, parts of the name are misread as further fields, and enter the
+ * digest. Undefined where earlier releases stopped, or read beyond the record.
  * @param bytes the record from its first field revision to the end of its data
  */
 export function readLegacyFieldRevisions(bytes: Uint8Array, count: number): FieldRevision[] | undefined {

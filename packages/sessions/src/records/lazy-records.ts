@@ -1,4 +1,4 @@
-/** Lets commands look at large sessions without bringing them into the cache, where they would stay until the next `tidy`. */
+/** Lets commands read large sessions without loading them into the cache, where they would stay until the next eviction. */
 import { passingCopy } from '@holdfast/protocol';
 import { Row } from '../blocks/row.ts';
 import { utf8OfId, viewOf } from '../bytes.ts';
@@ -38,7 +38,7 @@ export class LazyRecords {
   readonly #records: RecordStore;
   readonly #work: WorkMeter | undefined;
   #lastRead: { readonly record: ColdRecord; readonly data: Uint8Array } | undefined;
-  /** Whose stored data these bytes are. */
+  /** Maps data that was read on demand to the record that it came from. */
   readonly #origins = new WeakMap<Uint8Array, ColdRecord>();
 
   constructor(records: RecordStore, work?: WorkMeter) {
@@ -49,7 +49,7 @@ export class LazyRecords {
   /** Charges the lookup and the record's head, but not its data. */
   get(id: string, idHash: number): SessionRecord | undefined {
     const record = this.#find(id, idHash)?.including(this.#records.accesses?.readsOf);
-    // The command may still use the record after it has replaced it.
+    // Load the read counts now: replacing the record deletes them, and the command may use it afterwards.
     record?.laterReads();
     return record;
   }

@@ -12,7 +12,7 @@ import type { FieldRevision, SessionRecord } from '../types.ts';
 
 export const recordFormat = 1;
 export const headFlags = { expires: 1, ttl: 2, user: 4, apart: 8, lifetime: 16, collection: 32 } as const;
-/** Where the head holds what. User, tags and fields follow in this order. */
+/** The offsets of the fixed fields in a record's head. User, tags and field revisions follow, in this order. */
 export const headAt = {
   flags: 1,
   tags: 2,
@@ -32,23 +32,22 @@ export const headAt = {
 } as const;
 export const labelsAt = 88;
 
-/** Bytes and the view on them. */
 export interface ViewedBytes {
   readonly bytes: Uint8Array;
   readonly view: DataView;
 }
 
-/** Data up to here stands in the session's own value; larger data has a key of its own, not rewritten by touches. */
+/** Data up to this size is stored inline. Larger data has a separate row, which touches do not rewrite. */
 const inlineDataBytesMax = 1_024;
 
 export function isApart({ sizeBytes }: Pick<SessionRecord, 'sizeBytes'>): boolean {
   return sizeBytes > inlineDataBytesMax;
 }
 
-/** Everything but the data; what lists and counts need. */
+/** A session without its data, which is enough for lists and counts. */
 export type SessionHead = Omit<SessionRecord, 'data'>;
 
-/** What a session takes without its data. */
+/** The encoded size of a session without its data. */
 export function headBytesOf({ user, tags, fields, collectionBytes }: SessionRecord): number {
   let total = labelsAt + (user === null ? 0 : utf8Length(user));
   for (const tag of tags) total += 1 + utf8Length(tag);
@@ -57,8 +56,8 @@ export function headBytesOf({ user, tags, fields, collectionBytes }: SessionReco
 }
 
 /**
- * @param start where there is room for `headBytesOf`
- * @returns where the head ends
+ * @param start an offset with `headBytesOf(record)` bytes of free space
+ * @returns the offset at which the head ends
  */
 export function writeHead(record: SessionHead, { bytes, view }: ViewedBytes, start: number): number {
   const { expiresAt, ttlMs, lifetimeMs, user, tags, fields } = record;
@@ -110,7 +109,7 @@ export function writeHead(record: SessionHead, { bytes, view }: ViewedBytes, sta
   return at + 4;
 }
 
-/** The tags of a head that is known to be sound. */
+/** Decodes the tags of a head, without validating it. */
 export function tagsIn({ bytes, view }: ViewedBytes, start: number): readonly string[] {
   const count = view.getUint8(start + headAt.tags);
   if (count === 0) return noTags;
@@ -172,7 +171,7 @@ export function decodeSession(
     const data = (set & headFlags.apart) === 0 ? bytes.subarray(skip(sizeBytes), at) : bytes.subarray(end, dataEnd);
     if (at !== end) throw damagedSession();
     const idHash = hashId(id);
-    // In the order of `withData`, so that all records have one shape.
+    // The properties are in the same order as in `withData`, so that all records share one V8 hidden class.
     return {
       id,
       shard: idHash % shards,

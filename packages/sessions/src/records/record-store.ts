@@ -16,7 +16,7 @@ export const groupLength = 24;
 interface CacheUse {
   readonly usedBytes: number;
   readonly budgetBytes: number;
-  /** Read counts that no checkpoint has written. */
+  /** The size of the read counts that no checkpoint has written. */
   readonly dirtyAccessBytes: number;
 }
 
@@ -24,7 +24,7 @@ interface CacheUse {
 export class RecordStore {
   /** Replaced by a restore. */
   table: Table;
-  /** Only the live sessions have one. */
+  /** The table of read counts. Sessions that a restore is staging have none. */
   readonly accesses: AccessTable | undefined;
   readonly #state: Pick<MachineState, 'version'>;
 
@@ -34,7 +34,7 @@ export class RecordStore {
     this.#state = state;
   }
 
-  /** Every `StoredRecord` that a command sees must be told this. */
+  /** Whether field revisions are decoded as in versions 1 to 3. Pass it to every `StoredRecord` that a command sees. */
   get hasLegacyFields(): boolean {
     return this.#state.version < sinceVersion.boundedFields;
   }
@@ -60,7 +60,7 @@ export class RecordStore {
     this.table.entries.tidy();
   }
 
-  /** The session as applied, even if it has expired. Valid until the next `tidy`. */
+  /** The session as applied, even if it has expired. Valid until the next `freeMemory`. */
   get(id: string, idHash: number): StoredRecord | undefined {
     const { bytes, view, length } = utf8OfId(id);
     const place = this.table.find(idHash, bytes, view, 0, length);

@@ -1,4 +1,4 @@
-/** What follows from a session's own fields. */
+/** Pure functions on session records. */
 import type { SessionMetadata } from '@holdfast/protocol';
 import type { SessionRecord } from '../types.ts';
 import type { SessionHead } from './record-codec.ts';
@@ -8,7 +8,7 @@ export function isLive(record: SessionRecord, timeMs: number): boolean {
   return record.expiresAt === null || record.expiresAt > timeMs;
 }
 
-/** When a session ends that is used at `timeMs`: the nearer of its sliding and its absolute limit. */
+/** The expiry of a session that is used at `timeMs`: the earlier of its sliding and its absolute limit. */
 export function expiryFrom(
   timeMs: number,
   ttlMs: number | null,
@@ -21,7 +21,7 @@ export function expiryFrom(
   return Math.min(slidingMs, absoluteMs, Number.MAX_SAFE_INTEGER);
 }
 
-/** When a session would end that is touched at `timeMs`, with a new time to live or the one that it has (null). */
+/** The expiry after a touch at `timeMs`. A null `ttlMs` keeps the session's TTL. */
 export function expiryAfterTouch(record: SessionRecord, ttlMs: number | null, timeMs: number): number | null {
   const sliding = ttlMs ?? record.ttlMs;
   return sliding === null ? record.expiresAt : expiryFrom(timeMs, sliding, record.createdAt, record.lifetimeMs);
@@ -32,7 +32,6 @@ export function logicalBytes(record: Pick<SessionHead, 'sizeBytes' | 'collection
   return record.collectionBytes || record.sizeBytes;
 }
 
-/** What a caller is told of a session. */
 export function metadataOf(record: SessionHead): Writable<SessionMetadata> {
   return {
     createdAt: record.createdAt,
@@ -48,7 +47,7 @@ export function metadataOf(record: SessionHead): Writable<SessionMetadata> {
   };
 }
 
-/** The same session with other times. */
+/** A copy of the session with new times and revision. */
 export function withTimes(
   record: SessionRecord,
   lastAccessedAt: number,

@@ -36,7 +36,7 @@ export class ShardCounters {
     this.#count(record, -1);
   }
 
-  /** The same session with other reads. */
+  /** Updates the hash for a session whose access time and count change to these values. */
   accessed(record: SessionHead, lastAccessedAt: number, accessCount: number): void {
     const { shard, idHash } = record;
     this.#countAccess(shard, idHash | 0, fold(record.lastAccessedAt), fold(record.accessCount), -1);
@@ -72,8 +72,8 @@ export class ShardCounters {
   }
 
   /**
-   * Counted reads have a summand of their own: they change far more often than anything else. All numbers are words of
-   * 32 bits, since larger ones are passed as objects.
+   * Read counts are a separate term of the sum, because they change far more often than other fields. All arguments are
+   * 32-bit integers, since V8 would box larger numbers.
    */
   #countAccess(shard: number, idHash: number, time: number, count: number, sign: 1 | -1): void {
     const hash = mix(mix(mix(0x517cc1b7, idHash), time), count);
@@ -112,7 +112,7 @@ export class ShardCounters {
     return Array.from(this.#lane1, (lane1, shard) => hex(lane1) + hex(this.#lane2[shard] ?? 0));
   }
 
-  /** Plain numbers, four per shard, to be kept. */
+  /** The stored form: four numbers per shard. */
   export(): number[] {
     return Array.from(this.sessions, (sessions, shard) => [
       sessions,

@@ -14,7 +14,7 @@ const noFields: readonly FieldRevision[] = [];
 /** Looks up the reads that a record's row does not have yet. */
 export type ReadsOf = (record: StoredRecord) => SessionReads | undefined;
 
-/** Reads a session where it lies. Good until the next entry is applied: then its place may hold another. */
+/** Reads a session's fields in place. Valid until the next entry is applied, which may reuse its memory. */
 export class StoredRecord implements SessionRecord {
   readonly id: string;
   readonly idHash: number;
@@ -25,12 +25,12 @@ export class StoredRecord implements SessionRecord {
   readonly #head: number;
   readonly #hasLegacyFields: boolean;
   #user: string | null | undefined;
-  /** Until it has been asked. */
+  /** Cleared after its first call, whose result is cached in `#laterReads`. */
   #readsOf: ReadsOf | undefined;
   #laterReads: SessionReads | undefined;
 
   /**
-   * @param start of the entry's value
+   * @param start the offset of the row's value in `slab`
    * @param hasLegacyFields reads field revisions as state machine versions 1 to 3 do
    */
   constructor(
@@ -58,7 +58,7 @@ export class StoredRecord implements SessionRecord {
     return this;
   }
 
-  /** Call before the source of `including` changes. */
+  /** Looks up and caches the reads that the row lacks. Call it before the table behind `readsOf` changes. */
   laterReads(): SessionReads | undefined {
     if (this.#readsOf !== undefined) this.#laterReads = this.#readsOf(this);
     this.#readsOf = undefined;
@@ -157,17 +157,17 @@ export class StoredRecord implements SessionRecord {
       const legacy = readLegacyFieldRevisions(Buffer.concat(rest), range.count);
       if (legacy !== undefined) return legacy;
     }
-    // Malformed ones do not match `fieldsHash` until the fields are next changed.
+    // Malformed field revisions read as empty, and then differ from `fieldsHash` until the fields next change.
     return readFieldRevisions(slab, range) ?? noFields;
   }
 
-  /** A view: who keeps it makes a copy. */
+  /** A view of the row. Callers must copy it to keep it. */
   get data(): Uint8Array {
     const start = this.#head + this.#headBytes();
     return this.#slab.bytes.subarray(start, start + this.sizeBytes);
   }
 
-  /** Whether these bytes are its data, and not only equal to it. */
+  /** Whether `data` is the same memory as this record's data, and not merely equal. */
   isData(data: Uint8Array): boolean {
     const { buffer, byteOffset } = this.#slab.bytes;
     return (
@@ -177,7 +177,7 @@ export class StoredRecord implements SessionRecord {
     );
   }
 
-  /** No getter: a private one leaves compiled code at every use in Node.js 20. */
+  /** A method, because in Node.js 20 every use of a private getter leaves optimized code. */
   #headBytes(): number {
     return this.#slab.view.getUint32(this.#start + at.headBytes);
   }
@@ -192,7 +192,7 @@ export function recordOf({ bytes, view, hash, partition, place, valueAt }: Row, 
   return new StoredRecord(id, hash, partition, place, { bytes, view }, valueAt);
 }
 
-/** Writes what precedes the head. */
+/** Writes the two hashes and the head length with which a row's value begins. */
 export function writePreface(
   { view }: ViewedBytes,
   start: number,

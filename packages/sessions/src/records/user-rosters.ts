@@ -1,6 +1,6 @@
 /**
- * The sessions of each user, for decisions during apply. A roster is edited in place, without decoding it. It is a u32
- * count of untracked sessions, a u16 count of IDs, and each ID as a u16 length and UTF-8.
+ * An index of each user's sessions, for decisions during apply. It is edited in place, without being decoded. Its value
+ * is a u32 count of untracked sessions, a u16 count of IDs, and each ID as a u16 length and UTF-8.
  */
 
 import { copyBytes } from '@holdfast/base';
@@ -22,11 +22,14 @@ export interface Roster {
 export const rosterAt = { untracked: 0, count: 4, ids: 6 } as const;
 export const idLengthBytes = 2;
 const retainedBytesPerRemoval = 1_024;
-/** Times the cache of the rosters. That is a quarter of the session cache, which only a mass expiry reaches. */
+/**
+ * Caps retained blocks at this multiple of the table's cache: a quarter of the session cache. Only mass expiry reaches
+ * it.
+ */
 const retainedFactorMax = 4;
 const empty: Roster = { ids: [], untracked: 0 };
 
-/** Tracked and untracked sessions. */
+/** The number of sessions in an encoded index, tracked or not. */
 export function rosteredCount(view: DataView, start: number): number {
   return view.getUint32(start + rosterAt.untracked) + view.getUint16(start + rosterAt.count);
 }

@@ -1,6 +1,6 @@
 /**
- * Which part of the log backups go on from: every node keeps its log from there, as long as its own limits allow. How
- * long a hold lasts is measured in log time, alike on every node.
+ * A hold makes every node retain the log that the next incremental backup needs, as far as its own limits allow. Holds
+ * expire by log time, so all nodes agree on them.
  */
 import { Threshold } from '@holdfast/base';
 import { limits, parts } from '@holdfast/protocol';
@@ -11,18 +11,18 @@ const holdMs = new Threshold('sessions.backupHoldMs', limits.backupHoldMs, [500,
 export interface BackupHold {
   /** Names the backup. */
   readonly chainId: string;
-  /** Its last link ends there: the next one needs the entries behind. */
+  /** The index at which the backup's last part ends. The next part needs the entries after it. */
   readonly index: LogIndex;
   /** Log time at which it was set. */
   readonly timeMs: number;
 }
 
-/** Those that have not lasted too long, oldest first. */
+/** The holds that have not expired, oldest first. */
 export function validHolds(holds: readonly BackupHold[], timeMs: number): readonly BackupHold[] {
   return holds.filter((hold) => !holdMs.isReachedBy(timeMs - hold.timeMs));
 }
 
-/** Where the log is needed from, ascending. */
+/** The indices after which backups need the log, ascending. */
 export function heldIndices(holds: readonly BackupHold[], logTimeMs: number): readonly LogIndex[] {
   return validHolds(holds, logTimeMs)
     .map(({ index }) => index)

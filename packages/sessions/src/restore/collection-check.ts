@@ -25,7 +25,7 @@ const depthMax = 64;
 
 export interface BrokenCollection {
   readonly problem: string;
-  /** Of its heads, as far as they are known. */
+  /** The keys that hold the collection, as far as they are known. */
   readonly sessionIds: readonly string[];
 }
 
@@ -135,7 +135,7 @@ export class CollectionCheck {
   }
 }
 
-/** NaN if it is invalid. */
+/** The record's collection ID, or NaN if that is invalid. */
 function idOf(record: CollectionRecord): number {
   try {
     const id = collectionIdOf(record);

@@ -110,7 +110,10 @@ export class MergeRule {
     return !this.#isOfOtherCluster || tombstones.get(session, this.#timeMs) !== undefined;
   }
 
-  /** The backup has no revision of this cluster. A deletion before a session's creation concerns another with its ID. */
+  /**
+   * Another cluster's revisions are not comparable, so a deletion counts only if it is later than the session's
+   * creation.
+   */
   get #isOfOtherCluster(): boolean {
     return this.#ports.state.version >= sinceVersion.deletionTime && this.#restore.deletedAfter === 0;
   }

@@ -1,4 +1,7 @@
-/** The part of the replicated state that describes the record of missed deletions. It is encoded from version 6. */
+/**
+ * The replicated bookkeeping of `MissedDeletions`, the record of deletions that found no session. Encoded from version
+ * 6.
+ */
 import { parts } from '@holdfast/protocol';
 
 export interface MissState {
@@ -10,7 +13,7 @@ export interface MissState {
   idleSinceMs: number | null;
   /** Not 0 while a salvage awaits its merge: backups below this revision may hold dropped sessions. */
   salvageRevision: number;
-  /** A backup is in doubt if its revision or its log index is below these. */
+  /** A backup whose revision or log index is below these is in doubt: restoring it could undo deletions. */
   doubtedRevision: number;
   doubtedIndex: number;
   /** The recording for a salvage has ended, so backups below this revision are in doubt, except the one that was merged. */
@@ -22,7 +25,7 @@ export interface MissState {
   includesDeleted: boolean;
   /** The record has reached its bound, so the open restore cannot be committed. */
   hasOverflowed: boolean;
-  /** Not null while the staged sessions after this key must be judged again. */
+  /** Not null while the staged sessions after this key must be checked against new deletions. */
   recheckFrom: Uint8Array | null;
 }
 

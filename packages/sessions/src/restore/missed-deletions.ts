@@ -32,7 +32,7 @@ const rowBytesMax = 16_384;
 const userKeyByte = 0xfe;
 const flushKey = keyOf(Uint8Array.of(0xfd));
 
-/** The sessions that a deletion means, among those of its ID, of its user or, for a flush, of the cluster. */
+/** Narrows a deletion by ID, by user or by flush to the sessions that it applies to. */
 export interface Reach {
   /** Null for a caller without a scope. */
   readonly scope: Scope | null;
@@ -86,13 +86,16 @@ export class MissedDeletions {
 
   /**
    * @param user null for a flush
-   * @returns false if the open restore has met the same deletion already
+   * @returns false if nothing was recorded, or if the same deletion was already recorded during the open restore
    */
   addMany(user: string | null, reach: Reach): boolean {
     return this.#add(user === null ? flushKey : userKey(user), reach);
   }
 
-  /** A write takes precedence over the backup even if its session ends without a lasting tombstone, as by expiry. */
+  /**
+   * Records the removal of a session written since recording began. Expiry may leave no tombstone, yet overrides the
+   * backup.
+   */
   noteEnded({ id, revision }: SessionRecord): void {
     if (this.isRecording && revision > this.#state.misses.sinceRevision) this.addId(id);
   }
@@ -130,7 +133,7 @@ export class MissedDeletions {
     if (tombstoneRetention.isReachedBy(logTimeMs - misses.idleSinceMs)) this.discard(null);
   }
 
-  /** @param mergedRevision of the backup that a restore has just completed, whose deleted sessions now have tombstones */
+  /** @param mergedRevision the revision of the backup that was just restored, whose deleted sessions now have tombstones */
   discard(mergedRevision: number | null): void {
     const { misses } = this.#state;
     if (misses.salvageRevision > 0) {
@@ -143,7 +146,7 @@ export class MissedDeletions {
     misses.recheckFrom = null;
   }
 
-  /** @param doubtful all backups so far, or those before a log index */
+  /** Marks backups as possibly holding deleted sessions: all backups so far, or those before a log index. */
   doubt(doubtful: 'all' | number): void {
     const { misses, revision } = this.#state;
     if (doubtful === 'all') misses.doubtedRevision = revision + recoveryRevisionGap;

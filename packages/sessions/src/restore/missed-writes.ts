@@ -1,6 +1,6 @@
 /**
- * Finds the deletions in a command that a missing session escapes. A write that finds a session missing counts as one,
- * because it may be a logout, and its caller was told that the session is gone.
+ * Records deletions of sessions that are missing now, but that a restore could bring back. Any write that finds its
+ * session missing counts, because it may be a logout, and its caller was told that the session is gone.
  */
 import type { Command, Scope, TxnAnswer } from '@holdfast/protocol';
 import { type Context, peekLive } from '../commands/context.ts';
@@ -59,7 +59,7 @@ function recordAtVersion5(context: Context, command: Command, scope: Scope | nul
   for (const id of ids) changedIds?.add(id);
 }
 
-/** Which of a user's sessions a higher limit than one would drop depends on those that are missing, so it does not count. */
+/** A command's deletions by user. Limits above one session are ignored: what they drop depends on the missing sessions. */
 function revocationsBy(command: Command): (Revocation & { readonly isLogin?: true })[] {
   if (command.type === 'txn') return [...command.thenDo, ...command.elseDo].flatMap(revocationsBy);
   if (command.type === 'revoke-sessions') return [command];

@@ -26,12 +26,12 @@ interface LongName {
   readonly score: number;
 }
 
-/** What checking a tree needs of a page. */
+/** The properties of a page that are needed to check its tree. */
 export interface PageSummary extends Omit<Child, 'page'> {
   readonly type: number;
   readonly lastKey: number;
   readonly references: readonly Child[];
-  /** Of a leaf, the sum of `memberHash` over its inline names. Of an overflow page, the hash of its content. */
+  /** For a leaf, the sum of `memberHash` over its inline names. For an overflow page, the hash of its content. */
   readonly hash: number;
   readonly longNames: readonly LongName[];
 }

@@ -63,7 +63,7 @@ export class ProposalCheck {
       const restore = committable(state, command);
       if (restore.hasNoCollections || restore.collections === null) return restore;
       if (this.#last?.restore !== restore || this.#last.chunks !== restore.chunks) {
-        // One at a time, and only of the newest state.
+        // Scans run one at a time, and a scan of an outdated restore ends early.
         const previous = Promise.allSettled([this.#last?.scan]);
         this.#last = { restore, chunks: restore.chunks, scan: previous.then(() => this.#scan(restore, command)) };
       }
@@ -110,7 +110,7 @@ export class ProposalCheck {
         collectionBytes: stored.collectionBytes,
         data: view.overflowOf(row) ?? stored.data,
       };
-      // A merge also stages the collections of clients.
+      // A merge also stages copies of live collections. Check only those from the backup.
       const offset = collectionIdOf(record) - firstId;
       if (offset >= 0 && offset < collectionIdsPerRestore) check.add(record);
       pacer.spend(1, stored.sizeBytes);

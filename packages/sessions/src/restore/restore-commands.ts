@@ -62,7 +62,7 @@ export function runRestoreBegin(context: Context, command: RestoreBeginCommand):
       return refused({ code: 'OVERLOADED', problem });
     }
   }
-  // Before the drop, so that the recording of an interrupted restore goes on without a gap.
+  // This precedes the drop of an interrupted restore, so that deletions are recorded without a gap.
   if (version >= sinceVersion.mergeRule) context.misses.beginRestore(command.deletedAfter === null);
   if (restore?.phase === 'staging') drop(context);
   const collections = version < sinceVersion.stagedRestores ? null : { firstId: state.collections.nextId, checksum: 0 };

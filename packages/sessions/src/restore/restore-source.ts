@@ -52,7 +52,7 @@ export async function* restoreChunks(
 }
 
 /**
- * A restored session counts as replaced, so the cluster would discard them. They can be as large as the data, and 0.2.0
+ * Strips an item's field revisions, which a restore would reset anyway. They can be as large as the data, and 0.2.0
  * wrote wrong lengths for very long names, so they are cut out without being read. A malformed item is left as it is.
  */
 export function withoutFieldRevisions(item: Uint8Array): Uint8Array {

@@ -7,11 +7,11 @@ import type { Table } from '../tables/table.ts';
 export class RestoreStaging {
   readonly #system: Table;
   #dirty = new Map<number, Uint8Array>();
-  /** Of the write that runs, what is still wanted. */
+  /** The chunks that the running checkpoint is writing, unless they were cleared since. */
   #writing: ReadonlyMap<number, Uint8Array> = new Map();
   #dirtyBytes = 0;
   #writingBytes = 0;
-  /** So many chunks in the engine are no longer wanted. */
+  /** The next checkpoint deletes the stored chunks with numbers below this. */
   #cleared = 0;
 
   constructor(system: Table) {

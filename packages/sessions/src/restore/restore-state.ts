@@ -23,14 +23,14 @@ export interface RestoreState {
   /** Sessions deleted after this revision stay deleted; null: they come back. */
   deletedAfter: number | null;
   phase: (typeof restorePhases)[number];
-  /** Log time of its last command, and of the switch. */
+  /** The log time of the restore's latest command, which in the end is its commit. */
   timeMs: number;
-  /** Chunks staged, and of those how many have been moved. */
+  /** The numbers of chunks that were staged, and that were applied to the live sessions. */
   chunks: number;
   moved: number;
   restored: number;
   skipped: number;
-  /** Of those skipped. */
+  /** The part of `skipped` that was left out because of a deletion. */
   skippedDeleted: number;
   /** The revision of restored sessions. A blocking restore has 0 until its commit. */
   revision: number;
@@ -59,7 +59,7 @@ export function isStaged(restore: RestoreState | null): restore is RestoreState 
   return restore !== null && restore.phase !== 'done' && restore.generation === null;
 }
 
-/** Nothing may be applied, read or written out as a whole until the staged sessions have taken their places. */
+/** Whether a blocking restore is applying its chunks. Until it ends, no entry, read or snapshot may run. */
 export function isMoving(restore: RestoreState | null): restore is RestoreState {
   return restore?.phase === 'clearing' || restore?.phase === 'moving';
 }

@@ -83,7 +83,7 @@ export class RestoreTarget {
     this.records.write(before, after);
   }
 
-  /** Whether the session with this ID, if it was added, has a tombstone that counts. */
+  /** Whether a tombstone forbids restoring the session with this ID. */
   staysDeleted(session: Pick<SessionRecord, 'id' | 'idHash'>): boolean {
     return this.rule.hasTombstone(session, () => this.records.get(session.id, session.idHash)?.createdAt ?? 0);
   }

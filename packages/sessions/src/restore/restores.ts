@@ -17,7 +17,7 @@ import { isMoving } from './restore-state.ts';
 import { Tombstones } from './tombstones.ts';
 import { Version5Marks } from './version-5-marks.ts';
 
-/** Stands for a backup of another cluster, which knows none of this cluster's deletions and has no place in its log. */
+/** Stands for a backup of another cluster, which predates all of this cluster's deletions and has no index in its log. */
 export const positionOfOtherCluster: BackupPosition = { revision: 0, index: Number.MAX_SAFE_INTEGER };
 
 /** Everything that tells a restore which sessions were deleted. */
@@ -29,7 +29,7 @@ export function deletionRecords(
   return { tombstones, misses: new MissedDeletions(store, state), marks: new Version5Marks(tombstones, state) };
 }
 
-/** Restores as those around the machine see them. */
+/** The interface to restores for callers outside the state machine. */
 export class Restores {
   readonly #ports: RestoreMoverPorts;
   readonly proposalCheck: ProposalCheck;
@@ -40,14 +40,14 @@ export class Restores {
   }
 
   /**
-   * The last applied entry switches to restored sessions, and they are not all in their places yet: `finish` must
-   * resolve before another entry is applied or anything is read.
+   * Whether the last entry committed a blocking restore whose chunks are not all applied yet. `finish` must resolve
+   * before another entry is applied or anything is read.
    */
   get isMoving(): boolean {
     return isMoving(this.#ports.state.restore);
   }
 
-  /** What requests get while `isMoving`. */
+  /** The failure that requests get while `isMoving`. */
   get refusal(): Failure | undefined {
     const { restore } = this.#ports.state;
     if (!isMoving(restore)) return undefined;
@@ -116,7 +116,7 @@ export class Restores {
     return state.version >= sinceVersion.mergeRule ? misses : marks;
   }
 
-  /** What became of a restore, by the id its client gave it. */
+  /** The outcome of the restore with this client-chosen ID. */
   outcome(id: string, backup?: BackupPosition, withSalvage = false): RestoreOutcome {
     const { restore } = this.#ports.state;
     const salvageRevision = withSalvage ? this.salvageRevision : undefined;

@@ -67,14 +67,14 @@ export class StagedGeneration {
         if (this.#target.staysDeleted({ id, idHash })) this.#supersede(id, idHash, undefined);
       } else if (!isHiddenId(id) || (isPageId(id) && this.#isKept({ id, data: noData }))) {
         const current = live.records.get(id, idHash);
-        // Even if it has expired or was evicted, a later chunk must not bring back what it replaced.
+        // Even if the live session has expired or was evicted, a later chunk must not restore its older version.
         if (current === undefined && marks.isRecording && !isHiddenId(id)) marks.add([id], []);
         this.#supersede(id, idHash, current);
       }
     }
   }
 
-  /** Copies the next live records. `follow` keeps them up to date, and adds those that are created behind this position. */
+  /** Copies the next live records. `follow` keeps them up to date, and adds new records that the scan has passed. */
   copyAfter(lastKey: Uint8Array, work: WorkMeter): ScanPosition {
     return scanStep(this.#ports.contents.live.records, lastKey, work, (id) => this.follow([id]));
   }
@@ -86,7 +86,7 @@ export class StagedGeneration {
     if (this.#target.rule.entombIfMissed(staged)) this.#supersede(id, staged.idHash, undefined);
   }
 
-  /** The index of a user lists only so many sessions. Finding the others takes a scan. */
+  /** Rechecks a user's staged sessions. The user index is bounded, so any that it omits require a full scan. */
   recheckUser(user: string, work: WorkMeter): void {
     const { ids, untracked } = this.#ports.contents.staged.rosters.get(user);
     work.charge(lookupBytes * ids.length);

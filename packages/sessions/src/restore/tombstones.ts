@@ -6,11 +6,11 @@ import type { Table } from '../tables/table.ts';
 import type { TableFormat } from '../tables/table-parts.ts';
 import type { SessionRecord } from '../types.ts';
 
-/** That a session was deleted. */
+/** The record of a session's deletion. */
 export interface Tombstone {
-  /** 0: not deleted so far; the tombstone only records an expiry that was shortened since. */
+  /** The revision of the deletion. 0 if the tombstone only records that the session's expiry was shortened. */
   readonly revision: number;
-  /** Until then a backup could bring it back; from then on it would have expired. Log time. */
+  /** The log time until which a backup could bring the session back. After that, it would have expired. */
   readonly untilMs: number;
   /** Log time of the deletion. Infinite if it was recorded before version 4. */
   readonly deletedAt: number;
@@ -60,7 +60,7 @@ export class Tombstones {
     this.#table.entries.tidy();
   }
 
-  /** Records an expiry that is being shortened: a backup may hold the longer one. One in the past is a deletion. */
+  /** Records that an expiry was shortened, since a backup may hold the longer one. An expiry in the past is a deletion. */
   changed(before: SessionRecord, after: SessionRecord, timeMs: number, version: number): void {
     if (version < sinceVersion.latestExpiry || isReserved(before.id, version)) return;
     const hasEnded = !isLive(before, timeMs) || (version >= sinceVersion.mergeRule && !isLive(after, timeMs));
@@ -108,7 +108,7 @@ export class Tombstones {
     this.#table.set(utf8OfId(id), version >= sinceVersion.deletionTime ? encoded : encodedWithoutTime, idHash);
   }
 
-  /** Of the last deletion of a session, unless it is too old. */
+  /** The session's latest tombstone, unless that has expired. */
   get({ id, idHash }: Pick<SessionRecord, 'id' | 'idHash'>, timeMs: number): Tombstone | undefined {
     const value = this.#table.isEmpty ? undefined : this.#table.get(utf8OfId(id), idHash);
     if (value === undefined) return undefined;

@@ -61,7 +61,7 @@ export class Version5Marks {
     }
   }
 
-  /** The recorded revocations that mean such a session. */
+  /** The recorded revocations that cover a session with this ID and user. */
   revocationsOf(id: string, user: string, timeMs: number): Tombstone[] {
     if (this.#state.version < sinceVersion.missedWrites || this.#get(markIds.ofUser(user), timeMs) === undefined)
       return [];
@@ -92,7 +92,7 @@ export class Version5Marks {
     );
   }
 
-  /** At the switch to version 6: a salvage that awaits its merge goes on recording, and doubts remain. */
+  /** Copies the marks into `state.misses` at the switch to version 6, so that recording continues and doubts remain. */
   handOver(): void {
     const { misses, restore, appliedIndex } = this.#state;
     const { revision = 0, deletedAt = Number.POSITIVE_INFINITY } = this.#salvage ?? {};

@@ -9,7 +9,7 @@ export interface LoggedWrite {
   readonly operation: string;
   /** The sessions and Redis keys that it names. */
   readonly ids: readonly string[];
-  /** Whose sessions it deletes. */
+  /** The user whose sessions it deletes. */
   readonly user?: string;
   /** The name of the token that it creates or revokes. */
   readonly token?: string;

@@ -29,7 +29,7 @@ import { LostClients } from './lost-clients.ts';
 import { RevisionDrift } from './revision-drift.ts';
 import { hasLostSessions, mayBeLost, type Salvage } from './snapshot-salvage.ts';
 
-/** The client table does not keep it. */
+/** The reply to a skipped write. It is a temporary refusal, so the deduplication table does not cache it. */
 const skipped: Failure = { code: 'OVERLOADED', problem: 'a salvage has skipped this write' };
 /** A write reads, parses and rewrites its session. */
 const workPerByte = 8;
@@ -47,13 +47,16 @@ export class LossyReplay {
   readonly #rosters: UserRosters;
   readonly #drift: RevisionDrift;
   readonly #clients: LostClients | undefined;
-  /** Their indexes may be wrong. */
+  /** Users whose session indexes may be wrong. */
   readonly #doubtfulUsers: Set<string>;
-  /** All their sessions are in doubt, and are too many for the index. */
+  /** Users whose sessions are all in doubt, and too many for their index to list. */
   readonly #droppedUsers = new Set<string>();
   /** Names whose token may be missing. A creation that was refused because the name was taken must not succeed now. */
   readonly #doubtfulTokens = new Set<string>();
-  /** Stored whole under an ID that a lost session may have had. Only their creation may have been earlier. */
+  /**
+   * IDs that a plain store wrote, and that a lost session may have had. Only their creation time and revision are
+   * uncertain.
+   */
   readonly #overwritten = new Set<string>();
   /** The last execution round with skipped effects, and whether the last effects were applied. */
   #doubtfulRound: number | undefined;
@@ -82,7 +85,7 @@ export class LossyReplay {
 
   /**
    * @param engine holds the salvaged state
-   * @param logUpTo the readable entries with commands
+   * @param logUpTo returns the readable entries with commands, up to an index
    */
   static async open(
     engine: Engine,
@@ -124,7 +127,7 @@ export class LossyReplay {
     const users = affectedUsers(command as ClientCommand);
     const mayRepeat = isOfLostClient && this.#clients?.mayRepeat(logged.identity, machine.logTimeMs) === true;
     const overwritten = this.#overwrite(command);
-    // Repeating or advancing other administration does no harm.
+    // Other administrative commands are harmless if they run twice or early.
     const isChecked = ids.length + users.length > 0 || command.type === 'effects' || command.type === 'create-token';
     const isUncertain = (): boolean => mayRepeat || this.#mayHitLimit(logged, ids, workBytes);
     if ((command.type === 'create-token' || command.type === 'revoke-token') && isUncertain())
@@ -142,7 +145,7 @@ export class LossyReplay {
     return reply;
   };
 
-  /** Restores, and commands that may take a revision although they change no session. */
+  /** Whether to skip the command as part of a restore, or as maintenance that may take a revision but changes no session. */
   #skipsUpkeep(command: Command): boolean {
     const countsInSessions = this.machine.version < sinceVersion.accessTable || this.openRestores.size > 0;
     if (command.type === 'reclaim' || (command.type === 'access' && countsInSessions)) this.#drift.widen();
@@ -190,7 +193,7 @@ export class LossyReplay {
     if (command.type === 'effects') {
       const { dependencies, revision, index } = command;
       if (dependencies !== undefined) return dependencies.round === this.#doubtfulRound;
-      // In their own entry, effects are stale only after earlier ones have failed.
+      // Effects that name their log index can be stale only if earlier effects have failed.
       return this.#drift.max > 0 && revision !== null && (index === undefined || !this.#areEffectsInStep);
     }
     if (command.type === 'create-token') return this.#doubtfulTokens.has(command.name);
@@ -234,7 +237,7 @@ export class LossyReplay {
     this.skippedWrites.push({ ...loggedWrite(this.machine.appliedIndex + 1, command), ids: [...doubted] });
   }
 
-  /** The leader has computed effects from the whole state, so those on other keys hold whatever is lost. */
+  /** Drops the effects on doubtful keys. The rest stay valid, because the leader computed them from the undamaged state. */
   #withoutDoubts(logged: BatchCommand, command: EffectsCommand): EffectsCommand {
     const { machine } = this;
     const doubted = new Set(namedIds(command).filter((id) => this.#isDoubtful(id)));
@@ -248,7 +251,7 @@ export class LossyReplay {
       .map((effect) =>
         effect.type === 'delete' ? { ...effect, ids: effect.ids.filter((id) => !doubted.has(id)) } : effect,
       );
-    // What the leader has read can have expired since, but cannot have changed.
+    // The keys that the leader read can have expired since, but cannot have changed.
     const hasExpired = ({ expiresAt }: KeyRead) => expiresAt !== null && expiresAt <= machine.logTimeMs;
     const dependencies = command.dependencies && {
       ...command.dependencies,

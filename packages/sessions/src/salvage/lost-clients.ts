@@ -6,15 +6,18 @@ import type { LogEntry } from '../types.ts';
 /** What the readable log shows of a client. */
 interface Seen {
   readonly firstSequence: number;
-  /** The highest one that the checkpoint includes. */
+  /** The highest sequence number that the checkpoint includes. */
   appliedSequence: number;
   timeMs: number;
 }
 
-/** Without the record of its client, a retry would be applied again, and a long-lived client's write would be refused. */
+/**
+ * Tracks clients whose deduplication records may be lost. A replay would repeat their retries, or refuse them as
+ * expired.
+ */
 export class LostClients {
   readonly #surviving: ReadonlySet<string>;
-  /** No client that was born later can have been in the checkpoint. */
+  /** No client that was created later can have been in the checkpoint. */
   readonly #bornMsMax: number;
   readonly #seen = new Map<string, Seen>();
 

@@ -97,7 +97,7 @@ class SegmentScan {
   readonly #segment: Segment;
   readonly #live: Uint8Array | undefined;
   #after: RowPosition | null = null;
-  /** Since `#after`. */
+  /** The number of rows lost since the last readable position, `#after`. */
   #lostRows = 0;
   #seenRows = 0;
 

@@ -5,7 +5,7 @@ import { hashId } from '../hash.ts';
 import type { Roster } from '../records/user-rosters.ts';
 import type { SessionRecord } from '../types.ts';
 
-/** A user's sessions less those in the index. */
+/** The difference between a user's actual sessions and those in the index. */
 interface Balance {
   count: number;
   hashSum: number;
@@ -30,7 +30,7 @@ function decodeRosterItem(item: Uint8Array): Roster & { readonly user: string } 
 
 /** Takes all kept sessions and all indexes twice: first to `count`, and after `findBroken` to `collect`. */
 export class RosterRepair {
-  /** A broken index omits some IDs. */
+  /** Whether any broken index had sessions that it counted but did not list. */
   hasUntracked = false;
   readonly #balances = new Map<string, Balance>();
   readonly #broken = new Map<string, Rebuilt>();
@@ -45,7 +45,7 @@ export class RosterRepair {
     this.#count(user, -ids.length - untracked, -hashSum).hasUntracked = untracked > 0;
   }
 
-  /** @returns whether there are any */
+  /** @returns whether any index is broken */
   findBroken(): boolean {
     for (const [user, { count, hashSum, hasUntracked }] of this.#balances) {
       if (count !== 0 || (hashSum !== 0 && !hasUntracked))

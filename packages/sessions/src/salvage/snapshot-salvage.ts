@@ -34,16 +34,16 @@ export interface DroppedSession {
 export interface Salvage {
   /** The lost sessions and Redis keys whose IDs are known. */
   readonly dropped: readonly DroppedSession[];
-  /** The number of further ones. They were in `ranges`. */
+  /** The number of lost sessions whose IDs are unknown. They were in `ranges`. */
   readonly unidentified: number;
   readonly ranges: readonly UnreadableRange[];
   /** The `hashId` of every lost record. Undefined if some are unknown. */
   readonly lostHashes: ReadonlySet<number> | undefined;
-  /** The size of their data. */
+  /** The size of the lost sessions' data. */
   readonly lostBytes: number;
-  /** For each user whose index was rebuilt. */
+  /** The IDs of lost sessions, for each user whose index was rebuilt. */
   readonly lostIdsByUser: ReadonlyMap<string, readonly string[]>;
-  /** Whether that map has every lost session of a user. */
+  /** Whether `lostIdsByUser` has every lost session that had a user. */
   readonly areUsersKnown: boolean;
   /** Lost records of deletions. */
   readonly tombstones: number;
@@ -53,7 +53,7 @@ export interface Salvage {
   readonly survivingClients?: ReadonlySet<string> | undefined;
   /** An unfinished restore, which is dropped. */
   readonly restore: RestoreState | undefined;
-  /** Reads the source again. */
+  /** Streams the repaired snapshot, which reads the source again. */
   readonly chunks: () => AsyncIterable<Uint8Array>;
 }
 
@@ -76,7 +76,7 @@ export function hasLostSessions({ lostHashes }: Salvage): boolean {
   return lostHashes?.size !== 0;
 }
 
-/** For an ID that the salvaged state does not have. */
+/** Whether an ID that the salvaged state lacks may be that of a lost session. */
 export function mayBeLost({ lostHashes }: Salvage, id: string): boolean {
   return lostHashes?.has(hashId(id)) ?? true;
 }
@@ -114,7 +114,7 @@ export async function salvageCheckpoint(
   };
 }
 
-/** @param problems by the IDs of dropped sessions; it is extended */
+/** @param problems the reason for each dropped session, by ID. This function adds to it. */
 async function salvage(
   state: MachineState,
   read: ReadItems,
@@ -124,7 +124,7 @@ async function salvage(
 ): Promise<Salvage> {
   const { shards } = state.counters;
   const decode = (item: Uint8Array) => unlessDamaged(() => decodeSessionItem(item, shards, hashBytes));
-  /** By their position in the source. */
+  /** The positions in the source of the items to leave out. */
   const omitted = new Set<number>();
   /** Reads the source. A visitor returns true to omit an item. */
   const visit = async (

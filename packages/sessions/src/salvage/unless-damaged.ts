@@ -1,4 +1,4 @@
-/** Undefined if `read` finds damage. A failure that another attempt might not have is thrown. */
+/** Undefined if `read` finds damage. Other errors may be transient, and are rethrown. */
 export function unlessDamaged<T>(read: () => T): T | undefined {
   try {
     return read();

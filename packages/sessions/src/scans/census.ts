@@ -8,7 +8,7 @@ import type { Lister } from './lister.ts';
 
 export type CountVisitor = Parameters<Lister['count']>[2];
 
-/** Must have few distinct results. */
+/** Maps a session ID to its group. There must be few groups. */
 type GroupOf = (id: string) => number;
 
 /** Expiry times are summed in two halves: one sum would pass 2^53 and drift. */
@@ -64,7 +64,7 @@ export class Census {
     return totalsOf(tally.counted);
   }
 
-  /** The totals by the function that was used last, if they need no scan. */
+  /** The totals for the most recent `groupOf`, or undefined if they would need a scan. */
   get known(): ReadonlyMap<number, GroupTotals> | undefined {
     const counted = this.#tally?.counters === this.#state.counters ? this.#tally.counted : undefined;
     return counted && totalsOf(counted);

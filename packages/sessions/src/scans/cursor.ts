@@ -1,11 +1,11 @@
-/** List cursors: the id of the last item (see `positionOf` for long ones), and a check that it is ours and of this filter. */
+/** A list cursor is a checksum and the ID of the last item (see `positionOf` for long IDs). */
 import { invalid, type ListFilter } from '@holdfast/protocol';
 import { textOf, utf8, utf8Copy } from '../bytes.ts';
 import { finish, murmur3 } from '../hash.ts';
 
-/*
- * The check keeps a cursor from being used with another filter or cluster by mistake. Nothing hangs on its strength:
- * a cursor only says where within the filter's own range to go on.
+/**
+ * The checksum keeps a cursor from being used with another filter or cluster by mistake. It need not be secure, because
+ * a cursor only says where to continue within the filter's own range.
  */
 
 export function encodeCursor(id: string, filter: ListFilter, secret: string): string {
@@ -37,7 +37,7 @@ function idOf(cursor: string): string | undefined {
 function checkOf(id: string, filter: ListFilter, secret: string): string {
   const conditions = Object.entries(filter)
     .filter(([, value]) => value !== undefined)
-    // Nodes of 0.6.0 have this condition for the scope of database 0, and a list may go on at such a node.
+    // Nodes of 0.6.0 express the scope of database 0 as this condition, and a list may continue on such a node.
     .map(([name, value]): [string, unknown] => (name === 'scope' ? ['excludedPrefix', '\u0010'] : [name, value]))
     .sort(([left], [right]) => (left < right ? -1 : 1));
   const { bytes, length } = utf8(JSON.stringify([secret, conditions, id]));

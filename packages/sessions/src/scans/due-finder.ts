@@ -8,7 +8,7 @@ import type { RecordStore } from '../records/record-store.ts';
 import { expiryOf } from '../records/session-format.ts';
 import type { Table } from '../tables/table.ts';
 
-/** Yields IDs, and undefined after other work. */
+/** Yields expired IDs, and undefined after work that found none, so that the caller can pause. */
 type Pass = Generator<string | undefined, void>;
 
 /**
@@ -33,7 +33,8 @@ export class DueFinder {
       const { table } = this.#records;
       let pass = this.#passes.get(table);
       if (pass === undefined) {
-        // A pass can miss a session that moves meanwhile, but the bounds cannot.
+        // A pass can miss a session that a checkpoint or compaction moves, so the expiry bounds decide whether any is
+        // left.
         const parts = [...table.changes.lists, ...table.stored.segments];
         if (ids.size > 0 || parts.every(({ bounds }) => bounds.earliestMs > nowMs)) break;
         pass = this.#pass(table);

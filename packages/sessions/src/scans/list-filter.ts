@@ -2,7 +2,7 @@ import { isInScope, type ListFilter, type Narrowed } from '@holdfast/protocol';
 import type { SessionHead } from '../records/record-codec.ts';
 import { logicalBytes } from '../records/session-record.ts';
 
-/** Whether a list or a count with this filter has the session; one that is past its expiry is in none. */
+/** Whether the session matches the filter. An expired session never does. */
 export function matches(head: SessionHead, filter: Narrowed<ListFilter>, nowMs: number): boolean {
   if (head.expiresAt !== null && head.expiresAt <= nowMs) return false;
   return (
@@ -27,7 +27,7 @@ function isBetween(value: number, after: number | undefined, before: number | un
   return (after === undefined || value > after) && (before === undefined || value < before);
 }
 
-/** A session without expiry is after every time. */
+/** A session without an expiry counts as expiring infinitely late. */
 function isExpiryBetween(expiresAt: number | null, after: number | undefined, before: number | undefined): boolean {
   return isBetween(expiresAt ?? Number.POSITIVE_INFINITY, after, before);
 }

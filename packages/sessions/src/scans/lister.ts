@@ -51,7 +51,7 @@ interface Query {
   readonly sliceLength?: number;
 }
 
-/** Opened in the same turn. */
+/** Both views are opened together, so they show the same state. */
 interface Views {
   readonly sessions: TableView;
   readonly accesses: TableView | undefined;
@@ -123,7 +123,7 @@ function scan({ sessions, accesses }: Views, { filter, nowMs, ...paging }: Query
   const to = from.length === 0 || from[0] === hiddenIdByte ? firstHiddenKey : prefixEnd(from);
   const label = filter.user ?? filter.tag;
   const labelHash = label === undefined ? undefined : hashId(label);
-  // A label skips most sessions, and then it is cheaper to look up the reads of those on the page.
+  // A user or tag filter skips most sessions, so looking up the read counts of the matches is cheaper than a join.
   const join = label === undefined || filtersByAccess(filter) ? accesses : undefined;
   const lookedUp = join === undefined ? readsFrom(accesses, pacer) : undefined;
   return sessions.scan({ ...paging, partition: filter.shard, from, to, labelHash, join }, pacer, (row, access) => {

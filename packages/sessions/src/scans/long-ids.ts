@@ -16,7 +16,7 @@ interface Member {
   readonly head: SessionHead;
 }
 
-/** Ends with a whole character. Undefined for an id that is no longer than its stem. */
+/** The stem is extended to a character boundary. Undefined for an ID that is no longer than its stem. */
 function stemOf(id: string): string | undefined {
   if (id.length * 3 <= stemBytes) return undefined;
   const { bytes, length } = utf8(id);
@@ -25,7 +25,7 @@ function stemOf(id: string): string | undefined {
   return end < length ? textOf(bytes.subarray(0, end)) : undefined;
 }
 
-/** What a cursor holds. For a short id, the id itself. */
+/** The position that a cursor stores: a short ID itself, or the stem, digest and shard of a long one. */
 export function positionOf({ id, shard }: SessionHead): string {
   const stem = stemOf(id);
   if (stem === undefined) return id;
@@ -66,7 +66,7 @@ export async function* inListOrder(
   const resumed = groupOf(after);
   let current: string | undefined;
   let members: Member[] = [];
-  /** Of the IDs that were added since `members` was last cut. */
+  /** The size of the IDs that were added since `members` was last truncated. */
   let addedBytes = 0;
   const sorted = (): Member[] => {
     addedBytes = 0;

@@ -13,7 +13,7 @@ import type { CheckpointView, TableStore } from '../tables/table-store.ts';
 import type { ItemWriter } from './item-writer.ts';
 import { damagedSnapshot, itemKinds } from './snapshot-items.ts';
 
-/** By their numbers in `run` items. The system table is left out, because its events are not replicated. */
+/** A `run` item names its table by an index into this list. The system table is omitted: its events are not replicated. */
 const blockTables = [
   'sessions',
   'rosters',
@@ -27,7 +27,7 @@ const blockTables = [
 export type BlockTable = (typeof blockTables)[number];
 const countBytes = 4;
 
-/** Yields after each slice. @param auditOf returns what checks the live rows of a table, if anything does */
+/** Yields after each slice. @param auditOf returns the check for a table's live rows, if it has one */
 export async function* writeBlockItems(
   { tables }: CheckpointView,
   writer: ItemWriter,
@@ -74,7 +74,7 @@ async function* writeSegment(
   add(itemKinds.segment, live.length, live, segment.readDirectory());
 }
 
-/** Stores such items under this engine's block numbers. Nothing else may write blocks until a segment is complete. */
+/** Stores received blocks under this engine's block numbers. Nothing else may write blocks until a segment is complete. */
 export class BlockLoader {
   readonly #store: TableStore;
   readonly #io: BlockIo;

@@ -6,7 +6,7 @@ const chunkBytes = new Threshold('sessions.snapshotChunkBytes', chunkBytesMax, [
 
 /** Encodes snapshot items directly into a buffer, and cuts it into chunks. */
 export class ItemWriter {
-  /** Of all payloads so far. */
+  /** The running checksum of all payloads. */
   hash = 0;
   readonly #buffer = new ByteBuffer();
   readonly #hashBytes: HashBytes;

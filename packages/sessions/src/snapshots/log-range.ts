@@ -1,6 +1,6 @@
 /**
- * A part of the log on its way into a backup, and out of it: items as those of a state (see `snapshot-items.ts`), first
- * the preamble, then one for each entry, last a seal with a checksum of all.
+ * Encodes a range of the log for an incremental backup, framed like a snapshot (see `snapshot-items.ts`): a preamble,
+ * one item for each entry, and a checksum trailer.
  */
 import { type BatchCommand, decodeBatch, encodeArray, encodeBatch, operationCodes } from '@holdfast/protocol';
 import type { LogIndex, Term } from '@holdfast/raft';
@@ -12,7 +12,7 @@ import { damagedSnapshot, type Item, itemKinds, toChunks } from './snapshot-item
 import { encodePreamble, preambles } from './snapshot-preamble.ts';
 
 const entryHeadBytes = 16;
-/** Who the members are stays in the cluster. A range is of one version, so a switch in it had no effect. */
+/** Backups omit membership. A range has a single state machine version, so any `set-version` in it had no effect. */
 const leftOut: ReadonlySet<number> = new Set([
   operationCodes['allocate-member'],
   operationCodes['update-member'],
@@ -20,9 +20,9 @@ const leftOut: ReadonlySet<number> = new Set([
 ]);
 
 /**
- * @param slices applied entries, in order and without a gap; an entry that only changed the configuration is empty
- * @param version of the state machine as which all of them were applied
- * @throws {RequestError} CORRUPT for an entry that is no batch, UPGRADE_REQUIRED
+ * @param slices consecutive applied entries; a configuration change has an empty payload
+ * @param version the state machine version at which all of them were applied
+ * @throws {RequestError} CORRUPT for an entry that is not a batch, UPGRADE_REQUIRED
  */
 export function logRangeChunks(
   slices: AsyncIterable<readonly LogEntry[]>,
@@ -44,8 +44,8 @@ export function logRangeChunks(
 }
 
 /**
- * The entries of a range. Only when the iteration ends without an error is the whole range proved to be what it was.
- * @param after the entry that the range goes on from
+ * The entries of a range. They are verified only once the iteration has ended without an error.
+ * @param after the index of the entry that precedes the range
  * @throws {RequestError} CORRUPT, UPGRADE_REQUIRED
  */
 export async function* readLogRange(
@@ -63,7 +63,7 @@ export async function* readLogRange(
   }
 }
 
-/** f64 index, f64 term, and the batch without what stays in the cluster. */
+/** f64 index, f64 term, and the batch without the commands in `leftOut`. */
 function entryParts({ index, term, payload }: LogEntry): Uint8Array[] {
   const head = new Uint8Array(entryHeadBytes);
   viewOf(head).setFloat64(0, index);
@@ -81,6 +81,6 @@ function readEntry(item: Uint8Array): LogEntry {
   if (item.length < entryHeadBytes) throw damagedSnapshot('an entry is too short');
   const index: LogIndex = viewOf(item).getFloat64(0);
   const term: Term = viewOf(item).getFloat64(8);
-  // The chunk it is a view of is let go.
+  // Copy the payload, so that its chunk can be freed.
   return { index, term, payload: item.slice(entryHeadBytes) };
 }

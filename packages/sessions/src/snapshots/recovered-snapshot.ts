@@ -75,7 +75,10 @@ function rewrite(state: MachineState, { meta, survivor, revision, dropSessions }
   };
 }
 
-/** Sessions that were dropped on purpose await no merge. The recording goes on, in case one comes all the same. */
+/**
+ * After sessions are dropped on purpose, no merge of a backup is expected. Deletions are still recorded in case one
+ * comes.
+ */
 function withoutPendingSalvage(misses: MissState): MissState {
   if (misses.salvageRevision === 0) return misses;
   return { ...misses, sinceRevision: misses.salvageRevision };

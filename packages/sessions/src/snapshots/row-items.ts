@@ -47,7 +47,7 @@ export function writeRosterItem(out: ByteBuffer, { bytes, view, keyAt, valueAt, 
   }
 }
 
-/** For tombstones and reads: the value, then the ID. */
+/** For rows with fixed-size values (tombstones and read counts): the value, then the ID. */
 export function writeFixedItem(out: ByteBuffer, { bytes, keyAt, valueAt, end }: Row): void {
   out.append(bytes, valueAt, end);
   out.append(bytes, keyAt, valueAt);
@@ -206,7 +206,7 @@ export class ItemLoader {
     throw this.#damaged('is malformed');
   }
 
-  /** Equals `hashLabels`. */
+  /** Computes the same hash as `hashLabels`, from the encoded user and tags. */
   #hashLabels(head: number): number {
     const view = this.#view;
     const hasUser = (view.getUint8(head + headAt.flags) & headFlags.user) !== 0;
@@ -218,7 +218,7 @@ export class ItemLoader {
     return hash;
   }
 
-  /** Equals `hashFields`. */
+  /** Computes the same hash as `hashFields`, from the encoded field revisions. */
   #hashFields(head: number, to: number): number {
     const view = this.#view;
     const count = view.getUint16(head + headAt.fields);

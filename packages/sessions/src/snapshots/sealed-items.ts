@@ -5,7 +5,7 @@ import { checkPreamble } from './snapshot-preamble.ts';
 
 /**
  * The items between the preamble and the checksum trailer. They are verified only once the iteration has ended.
- * @param magic of the preamble
+ * @param magic the string with which the preamble must begin
  * @throws {RequestError} CORRUPT, UPGRADE_REQUIRED
  */
 export async function* sealedBatches(
@@ -39,7 +39,7 @@ export async function* sealedBatches(
   if (!isSealed) throw damagedSnapshot('it is truncated');
 }
 
-/** Like `sealedBatches`, one item at a time. */
+/** Like `verifiedBatches`, one item at a time. */
 export async function* sealedItems(...parameters: Parameters<typeof sealedBatches>): AsyncGenerator<ItemBytes> {
   for await (const items of sealedBatches(...parameters)) yield* items;
 }

@@ -152,7 +152,7 @@ class Installation {
     const chunks = isStaged(restore) ? restore.chunks : 0;
     if (this.#stagedChunks !== chunks)
       throw damagedSnapshot(`it contains ${this.#stagedChunks} of ${chunks} staged chunks`);
-    // The sender has audited the rows of the very bytes that the hash covers.
+    // Whole blocks need no audit here: the sender audited their rows, and the checksum covers the same bytes.
     if (this.#blocks.isUsed) return;
     for (const { audit } of this.#generations) {
       const problem = audit.problem();

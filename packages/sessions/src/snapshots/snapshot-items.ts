@@ -1,7 +1,7 @@
 /**
- * A snapshot is a stream of items, u8 kind | u32 length | payload, cut into chunks wherever a chunk is full. First the
- * preamble and the state, then clients, rosters, staged chunks, tombstones and sessions, last a seal with the counters of
- * all that came before. The rosters and sessions of a staged generation follow the live ones.
+ * A snapshot is a stream of items (u8 kind, u32 length, payload), cut into chunks regardless of item boundaries. The
+ * order is: preamble, state, clients, user indexes, staged chunks, tombstones, sessions, and a trailer with the
+ * checksum and counters. The user indexes and sessions that a restore is staging follow the live ones.
  */
 import { corrupt, limits, type RequestError } from '@holdfast/protocol';
 import { textOf, viewOf } from '../bytes.ts';
@@ -25,7 +25,7 @@ export const itemKinds = {
   timedTombstone: 13,
   /** The row of the access table for the session in the next item. */
   access: 14,
-  /** In place of all items of rows, except clients and staged chunks: see `block-items.ts`. */
+  /** These three kinds replace the items for single rows, except clients and staged chunks. See `block-items.ts`. */
   run: 15,
   block: 16,
   segment: 17,
@@ -48,7 +48,7 @@ export interface Item {
   readonly parts: readonly Uint8Array[];
 }
 
-/** Lays items into chunks of up to 256 KiB. */
+/** Packs items into chunks of up to 256 KiB. */
 export async function* toChunks(slices: AsyncIterable<readonly Item[]>): AsyncGenerator<Uint8Array> {
   let chunk = new Uint8Array(chunkBytesMax);
   let used = 0;

@@ -1,9 +1,9 @@
-/** The first item of a snapshot: what it is, in which format, and of which version of the state machine. */
+/** The first item of a snapshot or log range: a magic string, the format and the state machine version. */
 import { decodeArray, encodeArray, Fields, unsupportedFormat } from '@holdfast/protocol';
 import { type MachineVersions, upgradeRequired } from '../versions.ts';
 import { damagedSnapshot } from './snapshot-items.ts';
 
-/** What items follow. */
+/** The magic strings, which tell a snapshot from a log range. */
 export const preambles = { state: 'holdfast state', log: 'holdfast log' } as const;
 const snapshotFormat = 1;
 

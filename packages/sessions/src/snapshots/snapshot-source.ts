@@ -49,7 +49,7 @@ export interface ReadingPorts {
 /** Streams a checkpoint. The last chunk is produced only if the rows match the counters and hashes. */
 export function takeSnapshot(view: CheckpointView, ports: ReadingPorts, options: SnapshotOptions): StateSnapshot {
   const state = decodeState(view.state, ports.versions);
-  // The checkpoint may be later than the request for it.
+  // A restore may have committed between the request for a snapshot and this checkpoint.
   if (isMoving(state.restore)) {
     view.close();
     throw new RequestError({ code: 'NOT_READY', problem: 'a restore is being applied' });

@@ -36,7 +36,7 @@ class ChangeCursor implements Cursor {
   }
 }
 
-/** Like `sortedPieces`, with pauses. */
+/** Like `sortedChunks`, with pauses. */
 export async function changeCursors(...parameters: Parameters<typeof sortedPieces>): Promise<Cursor[]> {
   const [, , pacer] = parameters;
   const cursors: Cursor[] = [];
@@ -47,7 +47,7 @@ export async function changeCursors(...parameters: Parameters<typeof sortedPiece
   return cursors;
 }
 
-/** Sorts the frozen changes of one partition in pieces of bounded size, and yields a cursor for each piece. */
+/** Sorts the frozen changes of one partition in chunks of bounded size, and yields a cursor for each chunk. */
 export function* sortedPieces(
   table: TableParts,
   lists: readonly Uint32Array[],

@@ -10,7 +10,7 @@ export class TableCaches<Name extends string> {
   #sizeBytes: number;
   #isEnabled = true;
 
-  /** @param shares of `sizeBytes`, by table */
+  /** @param shares each table's fraction of `sizeBytes` */
   constructor(tables: () => Readonly<Record<Name, Table>>, shares: Readonly<Record<Name, number>>, sizeBytes: number) {
     this.#tables = tables;
     this.#shares = shares;
@@ -29,7 +29,7 @@ export class TableCaches<Name extends string> {
     }
   }
 
-  /** Also ends a retirement. */
+  /** Sets the size, and enables caching again after `retire`. */
   resize(sizeBytes: number): void {
     this.#sizeBytes = sizeBytes;
     this.setEnabled(true);
@@ -42,7 +42,7 @@ export class TableCaches<Name extends string> {
   }
 
   /**
-   * A bounded step, between log entries. Changed entries leave only with a checkpoint.
+   * Does a bounded step of eviction, between log entries. Changed entries stay until a checkpoint.
    * @returns the bytes of retired memory that are still in use
    */
   evictRetired(): number {

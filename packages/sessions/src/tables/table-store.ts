@@ -98,7 +98,8 @@ export class TableStore {
       tombstones: [tombstoneFormat, 0],
       system: [plain, 0],
       spilledClients: [spilledClientFormat, 0],
-      // Taken from the share of the sessions. A miss costs every node a block, and a missing session only one node.
+      // Part of the sessions' share. A cache miss here makes every node read a block, but a miss on a session only one
+      // node.
       accesses: [{ partitions: shards }, 1 / 2],
       misses: [plain, 0],
     };
@@ -143,7 +144,7 @@ export class TableStore {
     return this.#manifest.hasGarbage;
   }
 
-  /** Frees and evicts entries. Nobody may hold a place or a value across this call. */
+  /** Frees and evicts entries. No heap address or value may be held across this call. */
   tidy(): void {
     for (const name of tableNames) this.tables[name].entries.tidy();
   }
@@ -228,7 +229,7 @@ export class TableStore {
 
   #compactions(isIdle: boolean) {
     return tableNames.flatMap((name) => {
-      // No request scans them before the commit, and a dropped restore would waste the work.
+      // No request scans staged sessions before the commit, and a dropped restore would waste the work.
       if (name === 'stagedSessions') return [];
       const writtenBytes = this.#writtenBytes[name] * (name === 'tombstones' ? tombstoneWeight : 1);
       const budgetBytes = compactionFactor * Math.max(writtenBytes, this.io.options.segmentBytes);

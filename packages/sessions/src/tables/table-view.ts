@@ -37,7 +37,10 @@ interface Frozen {
   readonly changes: ChangesView | undefined;
   readonly stored: readonly RunView[];
   readonly overflow: readonly RunView[];
-  /** Of the stored runs. Undefined during a checkpoint, when the marks of entries do not tell what is stored. */
+  /**
+   * The stored runs' `indexVersion` at the freeze. Undefined during a checkpoint, when entries' `stored` marks are
+   * unreliable.
+   */
   readonly indexVersion: number | undefined;
 }
 
@@ -140,7 +143,7 @@ export class TableView {
         yield results;
         results = [];
         if (mustPause) await pacer.pause();
-        // Its blocks may be gone, which must not be mistaken for damage.
+        // A closed view's blocks may be deleted, which must not be mistaken for damage.
         if (this.#isClosed) throw new Error('the view was released during a scan');
       }
     }

@@ -22,7 +22,7 @@ export function keyOf(bytes: Uint8Array): Key {
   return { bytes, view: viewOf(bytes), length: bytes.length };
 }
 
-/** What a checkpoint keeps of a table. It has no entries in memory. */
+/** The stored part of a table, without entries in memory. */
 export type StoredTable = TableParts & Pick<Table, 'compactors'>;
 
 const storageMarks = marks.stored | marks.storedOverflow | marks.sameOverflow;
@@ -31,7 +31,11 @@ const prefetched = new Uint32Array(1_024);
 
 /**
  * A map from bytes to bytes: a write-back cache in slabs over sorted runs in the engine. Reads and writes are
- * synchronous. Places and values are valid until the next `tidy`.
+ * synchronous.
+ *
+ * A write creates a changed entry in the cache, which hides any stored row with its key. A checkpoint writes the
+ * changed entries as a new run and marks the rows that they replace as dead, after which the entries can be evicted. A
+ * cache miss loads the row from its run. Addresses and values are valid until the next `Entries.freeMemory`.
  */
 export class Table implements TableParts {
   readonly format: TableFormat;
@@ -51,7 +55,7 @@ export class Table implements TableParts {
     this.compactors = [new Compactor(this.stored), new Compactor(this.overflow)];
   }
 
-  /** No lookup finds anything. Deleted keys count until a checkpoint. */
+  /** True only if the table has no keys. Deleted keys still count until a checkpoint. */
   get isEmpty(): boolean {
     return this.entries.currentBytes === 0 && this.stored.runs.length === 0;
   }
@@ -167,7 +171,7 @@ export class Table implements TableParts {
     if (this.#unfrozen.size > 0) for (const view of this.#unfrozen) view.freeze();
   }
 
-  /** What the runs will hold for this key when the successor of `old` is written. */
+  /** The marks for the entry that replaces `old`. They say which rows the runs will hold when that entry is written. */
   #marksAfter(old: Place): number {
     const { entries } = this;
     if (this.changes.isFresh(old)) return entries.marksOf(old) & storageMarks;
