@@ -70,7 +70,7 @@ describe('the session cache', () => {
 });
 
 describe('a staged restore', () => {
-  it('caches rosters up to a third of the session memory, and a sixteenth once they are live', async () => {
+  it('caches user indexes up to a third of the session memory, and a sixteenth once they are live', async () => {
     const { state, store: tables } = await loadMachine(new TinyEngine(), { ...options, memoryBytes });
     const rosters = tables.tables.stagedRosters;
     const cachedBytes = (): number => {

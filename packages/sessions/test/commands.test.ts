@@ -46,7 +46,7 @@ describe('store', () => {
     assert.equal(metadata.expiresAt, 2_009);
   });
 
-  it('with ifAbsent refuses a live session and takes the place of an expired one', async () => {
+  it('with ifAbsent refuses a live session and replaces an expired one', async () => {
     const node = await Driven.open();
     node.done(1_000, store('a', { ttlMs: 100 }));
     assert.deepEqual(node.failed(1_099, store('a', { ifAbsent: true })), {

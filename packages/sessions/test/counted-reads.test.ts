@@ -28,7 +28,7 @@ async function countsInEngine({ engine }: Driven): Promise<unknown[]> {
 
 for (const [where, memoryBytes] of Object.entries({ 'in memory': 16_777_216, 'in the engine alone': 1 })) {
   describe(`counted reads of sessions ${where}`, () => {
-    it('stay out of a write that is under way', async () => {
+    it('are excluded from a checkpoint in progress', async () => {
       const { driven, countAll } = await written(memoryBytes);
       countAll();
       driven.engine.beforeWrite = countAll;

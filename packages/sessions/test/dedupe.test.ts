@@ -43,7 +43,7 @@ describe('exactly once (Raft thesis §6.3)', () => {
     assert.equal(node.machine.get('a'), undefined);
   });
 
-  it('answers come in any order within the window', async () => {
+  it('replies may come in any order within the window', async () => {
     const node = await Driven.open();
     for (const sequence of [3, 1, 2]) {
       const request = { command: store(`s${sequence}`), identity: identity(sequence, { lowestUnanswered: 1 }) };
@@ -62,7 +62,7 @@ describe('exactly once (Raft thesis §6.3)', () => {
     assert.equal(node.machine.get('b'), undefined);
   });
 
-  it('an id born before the horizon that nobody knows is refused, however it asks', async () => {
+  it('an unknown client created before the horizon is always refused', async () => {
     const node = await Driven.open();
     const timeMs = 1_001 + limits.clientIdleMs;
     assert.deepEqual(node.failed(timeMs, { command: store('a'), identity: identity(1) }), { code: 'CLIENT_EXPIRED' });
@@ -77,7 +77,7 @@ describe('exactly once (Raft thesis §6.3)', () => {
     assert.deepEqual(node.failed(1_000_000_000, request), { code: 'CLIENT_EXPIRED' });
   });
 
-  it('a client that says it was born after its last use is not taken for a new one', async () => {
+  it('a client that claims a creation time after its last use is not treated as new', async () => {
     const node = await Driven.open();
     node.apply(1_000, { command: store('a'), identity: identity(1, { bornMs: 61_000 }) });
     for (let timeMs = 2_000; timeMs < 1_000 + 2 * limits.clientIdleMs; timeMs += 10_000) {

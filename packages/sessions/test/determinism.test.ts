@@ -226,7 +226,7 @@ function sessionsOfEvents(machine: SessionMachine): Map<string, number> {
   return sessions;
 }
 
-/** The one number of an answer that the model tells too. */
+/** The number in a result that the model also predicts. */
 function numberOf(reply: Extract<Reply, { ok: true }>): number | undefined {
   if (reply.operation === 'save') {
     const { metadata, conflicts } = reply.answer as Answers['save'];

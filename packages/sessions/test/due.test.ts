@@ -57,8 +57,8 @@ describe('sessions that are due', () => {
     assert.ok(engine.reads < 20, `${engine.reads} reads`);
   });
 
-  it("are removed with one read for each block of their users' rosters, although the block cache holds fewer", async () => {
-    // Every row gets a block of its own, except that two rosters share one.
+  it("are removed with one read for each block of their users' indexes, although the block cache holds fewer", async () => {
+    // Every row gets a block of its own, except that two user indexes share one.
     const node = await Driven.open({ blocks: { blockBytes: 64 } });
     const ids = Array.from({ length: 8_000 }, (_, i) => `s${i}`);
     const userOf = (i: number) => `user ${1_000 + ((i * 2_001) % ids.length)}`;

@@ -8,7 +8,7 @@ import type { TinyEngine } from './tiny-engine.ts';
 
 const ids = ['a', 'b', 'c'];
 
-/** Has a roster, a tombstone, separately stored data and a bitmap. Every block has a live row. */
+/** Has a user index, a tombstone, separately stored data and a bitmap. Every block has a live row. */
 async function filled(): Promise<TinyEngine> {
   const node = await openAtVersion(5);
   for (const id of ids) node.done(1_000, store(id, { data: new Uint8Array(2_000).fill(7), user: 'u' }));

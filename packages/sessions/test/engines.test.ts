@@ -51,7 +51,7 @@ describe('the machine on real engines', () => {
     return engine;
   };
 
-  it('memory, disk and a sealed disk hold the same, list in the same order, and find the same due', async () => {
+  it('memory, disk and encrypted disk agree on contents, list order and expired sessions', async () => {
     const log = someLog();
     const found = [];
     for (const name of ['memory', 'disk', 'sealed disk']) {

@@ -174,7 +174,7 @@ describe('entries in memory', () => {
     assert.ok(spareBytes < 34_000_000, `${spareBytes} bytes of nothing`);
   });
 
-  it('keep, for who writes them meanwhile, the place that they moved to', () => {
+  it('keep their new address when they are written during a move', () => {
     const moved: Place[] = [];
     const shown = new Shown(1e9, (_, to) => moved.push(to));
     const large = (i: number) => String.fromCharCode(i % 256).repeat(30_000);
@@ -208,7 +208,7 @@ describe('entries in memory', () => {
 });
 
 describe('a heap', () => {
-  it('gives places that do not overlap, whatever their sizes', () => {
+  it('allocates slots that do not overlap, whatever their sizes', () => {
     fc.assert(
       fc.property(fc.array(fc.integer({ min: 1, max: 300_000 }), { maxLength: 60 }), (sizes) => {
         const heap = new Heap();

@@ -162,7 +162,7 @@ class Pair {
     this.model.revision += 1;
   }
 
-  /** All that there is from a place on, page after page. */
+  /** All that there is from a position on, page after page. */
   readAll(from: EventPlace, filter: object, page: { readonly events: number; readonly bytes: number }): SessionEvent[] {
     const all: SessionEvent[] = [];
     for (let place = from; place.revision <= this.model.revision; ) {

@@ -34,7 +34,7 @@ const command: fc.Arbitrary<Command> = fc.oneof(
 
 const bounds = fc.record({ events: fc.integer({ min: 1, max: 6 }), bytes: fc.constantFrom(1, 400, 1e9) });
 
-/** All events from a place on, page after page. */
+/** All events from a position on, page after page. */
 function readAll(
   machine: SessionMachine,
   from: EventPlace,
@@ -51,8 +51,8 @@ function readAll(
   }
 }
 
-describe('the place of an event', () => {
-  it('is where a watcher goes on that stopped behind it, whichever that is, on any node and with any pages', async () => {
+describe('the position of an event', () => {
+  it('lets a watcher resume after any event, on any node and with any page size', async () => {
     const property = fc.asyncProperty(
       fc.array(command, { minLength: 1, maxLength: 25 }),
       bounds,

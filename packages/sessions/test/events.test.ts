@@ -42,7 +42,7 @@ describe('events', () => {
     assert.deepEqual([expiry?.metadata.user, Uint8Array.from(expiry?.data ?? [])], ['u', Uint8Array.of(9)]);
   });
 
-  it('tell touches only to those who ask, in their place', async () => {
+  it('include touches only on request, in order', async () => {
     const node = await Driven.open();
     node.done(1_000, store('a'));
     node.done(1_001, { type: 'touch', id: 'a', ttlMs: null });

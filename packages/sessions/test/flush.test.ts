@@ -161,7 +161,7 @@ describe('flush', () => {
     assert.equal(node.machine.get('a'), undefined);
   });
 
-  it('is refused while there is no room, as is what needs it; sessions still end, and nothing is lost', async () => {
+  it('is refused on a full disk, as are operations that need it; sessions still end, and nothing is lost', async () => {
     const node = await Driven.open();
     const { machine, engine } = node;
     node.done(1_000, store('written', { ttlMs: 5_000 }));

@@ -74,7 +74,7 @@ export class Driven {
     return reply;
   }
 
-  /** The answer of a command that must succeed. */
+  /** The result of a command that must succeed. */
   done<A = Record<string, unknown>>(timeMs: number, request: Request): A {
     const reply = this.apply(timeMs, request);
     if (!reply.ok) throw new Error(`failed: ${JSON.stringify(reply.failure)}`);
@@ -103,13 +103,13 @@ export function store(id: string, more: Partial<RequestOf<'store'>> = {}): Reque
   return { ...storeCommand(id, Uint8Array.of(1, 2, 3), {}), ...more };
 }
 
-/** All that a machine has of a session, to be compared. */
+/** A session's record, in a form for comparisons. */
 export function sessionOf(machine: SessionMachine, id: string) {
   const record = machine.get(id);
   return record === undefined ? undefined : { ...plain(record), data: Uint8Array.from(record.data) };
 }
 
-/** Sorted. The first call may only finish an earlier pass. */
+/** The sorted IDs of expired sessions. The first `dueIds` call may only finish an earlier pass. */
 export async function allDueIds(machine: SessionMachine, nowMs: number): Promise<string[]> {
   await machine.dueIds(nowMs, Number.POSITIVE_INFINITY);
   return (await machine.dueIds(nowMs, Number.POSITIVE_INFINITY)).sort();

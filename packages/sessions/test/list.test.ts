@@ -206,7 +206,7 @@ describe('dueIds', () => {
   it('by user takes no more memory with every user, although nothing is written meanwhile', async () => {
     const node = await Driven.open();
     const users = Array.from({ length: 60 }, (_, i) => `user ${i}`);
-    // Long ids, so that few sessions make rosters that are too large to be kept all.
+    // Long IDs, so that a few sessions make the user indexes too large for the cache.
     const idOf = (user: string, number: number) => `${user} ${number} `.padEnd(500, 'x');
     for (const user of users) {
       const stores = Array.from({ length: 400 }, (_, number) => store(idOf(user, number), { user }));
@@ -226,6 +226,6 @@ describe('dueIds', () => {
         assert.equal((await machine.list({ filter: { user }, limit: 1, cursor: null })).items.length, 1);
     };
     for (let round = 0; round < 4; round += 1) await listAll();
-    assert.ok(rostersRead > users.length, 'every roster stayed in memory');
+    assert.ok(rostersRead > users.length, 'every user index stayed in memory');
   });
 });

@@ -1,4 +1,4 @@
-/** What sessions are, in the plainest words: no layers, no hashes, no bytes. The machine must agree with it. */
+/** A reference model of sessions, without storage, hashes or encodings. The state machine must agree with it. */
 import {
   type Command,
   decodeValue,
@@ -27,7 +27,7 @@ export interface ModelSession {
   storedRevision: number;
 }
 
-/** What a command comes to: `ok` or a failure code, and a number that its answer must hold. */
+/** A command's outcome: `ok` or a failure code, and a number that its result must contain. */
 export interface Outcome {
   readonly outcome: string;
   readonly number?: number;
@@ -194,7 +194,7 @@ export class Model {
     return { outcome: 'ok', number: clashes.length };
   }
 
-  /** Another session of the user at most takes the place of the oldest, or none. */
+  /** Enforces a user's session limit, by dropping the oldest sessions or by refusing. */
   #makeRoom(id: string, user: string | null, limit: UserLimit | null): boolean {
     if (user === null || limit === null || this.live(id)?.user === user) return true;
     const live = this.#idsOf(user)
@@ -299,7 +299,7 @@ function fresh(data: Uint8Array, fields: Map<string, string> | undefined): Model
 export function fieldsOf(data: Uint8Array): Map<string, string> | undefined {
   let value: unknown;
   try {
-    // Decoding makes text of keys that are none.
+    // Decoding converts non-string keys to strings.
     readFields(data);
     value = decodeValue(data);
   } catch (error) {

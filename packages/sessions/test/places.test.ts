@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { Driven, LogMaker, openMachine, store } from './harness.ts';
 import { storedRows } from './stored-tables.ts';
 
-/** A machine of which one scan can be made to stop where it lets others work. */
+/** A machine in which one scan can be suspended when it yields. */
 async function pausing() {
   let next = Promise.resolve();
   const yieldTurn = () => {
@@ -10,7 +10,7 @@ async function pausing() {
     next = Promise.resolve();
     return turn;
   };
-  /** The next who lets others work waits. @returns lets it go on */
+  /** Suspends the next job that yields. @returns a function that resumes it */
   const pauseNext = () => {
     let resume = () => {};
     next = new Promise((resolve) => {
@@ -25,8 +25,8 @@ const ids = Array.from({ length: 600 }, (_, i) => `s${i}`);
 const everything = { filter: {}, limit: 1_000, cursor: null };
 const turn = () => new Promise((resolve) => setImmediate(resolve));
 
-describe('who reads sessions over many turns', () => {
-  it('sees what was there when it began, also when that was during a write', async () => {
+describe('a long-running scan', () => {
+  it('sees the state at its start, even if that was during a checkpoint', async () => {
     const { node, pauseNext } = await pausing();
     const storeAll = (user: string, prefix = '') =>
       node.applyAll(

@@ -115,7 +115,7 @@ describe('a restore', () => {
     assert.equal(node.machine.stats().totalSessions, 21);
   });
 
-  it('that merges leaves live sessions alone and takes the place of expired ones', async () => {
+  it('that merges leaves live sessions alone and replaces expired ones', async () => {
     const source = await original();
     const node = await Driven.open();
     node.done(1_000, store('s1', { data: Uint8Array.of(9) }));

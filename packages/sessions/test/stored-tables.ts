@@ -1,4 +1,4 @@
-/** Looks at what a machine has stored. */
+/** Inspects the tables that a machine has stored. */
 import { loadMachine } from '../src/machine-loader.ts';
 import type { TableStore } from '../src/tables/table-store.ts';
 import { options } from './harness.ts';

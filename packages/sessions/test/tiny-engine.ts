@@ -100,7 +100,7 @@ export class TinyEngine implements Engine {
   async close(): Promise<void> {}
 }
 
-/** Of the first pair at or after a key. */
+/** The index of the first pair at or after a key. */
 function placeOf(pairs: readonly EnginePair[], from: Uint8Array): number {
   let low = 0;
   let high = pairs.length;

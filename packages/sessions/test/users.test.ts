@@ -24,7 +24,7 @@ describe('a limit of sessions per user', () => {
     node.done(1_050, limited('c', 2));
   });
 
-  it('drops the oldest to make room, as many as there are too many', async () => {
+  it('drops the oldest sessions until the new one fits', async () => {
     const node = await Driven.open();
     for (const id of ['b', 'c', 'a', 'd']) node.done(1_000, store(id, { user: 'u' }));
     node.done(1_001, store('b', { user: 'u' }));
