@@ -229,7 +229,7 @@ export class Heap {
       isRetired: false,
     };
     const number = this.#freeNumbers.pop() ?? this.#slabs.length;
-    invariant(number < 2 ** (32 - slotBits), 'a place fits into 32 bits');
+    invariant(number < 2 ** (32 - slotBits), 'an address fits into 32 bits');
     this.#slabs[number] = slab;
     this.#heldBytes += bytes.length;
     return number;

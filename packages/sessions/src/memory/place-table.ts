@@ -131,7 +131,7 @@ export class PlaceTable {
     const mask = slots.length - 1;
     let at = homeOf(hash) & mask;
     while (slots[at + 1] !== place) {
-      if (slots[at + 1] === 0) throw new Error(`place ${place} is not in the table`);
+      if (slots[at + 1] === 0) throw new Error(`address ${place} is not in the table`);
       at = (at + 2) & mask;
     }
     return at;

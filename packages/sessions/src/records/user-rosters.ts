@@ -105,7 +105,7 @@ export class UserRosters {
   #remove(user: string, id: string): void {
     const { entries } = this.table;
     const old = this.#find(user);
-    invariant(old !== 0, "a session is in its user's roster");
+    invariant(old !== 0, "a session is in its user's index");
     if (rosteredCount(entries.slabOf(old).view, entries.valueAt(old)) === 1) {
       this.table.set(utf8(user), undefined);
       return;
@@ -132,7 +132,7 @@ export class UserRosters {
     const place = this.table.edit(old);
     const { view } = this.table.entries.slabOf(place);
     const at = this.table.entries.valueAt(place) + rosterAt.untracked;
-    invariant(view.getUint32(at) + change >= 0, "a session is in its user's roster");
+    invariant(view.getUint32(at) + change >= 0, "a session is in its user's index");
     view.setUint32(at, view.getUint32(at) + change);
   }
 

@@ -154,7 +154,7 @@ async function* lookUp(views: Views, ids: readonly string[], shards: number, que
   let heads: SessionHead[] = [];
   for (const { id, key } of positions) {
     const row = views.sessions.get(key);
-    invariant(row !== undefined, 'a roster lists existing sessions');
+    invariant(row !== undefined, 'a user index lists existing sessions');
     // Copied, because the row may be evicted.
     const head = plain(recordOf(row, id).including(readsFrom(views.accesses, pacer)));
     if (matches(head, filter, nowMs)) heads.push(head);
