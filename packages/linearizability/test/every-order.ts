@@ -1,4 +1,4 @@
-/** The definition, written down: tries every order of a few operations of one key. Slow, and as plain as can be. */
+/** A brute-force reference checker: tries every order of a few operations of one key. */
 import type { History, Operation } from '../src/index.ts';
 
 interface State {
@@ -26,7 +26,7 @@ const NOTHING: State = {
   highestRev: -1,
 };
 
-/** Conflicts and touches must not tell revisions, and `cas` expects values. */
+/** Requires that conflicts and touches report no revisions, and that `cas` expects values. */
 export function someOrderExplains(history: History): boolean {
   const timed = history.operations
     .filter(({ status, op }) => status === 'ok' || (status === 'info' && op !== 'get'))
@@ -37,7 +37,7 @@ export function someOrderExplains(history: History): boolean {
   return explains(timed, NOTHING, -Infinity, history);
 }
 
-/** The end of the first answer that shows the effect of an operation with an unknown outcome. */
+/** The time of the first response that reveals the effect of an operation with an unknown outcome. */
 function firstShown(writer: Operation, history: History, path: readonly Operation[] = []): number {
   const value = 'value' in writer ? writer.value : undefined;
   let firstNs = Infinity;

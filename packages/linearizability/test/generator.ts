@@ -1,4 +1,4 @@
-/** Histories from a seed: clients of a true store, whose requests overlap, time out, fail and are repeated. */
+/** Generates histories of a correct store from a seed. Requests overlap, time out, fail and are repeated. */
 
 import { Random } from '../../base/test/random.ts';
 import type { History, Operation, Output, Status } from '../src/index.ts';
@@ -74,14 +74,14 @@ export class Generator {
     }
   }
 
-  /** Waits until nothing is on its way. */
+  /** Waits until no request is in flight. */
   quiesce(): void {
     const effectsNs = this.#effects.map(({ atNs }) => atNs);
     this.#nowNs = Math.max(this.#nowNs, ...this.#freeAtNs, ...effectsNs) + NS_PER_MS;
     this.#settle(Infinity);
   }
 
-  /** A request that is alone; what the client is told may be a lie. */
+  /** Runs a request with no concurrent ones. `lie` falsifies its effect or its response. */
   alone(request: Request, lie: { applied?: boolean; status?: Status; output?: Output } = {}): Output {
     const callNs = this.#nowNs;
     const output = lie.applied === false ? { ok: true } : this.store.apply(request, callNs + 100);
@@ -115,7 +115,7 @@ export class Generator {
     return { seed, skewMs, lateMs, operations: this.#operations, nemesis: [], finals: [] };
   }
 
-  /** Lets happen what happens up to then. */
+  /** Applies the pending effects up to `untilNs`. */
   #settle(untilNs: number): void {
     this.#effects.sort((left, right) => right.atNs - left.atNs);
     for (let next = this.#effects.at(-1); next !== undefined && next.atNs <= untilNs; next = this.#effects.at(-1)) {
@@ -124,7 +124,7 @@ export class Generator {
     }
   }
 
-  /** @returns when the client has its answer. */
+  /** @returns the time at which the client gets its response */
   #issue(client: number, callNs: number): number {
     const { random, settings } = this;
     const request = this.#request(callNs);
@@ -169,7 +169,7 @@ export class Generator {
 
   #record(request: Request, client: number, callNs: number, returnNs: number, status: Status, output?: Output): void {
     let told = output !== undefined && !this.settings.withRevisions ? withoutRevision(output) : output;
-    // Some who delete are told what it was.
+    // Only some deletes report the deleted value.
     if (told?.deleted === 1 && this.random.chance(0.5)) told = { ok: true, deleted: 1 };
     const node = NODES[client % NODES.length] ?? 'n1';
     const answer = status === 'ok' && told !== undefined ? { output: told } : {};

@@ -1,4 +1,4 @@
-/** One copy of the sessions, which does what it is asked: what a history must look like it came from. */
+/** A correct, sequential session store, from which tests generate valid histories. */
 import type { Operation, Output } from '../src/index.ts';
 
 export interface StoredSession {
@@ -8,7 +8,7 @@ export interface StoredSession {
   expiresNs: number;
 }
 
-/** What an operation asks for, without who, when and how it ended. */
+/** An operation without its client, times and outcome. */
 export type Request = Operation extends infer O
   ? O extends Operation
     ? Omit<O, 'client' | 'node' | 'callNs' | 'returnNs' | 'status' | 'output'>

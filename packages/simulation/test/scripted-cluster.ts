@@ -25,7 +25,7 @@ export class ScriptedNode {
   log: string[] = [];
   /** Changes the platform of later starts. */
   adapt = (platform: Platform): Platform => platform;
-  /** Of the newest incarnation, which may have ended. */
+  /** The internals of the newest incarnation, which may have ended. */
   latest: MemberInternals | undefined;
 
   constructor(machine: Machine) {
@@ -125,7 +125,7 @@ export class ScriptedCluster extends VirtualCluster {
     return this.needLeader();
   }
 
-  /** Until every running node serves, and has applied all that the leader has committed. */
+  /** Runs until every running node serves, and has applied all that the leader has committed. */
   converge(): Promise<void> {
     const isCurrent = ({ life, node, serving }: Machine) => {
       if (life === undefined) return true;

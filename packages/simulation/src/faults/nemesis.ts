@@ -128,7 +128,7 @@ function isRecurring(kind: FaultKind): kind is RecurringKind {
   return kind in faults;
 }
 
-/** Most faults are short, so that clients get answers between them. Some outlast several election timeouts. */
+/** Most faults are short, so that clients get responses between them. Some outlast several election timeouts. */
 function lengthMs(kind: FaultKind, random: Random, { faultMs: runMs, hasLastingFaults }: Profile): number {
   if (kind in slowFaults) return random.between(0.2, 0.6) * runMs;
   if (kind === 'sleep') return random.between(0.1, 0.7) * runMs;

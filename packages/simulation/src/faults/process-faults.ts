@@ -34,7 +34,7 @@ export const processFaults = {
   crash: (target) => down(target, (machine) => machine.crash()),
   kill: (target) => down(target, (machine) => machine.kill()),
 
-  /** A crash between any two effects: writes, fsyncs, frames, answers. */
+  /** A crash between any two effects: writes, fsyncs, frames or replies. */
   'crash-at-effect': (target) =>
     down(target, (machine) => machine.life?.crashAtEffect(1 + target.world.random.nemesis.below(EFFECTS_MAX))),
 

@@ -88,7 +88,7 @@ export class World {
     return `10.0.${this.#ips >> 8}.${this.#ips & 0xff}`;
   }
 
-  /** A transport host for a client, on a machine of that name that fails only if `life` ends. */
+  /** A transport host for a client on the named machine. It fails only if `incarnation` ends. */
   clientHost(name = 'client', life = new Life(this.scheduler)): Host {
     const ip = this.unusedIp();
     const endpoint = { name, life };
