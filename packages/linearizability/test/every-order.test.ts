@@ -83,7 +83,7 @@ describe('the verdict is that of trying every order', () => {
     fc.assert(fc.property(histories, agrees), { numRuns: RUNS });
   });
 
-  it('for what a true store did, with one answer changed', () => {
+  it('for the history of a correct store, with one response changed', () => {
     for (let seed = 1; seed <= RUNS; seed += 1) {
       const random = new Random(seed);
       const settings = { clients: 2 + random.below(3), keys: 1, operations: 4 + random.below(5), unknown: 0.2 };

@@ -39,7 +39,7 @@ describe('mutation', () => {
     assert.equal(mutant.line, 2);
   });
 
-  it('draws the same mutants for the same seed, no place twice, each patch fitting once', () => {
+  it('draws the same mutants for the same seed, no site twice, each patch fitting once', () => {
     assert.deepEqual(draw(1, 5), draw(1, 5));
     assert.notDeepEqual(draw(1, 5), draw(2, 5));
     const all = draw(1, 1_000);

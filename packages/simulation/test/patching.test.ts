@@ -26,7 +26,7 @@ describe('source patch', () => {
     assert.equal(output, 'VoteWon', errors);
   });
 
-  it('stops the process when its place is not there, or there twice', () => {
+  it('stops the process when the text to replace is missing or occurs twice', () => {
     for (const [find, times] of [
       ['no such text', 0],
       ['voters.size === 0', 2],

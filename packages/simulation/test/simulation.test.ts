@@ -26,7 +26,7 @@ describe('a simulated cluster under all faults', function () {
     assert.notEqual((await checkSeed(15, SMALL)).traceHash, first.traceHash);
   });
 
-  it('refuses writes while too few disks have room, and takes them again', async () => {
+  it('refuses writes while too few disks have free space, and accepts them again', async () => {
     await checkUntil({ faults: ['disk-full'], workload: 'sessions', nodes: 1, seconds: 3 }, { noSpace: 1 });
   });
 
@@ -40,7 +40,7 @@ describe('a simulated cluster under all faults', function () {
     await checkUntil({ faults: ['memory-pressure'], workload: 'sessions', nodes: 1, seconds: 15 }, { noSpace: 1 });
   });
 
-  it('crashes nodes, sends states and loses answers in its runs', async () => {
+  it('crashes nodes, sends snapshots and loses responses in its runs', async () => {
     await checkUntil(
       {},
       {
