@@ -19,7 +19,7 @@ export interface PreparedOperation {
   sees: number;
   /** Another operation read or expected its value. */
   isReferred: boolean;
-  /** It was called before the history begins: its value may be there at the beginning. */
+  /** The operation was called before the history begins, so the initial state may hold its value. */
   readonly isBefore: boolean;
   /** The operation returned before the history begins, so it is never ordered. */
   readonly isOver: boolean;

@@ -36,7 +36,7 @@ export class Machine extends Hardware {
   onLog: Logger | undefined;
   /** For tests: changes the platform of later starts. */
   adapt = (platform: Platform): Platform => platform;
-  /** For tests: an exit that is no violation. */
+  /** For tests: matches exit errors that do not count as violations. */
   expectedExit: RegExp | undefined;
   /** Why a process last stopped by itself. */
   exit: unknown;
@@ -56,7 +56,6 @@ export class Machine extends Hardware {
   isSuspect = false;
   /** An old copy of its disk was taken, and may be put back. */
   isMarked = false;
-  /** Its disk holds an old copy. */
   #isRolledBack = false;
   /** The disk was corrupted or rolled back since it was last empty. */
   #wasTampered = false;

@@ -8,7 +8,7 @@ const JUMPS_MS = [-HOUR_MS, -5_000, -200, 200, 5_000, 2 * HOUR_MS, 365 * 24 * HO
 const STEP_RECORDED_MS = 15_000;
 /** The faults that set wall clocks. */
 const wallClockFaults = ['clock-jump', 'crash-after-step', 'skewed-start'] as const;
-/** After these, the machine with a wrong clock may be the only voter. */
+/** Faults that may leave the machine with a wrong clock as the only voter. */
 const shrinkingFaults = ['membership', 'removals', 'stalled-change'] as const;
 
 /** A fault with several steps would never reach its last if the next one began meanwhile. */

@@ -27,7 +27,7 @@ export interface Focus {
   readonly seconds?: number;
   /** Mean time between two faults of one kind. */
   readonly faultEveryMs?: number;
-  /** These are always lowered. */
+  /** Thresholds that this focus always lowers. */
   readonly thresholds?: readonly string[];
   /** Each is lowered in half of the seeds, because it can keep the load from reaching the others. */
   readonly someThresholds?: readonly string[];
@@ -50,7 +50,7 @@ const moves = {
   someThresholds: ['client.lagMs'],
 } as const;
 const alone = { nodes: 1, seconds: 3, faults: [], fixed: quick(80) } as const;
-/** One node checks three times as many requests in the same time. */
+/** A single-node run can check three times as many requests as a cluster in the same CPU time. */
 const busy = {
   ...alone,
   faults: ['stream-reset', 'slow-disk', 'pause', 'clock-drift'],

@@ -183,11 +183,11 @@ export function profileOf(seed: number, options: ProfileOptions = {}): Profile {
     if (isOfProxies(kind)) return proxies > 0 && new Random(seed, kind).chance(0.5);
     if (kind === 'lost-quorum') return losesQuorum;
     if (kind === 'lost-minority') return nodes >= 3 && new Random(seed, kind).chance(0.25);
-    // Each costs as much as a whole seed, so only their focuses have them.
+    // Each of these phases costs as much as a whole seed, so only seeds that focus on it run it.
     if (kind === 'idle' || timedFaultKinds.some((other) => other === kind)) return false;
     // Rare, because the newest features are disabled until the upgrade completes.
     if (kind === 'upgrade') return random.chance(0.2 * breadth);
-    // It costs little, and happens only once in a run.
+    // Drawn often, because this fault is cheap and happens only once per run.
     if (kind === 'bootstrap' && nodes > 1) return new Random(seed, kind).chance(0.4);
     // Each kind has its own random stream, so adding one changes no other. Few other faults reach the forwarding code.
     return new Random(seed, kind).chance(kind === 'forwarding' ? 0.5 * breadth : share);

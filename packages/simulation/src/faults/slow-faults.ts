@@ -15,7 +15,7 @@ export interface Slowness {
   readonly begin: (machine: Machine) => () => void;
 }
 
-/** As on a volume that has run out of burst credits. */
+/** Slows fsyncs, as on a volume that has run out of burst credits. */
 export function throttledDisk({ random }: World, syncMs: number): Slowness {
   return {
     description: `fsyncs of ${Math.round(syncMs)} ms`,

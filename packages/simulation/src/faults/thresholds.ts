@@ -2,7 +2,7 @@
 import { allThresholds, type Threshold, withThresholds } from '@holdfast/base';
 import { Random } from '../world/random.ts';
 
-/** By threshold name. */
+/** Values or hit counts, by threshold name. */
 export type ThresholdNumbers = Readonly<Record<string, number>>;
 
 /** Thresholds that throttle the whole load, and so keep it from reaching others. Seeds lower them less often. */

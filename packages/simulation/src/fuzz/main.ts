@@ -14,7 +14,7 @@ const USAGE = `npm run prove -- fuzz [--count 100000] [--seed 1] [--readers 'log
 --count: inputs per reader; --readers: fuzz only these readers.
 Exit 0: every input was read correctly or rejected with a known error; 1: one was not; 2: usage.`;
 
-/** One input takes some milliseconds. */
+/** A child that is silent for this long has hung, since one input takes milliseconds. */
 const HANG_MS = 30_000;
 
 interface Task {

@@ -24,7 +24,7 @@ export interface Medium {
 interface Burst {
   readonly sentAtMs: number;
   readonly arrivesAtMs: number;
-  /** With limited bandwidth, it arrives no earlier. */
+  /** The earliest arrival that a bandwidth limit allows. */
   readonly transmittedAtMs: number;
   readonly packets: (() => void)[];
 }

@@ -161,7 +161,7 @@ export class SimulatedHost implements Host {
     this.#sessions.set(connection, session);
     connection.onClose(() => {
       this.#sessions.delete(connection);
-      // As in libp2p, after the channels have closed.
+      // As in libp2p, report the disconnect after the channels have closed.
       this.endpoint.life.after(0, () => this.#sessionWith(peer.peerId) ?? this.onPeerDisconnect?.(peer.peerId));
     });
     return session;

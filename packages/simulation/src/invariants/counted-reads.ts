@@ -86,7 +86,7 @@ export class CountedReads {
   #check(nodeId: NodeId, machine: SessionMachine, session: ReadSession, record: SessionRecord | undefined): void {
     if (record === undefined || !isLive(record, machine.logTimeMs)) return;
     const { id, createdRevision, accessCount, lastAccessedAt } = record;
-    // It may be a later session with the same ID.
+    // The record may belong to a later session with the same ID.
     const totals = this.#byKey.get(`${createdRevision} ${session.id}`)?.totals ?? [];
     const expected = totals.findLast(({ index }) => index <= machine.appliedIndex) ?? { count: 0, lastAccessedAt: 0 };
     const mayHaveMore = createdRevision <= this.#inheritedRevision || this.#regenerated.has(id);

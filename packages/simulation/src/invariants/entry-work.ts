@@ -16,7 +16,7 @@ import { Violation } from './violation.ts';
 const LOOKUP_BYTES = 1_024;
 /** A write and a deletion that begin within their budgets run to their ends. Each may read and write everything once. */
 const PASSES_MAX = 4;
-/** For lookups of absent sessions and of pages. */
+/** An allowance for lookups of absent sessions and of pages. */
 const SLACK_BYTES = 64 * LOOKUP_BYTES;
 /** Parsing is charged by the field and by the value, not by size. */
 const [FIELD_BYTES, VALUE_BYTES] = [256, 64];
@@ -38,7 +38,7 @@ export class WorkBound {
     const passBytes = dataBytes + totalSessions * LOOKUP_BYTES + entry.payload.length;
     const budgetBytes = 2 * thresholdValue('sessions.entryWorkBytes') + thresholdValue('sessions.commandWorkBytes');
     let bytesMax = budgetBytes + PASSES_MAX * passBytes + SLACK_BYTES + parseBytes;
-    // Only if needed, because reading records changes the caches under test.
+    // Compute this allowance only if needed, because reading records changes the caches under test.
     if (applied.workBytes > bytesMax) bytesMax += 2 * accessedNameBytes(machine, entry);
     if (applied.workBytes <= bytesMax) return applied;
     throw new Violation(

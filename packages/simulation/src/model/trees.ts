@@ -45,7 +45,7 @@ export function changeMembers(
   }
 }
 
-/** Each value is a pair of an ID and its fields. */
+/** A stream's entries, each encoded as a pair of its ID and its fields. */
 function entriesOf(rows: readonly CollectionMember[]): CollectionMember[] {
   return rows.flatMap((member) => {
     const row = decodeStreamRow(member);

@@ -15,6 +15,6 @@ export interface PlantedBug {
   readonly setting?: readonly SourcePatch[];
   /** The invariants that the bug violates. Other violations do not count, since they may have other causes. */
   readonly foundBy: readonly string[];
-  /** Only for a bug that default seeds seldom find. */
+  /** Steers seeds toward a bug that default seeds seldom find. */
   readonly options?: ProfileOptions;
 }

@@ -12,7 +12,7 @@ const handovers = 3;
 /** The deadline for waking blocked clients, counted from the end of the faults. */
 const wakeWithinMs = 30_000;
 
-/** Each blocking command, with the push after which it returns the lowest number first. */
+/** Pairs each blocking pop with the push command that makes it return ascending numbers. */
 const forms = [
   ['BLPOP key timeout', 'RPUSH'],
   ['BRPOP key:empty key timeout', 'LPUSH'],
