@@ -90,7 +90,9 @@ describe('a client whose node is frozen', () => {
 
   it('gives each call one grace period while the event loop is slow', async () => {
     using time = new ManualTime();
-    const { client, frozen } = await connectAndFreeze();
+    const { client, frozen, healthy } = await connectAndFreeze();
+    // A failover would answer the calls before their deadlines.
+    healthy.silentHandshake = true;
     let settled = 0;
     for (let call = 0; call < 30; call++) {
       client.get(`s${call}`, { timeoutMs: 700 }).catch(() => settled++);
@@ -106,7 +108,8 @@ describe('a client whose node is frozen', () => {
 
   it('takes a reply that waited for a slow turn of the event loop to end', async () => {
     using time = new ManualTime();
-    const { client, frozen } = await connectAndFreeze();
+    const { client, frozen, healthy } = await connectAndFreeze();
+    healthy.silentHandshake = true;
     const answer = client.get('b', { timeoutMs: 700 });
     answer.catch(() => {});
     await frozen.received(2);
