@@ -2,6 +2,7 @@ const { pathToFileURL } = require('node:url');
 
 const everything = [
   'packages/*/test/**/*.test.ts',
+  'packages/adapters/*/test/**/*.test.ts',
   'bench/test/**/*.test.ts',
   'e2e/test/**/*.test.ts',
   'examples/*/test/**/*.test.ts',

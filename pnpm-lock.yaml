@@ -154,7 +154,7 @@ importers:
         version: link:../../packages/client
       '@holdfast/express-session':
         specifier: workspace:*
-        version: link:../../packages/express-session
+        version: link:../../packages/adapters/express-session
       express:
         specifier: 5.3.0
         version: 5.3.0(supports-color@10.2.2)
@@ -199,7 +199,7 @@ importers:
 
   packages/base: {}
 
-  packages/better-auth:
+  packages/adapters/better-auth:
     dependencies:
       '@holdfast/key-store':
         specifier: workspace:*
@@ -207,7 +207,7 @@ importers:
     devDependencies:
       '@holdfast/client':
         specifier: workspace:*
-        version: link:../client
+        version: link:../../client
       better-auth:
         specifier: 1.7.25
         version: 1.7.25(@opentelemetry/api@1.10.0)(react@19.3.1)(vitest@4.1.12)
@@ -273,7 +273,7 @@ importers:
         specifier: workspace:*
         version: link:../transport
 
-  packages/express-session:
+  packages/adapters/express-session:
     dependencies:
       '@holdfast/session-store':
         specifier: workspace:*
@@ -281,10 +281,10 @@ importers:
     devDependencies:
       '@holdfast/client':
         specifier: workspace:*
-        version: link:../client
+        version: link:../../client
       '@holdfast/protocol':
         specifier: workspace:*
-        version: link:../protocol
+        version: link:../../protocol
       '@holdfast/store-conformance':
         specifier: workspace:*
         version: link:../store-conformance
@@ -301,7 +301,7 @@ importers:
         specifier: 1.19.0
         version: 1.19.0(supports-color@10.2.2)
 
-  packages/fastify-session:
+  packages/adapters/fastify-session:
     dependencies:
       '@holdfast/session-store':
         specifier: workspace:*
@@ -315,10 +315,10 @@ importers:
         version: 11.2.2
       '@holdfast/client':
         specifier: workspace:*
-        version: link:../client
+        version: link:../../client
       '@holdfast/protocol':
         specifier: workspace:*
-        version: link:../protocol
+        version: link:../../protocol
       fastify:
         specifier: 5.12.8
         version: 5.12.8
@@ -338,7 +338,7 @@ importers:
         specifier: workspace:*
         version: link:../protocol
 
-  packages/hono-session:
+  packages/adapters/hono-session:
     dependencies:
       '@holdfast/session-store':
         specifier: workspace:*
@@ -346,7 +346,7 @@ importers:
     devDependencies:
       '@holdfast/client':
         specifier: workspace:*
-        version: link:../client
+        version: link:../../client
       '@hono/session':
         specifier: 0.2.1
         version: 0.2.1(hono@4.13.19)
@@ -394,16 +394,16 @@ importers:
         specifier: 13.14.0
         version: 13.14.0(encoding@0.1.14)(magicast@0.5.5)(react@19.3.1)
 
-  packages/key-store:
+  packages/adapters/key-store:
     dependencies:
       '@holdfast/client':
         specifier: workspace:*
-        version: link:../client
+        version: link:../../client
       '@holdfast/protocol':
         specifier: workspace:*
-        version: link:../protocol
+        version: link:../../protocol
 
-  packages/keyv:
+  packages/adapters/keyv:
     dependencies:
       '@holdfast/key-store':
         specifier: workspace:*
@@ -411,10 +411,10 @@ importers:
     devDependencies:
       '@holdfast/client':
         specifier: workspace:*
-        version: link:../client
+        version: link:../../client
       '@holdfast/protocol':
         specifier: workspace:*
-        version: link:../protocol
+        version: link:../../protocol
       '@keyv/test-suite':
         specifier: 2.1.2
         version: 2.1.2(@opentelemetry/api@1.10.0)(@types/node@20.19.43)(keyv@5.6.0)(supports-color@10.2.2)(vite@8.3.8(@types/node@20.19.43)(esbuild@0.28.2)(jiti@2.7.0)(tsx@4.23.15)(yaml@2.9.1))
@@ -425,7 +425,7 @@ importers:
         specifier: npm:keyv@6.1.0
         version: keyv@6.1.0
 
-  packages/koa-session:
+  packages/adapters/koa-session:
     dependencies:
       '@holdfast/session-store':
         specifier: workspace:*
@@ -433,7 +433,7 @@ importers:
     devDependencies:
       '@holdfast/client':
         specifier: workspace:*
-        version: link:../client
+        version: link:../../client
       '@types/koa':
         specifier: 3.0.3
         version: 3.0.3
@@ -557,18 +557,18 @@ importers:
         specifier: 4.10.2
         version: 4.10.2
 
-  packages/react-router:
+  packages/adapters/react-router:
     dependencies:
       '@holdfast/protocol':
         specifier: workspace:*
-        version: link:../protocol
+        version: link:../../protocol
       '@holdfast/session-store':
         specifier: workspace:*
         version: link:../session-store
     devDependencies:
       '@holdfast/client':
         specifier: workspace:*
-        version: link:../client
+        version: link:../../client
       react-router:
         specifier: 7.18.8
         version: 7.18.8(react@19.3.1)
@@ -653,17 +653,17 @@ importers:
         specifier: workspace:*
         version: link:../storage
 
-  packages/session-store:
+  packages/adapters/session-store:
     dependencies:
       '@holdfast/api-json':
         specifier: workspace:*
-        version: link:../api-json
+        version: link:../../api-json
       '@holdfast/client':
         specifier: workspace:*
-        version: link:../client
+        version: link:../../client
       '@holdfast/protocol':
         specifier: workspace:*
-        version: link:../protocol
+        version: link:../../protocol
 
   packages/sessions:
     dependencies:
@@ -752,7 +752,7 @@ importers:
         specifier: 4.10.2
         version: 4.10.2
 
-  packages/store-conformance:
+  packages/adapters/store-conformance:
     devDependencies:
       '@types/express-session':
         specifier: 1.19.0
@@ -813,17 +813,17 @@ importers:
         specifier: 3.1.10
         version: 3.1.10
 
-  packages/unstorage:
+  packages/adapters/unstorage:
     dependencies:
       '@holdfast/client':
         specifier: workspace:*
-        version: link:../client
+        version: link:../../client
       '@holdfast/key-store':
         specifier: workspace:*
         version: link:../key-store
       '@holdfast/protocol':
         specifier: workspace:*
-        version: link:../protocol
+        version: link:../../protocol
     devDependencies:
       unstorage:
         specifier: 1.17.6

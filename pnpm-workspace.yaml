@@ -1,5 +1,6 @@
 packages:
   - packages/*
+  - packages/adapters/*
   - bench
   - e2e
   - examples/*

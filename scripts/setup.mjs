@@ -43,6 +43,7 @@ function workspaceManifests() {
     'bench/package.json',
     'e2e/package.json',
     ...inFolder('packages'),
+    ...inFolder('packages/adapters'),
     ...inFolder('examples'),
   ].filter((file) => existsSync(join(root, file)));
 }

@@ -24,7 +24,7 @@ const pure = 'api-json|base|linearizability|monitoring|protocol|raft|replica|ses
 /** Packages with network timeouts of a few hundred milliseconds, which run before any node process starts. */
 const sensitive = 'client|transport';
 /** The other packages start nodes in the test process, on ephemeral ports. */
-const others = [`packages/!(simulation|cli|${pure}|${sensitive})`];
+const others = [`packages/!(simulation|cli|${pure}|${sensitive})`, 'packages/adapters/*'];
 /** The scenarios with such nodes. The rest start processes on ports from `e2e/src/free-port.ts`. */
 const embedded = ['e2e/test/@(readmes|redis-applications).test.ts', 'e2e/test/access/*.test.ts'];
 /** Each starts whole clusters, so they run last, and beside nothing but each other. */
@@ -41,7 +41,8 @@ const integration = [
 
 /** The short tier's tests besides the unit and network tests. They start no node process. */
 const shortInProcess = [
-  'packages/@(frontend|session-store|key-store|store-conformance)/test/**/*.test.ts',
+  'packages/frontend/test/**/*.test.ts',
+  'packages/adapters/@(session-store|key-store|store-conformance)/test/**/*.test.ts',
   'packages/redis/test/@(commands|doubles|glob|pipeline|protocol|reply-writer|request-reader).test.ts',
   'packages/http/test/@(sessions|conditions|exchange).test.ts',
 ];

@@ -6,6 +6,7 @@ import { fileURLToPath } from 'node:url';
 import { Application, type TypeDocOptions } from 'typedoc';
 import { load as markdown, type PluginOptions } from 'typedoc-plugin-markdown';
 import { load as missingExports } from 'typedoc-plugin-missing-exports';
+import { packageFolder } from './package-folder.ts';
 
 const root = fileURLToPath(new URL('../../', import.meta.url));
 const modules = [
@@ -23,7 +24,7 @@ not all of which can be imported by name. For an introduction, read
 ${modules.map((name) => `- [\`holdfast/${name}\`](${name}.md)`).join('\n')}
 `;
 
-const entryPoints = modules.map((name) => join(root, 'packages', name, 'dist', 'index.d.ts'));
+const entryPoints = modules.map((name) => join(root, packageFolder(name), 'dist', 'index.d.ts'));
 const out = process.argv[2] ?? join(root, 'docs', 'reference', 'api');
 // TypeDoc takes the files of its program only from a tsconfig.
 const tsconfig = join(root, 'node_modules', '.cache', 'api-reference', 'tsconfig.json');

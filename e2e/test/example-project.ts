@@ -26,7 +26,11 @@ export class ExampleProject implements AsyncDisposable {
     const directory = await mkdtemp(join(tmpdir(), 'holdfast-examples-'));
     const modules = join(directory, 'node_modules');
     // Linking the compiled packages avoids the slow packing step, which package.test.ts covers.
-    const manifest = { name: 'holdfast', exports: { './*': './packages/*/dist/index.js' } };
+    const exports = {
+      './*': './packages/*/dist/index.js',
+      './express-session': './packages/adapters/express-session/dist/index.js',
+    };
+    const manifest = { name: 'holdfast', exports };
     await mkdir(join(modules, 'holdfast'), { recursive: true });
     await writeFile(join(modules, 'holdfast', 'package.json'), JSON.stringify(manifest));
     await symlink(join(root, 'packages'), join(modules, 'holdfast', 'packages'));

@@ -1,5 +1,6 @@
 /** Programs written for the first release import these, and go on to find them. */
 import assert from 'node:assert/strict';
+import { packageFolder } from '../src/package-folder.ts';
 
 const names: Readonly<Record<string, readonly string[]>> = {
   'better-auth': ['secondaryStorage'],
@@ -29,7 +30,7 @@ const names: Readonly<Record<string, readonly string[]>> = {
 describe('names that the first release exports', () => {
   for (const [name, expected] of Object.entries(names)) {
     it(`${name} has them`, async () => {
-      const exported: object = await import(`../../packages/${name}/src/index.ts`);
+      const exported: object = await import(`../../${packageFolder(name)}/src/index.ts`);
       assert.deepEqual(
         expected.filter((one) => !(one in exported)),
         [],

@@ -7,6 +7,7 @@ import type { ConnectOptions, SessionClient } from '../../packages/cli/src/io.ts
 import { FakeIo, type Result } from '../../packages/cli/test/fake-io.ts';
 import { runReadme } from '../../packages/client/test/readme-example.ts';
 import { LocalCluster } from '../../packages/node/test/local-cluster.ts';
+import { packageFolder } from '../src/package-folder.ts';
 
 /** Asks the application on `server` twice, as one browser, and ends the process as a service manager does. */
 const twoVisits = `
@@ -132,7 +133,7 @@ describe('the manual and the READMEs of the stores', function () {
 
   for (const { name, before = '', after, says } of pages) {
     it(`${name} has code that runs, in a process that ends by itself`, async () => {
-      const directory = fileURLToPath(new URL(`../../packages/${name}`, import.meta.url));
+      const directory = fileURLToPath(new URL(`../../${packageFolder(name)}`, import.meta.url));
       const adapt = (program: string) => {
         const here = program
           .replace('3000', '0')

@@ -1,5 +1,5 @@
 // Makes the types of the programs in `library.mjs`: what an application may use, and nothing of the packages within.
-import { readFileSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import { isAbsolute, join } from 'node:path';
 import { rollup } from 'rollup';
 import { dts } from 'rollup-plugin-dts';
@@ -43,7 +43,7 @@ function compiled(source) {
 /** @param {string} id such as `@holdfast/storage/key-file` */
 function declarationsOf(root, id) {
   const [, name, ...path] = id.split('/');
-  const directory = join(root, 'packages', name);
+  const directory = ['packages/adapters', 'packages'].map((folder) => join(root, folder, name)).find(existsSync);
   const { exports } = JSON.parse(readFileSync(join(directory, 'package.json'), 'utf8'));
   return join(directory, exports[['.', ...path].join('/')].types);
 }

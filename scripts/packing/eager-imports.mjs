@@ -13,7 +13,7 @@ export const eagerImports = {
       contents: `${await readFile(path, 'utf8')}\nlibc();`,
       loader: 'ts',
     }));
-    build.onLoad({ filter: /packages[\\/][\w-]+[\\/]src[\\/].*\.ts$/ }, async ({ path }) => {
+    build.onLoad({ filter: /packages[\\/](adapters[\\/])?[\w-]+[\\/]src[\\/].*\.ts$/ }, async ({ path }) => {
       if (commandTable.test(path)) return undefined;
       const imports = [];
       const text = (await readFile(path, 'utf8')).replaceAll(/\bimport\(('[^']+')\)/g, (_, specifier) => {

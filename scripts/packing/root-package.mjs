@@ -22,7 +22,9 @@ export async function makeRootPackage() {
 function fingerprint() {
   const hash = createHash('sha256').update(readFileSync(join(root, 'pnpm-lock.yaml')));
   hash.update(JSON.stringify(JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')).exports));
-  const folders = readdirSync(join(root, 'packages')).map((name) => join(root, 'packages', name, 'src'));
+  const folders = ['packages', 'packages/adapters'].flatMap((parent) =>
+    readdirSync(join(root, parent)).map((name) => join(root, parent, name, 'src')),
+  );
   for (const folder of [...folders, join(root, 'scripts')]) {
     for (const name of existsSync(folder) ? readdirSync(folder, { recursive: true }).sort() : []) {
       const { mtimeMs, size } = statSync(join(folder, name));

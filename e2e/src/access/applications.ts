@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { createServer } from 'node:http';
 import { Client } from '@holdfast/client';
-import { HoldfastStore } from '../../../packages/express-session/src/index.ts';
+import { HoldfastStore } from '../../../packages/adapters/express-session/src/index.ts';
 import { Application } from '../applications/application.ts';
 import { serveExpress } from '../applications/express.ts';
 import { install } from '../applications/install.ts';

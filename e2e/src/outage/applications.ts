@@ -1,16 +1,16 @@
 /** Web applications that must live through an outage of the cluster. A store for another library adds its line here. */
 import type { RequestListener } from 'node:http';
 import type { Client } from '@holdfast/client';
-import { serveBetterAuth } from '../../../packages/better-auth/test/application.ts';
-import { serveExpress } from '../../../packages/express-session/test/application.ts';
-import { serveFastify } from '../../../packages/fastify-session/test/application.ts';
-import { serveHono } from '../../../packages/hono-session/test/application.ts';
-import { serveKeyv5, serveKeyv6 } from '../../../packages/keyv/test/application.ts';
-import { serveKoa } from '../../../packages/koa-session/test/application.ts';
-import { createHoldfastSessionStorage } from '../../../packages/react-router/src/index.ts';
-import { serveReactRouter } from '../../../packages/react-router/test/application.ts';
-import type { SessionStoreOptions } from '../../../packages/session-store/src/index.ts';
-import { serveUnstorage } from '../../../packages/unstorage/test/application.ts';
+import { serveBetterAuth } from '../../../packages/adapters/better-auth/test/application.ts';
+import { serveExpress } from '../../../packages/adapters/express-session/test/application.ts';
+import { serveFastify } from '../../../packages/adapters/fastify-session/test/application.ts';
+import { serveHono } from '../../../packages/adapters/hono-session/test/application.ts';
+import { serveKeyv5, serveKeyv6 } from '../../../packages/adapters/keyv/test/application.ts';
+import { serveKoa } from '../../../packages/adapters/koa-session/test/application.ts';
+import { createHoldfastSessionStorage } from '../../../packages/adapters/react-router/src/index.ts';
+import { serveReactRouter } from '../../../packages/adapters/react-router/test/application.ts';
+import type { SessionStoreOptions } from '../../../packages/adapters/session-store/src/index.ts';
+import { serveUnstorage } from '../../../packages/adapters/unstorage/test/application.ts';
 import { listenerOf } from './fetch-listener.ts';
 
 interface ApplicationOptions extends Pick<SessionStoreOptions, 'onUnavailable' | 'onAvailability'> {

@@ -1,6 +1,6 @@
 /** Logs users in, asks for their pages all through an outage of the cluster, and looks for their sessions afterwards. */
 import assert from 'node:assert/strict';
-import { Browser } from '../../../packages/session-store/test/browser.ts';
+import { Browser } from '../../../packages/adapters/session-store/test/browser.ts';
 import { ClusterProcess } from '../cluster-process.ts';
 import { ForkedModule } from '../program.ts';
 import { sleep, until } from '../waiting.ts';

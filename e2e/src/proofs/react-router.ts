@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { setTimeout } from 'node:timers/promises';
-import { Browser } from '../../../packages/session-store/test/browser.ts';
+import { Browser } from '../../../packages/adapters/session-store/test/browser.ts';
 import { plainEnvironment } from '../adoption/run.ts';
 import { pack } from '../adoption/ways.ts';
 import { ClusterProcess } from '../cluster-process.ts';

@@ -3,7 +3,7 @@ import { mkdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { run } from '../adoption/run.ts';
 
-const readme = new URL('../../../packages/react-router/README.md', import.meta.url);
+const readme = new URL('../../../packages/adapters/react-router/README.md', import.meta.url);
 
 /** React Router 8 needs Node.js 22. */
 export const reactRouterVersion = Number.parseInt(process.versions.node, 10) >= 22 ? '8.5.5' : '7.18.8';

@@ -1,9 +1,9 @@
 /** The bulk calls of each kind of store, with the results that they must have. */
 import assert from 'node:assert/strict';
 import type { SessionData } from 'express-session';
-import type { HoldfastStore } from '../../../packages/express-session/src/index.ts';
-import type { Keyv5Holdfast, Keyv6Holdfast } from '../../../packages/keyv/src/index.ts';
-import type { holdfastDriver } from '../../../packages/unstorage/src/index.ts';
+import type { HoldfastStore } from '../../../packages/adapters/express-session/src/index.ts';
+import type { Keyv5Holdfast, Keyv6Holdfast } from '../../../packages/adapters/keyv/src/index.ts';
+import type { holdfastDriver } from '../../../packages/adapters/unstorage/src/index.ts';
 import { inParallel } from '../waiting.ts';
 
 /** @param memory `constant`: neither the call's arguments nor its result grow with the entries */

@@ -1,5 +1,6 @@
 /** Tools that read the package without running it. */
 import assert from 'node:assert/strict';
+import { packageFolder } from '../package-folder.ts';
 import { examplesOf, type Toolchain } from './project.ts';
 
 const adapters = ['express-session', 'fastify-session', 'koa-session', 'hono-session', 'react-router'];
@@ -7,7 +8,7 @@ const libraries = ['client', 'session-store', 'keyv', 'unstorage', 'better-auth'
 const pages = [
   'README.md',
   ...['start', 'using/client', 'using/events', 'using/transactions'].map((name) => `docs/${name}.md`),
-  ...[...adapters, ...libraries].map((name) => `packages/${name}/README.md`),
+  ...[...adapters, ...libraries].map((name) => `${packageFolder(name)}/README.md`),
 ];
 
 /** The declarations that the adapters' pages ask TypeScript users to add. */

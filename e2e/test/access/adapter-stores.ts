@@ -2,16 +2,16 @@
 import { EventEmitter } from 'node:events';
 import { callbackify } from 'node:util';
 import type { Client } from '@holdfast/client';
-import { secondaryStorage } from '../../../packages/better-auth/src/index.ts';
-import { HoldfastStore as ExpressStore } from '../../../packages/express-session/src/index.ts';
-import { HoldfastStore as FastifyStore } from '../../../packages/fastify-session/src/index.ts';
-import { RequestStorage } from '../../../packages/hono-session/src/request-storage.ts';
-import { Keyv5Holdfast, Keyv6Holdfast } from '../../../packages/keyv/src/index.ts';
-import { HoldfastStore as KoaStore } from '../../../packages/koa-session/src/index.ts';
-import { createHoldfastSessionStorage } from '../../../packages/react-router/src/index.ts';
-import { SessionStore } from '../../../packages/session-store/src/index.ts';
-import type { SessionData, Store } from '../../../packages/store-conformance/src/index.ts';
-import { holdfastDriver } from '../../../packages/unstorage/src/index.ts';
+import { secondaryStorage } from '../../../packages/adapters/better-auth/src/index.ts';
+import { HoldfastStore as ExpressStore } from '../../../packages/adapters/express-session/src/index.ts';
+import { HoldfastStore as FastifyStore } from '../../../packages/adapters/fastify-session/src/index.ts';
+import { RequestStorage } from '../../../packages/adapters/hono-session/src/request-storage.ts';
+import { Keyv5Holdfast, Keyv6Holdfast } from '../../../packages/adapters/keyv/src/index.ts';
+import { HoldfastStore as KoaStore } from '../../../packages/adapters/koa-session/src/index.ts';
+import { createHoldfastSessionStorage } from '../../../packages/adapters/react-router/src/index.ts';
+import { SessionStore } from '../../../packages/adapters/session-store/src/index.ts';
+import type { SessionData, Store } from '../../../packages/adapters/store-conformance/src/index.ts';
+import { holdfastDriver } from '../../../packages/adapters/unstorage/src/index.ts';
 
 interface Options {
   readonly client: Client;

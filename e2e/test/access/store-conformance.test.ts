@@ -1,8 +1,12 @@
 import { randomBytes } from 'node:crypto';
 import { Client } from '@holdfast/client';
+import {
+  conformanceCases,
+  largeStoreCases,
+  outageCases,
+} from '../../../packages/adapters/store-conformance/src/index.ts';
 import { LocalCluster } from '../../../packages/node/test/local-cluster.ts';
 import { formatToken, verifierOf } from '../../../packages/protocol/src/index.ts';
-import { conformanceCases, largeStoreCases, outageCases } from '../../../packages/store-conformance/src/index.ts';
 import { adapterStores, type ClosableStore } from './adapter-stores.ts';
 
 describe('stores with a prefix token, on a cluster that demands one', () => {

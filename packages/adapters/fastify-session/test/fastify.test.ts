@@ -1,0 +1,290 @@
+/** Requests to a Fastify application over three nodes. */
+import assert from 'node:assert/strict';
+import { createRequire } from 'node:module';
+import { setTimeout as sleep } from 'node:timers/promises';
+import fastifyCookie from '@fastify/cookie';
+import { fastifySession, MemoryStore, type SessionStore } from '@fastify/session';
+import { Client } from '@holdfast/client';
+import { RequestError, type TxnAnswer } from '@holdfast/protocol';
+import { fastify } from 'fastify';
+import { useLocalCluster } from '../../../node/test/local-cluster.ts';
+import { absentClient, clientUntilLost, untakenDuring, untakenOf } from '../../session-store/test/absent-client.ts';
+import { Browser } from '../../session-store/test/browser.ts';
+import { afterRaces, HeldRequests } from '../../session-store/test/races.ts';
+import { useServers } from '../../session-store/test/servers.ts';
+import { clientOfSlowCluster } from '../../session-store/test/slow-clock.ts';
+import { storesOf } from '../../session-store/test/stores.ts';
+import { HoldfastStore } from '../src/index.ts';
+
+declare module 'fastify' {
+  interface Session {
+    user?: string;
+    a?: number;
+    b?: number;
+  }
+}
+
+describe('a Fastify application', () => {
+  const nodes = useLocalCluster();
+  const open = storesOf(HoldfastStore, nodes);
+  const listen = useServers();
+
+  /** Requests to `/slow/…` are held. */
+  async function serve(store: SessionStore, end: number | Date | null = 60_000) {
+    const requests = new HeldRequests();
+    const app = fastify();
+    await app.register(fastifyCookie);
+    await app.register(fastifySession, {
+      store,
+      secret: 'a secret with the length of thirty-two characters',
+      saveUninitialized: false,
+      cookie: { secure: false, ...(end instanceof Date ? { expires: end } : end === null ? {} : { maxAge: end }) },
+    });
+    app.get<{ Params: { user: string } }>('/login/:user', async (request) => {
+      await request.session.regenerate();
+      request.session.user = request.params.user;
+      return {};
+    });
+    app.get('/logout', async (request) => {
+      await request.session.destroy();
+      return {};
+    });
+    app.get<{ Params: { field: 'a' | 'b' } }>('/slow/:field', async (request) => {
+      await requests.hold(request.params.field);
+      request.session[request.params.field] = 1;
+      return {};
+    });
+    app.get('/', ({ session: { user, a, b } }) => ({ user, a, b }));
+    await app.ready();
+    return { browser: new Browser(await listen(app.server)), requests };
+  }
+
+  it('keeps what requests at the same time change, and keeps a logout, where MemoryStore loses a change', async () => {
+    assert.deepEqual(await afterRaces(() => serve(new MemoryStore())), {
+      changed: { user: 'ada', b: 1 },
+      afterLogout: {},
+    });
+    const { store } = open();
+    assert.deepEqual(await afterRaces(() => serve(store)), {
+      changed: { user: 'ada', a: 1, b: 1 },
+      afterLogout: {},
+    });
+  });
+
+  for (const options of [{}, { format: 'json' }, { conflict: 'last-write' }, { hashIds: true }] as const) {
+    it(`drops the save of a request from before a new login, with ${JSON.stringify(options)}`, async () => {
+      const userLimit = { sessions: 1, whenFull: 'reject' } as const;
+      const { store } = open({ ...options, user: ({ user }) => user as string | undefined, userLimit });
+      const { browser } = await serve(store);
+      for (const user of ['ada', 'ada', 'bob']) assert.equal((await browser.get(`/login/${user}`)).status, 200);
+      assert.deepEqual((await browser.get('/')).body, { user: 'bob' });
+
+      const sessionOf = (generation: string) =>
+        ({ cookie: { originalMaxAge: null }, user: generation, __fastifySessionMetadata: { generation } }) as never;
+      await store.set('s', { cookie: { originalMaxAge: null }, b: 1 } as never);
+      const late = (await store.get('s')) ?? assert.fail('no session');
+      await sleep(2);
+      const logins = await Promise.allSettled(['x', 'y'].map((next) => store.compareAndSet('s', 's', sessionOf(next))));
+      assert.deepEqual(
+        logins.map(({ status }) => status),
+        ['fulfilled', 'rejected'],
+      );
+      await assert.rejects(store.compareAndSet('s', 's', Object.assign(late, { a: 1 })), { code: 'ENOENT' });
+      const { user, a, b } = (await store.get('s')) ?? assert.fail('no session');
+      assert.deepEqual([user, a, b], ['x', undefined, undefined]);
+
+      assert.equal(await store.destroyByUser('x'), 1);
+      await assert.rejects(store.compareAndSet('s', 'x', sessionOf('z')), { code: 'ENOENT' });
+      assert.equal(await store.get('s'), null);
+    });
+  }
+
+  /** Logs in twice. The second login regenerates the stored session, with transactions that pass through `around`. */
+  async function logInAgain(around: (send: () => Promise<TxnAnswer>, id: string) => Promise<TxnAnswer>, options = {}) {
+    await using client = new Client({ nodes: nodes.cluster.addresses });
+    client.txn = (transaction, each) =>
+      around(() => nodes.client.txn(transaction, each), String(transaction.guards?.[0]?.id));
+    const { browser } = await serve(new HoldfastStore({ client, prefix: 'again:', timeoutMs: 20_000, ...options }));
+    for (const user of ['ada', 'bob']) assert.equal((await browser.get(`/login/${user}`)).status, 200);
+    assert.deepEqual((await browser.get('/')).body, { user: 'bob' });
+  }
+
+  it('regenerates a session that another request keeps saving', async () => {
+    let saves = 0;
+    for (const options of [{}, { serializer: JSON }])
+      await logInAgain((send, id) => nodes.client.patch(id, { set: { a: String(++saves) } }).then(send), options);
+  });
+
+  it('completes a login whose result the cluster has dropped', async () => {
+    const dropped = new RequestError({ code: 'RESULT_DROPPED', problem: 'applied' });
+    for (const options of [{}, { format: 'json' }])
+      await logInAgain((send) => send().then(() => Promise.reject(dropped)), options);
+  });
+
+  it('writes nothing for requests that change nothing while the session is fresh, then moves its expiry', async () => {
+    const { store, metadata } = open({ touchAfterMs: 2_000 });
+    const { browser } = await serve(store);
+    await browser.get('/login/ada');
+    const first = await metadata();
+    await browser.get('/');
+    assert.equal((await metadata())?.expiresAt, first?.expiresAt);
+    await sleep(2_100);
+    await browser.get('/');
+    const later = await metadata();
+    assert.ok(Number(later?.expiresAt) >= Number(first?.expiresAt) + 2_000);
+    assert.equal(later?.revision, first?.revision);
+  });
+
+  it('ends sessions when their cookies end', async () => {
+    const { store } = open();
+    const { browser } = await serve(store, 1_500);
+    await browser.get('/login/ada');
+    assert.deepEqual((await browser.get('/')).body, { user: 'ada' });
+    await sleep(1_600);
+    assert.deepEqual((await browser.get('/')).body, {});
+  });
+
+  it('leaves a fixed expiry of cookies where it is, however often a session is changed', async () => {
+    const { store } = open();
+    const end = new Date(Date.now() + 60_000);
+    const cookie = { expires: end, originalMaxAge: null };
+    await store.set('s', { cookie, a: 0 } as never);
+    for (let a = 1; a <= 20; a += 1) {
+      await sleep(10);
+      const session = (await store.get('s')) ?? assert.fail('it is gone');
+      assert.equal(new Date(session.cookie.expires ?? Number.NaN).getTime(), end.getTime());
+      await store.set('s', Object.assign(session, { a }));
+    }
+
+    const soon = new Date(Date.now() + 2_000);
+    const { browser } = await serve(store, soon);
+    await browser.get('/login/ada');
+    while (Date.now() < soon.getTime() - 300) {
+      assert.deepEqual((await browser.get('/')).body, { user: 'ada' });
+      await sleep(10);
+    }
+    await sleep(500);
+    assert.deepEqual((await browser.get('/')).body, {});
+  });
+
+  it('keeps sessions whose cookies have no expiry for the time of the option', async () => {
+    const { store, metadata } = open({ ttl: 7 });
+    const { browser } = await serve(store, null);
+    await browser.get('/login/ada');
+    assert.equal((await metadata())?.ttlMs, 7_000);
+  });
+
+  it('ends sessions at the end of their lifetime', async () => {
+    const { store, metadata } = open({ lifetimeMs: 5_000 });
+    const { browser } = await serve(store, null);
+    await browser.get('/login/ada');
+    const { createdAt, expiresAt } = (await metadata()) ?? assert.fail('no session');
+    assert.equal(expiresAt, createdAt + 5_000);
+  });
+
+  it('logs a user out everywhere, and is told of conflicts', async () => {
+    const { store } = open({ user: ({ user }) => user as string | undefined, conflict: 'reject' });
+    const devices = await Promise.all([serve(store), serve(store)]);
+    await Promise.all(devices.map(({ browser }) => browser.get('/login/ada')));
+    assert.equal(await store.destroyByUser('ada'), 2);
+    assert.deepEqual((await devices[0]?.browser.get('/'))?.body, {});
+
+    const cookie = { originalMaxAge: null };
+    await store.set('s', { cookie, a: 0 } as never);
+    const [one, two] = [await store.get('s'), await store.get('s')];
+    assert.ok(one !== null && two !== null);
+    await store.set('s', Object.assign(one, { a: 1 }));
+    await store.set('s', Object.assign(one, { a: 2 }));
+    const isConflict = (error: unknown) => error instanceof RequestError && error.code === 'CONFLICT';
+    await assert.rejects(store.set('s', Object.assign(two, { a: 3 })), isConflict);
+  });
+
+  describe('with clock skew and outages', () => {
+    it('keeps a user logged in who is in constant use, whatever decides on the time to live', async () => {
+      for (const options of [{ disableTTL: true }, { ttl: () => 3_600 }]) {
+        const { browser } = await serve(open(options).store, 400);
+        await browser.get('/login/ada');
+        for (let at = 0; at < 6; at += 1) {
+          await sleep(100);
+          assert.deepEqual((await browser.get('/')).body, { user: 'ada' }, JSON.stringify(options));
+        }
+      }
+    });
+
+    it('keeps a session when the clock of the application is ahead of the cluster’s, or behind', async () => {
+      for (const aheadMs of [2_400_000, -2_400_000]) {
+        const client = clientOfSlowCluster(nodes.client, aheadMs);
+        const { browser } = await serve(new HoldfastStore({ client, prefix: `${aheadMs}:` }));
+        await browser.get('/login/ada');
+        assert.deepEqual((await browser.get('/')).body, { user: 'ada' });
+      }
+    });
+
+    it('ends no process when a session is destroyed without await, and the cluster is away', async () => {
+      const { client, lose } = clientUntilLost(nodes.client);
+      const app = fastify();
+      await app.register(fastifyCookie);
+      const store = new HoldfastStore({ client, prefix: 'careless:' });
+      await app.register(fastifySession, { store, secret: 'a'.repeat(32), cookie: { secure: false } });
+      app.get('/', async () => ({}));
+      app.get('/logout', async (request) => {
+        lose();
+        void request.session.destroy();
+        await sleep(20);
+        return {};
+      });
+      await app.ready();
+      const browser = new Browser(await listen(app.server));
+      await browser.get('/');
+      assert.deepEqual(await untakenDuring(() => browser.get('/logout')), []);
+      store.close();
+    });
+
+    /** What nobody takes of the first request of a process, which destroys its session without `await`. */
+    async function untakenOfFirstRequest(plugin: typeof fastifySession, store: SessionStore) {
+      const app = fastify();
+      await app.register(fastifyCookie);
+      await app.register(plugin, { store, secret: 'a'.repeat(32), cookie: { secure: false } });
+      app.get('/', async (request) => {
+        void request.session.destroy();
+        await sleep(20);
+        return {};
+      });
+      return untakenDuring(() => app.inject('/'));
+    }
+
+    it('ends no process when its first request destroys a session without await, and the cluster is away', async () => {
+      const plugin = unusedPlugin();
+      const store = new HoldfastStore({ client: absentClient });
+      assert.deepEqual(await untakenOfFirstRequest(plugin, store), []);
+      store.close();
+    });
+
+    it('leaves failures of other stores in the process to be heard', async () => {
+      const failure = new Error('the other store is away');
+      const fail = (...args: unknown[]) => (args.at(-1) as (error: Error) => void)(failure);
+      const store = new HoldfastStore({ client: absentClient });
+      assert.deepEqual(
+        await untakenOfFirstRequest(fastifySession, { get: fail, set: fail, compareAndSet: fail, destroy: fail }),
+        [failure],
+      );
+      store.close();
+    });
+
+    it('ends no process when a call fails whose promise nobody takes', async () => {
+      const store = new HoldfastStore({ client: absentClient });
+      const session = { cookie: { originalMaxAge: null } } as never;
+      const calls = [() => store.destroy('s'), () => store.set('s', session), () => store.get('s')];
+      const { untaken, codes } = await untakenOf([...calls, () => store.destroyByUser('ada')]);
+      store.close();
+      assert.deepEqual([untaken, codes], [[], Array(4).fill('NO_QUORUM')]);
+    });
+  });
+});
+
+/** @fastify/session as a process has it that just started: no store has seen its sessions. */
+function unusedPlugin(): typeof fastifySession {
+  const require = createRequire(import.meta.url);
+  for (const path of Object.keys(require.cache)) if (path.includes('@fastify/session/')) delete require.cache[path];
+  return require('@fastify/session');
+}

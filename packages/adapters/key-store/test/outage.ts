@@ -1,0 +1,16 @@
+/** An outage under requests, as applications meet it: for the tests of the adapters. */
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { LocalCluster } from '../../../node/test/local-cluster.ts';
+
+/** Calls one after the other, while two of the three nodes are stopped for a second. Resolves to how each ended. */
+export async function throughOutage(cluster: LocalCluster, call: () => Promise<unknown>): Promise<unknown[]> {
+  await cluster.loseQuorum();
+  const endings: unknown[] = [];
+  const end = performance.now() + 1_000;
+  while (performance.now() < end) {
+    endings.push(await call().catch((error: unknown) => error));
+    await sleep(20);
+  }
+  await cluster.restart();
+  return endings;
+}

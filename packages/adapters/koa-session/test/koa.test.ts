@@ -1,0 +1,167 @@
+/** Requests to a Koa application over three nodes. */
+import assert from 'node:assert/strict';
+import { execFile } from 'node:child_process';
+import { createServer } from 'node:http';
+import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { promisify } from 'node:util';
+import Koa from 'koa';
+import { type CreateSessionOptions, createSession } from 'koa-session';
+import { useLocalCluster } from '../../../node/test/local-cluster.ts';
+import { absentClient, clientUntilLost, untakenDuring, untakenOf } from '../../session-store/test/absent-client.ts';
+import { Browser } from '../../session-store/test/browser.ts';
+import { changeAtOnce, changeDuringLogout, HeldRequests } from '../../session-store/test/races.ts';
+import { useServers } from '../../session-store/test/servers.ts';
+import { clientOfSlowCluster } from '../../session-store/test/slow-clock.ts';
+import { storesOf } from '../../session-store/test/stores.ts';
+import { HoldfastStore } from '../src/index.ts';
+
+describe('a Koa application', () => {
+  const nodes = useLocalCluster();
+  const open = storesOf(HoldfastStore, nodes);
+  const listen = useServers();
+
+  /** Requests to `/slow/…` are held. */
+  async function serve(store: HoldfastStore, options: Partial<CreateSessionOptions> = {}) {
+    const requests = new HeldRequests();
+    const app = new Koa();
+    app.keys = ['a secret'];
+    app.use(createSession({ store, maxAge: 60_000, ...options }, app));
+    app.use(async (context) => {
+      const { path } = context;
+      const { session } = context as unknown as { session: Record<string, unknown> | null };
+      context.body = {};
+      if (path === '/logout') Object.assign(context, { session: null });
+      if (path.startsWith('/login/') && session) session.user = path.slice(7);
+      if (path.startsWith('/slow/') && session) {
+        await requests.hold(path.slice(6));
+        session[path.slice(6)] = 1;
+      }
+      if (path === '/') context.body = JSON.parse(JSON.stringify(session ?? {}));
+    });
+    return { browser: new Browser(await listen(createServer(app.callback()))), requests };
+  }
+
+  it('keeps what requests at the same time change', async () => {
+    const { browser, requests } = await serve(open().store);
+    await browser.get('/login/ada');
+    await changeAtOnce(browser, requests);
+    assert.deepEqual((await browser.get('/')).body, { user: 'ada', a: 1, b: 1 });
+  });
+
+  it('keeps a logout, whatever a request that still runs saves', async () => {
+    const { browser, requests } = await serve(open().store);
+    await browser.get('/login/bob');
+    await changeDuringLogout(browser, requests);
+    assert.deepEqual((await browser.get('/')).body, {});
+  });
+
+  it('moves the expiry with rolling sessions, and keeps it from koa-session being wrong about it', async () => {
+    const { store, metadata } = open({ touchAfterMs: 0 });
+    const { browser } = await serve(store, { rolling: true, maxAge: 1_500 });
+    await browser.get('/login/ada');
+    const first = await metadata();
+    assert.equal(first?.ttlMs, 11_500);
+    for (let at = 0; at < 6; at += 1) {
+      await sleep(300);
+      assert.deepEqual((await browser.get('/')).body, { user: 'ada' });
+    }
+    assert.equal((await metadata())?.revision, first.revision);
+    await sleep(1_600);
+    assert.deepEqual((await browser.get('/')).body, {});
+  });
+
+  it('keeps a session that is used until the end of its lifetime, and no longer', async () => {
+    const { store, metadata } = open({ lifetimeMs: 900 });
+    const { browser } = await serve(store, { rolling: true, maxAge: 700 });
+    await browser.get('/login/ada');
+    const { createdAt, expiresAt } = (await metadata()) ?? assert.fail('no session');
+    assert.equal(expiresAt, createdAt + 900);
+    await sleep(300);
+    assert.deepEqual((await browser.get('/')).body, { user: 'ada' });
+    await sleep(900);
+    assert.deepEqual((await browser.get('/')).body, {});
+  });
+
+  it('gives sessions of the browser’s lifetime the time of the option', async () => {
+    const { store, metadata } = open({ ttlMs: 9_000 });
+    const { browser } = await serve(store, { maxAge: 'session' });
+    await browser.get('/login/ada');
+    assert.equal((await metadata())?.ttlMs, 9_000);
+    assert.deepEqual((await browser.get('/')).body, { user: 'ada' });
+  });
+
+  it('logs a user out everywhere', async () => {
+    const { store } = open({ user: ({ user }) => user as string | undefined });
+    const devices = await Promise.all([serve(store), serve(store)]);
+    await Promise.all(devices.map(({ browser }) => browser.get('/login/ada')));
+    assert.equal(await store.destroyByUser('ada'), 2);
+    assert.deepEqual((await devices[0]?.browser.get('/'))?.body, {});
+  });
+
+  describe('with clock skew and outages', () => {
+    it('keeps a session when the clock of the application is ahead of the cluster’s, or behind', async () => {
+      for (const aheadMs of [2_400_000, -2_400_000]) {
+        const client = clientOfSlowCluster(nodes.client, aheadMs);
+        const { browser } = await serve(new HoldfastStore({ client, prefix: `${aheadMs}:` }));
+        await browser.get('/login/ada');
+        assert.deepEqual((await browser.get('/')).body, { user: 'ada' });
+      }
+    });
+
+    it('ends no process when a session is saved without await, and the cluster is away', async () => {
+      const { client, lose } = clientUntilLost(nodes.client);
+      const store = new HoldfastStore({ client, prefix: 'careless:' });
+      const app = new Koa();
+      app.keys = ['a secret'];
+      app.silent = true;
+      app.use(createSession({ store }, app));
+      app.use(async (context) => {
+        const { session } = context as unknown as { session: { n: number; save(): Promise<void> } };
+        session.n = Math.random();
+        context.body = {};
+        if (context.path !== '/save') return;
+        lose();
+        void session.save();
+        await sleep(20);
+      });
+      const origin = await listen(createServer(app.callback()));
+      await fetch(origin);
+      assert.deepEqual(await untakenDuring(() => fetch(`${origin}/save`)), []);
+      store.close();
+    });
+
+    for (const way of ['import', 'require']) {
+      it(`ends no process at its very first save, with koa-session loaded by ${way}`, async () => {
+        const program = join(import.meta.dirname, 'first-save.ts');
+        const { stdout } = await promisify(execFile)(process.execPath, [...process.execArgv, program, way]);
+        assert.equal(stdout, 'served');
+      });
+    }
+
+    it('leaves failures of other stores in the process to be heard', async () => {
+      const { browser } = await serve(open().store);
+      await browser.get('/login/ada');
+      const failure = new Error('the other store is away');
+      const fail = () => Promise.reject(failure);
+      const app = new Koa();
+      app.keys = ['a secret'];
+      app.use(createSession({ store: { get: fail, set: fail, destroy: fail }, autoCommit: false }, app));
+      app.use(async (context) => {
+        void (context as unknown as { session: { save(): Promise<void> } }).session.save();
+        await sleep(20);
+        context.body = {};
+      });
+      const origin = await listen(createServer(app.callback()));
+      assert.deepEqual(await untakenDuring(() => fetch(origin)), [failure]);
+    });
+
+    it('ends no process when a call fails whose promise nobody takes', async () => {
+      const store = new HoldfastStore({ client: absentClient });
+      const calls = [() => store.destroy('s'), () => store.set('s', {}), () => store.get('s')];
+      const { untaken, codes } = await untakenOf([...calls, () => store.destroyByUser('ada')]);
+      store.close();
+      assert.deepEqual([untaken, codes], [[], Array(4).fill('NO_QUORUM')]);
+    });
+  });
+});

@@ -1,0 +1,75 @@
+import assert from 'node:assert/strict';
+import type { Client } from '@holdfast/client';
+import { createStorage } from 'unstorage';
+import { useLocalCluster } from '../../../node/test/local-cluster.ts';
+import { SlowClient } from '../../session-store/test/slow-client.ts';
+import { holdfastDriver } from '../src/index.ts';
+import { driverSuite } from './driver-suite.ts';
+
+describe('unstorage over three nodes', () => {
+  const nodes = useLocalCluster();
+  driverSuite(() => nodes.client);
+
+  it('lists and clears everything, although that takes longer than the timeout', async () => {
+    const client = new SlowClient('unstorage:');
+    const storage = createStorage({ driver: holdfastDriver({ client, timeoutMs: 50 }) });
+    assert.equal((await storage.getKeys()).length, 10);
+    await storage.clear();
+    assert.equal(client.ids.size, 0);
+  });
+
+  it('gives out the client that it was given, as what it is', () => {
+    const given: Client = nodes.client;
+    const client: Client | undefined = holdfastDriver({ client: given }).getInstance?.();
+    assert.equal(client, given);
+  });
+
+  describe('with unusual keys, values and clocks', () => {
+    it('given by name with nodes, as Nitro does it: works, and closes its own client', async () => {
+      // Nitro imports the default export of the package that is named, and calls it with the options.
+      const { default: driver } = await import('../src/index.ts');
+      const storage = createStorage({ driver: driver({ nodes: nodes.cluster.addresses, prefix: 'nitro:' }) });
+      await storage.setItem('a', { b: 1 });
+      assert.deepEqual(await storage.getItem('a'), { b: 1 });
+      await storage.dispose();
+      await assert.rejects(storage.getItem('a'), /the client (is|was) closed/);
+      assert.equal((await nodes.client.get('nitro:a'))?.data, '{"b":1}');
+    });
+
+    it('a key of 600 characters: kept, listed as it is, and cleared', async () => {
+      const driver = holdfastDriver({ client: nodes.client, prefix: 'long:' });
+      const storage = createStorage({ driver });
+      const folder = 'f'.repeat(600);
+      const keys = ['short', `${folder}:a`, `${folder}:b`, `${folder}2:a`];
+      for (const key of keys) await storage.setItem(key, key);
+      await storage.setItemRaw(`${folder}:a`, new Uint8Array([1, 2]));
+      assert.deepEqual((await storage.getKeys()).sort(), [...keys].sort());
+      assert.deepEqual((await storage.getKeys(folder)).sort(), keys.slice(1, 3));
+      assert.deepEqual(new Uint8Array((await storage.getItemRaw(`${folder}:a`)) ?? []), new Uint8Array([1, 2]));
+      await driver.clear?.(`${folder}:`, {});
+      assert.deepEqual((await storage.getKeys()).sort(), [keys[3], keys[0]]);
+      await storage.removeItem(`${folder}2:a`);
+      assert.deepEqual(await storage.getKeys(), ['short']);
+    });
+
+    it('setItemRaw with a Float64Array: its bytes come back, and no others', async () => {
+      const driver = holdfastDriver({ client: nodes.client, prefix: 'raw:' });
+      const numbers = Float64Array.of(1, 2, 3).subarray(1);
+      await driver.setItemRaw?.('a', numbers, {});
+      const bytes = (await driver.getItemRaw?.('a', {})) as Buffer;
+      assert.deepEqual([bytes.length, bytes.readDoubleLE(0), bytes.readDoubleLE(8)], [16, 2, 3]);
+    });
+
+    it('getMeta on a machine whose clock is hours off: tells the seconds that are left', async () => {
+      const driver = holdfastDriver({ client: nodes.client, prefix: 'clock:' });
+      await driver.setItem?.('k', 'v', { ttl: 600 });
+      const { now } = Date;
+      Date.now = () => now() + 7_200_000;
+      try {
+        assert.ok(Math.abs(Number((await driver.getMeta?.('k', {}))?.ttl) - 600) < 30);
+      } finally {
+        Date.now = now;
+      }
+    });
+  });
+});
