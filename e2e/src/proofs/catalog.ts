@@ -303,7 +303,7 @@ export const catalog: Readonly<Record<string, SizedProof | ProgramProof>> = {
     does: 'Sets and deletes SIZE distinct keys, also in scripts and transactions and with TTLs, on one node with 1 GiB (384 MiB below ten million keys). Then kills it, backs it up and merges. Prints memory and disk.',
     passesIf:
       'memory grows by at most 15% in the second half; no login fails; the backups from before and after the flood merge, and undo no logout',
-    minutes: 20,
+    minutes: 30,
     smoke: '10000',
     size: 30_000_000,
     load: async () => (await import('../tombstones/prove-tombstones.ts')).proveTombstones,

@@ -73,6 +73,10 @@ const RARE: Readonly<Record<string, ProfileOptions>> = {
   'replica.listPagesMax': PACED_READS,
   'sessions.keptTouches': { workload: 'sessions', nodes: 1 },
   'sessions.missedDeletionBytes': RESTORES,
+  'sessions.segmentSweepDelayMs': {
+    ...RESTORES,
+    thresholds: ['sessions.segmentSweepDelayMs', 'sessions.tombstoneKeptMs'],
+  },
   'sessions.restoreFlushBytes': RESTORES,
   'sessions.restoreCopyBytes': { ...RESTORES, thresholds: ['sessions.restoreCopyBytes', 'backup.blockingMergeMs'] },
   'sessions.restoreAbandonedMs': RESTORES,
