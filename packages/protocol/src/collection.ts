@@ -1,7 +1,7 @@
 /** Hashes, sets, lists, sorted sets and streams as the state machine stores them. */
 import { sinceVersion } from './machine-versions.ts';
 
-/** The kinds whose members are the user's own. Those of a stream are the rows of `stream-rows.ts`. */
+/** The kinds whose members are plain user data. A stream's members are the internal rows of `stream-rows.ts`. */
 export const basicKinds = ['hash', 'set', 'list', 'zset'] as const;
 /** The position in this list is stored and logged. */
 export const collectionKinds = [...basicKinds, 'stream'] as const;
@@ -28,7 +28,7 @@ export function withKindsOf<T>(version: number, run: () => T): T {
   }
 }
 
-/** Parts that a kind does not use are empty or 0. */
+/** Fields that a kind of collection does not use are empty or 0. */
 export interface CollectionMember {
   /** A hash field or set member in its shortest MessagePack form, or the raw bytes of a sorted set member. */
   readonly name: Uint8Array;
@@ -53,11 +53,11 @@ export interface Collection {
   readonly sizeBytes: number;
   has(name: Uint8Array): boolean;
   find(name: Uint8Array): CollectionMember | undefined;
-  /** By rank, excluding `to`. Both bounds are clamped. Hashes and sets are ordered by a hash of the name. */
+  /** The members from rank `from` to before `to`; both are clamped. Hashes and sets are ordered by a hash of the name. */
   range(from: number, to: number, isReverse?: boolean): Iterable<CollectionMember>;
   /** The number of members of a sorted set or stream that sort before a score, a name, or both. */
   countBelow(score: number | undefined, name: Uint8Array | undefined, orEqual: boolean): number;
-  /** Not for lists or streams. The first and last cursor is 0. */
+  /** Like Redis's SCAN, it starts and ends at cursor 0. Lists and streams do not support it. */
   scan(cursor: number, count: number): { readonly cursor: number; readonly items: readonly CollectionMember[] };
   apply(change: MemberChange): void;
 }

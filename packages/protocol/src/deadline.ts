@@ -1,14 +1,14 @@
 import { RequestError } from './errors.ts';
 
-/** Options of each request of a call: none goes on for longer than the whole may. */
+/** Options to pass to each request of a call, so that none outlasts the call's deadline. */
 export interface CallOptions {
   readonly timeoutMs: number;
   readonly signal: AbortSignal;
 }
 
 /**
- * Runs a call that takes several requests, with one end time for all of them.
- * @throws {RequestError} TIMEOUT at that time, or OUTCOME_UNKNOWN when a write is under way
+ * Runs a call of several requests under one deadline.
+ * @throws {RequestError} TIMEOUT at the deadline, or OUTCOME_UNKNOWN if a write is in flight
  */
 export async function withDeadline<T>(timeoutMs: number, run: (options: CallOptions) => Promise<T>): Promise<T> {
   const controller = new AbortController();

@@ -58,7 +58,7 @@ export type Failure =
 
 export type FailureCode = Failure['code'];
 
-/** The state machine must not use these, because its failures are stored. */
+/** The state machine must not set a reason: its failures are stored, so their bytes cannot change. */
 export const failureReasons = [
   'backup-not-open',
   'redis-port-unavailable',
@@ -109,7 +109,7 @@ export function isRequestError(error: unknown): error is RequestError {
   return name === 'RequestError' && typeof code === 'string' && failure?.code === code;
 }
 
-/** One sentence: what happened. */
+/** Describes a failure in one sentence. */
 export function describe(failure: Failure): string {
   switch (failure.code) {
     case 'TOO_LARGE':
@@ -189,7 +189,7 @@ export function hintFor(failure: Failure): string {
   }
 }
 
-/** Any error as the text of its cause, for the `problem` of a failure. */
+/** The message of any thrown value, for the `problem` of a failure. */
 export function problemOf(error: unknown): string {
   return error instanceof Error ? error.message : String(error);
 }

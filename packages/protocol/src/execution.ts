@@ -9,15 +9,15 @@ export interface ViewedSession {
   readonly metadata: SessionMetadata;
   /** A copy; undefined unless requested, and for a collection. */
   readonly data: Uint8Array | undefined;
-  /** Set if it is stored as a tree. */
+  /** Set if the value is a collection stored as a tree of pages. */
   readonly collectionKind?: CollectionKind;
-  /** Takes the place of `data`. */
+  /** Set instead of `data` for a collection. */
   readonly collection?: Collection;
 }
 
 /** All sessions at one moment. */
 export interface StateView {
-  /** The log time of that moment. */
+  /** The log time of the view. */
   readonly nowMs: number;
   /** Wall clock time minus log time. */
   readonly wallOffsetMs: number;
@@ -27,7 +27,7 @@ export interface StateView {
    * @throws {RequestError} NOT_READY if the storage engine fails
    */
   read(id: string, withData: boolean): ViewedSession | null;
-  /** An empty one, which is not part of the state. */
+  /** Creates an empty collection, which is not part of the state. */
   newCollection(kind: CollectionKind): Collection;
   /** Also true if the session has been removed since, or if this node can no longer rule that out. */
   wasWrittenAfter(id: string, revision: number): boolean;
@@ -48,7 +48,6 @@ export class StallNoticeNeeded extends Error {
   }
 }
 
-/** What a `ViewQuery` reads. */
 export interface QueryView extends StateView {
   /**
    * Like `read` with data, but without the metadata or a copy: the bytes are valid until the next read. Undefined for a
@@ -56,8 +55,8 @@ export interface QueryView extends StateView {
    */
   readValue(id: string): Uint8Array | null | undefined;
   /**
-   * Like `readValue`, but never makes the query wait or run again. Undefined, and not counted as a read, for a session
-   * that would, for a collection, and for a value that reaches `largeBytes`.
+   * Like `readValue`, but never makes the query wait or run again. Returns undefined, and counts no read, if reading
+   * would require that, or if the value is a collection or reaches `largeBytes`.
    */
   tryReadValue(id: string, largeBytes: number): Uint8Array | null | undefined;
 }
@@ -82,7 +81,7 @@ export interface LeaderView {
   isPending?(id: string): boolean;
   /** Present with `isPending`: `count` is called only if the result is not discarded. */
   whenKept?(count: () => void): void;
-  /** In pages, in no particular order. */
+  /** Yields the matching IDs in pages, in no particular order. */
   listIds(prefix: string): AsyncIterable<readonly string[]>;
   /**
    * Whether the leader may block for longer than the election timeout. A promise means that it is warning its followers:
@@ -104,19 +103,19 @@ export interface ViewQuery {
   readonly type: 'view';
   /** Whether the local state suffices, however old. */
   readonly stale: boolean;
-  /** The number of client commands in it, for metrics. */
+  /** The number of client commands in the query, for metrics. */
   readonly commands: number;
   /** Shared by the queries of one connection. The node predicts the size of the next from that of the last. */
   readonly history?: { readBytes: number | undefined };
-  /** Set if it calls only `readValue` or `tryReadValue`, for these sessions. */
+  /** Set if the query calls only `readValue` or `tryReadValue`, and only for these sessions. */
   readonly ids?: readonly string[];
-  /** It stands for single reads of several clients, which must not queue behind scripts and large values. */
+  /** The query batches single reads of several clients, which must not queue behind scripts and large values. */
   readonly hasPriority?: boolean;
-  /** Its caller can ask a peer instead, so it is not retried while the local replica is unavailable. */
+  /** The caller can use a peer instead, so the query is not retried while the local replica is unavailable. */
   readonly hasFallback?: boolean;
-  /** The failure as which the metrics count an answer, if any. */
+  /** Extracts the failure, if any, that the metrics should count for a response. */
   readonly failureIn?: (answer: object) => Failure | undefined;
-  /** May be called several times. Its last result is the answer. */
+  /** May be called several times. The last result is the response. */
   readonly read: (view: QueryView) => object;
 }
 
@@ -140,7 +139,7 @@ export interface SessionChange {
 
 /** Follows the local state. It is called between log entries, before anything reads their result, and must not throw. */
 export interface ChangeObserver {
-  /** Those of one log entry, in order. */
+  /** Receives the changes of one log entry, in order. */
   onChanges(changes: readonly SessionChange[]): void;
   /** Any session may have changed, up to this revision. */
   onReplaced(by: 'restore' | 'snapshot', revision: number): void;
@@ -162,7 +161,7 @@ export interface LocalState {
   removeExpired(untilMs: number): Promise<boolean>;
   /** The size of a session's record, without the pages of a collection. It loads no data, and is 0 if unknown. */
   storedBytes(id: string): number;
-  /** Of a recent event. */
+  /** Why a key changed at a recent revision, for keyspace notifications. */
   causeOf(id: string, revision: number): ChangeCause | undefined;
   /** The applied index, the state machine version there, and how many replicas besides the leader are certain to have it. */
   committed(): { readonly index: number; readonly version: number; readonly replicas: number };

@@ -11,7 +11,7 @@ const textsBeforeReasons: readonly (readonly [FailureCode, RegExp, FailureReason
   ['NOT_SUPPORTED', /is not available to clients$|^clients cannot ask for operation/, 'unknown-operation'],
 ];
 
-/** Release 0.3.0 has no `isShed` field. */
+/** This prefix also marks a shed request, because release 0.3.0 has no `isShed` field. */
 const NOT_EXECUTED = 'not executed: ';
 
 export function reasonOf(failure: Failure): FailureReason | undefined {
@@ -41,7 +41,7 @@ export function bornTooLate(aheadMs: number): Failure {
   };
 }
 
-/** How far it was born ahead; undefined for any other failure. */
+/** How far a refused client ID was ahead of the cluster's time; undefined for any other failure. */
 export function bornTooLateMs(failure: Failure): number | undefined {
   const problem = failure.code === 'VALIDATION' ? failure.problem : '';
   const digits = /^the client id was made (\d+) ms after the cluster's time$/.exec(problem)?.[1];

@@ -10,7 +10,7 @@ type Key = string | LongKey;
 export class IdMap<V> {
   readonly #values = new Map<Key, V>();
   #keysByDigest: Map<string, LongKey> | undefined;
-  /** Callers look up one id several times in a row. */
+  /** Cached, because callers look up one ID several times in a row. */
   #lastKey: LongKey | undefined;
 
   has(id: string): boolean {

@@ -1,4 +1,4 @@
-/** What a client and a node of Holdfast say to each other. */
+/** The protocol between Holdfast's clients and nodes. */
 
 export * from './bytes/decode-value.ts';
 export * from './bytes/encode-value.ts';

@@ -1,18 +1,21 @@
-/** When a queue of requests sheds load. The native client, and each native connection of a node, has one. */
+/** Decides when a request queue sheds load, in the native client and in each native connection of a node. */
 import { Threshold } from '@holdfast/base';
 
 /** Throughput is measured over this long. It is also about how long a queue takes to drain while it sheds load. */
 export const sampleMs = new Threshold('overload.sampleMs', 200, [10, 40]);
 /** Shedding begins after this many consecutive samples in which the queue could not meet its deadlines. */
 const failingSamples = new Threshold('overload.failingSamples', 3, [1, 2]);
-/** A queue grows if its peak rises by this share of what it serves. That of a caller who waits for replies does not. */
+/**
+ * A queue counts as growing if its peak rises by this share of the amount served. Callers that await replies cause no
+ * growth.
+ */
 const GROWTH_MIN = 0.1;
 /** The weight that earlier samples keep after one more. */
 const DECAY = 0.7;
 /** Shedding ends when the queue has been empty for this many samples, or short for this many. */
 const EMPTY_SAMPLES = 2.5;
 const SHORT_SAMPLES = 5;
-/** For this many timeouts afterwards, any growth resumes it: the overload has probably only paused. */
+/** For this many timeouts after shedding, any growth resumes it, because the overload has probably only paused. */
 const RESUME_TIMEOUTS = 2;
 
 const deletions: ReadonlySet<string> = new Set([
@@ -61,10 +64,10 @@ export class LoadShedder {
   /** More arrived in the last sample than was served. */
   isGrowing = false;
   readonly #servedPerMs = new MovingAverage();
-  /** The most that has waited: before this sample, and until now. */
+  /** The queue's peak length before this sample. `#peak` includes this sample. */
   #earlierPeak = 0;
   #peak = 0;
-  /** In this sample. */
+  /** The amount served in this sample. */
   #served = 0;
   /** Undefined while the queue is empty. */
   #backlogSinceMs: number | undefined;
@@ -73,10 +76,10 @@ export class LoadShedder {
   #sampledAtMs = 0;
   #missedTimeoutMs = 0;
   #failingSamples = 0;
-  /** When it last had to refuse requests, and the timeout that it could not meet then. */
+  /** When the queue last had to refuse requests, and the timeout that it could not meet then. */
   #shedAtMs = 0;
   #shedTimeoutMs = 0;
-  /** It was empty during the last sample's time. */
+  /** The queue was empty within the last `sampleMs`. */
   #isRecent = true;
 
   get isShedding(): boolean {
@@ -92,7 +95,7 @@ export class LoadShedder {
     return this.#servedPerMs.value * sampleMs.value;
   }
 
-  /** How much the queue may hold. One that has just been empty holds nothing old. */
+  /** How much the queue may hold. A queue that was recently empty has no old requests, and so no limit. */
   get waitingMax(): number {
     return this.isShedding && !this.#isRecent ? this.servedPerSample : Number.POSITIVE_INFINITY;
   }
@@ -107,9 +110,9 @@ export class LoadShedder {
   }
 
   /**
-   * Called whenever the queue has sent what it can.
-   * @param timeoutMs of its oldest request
-   * @param neededMs the part of it that a request needs after it has left the queue
+   * Called whenever the queue has sent all that it can.
+   * @param timeoutMs the timeout of the oldest request
+   * @param neededMs the time that a request needs after leaving the queue
    */
   observe(nowMs: number, waiting: number, timeoutMs: number, neededMs = 0): void {
     if (waiting === 0) {

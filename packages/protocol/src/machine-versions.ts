@@ -47,7 +47,7 @@ export const sinceVersion = {
   deletionTime: 4,
   /** The state machine refuses restored pages and counters that would later stop a node. */
   strictRestore: 4,
-  /** Every member makes the short lease promise that a heartbeat asks for. */
+  /** Every member grants the shorter leader lease that a heartbeat requests. */
   shortLease: 4,
   /** Members can report that they lack memory. */
   lacksMemory: 4,

@@ -1,4 +1,4 @@
-/** The border between the connection to a client and the node's proposals and reads: no promise per request crosses it. */
+/** The interface between client connections and a node's proposals and reads. Callbacks avoid a promise per request. */
 import { type Failure, isRequestError, problemOf, RequestError } from './errors.ts';
 import type { RequestIdentity } from './frames/wire.ts';
 import type { Operation, Query } from './operations/table.ts';
@@ -15,25 +15,24 @@ export interface WriteSender {
   validity(nowMs: number, leaderSinceMs?: number): WriteValidity;
 }
 
-/** Where the answer to a request goes. One per connection; the number tells its requests apart. */
+/** Receives the responses for one connection, identified by request number. */
 export interface ReplyTarget {
-  /** When the request's timeout began, so that a pause on its way counts. Default: when it is submitted. */
+  /** When the request's timeout began, so that delays before submission count. Default: the time of submission. */
   readonly sinceMs?: number | undefined;
   readonly sender?: WriteSender | undefined;
-  /** Answers request `number`. `answer` is the object of `Answers[operation]`; it is encoded before the turn ends. */
+  /** Completes request `number` with a value of type `Answers[operation]`, which is encoded in this event loop turn. */
   reply(number: number, operation: Operation, answer: object): void;
-  /** Tells that request `number` failed. */
   fail(number: number, failure: Failure): void;
 }
 
 /**
- * What takes in requests. Each call answers exactly once, later or at once, by `reply.reply` or `reply.fail` with
- * `replyNumber`. Answers to a connection that has closed meanwhile are dropped by the target.
+ * Accepts requests. Each gets exactly one call of `reply.reply` or `reply.fail` with `replyNumber`, possibly
+ * synchronously. The target drops responses if its connection has closed.
  */
 export interface RequestSink<Q extends Query = Query> {
   /**
-   * A write whose body was checked against the limits. `body` is a view of the received frame: it stays valid, but
-   * keeping it keeps the frame.
+   * Submits a write whose body has been validated. `body` is a view of the received frame: it stays valid, but
+   * retaining it keeps the whole frame in memory.
    */
   submitWrite(
     identity: RequestIdentity,
@@ -46,7 +45,7 @@ export interface RequestSink<Q extends Query = Query> {
   submitQuery(query: Q, timeoutMs: number, reply: ReplyTarget, replyNumber: number): void;
 }
 
-/** The answer to one request, as a promise. @throws {RequestError} */
+/** Submits one request, and returns a promise of its response. @throws {RequestError} */
 export function answerTo<Answer>(submit: (target: ReplyTarget) => void): Promise<Answer> {
   return new Promise((resolve, reject) =>
     submit({
@@ -56,7 +55,7 @@ export function answerTo<Answer>(submit: (target: ReplyTarget) => void): Promise
   );
 }
 
-/** Any error as the failure that a reply carries. */
+/** Converts any thrown value to the failure that a reply carries. */
 export function failureOf(error: unknown): Failure {
   return isRequestError(error) ? error.failure : { code: 'INTERNAL', problem: problemOf(error) };
 }

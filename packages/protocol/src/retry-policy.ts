@@ -47,7 +47,7 @@ export const retryRules: { readonly [Code in FailureCode]: RetryRule } = {
   INTERNAL: { applied: 'maybe', retry: 'no' },
 };
 
-/** A larger write may need all of its time on a healthy node. */
+/** Writes up to this size should finish quickly. A larger one may need its whole timeout even on a healthy node. */
 export const quickWriteBytesMax = 16_384;
 
 const BACKOFF_MS_MIN = 10;

@@ -30,13 +30,16 @@ export const streamLimits = {
   /** The fields and values of one entry, as stored. */
   entryBytesMax: limits.valueBytesMax,
   entryFieldsMax: 65_536,
-  /** Of a group or consumer. */
+  /** The name of a group or consumer. */
   nameBytesMax: 1_024,
 } as const;
 
 /** Times are wall clock milliseconds. */
 interface RowContents {
-  /** Every stream has one, which keeps an empty stream alive. All groups and consumers have numbers below `nextNumber`. */
+  /**
+   * Every stream has a head, which keeps an empty stream alive. All groups and consumers have numbers below
+   * `nextNumber`.
+   */
   head: { lastId: StreamId; maxDeletedId: StreamId; entriesAdded: bigint; nextNumber: number };
   /** Fields alternate with their values. */
   entry: { id: StreamId; fields: readonly Buffer[] };
@@ -52,7 +55,10 @@ export type StreamRow<T extends StreamRowType = StreamRowType> = {
   [Type in T]: Readonly<{ type: Type } & RowContents[Type]>;
 }[T];
 
-/** What each row adds to the size of a stream besides its name and value. It also covers the ID as text in native data. */
+/**
+ * The bytes that each row adds to a stream's size besides its name and value. They cover the ID's text form in native
+ * reads.
+ */
 export const streamRowOverheadBytes = 22;
 
 const rowTypes = ['head', 'entry', 'group', 'consumer', 'pending', 'owned'] as const;
@@ -90,8 +96,8 @@ export function streamRowName(section: number, key: StreamId | Buffer = none): B
 }
 
 /**
- * The branches of a tree hold only scores. This one sorts like the name, and tells sections and milliseconds apart, so a
- * search rarely has to load a leaf to break a tie. It is part of the replicated state.
+ * A row's score in the collection's tree, whose branches hold only scores. It sorts like the name and distinguishes
+ * sections and milliseconds, so a search rarely loads a leaf to break a tie. It is part of the replicated state.
  */
 export function streamRowScore(name: Uint8Array): number {
   return readLength(name, 0, sectionBytes) * 2 ** 43 + Math.min(readLength(name, sectionBytes, 8), 2 ** 42);
@@ -156,7 +162,7 @@ export function decodeStreamRow(member: Pick<CollectionMember, 'name' | 'value'>
   return row;
 }
 
-/** The same checks without building the fields of an entry, of which one command can hold millions. */
+/** Validates like `decodeStreamRow` without building an entry's fields, of which one command can hold millions. */
 export function checkStreamRow(member: Pick<CollectionMember, 'name' | 'value'>): StreamRowType {
   if (sectionOf(member.name).type !== 'entry') return decodeStreamRow(member).type;
   demand(member.name.length === sectionBytes + idBytes, 'its ID has the wrong length');
@@ -284,7 +290,7 @@ function id128(id: StreamId): Buffer {
   return bytes;
 }
 
-/** A client can set a counter to its maximum, where it then stays. */
+/** Saturates, because a client can set a counter to its maximum. */
 function i64(value: bigint | number | null): Buffer {
   const bytes = Buffer.allocUnsafe(8);
   bytes.writeBigInt64BE(value === null ? -1n : value > counterMax ? counterMax : BigInt(value));

@@ -15,7 +15,7 @@ export const timeouts = {
   requestMs: 5_000,
   /** The total wait of a Redis command on a direct connection. */
   redisMs: 3_000,
-  /** How long a node submits a write anew that the leader keeps deferring. */
+  /** How long a node keeps resubmitting a write that the leader defers. */
   deferralsMs: 5_000,
 
   /** An attempt of a Redis or HTTP client's write ends after this time, and so do its proposals. */
@@ -31,14 +31,17 @@ export const timeouts = {
 
   /** Redis and HTTP clients whose own timeout is at least this long are protected from late writes. */
   shortClientMs: 1_000,
-  /** A first proposal expires just before that, because the client's timer started before the node read the write. */
+  /**
+   * A first proposal expires just before `shortClientMs`, because the client's timer started before the node read the
+   * write.
+   */
   firstValidityMs: 950,
-  /** Other usual timeouts of clients. A proposal from before one of them outlasts it only by `overrunMs`. */
+  /** Other common client timeouts. A proposal made before one of them elapses expires at most `overrunMs` after it. */
   usualClientMs: [2_000, 3_000],
   overrunMs: 100,
-  /** A client that closes its connection after a longer wait has given up. */
+  /** A client that closes its connection after waiting longer than this has given up on its write. */
   gaveUpMs: 850,
-  /** A client that closed sooner is served until it has waited this long. */
+  /** The write of a client that closed before `gaveUpMs` is still served until it is this old. */
   closedClientMs: 3_000,
 
   /** A client ID that has not written for this long is replaced before its next write. */
@@ -60,11 +63,14 @@ export const timeouts = {
     roundStepMs: 10,
     watchRetryMs: 50,
     retryMsMax: 1_000,
-    /** The pauses between dials that no request waits for, and between attempts to return to the preferred node. */
+    /** The range of the backoff for background dials. `balanceMs` spaces attempts to return to the preferred node. */
     redialMsMin: 1_000,
     redialMsMax: 60_000,
     balanceMs: 50_000,
-    /** When a node that owes a quick reply is probed, how often one that serves a watch or scan is, and a probe's timeout. */
+    /**
+     * A node is probed after this wait for a quick reply, or `streamProbeMs` for a watch or scan. `probeMs` is the
+     * timeout.
+     */
     probeAfterMs: 100,
     streamProbeMs: 300,
     probeMs: 1_000,

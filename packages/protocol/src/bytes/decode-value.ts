@@ -1,4 +1,4 @@
-/** Session data from bytes, of any version of Holdfast and of programs that wrote them by themselves. */
+/** Decodes session data written by any Holdfast version, or encoded by other programs. */
 import { invalid } from '../errors.ts';
 import { limits } from '../limits/limits.ts';
 import { scan } from './pack.ts';
@@ -12,7 +12,7 @@ const packingsMax = Math.ceil(limits.valueLevelsMax / (limits.valueDepthMax - 2)
 const recentKeys = new Array<string>(4_096).fill('');
 
 /**
- * The value that was given to `encodeValue`. It is scanned first: no kind of value that runs code, bounded depth.
+ * Reverses `encodeValue`. The bytes are scanned first, to bound the depth and exclude types that could run code.
  * @throws {RequestError} VALIDATION for bytes that are not one msgpack value
  */
 export function decodeValue(bytes: Uint8Array): unknown {
@@ -20,14 +20,14 @@ export function decodeValue(bytes: Uint8Array): unknown {
 }
 
 /**
- * Session data for an application: its value, or the bytes as they are, where a program stored what is no value. So no
- * session keeps others from being read, and none is lost when it is taken.
+ * Decodes session data, or returns the raw bytes if they are not valid msgpack. One malformed session therefore cannot
+ * fail a whole listing, or be lost by `take`.
  */
 export function decodeStored(bytes: Uint8Array): unknown {
   try {
     return decodeValue(bytes);
   } catch {
-    // A copy: around them may stand data of others.
+    // Copied, because the underlying buffer may hold other sessions' data.
     return new Uint8Array(bytes);
   }
 }
@@ -82,7 +82,7 @@ class ValueUnpacker extends Unpacker {
     const packed = size === 1 && this.#mayHaveSigns ? this.#packedValue() : undefined;
     if (packed !== undefined) return decodePacked(packed, this.#packings + 1);
     const object: Record<string, unknown> = {};
-    /** Kept from the first key that is not a string. */
+    /** Replaces `object` from the first key that is `__proto__` or not a string. */
     let entries: [unknown, unknown][] | undefined;
     for (let left = size; left > 0; left -= 1) {
       const key = this.#key();
@@ -96,7 +96,7 @@ class ValueUnpacker extends Unpacker {
     if (entries === undefined) return object;
     // Earlier clients stored maps with dates and objects as keys.
     if (entries.some(([key]) => typeof key === 'object' && key !== null)) return new Map(entries);
-    // Defines own properties, whatever their names: no prototype is reached.
+    // `fromEntries` defines own properties, so no key can reach a prototype.
     return Object.fromEntries(entries.map(([key, value]) => [String(key), value]));
   }
 

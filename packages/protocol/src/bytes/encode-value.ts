@@ -1,4 +1,4 @@
-/** Session data as bytes: JSON's kinds of values, and dates, bytes and integers of 64 bits. */
+/** Encodes session data: JSON values, plus dates, bytes and 64-bit integers. */
 import { types } from 'node:util';
 import { invalid, problemOf } from '../errors.ts';
 import { limits } from '../limits/limits.ts';
@@ -6,19 +6,19 @@ import { Packer } from './packer.ts';
 import { deeperKey, storedName, storedText } from './stored-text.ts';
 import { fieldPath } from './text.ts';
 
-/** It is given nothing but what `copyOf` makes: for other classes it writes something else, or memory of others. */
+/** Must be given only results of `copyOf`: msgpackr encodes other classes wrongly, or leaks unrelated memory. */
 const packer = new Packer({ useRecords: false, moreTypes: false, encodeUndefinedAsNil: true, useToJSON: false });
 
-/** With more, msgpackr writes maps only. */
+/** msgpackr can encode more fields than this only from a Map. */
 const objectFieldsMax = 0xffff;
-/** Objects and lists in each other that are written as such; nodes refuse fields with one more than the next. */
+/** Levels of nesting that are encoded directly; deeper ones are packed as bytes. Nodes accept only one more in a field. */
 const levelsMax = limits.valueDepthMax - 2;
 
 /**
- * What comes back is equal to `value`, but that objects of classes come back as what their `toJSON` returns, or as plain
- * objects of their own fields; fields that are undefined are left out; and undefined in a list is null.
- * @param name of the field that the value is for
- * @throws {RequestError} VALIDATION for what would come back as something else; names the field, as `cart.items[3].when`
+ * Encodes a value so that it decodes to an equal one, with three exceptions. Class instances become their `toJSON`
+ * result or a plain object of their own fields. Undefined fields are omitted. Undefined in an array becomes null.
+ * @param name the field that holds the value, for error messages
+ * @throws {RequestError} VALIDATION for any other value that would change, with its path, such as `cart.items[3].when`
  */
 export function encodeValue(value: unknown, name?: string): Uint8Array {
   try {
@@ -36,7 +36,7 @@ export function encodeValue(value: unknown, name?: string): Uint8Array {
 class Unstorable extends Error {
   readonly what: string;
   readonly hint: string;
-  /** Names of fields and places in lists, the innermost first. */
+  /** Field names and array indexes, innermost first. */
   readonly path: (string | number)[] = [];
 
   constructor(what: string, hint: string) {
@@ -51,7 +51,7 @@ function unstorable(error: unknown): Unstorable {
   return new Unstorable(`an object that cannot be read (${problemOf(error)})`, 'store plain values instead');
 }
 
-/** The value in kinds that msgpackr writes as they are. Each part is read once: getters may answer otherwise later. */
+/** Copies a value into types that msgpackr encodes faithfully. Each property is read once, since getters may vary. */
 function copyOf(value: unknown, level: number): unknown {
   switch (typeof value) {
     case 'string':
@@ -132,7 +132,7 @@ function within(error: unknown, place: string | number): Unstorable {
   return refused;
 }
 
-/** Classes of JavaScript whose content is not in their fields, although they may have some; and what to store instead. */
+/** Built-in classes whose content is not in their own fields, with advice on what to store instead. */
 const hints = new Map([
   ['Map', 'store Object.fromEntries(map), or a list of its entries'],
   ['Set', 'store it as a list: [...set]'],
@@ -143,7 +143,7 @@ const hints = new Map([
   ['Boolean', 'store its valueOf()'],
 ]);
 
-/** Objects of an application's classes are their fields; those of others would come back empty. */
+/** Refuses objects that would lose their content. Instances of application classes are stored as their fields. */
 function checkClass(value: object): void {
   const kind = Object.prototype.toString.call(value).slice('[object '.length, -1);
   if (kind === 'Object') return;

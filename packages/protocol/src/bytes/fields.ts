@@ -81,14 +81,14 @@ export class Fields {
     return this.skipNull() ? null : this.texts(name);
   }
 
-  /** Passes over the next value if it is null. */
+  /** Skips the next value if it is null. */
   skipNull(): boolean {
     if (this.#values[this.#at] !== null) return false;
     this.#at += 1;
     return true;
   }
 
-  /** The next value as it is; undefined after the last. */
+  /** The next value, unchecked; undefined after the last. */
   any(): unknown {
     return this.#values[this.#at++];
   }
@@ -104,7 +104,7 @@ export class Fields {
     return this.skipNull() ? null : this.list(name);
   }
 
-  /** One of a few texts. */
+  /** A string that must be one of `choices`. */
   choice<const T extends string>(name: string, choices: readonly T[]): T {
     const value = this.text(name);
     const found = choices.find((choice) => choice === value);
@@ -116,14 +116,14 @@ export class Fields {
     return this.skipNull() ? null : this.choice(name, choices);
   }
 
-  /** Refuses values that this version does not know. */
+  /** Throws if any values are left unread. */
   end(): void {
     if (this.#at !== this.#values.length) {
       throw malformed(this.#what, `it has ${this.#values.length} values where ${this.#at} were expected`);
     }
   }
 
-  /** The error for a value that is not what its name promises. */
+  /** The error for a field that does not have the expected type or value. */
   wrong(name: string, expected: string): Error {
     return malformed(this.#what, `${name} is not ${expected}`);
   }

@@ -3,16 +3,16 @@ import type { Codec } from './parts.ts';
 import { passingBytes } from './passing-bytes.ts';
 import { utf8Bytes } from './text.ts';
 
-/** Of msgpack. */
+/** MessagePack type bytes. */
 const tokens = { pair: 0x92, shortText: 0xa0, text8: 0xd9, null: 0xc0, false: 0xc2, true: 0xc3, uint32: 0xce } as const;
 const shortTextBytesMax = 31;
 
 type Setting = boolean | number | null;
 
 /**
- * The codec of a request that is `[id, setting]`, as gets and touches are. Their usual forms are read and written in
- * place; `general` does all others, and says what is wrong with them.
- * @param make undefined: not with such a setting
+ * A fast codec for `[id, setting]` requests, such as get and touch. It handles the common encodings directly, and
+ * leaves all others, including errors, to `general`.
+ * @param make builds the request, or returns undefined if the setting has the wrong type
  */
 export function idRequest<R extends { readonly id: string }>(
   general: Codec<R>,

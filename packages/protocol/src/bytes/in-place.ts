@@ -1,15 +1,15 @@
 /**
- * Numbers and short texts where they stand among other bytes. Buffers and data views do the same, but to make one, or to
- * call out of JavaScript for an id, costs more than all else about a small request.
+ * Reads and writes numbers and short strings at an offset in a byte array. Creating a Buffer or DataView, or making a
+ * native call for an ID, would cost more than the rest of a small request.
  */
 import { TextEncoder } from 'node:util';
 import { textOfBytes } from './text.ts';
 
 const float = new DataView(new ArrayBuffer(8));
 const encoder = new TextEncoder();
-/** From here on a native call is quicker than a loop. */
+/** Above this length, a native call is faster than a loop. */
 const shortMax = 96;
-/** For each length the codes of one text. */
+/** A reusable array of character codes for each string length. */
 const codeLists = Array.from({ length: shortMax + 1 }, (_, length) => Array.from({ length }, () => 0));
 
 export function uint16At(bytes: Uint8Array, at: number): number {
@@ -48,7 +48,7 @@ export function textAt(bytes: Uint8Array, from: number, to: number): string | un
   return textOfBytes(bytes.subarray(from, to));
 }
 
-/** Writes UTF-8, for which there is room. @returns where it ends */
+/** Writes UTF-8, and returns the end offset. The caller ensures that it fits. */
 export function setText(bytes: Uint8Array, at: number, text: string): number {
   const { length } = text;
   if (length <= shortMax) {
@@ -63,7 +63,7 @@ export function setText(bytes: Uint8Array, at: number, text: string): number {
   return at + encoder.encodeInto(text, bytes.subarray(at)).written;
 }
 
-/** The same memory as a plain array: views of a Buffer cost twice as much. */
+/** A plain Uint8Array over the same memory, because subarrays of a Buffer cost twice as much. */
 export function plainBytes(bytes: Uint8Array): Uint8Array {
   return new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.length);
 }

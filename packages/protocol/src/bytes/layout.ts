@@ -1,9 +1,9 @@
-/** Pieces of bodies that are laid out by hand: texts and tags. */
+/** Strings, tags and integers in bodies that have a custom binary layout. */
 import { tooLarge } from '../errors.ts';
 import { float64At, setText, textAt } from './in-place.ts';
 import { malformed } from './pack.ts';
 
-/** UTF-8 bytes of a text that has a length of one or two bytes before it. @throws {RequestError} TOO_LARGE */
+/** The UTF-8 size of a string, which must fit a u8 or u16 length prefix. @throws {RequestError} TOO_LARGE */
 export function layoutBytes(what: string, text: string, sizeBytesMax: 0xff | 0xffff): number {
   const sizeBytes = text === '' ? 0 : Buffer.byteLength(text);
   if (sizeBytes > sizeBytesMax) throw tooLarge(what, sizeBytes, sizeBytesMax);

@@ -1,6 +1,6 @@
 /**
- * The top-level fields of session data that is one msgpack map with text keys, read and replaced as raw bytes: what a
- * patch does not name keeps the very bytes its writer chose.
+ * Reads and replaces the top-level fields of a msgpack map with string keys, without decoding the values. Fields that a
+ * patch does not name keep their exact bytes.
  */
 
 import { invalid, type RequestError, tooLarge } from '../errors.ts';
@@ -13,9 +13,9 @@ import { passingBytes } from './passing-bytes.ts';
 /** One level less than session data may have: the map around the fields is a level too. */
 const fieldLimits = { depthMax: limits.valueDepthMax - 1, itemsMax: limits.valueItemsMax, anyValue: true };
 
-/** Where a field stands within the data. */
+/** The byte offsets of a field within the data. */
 export interface MapField {
-  /** Its first byte, that of its key. */
+  /** The offset of the field's key. */
   readonly start: number;
   readonly valueStart: number;
   readonly end: number;
@@ -39,15 +39,15 @@ export function readFields(data: Uint8Array, count?: ParseCount & { fields: numb
   return fields;
 }
 
-/** What is wrong with bytes that should be the value of one field; undefined when they are sound. */
+/** Why these bytes are not a valid field value; undefined if they are. */
 export function fieldValueProblem(value: Uint8Array): string | undefined {
   return scan(value, fieldLimits);
 }
 
 /**
- * The data with some fields set and some removed. Fields keep their places; new ones come last, in the order given.
- * @param fields of `data`, from `readFields`
- * @param changes by field: one msgpack value; undefined removes the field
+ * Returns the data with fields set or removed. Existing fields keep their order; new ones follow in the order given.
+ * @param fields the result of `readFields(data)`
+ * @param changes the new msgpack value of each field; undefined removes the field
  * @throws {RequestError} TOO_LARGE over `sizeBytesMax`; VALIDATION for too many fields
  */
 export function spliceFields(
@@ -58,7 +58,7 @@ export function spliceFields(
 ): Uint8Array {
   const parts: Uint8Array[] = [];
   let count = fields.size;
-  // Adjacent bytes that stay are copied in one piece.
+  // Each run of unchanged bytes is copied at once.
   let keptFrom: number | undefined;
   fields.forEach((field, name) => {
     keptFrom ??= field.start;
@@ -79,7 +79,7 @@ export function spliceFields(
   return join(encodeMapHead(count), parts, sizeBytesMax);
 }
 
-/** Data of fields alone. @throws {RequestError} TOO_LARGE over `limits.valueBytesMax` */
+/** Builds a map from encoded field values. @throws {RequestError} TOO_LARGE over `limits.valueBytesMax` */
 export function dataOfFields(values: ReadonlyMap<string, Uint8Array | undefined>): Uint8Array {
   return spliceFields(new Uint8Array(0), new Map(), values);
 }
@@ -132,7 +132,7 @@ function encodeMapHead(fields: number): readonly number[] {
   return [0xdf, fields >>> 24, (fields >>> 16) & 0xff, (fields >>> 8) & 0xff, fields & 0xff];
 }
 
-/** What MessagePack puts before a string of this many bytes. */
+/** The MessagePack header for a string of this many bytes. */
 export function textHead(length: number): readonly number[] {
   if (length <= 0x1f) return [0xa0 | length];
   if (length <= 0xff) return [0xd9, length];

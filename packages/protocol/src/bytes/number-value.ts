@@ -1,7 +1,4 @@
-/**
- * Numbers as msgpack values, both ways and laid out here: every node must make the same bytes of a sum, whatever
- * library it runs.
- */
+/** Encodes and decodes msgpack numbers without a library, because an increment must give the same bytes on every node. */
 import { Unpacker } from './unpack.ts';
 
 /** The number in a msgpack value; undefined for anything else and for whole numbers that a double cannot hold. */
@@ -13,7 +10,7 @@ export function decodeNumber(value: Uint8Array): number | undefined {
   return Number.isInteger(decoded) && !Number.isSafeInteger(decoded) ? undefined : decoded;
 }
 
-/** The shortest msgpack value: whole numbers of up to 32 bits as such, all others as doubles, as msgpackr has them. */
+/** Like msgpackr, uses the shortest integer format for integers of up to 32 bits, and a double otherwise. */
 export function encodeNumber(value: number): Uint8Array {
   if (!Number.isInteger(value) || Object.is(value, -0)) return sized(0xcb, 8, (view) => view.setFloat64(1, value));
   if (value >= 0) {
@@ -30,7 +27,7 @@ export function encodeNumber(value: number): Uint8Array {
   return sized(0xcb, 8, (view) => view.setFloat64(1, value));
 }
 
-/** Whether two values are the same: equal bytes, or equal numbers, which have several forms. */
+/** Whether two values have equal bytes, or are different encodings of the same number. */
 export function isSameValue(left: Uint8Array, right: Uint8Array): boolean {
   if (left.length === right.length) {
     let at = 0;

@@ -1,7 +1,7 @@
 /**
- * MessagePack for arrays of plain values. msgpackr encodes them. Bytes are scanned before they are decoded:
- * no extensions, no maps, no records, bounded depth and item count, lengths that fit, sound UTF-8. So decoding cannot
- * run code, reach a prototype, allocate more than the bytes deserve, or differ between two versions of Node.
+ * MessagePack for arrays of plain values, encoded by msgpackr. Before decoding, a scan rejects extensions, maps,
+ * records, excessive depth or item counts, wrong lengths and invalid UTF-8. Decoding therefore cannot run code, reach a
+ * prototype, allocate out of proportion to its input, or differ between Node.js versions.
  */
 
 import { isUtf8 as isUtf8Natively } from 'node:buffer';
@@ -35,10 +35,10 @@ function encodedBytesMax(values: readonly Packed[]): number {
 
 /** How large a decoded value may become. */
 export interface PackLimits {
-  /** Arrays inside arrays; the outermost is 1. */
+  /** The maximum nesting depth; the outermost array counts as 1. */
   readonly depthMax: number;
   readonly itemsMax: number;
-  /** Maps and times too, for session data; default only what our own arrays hold. */
+  /** Also accept maps and timestamps, which only session data contains. Default false. */
   readonly anyValue?: boolean;
 }
 
@@ -58,7 +58,6 @@ export function decodeArray(bytes: Uint8Array, what: string, limits = defaultLim
   return unpackerOf(bytes).value() as unknown[];
 }
 
-/** The error for bytes that are not what they should be. */
 export function malformed(what: string, problem: string): RequestError {
   return invalid(`${what} is malformed: ${problem}`, 'use a client and nodes of the same version of Holdfast');
 }
@@ -76,7 +75,7 @@ export function scan(bytes: Uint8Array, limits: PackLimits): string | undefined 
   return end === bytes.length ? undefined : 'there are bytes after its end';
 }
 
-/** Counts what was walked, also if that ends in a fault. */
+/** Counts the values scanned, even if the scan fails. */
 export interface ParseCount {
   values: number;
 }
@@ -127,7 +126,7 @@ export function scanValue(
       arrayItems = readLength(bytes, at, size) * (token >= 0xde ? 2 : 1);
       at += size;
     } else if (anyValue && (token === 0xc7 || token === 0xd6 || token === 0xd7)) {
-      // The one extension in use is msgpack's own: a time, of 4, 8 or 12 bytes.
+      // The only accepted extension is msgpack's timestamp, of 4, 8 or 12 bytes.
       const size = token === 0xc7 ? readLength(bytes, at++, 1) : token === 0xd6 ? 4 : 8;
       if (bytes[at] !== 0xff || ![4, 8, 12].includes(size)) return unusedKind(token);
       at += 1 + size;
@@ -138,7 +137,7 @@ export function scanValue(
       if (!isUtf8(bytes, at, at + textBytes)) return 'it holds text that is not UTF-8';
       at += textBytes;
     } else if (arrayItems >= 0) {
-      // Every item takes a byte at least: a longer array is a lie, and must not be allocated.
+      // Every item takes at least one byte, so a larger count is false and must not be allocated.
       if (arrayItems > end - at) return tooShort;
       outer ??= [];
       if (outer.length >= depthMax) return `its arrays are nested deeper than ${depthMax}`;

@@ -1,23 +1,23 @@
 /**
- * How requests and answers stand in msgpack arrays: each names its parts once, in the order of the wire, and is written and
- * read by that. A part that was added later comes last.
+ * Codec combinators for requests and responses that are msgpack arrays. Each message lists its parts once, in wire
+ * order, for both encoding and decoding. New parts must be appended.
  */
 
 import { limits } from '../limits/limits.ts';
 import { Fields } from './fields.ts';
 import { decodeArray, encodeArray, type Packed, type PackLimits } from './pack.ts';
 
-/** Bytes of a request or an answer, both ways. */
+/** Encodes and decodes the body of a request or response. */
 export interface Codec<T> {
   encode(value: T): Uint8Array;
   /**
-   * @param what names it in errors: `the touch command`
+   * @param what names the body in errors, such as `the touch command`
    * @throws {RequestError} VALIDATION
    */
   decode(bytes: Uint8Array, what: string): T;
 }
 
-/** One part of an array, or several that follow each other. */
+/** Maps a value to one or more consecutive array elements. */
 export interface Part<T> {
   write(value: T, to: Packed[]): void;
   /** @throws {RequestError} VALIDATION naming the part */
@@ -47,7 +47,7 @@ export function choiceOrNull<const T extends string>(...choices: readonly T[]): 
   return single((from, name) => from.choiceOrNull(name, choices));
 }
 
-/** For a member that may be missing: `null` on the wire. */
+/** An optional property, encoded as `null` when absent. */
 export function optional<T>(part: Part<T | null>): Part<T | undefined> {
   return {
     write: (value, to) => part.write(value ?? null, to),
@@ -55,13 +55,13 @@ export function optional<T>(part: Part<T | null>): Part<T | undefined> {
   };
 }
 
-/** For a member that is true, or missing. */
+/** A property that is either true or absent. */
 export const flag: Part<boolean | undefined> = {
   write: (value, to) => void to.push(value === true),
   read: (from, name) => from.boolean(name) || undefined,
 };
 
-/** For the last member of an array that was shorter once. */
+/** An optional element at the end of an array, which earlier releases omit. */
 export function trailing<T>(part: Part<T>): Part<T | undefined> {
   return {
     write: (value, to) => (value === undefined ? undefined : part.write(value, to)),
@@ -69,7 +69,7 @@ export function trailing<T>(part: Part<T>): Part<T | undefined> {
   };
 }
 
-/** Members of an object, one after the other in the order given here. */
+/** The properties of an object as consecutive elements, in the order of `parts`. */
 export function members<T extends object>(parts: { readonly [K in keyof T]-?: Part<T[K]> }): Part<T> {
   const named = Object.entries(parts) as [string & keyof T, Part<unknown>][];
   return {
@@ -94,7 +94,7 @@ export function valuesOf<T>(part: Part<T>, value: T): Packed[] {
   return values;
 }
 
-/** An array of its own. */
+/** Wraps a part in a nested array. */
 export function nested<T>(part: Part<T>): Part<T> {
   return {
     write: (value, to) => void to.push(valuesOf(part, value)),
@@ -115,7 +115,7 @@ export function nestedOrNull<T>(part: Part<T>): Part<T | null> {
   };
 }
 
-/** As many as there are, up to the end of the array that they stand in. */
+/** Repeats a part until the end of the enclosing array. */
 export function each<T>(part: Part<T>, itemName = 'an item'): Part<readonly T[]> {
   return {
     write(values, to) {
@@ -129,7 +129,7 @@ export function each<T>(part: Part<T>, itemName = 'an item'): Part<readonly T[]>
   };
 }
 
-/** An array that has an array for each item. */
+/** An array with one nested array for each item. */
 export function rows<T>(part: Part<T>, itemName?: string): Part<readonly T[]> {
   return nested(each(nested(part), itemName));
 }
@@ -147,21 +147,20 @@ function body<T>(part: Part<T>, packLimits?: PackLimits): Codec<T> {
   };
 }
 
-/** Pages of lists and events may hold many small values; still bounded. */
+/** Higher than the default, because pages of sessions and events hold many small values. */
 const answerLimits: PackLimits = { depthMax: 5, itemsMax: limits.listLimitMax * 32 };
 
-/** The body of an answer. */
 export function answer<A extends object>(parts: { readonly [K in keyof A]-?: Part<A[K]> }): Codec<A> {
   return body(members(parts), answerLimits);
 }
 
-/** The body of a request: its members but the type, which the code before it tells. */
+/** The codec of a request body. */
 export function request<R extends { readonly type: string }>(
   type: R['type'],
   parts: { readonly [K in keyof Omit<R, 'type'>]-?: Part<R[K]> },
   packLimits?: PackLimits,
 ): Codec<R> {
-  // Neither written nor read: the code before the body tells it.
+  // The type is not encoded, because the operation code before the body implies it.
   const typePart = { write: () => undefined, read: () => type };
   return body(
     members({ type: typePart, ...parts } as unknown as { readonly [K in keyof R]-?: Part<R[K]> }),

@@ -4,14 +4,14 @@ const poolBytes = 32_768;
 let pool = new ArrayBuffer(0);
 let used = poolBytes;
 
-/** Zeros, for what is sent or copied soon. Small pieces share their memory: each allocation costs a microsecond. */
+/** Zeroed bytes for short-lived use. Small arrays share a pool, because each allocation costs a microsecond. */
 export function passingBytes(sizeBytes: number): Uint8Array {
   if (sizeBytes > poolBytes / 4) return new Uint8Array(sizeBytes);
-  // One such size would make the pieces of all others overlap.
+  // A negative or fractional size would make later allocations overlap.
   if (sizeBytes >>> 0 !== sizeBytes) throw new RangeError(`${sizeBytes} is not a valid byte count`);
   if (used + sizeBytes >= poolBytes) {
     pool = new ArrayBuffer(poolBytes);
-    // Who passes a piece on to another thread must not take the others along.
+    // Transferring one array to another thread must not detach the rest of the pool.
     markAsUntransferable(pool);
     used = 0;
   }

@@ -1,19 +1,20 @@
 /**
- * Any text of JavaScript as sound Unicode, both ways. Half of a surrogate pair, such as `'🎉'.slice(0, 1)` leaves, has no
- * UTF-8 form. It is stored as U+FFFD, which every program shows for it, and a character of private use that tells which
- * half it was: U+D83C as U+FFFD U+10D83C. U+FFFD U+10E000 stands for nothing, and only sets a key apart from others.
+ * Reversibly escapes any JavaScript string as well-formed Unicode. A lone surrogate, such as `'🎉'.slice(0, 1)`, has no
+ * UTF-8 form. It is stored as U+FFFD, which programs display for it anyway, plus a private-use character that
+ * identifies it: U+D83C becomes U+FFFD U+10D83C. The escape U+FFFD U+10E000 decodes to nothing, and only marks special
+ * keys.
  */
 
 const replacementCharacter = '\ufffd';
 const nothing = `${replacementCharacter}\u{10e000}`;
 const signsFrom = 0x10_0000;
-/** A byte of every sign, rare in other data: whatever has none of it is as it was. */
+/** A byte that occurs in every escape and rarely elsewhere. Data without it needs no unescaping. */
 export const signByte = 0xf4;
 
-/** The only key of an object that holds, as bytes, what is nested too deep for msgpack. */
+/** The only key of a wrapper object whose value is an encoded subtree that would exceed the depth limit. */
 export const deeperKey = nothing;
 
-/** Halves, and whole characters that would be taken for a sign where they stand. */
+/** Matches lone surrogates, and characters that would be mistaken for the second half of an escape. */
 const unsound = /\p{Surrogate}|(?<=\ufffd)[\u{10d800}-\u{10e000}]/gu;
 const signs = /\ufffd([\u{10d800}-\u{10e000}])/gu;
 
@@ -21,7 +22,7 @@ export function storedText(text: string): string {
   return text.isWellFormed() && !text.includes(replacementCharacter) ? text : text.replace(unsound, signsOf);
 }
 
-/** The name of a field. Nodes and msgpackr take `__proto__` for something else; what is no text is refused later. */
+/** Escapes a field name, including `__proto__`, which nodes and msgpackr treat specially. Non-strings are refused later. */
 export function storedName(name: string): string {
   if (typeof name !== 'string') return name;
   return name === '__proto__' ? name + nothing : storedText(name);

@@ -1,4 +1,4 @@
-/** Sizes and soundness of text. */
+/** UTF-8 helpers, and quoting for error messages. */
 import { TextDecoder } from 'node:util';
 
 /** UTF-8 bytes of `text`. A lone surrogate counts three, as its replacement would. */
@@ -8,7 +8,7 @@ export function utf8Bytes(text: string): number {
 
 const strict = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
 
-/** Text of UTF-8 bytes; undefined when they are not UTF-8. */
+/** Decodes UTF-8; undefined if the bytes are invalid. */
 export function textOfBytes(bytes: Uint8Array): string | undefined {
   try {
     return strict.decode(bytes);
@@ -17,15 +17,15 @@ export function textOfBytes(bytes: Uint8Array): string | undefined {
   }
 }
 
-/** A piece of unknown text, short enough and plain enough to stand in a message. */
+/** Truncates and quotes untrusted text for an error message. */
 export function excerpt(text: string, charactersMax = 40): string {
   const cut = text.length > charactersMax ? `${text.slice(0, charactersMax)}…` : text;
   return JSON.stringify(cut);
 }
 
 /**
- * `cart.items[3].when`, for messages; long ones without their middle.
- * @param path names of fields and places in lists, the outermost first
+ * Formats a path such as `cart.items[3].when` for error messages, eliding the middle of a long one.
+ * @param path field names and array indexes, outermost first
  */
 export function fieldPath(path: readonly (string | number)[]): string {
   const places = path.map((place, i) => {

@@ -1,10 +1,10 @@
 /**
- * The payload of a log entry: one batch of commands, laid out by hand so that it is made in one allocation and the
- * leader can write the time into it in place.
+ * The payload of a log entry: one batch of commands. Its custom layout takes one allocation, and lets the leader write
+ * the time in place.
  *
  * Head: u8 format, u8 zero, u16 machine version, u32 origin node, f64 origin incarnation, f64 batch number, f64 time,
- * u32 count. Command: u8 flags (1: identity follows), u8 code, u32 body length, [16 bytes client id, f64 born,
- * f64 sequence, f64 lowest unanswered], body.
+ * u32 count. Command: u8 flags (1: identity follows), u8 code, u32 body length, [16 bytes client id, f64 its creation
+ * time, f64 sequence, f64 lowest unanswered], body.
  */
 
 import { plainBytes } from '../bytes/in-place.ts';
@@ -23,7 +23,7 @@ const commandHeadBytes = 6;
 const identityBytes = 40;
 const withIdentity = 1;
 
-/** What one command adds to a batch. A batch is closed when `limits.batchBytesMax` is reached. */
+/** The bytes that one command adds to a batch. A batch is closed when it reaches `limits.batchBytesMax`. */
 export function batchCommandBytes(command: BatchCommand): number {
   return commandHeadBytes + (command.identity === undefined ? 0 : identityBytes) + command.body.length;
 }
@@ -81,24 +81,20 @@ export function versionOfBatch(payload: Uint8Array): number {
   return ((payload[2] ?? 0) << 8) | (payload[3] ?? 0);
 }
 
-/** Writes the log time into a batch, in place: the leader's last touch before the batch enters the log. */
+/** Writes the log time into a batch in place. The leader does this just before appending it. */
 export function stampTime(payload: Uint8Array, timeMs: number): void {
   if (payload.length < batchHeadBytes) throw damaged('it is shorter than its header');
   new DataView(payload.buffer, payload.byteOffset, payload.byteLength).setFloat64(timeOffset, timeMs);
 }
 
-/**
- * @param versionMax what is above it is refused
- * @throws {RequestError} CORRUPT; UPGRADE_REQUIRED for an unknown format, or when the batch needs more than `versionMax`
- */
+/** @throws {RequestError} CORRUPT; UPGRADE_REQUIRED for an unknown format, or a machine version above `versionMax` */
 export function decodeBatchHeader(payload: Uint8Array, versionMax: number = machineVersionMax): BatchHeader {
   return readHeader(openBatch(payload, versionMax));
 }
 
 /**
  * Decodes a batch; bodies and client ids are views on `entry`.
- * @param versionMax what is above it is refused
- * @throws {RequestError} CORRUPT; UPGRADE_REQUIRED for an unknown format, or when the batch needs more than `versionMax`
+ * @throws {RequestError} CORRUPT; UPGRADE_REQUIRED for an unknown format, or a machine version above `versionMax`
  */
 export function decodeBatch(
   entry: Uint8Array,
@@ -119,7 +115,7 @@ export function decodeBatch(
     let identity: RequestIdentity | undefined;
     if (flags === withIdentity) {
       if (at + identityBytes > payload.length) throw damaged('it ends too early');
-      // The commands of a client stand together, and share one view.
+      // Consecutive commands of one client share one view of its ID.
       if (clientId === undefined || !standsAt(clientId, payload, at)) clientId = payload.subarray(at, at + 16);
       identity = readIdentity(clientId, view, at);
       at += identityBytes;

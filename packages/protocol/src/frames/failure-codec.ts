@@ -52,8 +52,8 @@ export function encodeFailure(failure: Failure): Uint8Array {
 }
 
 /**
- * Decodes a failure. A code this version does not know becomes INTERNAL with what was said.
- * @throws {RequestError} VALIDATION when the bytes are no failure at all
+ * Decodes a failure. An unknown code becomes INTERNAL, with the code and its values as the problem.
+ * @throws {RequestError} VALIDATION if the bytes are malformed
  */
 export function decodeFailure(body: Uint8Array): Failure {
   const values = decodeArray(body, 'the failure');
@@ -66,7 +66,7 @@ export function decodeFailure(body: Uint8Array): Failure {
   if (code === 'VALIDATION' && values[3] === 'QUOTA_EXCEEDED')
     return { code: 'QUOTA_EXCEEDED', problem: fields.text('problem') };
   const read: [string, unknown][] = [['code', code]];
-  // Values after the known ones come from a newer version and are left out: a failure must arrive in any case.
+  // Extra values from a newer version are ignored, so that the failure still reaches the caller.
   for (const [name, kind] of Object.entries(failureFields[code])) read.push([name, fields[kind](name)]);
   const reason = failureReasons.find((known) => known === values[read.length]);
   if (reason !== undefined) read.push(['reason', reason]);

@@ -37,13 +37,10 @@ export const requestHeadBytes = 29;
 /** Bytes of a reply in a frame besides its body: number u32, status u8, body length u32. */
 export const replyHeadBytes = 9;
 
-/** Bodies up to here are copied next to each other; larger ones stay parts of their own. */
+/** Bodies up to this size are copied into one buffer. Larger ones are sent as separate parts, without a copy. */
 const gatherBytesMax = 16_384;
 
-/**
- * The kind of a frame.
- * @throws {RequestError} VALIDATION for none of ours, UPGRADE_REQUIRED for another version
- */
+/** @throws {RequestError} VALIDATION for an unknown kind; UPGRADE_REQUIRED for another frame version */
 export function frameKind(frame: Uint8Array): FrameKind {
   const kind = frame[0];
   const name = kindsByCode.get(kind);
@@ -160,7 +157,7 @@ export function isCount(value: number): boolean {
   return value >= 0 && Number.isSafeInteger(value);
 }
 
-/** Lays heads and small bodies into one buffer and cuts it where a large body stands between them. */
+/** Writes item heads and small bodies into one buffer, and splits it into parts around each large body. */
 class ItemWriter {
   readonly parts: Uint8Array[] = [];
   readonly #buffer: Uint8Array;
@@ -192,7 +189,7 @@ class ItemWriter {
 
   #last: number;
 
-  /** Where the head of the next item goes. */
+  /** Reserves the head of the next item, and returns its offset. */
   head(): { readonly view: DataView; readonly at: number } {
     const at = this.#at;
     this.#at += this.#headBytes;

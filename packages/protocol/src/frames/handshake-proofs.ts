@@ -5,10 +5,10 @@
 import { createHash } from 'node:crypto';
 import { isSameProof, proof } from './proof.ts';
 
-/** What both ends of a handshake know and a proof covers. */
+/** The values that both ends of a handshake know, and that an auth code covers. */
 export interface ProvenHandshake {
   readonly clusterId: string;
-  /** As the encrypted connection proved them. */
+  /** Both peer IDs are those that the encrypted connection authenticated. */
   readonly clientPeerId: string;
   readonly nodePeerId: string;
   readonly clientNonce: Uint8Array;
@@ -41,7 +41,7 @@ export function nodeProof({ serverKey }: Verifier, handshake: ProvenHandshake): 
   return handshakeProof(serverKey, 'node', handshake);
 }
 
-/** Signs the handshake for one side. In the basic handshake this is the whole proof, and `key` is the root secret. */
+/** Signs the handshake for one side. In the basic handshake this is the whole auth code, and `key` is the root secret. */
 export function handshakeProof(key: Uint8Array, side: 'client' | 'node', handshake: ProvenHandshake): Uint8Array {
   const { clusterId, clientPeerId, nodePeerId, clientNonce, nodeNonce } = handshake;
   return proof(key, side, clusterId, clientPeerId, nodePeerId, clientNonce, nodeNonce);

@@ -1,4 +1,4 @@
-/** The frames beside requests and replies: the handshake; who leads; and why a channel ends. */
+/** Control frames: the handshake, notices from the node, cancellations and closing errors. */
 
 import { Fields } from '../bytes/fields.ts';
 import { decodeArray, encodeArray, malformed } from '../bytes/pack.ts';
@@ -9,10 +9,10 @@ import { type FrameKind, frameKind, frameKinds, frameVersion } from './frames.ts
 import { isTokenName } from './token-format.ts';
 import type { Authenticate, Challenge, Extensions, Hello, RequestIdentity, Welcome } from './wire.ts';
 
-/** What both ends speak; a far end with another number is answered with UPGRADE_REQUIRED. */
+/** A peer with any other version is refused with UPGRADE_REQUIRED. */
 export const protocolVersion = 1;
 export const clientIdBytes = 16;
-/** Nonces and proofs. */
+/** The size of nonces and auth codes. */
 export const nonceBytes = 32;
 
 /** How many credentials a client may present at once: the current one and its replacement. */
@@ -21,8 +21,8 @@ export const credentialsMax = 2;
 const extendedMarker = Buffer.from('HFAUTH/2');
 
 /**
- * Marks a random nonce as an offer of the extended handshake. Earlier nodes refuse additional fields, but accept any nonce.
- * Their proof covers it, so the offer cannot be removed unnoticed (compare RFC 8446, section 4.1.3).
+ * Marks a random nonce as an offer of the extended handshake. Earlier nodes refuse additional fields, but accept any
+ * nonce. Their auth code covers the nonce, so the offer cannot be removed unnoticed (compare RFC 8446, section 4.1.3).
  */
 export function offerExtended(nonce: Uint8Array): Uint8Array {
   const marked = new Uint8Array(nonce);
@@ -123,7 +123,7 @@ export function decodeWelcome(bytes: Uint8Array): Welcome {
   return decode(bytes, 'welcome', welcomePart);
 }
 
-/** The client's answer to a welcome that requires a token. */
+/** The client's reply to a welcome that requires a token. */
 export function encodeProof(proof: Uint8Array): Uint8Array {
   return frame('proof', encodeArray([proof]));
 }
@@ -134,8 +134,8 @@ export function decodeProof(bytes: Uint8Array): Uint8Array {
 }
 
 /**
- * @param address of the leader; null when none is known
- * @param members their addresses; only for a client that sent the extension `memberUpdates`
+ * @param address the leader's address; null if none is known
+ * @param members the members' addresses; only for a client that sent the extension `memberUpdates`
  */
 export function encodeLeader(address: string | null, members?: readonly string[]): Uint8Array {
   return frame('leader', encodeArray(members === undefined ? [address] : [address, members]));
@@ -206,11 +206,11 @@ export function encodeIdentify(id: ClientId): Uint8Array {
 /** @throws {RequestError} UPGRADE_REQUIRED, VALIDATION */
 export function decodeIdentify(bytes: Uint8Array): ClientId {
   const { clientId, bornMs } = decode(bytes, 'identify', identifyPart);
-  // A view would keep the whole chunk that the frame arrived in.
+  // Copied, because a view would keep the whole receive buffer alive.
   return { clientId: new Uint8Array(clientId), bornMs };
 }
 
-/** Why this end closes the channel: the last frame on it. */
+/** The last frame on a channel, which says why the sender closes it. */
 export function encodeErrorFrame(failure: Failure): Uint8Array {
   return frame('error', encodeFailure(failure));
 }

@@ -1,9 +1,9 @@
-/** Proofs that both ends know a token, without sending it: HMAC keyed by SHA-256 of the token. */
+/** Auth codes show knowledge of a token without sending it. They are HMACs keyed by the token's SHA-256. */
 import { createHash, createHmac, timingSafeEqual } from 'node:crypto';
 
 /**
- * HMAC-SHA-256 over the parts, each with its length before it, so that no two lists of parts look alike. Callers name
- * the direction in the first part (`client`, `node`): a proof must not be good for sending back.
+ * HMAC-SHA-256 over the parts, each prefixed with its length so that the input is unambiguous. Callers name the
+ * direction (`client`, `node`) in the first part, which prevents reflection attacks.
  */
 export function proof(token: Uint8Array, ...parts: readonly (Uint8Array | string)[]): Uint8Array {
   const hmac = createHmac('sha256', createHash('sha256').update(token).digest());
@@ -16,12 +16,11 @@ export function proof(token: Uint8Array, ...parts: readonly (Uint8Array | string
   return new Uint8Array(hmac.digest());
 }
 
-/** Whether `given` is the proof of these parts. */
 export function verifyProof(token: Uint8Array, given: Uint8Array, ...parts: readonly (Uint8Array | string)[]): boolean {
   return isSameProof(given, proof(token, ...parts));
 }
 
-/** Takes the same time wherever they differ. */
+/** Compares in constant time. */
 export function isSameProof(given: Uint8Array, expected: Uint8Array): boolean {
   return given.length === expected.length && timingSafeEqual(given, expected);
 }

@@ -1,18 +1,18 @@
 /**
- * The bytes that carry requests: between client and node, and inside log entries. Bodies are msgpack, made once by the
- * client and passed on as they are; what surrounds them is laid out by hand.
+ * The envelopes of requests, between client and node and inside log entries. The client encodes a body once, and nodes
+ * pass it on unchanged. The envelopes have a custom binary layout.
  */
 import type { Failure } from '../errors.ts';
 
 /** Makes a write apply once, however often it is sent (Raft thesis §6.3). */
 export interface RequestIdentity {
-  /** 16 random bytes, one client's for its whole life. */
+  /** 16 random bytes that identify the client across connections. */
   readonly clientId: Uint8Array;
-  /** Log time when the client id was made, from the handshake. */
+  /** The log time at which the client ID was created, learned from the handshake. */
   readonly bornMs: number;
   /** Grows by one with every write of this client; starts at 1. */
   readonly sequence: number;
-  /** The client still waits for this sequence, and for none below it: answers below may be forgotten. */
+  /** The lowest sequence number that the client still waits for. Cached responses below it may be discarded. */
   readonly lowestUnanswered: number;
 }
 
@@ -22,9 +22,9 @@ export interface WireRequest {
   readonly number: number;
   /** One of `operationCodes`. */
   readonly operationCode: number;
-  /** How long the node may work on it. */
+  /** How long the node may work on the request. */
   readonly timeoutMs: number;
-  /** Of writes; 0 for queries. */
+  /** A write's sequence number; 0 for queries. */
   readonly sequence: number;
   readonly lowestUnanswered: number;
   readonly body: Uint8Array;
@@ -38,9 +38,9 @@ export type WireReply =
 export interface Hello {
   readonly protocolVersion: 1;
   readonly clientId: Uint8Array;
-  /** When the client id was made; null on its first contact: then it is the welcome's `logTimeMs`. */
+  /** When the client ID was created. Null on first contact, which means the welcome's `logTimeMs`. */
   readonly bornMs: number | null;
-  /** The cluster of an earlier contact; the node refuses another. */
+  /** The expected cluster, if known. A node of another cluster refuses the client. */
   readonly clusterId: string | null;
   readonly nonce: Uint8Array;
 }
@@ -56,7 +56,7 @@ export interface Challenge {
 
 /** The client's reply to a challenge. */
 export interface Authenticate {
-  /** One for each credential of the client. `tokenName` is null for a root secret. */
+  /** An auth code for each credential of the client. `tokenName` is null for a root secret. */
   readonly proofs: readonly { readonly tokenName: string | null; readonly proof: Uint8Array }[];
   readonly extensions: Extensions;
 }
@@ -66,31 +66,31 @@ export interface Welcome {
   readonly protocolVersion: 1;
   readonly clusterId: string;
   readonly name: string;
-  /** Log time, where a new client's birth comes from. */
+  /** The current log time, which a new client uses as the creation time of its ID. */
   readonly logTimeMs: number;
   /** Address of the leader, if known. */
   readonly leader: string | null;
   readonly members: readonly { readonly name: string; readonly address: string; readonly peerId: string }[];
   readonly nonce: Uint8Array;
-  /** The client must answer with a proof before anything else is served. */
+  /** The client must send an auth code before any request is served. */
   readonly tokenRequired: boolean;
-  /** HMAC that this node knows the token, over both nonces; null without one. */
+  /** An HMAC over both nonces, showing that the node knows the token; null without a token. */
   readonly proof: Uint8Array | null;
   /** Only in the extended handshake: earlier clients refuse the field. */
   readonly extensions?: Extensions;
 }
 
-/** Which proposal of which node a log entry is, so that its author can answer without a look-up per command. */
+/** Identifies the proposal in a log entry, so that the proposing node can respond without a lookup per command. */
 export interface BatchHeader {
   readonly originNode: number;
-  /** Random per process start: an entry of an earlier life is nobody's. */
+  /** Random for each process start, so that entries from before a restart match no pending proposal. */
   readonly originIncarnation: number;
   readonly batchNumber: number;
   /** Log time of the entry, written in place by the leader (0 until then). */
   readonly timeMs: number;
 }
 
-/** One command of a log entry. Without identity it is the cluster's own. */
+/** One command of a log entry. Only the cluster's internal commands lack an identity. */
 export interface BatchCommand {
   readonly identity: RequestIdentity | undefined;
   readonly operationCode: number;

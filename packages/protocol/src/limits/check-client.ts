@@ -1,4 +1,4 @@
-/** Limits of what commands are made of: data, fields, labels. All refuse with VALIDATION or TOO_LARGE. */
+/** Validates the data, fields and labels of commands. All checks throw VALIDATION or TOO_LARGE. */
 
 import { fieldValueProblem } from '../bytes/map-fields.ts';
 import { excerpt } from '../bytes/text.ts';
@@ -9,11 +9,11 @@ import { checkItems } from './check-items.ts';
 import { checkBytes, checkHowMany, checkList, checkObject, checkTags, checkText } from './check-values.ts';
 import { limits } from './limits.ts';
 
-/** msgpack's mark of bytes whose length takes four bytes, and what the mark and that length take. */
+/** The type byte of msgpack's bin 32 format. Its header is that byte and a u32 length. */
 const bytes32 = 0xc6;
 const bytes32HeaderBytes = 5;
 
-/** Bytes that a user gave as they are (`--raw`) count without what msgpack puts before them; other values as stored. */
+/** Raw bytes (`--raw`) are measured without their msgpack header; other values by their encoded size. */
 export function checkData(data: Uint8Array, bytesMax: number = limits.valueBytesMax): void {
   checkBytes(data, 'the session data');
   if (data.length > bytesMax) checkUserBytes(data, bytesMax);
@@ -63,7 +63,7 @@ export function checkChanges({
 }
 
 export function checkField(field: string): void {
-  // A field without a name is a field: JSON has it.
+  // An empty field name is valid, as in JSON.
   if (field !== '') checkText(field, 'the field', limits.fieldBytesMax);
   if (field === '__proto__') throw invalid(`the field name ${field} is not supported`, 'rename the field');
 }

@@ -8,7 +8,7 @@ const map32 = 0xdf;
 const hint = 'split it over several keys';
 
 /**
- * Bounds the time that a large map or array takes to decode. Up to 1 MiB, its size does.
+ * Limits the items of a map or array over 1 MiB, to bound its decoding time. Smaller data is bounded by its size.
  * @throws {RequestError} VALIDATION
  */
 export function checkItems(data: Uint8Array): void {

@@ -1,6 +1,6 @@
 /**
- * Types and limits of the values that requests are made of; types too, since callers may not use TypeScript. All refuse
- * with VALIDATION or TOO_LARGE.
+ * Validates the values in requests, including their types, since callers may not use TypeScript. All checks throw
+ * VALIDATION or TOO_LARGE.
  */
 
 import { formatDuration } from '@holdfast/base';
@@ -44,7 +44,7 @@ export function checkTags(tags: readonly string[]): void {
 export function checkText(text: string, what: string, bytesMax: number): void {
   if (typeof text !== 'string') throw wrongType(text, what, 'text');
   if (text === '') throw invalid(`${what} is empty`, `give 1 to ${bytesMax} bytes of text`);
-  // A character is at most three bytes of UTF-8, so short text needs no count.
+  // A UTF-16 code unit takes at most three bytes of UTF-8, so short text need not be measured.
   if (text.length * 3 > bytesMax) {
     const sizeBytes = utf8Bytes(text);
     if (sizeBytes > bytesMax) throw tooLarge(what, sizeBytes, bytesMax);
@@ -95,7 +95,7 @@ export function checkCount(value: number, what: string): void {
   if (!Number.isSafeInteger(value) || value < 0) throw invalid(`${what} is ${value}`, 'use a non-negative integer');
 }
 
-/** An empty prefix is every id, and no mistake. */
+/** An empty prefix is valid, and matches every ID. */
 export function checkPrefix(prefix: string | undefined): void {
   if (prefix !== undefined && prefix !== '') checkText(prefix, 'the prefix', limits.idBytesMax);
 }

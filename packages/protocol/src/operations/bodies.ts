@@ -1,4 +1,4 @@
-/** Bodies of requests and answers: what stands in frames and, for commands, the same bytes in the log. */
+/** Encodes, decodes and validates request and response bodies. A command has the same bytes in frames and in the log. */
 
 import { RequestError, tooLarge, unsupportedFormat } from '../errors.ts';
 import { checkData } from '../limits/check-client.ts';
@@ -25,15 +25,15 @@ export function decodeCommandBody(operationCode: number, body: Uint8Array): Comm
   const definition = definitionOfCode(operationCode);
   checkSize(body);
   if (definition === undefined || definition.kind === 'query') {
-    // In the log it must not be skipped, whatever it is.
+    // An unknown command in the log must never be skipped.
     throw unsupportedFormat(`operation ${operationCode} is not a command this version knows`);
   }
   return definition.request.decode(body, `the ${definition.type} command`) as Command;
 }
 
 /**
- * Refuses a command that is over a limit or makes no sense.
- * @throws {RequestError} VALIDATION, TOO_LARGE; the message names the thing, the limit and the next step
+ * Refuses a command that is invalid or exceeds a limit.
+ * @throws {RequestError} VALIDATION, TOO_LARGE; the message names the value, the limit and the next step
  */
 export function checkCommand(command: Command): void {
   definitionOf(command.type).check?.(command);
@@ -56,7 +56,7 @@ export function decodeQuery(operationCode: number, body: Uint8Array): Query {
   return definition.request.decode(body, `the ${definition.type} query`) as Query;
 }
 
-/** As `checkCommand`. */
+/** Refuses a query that is invalid or exceeds a limit. */
 export function checkQuery(query: Query): void {
   definitionOf(query.type).check?.(query);
 }
@@ -86,7 +86,7 @@ export function encodeAnswer<O extends Operation | CommandType>(operation: O, an
 }
 
 /**
- * Decodes the answer to `operation`; a session's `data` is a view on `body`.
+ * Decodes the response to `operation`; a session's `data` is a view on `body`.
  * @throws {RequestError} VALIDATION
  */
 export function decodeAnswer<O extends Operation | CommandType>(operation: O, body: Uint8Array): AnyAnswers[O] {

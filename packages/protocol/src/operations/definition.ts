@@ -1,12 +1,12 @@
-/** What there is to know of an operation. Each has one definition; all lists, codecs, checks and gates follow from them. */
+/** Each operation has one definition, from which its types, codecs, validation and access checks derive. */
 import type { Codec } from '../bytes/parts.ts';
 
 interface Definition<R extends { readonly type: string }, A> {
   readonly type: R['type'];
-  /** Its number on the wire and in the log; never given a second meaning. */
+  /** The operation's number on the wire and in the log. Codes are never reused. */
   readonly code: number;
   readonly request: Codec<R>;
-  /** Refuses what is over a limit or makes no sense. @throws {RequestError} VALIDATION, TOO_LARGE */
+  /** Refuses a request that is invalid or exceeds a limit. @throws {RequestError} VALIDATION, TOO_LARGE */
   readonly check?: (request: R) => void;
   readonly answer: Codec<A>;
 }
@@ -14,7 +14,7 @@ interface Definition<R extends { readonly type: string }, A> {
 /** A right that a caller's role must include. Each includes those before it. */
 export type AccessLevel = 'monitor' | 'read' | 'write' | 'admin';
 
-/** What the request service authorizes an operation by. */
+/** The rules by which the request service authorizes an operation. */
 interface Protected<R> {
   readonly access: AccessLevel | ((request: R) => AccessLevel);
   /**
@@ -27,48 +27,48 @@ interface Protected<R> {
    * - `none`.
    */
   readonly keys: 'named' | 'filter' | 'user' | 'token' | 'all' | 'none';
-  /** The sessions that it names, also for callers that keep writes on one session in order. Required with `named`. */
+  /** The sessions that the request names. Required with `named`, and also used to order writes to one session. */
   readonly idsOf?: (request: R) => readonly string[];
 }
 
-/** What clients can write. It goes through the log, and every node applies it at the same place, wholly or not at all. */
+/** A client's write. It goes through the log, and every node applies it atomically at the same index. */
 export interface Write<R extends { readonly type: string }, A> extends Definition<R, A>, Protected<R> {
   readonly kind: 'write';
-  /** The first version of the state machine that knows it: refused until every member runs that. */
+  /** The first state machine version that supports the write. It is refused until every member runs that version. */
   readonly since: number;
-  /** The same of one request, where that depends on what is in it. */
+  /** Overrides `since` where the version depends on the request's content. */
   readonly sinceOf?: (request: R) => number;
-  /** Whether there may be more data afterwards: then it is refused while disks are nearly full. */
+  /** Whether the write may add data. If so, it is refused while disks are nearly full. */
   readonly grows: boolean;
-  /** What its answer takes that the cluster keeps for a retry. Default: little, by the limits of its parts. */
+  /** The size of the response that the cluster caches for retries. Omitted if the response is always small. */
   readonly kept?: {
     readonly bytesOf: (answer: A) => number;
-    /** At most; undefined where only the answer tells. */
+    /** An upper bound; undefined if the request does not determine one. */
     readonly bytesMaxOf: (request: R) => number | undefined;
   };
 }
 
-/** What goes round the log. */
+/** An operation that is not itself written to the log, such as a read. It has no request ID, and is not deduplicated. */
 export interface Query<R extends { readonly type: string }, A> extends Definition<R, A>, Protected<R> {
   readonly kind: 'query';
   /**
-   * Whether the answer must include every write that was acknowledged before it was asked for. If not, the asked node tells
-   * what it sees.
+   * Whether the response must reflect every write acknowledged before the request. If not, the receiving node responds
+   * from its local view.
    */
   readonly isLinearizable: (request: R) => boolean;
-  /** Whether a node answers it at any time, also while it has no state or no majority. Default false. */
+  /** Whether a node serves the query even without state or a quorum. Default false. */
   readonly isAlwaysAnswered?: boolean;
-  /** Whether its answer takes a look-up, no scan and no other node's work. Default false. */
+  /** Whether the query is a simple lookup, with no scan and no work by other nodes. Default false. */
   readonly isQuick?: boolean;
 }
 
-/** What only the cluster itself writes. */
+/** A write that only the cluster itself proposes. */
 export interface SystemWrite<R extends { readonly type: string }, A> extends Definition<R, A> {
   readonly kind: 'system write';
   readonly since: number;
-  /** As for a client's write. Default false. */
+  /** Whether the write may add data, and so is refused while disks are nearly full. Default false. */
   readonly grows?: boolean;
-  /** See `changedIdsOf`. Default: it may change anything. */
+  /** The sessions that the write may change. Default: any. */
   readonly changedIdsOf?: (request: R) => readonly string[];
 }
 
@@ -92,7 +92,5 @@ export function systemWrite<R extends { readonly type: string }, A>(
   return { kind: 'system write', ...definition };
 }
 
-/** What an operation is asked with. */
 export type RequestOfDefinition<D> = D extends { readonly request: Codec<infer R> } ? R : never;
-/** What it answers. */
 export type AnswerOfDefinition<D> = D extends { readonly answer: Codec<infer A> } ? A : never;

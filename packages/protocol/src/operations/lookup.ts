@@ -1,4 +1,4 @@
-/** What follows from the definitions of operations: their codes, and how each is to be treated. */
+/** Looks up the codes and properties of operations in their definitions. */
 
 import { excerpt } from '../bytes/text.ts';
 import { invalid } from '../errors.ts';
@@ -20,7 +20,7 @@ import {
 } from './table.ts';
 
 type AnyRequest = { readonly type: string };
-/** For requests and answers whose type was looked up: what they are asked with fits. */
+/** A definition with its types erased. Callers look it up by the request's own type, so the two match. */
 export type AnyDefinition =
   | Write<AnyRequest, unknown>
   | QueryDefinition<AnyRequest, unknown>
@@ -41,7 +41,7 @@ export function definitionOfCode(operationCode: number): AnyDefinition | undefin
   return byCode[operationCode];
 }
 
-/** @throws {RequestError} VALIDATION for what is no operation, as plain JavaScript can ask for */
+/** @throws {RequestError} VALIDATION for an unknown type, which plain JavaScript callers can pass */
 export function definitionOf(type: string): AnyDefinition {
   const definition = byType.get(type);
   if (definition !== undefined) return definition;
@@ -67,13 +67,13 @@ export function isWrite(request: Request | Command): request is Command {
   return definitionOf(request.type).kind !== 'query';
 }
 
-/** Whether a write of a client may make the data grow. */
+/** Whether a write may add data, and so needs free disk space. */
 export function needsRoom(operationCode: number): boolean {
   const definition = byCode[operationCode];
   return definition?.kind !== 'query' && definition?.grows === true;
 }
 
-/** The first version of the state machine that can run a command; 1 for what is no command, which is refused elsewhere. */
+/** The first state machine version that can run a command. Other codes give 1, and are refused elsewhere. */
 export function versionNeededBy(operationCode: number, body: Uint8Array): number {
   const definition = byCode[operationCode];
   if (definition === undefined || definition.kind === 'query') return 1;
@@ -86,7 +86,7 @@ export function versionNeededBy(operationCode: number, body: Uint8Array): number
     if (definition.kind === 'system write' || definition.sinceOf === undefined) return definition.since;
     return definition.sinceOf(definition.request.decode(body, definition.type));
   } catch {
-    // Whoever decodes it to run it says what is wrong with it.
+    // A malformed body is reported when it is decoded for execution.
     return definition.since;
   }
 }
@@ -98,15 +98,15 @@ export function idsOf(command: ClientCommand): readonly string[] {
 }
 
 /**
- * Bytes that the answer counts which the cluster keeps for a client, so that a retry finds its own; 0 for all that are
- * small. Cluster and client count alike: the one refuses, the other waits.
+ * The size that a response counts in the cluster's cache for retries; 0 for operations with small responses. The
+ * cluster refuses writes when a client's cache is full, so clients count the same way and wait.
  */
 export function keptBytesOf(operation: Command['type'], answer: object): number {
   const definition = definitionOf(operation);
   return definition.kind === 'write' ? (definition.kept?.bytesOf(answer) ?? 0) : 0;
 }
 
-/** Bytes that the answer to a command will count at most; undefined where only the answer tells, as for a take. */
+/** An upper bound on the size of a command's cached response; undefined if unknown in advance, as for `take`. */
 export function keptBytesMaxOf(command: Command): number | undefined {
   const definition = definitionOf(command.type);
   return definition.kind === 'write' && definition.kept !== undefined ? definition.kept.bytesMaxOf(command) : 0;
@@ -126,19 +126,19 @@ export function isProxyRequest(request: AnyRequest): request is ProxyWrite | Pro
   return proxyTypes.has(request.type);
 }
 
-/** Whether an answer must include every write that was acknowledged before it was asked for. */
+/** Whether the response must reflect every write acknowledged before the request. */
 export function isLinearizable(query: Query): boolean {
   const definition = definitionOf(query.type);
   return definition.kind === 'query' && definition.isLinearizable(query);
 }
 
-/** Whether a node answers it at any time, also while it has no state or no majority. */
+/** Whether a node serves the query even without state or a quorum. */
 export function isAlwaysAnswered(query: Query): boolean {
   const definition = definitionOf(query.type);
   return definition.kind === 'query' && definition.isAlwaysAnswered === true;
 }
 
-/** Whether a node that works answers as soon as the request's turn comes: a look-up or a write, no scan. */
+/** Whether a healthy node responds promptly: true for lookups and writes, false for scans. */
 export function isQuick(operation: Request['type']): boolean {
   const definition = definitionOf(operation);
   return definition.kind === 'query' ? definition.isQuick === true : true;

@@ -1,4 +1,4 @@
-/** Every operation that there is. To add one: a file with its definition, and its name in one of these lists. */
+/** All operations. To add one, define it in its own file and add it to one of these lists. */
 
 import { backupBegin, backupEnd, backupHold, backupRead, backupRelease } from './backup/backup.ts';
 import { backupReport } from './backup/report.ts';
@@ -54,7 +54,7 @@ import { txn } from './sessions/txn.ts';
 import { watch } from './sessions/watch.ts';
 import { txnParts } from './txn-parts.ts';
 
-/** What clients can write: codes 1 to 63. Those that may also stand in a transaction are listed in `txn-parts.ts`. */
+/** Client writes: codes 1 to 63. Those allowed in transactions are listed in `txn-parts.ts`. */
 export const writes = [
   ...txnParts,
   save,
@@ -77,7 +77,7 @@ export const writes = [
   ...proxyWrites,
 ] as const;
 
-/** What clients can ask of the state: codes 64 to 127, as those below. */
+/** Queries of the stored state. All queries have codes 64 to 127. */
 const stateQueries = [
   get,
   meta,
@@ -98,7 +98,7 @@ const stateQueries = [
   time,
 ] as const;
 
-/** What clients can ask about the cluster: its nodes know that, not the state. */
+/** Queries about the cluster, which the node serves instead of its state machine. */
 export const clusterQueries = [
   status,
   members,
@@ -115,7 +115,7 @@ export const clusterQueries = [
 
 export const queries = [...stateQueries, ...clusterQueries, ...proxyQueries] as const;
 
-/** What only the cluster itself writes: codes from 128 on. A client may never send one. */
+/** The cluster's internal writes: codes from 128. A client may never send one. */
 export const systemWrites = [
   expire,
   access,
@@ -145,18 +145,18 @@ export type Command = ClientCommand | SystemCommand;
 export type Query = RequestOfDefinition<QueryDefinition>;
 export type StateQuery = RequestOfDefinition<(typeof stateQueries)[number]>;
 export type ClusterQuery = RequestOfDefinition<(typeof clusterQueries)[number]>;
-/** What a client may send. */
+/** Any request that a client may send. */
 export type Request = ClientCommand | Query;
 
 export type CommandType = Command['type'];
 export type Operation = Request['type'];
 export type OperationType = Operation | CommandType;
 
-/** What an operation is asked with. */
+/** The request type of an operation. */
 export type RequestOf<T extends OperationType> = Extract<Request | SystemCommand, { readonly type: T }>;
-/** The answer to each operation. */
+/** The response type of each operation. */
 export type Answers = {
   [D in WriteDefinition | QueryDefinition as D['type']]: AnswerOfDefinition<D>;
 };
-/** What the cluster's own commands answer, to the node that proposed them. */
+/** The result of each internal command, as returned to the proposing node. */
 export type SystemAnswers = { [D in SystemWriteDefinition as D['type']]: AnswerOfDefinition<D> };

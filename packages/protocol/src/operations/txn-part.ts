@@ -1,12 +1,12 @@
-/** Writes that may be part of a transaction: on sessions that are named, with small answers. */
+/** Defines writes that transactions may contain. They must name their sessions, and have small responses. */
 import type { Write } from './definition.ts';
 
-/** What a member of an operation may be, where an application or a JSON document gives it. */
+/** The type of an operation's field, as an application or a JSON document supplies it. */
 export type Kind = 'text' | 'number' | 'boolean' | 'texts' | 'object' | 'user limit' | 'any';
-/** Members by name; those that end in `?` may be missing. */
+/** Field types by name. A name that ends in `?` is optional. */
 export type Shape = Readonly<Record<string, Kind>>;
 
-/** A write as it stands in a transaction that an application gives: values instead of bytes, and only what is not the default. */
+/** A write that transactions may contain. `W` is the application's form, with unencoded values and optional settings. */
 export interface TxnPart<R extends { readonly type: string }, A, W extends { readonly type: R['type'] }>
   extends Write<R, A> {
   readonly idsOf: (request: R) => readonly string[];

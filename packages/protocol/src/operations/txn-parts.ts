@@ -1,4 +1,4 @@
-/** The writes that may stand in a transaction. What is added here may be written alone, too. */
+/** The writes that a transaction may contain. Each can also be sent on its own. */
 import { deleteSessions } from './sessions/delete.ts';
 import { increment } from './sessions/increment.ts';
 import { patch } from './sessions/patch.ts';
@@ -10,7 +10,7 @@ import type { Shape } from './txn-part.ts';
 
 export const txnParts = [store, touch, patch, increment, regenerate, deleteSessions, persist] as const;
 
-/** What each may be given, by type, for those who read transactions from documents. */
+/** The accepted fields of each operation, for validating transactions in JSON documents. */
 export const txnShapes: Readonly<Record<string, Shape>> = Object.fromEntries(
   txnParts.map(({ type, shape }) => [type, shape]),
 );

@@ -1,9 +1,9 @@
-/** The whole cluster at one look, as one node sees it: for the dashboard, `top`, alerts and the readiness of nodes. */
+/** A summary of the cluster as one node sees it, for the dashboard, `top`, alerts and readiness checks. */
 export interface Overview {
-  /** When it was so, by the wall clock of the node that tells. */
+  /** When the overview was taken, by the reporting node's wall clock. */
   readonly atMs: number;
   readonly clusterId: string;
-  /** Name of the node that tells. */
+  /** The name of the reporting node. */
   readonly toldBy: string;
   readonly verdict: Verdict;
   /** Absent in version 0.1.0. */
@@ -15,11 +15,11 @@ export interface Overview {
   /** Sessions in each shard. */
   readonly shards: readonly number[];
   readonly nodes: readonly NodeOverview[];
-  /** Of all nodes together, oldest first. */
+  /** Cluster-wide samples, oldest first. */
   readonly history: History;
-  /** Newest first. */
+  /** Recent cluster events, newest first. */
   readonly happened: readonly Happening[];
-  /** The parts of a write in the last minute, on the leader, the longest first. Empty: not known. */
+  /** The leader's time in each phase of a write over the last minute, longest first. Empty if unknown. */
   readonly writeParts: readonly { readonly name: string; readonly medianMs: number }[];
   /** The busiest tokens and clients of all nodes, most requests first. Absent before version 0.3.0. */
   readonly tokens?: readonly TokenTraffic[];
@@ -45,14 +45,14 @@ export interface TokenTraffic {
   readonly errorsPerSecond: number;
   readonly receivedBytesPerSecond: number;
   readonly sentBytesPerSecond: number;
-  /** Time spent executing its Redis commands and scripts. 1,000 is one node's whole thread. */
+  /** Time spent executing the token's Redis commands and scripts. 1,000 is one node's whole thread. */
   readonly executionMsPerSecond: number;
 }
 
 /** The traffic of one token from one host. */
 export interface ClientTraffic extends TokenTraffic {
   readonly host: string;
-  /** Of the connection that sent the most requests. */
+  /** The address of the connection that sent the most requests. */
   readonly address: string;
 }
 
@@ -62,7 +62,7 @@ export interface Verdict {
   readonly level: 'good' | 'warning' | 'bad';
   /** Such as "Available, but a node is down". */
   readonly title: string;
-  /** What is wrong, the gravest first. */
+  /** The problems found, most severe first. */
   readonly findings: readonly Finding[];
 }
 
@@ -72,7 +72,7 @@ export interface Finding {
   readonly level: 'warning' | 'bad';
   /** One sentence. */
   readonly text: string;
-  /** The command that helps, to copy; null when none does. */
+  /** A suggested command, ready to copy; null if none helps. */
   readonly command: string | null;
 }
 
@@ -80,7 +80,7 @@ export interface Finding {
 export interface HealthCheck {
   /** Stable, such as `quorum`. */
   readonly name: string;
-  /** That of its most severe finding. `unknown`: no finding, but data from a running node is missing. */
+  /** The level of the most severe finding. `unknown`: no finding, but data from a running node is missing. */
   readonly level: 'good' | 'unknown' | CheckFinding['level'];
   /** What was measured. */
   readonly summary: string;
@@ -99,21 +99,21 @@ export type SlowCause = (typeof slowCauses)[number];
 export interface NodeOverview {
   readonly name: string;
   readonly address: string;
-  /** `host:port` at which it answers HTTP; null when it does not, or that is not known. */
+  /** `host:port` of the node's HTTP listener; null if disabled or unknown. */
   readonly http: string | null;
   readonly role: 'leader' | 'follower' | 'learner' | null;
   readonly state: 'up' | 'down';
-  /** Since when it is down; null when it is up, or that is not known. */
+  /** When the node went down; null if it is up, or the time is unknown. */
   readonly downSinceMs: number | null;
-  /** Entries behind the commit index. This and all that follows: null when not known. */
+  /** Entries behind the commit index. This and the following fields are null when unknown. */
   readonly behind: number | null;
-  /** From the node that tells, and back. */
+  /** Measured from the reporting node. */
   readonly roundTripMs: number | null;
   readonly fsyncP99Ms: number | null;
   readonly memoryBytes: number | null;
   readonly diskFreeBytes: number | null;
   readonly disk: 'ok' | 'low' | 'full' | null;
-  /** Of its wall clock against that of the node that tells. */
+  /** The offset of this node's wall clock from the reporting node's. */
   readonly clockOffsetMs: number | null;
   readonly version: string | null;
   readonly startedAtMs: number | null;
@@ -133,13 +133,13 @@ export interface NodeOverview {
   readonly busyShare?: number | null;
   readonly eventLoopDelayP99Ms?: number | null;
   readonly errorsPerSecond?: number | null;
-  /** The proxies that are connected to it, each counted once. Absent before 0.6.0. */
+  /** The number of distinct proxies connected to the node. Absent before 0.6.0. */
   readonly proxies?: number | null;
-  /** Set if it was much slower than its peers within the last minute. Absent before 0.6.0. */
+  /** Set if the node was much slower than its peers within the last minute. Absent before 0.6.0. */
   readonly slow?: SlowCause | null;
 }
 
-/** Ten minutes, as samples at equal distances. Null: nothing was measured then. */
+/** Ten minutes of evenly spaced samples. A sample is null if nothing was measured. */
 export interface History {
   readonly everyMs: number;
   readonly sessions: readonly (number | null)[];

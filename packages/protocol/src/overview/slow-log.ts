@@ -13,7 +13,7 @@ export interface SlowPhases {
   readonly quorumMs: number;
 }
 
-/** It never holds a whole key, a value or the text of a script. */
+/** One slow request. An entry never holds a whole key, a value or the text of a script. */
 export interface SlowEntry {
   /** Increases with time, and is unique in the cluster. */
   readonly id: number;
@@ -29,14 +29,14 @@ export interface SlowEntry {
   /** `ok`, an error code, or `aborted` for a script that was stopped. */
   readonly outcome: string;
   readonly token: string;
-  /** Of the client. */
+  /** The client's address. */
   readonly address: string;
   /** The start of the first key, followed by an ellipsis. */
   readonly key: string | null;
   readonly database: number;
   /** SHA-1 of the script, as EVALSHA takes it. */
   readonly script: string | null;
-  /** Of the request and its reply together. */
+  /** The combined size of the request and its reply. */
   readonly sizeBytes: number;
 }
 

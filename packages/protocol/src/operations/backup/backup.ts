@@ -1,4 +1,4 @@
-/** What clients ask for to take backups. */
+/** The operations for taking backups. A backup consists of one full part and any number of incremental parts. */
 
 import {
   answer,
@@ -15,39 +15,39 @@ import { checkCount, checkText } from '../../limits/check-values.ts';
 import { limits } from '../../limits/limits.ts';
 import { query, write } from '../definition.ts';
 
-/** Where a link of a backup ends, and the next one goes on. */
+/** The log position at which one part of a backup ends and the next begins. */
 export interface BackupPlace {
-  /** Log index, and the term of the entry there: together they name one history. */
+  /** The log index. Together with that entry's term, it identifies one history. */
   readonly index: number;
   readonly term: number;
-  /** Of the state machine: a link holds entries of one version. */
+  /** The state machine version. All entries of a part have the same version. */
   readonly machineVersion: number;
 }
 
 /**
- * Begins a link of a backup: the whole state, or with `since` the log from there on. It is read chunk by chunk. Fails
- * with BACKUP_GAP when no member has the log from there on.
+ * Begins a part of a backup, which is then read in chunks: the whole state, or the log after `since`. Fails with
+ * BACKUP_GAP if no member still has that log.
  */
 export interface BackupBeginQuery {
   readonly type: 'backup-begin';
   readonly since: BackupPlace | null;
 }
-/** A link that a node has begun. What it says of the cluster is as of `index`, in an incremental link too. */
+/** A backup part that a node has begun. Even for an incremental part, the totals describe the whole state at `index`. */
 export interface BackupBegun extends BackupPlace {
-  /** Known to the node that gave it, and for a minute after the last chunk was read. */
+  /** Valid only on the node that issued it, until a minute after the last chunk was read. */
   readonly backupId: string;
   readonly clusterId: string;
-  /** Every change up to this revision is in it, and none after. */
+  /** The backup includes every change up to this revision, and none after. */
   readonly revision: number;
   /** Log time, ms since 1970. */
   readonly logTimeMs: number;
-  /** Those past their expiry and not swept are counted too. */
+  /** Includes expired sessions that have not been swept. */
   readonly sessions: number;
-  /** Of their data. */
+  /** The total size of the sessions' data. */
   readonly sizeBytes: number;
-  /** Hash of all sessions: what the log is applied to must come to the same. */
+  /** A hash of all sessions. Replaying the backup must produce the same hash. */
   readonly shardsDigest: number;
-  /** The node seals what it stores: so must whoever stores the backup. */
+  /** The node encrypts its data at rest, so the backup must be encrypted too. */
   readonly isSealed: boolean;
   /** Wall clock time minus log time. Absent if it is 0, because older clients reject it. */
   readonly wallOffsetMs?: number | undefined;
@@ -95,7 +95,7 @@ export const backupRead = query({
     checkText(backupId, 'the backup id', limits.nameBytesMax);
     checkCount(number, 'the number of the chunk');
   },
-  /** Null behind the last. */
+  /** `chunk` is null after the last chunk. */
   answer: answer<{ readonly chunk: Uint8Array | null }>({ chunk: bytesOrNull }),
   isLinearizable: () => false,
 });
@@ -117,12 +117,12 @@ export const backupEnd = query({
 });
 
 /**
- * Asks every node to keep its log from an index on, for the next link of a backup. It replaces the hold that the same
- * backup had, and ends after `limits.backupHoldMs`, or on a node whose log grows too long.
+ * Asks every node to retain its log from an index on, for the next incremental part. Replaces the same backup's earlier
+ * hold. A hold ends after `limits.backupHoldMs`, or on a node whose log grows too long.
  */
 export interface BackupHoldCommand {
   readonly type: 'backup-hold';
-  /** Names the backup: the id with which its first link was begun. */
+  /** Identifies the backup by the `backupId` of its first part. */
   readonly chainId: string;
   readonly index: number;
 }

@@ -1,4 +1,4 @@
-/** What clients ask for to bring the sessions of a backup back. */
+/** The operations for restoring sessions from a backup. */
 
 import {
   answer,
@@ -20,20 +20,20 @@ import { sinceVersion } from '../../machine-versions.ts';
 import { query, write } from '../definition.ts';
 
 /**
- * Opens a staging place for sessions of a backup. Nothing of it is seen before `restore-commit`. There is one place: it
- * is refused while another restore uses it, and an unused one gives way after a minute. From version 6, a repetition
- * before the first chunk lowers `deletedAfter`.
+ * Opens the staging area, whose sessions stay invisible until `restore-commit`. There is only one area, so the command
+ * is refused while another restore uses it, unless that has been idle for a minute. From version 6, repeating the
+ * command before the first chunk lowers `deletedAfter`.
  */
 export interface RestoreBeginCommand {
   readonly type: 'restore-begin';
   /** Chosen by the client, at random. */
   readonly restoreId: string;
-  /** `replace`: what is there goes. `merge`: live sessions stay as they are, and missing ones are added. */
+  /** `replace` discards all existing sessions. `merge` keeps live sessions, and adds the missing ones. */
   readonly mode: 'replace' | 'merge';
   /**
-   * Revision of a backup of this same cluster: sessions deleted after it stay deleted. 2^53 - 1 stands for a backup of
-   * another cluster. Null: they come back. Deletions after the begin always count, except in a blocking restore before
-   * version 5.
+   * The revision of a backup of this cluster: sessions deleted after it stay deleted. 2^53 - 1 stands for a backup of
+   * another cluster. Null restores deleted sessions too. Deletions after `restore-begin` are always respected, except
+   * in a blocking restore before version 5.
    */
   readonly deletedAfter: number | null;
 }
@@ -58,9 +58,9 @@ export const restoreBegin = write({
 });
 
 /**
- * Copies some more of the existing sessions into the staging place of a merge, whose commit then blocks nothing. The first
- * must precede all chunks. Repeat it until it is done. It also keeps a restore from being idle, and from version 6 it
- * applies flushes and deletions by user to the staged sessions, which a node does by itself before a commit.
+ * Copies the next existing sessions into a merge's staging area, so that the commit need not block. Send it before any
+ * chunk, and repeat it until `isDone`. It also keeps a restore from being idle. From version 6 it applies flushes and
+ * deletions by user to the staged sessions, which a node also does by itself before a commit.
  */
 export interface RestoreCopyCommand {
   readonly type: 'restore-copy';
@@ -79,13 +79,13 @@ export const restoreCopy = write({
   answer: answer<{ readonly isDone: boolean }>({ isDone: boolean }),
 });
 
-/** Brings the next sessions into the staging place. */
+/** Adds the next sessions to the staging area. */
 export interface RestoreChunkCommand {
   readonly type: 'restore-chunk';
   readonly restoreId: string;
-  /** From 0, one after the other. */
+  /** Chunks are numbered consecutively from 0. */
   readonly number: number;
-  /** Whole sessions, each as u32 length and what a snapshot holds of it. */
+  /** Whole sessions, each as a u32 length followed by its snapshot encoding. */
   readonly chunk: Uint8Array;
 }
 
@@ -114,9 +114,9 @@ export const restoreChunk = write({
 export interface RestoreCommitCommand {
   readonly type: 'restore-commit';
   readonly restoreId: string;
-  /** How many there must be. */
+  /** The number of chunks that must have been staged. */
   readonly chunks: number;
-  /** Set only by a node, from version 4. It tells the restore that the node checked from a later one with the same ID. */
+  /** Set only by a node, from version 4. Distinguishes the restore that it checked from a later one with the same ID. */
   readonly firstCollectionId?: number;
 }
 
@@ -139,7 +139,7 @@ export const restoreCommit = write({
   answer: answer<{ readonly chunks: number }>({ chunks: integer }),
 });
 
-/** Empties the staging place. */
+/** Discards the staged sessions. */
 export interface RestoreDropCommand {
   readonly type: 'restore-drop';
   readonly restoreId: string;
@@ -170,14 +170,16 @@ export interface RestoreStatusQuery {
   /** Asks for `salvageRevision`, and requires `backup`. Nodes before 0.6.0 refuse it with VALIDATION. */
   readonly withSalvage?: boolean;
 }
-/** What became of a restore. */
 export interface RestoreOutcome {
-  /** `unknown`: never begun, dropped, or forgotten for a later one. */
+  /** `unknown`: the restore was never begun, was dropped, or was superseded by a later one. */
   readonly state: 'unknown' | 'staging' | 'done';
   /** Once done: how many sessions were brought back, and how many were not. */
   readonly restored: number;
   readonly skipped: number;
-  /** Of those skipped, the ones that were deleted after `deletedAfter`. The others have expired or, when merging, are there. */
+  /**
+   * Sessions skipped because they were deleted after `deletedAfter`. Other skipped ones have expired, or exist in a
+   * merge.
+   */
   readonly skippedDeleted: number;
   /** The revision of every restored session. While staging, it is 0 if the commit will block the cluster. */
   readonly revision: number;

@@ -6,7 +6,7 @@ export interface Cleanup {
   readonly removedSinceLastCleanup: number;
 }
 
-/** Removes what has expired by now. The leader writes that, so this asks and does not write. */
+/** Removes all expired sessions. It is a query, because the leader proposes the removals itself. */
 export const cleanup = query({
   type: 'cleanup',
   code: 69,

@@ -1,11 +1,11 @@
 import { answer, integer, request, text } from '../../bytes/parts.ts';
 import { query } from '../definition.ts';
 
-/** That node is about to be stopped: its `/readyz` says no. Any node passes it on. */
+/** Marks a node as about to stop, so that its `/readyz` fails. Any node forwards the request. */
 export interface DrainQuery {
   readonly type: 'drain';
   readonly nodeId: number;
-  /** It comes back by itself after that; 0: at once. */
+  /** The drain ends by itself after this time; 0 ends it now. */
   readonly forMs: number;
 }
 

@@ -12,7 +12,7 @@ import {
 } from '../../bytes/parts.ts';
 import { query } from '../definition.ts';
 
-/** Of the asked node alone. `rotate` begins to seal all that it stores with the newest key of its key file. */
+/** Reports the receiving node's keys. `rotate` starts re-encrypting its data with the newest key in its key file. */
 export interface KeysQuery {
   readonly type: 'keys';
   readonly rotate: boolean;
@@ -21,16 +21,16 @@ export interface KeysQuery {
 export interface KeyReport {
   /** Name of the node. */
   readonly node: string;
-  /** Null when the node does not encrypt. Else ids of keys: the newest of the key file, and those that files are sealed with. */
+  /** The IDs of the newest key in the key file, and of the keys that stored files use. Null without encryption. */
   readonly keys: { readonly newest: string; readonly inUse: readonly string[] } | null;
   readonly rotation: KeyRotationState | null;
 }
-/** A rotation that runs, or the last one since the node's start. */
+/** The rotation in progress, or the last one since the node started. */
 export interface KeyRotationState {
   readonly phase: 'log' | 'state' | 'checkpoint' | 'done' | 'failed';
-  /** Records of the state looked at so far. */
+  /** State records examined so far. */
   readonly records: number;
-  /** Why it failed. */
+  /** Why the rotation failed. */
   readonly problem: string | null;
 }
 

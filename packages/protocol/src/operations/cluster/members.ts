@@ -12,7 +12,7 @@ export interface MemberList {
   readonly items: readonly MemberInfo[];
 }
 
-/** The answer of all operations that tell who is in. */
+/** The response of all operations that return the member list. */
 export const memberListAnswer = answer<MemberList>({
   items: rows(
     membersOf<MemberInfo>({

@@ -1,25 +1,25 @@
-/** What operators ask about who leads and who is in. Only the leader does it; others answer NOT_READY. Asked twice, it does no harm. */
+/** Leadership and membership changes. They are safe to repeat. Only the leader serves them; others return NOT_READY. */
 import { answer, integer, integerOrNull, request, text } from '../../bytes/parts.ts';
 import { query } from '../definition.ts';
 import { memberListAnswer } from './members.ts';
 
-/** Lets that voter lead; null: the one that can soonest. */
+/** Transfers leadership to the voter `to`, or if that is null, to the voter that can take over soonest. */
 export interface StepDownQuery {
   readonly type: 'step-down';
   readonly to: number | null;
 }
-/** For good: its id never comes back. */
+/** Removes a member permanently. Its ID is never reused. */
 export interface RemoveMemberQuery {
   readonly type: 'remove-member';
   readonly nodeId: number;
 }
-/** Makes the learner `newId` a voter in the place of `oldId`. */
+/** Replaces the voter `oldId` with the learner `newId`. */
 export interface ReplaceMemberQuery {
   readonly type: 'replace-member';
   readonly oldId: number;
   readonly newId: number;
 }
-/** Makes a voter of a learner that has caught up, and of which nobody knows whether it stands in for another one. */
+/** Promotes a caught-up learner to voter, when the cluster cannot tell whether it is meant to replace a member. */
 export interface PromoteMemberQuery {
   readonly type: 'promote-member';
   readonly nodeId: number;
@@ -39,7 +39,7 @@ export const stepDown = query({
 
 const memberChange = { access: 'admin', keys: 'none', answer: memberListAnswer, isLinearizable: () => false } as const;
 
-/** Answers the members that are left. */
+/** Returns the remaining members. */
 export const removeMember = query({
   type: 'remove-member',
   code: 81,

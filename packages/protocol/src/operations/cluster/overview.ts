@@ -2,7 +2,7 @@ import { answer, type Part, request } from '../../bytes/parts.ts';
 import type { Overview } from '../../overview/overview.ts';
 import { query } from '../definition.ts';
 
-/** JSON text, as the HTTP API answers: that grows with every version, and is for people and their tools. */
+/** A document sent as JSON text, as in the HTTP API, so that each version can add fields for operators and their tools. */
 export const jsonDocument = <Document>(): Part<Document> => ({
   write: (document, to) => void to.push(JSON.stringify(document)),
   read(from, name) {
@@ -17,7 +17,7 @@ export const jsonDocument = <Document>(): Part<Document> => ({
   },
 });
 
-/** The whole cluster at one look, as the asked node sees it. */
+/** A summary of the whole cluster, as the receiving node sees it. */
 export const overview = query({
   type: 'overview',
   code: 84,

@@ -11,7 +11,7 @@ export const quotasMax = 256;
 /** A key counts as at least this many bytes. That covers its metadata, and regenerating a session adds nothing. */
 export const quotaKeyBytesMin = 256;
 
-/** Null: unlimited. */
+/** A null limit means unlimited. */
 export interface QuotaLimits extends Scope {
   readonly sessionsMax: number | null;
   readonly sizeBytesMax: number | null;
@@ -51,7 +51,7 @@ export const setQuota = write({
   access: 'admin',
   keys: 'none',
   since: sinceVersion.quotas,
-  // A flood that has filled the disks is the time to set one.
+  // It must be possible to set a quota after a flood of writes has filled the disks.
   grows: false,
   request: request<SetQuotaCommand>('set-quota', limitParts),
   check({ prefix, db, sessionsMax, sizeBytesMax, evictAfterMs }) {

@@ -6,7 +6,7 @@ import { query } from '../definition.ts';
 export interface Stats {
   readonly totalSessions: number;
   readonly totalSizeBytes: number;
-  /** Fields that saves wrote although others had changed them since they were read: ever, in the whole cluster. */
+  /** The cluster's all-time count of fields that a save overwrote after another writer had changed them. */
   readonly conflictsTotal: number;
   readonly shardDistribution: Readonly<Record<string, number>>;
   readonly backendStats: Readonly<Record<string, number | string>>;
@@ -30,7 +30,7 @@ export const stats = query({
   isLinearizable: () => true,
 });
 
-/** Name, value, name, value … as an object whose names come from outside: `__proto__` must not be one of them. */
+/** An object encoded as alternating names and values. The names are untrusted, so `__proto__` is refused. */
 function pairs<T extends Packed>(check: (value: unknown) => T | undefined): Part<Readonly<Record<string, T>>> {
   return {
     write: (object, to) => void to.push(...Object.entries(object).flat()),

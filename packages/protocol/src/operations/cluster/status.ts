@@ -29,17 +29,17 @@ export interface NodeStatus {
   readonly version: string | null;
   /** Null when not known. */
   readonly disk: DiskRoom | null;
-  /** Null when it takes none by itself, or that is not known. */
+  /** Null if the node takes no scheduled backups, or its status is unknown. */
   readonly backup: BackupStatus | null;
 }
-/** `low`: less is free than is to be held in reserve. `full`: the log has no room for its next file. */
+/** `low`: free space is below the reserve. `full`: the log cannot allocate its next file. */
 export type DiskRoom = 'ok' | 'low' | 'full';
 
 export interface ClusterStatus {
   readonly clusterId: string;
   /**
-   * Name of the leader; null when the answering node knows none. A leader steps down within a second without a majority of
-   * the voters, and whoever is cut off forgets it: so null says that there is no majority, as far as this node can tell.
+   * The leader's name; null if the responding node knows none. A leader without a quorum steps down within a second,
+   * and an isolated node forgets its leader. So null means that there is no quorum, as far as this node can tell.
    */
   readonly leader: string | null;
   readonly term: number;
@@ -61,7 +61,7 @@ const node: Part<NodeStatus> = members({
   backup: nestedOrNull(backupStatus),
 });
 
-/** What the asked node sees of the cluster. */
+/** The cluster's status, as the receiving node sees it. */
 export const status = query({
   type: 'status',
   code: 70,

@@ -49,7 +49,7 @@ export interface TokenRecord extends TokenInfo, Verifier {}
 
 export interface CreateTokenCommand extends TokenRights, Verifier {
   readonly type: 'create-token';
-  /** Null: it never expires. */
+  /** How long the token is valid; null for no expiry. */
   readonly validMs: number | null;
 }
 
@@ -116,7 +116,7 @@ export function isTokenExpired({ expiresAt }: TokenInfo, nowMs: number): boolean
 }
 
 function checkName(name: string): void {
-  // Not quoted: it may be the token itself, given by mistake.
+  // The error omits the name, which may be the token itself, given by mistake.
   if (!isTokenName(name)) {
     throw invalid(
       'the token name is not valid',

@@ -18,6 +18,6 @@ export const access = systemWrite({
       checkCount(lastAccessedAt, 'the access time');
     }
   },
-  /** How many of the accesses still met the session they read. */
+  /** `counted` excludes accesses to sessions that have since been removed or recreated. */
   answer: answer<{ readonly counted: number }>({ counted: integer }),
 });

@@ -26,11 +26,11 @@ import type { FlushCommand } from './flush.ts';
 /** Proposed like any write, but never logged. Its reply is that of the `effects` that replace it. */
 export interface ExecuteCommand {
   readonly type: 'execute';
-  /** The number of client commands in it, for metrics. */
+  /** The number of client commands in `input`, for metrics. */
   readonly commands: number;
-  /** How many of them only read. */
+  /** How many of those commands only read. */
   readonly reads: number;
-  /** Only the executor interprets it. */
+  /** Opaque to everything but the executor. */
   readonly input: Uint8Array;
   /** Not encoded: the input to send after a deferral, if `input` omits something that the leader may lack. */
   readonly fallbackInput?: (() => Uint8Array) | undefined;
@@ -47,26 +47,26 @@ export interface Effects {
   readonly causes: readonly { readonly id: string; readonly cause: ChangeCause }[];
   /** Not encoded: the leader logs these commands after the effects. */
   readonly flushes?: readonly FlushCommand[] | undefined;
-  /** Not encoded: the leader logs a deferral instead. */
+  /** Not encoded: the leader logs a deferral instead of the effects, and the request is retried. */
   readonly isDeferred?: boolean;
   /** Returned to the proposing node. */
   readonly output: Uint8Array;
 }
 
-/** Applied atomically, under one revision. */
+/** The logged changes of an executed request. They are applied atomically, under one revision. */
 export interface EffectsCommand extends Omit<Effects, 'flushes' | 'isDeferred'> {
   readonly type: 'effects';
   /**
-   * The state's revision that they were computed from. Without `dependencies`, nothing is applied at any other.
-   * Null: they depend on no state.
+   * The state revision from which the effects were computed. Without `dependencies`, they apply only at that revision.
+   * Null if they depend on no state.
    */
   readonly revision: number | null;
   /**
-   * The log index that they were computed for: in any other entry, nothing is applied. A revision alone can match by
-   * coincidence, if other writes have taken the place of earlier effects. Since state machine version 4.
+   * The log index for which the effects were computed; in any other entry, nothing is applied. A revision alone can
+   * match by coincidence, if other writes have replaced earlier effects. Since state machine version 4.
    */
   readonly index?: number;
-  /** Present if they were computed while earlier entries were unapplied. Since state machine version 4. */
+  /** Present if the effects were computed while earlier entries were unapplied. Since state machine version 4. */
   readonly dependencies?: EffectsDependencies;
 }
 
@@ -82,9 +82,9 @@ export interface KeyRead {
 export interface EffectsDependencies {
   /** Identifies the leader's execution round: the log index that its entries follow. */
   readonly round: number;
-  /** This many effects of the round precede these. All of them must have been applied. */
+  /** The number of earlier effects commands in the round, all of which must have been applied. */
   readonly position: number;
-  /** The sessions that were read and that those effects had not changed. They must still be the same. */
+  /** The sessions that were read, except those changed earlier in the round. They must still be unchanged. */
   readonly reads: readonly KeyRead[];
 }
 
@@ -95,14 +95,14 @@ export interface EffectsAnswer {
   readonly output: Uint8Array | null;
 }
 
-/** Answers are encoded only for the deduplication table, which must stay small. */
+/** Longer outputs are not encoded, because the encoding goes only into the deduplication table, which must stay small. */
 export const keptOutputBytesMax = 512;
 const keptOutput: Part<Uint8Array | null> = {
   write: (value, to) => bytesOrNull.write(value !== null && value.length <= keptOutputBytesMax ? value : null, to),
   read: bytesOrNull.read,
 };
 
-/** For effects that are proposed directly. Only the leader's executor may change trees. */
+/** Narrows an effect that is proposed directly. Only the leader's executor may change collections. */
 export function sessionEffect(effect: Effect): SessionEffect {
   if (effect.type === 'collection') throw new Error('a change to a tree was proposed directly');
   return effect;
@@ -147,7 +147,7 @@ export const effects = systemWrite({
         nested(members<EffectsDependencies>({ round: integer, position: integer, reads: each(keyRead) })),
       ),
     },
-    // Bounded by bytes alone.
+    // Only the command's size limits the number of items.
     { depthMax: 2, itemsMax: Number.MAX_SAFE_INTEGER },
   ),
   answer: answer<EffectsAnswer>({ outcome: choice('applied', 'retry'), output: keptOutput }),

@@ -2,18 +2,18 @@ import { answer, each, flag, integer, request, text } from '../../bytes/parts.ts
 import { checkHowMany, checkId } from '../../limits/check-values.ts';
 import { systemWrite } from '../definition.ts';
 
-/** Sweep, by the leader: removes those of `ids` that are past their expiry at the entry's time. */
+/** The leader's expiry sweep: removes those of `ids` that have expired at the entry's time. */
 export interface ExpireCommand {
   readonly type: 'expire';
-  /** The last of a cleanup: `removedSinceLastCleanup` begins anew after it. It may have no ids. */
+  /** Marks the last command of a cleanup, which resets `removedSinceLastCleanup` and may have no IDs. */
   readonly endsCleanup?: boolean;
   readonly ids: readonly string[];
 }
 export interface Expired {
   readonly removed: number;
-  /** All that sweeps removed since a command with `endsCleanup`, this one included. */
+  /** Sessions swept since the previous command with `endsCleanup`, including by this command. */
   readonly removedSinceLastCleanup: number;
-  /** As of `delete`. */
+  /** The number of trailing IDs left unprocessed, because the command reached its limit of removed data. */
   readonly left: number;
 }
 

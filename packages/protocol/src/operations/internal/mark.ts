@@ -7,6 +7,6 @@ export const mark = systemWrite({
   code: 132,
   since: 1,
   request: request<{ readonly type: 'mark' }>('mark', {}),
-  /** The entry as of which the hashes are kept. */
+  /** The log index at which the hashes were recorded. */
   answer: answer<{ readonly index: number }>({ index: integer }),
 });

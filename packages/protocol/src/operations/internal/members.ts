@@ -1,4 +1,4 @@
-/** How nodes are written into the log: what they are called, and what they can run. */
+/** Commands that record each member's name, address and supported state machine version. */
 
 import { answer, boolean, integer, request, text, trailing } from '../../bytes/parts.ts';
 import { checkCount, checkText } from '../../limits/check-values.ts';
@@ -34,7 +34,7 @@ export interface UpdateMemberCommand {
   readonly nodeId: number;
   readonly name: string;
   readonly address: string;
-  /** The newest version of the state machine that it can run. Absent: as before, 1 at first. */
+  /** The newest state machine version that the member can run. If absent, it is unchanged; initially it is 1. */
   readonly machineVersion?: number;
 }
 

@@ -1,4 +1,4 @@
-/** What the leader proposes for quotas. */
+/** The commands that the leader proposes to enforce quotas. */
 
 import { answer, boolean, each, integer, request, text } from '../../bytes/parts.ts';
 import { sinceVersion } from '../../machine-versions.ts';
@@ -8,7 +8,7 @@ import type { Scope } from '../shared/scope.ts';
 /** Adds the sessions that a scope had when its quota began to count changes. */
 export interface QuotaBaselineCommand extends Scope {
   readonly type: 'quota-baseline';
-  /** The log index of that moment. A baseline for any other is ignored. */
+  /** The log index at which the quota began to count. A baseline for any other index is ignored. */
   readonly index: number;
   readonly sessions: number;
   readonly sizeBytes: number;
@@ -28,7 +28,7 @@ export const quotaBaseline = systemWrite({
   answer: answer<{ readonly isApplied: boolean }>({ isApplied: boolean }),
 });
 
-/** Removes those of `ids` that the scope's quota may evict at the entry's time, for as long as it needs the room. */
+/** Removes those of `ids` that the scope's quota may evict at the entry's time, until enough space is free. */
 export interface EvictCommand extends Scope {
   readonly type: 'evict';
   readonly ids: readonly string[];
@@ -39,6 +39,6 @@ export const evict = systemWrite({
   code: 146,
   since: sinceVersion.quotas,
   request: request<EvictCommand>('evict', { prefix: text, db: integer, ids: each(text, 'id') }),
-  /** `left` is as in `delete`. */
+  /** `left` counts trailing IDs left unprocessed, because the command reached its limit of removed data. */
   answer: answer<{ readonly evicted: number; readonly left: number }>({ evicted: integer, left: integer }),
 });

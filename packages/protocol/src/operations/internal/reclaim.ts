@@ -5,7 +5,7 @@ import { systemWrite } from '../definition.ts';
 /** Frees pages that deleted or trimmed collections have left behind. */
 export interface ReclaimCommand {
   readonly type: 'reclaim';
-  /** Approximately how many pages it may touch. */
+  /** Approximately how many pages the command may touch. */
   readonly pages: number;
 }
 

@@ -16,7 +16,7 @@ export interface ListedUser {
 
 export interface ScopedCommand<T extends string = 'scoped-write' | 'scoped-delete'> {
   readonly type: T;
-  /** The scope. */
+  /** With `db`, the token's scope. */
   readonly prefix: string;
   readonly db: number;
   readonly users: readonly ListedUser[];

@@ -2,7 +2,7 @@ import { answer, integer, request } from '../../bytes/parts.ts';
 import { checkCount } from '../../limits/check-values.ts';
 import { systemWrite } from '../definition.ts';
 
-/** From the next entry on the state machine works as this version. Without effect unless every member can run it. */
+/** Switches the state machine to this version from the next entry on. Ignored unless every member can run it. */
 export interface SetVersionCommand {
   readonly type: 'set-version';
   readonly version: number;

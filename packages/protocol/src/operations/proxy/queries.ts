@@ -91,7 +91,10 @@ export interface StreamPage {
   /** The last message of each publisher that has advanced, whether or not it matched a subscription. */
   readonly offsets: readonly MessageId[];
   readonly messages: readonly ProxyMessage[];
-  /** This many at the end are a message that continues for other subscriptions in the next page. `offsets` omits it. */
+  /**
+   * The last this many `messages` deliver a message that continues, for other subscriptions, in the next page.
+   * `offsets` omits that message.
+   */
   readonly incomplete: number;
 }
 
@@ -127,9 +130,9 @@ const changes = rows(members<ProxySubscription>({ ...subscriptionName, count: in
 const messages = rows(members<ProxyMessage>({ ...subscriptionName, channel: bytes, message: bytesOrNull }));
 const publication = { database: integer, isSharded: boolean, channel: bytes, message: bytes };
 const offsets = rows(members<MessageId>({ publisher: text, number: integer }));
-/** As many keys as a connection may watch. */
+/** Decoding limits that allow as many keys as a connection may watch. */
 const manyItems = { depthMax: 3, itemsMax: 100_008 };
-/** Other access is checked command by command. */
+/** Defaults for the queries below. The node checks further rights for each Redis command. */
 const common = { access: 'read', keys: 'none', isLinearizable: () => false } as const;
 
 export const proxyQueries = [
@@ -156,7 +159,7 @@ export const proxyQueries = [
     code: 111,
     access: 'monitor',
     request: request<Asking<'redis-read', { units: Uint8Array }>>('redis-read', { units: bytes }),
-    // A null output means that only the leader can execute the first unit.
+    // A null output means that only the leader can execute the first unit (a command, transaction or script).
     answer: answer<{ readonly output: Uint8Array | null }>({ output: bytesOrNull }),
     isQuick: true,
   }),
@@ -298,7 +301,7 @@ export const proxyQueries = [
     check({ ids }) {
       for (const id of ids) checkId(id);
     },
-    // The values of the first keys, perhaps of none. A missing key has null.
+    // The values of a leading part of `ids`, which may be empty. A missing key gives null.
     answer: answer<{ readonly values: readonly (Uint8Array | null)[] }>({ values: each(bytesOrNull) }),
     isQuick: true,
   }),

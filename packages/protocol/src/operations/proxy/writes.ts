@@ -76,7 +76,7 @@ export const proxyWrites = [
     code: 40,
     since,
     grows: true,
-    // The leader executes some reads too. Each command is authorized by itself.
+    // Read access suffices here, since the leader executes some reads too. Each command is authorized separately.
     access: 'read',
     keys: 'none',
     request: request<RedisWriteCommand>('redis-write', { units: bytes }),

@@ -19,6 +19,6 @@ export const deleteByUser = write({
   grows: false,
   request: request<DeleteByUserCommand>('delete-by-user', { user: text }),
   check: ({ user }) => checkText(user, 'the user', limits.userBytesMax),
-  /** `left`: sessions of the user beyond those that one command can find, or may end; delete them by a list. */
+  /** `left` counts the user's sessions that one command could not find or remove. The caller lists and deletes them. */
   answer: answer<Deleted>({ deleted: integer, left: integer }),
 });

@@ -2,16 +2,16 @@ import { answer, each, integer, members, request, text } from '../../bytes/parts
 import { checkCount, checkHowMany, checkId } from '../../limits/check-values.ts';
 import { write } from '../definition.ts';
 
-/** Removes those of the sessions that are as they were seen: for deletions by a list that was read before. */
+/** Removes the sessions that still have the given revisions, as returned by an earlier list. */
 export interface DeleteUnchangedCommand {
   readonly type: 'delete-unchanged';
   readonly sessions: readonly { readonly id: string; readonly revision: number }[];
 }
 export interface DeletedUnchanged {
   readonly deleted: number;
-  /** Live sessions that were not as seen, and stayed. */
+  /** Live sessions that were kept because their revision differed. */
   readonly changed: number;
-  /** As of `delete`. */
+  /** The number of trailing sessions left unprocessed, because the command reached its limit of removed data. */
   readonly left: number;
 }
 

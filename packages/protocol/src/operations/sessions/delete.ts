@@ -2,14 +2,14 @@ import { answer, each, integer, request, text } from '../../bytes/parts.ts';
 import { checkHowMany, checkId, checkList } from '../../limits/check-values.ts';
 import { part } from '../txn-part.ts';
 
-/** Removes sessions; ids that are not there are no error. */
+/** Removes sessions. Missing IDs are ignored. */
 export interface DeleteCommand {
   readonly type: 'delete';
   readonly ids: readonly string[];
 }
 export interface Deleted {
   readonly deleted: number;
-  /** Ids at the end of the list that were not looked at, since what was deleted had much data. */
+  /** The number of trailing IDs left unprocessed, because the command reached its limit of removed data. */
   readonly left: number;
 }
 

@@ -4,11 +4,11 @@ import { checkId } from '../../limits/check-values.ts';
 import { query } from '../definition.ts';
 import { sessionAnswer } from '../shared/session-body.ts';
 
-/** Reads a session, and counts that. */
+/** Reads a session, and counts an access. */
 export interface GetQuery {
   readonly type: 'get';
   readonly id: string;
-  /** What the asked node has, perhaps old. */
+  /** Read the node's local copy, which may be outdated. */
   readonly stale: boolean;
   /** In-process only: a collection is returned as an empty map, without reading its members. */
   readonly skipsCollection?: boolean;

@@ -6,7 +6,7 @@ import { checkId, checkTtl } from '../../limits/check-values.ts';
 import { metadata, type SessionMetadata } from '../shared/session.ts';
 import { part } from '../txn-part.ts';
 
-/** Adds to a number in a top-level field; an absent field counts as 0. Leaves the expiry. */
+/** Adds to a number in a top-level field; an absent field counts as 0. The expiry is unchanged. */
 export interface IncrementCommand {
   readonly type: 'increment';
   readonly id: string;

@@ -3,11 +3,11 @@ import { checkId } from '../../limits/check-values.ts';
 import { query } from '../definition.ts';
 import { metadataAnswer } from '../shared/session-body.ts';
 
-/** What is known of a session, without counting an access. */
+/** Reads a session's metadata without counting an access. */
 export interface MetaQuery {
   readonly type: 'meta';
   readonly id: string;
-  /** What the asked node has, perhaps old. */
+  /** Read the node's local copy, which may be outdated. */
   readonly stale: boolean;
 }
 

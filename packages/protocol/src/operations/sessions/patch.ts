@@ -6,7 +6,7 @@ import { type FieldChanges, type FieldValue, fieldsOf, fieldValues } from '../sh
 import { metadataAnswer } from '../shared/session-body.ts';
 import { part } from '../txn-part.ts';
 
-/** Sets and removes top-level fields of a live session whose data is a map. Leaves its expiry. */
+/** Sets and removes top-level fields of a live session whose data is a map. The expiry is unchanged. */
 export interface PatchCommand {
   readonly type: 'patch';
   readonly id: string;

@@ -4,7 +4,7 @@ import { sinceVersion } from '../../machine-versions.ts';
 import { metadataAnswer } from '../shared/session-body.ts';
 import { part } from '../txn-part.ts';
 
-/** Takes the sliding time to live of a live session away. Its absolute limit stays. */
+/** Removes a live session's sliding time to live, but not its maximum lifetime. */
 export interface PersistCommand {
   readonly type: 'persist';
   readonly id: string;

@@ -6,7 +6,7 @@ import { limits } from '../../limits/limits.ts';
 import { query } from '../definition.ts';
 import { collectionMembers } from '../shared/collection-member.ts';
 
-/** Reads one page of a collection of any size, and counts that. */
+/** Reads one page of a collection of any size, and counts an access. */
 export interface ReadMembersQuery {
   readonly type: 'read-members';
   readonly id: string;

@@ -5,11 +5,11 @@ import { limits } from '../../limits/limits.ts';
 import { metadataAnswer } from '../shared/session-body.ts';
 import { part } from '../txn-part.ts';
 
-/** Gives a live session another id; the old one is gone. Its data, times and labels stay, saves based on it are dropped. */
+/** Moves a live session to a new ID, with its data, times and labels. Later saves to the old ID are dropped. */
 export interface RegenerateCommand {
   readonly type: 'regenerate';
   readonly id: string;
-  /** CONFLICT when there is a live session of that id. */
+  /** The command fails with CONFLICT if a live session has this ID. */
   readonly newId: string;
 }
 
@@ -24,11 +24,11 @@ export const regenerate = part({
   request: request<RegenerateCommand>('regenerate', { id: text, newId: text }),
   check({ id, newId }) {
     checkId(id);
-    // The session may have a user.
+    // The stricter ID limit applies, because the session may have a user.
     checkText(newId, 'the session id', limits.userSessionIdBytesMax);
     if (id === newId) throw invalid('the new id is the same as the old id', 'use a different id');
   },
-  // Of the session under its new id.
+  // The session's metadata under its new ID.
   answer: metadataAnswer,
   shape: { id: 'text', newId: 'text' },
   commandOf: (write: RegenerateCommand) => write,

@@ -35,16 +35,16 @@ export interface SaveCommand {
   readonly id: string;
   /** Revision of the session when it was read. */
   readonly baseRevision: number;
-  /** Fields that the writer changed itself since, each with the revision of that change: it conflicts with later ones only. */
+  /** The writer's own changes since `baseRevision`. For these fields, only changes after the given revision conflict. */
   readonly ownChanges: readonly OwnChange[];
   readonly set: readonly FieldValue[];
   readonly unset: readonly string[];
   readonly policy: ConflictPolicy;
-  /** A new time to live; null: as before. */
+  /** A new time to live; null leaves it unchanged. */
   readonly ttlMs: number | null;
-  /** A new absolute limit, counted from the creation of the session; null: as before. */
+  /** A new maximum lifetime, measured from the session's creation; null leaves it unchanged. */
   readonly lifetimeMs: number | null;
-  /** New user and tags; null: as before. */
+  /** New user and tags; null leaves them unchanged. */
   readonly labels: Labels | null;
 }
 interface OwnChange {

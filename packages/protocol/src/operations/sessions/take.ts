@@ -5,7 +5,7 @@ import { legacyLimits } from '../../limits/limits.ts';
 import { write } from '../definition.ts';
 import { sessionAnswer } from '../shared/session-body.ts';
 
-/** Reads and removes a session: of several who ask, one gets it. */
+/** Atomically reads and removes a session, so that only one caller receives it. */
 export interface TakeCommand {
   readonly type: 'take';
   readonly id: string;

@@ -5,14 +5,14 @@ import { query } from '../definition.ts';
 import { metadata, type SessionMetadata } from '../shared/session.ts';
 
 /**
- * Whether a touch would move the expiry by at least this share of the time to live, or change the time to live. If not,
- * the session counts as accessed, and the touch may be left out.
+ * Checks whether a touch would change the time to live, or move the expiry by at least `skipBelow` of it. If not, the
+ * session counts as accessed, and the touch may be skipped.
  */
 export interface TouchDueQuery {
   readonly type: 'touch-due';
   readonly id: string;
   readonly ttlMs: number | null;
-  /** 0 to 1. */
+  /** A fraction of the time to live, from 0 to 1. */
   readonly skipBelow: number;
 }
 export interface TouchDue {

@@ -4,7 +4,7 @@ import { checkId, checkTtl } from '../../limits/check-values.ts';
 import { metadataAnswer } from '../shared/session-body.ts';
 import { part } from '../txn-part.ts';
 
-/** Moves last access and the sliding expiry; with `ttlMs` sets a new time to live first. Never creates. */
+/** Updates the last access time and resets the sliding expiry, optionally with a new `ttlMs`. Never creates a session. */
 export interface TouchCommand {
   readonly type: 'touch';
   readonly id: string;

@@ -20,7 +20,7 @@ export type Guard =
   | { readonly type: 'revision'; readonly id: string; readonly revision: number }
   /** The top-level field has this msgpack value; numbers are compared as numbers. */
   | { readonly type: 'field'; readonly id: string; readonly field: string; readonly value: Uint8Array };
-/** What a transaction may do. */
+/** A command that a transaction may contain. */
 export type TxnOperation = RequestOfDefinition<PartDefinition>;
 /**
  * Atomically runs `thenDo` if every guard holds, otherwise `elseDo`. Each operation sees the effects of earlier ones.
@@ -60,7 +60,7 @@ export type TxnResult = {
   };
 }[PartDefinition['type']];
 
-/** What the kept answer to one operation takes at most. */
+/** An upper bound on one operation's result in the response that is cached for retries. */
 const keptResultBytes = 2_048;
 
 export const txnOperation: Part<TxnOperation> = { write: writeOperation, read: readOperation };
@@ -98,7 +98,7 @@ export const txn = write({
   },
 });
 
-/** @throws {RequestError} VALIDATION for a value that cannot be stored, and for what is no guard or operation */
+/** @throws {RequestError} VALIDATION for a value that cannot be stored, or an invalid guard or operation */
 export function txnCommand(transaction: Transaction): TxnCommand {
   checkObject(transaction, 'the transaction');
   const { guards = [], thenDo = [], elseDo = [], ...others } = transaction;
@@ -149,7 +149,7 @@ function unknownType({ type }: { readonly type?: unknown }, what: string, known:
   return invalid(`the type of ${what} is ${named}`, `use ${known.slice(0, -1).join(', ')} or ${known.at(-1)}`);
 }
 
-/** Every id of a delete is an operation. */
+/** Each ID of a delete counts as one operation. */
 function weightOf(operation: TxnOperation): number {
   return operation.type === 'delete' ? operation.ids.length : 1;
 }
@@ -176,7 +176,7 @@ function readGuard(from: Fields): Guard {
   return { type, id };
 }
 
-/** The code and the body, as they would stand alone in a batch. */
+/** Writes the same code and body that the command has outside a transaction. */
 function writeOperation(operation: TxnOperation, to: Packed[]): void {
   const { code, request } = partOf(operation.type);
   to.push(code, request.encode(operation as never));
@@ -197,7 +197,7 @@ function readResult(from: Fields): TxnResult {
   return { operation: type, answer: answer.decode(from.bytes('answer'), `the answer to ${type}`) } as TxnResult;
 }
 
-/** A later version may have more parts: whoever meets one of them in the log must not skip it. */
+/** Throws UPGRADE_REQUIRED for an operation from a later version, which a node must not skip in the log. */
 function readPart(from: Fields): PartDefinition {
   const code = from.integer('operation');
   const definition = txnParts.find((each) => each.code === code);

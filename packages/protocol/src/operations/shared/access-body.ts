@@ -1,4 +1,4 @@
-/** The body of an `access` command: u8 format, u16 accesses, their rows. */
+/** The body of an `access` command: u8 format, u16 row count, then the rows of `AccessRows`. */
 import { setUint16, uint16At } from '../../bytes/in-place.ts';
 import { malformed } from '../../bytes/pack.ts';
 import { passingBytes } from '../../bytes/passing-bytes.ts';

@@ -10,23 +10,23 @@ export interface Access {
   readonly lastAccessedAt: number;
 }
 
-/** The byte at which a row begins. The first is 0. */
+/** The byte offset of a row. The first row is at 0. */
 export type AccessRow = number;
 
-/** A row is u16 bytes of the id, three f64, the id. */
+/** Offsets within a row: the u16 length of the ID, three f64 values, then the ID. */
 const at = { idBytes: 0, createdRevision: 2, count: 10, lastAccessedAt: 18, id: 26 } as const;
 const what = 'the access command';
 
 /**
- * Accesses as the log has them. A busy node counts tens of thousands of reads a second, and every node applies them: they
- * are gathered, sent and read in these same bytes.
+ * Accesses in their log encoding. A busy node counts tens of thousands of reads a second, and every node applies them,
+ * so they are collected, sent and read without conversion.
  */
 export class AccessRows {
-  /** Those up to `end` count. */
+  /** Only the bytes before `end` are valid. */
   bytes: Uint8Array;
   view: DataView;
   end: number;
-  /** How many rows. */
+  /** The number of rows. */
   length: number;
 
   private constructor(bytes: Uint8Array, length: number) {
@@ -44,7 +44,7 @@ export class AccessRows {
     return rows.part(0, rows.length);
   }
 
-  /** A view of so many rows. @throws {RequestError} VALIDATION */
+  /** Validates `length` rows, and returns a view of them. @throws {RequestError} VALIDATION */
   static read(bytes: Uint8Array, length: number): AccessRows {
     const rows = new AccessRows(plainBytes(bytes), length);
     let row = 0;
@@ -90,7 +90,7 @@ export class AccessRows {
     return this.view.getFloat64(row + at.lastAccessedAt);
   }
 
-  /** A row without reads. @param id within the limit of ids */
+  /** Appends a row with a count of 0. `id` must be within the size limit for IDs. */
   add(id: string, createdRevision: number): AccessRow {
     const row = this.end;
     this.#makeRoom(row + at.id + 3 * id.length);
@@ -107,7 +107,7 @@ export class AccessRows {
     this.view.setFloat64(row + at.lastAccessedAt, lastAccessedAt);
   }
 
-  /** A copy of up to so many rows, ending with the one that reaches `bytesMax`. */
+  /** Copies up to `lengthMax` rows, stopping after the row that reaches `bytesMax`. */
   part(from: AccessRow, lengthMax: number, bytesMax = Number.POSITIVE_INFINITY): AccessRows {
     let end = from;
     let length = 0;
@@ -115,7 +115,7 @@ export class AccessRows {
     return new AccessRows(this.bytes.slice(from, end), length);
   }
 
-  /** Keeps its memory for the next. */
+  /** Removes all rows, but keeps the buffer for reuse. */
   clear(): void {
     this.end = 0;
     this.length = 0;

@@ -1,21 +1,21 @@
 import { integerOrNull, members, type Part, textOrNull } from '../../bytes/parts.ts';
 
-/** How it stands with the backups that a node takes by itself. */
+/** The status of a node's scheduled backups. */
 export interface BackupStatus {
-  /** When the newest one that it knows of was taken, ms since 1970; null: there is none yet. */
+  /** When the newest backup known to the node was taken, in ms since 1970; null if there is none. */
   readonly timeMs: number | null;
-  /** When the one that is being taken last came forward, by the clock of the node; null: none is. */
+  /** When the running backup last made progress, by the node's clock; null if none is running. */
   readonly runningMs: number | null;
-  /** Why its last attempt failed; null: it did not. */
+  /** Why the last attempt failed; null if it did not fail. */
   readonly problem: string | null;
-  /** What somebody should see to, though backups are taken: that an older one is damaged, say. */
+  /** A problem that needs attention although backups succeed, such as a damaged older backup. */
   readonly warning: string | null;
 }
 
-/** A backup that has not come on for so long hangs: others take the next. A node may take 2 min for one answer. */
+/** After this long without progress, another node takes the next backup. A single response may take 2 minutes. */
 export const stalledMs = 300_000;
 
-/** Whether a backup is being taken that does not come on: its disk hangs, say. */
+/** Whether a running backup has stopped making progress, for example on a hung disk. */
 export function isStalled(backup: BackupStatus | null, nowMs: number): boolean {
   return backup !== null && backup.runningMs !== null && nowMs - backup.runningMs >= stalledMs;
 }

@@ -1,10 +1,10 @@
-/** Where an event stands among all, and how that is written down by those who want to go on behind it. */
+/** Positions in the event stream, and their text form, from which watchers resume. */
 import { invalid } from '../../errors.ts';
 
 export interface EventPlace {
-  /** Of the command that did it; several events may share it, as in a transaction or a sweep. */
+  /** The revision of the command that caused the event. The events of a transaction or sweep share one. */
   readonly revision: number;
-  /** Place among the events of its revision, from 0. */
+  /** The index among the events of that revision, from 0. */
   readonly order: number;
 }
 
@@ -15,17 +15,17 @@ export function isBefore(left: EventPlace, right: EventPlace): boolean {
   return left.revision < right.revision || (left.revision === right.revision && left.order < right.order);
 }
 
-/** Right behind an event: there the next one stands, be it of the same revision or of a later one. */
+/** The cursor that resumes just after an event, whether the next event has the same revision or a later one. */
 export function placeAfter({ revision, order }: EventPlace): EventPlace {
   return { revision, order: order + 1 };
 }
 
-/** As text: `REVISION.ORDER`. */
+/** Formats a cursor as `REVISION.ORDER`. */
 export function formatPlace({ revision, order }: EventPlace): string {
   return `${revision}.${order}`;
 }
 
-/** @throws {RequestError} VALIDATION for what `formatPlace` cannot have written */
+/** @throws {RequestError} VALIDATION unless the text has the form `REVISION.ORDER` */
 export function parsePlace(text: string): EventPlace {
   const [, revision, order] = /^([1-9]\d{0,15})\.(0|[1-9]\d{0,15})$/.exec(text) ?? [];
   const place = { revision: Number(revision), order: Number(order) };

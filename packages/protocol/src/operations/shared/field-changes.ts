@@ -12,7 +12,7 @@ export interface FieldValue {
   /** One msgpack value. */
   readonly value: Uint8Array;
 }
-/** The same as applications write it. */
+/** Changes to top-level fields, with unencoded values. */
 export interface FieldChanges {
   /** Top-level fields and their new values. */
   readonly set?: Readonly<Record<string, unknown>>;
@@ -22,14 +22,14 @@ export interface FieldChanges {
 
 export const fieldValues: Part<readonly FieldValue[]> = nested(each(members({ field: text, value: bytes })));
 
-/** Whether one command can name all fields that change. Others take a `store` of the whole data. */
+/** Whether the number and names of the fields fit one command. If not, the caller must `store` the whole data. */
 export function fitsOneCommand({ set = {}, unset = [] }: FieldChanges): boolean {
   const names = [...Object.keys(set), ...unset];
   if (names.length > limits.fieldsPerCommandMax) return false;
   return names.every((name) => utf8Bytes(storedName(name)) <= limits.fieldBytesMax);
 }
 
-/** `undefined` has no form in JSON, and in msgpack none of its own: such a field is left out, as JSON would. */
+/** Encodes the changes. As in JSON, fields set to `undefined` are omitted, since msgpack cannot represent them. */
 export function fieldsOf(changes: FieldChanges): { set: FieldValue[]; unset: readonly string[] } {
   checkObject(changes, 'what changes');
   const { set = {}, unset = [] } = changes;

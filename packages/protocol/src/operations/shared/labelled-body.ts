@@ -1,6 +1,6 @@
 /**
- * What the bodies have in common that are laid out by hand and name a session: u8 format, u8 flags, u16 id bytes, u16 user
- * bytes, u8 tags; behind the head id, user, each tag after a u8 length, and the data up to the end.
+ * The binary layout shared by bodies that hold a session. The head begins with u8 format, u8 flags, u16 ID length, u16
+ * user length and u8 tag count. After the head come the ID, the user, each tag with a u8 length, and the data.
  */
 
 import { setText, setUint16, uint16At } from '../../bytes/in-place.ts';
@@ -8,14 +8,14 @@ import { layoutBytes, readTags, readText, tagsBytes, writeTags } from '../../byt
 import { malformed } from '../../bytes/pack.ts';
 import { passingBytes } from '../../bytes/passing-bytes.ts';
 
-/** Of one kind of body. */
+/** The layout parameters of one kind of body. */
 export interface LabelledLayout {
   readonly format: number;
-  /** Where id, user, tags and data begin. From byte 7 up to there each kind has numbers of its own. */
+  /** The size of the head. From byte 7 on, it holds numbers specific to the kind of body. */
   readonly headBytes: number;
-  /** All flags that it knows. */
+  /** The bitwise OR of all known flags. */
   readonly flagsMax: number;
-  /** The flag that says that there is a user. */
+  /** The flag that is set if the session has a user. */
   readonly userFlag: number;
 }
 
@@ -27,9 +27,9 @@ export interface Labelled {
 }
 
 /**
- * The caller writes the numbers of the head: nothing else may be in them.
- * @param set the flags but that of the user
- * @throws {RequestError} TOO_LARGE for an id, user or tag that has no place in the layout, far over the limits
+ * Encodes the shared fields. The caller must fill in the rest of the head, from byte 7 on.
+ * @param set the flags, except `userFlag`
+ * @throws {RequestError} TOO_LARGE if an ID, user or tag overflows its length field
  */
 export function writeLabelled(layout: LabelledLayout, set: number, { id, user, tags, data }: Labelled): Uint8Array {
   const { format, headBytes, userFlag } = layout;

@@ -1,4 +1,4 @@
-/** Which sessions a list, a count or a deletion means. */
+/** Selects the sessions to list, count or delete. */
 
 import { integerOrNull, members, optional, type Part, textOrNull } from '../../bytes/parts.ts';
 import { invalid } from '../../errors.ts';
@@ -42,7 +42,7 @@ const names: readonly string[] = [...Object.keys(texts), ...numberNames];
 /** @throws {RequestError} VALIDATION, TOO_LARGE */
 export function checkFilter(filter: ListFilter): void {
   checkObject(filter, 'the filter');
-  // A misspelt one would let everything through, also to a deletion.
+  // Ignoring a misspelled condition would match every session, even in a deletion.
   for (const name of Object.keys(filter)) {
     if (!names.includes(name))
       throw invalid(`unknown filter condition ${name}`, `the valid conditions are ${names.join(', ')}`);

@@ -18,9 +18,9 @@ export interface CollectionEffect {
   readonly kind: CollectionKind;
   /** The ID that the collection had before this command, which must also delete or replace it. Null: it is new. */
   readonly source: string | null;
-  /** Of a new collection. */
+  /** The page size, if the collection is new. */
   readonly pageBytes: number;
-  /** Its data is the encoded member changes. */
+  /** The `data` of this command holds the encoded member changes. */
   readonly store: StoreCommand;
 }
 

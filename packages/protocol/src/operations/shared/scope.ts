@@ -1,6 +1,6 @@
 /** The keys that a token is confined to. */
 export interface Scope {
-  /** What every key starts with; empty for the whole database. */
+  /** The prefix of every key; empty for the whole database. */
   readonly prefix: string;
   /** The Redis database. Sessions of native and HTTP clients are in database 0. */
   readonly db: number;
@@ -31,13 +31,13 @@ export function isInScope({ prefix, db }: Scope, id: string): boolean {
   return id.startsWith(databasePrefix(db) + prefix) || id.startsWith(binaryPrefix(prefix, db));
 }
 
-/** Filters without common matches that together match the whole scope, including its binary Redis keys. */
+/** Disjoint filters that together match the whole scope, including its binary Redis keys. */
 export function filtersOfScope({ prefix, db }: Scope): Narrowed<{ readonly prefix?: string }>[] {
   if (prefix === '') return [db === 0 ? { scope: { prefix, db } } : { prefix: databasePrefix(db) }];
   return [{ prefix: databasePrefix(db) + prefix }, { prefix: binaryPrefix(prefix, db) }];
 }
 
-/** `isInScope` for many ids. */
+/** Like `isInScope`, with the prefixes computed once for testing many IDs. */
 export function scopeTest({ prefix, db }: Scope): (id: string) => boolean {
   if (prefix === '' && db === 0) return (id) => !isInOtherDatabase(id);
   const [text, binary] = [databasePrefix(db) + prefix, binaryPrefix(prefix, db)];
@@ -48,7 +48,7 @@ export function describeScope({ prefix, db }: Scope): string {
   return `${prefix === '' ? '' : `prefix ${JSON.stringify(prefix)} in `}database ${db}`;
 }
 
-/** The filter for those of its matches that are in the scope; undefined when its prefix lies outside. */
+/** Restricts a filter to the scope; undefined if the filter's prefix lies outside it. */
 export function narrowToScope<Filter extends { readonly prefix?: string }>(
   scope: Scope,
   filter: Filter,

@@ -1,8 +1,8 @@
 /**
- * Sessions and their metadata in answers, laid out by hand: they are most of what a node says.
+ * Sessions and metadata in responses. They are most of a node's output, so they have a custom binary layout.
  *
- * Numbers of the head, as f64: createdAt, lastAccessedAt, expiresAt, ttl in ms, size in bytes, access count, revision,
- * lifetime in ms. Metadata alone has neither id nor data.
+ * The head holds these f64 values: createdAt, lastAccessedAt, expiresAt, TTL in ms, size in bytes, access count,
+ * revision, lifetime in ms. A metadata response has neither ID nor data.
  */
 
 import { readInteger } from '../../bytes/layout.ts';
@@ -14,14 +14,12 @@ import type { Session, SessionMetadata } from './session.ts';
 const numbersAt = 7;
 const flags = { expires: 1, ttl: 2, user: 4, lifetime: 8 } as const;
 const layout: LabelledLayout = { format: 1, headBytes: 71, flagsMax: 15, userFlag: flags.user };
-/** The numbers are put together here, so that no body needs a view of its own. */
+/** A scratch buffer for the head's numbers, which saves creating a DataView for each body. */
 const numberBytes = new Uint8Array(layout.headBytes - numbersAt);
 const numbers = new DataView(numberBytes.buffer);
 const noData = new Uint8Array(0);
 
-/** The answer of operations that give a session. */
 export const sessionAnswer: Codec<Session> = { encode: encodeSessionBody, decode: decodeSessionBody };
-/** The answer of operations that give a session's metadata. */
 export const metadataAnswer: Codec<SessionMetadata> = { encode: encodeMetadataBody, decode: decodeMetadataBody };
 
 function encodeMetadataBody(metadata: SessionMetadata): Uint8Array {

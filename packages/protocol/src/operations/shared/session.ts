@@ -26,7 +26,7 @@ export interface Session {
   readonly metadata: SessionMetadata;
 }
 
-/** Metadata as it stands in lists and events. */
+/** The encoding of metadata in lists and events. */
 export const metadata: Part<SessionMetadata> = members({
   createdAt: integer,
   lastAccessedAt: integer,

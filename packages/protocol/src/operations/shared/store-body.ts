@@ -1,9 +1,8 @@
 /**
- * The body of a `store`, laid out by hand: it is decoded once on the way in and once on every node, and msgpack would
- * take four times as long.
+ * The body of a `store`. It has a custom binary layout, because it is decoded on receipt and again on every node, and
+ * msgpack would take four times as long.
  *
- * Numbers of the head: f64 ttl in ms, f64 revision to compare with, f64 lifetime in ms, u16 sessions of the user at most
- * (0: no limit).
+ * The head holds: f64 TTL in ms, f64 expected revision, f64 lifetime in ms, u16 per-user session limit (0: none).
  */
 
 import { setFloat64, setUint16, uint16At } from '../../bytes/in-place.ts';
@@ -16,17 +15,17 @@ export interface StoreCommand {
   readonly type: 'store';
   readonly id: string;
   readonly data: Uint8Array;
-  /** Sliding: counted from now, restarted by touches. Null: none. Ignored with `keepTtl` on an existing session. */
+  /** The sliding time to live, which touches restart; null for none. Ignored with `keepTtl` on an existing session. */
   readonly ttlMs: number | null;
-  /** Absolute: counted from the creation of the session, whatever is done with it. Null: none. As `ttlMs` with `keepTtl`. */
+  /** The maximum lifetime from the session's creation; null for none. Ignored with `keepTtl` on an existing session. */
   readonly lifetimeMs: number | null;
   readonly user: string | null;
   readonly tags: readonly string[];
-  /** Checked when this gives `user` a session more. Needs a user. */
+  /** Checked when the command adds a session to `user`. Requires `user`. */
   readonly userLimit: UserLimit | null;
-  /** Only if there is no live session of that id. */
+  /** Store only if no live session has this ID. */
   readonly ifAbsent: boolean;
-  /** Only if the live session has this revision. */
+  /** Store only if the live session has this revision. */
   readonly ifRevision: number | null;
   /** Keep ttl, lifetime, expiry, user and tags of the live session, if there is one. */
   readonly keepTtl: boolean;
@@ -36,7 +35,7 @@ const flags = { ifAbsent: 1, keepTtl: 2, ttl: 4, user: 8, ifRevision: 16, lifeti
 const layout: LabelledLayout = { format: 1, headBytes: 33, flagsMax: 127, userFlag: flags.user };
 const what = 'the store command';
 
-/** @throws {RequestError} TOO_LARGE for an id, user or tag that has no place in the layout, far over the limits */
+/** @throws {RequestError} TOO_LARGE if an ID, user or tag overflows its length field */
 export function encodeStoreBody(command: StoreCommand): Uint8Array {
   const { ttlMs, lifetimeMs, userLimit, ifAbsent, ifRevision, keepTtl } = command;
   const set =
