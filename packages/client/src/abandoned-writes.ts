@@ -8,7 +8,7 @@ const updates: readonly Operation[] = ['save', 'touch', 'persist'];
 interface AbandonedWrite {
   readonly identity: Identity;
   readonly sequence: number;
-  /** The sessions that it may create. */
+  /** The sessions that the write may create. */
   readonly ids: readonly string[];
   readonly users: readonly string[];
 }
@@ -22,7 +22,7 @@ export class AbandonedWrites {
   readonly #fencesAll: boolean;
   #writes: AbandonedWrite[] = [];
 
-  /** @param fencesAll every new write gives up all abandoned ones, because the writes of a proxy hide their keys */
+  /** @param fencesAll every new write fences all abandoned writes, because the keys of a proxy's writes are unknown */
   constructor(fencesAll = false) {
     this.#fencesAll = fencesAll;
   }
@@ -30,7 +30,7 @@ export class AbandonedWrites {
   add(request: OpenRequest): void {
     const { identity, sequence, operation } = request;
     if (identity === undefined || isDeletion(operation)) return;
-    // Older ones have left the identity's window.
+    // Older writes have left the identity's window of sequence numbers.
     if (this.#writes.length >= 2 * limits.clientWindow) this.#prune(identity);
     if (this.#writes.some((write) => write.sequence === sequence && write.identity === identity)) return;
     const ids = updates.includes(operation) ? [] : request.ids;

@@ -34,7 +34,7 @@ export class Client extends Operations implements AsyncDisposable {
   readonly #settings: Settings;
   readonly #dispatcher: Dispatcher;
   readonly #earlier: EarlierClients;
-  /** Undefined when the caller gave a host, which stays open. */
+  /** Undefined if the caller supplied a host, which the client must not close. */
   readonly #dialler: Dialler | undefined;
   readonly #closing: AbortController;
   #closed: Promise<void> | undefined;
@@ -52,7 +52,7 @@ export class Client extends Operations implements AsyncDisposable {
     this.#dispatcher = new Dispatcher(this.#settings, options.clusterId, dialler);
     this.#earlier = new EarlierClients((id) => {
       const { clusterId } = this.#dispatcher.known;
-      // Few writes go there: a second connection, to the leader, would not pay.
+      // Few writes are retried this way, so a second connection to the leader would not pay.
       return new Dispatcher({ ...this.#settings, leaderWrites: false }, clusterId, dialler, new EarlierIdentity(id));
     });
   }
@@ -128,7 +128,7 @@ export class Client extends Operations implements AsyncDisposable {
       );
     }
     const id = parseRequestId(requestId);
-    // Else a dispatcher of its own, which nobody would close, would send it.
+    // Otherwise the retry would create a dispatcher that is never closed.
     if (this.#closing.signal.aborted) throw this.#closing.signal.reason;
     if (this.#dispatcher.speaksFor(id.clientId)) return this.#dispatcher.repeat(request, id.sequence, signal);
     return this.#earlier.repeat(request, id, signal);
@@ -144,7 +144,7 @@ export class Client extends Operations implements AsyncDisposable {
     const { nodes } = this.#dispatcher.known;
     this.#closing.abort(new RequestError({ code: 'UNREACHABLE', addresses: nodes, problem: 'the client was closed' }));
     await Promise.all([this.#dispatcher.close(), this.#earlier.close()]);
-    // Never fails: what is not gone then will be with the process.
+    // Errors are ignored: any remaining sockets close when the process exits.
     await this.#dialler?.close().catch(() => {});
   }
 
@@ -153,7 +153,7 @@ export class Client extends Operations implements AsyncDisposable {
   }
 }
 
-/** The session whose state a query tells as it is now. */
+/** The session that a linearizable query reads. The query waits for this client's earlier writes to it. */
 function readIds(query: Query): readonly string[] {
   // One ID routes a batch like a single read. A proxy orders the commands of each connection itself.
   if (query.type === 'redis-get') return query.ids.slice(0, 1);

@@ -1,10 +1,10 @@
-/** The cluster's time, as far as answers tell it. Sessions expire by it, not by the clock of this machine. */
+/** Estimates the cluster's time from responses. Sessions expire by that time, not by the local clock. */
 
 import type { Operation, SessionMetadata } from '@holdfast/protocol';
 
-/** Answers are looked at so often: what they tell changes little. */
+/** The minimum interval between samples, since the offset changes little. */
 const learnEveryMs = 1_000;
-/** Their answers tell when the session was last accessed, and that is when they were served. */
+/** Operations whose `lastAccessedAt` is the time at which they were served. */
 const tellingTime: readonly Operation[] = ['get', 'store', 'touch', 'patch'];
 
 export class ClusterTime {
@@ -13,7 +13,7 @@ export class ClusterTime {
   readonly #steadyMs: () => number;
   /** Cluster time minus steady time. */
   #offsetMs: number | undefined;
-  /** When an answer last told the time, on the monotonic clock. */
+  /** When a response was last sampled, on the monotonic clock. */
   #learnedAtMs = Number.NEGATIVE_INFINITY;
 
   /** @param steadyMs a clock that never jumps, and goes on while the machine sleeps */
@@ -26,14 +26,14 @@ export class ClusterTime {
     return this.#offsetMs === undefined ? undefined : Math.round(this.#steadyMs() + this.#offsetMs);
   }
 
-  /** What a new connection told: a node that has just started may not know better, so it counts only before any answer. */
+  /** Uses a handshake's time only until a response has been sampled: a node that has just started may be behind. */
   hearWelcome(toldMs: number, waitedMs: number): void {
     if (this.#learnedAtMs < 0) this.hear(toldMs, waitedMs);
   }
 
   /**
-   * A node told the time. It did so within the last `waitedMs`: what is known already is moved only as far as it lies
-   * outside of that.
+   * Records a time that a node reported within the last `waitedMs`. The estimate moves only as far as needed to be
+   * consistent with that interval.
    */
   hear(toldMs: number, waitedMs: number): void {
     const leastMs = toldMs - this.#steadyMs();
@@ -45,7 +45,7 @@ export class ClusterTime {
     return atMs - this.#learnedAtMs >= learnEveryMs;
   }
 
-  /** Learns from an answer, if its kind tells the time. */
+  /** Samples a response, if its operation reports the time. */
   hearAnswer(operation: Operation, answer: unknown, waitedMs: number, atMs: number): void {
     if (!tellingTime.includes(operation)) return;
     const { lastAccessedAt, metadata } = answer as Partial<SessionMetadata> & { metadata?: SessionMetadata };

@@ -32,18 +32,18 @@ import { isMovable, Liveness } from './liveness.ts';
 import type { OpenRequest } from './open-request.ts';
 
 const clientProtocol = '/holdfast/client/1';
-/** A frame is closed when it reaches this, so that the first replies come before the last request has arrived. */
+/** Frames are split at this size, so that the node can reply before the last request has arrived. */
 const frameBytes = 1_048_576;
-/** Above this the link is behind; more waits in the client until it has caught up. */
+/** While this much is queued on the channel, further requests wait in the client. */
 const queuedBytesMax = 2 * 1_048_576;
-/** Bytes of requests under way at once; a node refuses more than 16 MiB of one client. */
+/** The limit for request bytes in flight. A node refuses more than 16 MiB from one client. */
 const underWayBytesMax = 12 * 1_048_576;
 
 export interface ConnectionEvents {
   onReply(connection: Connection, request: OpenRequest, reply: WireReply): void;
-  /** The connection was left or has ended, and returns these requests. `failure` is what the node said, if it did. */
+  /** The connection is draining or has ended, and returns these requests. `failure` is the node's error, if any. */
   onLost(connection: Connection, requests: readonly OpenRequest[], failure: Failure | undefined): void;
-  /** It takes requests again. */
+  /** The connection accepts requests again. */
   onDrain(): void;
   /** The node has reported another leader, or other members. */
   onLeader(connection: Connection): void;
@@ -79,34 +79,34 @@ interface Probe {
   readonly resolve: (isServed: boolean) => void;
 }
 
-/** One channel to one node, from its welcome on. */
+/** A channel to one node, after a successful handshake. */
 export class Connection {
   readonly address: string;
   identity: Identity;
   readonly welcome: Welcome;
   /** A node of an earlier release closes the channel on a large frame. */
   readonly commandBytesMax: number;
-  /** Address of the leader, as this node last said; null when it knew none. */
+  /** The leader's address as this node last reported it; null if it knew none. */
   leader: string | null;
-  /** As the node last reported them. */
+  /** The members' addresses as this node last reported them. */
   memberAddresses: readonly string[];
   /** Why the node would rather not be used: see `Advice`. Null if it is healthy, or too old to say. */
   advice: string | null;
-  /** The client has shown no credential. */
+  /** The client presented no credential. */
   readonly isAnonymous: boolean;
-  /** It has carried a request that any node could serve. */
+  /** The connection has carried a request that any node could serve. */
   hasMovableWork = false;
   /** The backups that have begun here and not ended. They keep a draining connection open. */
   backups = 0;
   readonly liveness: Liveness;
-  /** When it was asked for its welcome, on the monotonic clock. */
+  /** When the client sent its last handshake frame before the welcome, on the monotonic clock. */
   readonly openedAtMs: number;
-  /** No new requests are sent here; it closes when the last one under way has its answer. */
+  /** The connection takes no new requests, and closes when those in flight have finished. */
   draining = false;
   hasEnded = false;
-  /** It has ended although neither side meant to close it. */
+  /** The connection ended although neither side meant to close it. */
   hasBroken = false;
-  /** Failures in a row that another node might not have. */
+  /** Consecutive failures that another node might not have returned. */
   refusals = 0;
   writesUnderWay = 0;
   readonly #channel: Channel;
@@ -218,17 +218,17 @@ export class Connection {
     return this.#underWay.values();
   }
 
-  /** Whether more may be sent at the moment. */
+  /** Whether more requests may be sent now. */
   get isFree(): boolean {
     return (!this.draining || this.backups > 0) && this.#channel.queuedBytes < queuedBytesMax;
   }
 
-  /** Bytes of requests that may be sent now. One may go over. */
+  /** Request bytes that may be sent now. The last request may exceed this. */
   get roomBytes(): number {
     return underWayBytesMax - this.#underWayBytes;
   }
 
-  /** Sends requests, in as few frames as their size allows. Writes have their identity already. */
+  /** Sends requests in as few frames as their size allows. Writes must already have request IDs. */
   send(requests: readonly OpenRequest[]): void {
     const nowMs = this.#clock.monotonicMs();
     let wire: WireRequest[] = [];
@@ -317,14 +317,14 @@ export class Connection {
     this.#events.onLost(this, requests, undefined);
   }
 
-  /** A node that does not even take what was sent is not waited for. */
+  /** Closes gracefully, but aborts if bytes are still queued, because the node may not be reading. */
   close(): Promise<void> {
     this.draining = true;
     if (this.#channel.queuedBytes > 0) this.#channel.abort(new Error('the client is closed'));
     return this.#channel.close();
   }
 
-  /** Gives the node up at once: `onLost` follows. */
+  /** Aborts the connection at once, and calls `onLost`. */
   abandon(problem: string): void {
     this.draining = true;
     this.#channel.abort(new Error(problem));
@@ -383,7 +383,7 @@ export class Connection {
         this.#events.onReply(this, request, reply);
       }
     } catch (error) {
-      // A node that sends what cannot be read cannot be trusted with the next request either.
+      // A node that sends a malformed frame cannot be trusted with further requests.
       this.abandon(problemOf(error));
     }
     this.#closeIfDrained();
@@ -414,7 +414,7 @@ export class Connection {
   }
 }
 
-/** The node gets a little less time than is left, so that its reason for failing arrives while somebody waits for it. */
+/** The node gets slightly less than the remaining time, so that its error arrives before the caller's deadline. */
 function nodeTimeoutMs(leftMs: number): number {
   const spareMs = Math.min(timeouts.replyMarginMs, leftMs / 5);
   return Math.min(limits.timeoutMsMax, Math.max(1, Math.ceil(leftMs - spareMs)));

@@ -3,7 +3,7 @@ import { timeouts, totalWaitMs } from '@holdfast/protocol';
 import type { ClientClock } from './environment.ts';
 import type { OpenRequest } from './open-request.ts';
 
-/** How often open requests are looked at besides when the earliest deadline comes. */
+/** Open requests are checked at this interval, and also at the earliest deadline. */
 const checkMs = 250;
 /** A check that is later than this shows that the process could not read replies for a while. */
 const lateMsMin = 50;
@@ -12,11 +12,11 @@ export interface DeadlinesPorts {
   readonly clock: ClientClock;
   readonly open: { readonly size: number; values(): Iterable<OpenRequest> };
   readonly onOverdue: (request: OpenRequest) => void;
-  /** Called now and then while requests are open, and once after the last has ended. */
+  /** Called periodically while requests are open, and once after the last has ended. */
   readonly onCheck: () => void;
 }
 
-/** Ends requests in time: one timer serves them all. */
+/** Times out all open requests with a single timer. */
 export class Deadlines {
   defaultTimeoutMs = timeouts.requestMs;
   readonly #ports: DeadlinesPorts;
@@ -58,7 +58,7 @@ export class Deadlines {
   readonly #check = (): void => {
     const { clock, open, onOverdue, onCheck } = this.#ports;
     const nowMs = clock.monotonicMs();
-    // A process that stood still, or had no processor, could not take its answers either.
+    // A paused or starved process could not read replies, so overdue requests get one extension.
     const lateMs = nowMs - this.#nextCheckMs;
     const stoodStill = lateMs > lateMsMin;
     let nextMs = nowMs + checkMs;

@@ -1,4 +1,4 @@
-/** Deletions of more sessions than one command may name, or end. */
+/** Deletions that are too large for one command. */
 import {
   type Answers,
   checkQuery,
@@ -29,14 +29,14 @@ interface Executor {
   execute<O extends Operation>(request: Extract<Request, { type: O }>, options?: RequestOptions): Promise<Answers[O]>;
 }
 
-/** Passes over the list at most: sessions that change all the time are met again in the next. */
+/** The maximum number of passes over the list. A session that changed during one pass is retried in the next. */
 const passesMax = 20;
 /** Passes that spare a session which changed after it was listed, whatever the filter. */
 const guardedPasses = 2;
 /** Conditions that ordinary saves do not affect. */
 const labelConditions: readonly string[] = ['prefix', 'shard', 'user', 'tag'];
 
-/** In one command, unless the sessions have so much data that it takes several. `requestId` is that of the first. */
+/** Uses one command, or several if the sessions have too much data. `requestId` applies to the first. */
 export async function deleteIds(client: Executor, ids: readonly string[], options: RequestOptions): Promise<number> {
   const { requestId, ...each } = options;
   let { deleted, left } = await client.execute<'delete'>({ type: 'delete', ids }, options);
@@ -84,9 +84,9 @@ function checkDeletionFilter(filter: ListFilter): void {
 }
 
 /**
- * Deletes the sessions of a user, with or without a prefix, in one command. Other filters, and whatever that command
- * leaves, are deleted by listing until nothing matches. Sessions that are made meanwhile are deleted too, as far as a pass
- * meets them.
+ * Deletes the sessions of a user, with or without a prefix, in one command. Other filters, and any sessions that the
+ * command leaves, are handled by listing and deleting until nothing matches. Sessions created meanwhile are also
+ * deleted if a pass lists them.
  * @throws {RequestError} CONFLICT when sessions changed faster than they could be deleted
  */
 export async function deleteMatching(
@@ -132,7 +132,7 @@ async function deleteInSteps(
       const sessions = items.map(({ id, metadata }) => ({ id, revision: metadata.revision }));
       for (let left = sessions.length; left > 0; ) {
         const answer = await counted(deleteListed(client, sessions.slice(-left), isGuarded, each), 0);
-        // One that is gone may live on under another id.
+        // A missing session may have been regenerated under another ID.
         if (answer.deleted < left - answer.left) missed = sessions[0]?.id;
         left = answer.left;
         count(answer.deleted);
@@ -153,7 +153,7 @@ function deleteListed(
   return client.execute<'delete'>({ type: 'delete', ids: sessions.map(({ id }) => id) }, options);
 }
 
-/** Leaves everything to the caller on a cluster below state machine version 4. */
+/** Below state machine version 4 this deletes nothing, and the caller falls back to listing. */
 async function revoke(
   client: Executor,
   user: string,
@@ -180,7 +180,7 @@ async function counted(step: Promise<Answers['delete']>, left = 1): Promise<Answ
   }
 }
 
-/** The error of a later step would otherwise say that nothing was written. TIMEOUT leaves that open, and asks for a retry. */
+/** Reports a partial deletion as a retryable TIMEOUT. The step's own error would claim that nothing was written. */
 function failAfter(deleted: number): (error: unknown) => never {
   return (error) => {
     if (deleted === 0 || !isRequestError(error) || error.code === 'CONFLICT' || mayBeApplied(error.failure))

@@ -1,6 +1,6 @@
 /**
  * The client's protocol. A request waits for the earlier writes of its sessions (`SessionOrder`), then in a `ReadyQueue`,
- * and is then in flight on the main connection (`Link`) or on the one to the leader (`LeaderRoute`). A reply, its deadline
+ * and is then in flight on the main connection (`Connector`) or on the one to the leader (`LeaderRoute`). A reply, its deadline
  * or the caller's signal settles it. It returns to its queue after a retryable refusal, when its connection breaks, or when
  * the client leaves the node: `FailureDetector` and `NodeChoice` decide when, and `leaving.ts` which requests follow.
  *
@@ -69,7 +69,7 @@ export class Dispatcher implements LinkEvents {
   readonly #signals = new SignalWatch((request) => this.#giveUp(request));
   readonly time: ClusterTime;
   #identity: Identity;
-  /** Undefined for the identity of an earlier client. */
+  /** Undefined if this dispatcher only retries the writes of an earlier client. */
   readonly #renewal: IdentityRenewal | undefined;
   readonly #open = new PassingMap<OpenRequest, OpenRequest>();
   readonly #deadlines: Deadlines;
@@ -81,7 +81,7 @@ export class Dispatcher implements LinkEvents {
   readonly #retries: Retries;
   #closed = false;
 
-  /** @param identity that of the writes; default: a new client */
+  /** @param identity the client ID for writes; default: a new one */
   constructor(settings: Settings, clusterId: string | undefined, dialler: Dialler, identity?: Identity) {
     const { environment } = settings;
     const { clock } = environment;
@@ -125,17 +125,17 @@ export class Dispatcher implements LinkEvents {
     return (this.#leader.servesReads ? this.#leader.connection : undefined) ?? this.#link.connection;
   }
 
-  /** Every node known, and the cluster, once there is one. */
+  /** All known node addresses, and the cluster ID once it is known. */
   get known(): { readonly nodes: readonly string[]; readonly clusterId: string | undefined } {
     return { nodes: this.#link.addresses, clusterId: this.#link.clusterId };
   }
 
-  /** Whether writes go out under that client id now. */
+  /** Whether writes are currently sent under this client ID. */
   speaksFor(clientId: Uint8Array): boolean {
     return Buffer.from(clientId).equals(this.#identity.clientId);
   }
 
-  /** Sends a write under the number that an earlier attempt had. */
+  /** Sends a write under the sequence number of an earlier attempt. */
   repeat(request: OpenRequest, sequence: number, signal: AbortSignal | undefined): Promise<unknown> {
     request.identity = this.#identity;
     request.sequence = sequence;
@@ -165,7 +165,7 @@ export class Dispatcher implements LinkEvents {
     else if (request.isWrite) this.#readyWrites.blocked++;
   }
 
-  /** Why a new request cannot be taken in. */
+  /** The error with which a new request must be rejected, if any. */
   #whyNot(request: OpenRequest, signal: AbortSignal | undefined): unknown {
     const { inFlightMax, waitingMax, openBytesMax } = this.#settings;
     if (this.#closed) return new RequestError(unreachable(this.#way, 'the client is closed'));
@@ -221,7 +221,8 @@ export class Dispatcher implements LinkEvents {
     this.#readyLeaderReads.sendTo(forWrites, inFlightMax, () => true);
     let isFull = false;
     this.#readyWrites.sendTo(forWrites, inFlightMax, (request) => {
-      // What takes room waits behind what did not find enough, else many small ones would keep out a large one.
+      // Once a write has to wait for space in the cluster's response cache, later writes that need space wait too.
+      // Otherwise many small responses could starve a large one.
       if (isFull && request.identity === undefined && request.keptBytesMax !== 0) return false;
       if (request.identity !== forWrites.identity && !this.#abandoned.fence(request, forWrites.identity)) return false;
       const isIdentified = this.#identify(request, forWrites);
@@ -234,7 +235,7 @@ export class Dispatcher implements LinkEvents {
     return !this.#readyWrites.isEmpty || !this.#readyReads.isEmpty || !this.#readyLeaderReads.isEmpty;
   }
 
-  /** Numbers a write at its first sending. False when it cannot be sent now, or not at all (it is settled then). */
+  /** Assigns a write its request ID. False if the write must wait, or can never be sent and has been failed. */
   #identify(request: OpenRequest, connection: Connection): boolean {
     if (request.body.length > connection.commandBytesMax) {
       const refusal = tooLarge('the command', request.body.length, connection.commandBytesMax);
@@ -243,11 +244,11 @@ export class Dispatcher implements LinkEvents {
     }
     if (request.identity === connection.identity) return true;
     if (request.inDoubt || request.isRepeat) {
-      // It was under way when the cluster forgot that client: nobody can tell any more.
+      // The write's client ID has been replaced, so its outcome can no longer be determined.
       this.#fail(request, outcomeUnknown(request, this.#way));
       return false;
     }
-    // It has none, or was only ever refused and waited while another write found its client forgotten.
+    // The write has no request ID yet, or was only ever refused under a client ID that has since been replaced.
     dropIdentity(request);
     const sequence = connection.identity.begin(request.keptBytesMax);
     if (sequence === undefined) return false;
@@ -265,11 +266,11 @@ export class Dispatcher implements LinkEvents {
     }
     connection.refusals = 0;
     if (request.isWrite && !request.isRepeat) this.#renewal?.onUsed();
-    // Where only the answer tells: its body is little longer than what counts.
+    // If the cached size was not known in advance, the body's length is a close upper bound.
     this.#settle(request, { keptBytes: request.keptBytesMax ?? reply.body.length });
     try {
       const answer = request.readAnswer(request.operation, reply.body);
-      // The answer of a repeated write may have been kept for long.
+      // A repeated write may get an old cached response, whose time is outdated.
       const { heardAtMs } = connection.liveness;
       if (!request.isRepeat && this.time.wantsAnswer(heardAtMs)) {
         this.time.hearAnswer(request.operation, answer, request.ageMs(heardAtMs), heardAtMs);
@@ -371,7 +372,7 @@ export class Dispatcher implements LinkEvents {
       else if (request.operation === 'redis-publish') this.#fail(request, outcomeUnknown(request, this.#way));
     }
     this.#leader.lost(connection);
-    // What was under way goes before what has not been sent yet.
+    // Requests that were in flight go ahead of unsent ones.
     for (const queue of [this.#readyWrites, this.#readyReads, this.#readyLeaderReads]) {
       queue.putFirst(requests.filter((request) => !request.settled && this.#queueOf(request) === queue));
     }
@@ -385,7 +386,7 @@ export class Dispatcher implements LinkEvents {
     for (const request of [...this.#open.values()]) this.#fail(request, unlessUnknown(failure, request, this.#way));
   }
 
-  /** The caller's signal came. */
+  /** Handles an abort by the caller's signal. */
   #giveUp(request: OpenRequest): void {
     const { connection, signal } = request;
     if (connection !== undefined && signal?.reason instanceof GracefulAbort) connection.cancel(request);
@@ -402,15 +403,15 @@ export class Dispatcher implements LinkEvents {
 
   #fail(request: OpenRequest, failure: Failure): void {
     if (request.settled) return;
-    // What became of an earlier attempt may be asked once more.
+    // A failed repeat counts as unknown, so that the caller can retry its request ID again.
     this.#settle(request, { isUnknown: request.isRepeat || failure.code === 'OUTCOME_UNKNOWN' });
-    // Of a write in doubt it is told besides why nobody could say more.
+    // OUTCOME_UNKNOWN carries the last failure as its cause.
     const { lastFailure = this.#link.lastFailure } = request;
     const isExplained = failure.code === 'OUTCOME_UNKNOWN' && lastFailure !== undefined;
     request.reject(new RequestError(failure, isExplained ? { cause: new RequestError(lastFailure) } : undefined));
   }
 
-  /** Takes a request out of everything; its promise is the caller's. `keptBytes`: of its answer. */
+  /** Stops tracking a request, but leaves its promise to the caller. `keptBytes` is the size of its cached response. */
   #settle(request: OpenRequest, { isUnknown = false, keptBytes = 0 } = {}): void {
     assert(!request.settled, 'a request is settled once');
     request.settled = true;
@@ -424,7 +425,7 @@ export class Dispatcher implements LinkEvents {
         this.#abandoned.add(request);
         this.#renewal?.onAbandoned(request);
       } else if (request.sequence > 0) request.identity?.answered(request.sequence, keptBytes);
-      // There may be room for one that waited for it.
+      // This may have freed a sequence number or cache space for a waiting write.
       if (!this.#readyWrites.isEmpty) this.#scheduleFlush();
       if (request.blockers > 0) this.#readyWrites.blocked--;
       this.#order.leave(request, this.#unblock);
@@ -453,7 +454,7 @@ export class Dispatcher implements LinkEvents {
   }
 }
 
-/** What the cluster knows nothing of can be a new write of another client. */
+/** Releases the request ID of a write that certainly had no effect, so that it can be sent as a new write. */
 function dropIdentity(request: OpenRequest): void {
   assert(!mayHappen(request), 'a write in doubt keeps its request ID');
   request.identity?.answered(request.sequence, 0);

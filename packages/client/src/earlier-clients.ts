@@ -3,15 +3,15 @@ import type { RequestId } from './identity.ts';
 import type { OpenRequest } from './open-request.ts';
 
 /**
- * Repeats writes of other clients, such as those of this program before it was started again. A connection speaks for
- * one client, so each of them has its own; it stays until another one is needed.
+ * Retries the writes of other clients, such as this program before a restart. A connection carries one client ID, so
+ * each ID gets its own dispatcher. Idle dispatchers are closed when a new one is needed.
  */
 export class EarlierClients {
   readonly #open: (id: RequestId) => Dispatcher;
-  /** By client id. */
+  /** Keyed by client ID in hex. */
   readonly #dispatchers = new Map<string, Dispatcher>();
 
-  /** @param open makes what sends the writes of the client that `id` names */
+  /** @param open creates the dispatcher for the client ID in `id` */
   constructor(open: (id: RequestId) => Dispatcher) {
     this.#open = open;
   }

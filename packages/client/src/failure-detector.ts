@@ -18,7 +18,7 @@ const CHECK_MS = 50;
 /** Exists from the first probe of a node until that node serves again. */
 interface Suspicion {
   readonly probedAtMs: number;
-  /** For the requests that are ahead of the probe on the connection. */
+  /** The time allowed for transferring the requests that are ahead of the probe. */
   readonly transferMs: number;
   search: AbortController | undefined;
 }
@@ -42,7 +42,7 @@ export class FailureDetector {
     this.#choice = choice;
   }
 
-  /** Called whenever requests may be sent on this connection. It is watched until its node owes nothing. */
+  /** Called whenever requests may be sent on this connection. It is watched until no reply is outstanding. */
   watch(connection: Connection): void {
     if (this.#watched.has(connection)) return;
     this.#watched.set(connection, undefined);
@@ -107,7 +107,8 @@ export class FailureDetector {
     }
     if (!connection.isProbing) void connection.probe();
     if (this.#link.awaitsElection) return;
-    // Large requests excuse a leader only as long as it leads, which another node has to tell.
+    // A leader gets no transfer time before the search starts, because only another node can report that it was
+    // deposed.
     const excusedMs = connection.isLeader ? 0 : suspicion.transferMs;
     if (suspicion.search !== undefined || waitedMs < patienceMsOf(connection, suspicion) + excusedMs) return;
     patienceMs.hits += 1;
@@ -123,7 +124,7 @@ export class FailureDetector {
     });
   }
 
-  /** Resolves when `other` has outrun `suspect`, or can no longer do so. */
+  /** Resolves to true once `other` has answered enough probes while `suspect` has not; to false if it no longer can. */
   async #isBetter(other: Connection, suspect: Connection, suspicion: Suspicion, signal: AbortSignal): Promise<boolean> {
     const { liveness } = suspect;
     const { probedAtMs: sinceMs } = suspicion;
@@ -146,14 +147,14 @@ export class FailureDetector {
   }
 }
 
-/** Infinity if the node owes nothing that is a reason to leave it. */
+/** When to probe the node. Infinity if no outstanding reply would justify leaving it. */
 function probeDueAtMs(connection: Connection): number {
   const { owedSinceMs, servedAtMs, stalledUntilMs, roundTripMs } = connection.liveness;
   const after = (sinceMs: number, waitMs: number): number =>
     Math.max(sinceMs, servedAtMs, stalledUntilMs) + connection.timeScale * waitMs + roundTripMs;
   let dueAtMs = after(owedSinceMs, probeAfterMs.value);
   for (const { operation, sentAtMs } of connection.requests) {
-    // Requests are in the order of their sending.
+    // Requests are in sending order, so the first quick one is the oldest.
     if (isQuick(operation)) return Math.min(dueAtMs, after(sentAtMs, probeAfterMs.value));
     if (isMovable(operation)) dueAtMs = Math.min(dueAtMs, after(sentAtMs, client.streamProbeMs));
     // Leaving a node restarts the backup that it sends, so that node is probed much later.

@@ -32,7 +32,7 @@ interface HandshakeOptions extends Pick<Hello, 'clientId' | 'bornMs' | 'clusterI
   readonly clientPeerId: string;
   /** Tokens or root secrets. */
   readonly credentials: readonly Uint8Array[];
-  /** Nodes before 0.2.0 do not receive them. */
+  /** Nodes before 0.2.0 do not receive extensions. */
   readonly extensions: Extensions;
   readonly signal: AbortSignal;
 }
@@ -82,8 +82,8 @@ export async function handshake(
 }
 
 /**
- * Authenticates the node. Only a local node without a root secret may omit its proof, and never for a token: the client
- * would have more rights than the token grants.
+ * Authenticates the node. Only a local node without a root secret may omit its auth code, and never for a token: the
+ * client would have more rights than the token grants.
  * @returns the credential that the node knows
  */
 function verifyNode(

@@ -10,7 +10,7 @@ const quietMs = new Threshold('client.quietMs', timeouts.quietClientMs, [50, 5_0
  */
 export class IdentityRenewal {
   readonly #steadyMs: () => number;
-  /** Saves a reading of the clock for each reply. */
+  /** The time of the last `isDue` call, reused to avoid reading the clock for each reply. */
   #checkedAtMs: number;
   #usedAtMs: number;
   #keptUntilMs = Number.NEGATIVE_INFINITY;

@@ -1,9 +1,12 @@
 import { excerpt, invalid, limits } from '@holdfast/protocol';
 
-/** A write's identity in print: `HEX:BORN:SEQUENCE`, or `HEX:SEQUENCE` for a client id whose birth is not known. */
+/** Identifies a write. Its text form is `HEX:CREATED:SEQUENCE`, or `HEX:SEQUENCE` if the creation time is unknown. */
 export interface RequestId {
   readonly clientId: Uint8Array;
-  /** Log time; undefined when not known. Retrying is safe then only while the cluster remembers the client. */
+  /**
+   * The log time at which the client ID was created. Without it, a retry is safe only while the cluster remembers the
+   * ID.
+   */
   readonly bornMs: number | undefined;
   readonly sequence: number;
 }
@@ -28,55 +31,55 @@ export function formatRequestId({ clientId, bornMs, sequence }: RequestId): stri
   return bornMs === undefined ? `${hex}:${sequence}` : `${hex}:${bornMs}:${sequence}`;
 }
 
-/** Who says hello on a connection, and numbers the writes that go over it. */
+/** The client ID that a connection announces, and the sequence numbers of its writes. */
 export interface Identity {
   readonly clientId: Uint8Array;
-  /** Undefined until the first welcome tells the log time. */
+  /** The log time at which the ID was created. Undefined until the first handshake reports the time. */
   bornMs: number | undefined;
-  /** Goes with the write of that number: the cluster may forget the answers below. */
+  /** The watermark to send with this write. The cluster may discard cached responses below it. */
   lowestUnanswered(sequence: number): number;
   /**
-   * The number for a new write, or undefined while there is none.
-   * @param keptBytesMax what its answer will count among those the cluster keeps; undefined: not known before the answer
+   * Allocates the sequence number of a new write. Undefined while the window or the response cache is full.
+   * @param keptBytesMax the most that its response will take in the cluster's cache; undefined if not known in advance
    */
   begin(keptBytesMax: number | undefined): number | undefined;
-  /** The write has its answer, which the cluster may forget. `keptBytes`: what it counts until then. */
+  /** The write has its response. `keptBytes` is that response's size in the cluster's cache until it is discarded. */
   answered(sequence: number, keptBytes: number): void;
-  /** Nobody waits for the answer any more, but it is not known. */
+  /** The caller has stopped waiting for the write, whose outcome is unknown. */
   abandon(sequence: number): void;
-  /** Whether a write was abandoned, and its outcome can still be asked for. */
+  /** Whether a write was abandoned, and a retry can still learn its outcome. */
   isAbandoned(sequence: number): boolean;
   /** Moves the lowest unanswered number past an abandoned write. False while an older write is pending. */
   giveUpThrough(sequence: number): boolean;
-  /** The cluster refused a write that told this lowest unanswered one, perhaps for want of room for its answer. */
+  /** The cluster refused a write that carried this watermark, perhaps because the response cache is full. */
   refused(lowestUnanswered: number): void;
 }
 
 const free = 0;
 const open = 1;
-/** As `open`, of a write whose answer may count any number of bytes. */
+/** An open write whose response size is unknown. */
 const openUncounted = 2;
-/** The caller gave up, but may ask again with the same id: the cluster keeps the answer while there is room. */
+/** The caller gave up, but may retry the request ID, so the response stays cached while there is space. */
 const abandoned = 3;
 const abandonedUncounted = 4;
 
 /**
- * A new client: an id for its whole life, and the numbers of its writes. The cluster keeps answers from the lowest
- * unanswered one up, `limits.clientWindow` of them, and large ones up to `limits.clientKeptBytesMax`; a write whose answer
- * would not fit does not begin. To make room, what the caller gave up is given up here, oldest first.
+ * A new client ID and its window of sequence numbers. The cluster caches responses from the lowest unanswered number
+ * up: at most `limits.clientWindow` of them, and `limits.clientKeptBytesMax` of large ones. A write whose response
+ * would not fit must wait. To free space, the window moves past abandoned writes, oldest first.
  */
 export class ClientIdentity implements Identity {
   readonly clientId: Uint8Array;
   bornMs: number | undefined;
   #next = 1;
   #lowest = 1;
-  /** By sequence, modulo the window. */
+  /** Indexed by sequence number modulo the window size. */
   readonly #states = new Uint8Array(limits.clientWindow);
   readonly #keptBytes = new Uint32Array(limits.clientWindow);
-  /** Sum of those from the lowest up: what the cluster may keep, but for answers that are not known. */
+  /** The bytes that the cluster may have cached for the window, excluding responses of unknown size. */
   #keptBytesSum = 0;
 
-  /** @param bornMs the cluster's time, where it is known better than by the next welcome */
+  /** @param createdMs the cluster's time; default: the time in the next handshake */
   constructor(clientId: Uint8Array, bornMs?: number) {
     this.clientId = clientId;
     this.bornMs = bornMs;
@@ -122,17 +125,17 @@ export class ClientIdentity implements Identity {
   }
 
   refused(lowestUnanswered: number): void {
-    // The others of its batch were refused with it; the first of them has made room.
+    // A whole batch is refused together, and its first refusal has already moved the window.
     if (lowestUnanswered < this.#lowest) return;
     if (!this.#hasRoom(0) || this.#states.includes(abandonedUncounted)) this.#giveUpLowest();
   }
 
-  /** A write that is repeated may be below: it had its answer, or was given up. */
+  /** A repeated write may be below the window, if it was answered or given up. */
   #isInWindow(sequence: number): boolean {
     return sequence >= this.#lowest && sequence < this.#next;
   }
 
-  /** Less than the limit: from there on the cluster refuses. */
+  /** The total must stay below the limit, because the cluster refuses writes once it is reached. */
   #hasRoom(keptBytes: number): boolean {
     if (this.#next - this.#lowest >= limits.clientWindow) return false;
     return this.#keptBytesSum + keptBytes < limits.clientKeptBytesMax;
@@ -144,7 +147,7 @@ export class ClientIdentity implements Identity {
     this.#keptBytes[at] = keptBytes;
   }
 
-  /** Its outcome cannot be asked for from then on. False when somebody waits for it. */
+  /** Moves the window past its lowest write, whose outcome is then lost. False unless that write was abandoned. */
   #giveUpLowest(): boolean {
     if (!this.isAbandoned(this.#lowest)) return false;
     this.answered(this.#lowest, 0);
@@ -152,7 +155,7 @@ export class ClientIdentity implements Identity {
   }
 }
 
-/** A client of before, of which only the ids of some writes are known. It begins none. */
+/** The identity of an earlier client, used only to retry its writes by request ID. */
 export class EarlierIdentity implements Identity {
   readonly clientId: Uint8Array;
   bornMs: number | undefined;
@@ -162,7 +165,7 @@ export class EarlierIdentity implements Identity {
     this.bornMs = bornMs;
   }
 
-  /** Which answers it still needs is not known, so none is given up that the cluster may have kept beside this one. */
+  /** The lowest watermark that the window allows, because the client may still need any other cached response. */
   lowestUnanswered(sequence: number): number {
     return Math.max(1, sequence - limits.clientWindow + 1);
   }

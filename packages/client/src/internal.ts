@@ -1,4 +1,4 @@
-/** What a node's request service and the simulator share with the client. Not a public API. */
+/** Client internals that nodes, the proxy and the simulator use. Not a public API. */
 export { type Environment, environmentOption } from './environment.ts';
 export { ClientIdentity, EarlierIdentity, formatRequestId, type Identity, parseRequestId } from './identity.ts';
 export { isOnLoopback, nodeAddresses } from './node-addresses.ts';

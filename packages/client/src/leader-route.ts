@@ -8,13 +8,13 @@ import { Backoff } from './waits.ts';
 const requestsBefore = 1;
 
 /**
- * A second connection, for writes, to the leader itself: it spares them the hop from the node that serves the rest.
- * With lease reads, reads of sessions use it too. Nothing depends on it: without it, that node takes every request.
+ * A second connection that takes writes directly to the leader, which saves the hop from the main node. With lease
+ * reads, reads of sessions use it too. It is only an optimization: without it, the main connection takes every request.
  */
 export class LeaderRoute {
   readonly #link: Link;
   readonly #onReady: () => void;
-  /** Where the leader is; null while that is not known, or it is the node that serves the rest. */
+  /** The leader's address; null if it is unknown, or the main node leads. */
   #address: string | null = null;
   #connection: Connection | undefined;
   #connecting: AbortController | undefined;
@@ -22,7 +22,7 @@ export class LeaderRoute {
   #servesReads = false;
   readonly #backoff: Backoff;
 
-  /** @param onReady requests may go to the leader now */
+  /** @param onReady called when requests may go to the leader */
   constructor(environment: Environment, link: Link, onReady: () => void) {
     this.#link = link;
     this.#onReady = onReady;
@@ -38,7 +38,7 @@ export class LeaderRoute {
     return this.#servesReads;
   }
 
-  /** A node said who leads. `main`: the one that serves the rest. */
+  /** Handles a node's report of the current leader. `main` is the client's main connection. */
   hear(connection: Connection, main: Connection | undefined): void {
     if (connection === this.#connection) {
       if (connection.isLeader) return;
@@ -55,7 +55,7 @@ export class LeaderRoute {
     }
   }
 
-  /** There are requests for the leader: connects, unless there is a connection or one is on its way. */
+  /** Called when there are requests for the leader. Dials it, unless already connected or connecting. */
   want(): void {
     this.#requests += 1;
     const address = this.#address;
@@ -92,7 +92,7 @@ export class LeaderRoute {
     // One slow handshake says little by itself, because a whole fleet dials a new leader at once.
     const isStillSlow = wasAvoided && connection.liveness.isOutrunBy(mainMs);
     if (isStillSlow) this.#link.avoid(connection);
-    // It may have been lost since its handshake, and would not report that again.
+    // The connection may have ended since its handshake, and would not report that again.
     if (connection.draining || connection.advice === 'full' || isStillSlow) this.#failed(connecting);
     if (this.#connecting !== connecting) {
       void connection.close();

@@ -35,7 +35,7 @@ export function withdrawOverdue(left: Connection, main: Connection | undefined, 
   left.drain((request) => request.sentAtMs <= sentByMs && canFollow(request, main.identity));
 }
 
-/** A write under an earlier client ID can get its reply only where it is. */
+/** A write under an earlier client ID cannot move, because other connections carry the new ID. */
 function canFollow(request: OpenRequest, identity: Identity): boolean {
   return passesQuorum(request) && (request.identity ?? identity) === identity;
 }

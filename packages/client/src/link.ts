@@ -23,22 +23,22 @@ const { staggerMs, roundStepMs, retryMsMax, justFailedMs } = timeouts.client;
 const FULL_FAILURES = 25;
 
 export interface LinkEvents extends ConnectionEvents {
-  /** There is a connection now. */
+  /** A new main connection is ready. */
   onReady(connection: Connection): void;
-  /** No node took us in this round, or none could be asked. `final`: and none will, however often it is asked. */
+  /** No node accepted a connection in this round. `final` means that retrying cannot help. */
   onRefused(failure: Failure, final: boolean): void;
 }
 
 export interface LinkOptions extends Pick<Settings, 'environment' | 'nodes' | 'token' | 'proxy'> {
   readonly clusterId: string | undefined;
   readonly dialler: Dialler;
-  /** Who says hello on the next connection. */
+  /** The identity to announce on the next connection. */
   readonly identity: () => Identity;
   readonly time: ClusterTime;
   readonly events: LinkEvents;
 }
 
-/** Keeps one connection to a node of the cluster: the first that answers, and another when that fails or is left. */
+/** Maintains the client's main connection: to the first node that answers, and to another when that fails or is left. */
 export class Link {
   readonly nodes: NodeList;
   readonly #options: LinkOptions;
@@ -46,15 +46,15 @@ export class Link {
   /** The node in use. It is dialled first if the client needs a new connection for reasons of its own. */
   #address: string | undefined;
   #clusterId: string | null;
-  /** The highest recovery epoch seen in that cluster. */
+  /** The highest recovery epoch seen in the cluster. */
   #epoch = 0;
   #connection: Connection | undefined;
   readonly #draining = new Set<Connection>();
   /** Set while connecting. */
   #connecting: AbortController | undefined;
-  /** Somebody waits for a connection. */
+  /** Requests are waiting for a connection. */
   #isWanted = false;
-  /** Rounds that brought nothing, and connections that broke before their first answer. */
+  /** Counts failed rounds of dials and lost connections since the last reply, for the backoff. */
   #failures = 0;
   #failedAtMs = 0;
   #leaderLostAtMs = Number.NEGATIVE_INFINITY;
@@ -98,7 +98,7 @@ export class Link {
     return this.#connection;
   }
 
-  /** A connection that was left, but still serves a backup. */
+  /** A draining connection that still serves a backup. */
   get backupConnection(): Connection | undefined {
     for (const connection of this.#draining) if (connection.backups > 0) return connection;
     return undefined;
@@ -113,7 +113,7 @@ export class Link {
     return this.nodes.size > 1;
   }
 
-  /** Every address known, the one to try first in front. */
+  /** All known addresses, in the order in which to try them. */
   get addresses(): readonly string[] {
     const { ranked } = this.nodes;
     return this.#address === undefined ? ranked : [...new Set([this.#address, ...ranked])];
@@ -127,7 +127,7 @@ export class Link {
     return this.nodes.isAvoidedSince(address, this.#nowMs - justFailedMs);
   }
 
-  /** Puts the node of this connection last. */
+  /** Moves this connection's node to the end of the dialling order. */
   avoid(connection: Connection): void {
     if (this.#connection === undefined && connection.address === this.#address) this.#address = undefined;
     this.#setAvoided(connection, true);
@@ -138,7 +138,7 @@ export class Link {
     return this.#clusterId ?? undefined;
   }
 
-  /** Connects, unless there is a connection or one is on its way. */
+  /** Connects, unless already connected or connecting. */
   want(): void {
     this.#isWanted = true;
     if (this.#closed || this.#connection !== undefined || this.#connecting !== undefined) return;
@@ -151,7 +151,7 @@ export class Link {
           if (this.#isWanted) this.want();
           return;
         }
-        // It may have been lost since its handshake, and would not report that again.
+        // The connection may have ended since its handshake, and would not report that again.
         if (connection.draining) this.#countFailures(1);
         else if (!connecting.signal.aborted && epochOf(connection) >= this.#epoch) return this.#adopt(connection);
         void connection.close();
@@ -160,14 +160,14 @@ export class Link {
       .catch((error: unknown) => {
         if (this.#connecting === connecting) this.#connecting = undefined;
         this.lastFailure = { code: 'INTERNAL', problem: `the client cannot connect: ${problemOf(error)}` };
-        // No node is to blame, so that no other would help.
+        // The error is in the client, so trying another node would not help.
         this.#options.events.onRefused(this.lastFailure, true);
       });
   }
 
   /**
-   * Nobody needs a connection any more: one that is there stays. What is on its way may still arrive, for the next request:
-   * else a client with short deadlines would never connect to nodes that take longer. But no node is asked again.
+   * Starts no further rounds of dials, because no request is waiting. An open connection stays, and the current round
+   * continues: otherwise a client with short deadlines would never connect to slow nodes.
    */
   rest(): void {
     this.#isWanted = false;
@@ -263,7 +263,7 @@ export class Link {
     return errors.filter(isNotAuthorised).length >= silent + untried.length;
   };
 
-  /** One more connection of the same client, which is the caller's to close. */
+  /** Opens an additional connection, which the caller must close. */
   async dial(address: string, stopped: AbortSignal): Promise<Connection> {
     const { environment, dialler, identity, token } = this.#options;
     const options = { environment, identity: identity(), clusterId: this.#clusterId, token, events: this.#events };
@@ -318,7 +318,7 @@ export class Link {
     this.nodes.addMembers(memberAddresses);
   }
 
-  /** One address costs no waiting the first time: a single node that restarts is tried again soon. */
+  /** The pause before the next round of dials. After a first failure, other addresses are tried at once. */
   #backoffMs(): number {
     if (this.#failures === 1 && this.hasAlternatives) return 0;
     const pauseMs = Math.max(backoffMs(this.#failures), Math.min(retryMsMax, roundStepMs * this.#failures));
@@ -333,7 +333,7 @@ export class Link {
   #refuse(errors: readonly unknown[]): void {
     this.#countFailures(1);
     const failures = errors.map((error) => failureOf(error, this.addresses));
-    // What a node said tells more than that another was not there.
+    // A node's own refusal is more informative than another node being unreachable.
     const failure = failures.find(({ code }) => code !== 'UNREACHABLE') ?? failures[0];
     if (failure === undefined) return;
     this.lastFailure = failure;
@@ -354,7 +354,7 @@ function isNotAuthorised(error: unknown): boolean {
   return isRequestError(error) && error.code === 'NOT_AUTHORISED';
 }
 
-/** Nodes of earlier releases report none. */
+/** The node's recovery epoch; 0 for earlier releases, which report none. */
 function epochOf({ welcome }: Connection): number {
   const epoch = welcome.extensions?.epoch;
   return typeof epoch === 'number' ? epoch : 0;
@@ -365,14 +365,14 @@ export function isFinal(failure: Failure): boolean {
   return !isRetryable(failure) && !mayBeApplied(failure);
 }
 
-/** What went wrong with a node, in the words of requests. Errors of the transport are known by their code only. */
+/** Converts a dial error to a `Failure`. Transport errors are recognized by their code alone. */
 function failureOf(error: unknown, addresses: readonly string[]): Failure {
   if (isRequestError(error)) return error.failure;
   const problem = problemOf(error);
   const code = error instanceof Error && 'code' in error ? error.code : undefined;
   if (code === 'INVALID_ADDRESS') return { code: 'VALIDATION', problem, hint: 'write addresses as host:port' };
   if (code === 'PROTOCOL_NOT_SUPPORTED') {
-    // As a node does while it starts.
+    // A node also rejects the protocol while it is starting.
     return { code: 'NOT_READY', problem: `${problem}: it is still starting or is not a Holdfast node` };
   }
   return { code: 'UNREACHABLE', addresses: [...addresses], problem };

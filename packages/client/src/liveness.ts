@@ -4,18 +4,18 @@ import type { OpenRequest } from './open-request.ts';
 
 /** The failures of a node that has no working leader or quorum. */
 const unavailable: ReadonlySet<FailureCode> = new Set(['TIMEOUT', 'OUTCOME_UNKNOWN', 'NO_QUORUM', 'NOT_READY']);
-/** Requests that name no sessions, but pass a quorum all the same. */
+/** Requests that name no sessions, but are still confirmed by a quorum. */
 const confirmedReads: ReadonlySet<Operation> = new Set(['redis-read', 'redis-watch']);
 /** Besides the reads of sessions, these queries concern the whole cluster, so any node can serve them. */
 const clusterQueries: ReadonlySet<Operation> = new Set(['redis-call', 'stats', 'cleanup', 'time', 'restore-status']);
 /** The weight of a new sample, as in TCP's smoothed round-trip time. */
 const SAMPLE_WEIGHT = 1 / 8;
-/** A slow script or an election says little about the next request. */
+/** Caps a round-trip sample, because a slow script or an election says little about the next request. */
 const SAMPLE_MS_MAX = 2 * timeouts.client.lagMs;
 export const lagMs = new Threshold('client.lagMs', timeouts.client.lagMs, [2, 100]);
 /** A connection lags when every reply has been slow for this many times `lagMs`. */
 const LAG_PERIODS = 4;
-/** It is then left for one that is this many times faster. */
+/** A lagging connection is left for one that is this many times faster. */
 const LAG_FACTOR = 4;
 const { busyMsMax } = timeouts.client;
 
@@ -35,7 +35,7 @@ export class Liveness {
   shortestMs: number;
   /** The duration of the last probe. */
   probeMs = 0;
-  /** The same, until a request takes less. */
+  /** The duration of the last probe, or of any faster request since. */
   #busyMs = 0;
   /** Set while every reply is slow: the arrival of the first one, and the duration of the last. */
   #lag: { readonly sinceMs: number; readonly tookMs: number } | undefined;
@@ -81,7 +81,7 @@ export class Liveness {
     if (passesQuorum(request)) this.#served(request.sentAtMs);
   }
 
-  /** A node that is overloaded, or too old to know the probe, has shown as much as it can. */
+  /** Returns whether the probe succeeded. An overloaded node fails but counts as alive; one too old for probes passes. */
   onProbeReply(sentAtMs: number, failure: Failure | undefined): boolean {
     if (failure !== undefined && unavailable.has(failure.code)) return false;
     this.owedSinceMs = Number.POSITIVE_INFINITY;
@@ -91,14 +91,17 @@ export class Liveness {
     return failure?.code !== 'OVERLOADED';
   }
 
-  /** In a starved process every node seems slow, and dials would starve it further. Rare pauses only delay a move. */
+  /**
+   * Discounts a pause of this process from the lag. In a starved process every node seems slow, and dials would starve
+   * it further. Rare pauses only delay a move.
+   */
   onOwnPause(pauseMs: number): void {
     if (this.#lag === undefined) return;
     const sinceMs = this.#lag.sinceMs + LAG_FACTOR * pauseMs;
     this.#lag = sinceMs < this.heardAtMs && this.isOutrunBy(pauseMs) ? { ...this.#lag, sinceMs } : undefined;
   }
 
-  /** Nothing can overtake a reply that is still arriving. */
+  /** A partial frame counts as progress, because no other reply can overtake it. */
   onPartialFrame(nowMs: number): void {
     this.heardAtMs = nowMs;
     this.servedAtMs = nowMs;

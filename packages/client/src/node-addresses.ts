@@ -1,14 +1,12 @@
-/** Addresses of nodes, as people write them. */
+/** Parses the node addresses that users supply. */
 import { isLoopback, splitHostPort } from '@holdfast/base';
 import { excerpt, invalid, problemOf } from '@holdfast/protocol';
 import { parseHostPort } from '@holdfast/transport/host-port';
 
-/** Where a node listens unless it is told otherwise. */
 const usualPort = 7_400;
 
 /**
- * One address or several, in a list or with commas between them. Spaces around them do not count, and a missing port is
- * the usual one.
+ * Accepts an array or a comma-separated string. Trims whitespace, and adds the default port where it is missing.
  * @throws {RequestError} VALIDATION
  */
 export function nodeAddresses(nodes: unknown): string[] {
@@ -32,7 +30,7 @@ function nodeAddress(given: unknown): string {
   const text = typeof given === 'string' ? given.trim() : '';
   const what = `the address of a node is ${shown(given)}`;
   if (text === '') throw invalid(what, `write it as host:port, such as ${example}`);
-  // A multiaddr, which the network code reads.
+  // Multiaddrs are parsed by the transport.
   if (text.startsWith('/')) return text;
   const scheme = /^[a-z][a-z0-9+.-]*:\/\//i.exec(text)?.[0];
   if (scheme !== undefined) {

@@ -9,7 +9,7 @@
  * | balance  | spreading prefers another node           | be that node, and not be much further away  |
  *
  * Candidates are tried in the order of `NodeList`, and one that advises against itself is never taken. Every move is
- * made by `Link.move`, which `FailureDetector` also uses for a node that no longer serves.
+ * made by `Connector.move`, which `FailureDetector` also uses for a node that no longer serves.
  */
 import { Threshold } from '@holdfast/base';
 import { timeouts } from '@holdfast/protocol';
@@ -20,9 +20,9 @@ import { isOnLoopback } from './node-addresses.ts';
 import { Backoff, jittered, withAttemptTimeout } from './waits.ts';
 
 const balanceMs = new Threshold('client.balanceMs', timeouts.client.balanceMs, [500, 5_000]);
-/** The first node was picked without knowing its distance, so the first review comes after this share of that time. */
+/** The first node was picked without knowing its distance, so the first review comes after this share of `balanceMs`. */
 const FIRST_REVIEW_SHARE = 1 / 20;
-/** Zones of one region are nearer than this. */
+/** The round trip between zones of one region is shorter than this. */
 const NEAR_MS = 5;
 const DISTANCE_FACTOR = 1.5;
 const PROBES = 3;
@@ -35,7 +35,7 @@ interface Move {
 export class NodeChoice {
   readonly #environment: Environment;
   readonly #link: Link;
-  /** Spaces the searches for advice and lag, which find nothing while all nodes are alike. */
+  /** Backs off searches caused by advice or lag, which find no better node while all are equally slow. */
   readonly #backoff: Backoff;
   /** Connections whose distance has been compared with that of the other nodes. */
   readonly #compared = new WeakSet<Connection>();
@@ -57,7 +57,7 @@ export class NodeChoice {
 
   /** Called regularly while a connection is in use, so an idle client needs no timer. */
   review(connection: Connection): void {
-    // A client that only asks for a status or a backup means this very node.
+    // A client that only requests a status or a backup must stay on the node that it was given.
     if (this.#search !== undefined || !connection.hasMovableWork) return;
     const mustLeave = connection.liveness.isLagging || this.#isAdvisedToLeave(connection);
     if (mustLeave ? !this.#backoff.isOver : !this.#isBalanceDue(connection)) return;
@@ -143,7 +143,10 @@ export class NodeChoice {
   }
 }
 
-/** Under load, the leader serves reads sooner than a follower. Comparing reads with reads would send a whole fleet there. */
+/**
+ * Compares one node's shortest round trip with another's read time. Comparing two read times would send every client to
+ * the leader, which serves reads sooner under load.
+ */
 function isMuchFurther({ liveness }: Connection, otherReadMs: number): boolean {
   return liveness.shortestMs > DISTANCE_FACTOR * otherReadMs + NEAR_MS;
 }

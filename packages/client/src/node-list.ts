@@ -1,6 +1,6 @@
 import { isOnLoopback } from './node-addresses.ts';
 
-/** Members that are learned from the cluster, besides the configured addresses. */
+/** The limit for addresses learned from the cluster, in addition to the configured ones. */
 const MEMBERS_MAX = 64;
 
 interface KnownNode {
@@ -8,11 +8,11 @@ interface KnownNode {
   /** The advertised address of the member that last answered here. */
   member: string;
   readonly isConfigured: boolean;
-  /** Only set when spreading. */
+  /** The address is on loopback. Always false unless clients spread over the nodes. */
   readonly isLocal: boolean;
   /** A random number when spreading. Otherwise it is 0, and nodes keep the order in which they were given. */
   readonly lot: number;
-  /** When it last failed or was left for cause. Undefined if it has been found healthy since. */
+  /** When the node last failed or was left as unhealthy. Undefined if it has been found healthy since. */
   avoidedAtMs: number | undefined;
 }
 
@@ -33,7 +33,7 @@ export class NodeList {
   #nodes: KnownNode[] = [];
   #members: readonly string[] = [];
 
-  /** @param random undefined: do not spread */
+  /** @param random shuffles the nodes to spread clients over them; undefined keeps the given order */
   constructor(configured: readonly string[], random: (() => number) | undefined) {
     this.#random = random;
     for (const address of configured) this.#add(address, true);

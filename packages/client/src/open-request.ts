@@ -1,53 +1,53 @@
 import { type Failure, isClientCommandCode, type Operation, operationCodes } from '@holdfast/protocol';
 import type { Identity } from './identity.ts';
 
-/** Turns the body of a reply into what the caller gets. */
+/** Decodes the body of a reply into the caller's result. */
 export type ReadAnswer = (operation: Operation, body: Uint8Array) => unknown;
 
-/** One request from `execute` until its promise settles. One object, no closures: there are many of them. */
+/** A request from `execute` until its promise settles. Requests are numerous, so each is one object without closures. */
 export class OpenRequest {
   readonly operation: Operation;
   readonly operationCode: number;
   readonly body: Uint8Array;
   readonly isWrite: boolean;
-  /** The sessions it writes, or reads with all that this client wrote. */
+  /** The sessions that the request writes or reads linearizably. It waits for this client's earlier writes to them. */
   readonly ids: readonly string[];
   timeoutMs: number;
-  /** The caller chose no timeout, so it follows the cluster's election timeout. */
+  /** The caller set no timeout, so the timeout grows with the cluster's election timeout. */
   hasDefaultTimeout = false;
-  /** A copy of a write can enter the log for as long as its attempt lasts, even if the client has gone. */
+  /** Limits one attempt, during which a copy of a write can enter the log even if the client has gone. */
   attemptMsMax = Number.POSITIVE_INFINITY;
-  /** On the monotonic clock; set when it is submitted. */
+  /** On the monotonic clock. Set when the request is submitted. */
   deadlineMs = 0;
-  /** How far its deadline was moved, which happens at most once. */
+  /** How far the deadline was extended after a pause of the process, which happens at most once. */
   graceMs = 0;
   readonly readAnswer: ReadAnswer;
-  /** A session that is not there is answered `undefined` instead of NOT_FOUND. */
+  /** Resolve to `undefined` instead of failing with NOT_FOUND. */
   readonly absentAsUndefined: boolean;
-  /** See `keptBytesMaxOf`; 0 for queries. */
+  /** The most that the response takes in the cluster's cache for retries: see `keptBytesMaxOf`. 0 for queries. */
   readonly keptBytesMax: number | undefined;
   resolve: (answer: unknown) => void = ignore;
   reject: (error: unknown) => void = ignore;
   settled = false;
   signal: AbortSignal | undefined;
 
-  /** Earlier writes on the same sessions that must be answered first. */
+  /** The number of earlier writes to the same sessions that must finish first. */
   blockers = 0;
-  /** Given at the first sending, or from the start to a write that is repeated; kept for all further ones. */
+  /** With `sequence`, a write's request ID. Assigned when it is first sent, or supplied by the caller. Retries keep it. */
   identity: Identity | undefined;
   sequence = 0;
-  /** What its latest sending told. */
+  /** The lowest unanswered sequence number that the latest attempt carried. */
   lowestUnanswered = 0;
-  /** Where it is under way now, since when and under which number. */
+  /** The connection on which the request is in flight. `sentAtMs` and `number` describe that attempt. */
   connection: { cancel(request: OpenRequest): void; forget(request: OpenRequest): void } | undefined;
   sentAtMs = 0;
   number = 0;
-  /** It was sent before, by whoever named its id: it is no new write, whatever happens. */
+  /** The caller supplied the request ID of an earlier call, so this must never be sent as a new write. */
   isRepeat = false;
-  /** It was under way when a connection broke: it may have been carried out. */
+  /** An attempt ended without a definite reply, so it may have been applied. */
   inDoubt = false;
   attempts = 0;
-  /** How often it was given a new client id. */
+  /** How often the write was given a new client ID. */
   renewals = 0;
   lastFailure: Failure | undefined;
 
@@ -71,7 +71,6 @@ export class OpenRequest {
     this.keptBytesMax = keptBytesMax;
   }
 
-  /** How long it has been open. */
   ageMs(nowMs: number): number {
     return nowMs - this.deadlineMs + this.timeoutMs + this.graceMs;
   }

@@ -57,7 +57,7 @@ export abstract class Operations {
     this.#clock = clock;
   }
 
-  /** Resolves to what `read` makes of the encoded answer; with `absentAsUndefined`, to undefined for NOT_FOUND. */
+  /** Sends a request and decodes its response with `read`. With `absentAsUndefined`, NOT_FOUND resolves to undefined. */
   protected abstract submit(
     request: Request,
     options: RequestOptions,
@@ -302,7 +302,7 @@ function readLoaded(operation: Operation, body: Uint8Array): LoadedSession<unkno
   return { id: session.id, data: decodeStored(session.data), metadata: session.metadata };
 }
 
-/** Turns an error thrown while a request is made into one of its promise. */
+/** Turns a synchronous exception into a rejected promise. */
 function attempt<T>(run: () => Promise<T>): Promise<T> {
   try {
     return run();

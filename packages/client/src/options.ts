@@ -56,8 +56,8 @@ export interface RequestOptions {
 }
 
 /**
- * The key of the option that makes a client that of a Redis proxy. It holds what the proxy tells nodes about itself, and is
- * not part of the public API. Such a client speaks for many callers, who keep their own order, so it orders no requests.
+ * The key of the option that marks a Redis proxy's client, and holds the proxy's handshake extensions. It is not part
+ * of the public API. Such a client does not order requests, because its many callers each keep their own order.
  */
 export const proxyOption = Symbol('proxy');
 
@@ -74,7 +74,7 @@ export interface Settings {
   readonly token: () => readonly Uint8Array[];
   readonly inFlightMax: number;
   readonly leaderWrites: boolean;
-  /** Requests that wait for a place among those in flight, and the bytes of all open ones. */
+  /** The limit for requests queued beyond `inFlightMax`. `openBytesMax` covers both queued and in-flight requests. */
   readonly waitingMax: number;
   readonly openBytesMax: number;
 }
@@ -127,7 +127,7 @@ function credentialsOf(given: Credentials): Uint8Array[] {
 function tokenBytes(token: unknown): Uint8Array {
   const bytes = typeof token === 'string' ? Buffer.from(token.trim()) : token;
   if (bytes instanceof Uint8Array && bytes.length > 0) return bytes;
-  // Its value is nobody's to see.
+  // The message must not reveal the token.
   const isEmpty = bytes instanceof Uint8Array;
   const problem = isEmpty ? 'the token is empty' : 'the token must be a string or a Uint8Array';
   throw invalid(problem, 'pass an access token or the root secret, or omit the token option');
@@ -138,10 +138,10 @@ function checkTimeout(timeoutMs: number): void {
   throw invalid(`the timeout is ${timeoutMs} ms`, 'use a positive number of milliseconds');
 }
 
-/** @throws {RequestError} VALIDATION for what is no AbortSignal, such as its controller */
+/** @throws {RequestError} VALIDATION for anything but an AbortSignal, such as an AbortController */
 export function checkSignal(signal: AbortSignal | undefined): void {
   if (signal === undefined) return;
-  // By its parts: one of another realm is a signal too.
+  // `instanceof` would reject a signal from another realm.
   const { aborted, addEventListener } = Object(signal) as Partial<AbortSignal>;
   if (typeof aborted === 'boolean' && typeof addEventListener === 'function') return;
   throw invalid('the signal is not an AbortSignal', 'pass the signal property of an AbortController');

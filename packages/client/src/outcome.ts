@@ -1,13 +1,12 @@
-/** What a request that ends without an answer may have done. */
+/** Chooses the failure to report for a request that ends without a response. */
 import { type Failure, notExecuted, type Operation } from '@holdfast/protocol';
 import { formatRequestId, type Identity } from './identity.ts';
 import type { OpenRequest } from './open-request.ts';
 
-/** How it stands with the way to the cluster. */
+/** The state of the client's connection to the cluster. */
 export interface Way {
-  /** Of the client's writes; a request that was sent has its own. */
+  /** The client's current identity. A write that was sent has its own. */
   readonly identity: Identity;
-  /** There is a connection. */
   readonly isConnected: boolean;
   readonly addresses: readonly string[];
   readonly lastFailure: Failure | undefined;
@@ -20,12 +19,12 @@ export function changesState({ isWrite, operation }: OpenRequest): boolean {
   return isWrite || membershipChanges.includes(operation) || operation === 'redis-publish-batch';
 }
 
-/** Whether a request that ends now may still be carried out, or has been. */
+/** Whether a request that ends now may have been applied, or may be applied later. */
 export function mayHappen(request: OpenRequest): boolean {
   return request.inDoubt || request.isRepeat || (request.connection !== undefined && changesState(request));
 }
 
-/** What to report when the client ends a request for a reason that says nothing about its earlier attempts. */
+/** Returns `failure`, or an unknown outcome if an attempt of the request may have been applied. */
 export function unlessUnknown(failure: Failure, request: OpenRequest, way: Way): Failure {
   return mayHappen(request) ? outcomeUnknown(request, way) : failure;
 }

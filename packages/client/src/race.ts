@@ -8,16 +8,16 @@ interface RaceOptions<C> {
   readonly clock: ClientClock;
   readonly staggerMs: number;
   readonly signal: AbortSignal;
-  /** Whether these errors are reason enough to do without the silent candidates, and those not tried yet. */
+  /** Whether these errors justify giving up without waiting for the pending and untried candidates. */
   readonly isDecided?: (errors: readonly unknown[], silent: number, untried: readonly C[]) => boolean;
 }
 
 /**
- * Tries candidates in turn until one succeeds. The next one is tried as soon as one fails, and beside it when one has
- * not succeeded after `staggerMs`: a refused connection costs nothing, a silent host costs `staggerMs`.
+ * Tries candidates in turn until one succeeds. The next attempt starts when one fails, or in parallel after
+ * `staggerMs`: a refused connection costs nothing, and a silent host costs `staggerMs`.
  *
- * The first success wins; the others are told to stop by their signal, and one that succeeds all the same is discarded.
- * @returns the winner, or the errors of all, in the order they came
+ * The first success wins. The other attempts are aborted, and discarded if they still succeed.
+ * @returns the winner, or all errors in the order of their arrival
  */
 export function race<C, T>(
   candidates: readonly C[],
@@ -26,7 +26,7 @@ export function race<C, T>(
   options: RaceOptions<C>,
 ): Promise<{ readonly winner: T } | { readonly errors: readonly unknown[] }> {
   return new Promise((resolve) => {
-    // One for each attempt, because Node.js warns of a leak if more than ten listen to one signal.
+    // Each attempt has its own controller, because Node.js warns of a leak if a signal has over ten listeners.
     const stops: AbortController[] = [];
     const errors: unknown[] = [];
     let next = 0;

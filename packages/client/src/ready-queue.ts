@@ -18,7 +18,10 @@ import { mayHappen } from './outcome.ts';
 /** A request is sent only if it has this many times the latest latency left, or this share of its timeout. */
 const LATENCIES_NEEDED = 3;
 const TIMEOUT_SHARE_NEEDED = 0.25;
-/** While load is shed, this many times as many writes are in flight as may wait, so that they do not queue in the node. */
+/**
+ * While shedding, writes in flight are limited to this multiple of the queue's limit, so that they do not queue in the
+ * node.
+ */
 const IN_FLIGHT_PER_WAITING = 1.5;
 const IN_FLIGHT_MIN = 16;
 /** The congestion window grows by this much with each successful write. */
@@ -27,9 +30,13 @@ const WINDOW_GROWTH = 1 / 16;
 const tooLate = notExecuted("the request waited in the client's queue until it could not complete within its timeout");
 const shed = notExecuted('this client makes more requests than the cluster can complete');
 
-/** Requests to be sent at the next opportunity, in this order. Under overload it refuses some of them instead. */
+/**
+ * Requests that are ready to be sent. Under overload, writes wait here rather than in the node, because an unsent write
+ * can be refused definitely. A congestion window limits the writes in flight. Requests too close to their deadline are
+ * refused, and so are the oldest ones once `LoadShedder` detects sustained overload.
+ */
 export class ReadyQueue {
-  /** Requests that will join it when earlier writes of their sessions have ended. */
+  /** The number of writes that will join the queue when earlier writes to their sessions have ended. */
   blocked = 0;
   #requests: OpenRequest[] = [];
   readonly #clock: ClientClock;
@@ -38,11 +45,14 @@ export class ReadyQueue {
   #latencyMs = 0;
   /** The lowest latency of a write since the last one that had no queue ahead of it. */
   #fastestWriteMs = 0;
-  /** Such a write, until its reply. Only it can raise the minimum, because the others also measure this client's own load. */
+  /**
+   * A write in flight that had no queue ahead of it. Only its latency can raise `#fastestWriteMs`, because other writes
+   * also measure this client's own load.
+   */
   #unqueuedWrite: OpenRequest | undefined;
   /**
-   * The limit for writes in flight, halved when a node has no room for them. The others wait here, where they can be
-   * refused for certain. Sent again and again, they would take the node's time and end with an unknown outcome.
+   * The limit for writes in flight, halved when a node's queues are full. Resending the excess repeatedly would waste
+   * the node's time and end with unknown outcomes.
    */
   #window = Number.POSITIVE_INFINITY;
   #halvedAtMs = Number.NEGATIVE_INFINITY;
@@ -74,7 +84,7 @@ export class ReadyQueue {
     if (this.isEmpty && !this.#shedder.isIdle) this.#shedder.observe(this.#clock.monotonicMs(), 0, 0);
   }
 
-  /** The client had no room for this request. */
+  /** Records that the client refused this request because too many were pending. */
   overflowed({ timeoutMs }: OpenRequest): void {
     this.#shedder.missed(timeoutMs);
   }
@@ -97,8 +107,8 @@ export class ReadyQueue {
   }
 
   /**
-   * Sends as many as there is room for.
-   * @param admit whether a request may go now; one that may not stays, unless it is settled
+   * Sends as many requests as the limits allow.
+   * @param admit whether a request may be sent now; if not, it stays queued unless it has been settled
    */
   sendTo(connection: Connection, inFlightMax: number, admit: (request: OpenRequest) => boolean): void {
     if (this.#requests.length === 0 || !connection.isFree) return;
@@ -180,7 +190,7 @@ export class ReadyQueue {
     this.#refuse(excess, shed);
   }
 
-  /** They share one error, since creating it costs more than all else that a refused request does. */
+  /** The requests share one error, because creating an error is the main cost of a refusal. */
   #refuse(requests: readonly OpenRequest[], failure: Failure): void {
     if (requests.length === 0) return;
     const error = new RequestError(failure);
@@ -192,7 +202,7 @@ function isFull(failure: Failure): boolean {
   return failure.code === 'OVERLOADED' && !isShed(failure);
 }
 
-/** It has certainly had no effect, and waits because of the load, not because of an outage. */
+/** Whether the request has certainly had no effect, and is waiting because of load rather than an outage. */
 function mayBeShed(request: OpenRequest): boolean {
   return !mayHappen(request) && (request.lastFailure?.code ?? 'OVERLOADED') === 'OVERLOADED';
 }

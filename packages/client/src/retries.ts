@@ -4,7 +4,7 @@ import type { Environment } from './environment.ts';
 import type { OpenRequest } from './open-request.ts';
 import { jittered } from './waits.ts';
 
-/** Requests that are sent again after a short while. */
+/** Holds requests during the backoff before a retry. */
 export class Retries {
   readonly #environment: Environment;
   readonly #release: (request: OpenRequest) => void;
@@ -16,7 +16,7 @@ export class Retries {
     this.#release = release;
   }
 
-  /** The more often it was sent, the longer it waits, unless others go sooner. */
+  /** All waiting requests share one timer, whose delay grows with the attempts of the first. */
   add(request: OpenRequest): void {
     this.#waiting.push(request);
     const environment = this.#environment;

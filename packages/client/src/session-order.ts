@@ -2,17 +2,17 @@ import { PassingMap } from '@holdfast/base';
 import type { OpenRequest } from './open-request.ts';
 
 /**
- * Keeps writes on one session in the order they were asked for: the next is sent when the one before has its answer.
- * Otherwise two of them in one batch of retries could be carried out the wrong way round. A read of a session waits for the
- * writes asked for before it, so that it sees them; nothing waits for a read.
+ * Keeps writes to one session in submission order, by sending each only after the previous one has ended. Otherwise
+ * retries could reorder them. A read waits for earlier writes to its session, so that it sees them. Nothing waits for a
+ * read.
  */
 export class SessionOrder {
-  /** Per session the open writes, the first of them at work. A lone one, the usual case, stands without a list. */
+  /** The open writes of each session, oldest first. A single write, the usual case, is stored without an array. */
   readonly #writes = new PassingMap<string, OpenRequest | OpenRequest[]>();
-  /** Reads by the last write before them: when that ends first, they wait for the one before it. */
+  /** Waiting reads, keyed by the last write before them. If that write ends early, they move to its predecessor. */
   readonly #reads = new Map<OpenRequest, OpenRequest[]>();
 
-  /** Takes a request in; whether it may be sent at once. A read is of one session. */
+  /** Registers a request, and returns whether it may be sent at once. A read names at most one session. */
   enter(request: OpenRequest): boolean {
     for (const id of request.ids) {
       const ahead = this.#writes.get(id);
@@ -37,7 +37,7 @@ export class SessionOrder {
     for (const read of reads) read.blockers = 1;
   }
 
-  /** Lets a settled write go, wherever it stands; hands over those that may be sent now. */
+  /** Removes a settled write from any position, and calls `release` for each request that this unblocks. */
   leave(request: OpenRequest, release: (next: OpenRequest) => void): void {
     let reads = this.#reads.get(request) ?? [];
     if (reads.length > 0) this.#reads.delete(request);

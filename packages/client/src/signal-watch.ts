@@ -2,10 +2,10 @@ import { PassingMap } from '@holdfast/base';
 import { RequestError } from '@holdfast/protocol';
 import type { OpenRequest } from './open-request.ts';
 
-/** As the reason of a signal, it cancels a write and ends its retries, but lets the attempt in flight report its outcome. */
+/** An abort reason that cancels a write and ends its retries, but lets the attempt in flight report its outcome. */
 export class GracefulAbort extends RequestError {}
 
-/** Tells when the signal of a request comes. Each signal has one listener, however many requests have the signal. */
+/** Reports aborted requests. Each signal gets one listener, however many requests share it. */
 export class SignalWatch {
   readonly #onAbort: (request: OpenRequest) => void;
   readonly #watched = new PassingMap<AbortSignal, Watched>();
@@ -14,7 +14,7 @@ export class SignalWatch {
     this.#onAbort = onAbort;
   }
 
-  /** Until `remove`. The signal has not come yet. */
+  /** Watches the request until `remove`. The signal must not be aborted yet. */
   add(request: OpenRequest, signal: AbortSignal): void {
     request.signal = signal;
     let watched = this.#watched.get(signal);

@@ -5,7 +5,7 @@ import type { ClientClock, Environment } from './environment.ts';
 const { dialMs, redialMsMin, redialMsMax } = timeouts.client;
 const ATTEMPT_STEPS = 30;
 
-/** Waits, or less if the signal aborts. Never fails. */
+/** Resolves after the delay, or as soon as the signal aborts. Never rejects. */
 export function pause(clock: ClientClock, delayMs: number, signal: AbortSignal): Promise<void> {
   if (signal.aborted) return Promise.resolve();
   return new Promise((resolve) => {
@@ -19,12 +19,12 @@ export function pause(clock: ClientClock, delayMs: number, signal: AbortSignal):
   });
 }
 
-/** Between half of the time and all of it: clients that failed together must not retry together. */
+/** A random 50 to 100% of `waitMs`, so that clients that failed together do not retry together. */
 export function jittered({ random }: Environment, waitMs: number): number {
   return waitMs * (0.5 + random() / 2);
 }
 
-/** Spaces the dials that no request waits for. The wait doubles, and starts anew after a quiet period. */
+/** Backoff for background dials. The wait doubles, and resets after a quiet period. */
 export class Backoff {
   readonly #environment: Environment;
   #waitMs = 0;
@@ -50,8 +50,8 @@ export class Backoff {
 }
 
 /**
- * A timer that takes at most one step per turn of the event loop. A handshake takes up to ten turns, and must not count as
- * slow in a process whose turns are.
+ * A timer that takes at most one step per turn of the event loop. A handshake takes up to ten turns, and must not time
+ * out merely because this process's event loop is slow.
  */
 export function afterSteps(clock: ClientClock, delayMs: number, steps: number, run: () => void): Timer {
   let timer: Timer | undefined;

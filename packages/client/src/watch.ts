@@ -68,7 +68,7 @@ export interface WatchApi<T> extends AsyncIterableIterator<WatchEvent<T>>, Async
 export interface WatchPorts {
   readonly ask: (query: RequestOf<'watch'>, options: RequestOptions) => Promise<Answers['watch']>;
   readonly timeoutMs: number;
-  /** Comes when the client closes. */
+  /** Aborts when the client closes. */
   readonly closing: AbortSignal;
   readonly clock?: ClientClock;
 }
@@ -146,7 +146,7 @@ export class Watch<T> implements WatchApi<T> {
   async *#run(): AsyncGenerator<WatchEvent<T>, undefined> {
     try {
       await this.begin();
-      // From now on events are counted on, or they were asked for by place: the first answer is waited for once.
+      // Failures are retried indefinitely once a node has responded. With an explicit cursor, `begin` sent no request.
       let hasAnswered = namedPlace(this.#options) === undefined;
       for (;;) {
         const page = await this.#page(hasAnswered);
@@ -163,7 +163,7 @@ export class Watch<T> implements WatchApi<T> {
     }
   }
 
-  /** The next page, after as many attempts as it takes. */
+  /** Fetches the next page. With `isPersistent`, retryable failures are retried indefinitely. */
   async #page(isPersistent: boolean): Promise<Answers['watch']> {
     const { clock = systemClock } = this.#ports;
     const place = this.#place ?? null;
