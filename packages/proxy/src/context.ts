@@ -1,4 +1,4 @@
-/** What a proxy is given, and what its parts share. */
+/** A proxy's platform and settings, and the context that its components share. */
 import type { Clock, Logger } from '@holdfast/base';
 import type { Environment } from '@holdfast/client/internal';
 import type { MemoryGauge } from '@holdfast/frontend';
@@ -26,7 +26,7 @@ export interface ProxySettings {
   readonly log: Logger;
   /** Returns the current token for local callers that bring no password. */
   readonly localToken?: (() => Uint8Array) | undefined;
-  /** Why the file of that token cannot be reloaded, for the metrics. */
+  /** Why the local token's file cannot be reloaded, for the metrics. */
   readonly localTokenProblem?: () => string | undefined;
 }
 
@@ -35,11 +35,11 @@ export class ProxyCounters {
   /** Writes that the proxy stopped retrying, because their clients had gone. */
   abandonedWrites = 0;
   unknownOutcomes = 0;
-  /** Times at which subscribers may have missed messages. */
+  /** How often subscribers may have missed messages. */
   messageGaps = 0;
   /** Messages that no node has confirmed in time. */
   unconfirmedMessages = 0;
-  /** Times at which the proxy missed changes of keys, or could not tell whether it had. */
+  /** How often the proxy missed key changes, or could not tell whether it had. */
   changeGaps = 0;
   refusedPasswords = 0;
 }

@@ -18,13 +18,13 @@ const RETRY_MS = 100;
 /** The changes in one request take about this many bytes. */
 const UPDATE_BYTES = 262_144;
 const OVERHEAD_BYTES = 64;
-/** Writes wait this long at most for a subscription. */
+/** The longest that writes wait for a new subscription to reach the node. */
 const SUBSCRIBING_MS = 1_000;
 
 const pushNames = { named: 'message', patterns: 'pmessage', shard: 'smessage' } as const;
 
 interface FeedPorts extends ProxyContext {
-  /** Those of the feed's token. */
+  /** Only subscribers that authenticated with the feed's token. */
   subscribersOf(kind: SubscriptionKind, name: string): Subscriber[];
   names(kind: SubscriptionKind): Iterable<string>;
   onGap(problem: string): void;
@@ -37,18 +37,19 @@ interface QueuedUpdate {
 
 interface Stream {
   readonly id: number;
-  /** It has yet to go to the feed's offsets. */
+  /** The next read must ask the node to resume from the feed's offsets. */
   mustResume: boolean;
   isRead: boolean;
-  /** Of its next page. */
+  /** The expected number of the next page. */
   nextNumber: number;
-  /** See `StreamPage.incomplete`. */
+  /** Deliveries of a message that continues in the next page. See `StreamPage.incomplete`. */
   readonly held: ProxyMessage[];
 }
 
 /**
- * The subscriptions of one token, as a stream on one node. When that ends, a stream on the next node resumes after the messages
- * that have passed. Names have one character for each byte.
+ * Receives the pub/sub messages for one token. Its subscriptions form a stream on one node, which the feed long-polls.
+ * The feed tracks the last message number of each publisher, so that after a failure a new stream on any node resumes
+ * from those offsets. Channel and pattern names are Latin-1 strings: one character for each byte.
  */
 export class MessageFeed {
   /**
@@ -58,7 +59,7 @@ export class MessageFeed {
   subscribing: Promise<void> | undefined;
   readonly #upstream: Upstream;
   readonly #ports: FeedPorts;
-  /** The names whose subscribers the node has yet to count. */
+  /** The channels and patterns whose subscriber counts have yet to be sent to the node. */
   readonly #changed = { shard: new Set<string>(), named: new Set<string>(), patterns: new Set<string>() };
   /** The kinds and names that have subscribers, as of the last update. */
   readonly #subscribed = new Set<string>();
@@ -87,7 +88,10 @@ export class MessageFeed {
     if (isNew) queued.subscribing ??= this.#holdWrites();
   }
 
-  /** Resolves when the nodes count all changes so far, or none could be reached. Later updates do not wait for that. */
+  /**
+   * Resolves when the nodes know all subscription changes so far, or none could be reached. Does not delay later
+   * updates.
+   */
   announce(): Promise<unknown> {
     const queued = this.#queueUpdate();
     queued.announced ??= this.#lastUpdate.then(async () => {
@@ -133,7 +137,7 @@ export class MessageFeed {
       if (changes.length === 0) break;
       if (stream === undefined) await this.#open(changes);
       else if (!(await this.#change(stream, changes))) this.#end(stream);
-      // Changes that came meanwhile have their own update. This one must end, although they may never cease.
+      // Newer changes have their own update. Including them here could keep this loop running forever.
       if (this.#stream !== undefined && !hasMore) break;
     }
     if (this.#stream === undefined) this.#currentAtMs = undefined;
@@ -150,7 +154,7 @@ export class MessageFeed {
     this.#isInGap = false;
   }
 
-  /** Skips what was published while there were no subscriptions. Returns whether the node is behind an earlier stream. */
+  /** Skips messages published while there were no subscriptions. Returns whether the node is behind the feed's offsets. */
   #startAt(ids: readonly MessageId[]): boolean {
     const ofNode = new Offsets(ids);
     for (const id of ids) this.#offsets.advance(id);
@@ -192,7 +196,7 @@ export class MessageFeed {
     this.#queueUpdate();
   }
 
-  /** For a gap that the next stream cannot close. */
+  /** Reports a loss of messages that resuming cannot repair. */
   #reportGap(problem: string): void {
     if (!this.#isInGap && !this.#upstream.ended.aborted) this.#ports.onGap(problem);
     this.#isInGap = true;
@@ -237,7 +241,7 @@ export class MessageFeed {
       for (const subscriber of subscribers) subscriber.destroy();
       return;
     }
-    // Copies, because a message that waits would keep its whole page.
+    // The parts are copied, because a queued message would otherwise keep its whole page in memory.
     const parts = [...(kind === 'patterns' ? [name] : []), channel, message].map((part) => Buffer.from(part));
     const push = new Push([[pushNames[kind], ...parts]]);
     for (const subscriber of subscribers) subscriber.push(push, OVERHEAD_BYTES + channel.length + message.length);

@@ -2,21 +2,21 @@ import { type ProxyPublication, RequestError, transferMs } from '@holdfast/proto
 import type { ProxyContext } from './context.ts';
 import type { Upstream } from './upstream.ts';
 
-/** With the longest message on top, a batch still fits into one request. */
+/** A batch of this size plus the largest possible message still fits into one request. */
 const BATCH_BYTES = 262_144;
 const OVERHEAD_BYTES = 256;
 /** Only the messages of scripts and transactions are limited here. The others count as input of their connections. */
 const UNAWAITED_BYTES_MAX = 64 * 1_048_576;
 
 interface PublisherPorts extends ProxyContext {
-  /** See `MessageFeed.subscribing`. */
+  /** Pending while a new subscription is on its way to the node. See `MessageFeed.subscribing`. */
   subscribing(): Promise<void> | undefined;
 }
 
 interface Batch {
   readonly messages: ProxyPublication[];
   sizeBytes: number;
-  /** When its last message came. */
+  /** When the last message was added. */
   atMs: number;
   readonly receivers: Promise<readonly number[]>;
 }

@@ -7,7 +7,7 @@ import { needsNoPassword, type Upstream } from './upstream.ts';
 import type { Upstreams } from './upstreams.ts';
 
 const wrongPassword: Failure = { code: 'NOT_AUTHORISED', problem: 'the user or the password is wrong', hint: '' };
-/** Marks a grant for a password. Only the nodes verify passwords, so it matches none. */
+/** A placeholder that marks a grant as based on a password. It matches no password, since only nodes verify them. */
 const verifiedByNodes: Verifier = { storedKey: new Uint8Array(0), serverKey: new Uint8Array(0) };
 
 /**
@@ -79,7 +79,8 @@ export class ProxyAuthenticator implements Authentication {
       (upstream) => this.#grant(upstream, caller, verifiedByNodes),
       (error) => {
         const failure = failureOf(error);
-        // As on such a node, a local caller is told that it needs no password, and gets no rights by it.
+        // As on a node without a root secret, a local caller is told that it needs no password, and gains no rights
+        // from it.
         if (failure !== needsNoPassword || !caller.isLocal) return refuse(failure);
         return { principal: { name: '', role: 'monitor', scope: undefined, address: '' }, verifier: undefined };
       },

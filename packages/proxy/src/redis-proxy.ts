@@ -20,7 +20,7 @@ import { RemoteMessages } from './remote-messages.ts';
 import { Upstreams } from './upstreams.ts';
 
 const CONNECT_RETRY_MS = 1_000;
-/** See `Meters.turn`. */
+/** The interval at which the metrics' time windows advance. See `Meters.turn`. */
 const METER_TURN_MS = 10_000;
 const PROBE_MS = 1_000;
 const noPeers = { reachable: () => [], request: () => Promise.reject(new Error('a proxy has no peers')) };
@@ -28,7 +28,7 @@ const noPeers = { reachable: () => [], request: () => Promise.reject(new Error('
 /** Creates the Redis listener. The simulator uses `RedisPort.unbound`, and passes its connections to `accept`. */
 export type OpenPort = (backend: RedisBackend, statistics: Statistics) => RedisPort | Promise<RedisPort>;
 
-/** The Redis front end of a node, with the cluster in the place of a replica. It stores nothing. */
+/** A node's Redis front end, backed by the remote cluster instead of a local replica. It stores nothing. */
 export class RedisProxy {
   readonly meters: Meters;
   readonly counters = new ProxyCounters();

@@ -10,7 +10,7 @@ import type { Upstreams } from './upstreams.ts';
 
 /** How long a node waits for a change. With client-side caches, each request also removes the expired keys. */
 const WAIT_MS = { usual: 1_000, forCaches: 200 };
-/** Between two pages, so that a busy cluster answers few requests with many changes. */
+/** The pause between polls, so that a busy cluster returns many changes in few responses. */
 const PAGE_PAUSE_MS = 2;
 const RETRY_MS = 100;
 /** A stream is kept this long after its last use, because workers send one blocking pop after another. */
@@ -19,9 +19,9 @@ const LINGER_MS = 5_000;
 /** The changes that one token may see. */
 interface Stream {
   readonly upstream: Upstream;
-  /** Undefined until a node has named the start. */
+  /** The position of the next change. Undefined until the first poll returns. */
   place: EventPlace | undefined;
-  /** Settles with the attempt to start that is in progress, or that has succeeded. */
+  /** The first poll, while it is in flight or once it has succeeded. */
   started: Promise<void> | undefined;
   /** A change that was committed `changeLagMs` ago may not have been reported. */
   isBehind: boolean;
@@ -40,7 +40,7 @@ export class RemoteChanges implements ChangeSource {
   readonly #port: () => PortFacts;
   readonly #listeners = new Set<ChangeListener>();
   readonly #streams = new Map<Upstream, Stream>();
-  /** Those of the revision that is being reported. */
+  /** The causes of the changes that are being reported, by key. */
   #causes = new Map<string, ChangeCause>();
 
   constructor(context: ProxyContext, upstreams: Upstreams, port: () => PortFacts) {
@@ -70,7 +70,7 @@ export class RemoteChanges implements ChangeSource {
     return this.#causes.get(id);
   }
 
-  /** Even if it rejects, the stream starts as soon as the cluster answers. */
+  /** Starts the stream of the caller's token. Even if this rejects, the stream starts as soon as the cluster responds. */
   async follow({ principal }: Requester): Promise<void> {
     const upstream = this.#upstreams.of(principal);
     if (upstream === undefined || principal.role === 'monitor') return;
@@ -138,7 +138,7 @@ export class RemoteChanges implements ChangeSource {
     stream.deadline = clock.after(leftMs, () => this.#onBehind(stream));
   }
 
-  /** @param changes of one revision */
+  /** Passes the changes of one revision to listeners and keyspace subscribers. */
   #tell(upstream: Upstream, changes: readonly KeyChange[]): void {
     const { channels, keyEvents } = this.#port();
     this.#causes = new Map(changes.flatMap(({ id, cause }) => (cause === null ? [] : [[id, cause]])));
@@ -190,7 +190,7 @@ export class RemoteChanges implements ChangeSource {
   }
 }
 
-/** The latest revision of which a stream at this place may have reported a change. */
+/** The latest revision of which a stream at this cursor may have reported a change. */
 function lastRevisionBefore(place: EventPlace | undefined): number {
   return place === undefined ? 0 : place.revision - Number(place.order === 0);
 }

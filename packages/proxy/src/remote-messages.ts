@@ -14,7 +14,7 @@ import type { Upstream } from './upstream.ts';
 import type { Upstreams } from './upstreams.ts';
 
 const WARN_EVERY_MS = 1_000;
-/** How long a proxy that stops waits for a node to take its last messages. */
+/** How long a stopping proxy waits for a node to accept its last messages. */
 const FLUSH_MS = 1_000;
 
 export class RemoteMessages {
@@ -42,7 +42,7 @@ export class RemoteMessages {
     await (this.#feeds.get(upstream) ?? this.#newFeed(upstream)).announce();
   }
 
-  /** See `MessageFeed.subscribing`. */
+  /** Pending while a new subscription of this token is on its way to the node. */
   subscribing(upstream: Upstream): Promise<void> | undefined {
     return this.#feeds.get(upstream)?.subscribing;
   }
@@ -62,7 +62,7 @@ export class RemoteMessages {
     }
   }
 
-  /** The messages of scripts and transactions leave after their replies, so no connection waits for them. */
+  /** Waits for unsent messages. Those of scripts and transactions are sent after the reply, so no connection awaits them. */
   flush(): Promise<void> {
     const flushed = [...this.#upstreams.accepted.values()].map((upstream) => this.#publishers.get(upstream)?.flushed);
     return waitAtMost(this.#context.clock, FLUSH_MS, Promise.all(flushed));

@@ -19,7 +19,7 @@ import type { ProxyPlatform, ProxySettings } from './context.ts';
 import { listenOnInherited } from './inherited-listener.ts';
 import { RedisProxy } from './redis-proxy.ts';
 
-/** Enough for 8,000 connections. A proxy shares its host with the application, so it does not take all that there is. */
+/** The default memory budget: enough for 8,000 connections, and small because the application shares the host. */
 const MEMORY_BYTES = 512 * 1_048_576;
 
 export interface ProxyConfig extends Omit<ProxySettings, 'inheritsListener'> {
@@ -36,7 +36,7 @@ export interface ProxyConfig extends Omit<ProxySettings, 'inheritsListener'> {
 }
 
 export interface RunningProxy {
-  /** Where it listens. */
+  /** The address of the Redis listener. */
   readonly redis: string;
   readonly http: string | undefined;
   /** Lets the commands in progress finish. */

@@ -36,7 +36,7 @@ export interface UpstreamOptions {
   /** Undefined: the nodes are asked to trust the proxy as a program on their own host. */
   readonly secret: Uint8Array | undefined;
   readonly nodes: NodeList;
-  /** What the proxy tells nodes about itself. */
+  /** Handshake extensions that identify the proxy to nodes. */
   readonly extensions: Extensions;
   /** Called twice a second. */
   readonly onTick: () => void;
@@ -60,8 +60,8 @@ class NativeClient extends Client {
 }
 
 /**
- * The way to the cluster for one credential: a native client, which fails over and retries, and what the nodes last said
- * about that credential. The nodes authorize every request, so an outdated confirmation gives no access to data.
+ * One credential's access to the cluster: a native client, which fails over and retries, and the rights that the nodes
+ * last confirmed. The nodes authorize every request, so an outdated confirmation gives no access to data.
  */
 export class Upstream {
   /** Undefined until a node has accepted the credential. */
@@ -93,7 +93,7 @@ export class Upstream {
       nodes: nodes.ranked,
       [nodeListOption]: nodes,
       ...(secret !== undefined && { token: secret }),
-      // A client only dials with its host.
+      // The cast is safe, because a client uses its host only to dial.
       host: dialler as Host,
       [environmentOption]: { clock, steadyMs, wallMs, random, randomBytes, soon },
       [proxyOption]: extensions,
@@ -180,7 +180,7 @@ export class Upstream {
     this.#timer = clock.after(TICK_MS, this.#tick);
     const ageMs = clock.monotonicMs() - this.#confirmedAtMs;
     if (ageMs >= CONFIRM_EVERY_MS) void this.confirm();
-    // It takes two ticks, so that a proxy that was paused asks a node first.
+    // Disconnecting takes two overdue ticks, so that a proxy that was paused asks a node first.
     const isOverdue = this.hasSecret && this.connections.size > 0 && graceMs.isReachedBy(ageMs + 2 * TICK_MS);
     if (isOverdue && this.#wasOverdue) this.#disconnect({ code: 'NO_QUORUM', problem: 'the token is unconfirmed' });
     this.#wasOverdue = isOverdue;

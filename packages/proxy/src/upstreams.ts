@@ -6,7 +6,7 @@ import { describe, type Extensions, type Failure, RequestError, timeouts } from 
 import type { ProxyContext, ProxySettings } from './context.ts';
 import { Upstream } from './upstream.ts';
 
-/** Unknown credentials that are checked at once. Each takes a connection to every node. */
+/** How many unknown credentials are checked at once. Each check may connect to every node. */
 const checksMax = new Threshold('proxy.credentialChecks', 4, [1, 2]);
 const WAITING_CHECKS_MAX = 256;
 /** A check that fails takes at least this long, which limits the handshakes that wrong passwords cost the nodes. */
@@ -27,7 +27,7 @@ type Secret = Uint8Array | undefined;
 
 /** One `Upstream` for each credential that the nodes have accepted, and the checks of new credentials. */
 export class Upstreams {
-  /** By the hash of the credential. */
+  /** Keyed by the hash of the credential. */
   readonly accepted = new Map<string, Upstream>();
   readonly #context: ProxyContext;
   /** Shared, so that all credentials prefer the same node, and a new one avoids the nodes that have failed. */
@@ -123,7 +123,7 @@ export class Upstreams {
     await this.#takeTurn();
     const turnEndsAtMs = clock.monotonicMs() + FAILED_CHECK_MS;
     const upstream: Upstream = new Upstream(this.#context, {
-      // A copy, because the original is a part of all that its connection has received.
+      // Copied, because the original is a view of the connection's receive buffer.
       secret: secret && new Uint8Array(secret),
       nodes: this.#nodes,
       extensions: this.#extensions,
@@ -177,7 +177,7 @@ export class Upstreams {
     if (this.#unchecked.has(upstream) || upstream.ended.aborted) return;
     this.#report(this.problem);
     if (upstream.problem !== undefined) return;
-    // The front end joins the commands of callers with the same token name, so a revoked token must not outlive its name.
+    // The front end batches commands by token name, so a revoked token's upstream must end once its name is reused.
     for (const other of this.accepted.values()) {
       if (other === upstream) break;
       if (other.status?.name === upstream.status?.name && other.status?.role !== 'root') void other.end(replaced);

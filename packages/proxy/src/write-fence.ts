@@ -26,18 +26,18 @@ interface Progress {
   readonly write: OutgoingRequest;
   readonly sinceMs: number;
   readonly controller: AbortController;
-  /** Created for the first write that waits. */
+  /** Resolves when this write and its fence have ended. Created when a later write first has to wait. */
   ended?: Promise<void>;
   onEnded?: () => void;
 }
 
 export class WriteFence {
   readonly #context: ProxyContext;
-  /** Oldest first. */
+  /** The writes in flight, oldest first. */
   readonly #open = new PassingMap<OutgoingRequest, Progress>();
   /** The empty writes in progress. */
   readonly #fences = new Set<Promise<unknown>>();
-  /** Those that have not been sent yet, which further unknown outcomes can share. */
+  /** Empty writes that have not been sent yet, which further unknown outcomes can share. */
   readonly #unsent = new Map<Upstream, Promise<unknown>>();
   /** Controllers that were not aborted, so that a write need not create one. */
   readonly #spare: AbortController[] = [];
@@ -48,7 +48,7 @@ export class WriteFence {
     this.#context = context;
   }
 
-  /** What a new write must wait for, if anything. It resolves after `timeoutMs` at the latest. */
+  /** Resolves when all orphans and empty writes have ended, or after `timeoutMs`. Undefined if there are none. */
   orphans(timeoutMs: number): Promise<void> | undefined {
     const { clock } = this.#context;
     const waits = [...this.#fences];
@@ -126,14 +126,15 @@ export class WriteFence {
     for (const { write, controller } of [...this.#open.values()]) {
       if (controller.signal.aborted || !write.isLate(nowMs)) continue;
       counters.abandonedWrites += 1;
-      // Other connections whose commands it carries need its outcome. If nothing was written, theirs are sent again.
+      // The write may also carry commands of live connections. They need its outcome, and resend if nothing was
+      // written.
       const isAwaited = write.senders.some((sender) => !sender.isLate(nowMs));
       controller.abort(isAwaited ? new GracefulAbort(lateWrite) : new RequestError(lateWrite));
     }
   };
 }
 
-/** A signal without listeners rebuilds its map for each write, which leaves the garbage that `PassingMap` describes. */
+/** The dummy listener keeps the signal from rebuilding its listener map for each write, which leaves long-lived garbage. */
 function reusableController(): AbortController {
   const controller = new AbortController();
   controller.signal.addEventListener('abort', () => {});
