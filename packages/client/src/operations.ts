@@ -80,9 +80,7 @@ export abstract class Operations {
     });
   }
 
-  /**
-   * Reads a session and counts an access. Linearizable unless `stale` is set. Returns undefined if it does not exist.
-   */
+  /** Reads a session and counts an access. Linearizable unless `stale` is set. Returns undefined if it does not exist. */
   get<T = unknown>(id: string, options: ReadOptions = {}): Promise<LoadedSession<T> | undefined> {
     const query = { type: 'get', id, stale: options.stale ?? false } as const;
     return this.submit(query, options, readLoaded, true) as Promise<LoadedSession<T> | undefined>;
@@ -125,9 +123,7 @@ export abstract class Operations {
     return this.touch(id, { ...options, skipBelow: 0, timeoutMs: Math.max(1, untilMs - this.#clock.monotonicMs()) });
   }
 
-  /**
-   * Removes the sliding time to live, but not the maximum lifetime. Returns undefined if the session does not exist.
-   */
+  /** Removes the sliding time to live, but not the maximum lifetime. Returns undefined if the session does not exist. */
   persist(id: string, options: RequestOptions = {}): Promise<SessionMetadata | undefined> {
     return this.submit({ type: 'persist', id }, options, decodeAnswer, true) as Promise<SessionMetadata | undefined>;
   }
@@ -151,9 +147,7 @@ export abstract class Operations {
     return attempt(() => this.execute(saveCommand(id, baseRevision, changes, options), options));
   }
 
-  /**
-   * Increments a numeric top-level field; a missing field counts as 0. Returns undefined if the session does not exist.
-   */
+  /** Increments a numeric top-level field; a missing field counts as 0. Returns undefined if the session does not exist. */
   increment(id: string, field: string, options: IncrementOptions = {}): Promise<Answers['increment'] | undefined> {
     const command = incrementCommand(id, field, options);
     return this.submit(command, options, decodeAnswer, true) as Promise<Answers['increment'] | undefined>;

@@ -32,9 +32,7 @@ export interface WatchOptions extends EventFilter {
   readonly from?: string | undefined;
   /** Aborts the watch; the iterator throws the signal's reason. */
   readonly signal?: AbortSignal | undefined;
-  /**
-   * Timeout for starting the watch. Default: the client's `timeoutMs`. Once started, a watch reconnects indefinitely.
-   */
+  /** Timeout for starting the watch. Default: the client's `timeoutMs`. Once started, a watch reconnects indefinitely. */
   readonly timeoutMs?: number | undefined;
   /** Called when the cluster becomes unavailable. The watch resumes automatically without skipping events. */
   readonly onInterruption?: ((failure: Failure) => void) | undefined;

@@ -36,9 +36,7 @@ export type Failure =
   | { readonly code: 'FORBIDDEN'; readonly problem: string; readonly hint: string }
   /** A read timed out or, with a `problem`, an operation in several steps failed partway. It is safe to retry. */
   | { readonly code: 'TIMEOUT'; readonly timeoutMs: number; readonly problem?: string }
-  /**
-   * The write may have been applied, or may be applied later. Retrying with the same request id never applies it twice.
-   */
+  /** The write may have been applied, or may be applied later. Retrying with the same request id never applies it twice. */
   | { readonly code: 'OUTCOME_UNKNOWN'; readonly requestId: string }
   /** The client's deduplication record has expired, so a retry cannot be recognized. This attempt wrote nothing. */
   | { readonly code: 'CLIENT_EXPIRED' }

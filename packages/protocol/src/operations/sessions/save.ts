@@ -53,9 +53,7 @@ interface OwnChange {
 }
 
 export interface SaveSettings {
-  /**
-   * Revisions of the caller's own changes since the base revision, by field. These are not conflicts. Default: none.
-   */
+  /** Revisions of the caller's own changes since the base revision, by field. These are not conflicts. Default: none. */
   readonly ownChanges?: ReadonlyMap<string, number> | undefined;
   /** How to resolve concurrent changes to the same field. Default `merge`. */
   readonly conflict?: ConflictPolicy | undefined;

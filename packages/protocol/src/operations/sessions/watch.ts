@@ -48,9 +48,7 @@ export interface EventPage {
   readonly next: EventPlace;
 }
 
-/**
- * Long-polls for events from a cursor; repeat with `next`. Fails with COMPACTED if the events are no longer retained.
- */
+/** Long-polls for events from a cursor; repeat with `next`. Fails with COMPACTED if the events are no longer retained. */
 export interface WatchQuery {
   readonly type: 'watch';
   /** Null returns the current cursor immediately, with no events. */
