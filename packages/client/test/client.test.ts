@@ -143,7 +143,7 @@ describe('a client', () => {
     );
   });
 
-  it('keeps at most the given number under way; the others follow, and far too many are refused', async () => {
+  it('keeps at most the given number in flight; the others follow, and far too many are refused', async () => {
     const node = await startNode();
     const client = clientOf([node], { inFlightMax: 10, timeoutMs: 2_000 });
     node.decide = () => 'silence';
@@ -174,7 +174,7 @@ describe('a client', () => {
     assert.equal((await client.store('after', 1)).revision, 4);
   });
 
-  it('keeps the rest of its life when many writes were given up', async () => {
+  it('keeps working after many writes were abandoned', async () => {
     const node = await startNode();
     const client = clientOf([node]);
     await client.store('a', 1);

@@ -147,7 +147,7 @@ describe('fail-over', () => {
     assert.deepEqual(node.sequences, [1, 1, 1, 1]);
   });
 
-  it('sends fewer writes at once to a node that has no room, and completes them all', async () => {
+  it('sends fewer writes at once to a node that has no capacity, and completes them all', async () => {
     const node = await startNode();
     node.decide = ({ frame }) => (frame <= 4 ? { code: 'OVERLOADED', problem: 'full' } : { answer: metadata });
     const client = clientOf([node]);
@@ -202,7 +202,7 @@ describe('at the deadline', () => {
     });
   });
 
-  it('a write that was under way when its node died is unknown, whatever others said later', async () => {
+  it('a write that was in flight when its node died is unknown, whatever others said later', async () => {
     const [one, two] = [await startNode(), await startNode()];
     one.decide = () => 'silence';
     two.decide = () => ({ code: 'NO_QUORUM', problem: 'no leader' });

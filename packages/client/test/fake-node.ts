@@ -39,7 +39,7 @@ export interface Got {
   readonly request: Request;
   readonly wire: WireRequest;
   readonly hello: Hello;
-  /** Which frame on its channel brought it, from 1. */
+  /** The number of the frame that carried the request on its channel, from 1. */
   readonly frame: number;
   readonly channel: Channel;
 }
@@ -57,9 +57,9 @@ export class FakeNode {
   members: Welcome['members'] = [];
   name = 'n1';
   extensions: Welcome['extensions'];
-  /** Who leads, as it says. */
+  /** The leader that the node reports. */
   leader: string | null = null;
-  /** Instead of a welcome. */
+  /** If set, sent instead of a welcome. */
   refusal: Failure | undefined;
   silentHandshake = false;
   /** The number of probes that it got. They are not in `got`. */
@@ -81,12 +81,12 @@ export class FakeNode {
     return this.host.address ?? assert.fail('it does not listen');
   }
 
-  /** Sequences of the writes it got, in order. */
+  /** The sequence numbers of the received writes, in order. */
   get sequences(): number[] {
     return this.got.map(({ wire }) => wire.sequence).filter((sequence) => sequence > 0);
   }
 
-  /** Resolves once so many requests are in `got`. */
+  /** Resolves once `got` holds this many requests. */
   async received(count: number): Promise<void> {
     while (this.got.length < count) await sleep(2);
   }
@@ -162,7 +162,7 @@ export class FakeNode {
     else setTimeout(send, this.delayMs).unref();
   }
 
-  /** Answers a request that was met with silence. */
+  /** Responds to a request whose outcome was `silence`. */
   answer(got: Got, outcome: Exclude<Outcome, 'silence'> = { answer: answerFor(got.request) }): void {
     got.channel.send(...encodeReplyFrame([replyTo(got, outcome)]));
   }
@@ -190,7 +190,7 @@ function replyTo({ request, wire }: Got, outcome: Exclude<Outcome, 'silence'>): 
   return { number, ok: true, body: encodeAnswer(request.type, outcome.answer as Answers[Operation]) };
 }
 
-/** A plausible answer; a session's data is its id. */
+/** A plausible response; a session's data is its ID. */
 function answerFor(request: Request): object {
   switch (request.type) {
     case 'get':

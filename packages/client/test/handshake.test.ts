@@ -29,7 +29,7 @@ function connect(
 
 describe('authentication of the node by the client', () => {
   for (const extended of [false, true]) {
-    it(`${extended ? 'extended' : 'basic'} handshake: only a local node may omit its proof, and never for a token`, async () => {
+    it(`${extended ? 'extended' : 'basic'} handshake: only a local node may omit its auth code, and never for a token`, async () => {
       const refused = { code: 'NOT_AUTHORISED' };
       await connect(root, { extended, loopback: true });
       await assert.rejects(connect(root, { extended, loopback: false }), refused);

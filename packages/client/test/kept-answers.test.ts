@@ -11,7 +11,7 @@ function transactionOf(id: string, operations: number = limits.txnOperationsMax)
 }
 const txnAnswer = { succeeded: true, results: [] };
 
-describe('answers that the cluster keeps', () => {
+describe('cached responses', () => {
   let node: FakeNode;
   let client: Client;
   beforeEach(async () => {
@@ -31,7 +31,7 @@ describe('answers that the cluster keeps', () => {
     await giveUp(client.store('unknown', 1, { timeoutMs: 60 }));
   }
 
-  it('of transactions never are more than it keeps: further ones wait for room, stores pass them', async () => {
+  it('never exceed the limit: further transactions wait for space, and stores overtake them', async () => {
     node.decide = ({ request }) => (request.type === 'txn' ? 'silence' : { answer: metadata });
     const all = Promise.all(Array.from({ length: 8 }, (_, i) => client.txn(transactionOf(`t${i}`))));
     const small = client.txn(transactionOf('small', 1));
@@ -46,7 +46,7 @@ describe('answers that the cluster keeps', () => {
     assert.deepEqual(await small, txnAnswer);
   });
 
-  it('of a write that was given up goes when transactions after it need the room', async () => {
+  it('of abandoned writes are released when later transactions need the space', async () => {
     await giveUpStore();
     node.decide = () => ({ answer: txnAnswer });
     const lowest: (number | undefined)[] = [];
@@ -57,7 +57,7 @@ describe('answers that the cluster keeps', () => {
     assert.deepEqual(lowest, [2, 2, 2, 6, 7]);
   });
 
-  it('of a write that was given up goes when takes after it have filled the room', async () => {
+  it('of abandoned writes are released when later takes have filled the cache', async () => {
     await giveUpStore();
     const taken = { id: 's', data: encodeValue('x'.repeat(600_000)), metadata };
     node.decide = ({ request }) => ({ answer: request.type === 'take' ? taken : metadata });
@@ -70,7 +70,7 @@ describe('answers that the cluster keeps', () => {
     assert.deepEqual([...lowest, lastLowest()], [2, 2, 5, 6]);
   });
 
-  it('of a take that was given up goes when the cluster has no room for others', async () => {
+  it('of abandoned takes are released when the cluster reports a full cache', async () => {
     node.decide = () => 'silence';
     await giveUp(client.take('unknown', { timeoutMs: 60 }));
     // Full for as long as it must keep the answer to the take.
@@ -80,7 +80,7 @@ describe('answers that the cluster keeps', () => {
     assert.equal(lastLowest(), 3);
   });
 
-  it('stays when the cluster is overloaded for other reasons', async () => {
+  it('stay when the cluster is overloaded for other reasons', async () => {
     await giveUpStore();
     let refusals = 3;
     node.decide = () => (refusals-- > 0 ? { code: 'OVERLOADED', problem: 'busy' } : { answer: metadata });

@@ -77,7 +77,7 @@ describe('writes to the leader', () => {
     assert.equal(leader.hellos.length, 0);
   });
 
-  it('that were under way at a leader that died go to the other node, under the same identity', async () => {
+  it('that were in flight at a leader that died go to the other node, under the same identity', async () => {
     await writeUntil(leader);
     leader.decide = () => 'silence';
     const stored = client.store('x', 1);

@@ -5,7 +5,7 @@ import { systemEnvironment } from '../src/environment.ts';
 import { Link, type LinkOptions } from '../src/link.ts';
 import { NodeList } from '../src/node-list.ts';
 
-describe('the link to a cluster', () => {
+describe('the connector', () => {
   const { open } = Connection;
   afterEach(() => {
     Connection.open = open;

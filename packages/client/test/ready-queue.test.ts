@@ -6,7 +6,7 @@ import { ReadyQueue } from '../src/ready-queue.ts';
 
 describe('the queue of an overloaded client', () => {
   for (const firstLatencyMs of [400, 50])
-    it(`keeps a slow link busy that first took ${firstLatencyMs} ms, and refuses nothing once the load fits`, () => {
+    it(`keeps a slow connection busy that first took ${firstLatencyMs} ms, and refuses nothing once the load fits`, () => {
       let nowMs = 0;
       let refused = 0;
       const sent: OpenRequest[] = [];

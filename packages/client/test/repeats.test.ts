@@ -31,7 +31,7 @@ describe('a repeated write', () => {
     return [sequence, lowestUnanswered];
   };
 
-  it('of the same client goes over the connection that is there, and gives up the answer of no other', async () => {
+  it('of the same client uses the open connection, and releases no other cached response', async () => {
     const [b, c] = [await unanswered('b'), await unanswered('c')];
     await client.store('c', 1, { requestId: c });
     assert.deepEqual(lastWire(), [3, 2]);
@@ -42,7 +42,7 @@ describe('a repeated write', () => {
     assert.equal(node.hellos.length, 1);
   });
 
-  it('may remain without an answer once more, or be refused for what the node does not look behind', async () => {
+  it('stays unknown after another timeout, or a refusal that says nothing about earlier attempts', async () => {
     const id = await unanswered('b');
     node.decide = () => 'silence';
     const failure = await client.store('b', 1, { requestId: id, timeoutMs: 60 }).then(() => undefined, whatFailed);

@@ -83,7 +83,7 @@ describe('a write with an unknown outcome', () => {
     assert.deepEqual(codes, [...results, 'CLIENT_EXPIRED', 'FORBIDDEN', 'TOO_LARGE', 'VALIDATION'].sort());
   });
 
-  it('stays unknown when the client has no room or no connection for the repeat', async () => {
+  it('stays unknown when the client has no capacity or no connection for the repeat', async () => {
     const full = new Dispatcher({ ...settingsOf({ nodes: [node.address] }), openBytesMax: 0 }, undefined, node.host);
     const write = () => new OpenRequest('store', new Uint8Array(1), ['a'], 1_000, () => {}, false, 0);
     assert.equal(await codeOf(full.submit(write(), undefined)), 'OVERLOADED');

@@ -158,7 +158,7 @@ describe('a watch', () => {
     assert.equal((await waiting).done, true);
   });
 
-  it('refuses a place that is none, and two places', async () => {
+  it('refuses an invalid cursor, and two starting points', async () => {
     const client = clientOf([node]);
     for (const from of ['', '5', '0.0', '5.-1', '05.1', '5.1 ', '99999999999999999.1', 'x'.repeat(9_999)]) {
       await assert.rejects(client.watch({ from }).begin(), isCode('VALIDATION'));

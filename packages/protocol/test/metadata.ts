@@ -1,6 +1,6 @@
 import type { SessionMetadata } from '../src/index.ts';
 
-/** Of a session that nobody owns and that does not expire. */
+/** The metadata of a session without a user or an expiry. */
 export const metadata: SessionMetadata = {
   createdAt: 1,
   lastAccessedAt: 2,

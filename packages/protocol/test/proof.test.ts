@@ -3,7 +3,7 @@ import { proof, verifyProof } from '../src/index.ts';
 
 const token = Uint8Array.of(1, 2, 3);
 
-describe('token proofs', () => {
+describe('auth codes', () => {
   it('are good for the same token and parts only', () => {
     const given = proof(token, 'client', 'peer', Uint8Array.of(9));
     assert.equal(given.length, 32);

@@ -47,7 +47,7 @@ describe('session data', () => {
     );
   });
 
-  it('is taken as JSON would, where JSON has a rule: fields and places without a value, toJSON, classes', () => {
+  it('is taken as JSON would, where JSON has a rule: fields and array items without a value, toJSON, classes', () => {
     class Cart {
       items = ['book'];
       #secret = 1;

@@ -79,7 +79,7 @@ describe('messages through a proxy', () => {
       else deliver();
     };
     const subscribed = proxy.connect().subscribe('stuck');
-    await until('the subscription is under way', () => release);
+    await until('the subscription is in flight', () => release);
     assert.equal(await redis.set('key', 'value'), 'OK');
     proxy.network.intercept = undefined;
     release?.();
