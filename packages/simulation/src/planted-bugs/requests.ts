@@ -30,14 +30,13 @@ export const requestBugs: readonly PlantedBug[] = [
     patches: [
       {
         file: dispatcher,
-        find: '    this.#leader.lost(connection);\n    // What was under way',
+        find: '    this.#leader.lost(connection);',
         replace: `    for (const request of requests) {
       if (request.settled || request.isRepeat) continue;
       request.inDoubt = false;
       dropIdentity(request);
     }
-    this.#leader.lost(connection);
-    // What was under way`,
+    this.#leader.lost(connection);`,
       },
     ],
     foundBy: wrongReplies,
