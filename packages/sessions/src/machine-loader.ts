@@ -24,7 +24,7 @@ export interface Loaded {
 }
 
 export interface LoaderOptions extends SessionMachineOptions {
-  /** For a salvage, which reads the per-user indexes. */
+  /** Exposes the loaded tables to a salvage, which reads the per-user indexes. */
   readonly onLoaded?: (store: TableStore) => void;
 }
 

@@ -355,7 +355,7 @@ export class SessionMachine {
 
   /**
    * Writes everything applied before the call as a checkpoint, then compacts in proportion. Applying may go on meanwhile.
-   * @throws what the engine threw; {RequestError} NO_SPACE when there is no room for it
+   * @throws what the engine threw; {RequestError} NO_SPACE if the disk is too full
    */
   flush({ compacts = true, rest }: { readonly compacts?: boolean; readonly rest?: Rest } = {}): Promise<void> {
     return this.#flusher.flush(compacts, rest);

@@ -16,7 +16,7 @@ export class RunWriter {
   #run: Run | undefined;
   #directory: DirectoryBuilder;
   #blockRows = 0;
-  /** By ordinal: where each row of the open segment was copied from. */
+  /** The location from which each row of the open segment was copied, or 0 for a new row. */
   #sources: number[] = [];
 
   constructor(set: RunSet, pacer: Pacer, run?: Run) {

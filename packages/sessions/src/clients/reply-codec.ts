@@ -40,7 +40,7 @@ export function writeReply(to: PackWriter, reply: Reply): void {
 }
 
 /**
- * Data in the answer is a view on `body`.
+ * Data in the result is a view on `body`.
  * @throws {RequestError} UPGRADE_REQUIRED, VALIDATION
  */
 export function decodeReply(code: number, body: Uint8Array): Reply {

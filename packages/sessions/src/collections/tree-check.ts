@@ -16,7 +16,7 @@ import { CollectionAudit } from './collection-audit.ts';
 
 /** On request, audits all collections and decodes every record as a restore does, over a point-in-time view. */
 export class TreeCheck {
-  /** What the last completed audit found. */
+  /** The problem that the last completed audit found, if any. */
   problem: string | undefined;
   readonly #state: MachineState;
   readonly #records: RecordStore;

@@ -18,20 +18,20 @@ import type { EntryTimes } from './entry-times.ts';
 import type { AppliedChanges, SessionChanges } from './session-changes.ts';
 import type { WorkMeter } from './work-meter.ts';
 
-/** What a command may see and change. */
+/** The state and services available to a command. */
 export interface Context {
   readonly versions: MachineVersions;
   readonly state: MachineState;
   /** Direct access to the stored records, for counting reads. Other writes go through `changes`. */
   readonly records: RecordStore;
   readonly changes: SessionChanges;
-  /** Only for eviction and for atomic writes, which charge their work before they commit. */
+  /** Bypasses any draft. Used only by eviction and by atomic writes, which charge their work before they commit. */
   readonly applied: Pick<AppliedChanges, 'applyStep' | 'chargeMove' | 'evict'>;
   readonly work: WorkMeter;
   readonly pages: PageStore;
   readonly reclaimer: Reclaimer;
   readonly recent: RecentChanges;
-  /** Only for restores and salvages. */
+  /** This field and the next four serve restores and salvages. */
   readonly staging: RestoreStaging;
   readonly tombstones: Tombstones;
   readonly misses: MissedDeletions;

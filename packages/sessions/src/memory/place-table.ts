@@ -84,8 +84,7 @@ export class PlaceTable {
     const slots = this.#slotsOf(hash);
     const mask = slots.length - 1;
     this.#count(hash, -1);
-    // Backward-shift deletion: later entries fill the hole, but never move before their home slot, so no probe ends
-    // early.
+    // Later entries shift back into the hole, but never before their home slot, so that no probe ends early.
     let hole = this.#slotOf(slots, hash, place);
     for (let at = (hole + 2) & mask; slots[at + 1] !== 0; at = (at + 2) & mask) {
       const wanted = homeOf(slots[at] as number) & mask;

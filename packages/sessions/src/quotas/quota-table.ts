@@ -79,7 +79,7 @@ export class QuotaTable {
     }
   }
 
-  /** For a restore or a recovery, which replace sessions without accounting for each. */
+  /** Restarts all counts after a restore or recovery, which replaces sessions without accounting for each. */
   recount(index: number): void {
     for (const quota of this.#quotas) {
       quota.sessions = 0;

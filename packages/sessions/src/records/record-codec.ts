@@ -1,7 +1,7 @@
 /**
  * Sessions as bytes, in the engine and in snapshots. A value is: u8 format, u8 flags, u8 tag count, u8 zero, f64
  * created, accessed, expires, ttl, access count, created revision, revision, fields revision, lifetime (absent ones 0,
- * told by flags), u32 data size, u32 data hash, u16 user length, u16 fields, user, for each tag u8 length and tag, for
+ * marked by flags), u32 data size, u32 data hash, u16 user length, u16 fields, user, for each tag u8 length and tag, for
  * each field u16 length, name and f64 revision, u32 collection size if flagged, then the data unless it is kept apart.
  */
 import { corrupt, RequestError, setText, unsupportedFormat } from '@holdfast/protocol';

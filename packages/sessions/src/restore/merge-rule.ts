@@ -34,7 +34,7 @@ export class MergeRule {
   }
 
   /**
-   * Also writes the tombstones that its verdict requires.
+   * Decides whether to restore a session, and writes the tombstones that the verdict requires.
    * @param existing the session with the same ID in the contents that receive the backup
    */
   judge(session: SessionRecord, existing: SessionRecord | undefined): Verdict {

@@ -119,7 +119,7 @@ export class MissedDeletions {
     misses.recheckFrom = null;
   }
 
-  /** For a salvage that has dropped sessions, before its recovery. */
+  /** Starts recording after a salvage has dropped sessions. Call it before the recovery raises the revision. */
   beginSalvage(): void {
     this.#beginRecording();
     this.#state.misses.salvageRevision = this.#state.revision + recoveryRevisionGap;

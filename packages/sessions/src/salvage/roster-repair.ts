@@ -28,7 +28,7 @@ function decodeRosterItem(item: Uint8Array): Roster & { readonly user: string } 
   return { user: textOf(item, 2, userEnd), untracked, ids: Array.from({ length: list.left }, () => list.text('id')) };
 }
 
-/** Takes all kept sessions and all indexes twice: first to `count`, and after `findBroken` to `collect`. */
+/** Needs two passes over all kept sessions and indexes: the `count…` methods, then `findBroken`, then `collect…`. */
 export class RosterRepair {
   /** Whether any broken index had sessions that it counted but did not list. */
   hasUntracked = false;
