@@ -6,27 +6,27 @@ import type { SharedState } from './cluster/shared-state.ts';
 export interface OtherPort {
   /** `host:port` */
   readonly address: string;
-  /** The operator has said that all clients reach it there. */
+  /** Whether the operator has declared the address reachable by all clients. */
   readonly isAdvertised: boolean;
 }
 
 /**
- * As INFO reports it. A node that is `draining` still serves, but wants no new clients. One that is `not_ready` is
+ * The health that INFO reports. A `draining` node still serves, but wants no new clients. A `not_ready` node is
  * starting, installing a snapshot or leaving the cluster.
  */
 export type Health = 'ready' | 'draining' | 'no_quorum' | 'not_ready';
 
-/** The node behind the port. It can be asked at any time, also while the node starts or builds its engine again. */
+/** The node behind the port. It can be called at any time, even while it starts or rebuilds its engine. */
 export interface RedisBackend extends Omit<Backend, 'authenticator'> {
   readonly authenticator: Authentication;
   readonly cluster: ClusterAccess;
   readonly shared: SharedState;
   readonly health: () => Health;
-  /** It has had no leader for longer than a request waits, and is connected to too few voters to elect one. */
+  /** Whether the node has had no leader for longer than a request waits, and reaches too few voters to elect one. */
   readonly isCutOff: () => boolean;
-  /** Of the other nodes that serve now. It never fails. */
+  /** Lists the Redis ports of the other serving nodes. Never rejects. */
   readonly otherPorts: () => Promise<readonly OtherPort[]>;
-  /** Runs once all that is ready in this turn of the event loop has been read. */
+  /** Defers `run` until this event loop turn has read all available input. */
   readonly soon: (run: () => void) => void;
   readonly random: () => number;
   /** The time on the members' wall clocks. */

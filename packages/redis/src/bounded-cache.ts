@@ -2,7 +2,7 @@ import type { Cache } from '@holdfast/base';
 
 /** A map that evicts its least recently used entries beyond a total size. */
 export class BoundedCache<Key, Value> implements Cache {
-  /** The limit that it was created with. */
+  /** The size limit before any `resize`. */
   readonly fullSize: number;
   readonly #entries = new Map<Key, Value>();
   #sizeMax: number;

@@ -9,7 +9,7 @@ const mebibyte = 1_048_576;
 /** A value is loaded, decompressed, copied for the command, and copied into the reply. */
 const copiesPerValue = 4;
 
-/** Of the values that one command, transaction or script reads, and of its reply. The largest transaction still fits. */
+/** Limits the values that one command, transaction or script reads, and its reply. The largest transaction still fits. */
 export function valueBytesWithin(memory: MemoryBudget): ValueLimits {
   return {
     sizeBytesMax: memory.share(1 / 12, 20 * mebibyte, valueBytesMax),

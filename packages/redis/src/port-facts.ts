@@ -40,7 +40,7 @@ export function portFacts(
   };
 }
 
-/** For the commands that this process executes on its own replica. */
+/** The environment of commands that this process executes on its own replica. */
 export function environmentOf(facts: PortFacts): ExecutionEnvironment {
   const { backend } = facts;
   return {

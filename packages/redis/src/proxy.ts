@@ -1,4 +1,4 @@
-/** What a proxy needs besides the Redis port: `@holdfast/redis/proxy`. Not a stable interface. */
+/** `@holdfast/redis/proxy`: internals that a proxy needs besides the Redis port. Not stable. */
 export { RemoteAccess } from './access/remote-access.ts';
 export { type ChangeListener, type ChangeSource, changeLagMs, type Gap } from './messages/change-feed.ts';
 export { type Subscriber, type SubscriptionKind, subscriptionKinds } from './messages/channels.ts';

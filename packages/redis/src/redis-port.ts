@@ -1,4 +1,4 @@
-/** The Redis port of a node: unchanged clients of Redis keep their keys in the cluster. */
+/** A node's Redis listener, through which unmodified Redis clients use the cluster. */
 
 import { randomInt } from 'node:crypto';
 import { type AddressInfo, createServer, type Server, type Socket } from 'node:net';
@@ -21,20 +21,20 @@ import { ReplyWriter } from './protocol/reply-writer.ts';
 import type { RedisSettings } from './settings.ts';
 import type { Statistics } from './statistics.ts';
 
-/** As Redis takes by default. */
+/** Redis's default `maxclients`. */
 const connectionsMax = 10_000;
 /** The memory of an idle connection, without and with TLS. */
 const connectionBytes = { plain: 8_192, tls: 49_152 };
 const handshakeTimeoutMs = 10_000;
-/** How long replies that are on their way may take when the node stops. */
+/** How long a stopping node waits for replies in flight. */
 const closeWithinMs = 1_000;
 const pollMs = 20;
 /**
- * Clients reconnect without an error if they find the connection closed before they send. A close right behind a reply
- * would cross their next command, so a drain waits for a pause of this many polls.
+ * Clients reconnect without an error if they find the connection closed before they send. A close right after a reply
+ * would race with their next command, so a drain waits until a client has been idle for this many polls.
  */
 const pausePolls = 4;
-/** The rest of `movingSeconds` is for clients that never pause, so that they are not cut off within a pipeline. */
+/** After this long, a client that never idles is closed between pipelines, before `MOVING_SECONDS` runs out. */
 const pauseWaitMs = 1_500;
 
 /** Makes the server listen, and resolves to its address. @throws {RequestError} VALIDATION */
@@ -52,15 +52,18 @@ export class RedisPort {
   readonly #dispatcher: Dispatcher;
   readonly #waiters: { readonly pops: PopWaiters; readonly streams: StreamWaiters };
   readonly #connections = new Map<number, Connection>();
-  /** Those that have been told to move. */
+  /** The connections that have been sent MOVING. */
   readonly #moving = new WeakSet<Connection>();
   readonly #writer = new ReplyWriter();
   readonly #backend: RedisBackend;
   readonly facts: PortFacts;
   #flushing: Connection[] = [];
-  /** Differs between nodes, so that a REDIRECT behind a load balancer cannot name an unrelated client. */
+  /**
+   * The base of client IDs. It differs between nodes, so that REDIRECT behind a load balancer cannot name the wrong
+   * client.
+   */
   #idBase = 0;
-  /** `host:port` it listens on. */
+  /** The bound `host:port`. */
   address = '';
   /** Undefined without TLS. */
   certificate: ServedCertificate | undefined;
@@ -89,7 +92,7 @@ export class RedisPort {
     listen: Listen = bind,
   ): Promise<RedisPort> {
     const certificate = await ServedCertificate.read(settings, 'redis', backend.report);
-    // Who sends its last request and closes its half still gets the replies.
+    // A client that half-closes after its last request still gets the replies.
     const options = { allowHalfOpen: true, noDelay: true, ...tcpKeepAlive };
     const server =
       certificate === undefined
@@ -111,8 +114,8 @@ export class RedisPort {
   }
 
   /**
-   * Ends the connections that there are now, after their replies. Clients that can move get time for it.
-   * @param graceMs of a drain. Until then clients may leave by themselves, and the others are closed between two requests.
+   * Closes the current connections after their replies. Clients that support MOVING get time to move.
+   * @param graceMs in a drain, how long clients may leave by themselves. The rest are then closed between requests.
    */
   async sendClientsAway(graceMs?: number): Promise<void> {
     const connections = [...this.#connections.values()];
@@ -124,7 +127,7 @@ export class RedisPort {
     }
     const others = open().some(({ moving }) => moving?.wantsAddress) ? await this.#backend.otherPorts() : [];
     const targets = others.filter(({ isAdvertised }) => isAdvertised).map(({ address }) => address);
-    // Clients pass over a number that they have seen, from whichever node.
+    // Clients ignore a MOVING sequence number that they have seen from any node.
     const number = Date.now();
     for (const connection of open()) {
       const push = movingPush(connection, targets, number);
@@ -154,7 +157,7 @@ export class RedisPort {
       await new Promise<void>((resolve) => clock.after(pollMs, resolve));
   }
 
-  /** Replies that are ready leave still. */
+  /** Sends the ready replies before closing. */
   async close(): Promise<void> {
     const closed = new Promise<void>((resolve) => this.#server.close(() => resolve()));
     await this.sendClientsAway();
@@ -203,7 +206,7 @@ export class RedisPort {
     meter.connections = this.#connections.size;
   }
 
-  /** After all that was ready in this turn: its replies leave in one write. */
+  /** Defers the flush to the next tick, so that the ready replies leave in one write. */
   readonly #flushSoon = (connection: Connection): void => {
     if (this.#flushing.length === 0) process.nextTick(this.#flush);
     this.#flushing.push(connection);
@@ -216,7 +219,7 @@ export class RedisPort {
       try {
         connection.flush(this.#writer);
       } catch (error) {
-        // As for more keys than memory holds. What was written of it must not reach the next connection.
+        // A reply may be too large, for example. Its partial output must not reach the next connection.
         this.#writer.take();
         connection.destroy();
         this.#backend.report('warn', `disconnected a Redis client: ${problemOf(error)}`, {

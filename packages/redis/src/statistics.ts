@@ -8,6 +8,6 @@ export interface Statistics {
   readonly gauges: () => Gauges;
   /** Resolves when the local replica has counted its keys, or cannot. */
   readonly countKeys: () => Promise<unknown>;
-  /** Its non-empty databases, by number. Until they are counted, it starts the count and returns undefined. */
+  /** The replica's non-empty databases, by number. Until they are counted, starts the count and returns undefined. */
   readonly keyspace: () => ReadonlyMap<number, GroupTotals> | undefined;
 }

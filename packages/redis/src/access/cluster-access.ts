@@ -35,7 +35,7 @@ export interface ClusterAccess {
   readonly changes: ChangeSource;
   /** The source of keyspace notifications. Undefined if `changes` delivers them itself. */
   readonly watcher: Pick<ClientApi, 'watch'> | undefined;
-  /** A replica in this process can serve reads now. */
+  /** Whether a replica in this process can serve reads now. */
   readonly hasLocalState: boolean;
 
   /** Executes a read-only run. */
@@ -44,11 +44,11 @@ export interface ClusterAccess {
   encode(principal: Principal, units: readonly Unit[]): Uint8Array;
   readonly mayRunScript: (call: Call) => boolean;
 
-  /** What WATCH remembers of these keys. */
+  /** Returns the revision and expiry times that WATCH records for these keys. */
   watch(requester: Requester, ids: readonly string[]): Promise<Answers['redis-watch']>;
   /** The listed sessions for which TYPE replies with `type`. */
   ofType(requester: Requester, items: readonly ListItem[], type: string): Promise<readonly ListItem[]>;
-  /** @param newcomers those who have begun to wait, and must learn of every later change */
+  /** @param newcomers the clients that have just begun to wait, and must learn of every later change */
   queueSizes(queues: readonly WaitQueue[], newcomers: readonly Requester[]): Promise<Map<WaitQueue, number>>;
   /** A log index that includes the caller's writes. */
   writtenIndex(requester: Requester): Promise<number>;
@@ -57,12 +57,12 @@ export interface ClusterAccess {
   info(session: Caller, args: readonly Buffer[], ownText: () => string): Promise<string>;
   script(session: Caller, args: readonly Buffer[]): Promise<Reply>;
   pubsub(session: Caller, args: readonly Buffer[]): Reply | Promise<Reply>;
-  /** Tells a node of an unsupported command that was refused elsewhere, because `doctor` asks only nodes. */
+  /** Tells a node that a proxy refused an unsupported command, because `doctor` queries only nodes. */
   reportUnsupported?(session: Caller, name: string): void;
 
   /** Sends a message at most once, and returns the number of its receivers. */
   publish(requester: Requester, publication: Publication): number | Promise<number>;
-  /** Sends a message of a script or transaction, for which nobody waits. */
+  /** Publishes a message from a script or transaction, without waiting. */
   deliver(requester: Requester, publication: Publication): void;
   /** Resolves when the nodes that respond count the caller's current subscriptions. */
   announceSubscriptions(requester: Requester): Promise<unknown>;

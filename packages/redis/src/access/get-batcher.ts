@@ -6,7 +6,7 @@ import { forwardGet, outcomeOf } from '../execution/plain-gets.ts';
 import { isOwnFault } from '../execution/problems.ts';
 import type { Run } from '../execution/unit.ts';
 
-/** A GET that is alone in its turn gains nothing from a batch, which might leave its key unread. */
+/** A lone GET is not batched: it gains nothing, and the node might leave its key unread. */
 const batchKeysMin = new Threshold('proxy.getBatchKeysMin', 2, [1, 1]);
 /** The least that a GET adds to the size of its batch, which limits a batch to 256 keys. */
 const GET_BYTES_MIN = 1_024;
@@ -17,11 +17,11 @@ export interface GetBatcherPorts {
   readonly upstreamOf: (principal: Principal) => { readonly hasBatchedGets: boolean } | undefined;
 }
 
-/** One GET each of several connections. */
+/** GETs from several connections, one each. */
 interface Batch {
   readonly runs: Run[];
   readonly ids: string[];
-  /** Of the keys, and of the values that the connections read last. */
+  /** Estimated from the keys, and from the size of each connection's last read. */
   expectedBytes: number;
 }
 

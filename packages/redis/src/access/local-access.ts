@@ -49,7 +49,7 @@ export class LocalAccess implements ClusterAccess {
   readonly #queueReader: Requester;
   readonly #shared: SharedState;
   readonly #peers: MessagePeers;
-  /** Names the messages of this node's own clients, until it stops. */
+  /** The publisher name for this node's own clients. A restart changes it. */
   #publisher: string | undefined;
   #published = 0;
 
@@ -104,7 +104,7 @@ export class LocalAccess implements ClusterAccess {
     return requester.service.state.committed().index;
   }
 
-  /** @param id default: the next one of this node */
+  /** @param id defaults to this node's next message ID */
   publish(requester: Requester, publication: Publication, id?: MessageId): number {
     const receivers = this.#shared.counts.receivers(publication);
     this.deliver(requester, publication, id);
@@ -113,7 +113,7 @@ export class LocalAccess implements ClusterAccess {
 
   deliver(_requester: Requester, publication: Publication, id = this.#nextId()): void {
     const added = this.#shared.backlog.add(id, publication);
-    // The node that took a duplicate first may have failed before it reached all others.
+    // Duplicates are forwarded too: the first node may have failed before it reached all peers.
     this.#peers.forward(added ?? { ...publication, ...id });
   }
 
@@ -144,7 +144,7 @@ function get(run: Run, ports: ReadPorts, ids: readonly string[], mayForward = tr
   requester.send(gets, gets);
 }
 
-/** @param ids of a run of GETs */
+/** @param ids the keys, if the run consists of GETs */
 function forward(run: Run, ports: ReadPorts, ids: readonly string[] | undefined, fallBack?: () => void): void {
   const { requester, done } = run;
   if (ids !== undefined && (ids.length === 1 || mayReadMuch(requester))) forwardGet(requester, ids, done, fallBack);

@@ -23,7 +23,7 @@ import { GetBatcher, type GetBatcherPorts } from './get-batcher.ts';
 /** How long a proxy waits for the sections that describe the cluster. INFO must also work during an outage. */
 const nodeWaitMs = 1_000;
 
-/** A proxy's streams of messages, of which each token has one. */
+/** A proxy's pub/sub streams, one per token. */
 interface MessageStreams {
   announceSubscriptions(requester: Requester): Promise<void>;
   publish(requester: Requester, publication: Publication, isAwaited: boolean): Promise<number>;
@@ -119,7 +119,7 @@ export class RemoteAccess implements ClusterAccess {
     return [...others, ofNode].filter((part) => part !== '').join('\r\n');
   }
 
-  /** The proxy's own cache of scripts is only a part of that of the cluster. */
+  /** SCRIPT runs on a node, because the proxy caches only some of the cluster's scripts. */
   async script(session: Caller, args: readonly Buffer[]): Promise<Reply> {
     const { scripts } = session.port.shared;
     const subcommand = String(args[1]).toLowerCase();
@@ -134,7 +134,7 @@ export class RemoteAccess implements ClusterAccess {
   }
 
   reportUnsupported(session: Caller, name: string): void {
-    // The node refuses it too.
+    // The node refuses the command too, so the error is expected.
     callOnNode(session, [name]).catch(() => {});
   }
 
@@ -192,7 +192,7 @@ async function callOnNode(
   return new EncodedReply(bytes);
 }
 
-/** The lines of a reply, with their type signs. */
+/** The RESP lines of a reply, with their type prefixes. */
 function linesOf({ bytes }: EncodedReply): string[] {
   return Buffer.from(bytes).toString().split('\r\n');
 }

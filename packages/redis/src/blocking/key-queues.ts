@@ -12,7 +12,7 @@ export interface KeyQueue<Waiter> {
 
 /** The keys that have waiters, and which of them may have elements. */
 export class KeyQueues<Waiter> {
-  /** Their keys may have changed since their sizes were last read. */
+  /** The queues whose keys may have changed since they were last read. */
   readonly changed = new Set<KeyQueue<Waiter>>();
   readonly #byType: Record<BlockingPop['type'], Map<string, KeyQueue<Waiter>>> = {
     list: new Map(),
@@ -24,7 +24,7 @@ export class KeyQueues<Waiter> {
     return this.#byType.list.size + this.#byType.zset.size + this.#byType.stream.size === 0;
   }
 
-  /** Returns one queue for each distinct key, and creates those that are missing. The caller must join them all. */
+  /** Returns one queue per distinct key, creating missing queues. The caller must add its waiter to each. */
   of({ type, ids }: BlockingPop): KeyQueue<Waiter>[] {
     const queues = new Set<KeyQueue<Waiter>>();
     for (const id of ids) {

@@ -4,9 +4,9 @@ import { otherType } from './queue-sizes.ts';
 import type { Waiter, WaitQueue } from './waiter.ts';
 
 export interface PopPlan {
-  /** Each is one request, of one token. No two have a key in common, so they may be executed in any order. */
+  /** Each batch is one request with one token. Batches share no key, so they may execute in any order. */
   readonly batches: readonly (readonly Waiter[])[];
-  /** They get an element only after those in the batches. */
+  /** The waiters that get an element only after the batches have run. */
   readonly deferred: readonly Waiter[];
 }
 
@@ -21,7 +21,7 @@ export function planPops(sizes: ReadonlyMap<WaitQueue, number>, newcomers: reado
     const { count, sizeBytes } = waiter.request;
     const source = waiter.queues.find((queue) => {
       const size = left.get(queue) ?? 0;
-      // As in Redis, another type fails a new command but does not wake a blocked one.
+      // As in Redis, a key of the wrong type fails a new command but does not wake a blocked one.
       return size > 0 || (size === otherType && !waiter.isBlocked);
     });
     if (source === undefined) continue;

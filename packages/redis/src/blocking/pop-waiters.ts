@@ -2,14 +2,14 @@ import { planPops } from './pop-plan.ts';
 import type { Waiter, WaitQueue } from './waiter.ts';
 import { Waiters } from './waiters.ts';
 
-/** Blocked pops from lists and sorted sets. The sizes of their keys tell which of them can succeed. */
+/** Blocked pops from lists and sorted sets. The collections' sizes tell which pops can succeed. */
 export class PopWaiters extends Waiters {
   protected async runRound(newcomers: readonly Waiter[], queues: readonly WaitQueue[]): Promise<void> {
     let sizes: Map<WaitQueue, number>;
     try {
       sizes = await this.#readSizes(newcomers, queues);
     } catch (error) {
-      // A node that cannot read would leave its waiters blocked while other nodes have elements for them.
+      // Fail the waiters: otherwise they would stay blocked while other nodes could serve them.
       const blocked = queues.flatMap(({ waiters }) => [...waiters].filter(({ isBlocked }) => isBlocked));
       this.fail(newcomers.concat(blocked), error, true);
       this.revisit(queues);
@@ -22,7 +22,7 @@ export class PopWaiters extends Waiters {
     const results = await Promise.all(batches.map((batch) => this.pop(batch)));
     // The elements that the other newcomers saw have gone to earlier waiters.
     if (deferred.length === 0 && results.every(Boolean)) for (const waiter of unserved) this.block(waiter);
-    // A pop that failed or was not sent leaves its element, and causes no change.
+    // A failed or unsent pop leaves its element without a change event, so check the key again.
     for (const [queue, size] of sizes) if (size > 0) this.revisit([queue]);
   }
 

@@ -17,14 +17,15 @@ interface Query {
   readonly subject: string;
 }
 
-/** Waiters that get the reply to the query of the first. */
+/** Waiters with equal queries. Only the first query is executed, and all share its reply. */
 type Sharers = readonly [Waiter, ...Waiter[]];
 
 const probeName = Buffer.from(streamProbe.name);
 
 /**
- * Blocked XREAD and XREADGROUP. An XREAD resolves `$` once, and is then repeated whenever one of its keys changes, so no
- * failover makes it skip an entry. An XREADGROUP is a write, and is sent only after a probe has found a reason.
+ * Blocked XREAD and XREADGROUP. An XREAD resolves `$` once, and is repeated whenever one of its keys changes, so no
+ * failover makes it skip an entry. XREADGROUP writes, so it is sent only if a read-only probe finds undelivered entries
+ * or a new consumer.
  */
 export class StreamWaiters extends Waiters {
   readonly #dispatcher: Dispatcher;
@@ -48,7 +49,7 @@ export class StreamWaiters extends Waiters {
 
   /** Executes the distinct queries of one token. @param probes receives the results for consumers */
   async #query(waiters: readonly Waiter[], probes: Map<Waiter, string>): Promise<void> {
-    // A new consumer must also learn whether it exists.
+    // A newly arrived XREADGROUP shares no query, because it must learn whether its consumer exists.
     const shared = groupBy(waiters, (waiter) =>
       waiter.isBlocked || waiter.request.call.isRead ? this.#queryOf(waiter).subject : waiter,
     );
@@ -95,14 +96,14 @@ export class StreamWaiters extends Waiters {
     if (positionsOf(call).every((text) => text === '$')) this.block(waiter);
   }
 
-  /** No more than there are entries for, in the order of arrival, and those that must be created. */
+  /** Chooses, in arrival order, as many consumers as there are entries for, plus the consumers that must be created. */
   #chooseConsumers(waiters: readonly Waiter[], probes: ReadonlyMap<Waiter, string>): Waiter[] {
     const taken = new Map<string, number>();
     return waiters.filter((waiter) => {
       const [undelivered, consumer] = probes.get(waiter)?.split(' ') ?? [];
       if (undelivered === undefined || waiter.isDone) return false;
       const isNew = consumer === 'new' && !waiter.isBlocked;
-      // A read that fails or is not sent leaves its entries, and causes no change.
+      // A failed or unsent read leaves its entries without a change event, so check the keys again.
       if (undelivered !== '0') this.revisit(waiter.queues);
       else if (!isNew) this.block(waiter);
       const { subject } = this.#queryOf(waiter);
@@ -152,7 +153,7 @@ function groupBy(waiters: readonly Waiter[], keyOf: (waiter: Waiter) => unknown)
   return [...groups.values()];
 }
 
-/** As many as fit into one request, and at least one. */
+/** The first waiters that fit into one request, at least one. */
 function firstRun(waiters: readonly Waiter[]): readonly Waiter[] {
   let sizeBytes = 0;
   const end = waiters.findIndex(({ request }, at) => {

@@ -6,7 +6,7 @@ import type { KeyQueue } from './key-queues.ts';
 
 /** Timers overflow after 24 days. */
 const timerMsMax = 86_400_000;
-/** The memory of a waiter, and of its entry in the queue of each key, about. */
+/** The approximate memory of a waiter, and of each of its queue entries. */
 const overheadBytes = 512;
 
 export type WaitQueue = KeyQueue<Waiter>;
@@ -16,22 +16,22 @@ export interface PopRequest extends BlockingPop {
   readonly call: Call;
   readonly version: ProtocolVersion;
   readonly sizeBytes: number;
-  /** The time until now was spent blocked. */
+  /** Called when the command stops being blocked, so that the wait does not count as latency. */
   readonly onWake: () => void;
-  /** Called once. Undefined: it was cancelled, and has popped nothing. */
+  /** Called once. The reply is undefined if the command was cancelled without popping. */
   readonly onDone: (reply: Reply | undefined) => void;
 }
 
 /** A blocking command that has no reply yet. Nothing ends it while its pop is in flight, or the element would be lost. */
 export class Waiter {
   readonly request: PopRequest;
-  /** Grows in the order of arrival. */
+  /** The arrival sequence number. */
   readonly number: number;
   /** In the order in which the command names their keys. */
   readonly queues: readonly WaitQueue[];
   /** Equal for waiters with the same rights, which may share a request. */
   readonly token: string;
-  /** Its keys were found to have no element for it. Until then it cannot time out. */
+  /** Set once the keys had no element for this waiter. Until then it cannot time out. */
   isBlocked = false;
   isDone = false;
   isPopping = false;
@@ -53,7 +53,7 @@ export class Waiter {
     return 2 * this.request.sizeBytes + overheadBytes * (1 + this.queues.length);
   }
 
-  /** Ends the wait with this reply or without one, unless it gets an element first. */
+  /** Ends the wait with this reply, or none, unless the waiter gets an element first. */
   unblock(reply: Reply | undefined): void {
     this.#ending ??= { reply };
     this.#endIfPossible();
@@ -66,7 +66,7 @@ export class Waiter {
     this.#endIfPossible();
   }
 
-  /** Its keys have no element for it. */
+  /** Call when the keys have no element for this waiter. */
   block(): void {
     this.isBlocked = true;
     this.#endIfPossible();
@@ -77,7 +77,7 @@ export class Waiter {
     if (this.isBlocked) this.request.onWake();
   }
 
-  /** If the pop took an element, or may have, `finish` comes first. */
+  /** If the pop took an element, or may have, call `finish` first. */
   endPop(): void {
     this.isPopping = false;
     this.#endIfPossible();

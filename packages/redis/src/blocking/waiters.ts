@@ -20,7 +20,7 @@ export abstract class Waiters implements ChangeListener {
   readonly #service: RequestService;
   protected readonly cluster: ClusterAccess;
   readonly #queues = new KeyQueues<Waiter>();
-  /** Not blocked yet, in the order of arrival. */
+  /** The waiters that are not blocked yet, in arrival order. */
   readonly #newcomers = new Set<Waiter>();
   #arrivals = 0;
   #isServing = false;
@@ -31,7 +31,7 @@ export abstract class Waiters implements ChangeListener {
     this.cluster = cluster;
   }
 
-  /** The request is never done before this returns. */
+  /** Never calls `request.onDone` synchronously. */
   add(request: PopRequest): Waiter {
     if (this.#queues.isEmpty) this.cluster.changes.subscribe(this);
     const onDone = (reply: Reply | undefined): void => {
@@ -86,7 +86,7 @@ export abstract class Waiters implements ChangeListener {
     for (const queue of queues) this.#queues.markChanged(queue);
   }
 
-  /** Limits each kind of work, so that neither starves. All keys of a newcomer are read together. */
+  /** Limits changed keys and newcomers separately, so that neither starves. A newcomer's keys are read together. */
   #takeWork(): { newcomers: Waiter[]; queues: WaitQueue[] } {
     const newcomers: Waiter[] = [];
     const queues = new Set<WaitQueue>();

@@ -1,6 +1,6 @@
 /**
- * Evicts the keys of one cache. Its size comes from running totals, so a cache within its limit is not scanned for it.
- * Two scans free at least a tenth of the cache, which makes the work per evicted byte constant.
+ * Evicts the keys of one cache. Running totals give its size without a scan. An eviction takes two scans and frees at
+ * least a tenth of the cache, so the work per evicted byte is constant.
  */
 import { evictOldest } from '@holdfast/base';
 import type { Requester } from '@holdfast/frontend';
@@ -11,7 +11,7 @@ import { databaseOf, prefixOf } from '../values/ids.ts';
 
 /** Eviction shrinks a cache to this share of its limit. */
 const targetShare = 0.9;
-/** Scans for idle keys are apart by at least this share of the idle timeout, and this multiple of their duration. */
+/** The pause between scans for idle keys is at least this share of the idle timeout, and this multiple of a scan's time. */
 const idleIntervalShare = 0.01;
 const idlePauseFactor = 20;
 /** Other requests wait while a deletion is applied. */

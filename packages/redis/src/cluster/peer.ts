@@ -2,14 +2,14 @@ import { type Clock, Threshold, type Timer } from '@holdfast/base';
 
 /** A peer that owes a response for this long is silent. A distant or slow one gets up to twice as long. */
 const silenceMs = new Threshold('redis.peerSilenceMs', 300, [1, 100]);
-/** The time is counted in steps, so that a pause of this process, during which it reads no response, is only one. */
+/** Silence is counted in timer steps, so that a pause of this process counts as only one step. */
 const STEPS = 6;
 /** Clients must not exhaust the streams that members need for other queries. */
 const IN_FLIGHT_MAX = 4;
 
 /** The requests to the `SharedState` of one other node, and whether that node responds. */
 export class Peer {
-  /** It is frozen, cut off or very busy. Its next response ends this. */
+  /** The peer is frozen, partitioned or very busy. Its next response clears the flag. */
   isSilent = false;
   readonly #clock: Clock;
   readonly #send: (body: Uint8Array) => Promise<Uint8Array>;

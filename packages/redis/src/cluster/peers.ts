@@ -27,7 +27,7 @@ export function fieldsOf(body: Uint8Array): Fields {
   return new Fields(decodeArray(body, what), what);
 }
 
-/** Sends requests to the other nodes. No client waits for one that is silent. */
+/** Sends requests to the other nodes. Clients never wait for an unresponsive (silent) peer. */
 export class Peers {
   readonly #transport: PeerTransport;
   readonly #peers = new Map<number, Peer>();
@@ -51,7 +51,7 @@ export class Peers {
     this.#peers.delete(nodeId);
   }
 
-  /** Undefined if the peer did not answer. */
+  /** Resolves to undefined if the peer did not respond. */
   ask(nodeId: number, request: Request): Promise<Fields | undefined> {
     return this.of(nodeId)
       .request(encodeArray(request))
@@ -59,7 +59,7 @@ export class Peers {
       .catch(() => undefined);
   }
 
-  /** Resolves to the first answer that is not empty and suffices, or to undefined if no peer gives one. */
+  /** Resolves to the first non-empty response that `suffices`, or to undefined if there is none. */
   find(request: Request, suffices = (_answer: Fields): boolean => true): Promise<Fields | undefined> {
     return new Promise((resolve, reject) => {
       const search = async (nodeId: number): Promise<void> => {

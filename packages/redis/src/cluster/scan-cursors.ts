@@ -2,7 +2,7 @@ import { BoundedCache } from '../bounded-cache.ts';
 import type { Peers } from './peers.ts';
 
 export interface ScanPosition {
-  /** An index into the id prefixes that the pattern has. */
+  /** An index into the ID prefixes that the pattern can match. */
   readonly prefix: number;
   /** The list cursor within that prefix. It is valid on every node, and only for that prefix. */
   readonly cursor: string | null;

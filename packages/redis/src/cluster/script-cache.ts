@@ -17,7 +17,7 @@ function newCache(): BoundedCache<string, Buffer> {
 /** Script texts by SHA-1, in memory. A node that lacks one fetches it from its peers. */
 export class ScriptCache {
   readonly #texts = newCache();
-  /** By SCRIPT LOAD. A client that generates a script for each EVAL must not evict those of others. */
+  /** Scripts from SCRIPT LOAD. They are cached separately, so that generated EVAL scripts cannot evict them. */
   readonly #loaded = newCache();
   readonly caches = [this.#texts, this.#loaded];
   readonly #peers: Peers;
@@ -62,7 +62,7 @@ export class ScriptCache {
     return shas.map((sha) => found.has(sha));
   }
 
-  /** So that the script outlives this node. */
+  /** Loads the script on the peers too, so that it outlives this node. */
   async addEverywhere(source: Buffer): Promise<void> {
     this.add(source, true);
     await this.#peers.broadcast(['load-script', source]);

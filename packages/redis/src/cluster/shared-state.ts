@@ -11,8 +11,9 @@ import { SubscriptionFeed } from './subscription-feed.ts';
 const repairIntervalMs = 1_000;
 
 /**
- * What makes the nodes look like one Redis server, besides the keys: scripts, SCAN cursors, messages and subscriber counts.
- * It is volatile, as in Redis, and bypasses the log. A node without a Redis listener has it too, since it may lead.
+ * The state besides keys that makes the nodes act as one Redis server: scripts, SCAN cursors, messages and subscriber
+ * counts. It is volatile, as in Redis, and bypasses the log. A node without a Redis listener has it too, since it may
+ * lead.
  */
 export class SharedState {
   readonly channels: Channels;
@@ -27,7 +28,7 @@ export class SharedState {
   #announcement: Promise<unknown> | undefined;
   #timer: Timer | undefined;
 
-  /** @param onSubscription the subscribers of a channel or pattern have changed */
+  /** @param onSubscription called when the subscribers of a channel or pattern change */
   constructor(
     transport: PeerTransport,
     random: () => number,
@@ -47,7 +48,7 @@ export class SharedState {
     this.cursors = new ScanCursors(this.#peers, random());
   }
 
-  /** Periodically updates peers that have joined, restarted or failed. A silent peer answers that when it recovers. */
+  /** Periodically updates peers that have joined, restarted or failed. This also detects a silent peer's recovery. */
   start(clock: Clock): void {
     this.#timer = clock.after(repairIntervalMs, () => this.start(clock));
     this.backlog.trim(clock.monotonicMs());
@@ -73,13 +74,13 @@ export class SharedState {
     return this.#announcement;
   }
 
-  /** Sends each peer a request that costs nothing to answer. */
+  /** Probes each peer with an empty request. */
   async hasSilentPeer(): Promise<boolean> {
     await this.#peers.broadcast(['has-scripts', []]);
     return this.#peers.reachable.some((nodeId) => this.#peers.of(nodeId).isSilent);
   }
 
-  /** Answers the request of a peer. */
+  /** Handles a peer's request. */
   answer(from: number, body: Uint8Array): Uint8Array {
     const fields = fieldsOf(body);
     return encodeArray(this.#answer(from, fields.choice('kind', requestKinds), fields));

@@ -15,7 +15,7 @@ export class SubscriptionFeed {
   #sequence = 0;
   #last = Promise.resolve();
   #isQueued = false;
-  /** Clients do not wait for such a peer. */
+  /** The last update failed, so clients do not wait for this peer. */
   isFailing = false;
 
   constructor(channels: Channels, ask: (request: Request) => Promise<Fields | undefined>, random: () => number) {

@@ -40,7 +40,7 @@ interface Scan {
   readonly name: string;
   /** The cursor that was returned last. */
   cursor: number;
-  /** The keys from there on, last first. */
+  /** The remaining keys, in reverse order. */
   readonly rest: { readonly id: string; readonly hash: number }[];
 }
 
@@ -51,7 +51,7 @@ const lastScans = new WeakMap<Keyspace, Scan>();
 function scan(keyspace: Keyspace, call: Call): Reply {
   const { pattern, type, count } = optionsIn(call.args);
   if (!/^\d{1,20}$/.test(call.word(1))) throw new ReplyError('ERR invalid cursor');
-  // A cursor of the stepwise SCAN is larger. It starts over, which may repeat keys but omits none.
+  // A cursor from a SCAN outside a script or transaction is larger. Starting over may repeat keys, but omits none.
   const cursor = Number(call.word(1)) < 2 ** 32 ? Number(call.word(1)) : 0;
   const name = `${call.database}:${pattern.toString('latin1')}`;
   let last = lastScans.get(keyspace);
@@ -79,7 +79,7 @@ function randomkey(keyspace: Keyspace, call: Call): Reply {
   return keysOf(ids.splice(Math.floor(keyspace.environment.random() * ids.length), 1), call)[0] ?? null;
 }
 
-/** A script can flush in a loop, which must not flood the log. */
+/** Flushes already audited. A script that flushes in a loop must not flood the audit log. */
 const auditedFlushes = new WeakMap<Keyspace, Set<string>>();
 
 function isNewFlush(keyspace: Keyspace, { requester: { principal }, command, database }: Call): boolean {

@@ -39,7 +39,7 @@ function putBit(value: Buffer, offset: number, bit: number): void {
   if (bitAt(value, offset) !== bit) value[offset >>> 3] = (value[offset >>> 3] as number) ^ (0x80 >> (offset & 7));
 }
 
-/** Changes a copy that has at least `bits` bits. If it stays the same, nothing is written, and WATCH notices nothing. */
+/** Edits a copy of the value, padded to `bits` bits. An unchanged value is not written, so WATCH notices nothing. */
 function change(keyspace: Keyspace, id: string, bits: number, edit: (value: Buffer) => Reply): Reply {
   const before = keyspace.string(id) ?? empty;
   if (bits > limits.valueBytesMax * 8) throw new ReplyError(tooLong);

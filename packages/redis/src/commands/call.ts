@@ -5,63 +5,64 @@ import { type Reply, ReplyError } from '../protocol/reply.ts';
 import { requireInteger } from './numbers-in-text.ts';
 import { requireAccess, requireKeys } from './permissions.ts';
 
-/** Writes that only read some of their keys. They store or delete the others, or call commands that do. */
+/** Write commands that may only read some of their keys, and store or delete the rest. */
 const readsSomeKeys = /^eval|^bitop$|^copy$|^pfmerge$|^sort$|store$/;
 
-/** A string that replaces whatever its key holds. */
+/** An unconditional SET. */
 interface PlainSet {
   readonly value: Uint8Array;
   readonly ttlMs: number | undefined;
 }
 
-/** What a blocking command waits for. */
+/** The elements that a blocking command waits for. */
 export interface BlockingPop {
   readonly type: 'list' | 'zset' | 'stream';
-  /** It pops from the first of these keys that has an element. */
+  /** The command pops from the first of these keys that has an element. */
   readonly ids: readonly string[];
-  /** The number of elements that it takes at most. */
+  /** The maximum number of elements to pop. */
   readonly count: number;
   /** May be infinite. */
   readonly timeoutMs: number;
 }
 
 export interface Named {
-  /** In small letters. */
+  /** Lowercase. */
   readonly name: string;
-  /** Arguments with the name of the command; negative: at least so many. */
+  /** The argument count, including the command name. Negative: a minimum, as in Redis. */
   readonly arity: number;
 }
 
-/** Where keys stand among the arguments: the first, the last (negative: from the end) and the step between them. */
+/** The positions of keys among the arguments. A negative `last` counts from the end. */
 export type KeyPlaces = readonly [first: number, last: number, step: number];
 
-/** On some keys: a pure function, carried out by `execution/run.ts`. */
+/** A command on specific keys: a pure function that `execution/run.ts` executes. */
 export interface KeyCommand extends Named {
   readonly kind: 'keys';
   readonly keys: KeyPlaces;
   /** The positions of further keys, which depend on the arguments. None if those are invalid: `run` reports that. */
   readonly movableKeys?: (args: readonly Buffer[]) => readonly number[];
-  /** Its time can grow with the size of a collection. */
+  /** Whether its execution time can grow with a collection's size. */
   readonly isLinear?: boolean;
-  /** `read`: it never changes anything. */
+  /** A `read` command never changes anything. */
   readonly access: 'read' | 'write';
   /** @throws {ReplyError} before it has changed anything */
   readonly run: (keyspace: Keyspace, call: Call) => Reply;
-  /** What `run` would do, for a call that only stores a string; undefined for others, and for wrong ones. */
+  /** Returns the value and TTL if the call is valid and only stores a string. */
   readonly plainSet?: (call: Call) => PlainSet | undefined;
-  /** The same for a call that only gives its key a TTL. */
+  /** Returns the TTL if the call is valid and only sets a TTL. */
   readonly plainTtlMs?: (call: Call) => number | undefined;
   /**
-   * Outside transactions and scripts, the command waits until `run` has a result other than null. Undefined: this call does not.
+   * Outside transactions and scripts, a blocking call waits until `run` has a non-null result. Returns undefined if
+   * this call does not block.
    * @throws {ReplyError}
    */
   readonly blocking?: (call: Call) => BlockingPop | undefined;
-  /** Runs it in steps, for more keys than one atomic write holds. */
+  /** Runs the command in steps, if it has too many keys for one atomic write. */
   readonly inParts?: (call: Call) => Promise<Reply>;
 }
 
 export const firstKey: KeyPlaces = [1, 1, 1];
-/** The start of the definition of a command whose only key is its first argument. */
+/** Shared fields of commands whose only key is their first argument. */
 export const readsKey = { kind: 'keys', access: 'read', keys: firstKey } as const;
 export const writesKey = { kind: 'keys', access: 'write', keys: firstKey } as const;
 export const readsMembers = { ...readsKey, isLinear: true } as const;
@@ -70,15 +71,14 @@ export const writesMembers = { ...writesKey, isLinear: true } as const;
 const quickArgumentsMax = 1_000;
 const nothing = Buffer.alloc(0);
 
-/** One command that somebody asked for, with its arguments and keys. */
+/** One invocation of a command, with its arguments and keys. */
 export class Call {
   readonly requester: Requester;
   readonly command: KeyCommand;
-  /** The first is the name of the command. */
+  /** Starts with the command name. */
   readonly args: readonly Buffer[];
-  /** Ids of its keys, in the order in which they were named. */
+  /** The session IDs of the keys, in argument order. */
   readonly keys: readonly string[];
-  /** In which they are. */
   readonly database: number;
 
   /** @throws {ReplyError} NOPERM: a call exists only once it is authorized */
@@ -106,17 +106,17 @@ export class Call {
     return this.command.name === 'get';
   }
 
-  /** Such commands are paced like scripts. */
+  /** Potentially slow commands are followed by pauses, like scripts. See `pacing.ts`. */
   get mayBeSlow(): boolean {
     return this.command.isLinear === true || (this.isRead && this.args.length > quickArgumentsMax);
   }
 
-  /** For one atomic write. */
+  /** Whether the keys exceed the limit of one atomic write. */
   get hasTooManyKeys(): boolean {
     return writtenKeys.isExceededBy(this.keys.length);
   }
 
-  /** Undefined unless it may wait. `run` reports invalid arguments. */
+  /** Undefined unless the call may block. `run` reports invalid arguments. */
   get blocking(): BlockingPop | undefined {
     try {
       return this.command.blocking?.(this);
@@ -130,7 +130,7 @@ export class Call {
     return this.command.plainSet?.(this);
   }
 
-  /** The first key, which every command on keys has. */
+  /** The first key's ID. */
   get key(): string {
     return this.keys[0] ?? '';
   }
@@ -139,7 +139,7 @@ export class Call {
     return this.args[at] ?? nothing;
   }
 
-  /** An option, in capitals. */
+  /** An argument in uppercase, for matching options. */
   word(at: number): string {
     return this.bytes(at).toString('latin1').toUpperCase();
   }
@@ -157,7 +157,7 @@ export class Call {
   run(keyspace: Keyspace): Reply {
     // A script's lookups are those of the commands that it calls.
     const isLookup = this.isRead && this.command.name !== 'eval_ro';
-    // Before it runs, because a client may cache an error.
+    // Track the keys before the command runs, because a client may cache an error.
     if (isLookup && keyspace.readIds !== undefined) for (const id of this.keys) keyspace.readIds.set(id, true);
     const reply = this.command.run(keyspace, this);
     if (isLookup) for (const id of this.keys) this.#countLookup(keyspace.has(id), keyspace);

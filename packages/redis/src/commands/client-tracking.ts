@@ -5,7 +5,7 @@ import { mayRedirect, type TrackingOptions } from '../tracking/tracker.ts';
 import { syntaxError } from './expiry-options.ts';
 import { requireInteger } from './numbers-in-text.ts';
 
-/** For one connection. */
+/** Limits per connection. */
 const prefixesMax = 1_024;
 const prefixBytesMax = 1_024;
 
@@ -33,7 +33,7 @@ export function tracking(session: ClientSession, args: readonly Buffer[]): Reply
   // The connection may have ended during its transaction.
   if (!sessions.has(session.id)) return ok;
   tracking.enable(session, options, prefixes);
-  // If that fails, the proxy keeps trying, and invalidates every read meanwhile.
+  // If `follow` fails, the proxy keeps trying, and invalidates every read meanwhile.
   const done = (): Reply => ok;
   return session.port.changes.follow?.(session.requester).then(done, done) ?? ok;
 }
@@ -137,7 +137,7 @@ export function trackingInfo(session: ClientSession): Reply {
   ]);
 }
 
-/** For CLIENT LIST. */
+/** The tracking flags in CLIENT LIST. */
 export function trackingFlags({ tracker }: ClientSession): string {
   if (tracker === undefined) return '';
   return `t${tracker.isRedirectBroken ? 'R' : ''}${tracker.options.mode === 'bcast' ? 'B' : ''}`;

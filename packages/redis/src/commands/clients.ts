@@ -1,4 +1,4 @@
-/** CLIENT: what connections tell of themselves and of each other. */
+/** CLIENT, which inspects and manages connections. */
 
 import type { ClientSession } from '../connection/client-session.ts';
 import { nullList, ok, type Reply, ReplyError, VerbatimText } from '../protocol/reply.ts';
@@ -29,7 +29,7 @@ const subcommands: Readonly<Record<string, readonly [arity: number, run: Subcomm
   maint_notifications: [-3, askForMoving],
   // Every node accepts writes, so no client is ever redirected.
   capa: [-3, () => ok],
-  // Nothing is evicted, and reading a key never makes it live longer.
+  // Accepted for compatibility, without effect.
   'no-evict': [3, () => ok],
   'no-touch': [3, () => ok],
 };
@@ -127,7 +127,7 @@ function lineOf(session: ClientSession): string {
     .join(' ');
 }
 
-/** The old form names an address; the new one has filters, which must all fit. */
+/** CLIENT KILL takes either an address, or filters that must all match. */
 function kill(session: ClientSession, args: readonly Buffer[]): Reply {
   const sessions = [...session.port.sessions.values()];
   if (args.length === 3) {
@@ -163,7 +163,7 @@ function olderThan(maxAge: Buffer, sessions: readonly ClientSession[]): ClientSe
   return sessions.filter((session) => ageOf(session) >= seconds);
 }
 
-/** Who ends its own connection is told so first. */
+/** A client that kills its own connection gets the reply first. */
 function end(ended: ClientSession, session: ClientSession): void {
   audit(session.requester, 'client|kill', `client=${ended.address}`);
   if (ended === session) ended.close();
@@ -177,7 +177,7 @@ function unblock({ port, requester }: ClientSession, args: readonly Buffer[]): R
     throw new ReplyError('ERR CLIENT UNBLOCK reason should be TIMEOUT or ERROR');
   }
   const blocked = port.sessions.get(Number(requireInteger(args[2])));
-  // In Redis, a pop that has arrived is blocked or done. Here, its keys may still be being read.
+  // Any waiter counts as blocked, even while its keys are being read, because Redis has no such intermediate state.
   if (blocked?.waiter === undefined) return 0;
   audit(requester, 'client|unblock', `client=${blocked.address}`);
   blocked.waiter.unblock(

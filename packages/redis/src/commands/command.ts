@@ -1,4 +1,4 @@
-/** COMMAND: which commands there are, and where their keys stand. */
+/** COMMAND, which lists the commands and their key positions. */
 import { type Reply, ReplyError, Status } from '../protocol/reply.ts';
 import type { Command, ConnectionCommand } from './definition.ts';
 import { helpFor } from './help.ts';

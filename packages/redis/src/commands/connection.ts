@@ -26,7 +26,7 @@ function ping(session: ClientSession, args: readonly Buffer[]): Reply {
   return args[1] ?? pong;
 }
 
-/** The argument of SELECT. */
+/** Parses and authorizes a database number, as in SELECT. */
 export function databaseIn(requester: Requester, args: readonly Buffer[], at = 1): number {
   const database = requireInteger(args[at]);
   if (BigInt.asIntN(32, database) !== database) {
@@ -47,7 +47,7 @@ async function auth(session: ClientSession, args: readonly Buffer[]): Promise<Re
   return ok;
 }
 
-/** The arguments of AUTH. */
+/** Parses AUTH's arguments. */
 export function loginIn(args: readonly Buffer[]): readonly [user: string, password: Buffer] {
   const [, first, second] = args;
   if (first === undefined || args.length > 3) throw new ReplyError(syntaxError);
@@ -100,7 +100,7 @@ async function hello(session: ClientSession, args: readonly Buffer[]): Promise<R
   return new MapReply([...Object.entries(facts).flat(), 'modules', []]);
 }
 
-/** @throws {ReplyError} for a name that would break the list of clients */
+/** @throws {ReplyError} for a name that would corrupt CLIENT LIST */
 export function nameIn(bytes: Buffer): string {
   const name = bytes.toString('latin1');
   if (/^[!-~]*$/.test(name)) return name;
@@ -135,7 +135,7 @@ function authenticate(session: ClientSession, user: string, password: Uint8Array
   return session.login.authenticate(user, password).finally(() => {
     session.port.channels.principalChanged(session);
     if (readableKeys(session.principal) !== before) session.tracker?.invalidateAll();
-    // During a rotation, two secrets have the name root.
+    // During a rotation, two secrets are named root, so an equal name may still be a change.
     const name = session.principal?.name;
     const hasChanged = name !== undefined && (name !== nameBefore || name === 'root');
     return hasChanged ? session.port.cluster.onTokenChange(session) : undefined;

@@ -1,4 +1,4 @@
-/** Commands that count in strings. */
+/** INCR, DECR and their variants. */
 
 import type { Keyspace } from '../execution/keyspace.ts';
 import { type Reply, ReplyError } from '../protocol/reply.ts';

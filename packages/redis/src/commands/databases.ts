@@ -45,7 +45,7 @@ async function dbsize(database: Database): Promise<number> {
   return counts.reduce((sum, count) => sum + count, 0);
 }
 
-/** `FLUSHDB 3` must not flush the selected database. */
+/** Rejects unknown arguments: `FLUSHDB 3` must not flush the selected database. */
 export function checkFlush(args: readonly Buffer[]): void {
   if (args.length > 1 && !/^a?sync$/i.test(args.slice(1).join(' '))) throw new ReplyError(syntaxError);
 }
@@ -66,7 +66,7 @@ async function flushall(database: Database, args: readonly Buffer[]): Promise<Re
   checkFlush(args);
   audit(requester, 'flushall');
   await announce(requester, 'all');
-  // The pages of database 0 include the ids of all others.
+  // Database 0 has no ID prefix, so listing it covers all databases.
   return flush({ ...database, number: 0 }, () => true);
 }
 
@@ -75,7 +75,7 @@ export function flushCommand({ principal }: Requester, database: number | 'all')
   return { type: 'flush', scope: principal.scope ?? (database === 'all' ? null : { prefix: '', db: database }) };
 }
 
-/** Comes before the listing, so that a restore cannot bring keys back between the two. */
+/** Logs the flush before the keys are listed, so that a restore cannot bring keys back in between. */
 async function announce(requester: Requester, database: number | 'all'): Promise<void> {
   try {
     await requester.request(flushCommand(requester, database));

@@ -9,36 +9,33 @@ import type { KeyCommand, Named } from './call.ts';
 
 export type CommandGroup = 'messages' | 'subscriptions';
 
-/** About the connection itself, or the node. */
+/** A command about the connection or the node. */
 export interface ConnectionCommand extends Named {
   readonly kind: 'connection';
   /** Every role has `monitor`. A command that names keys or channels checks them with `permissions.ts`. */
   readonly access: AccessLevel;
   /** Subcommands that need another right. */
   readonly subcommandAccess?: ReadonlyMap<string, AccessLevel>;
-  /** Who has not shown yet that it may ask may ask this. */
+  /** Allowed before authentication. */
   readonly isForAnyone?: boolean;
-  /** A subscriber may ask this in RESP2 too. */
+  /** Allowed on a subscribed RESP2 connection. */
   readonly isForSubscribers?: boolean;
-  /** It waits for what was asked before, and what is asked after waits for it. */
+  /** The command waits for earlier commands, and later commands wait for it. */
   readonly isAlone?: boolean;
   /** Consecutive calls of one group take effect in order without waiting for each other's replies, despite `isAlone`. */
   readonly group?: (args: readonly Buffer[]) => CommandGroup | undefined;
   /** Whether this call only affects later requests, so that it need not wait for earlier ones. */
   readonly isImmediate?: (args: readonly Buffer[]) => boolean;
   /**
-   * Between MULTI and EXEC. `unqueued`: carried out and answered at once. `early`: carried out at once, as what follows
-   * needs it, and answered by EXEC. `atomic`: see `atomic-commands.ts`. Default: carried out when the keys are written.
+   * The behavior between MULTI and EXEC. `unqueued`: runs and replies at once. `early`: runs at once, because later
+   * commands depend on it, and replies in EXEC. `atomic`: see `atomic-commands.ts`. Default: runs after the commit.
    */
   readonly inTransaction?: 'unqueued' | 'early' | 'atomic';
-  /**
-   * Answers, or says what is to be done for an answer.
-   * @throws {ReplyError}
-   */
+  /** Returns the reply, or for EXEC the transaction to execute. @throws {ReplyError} */
   readonly run: (session: ClientSession, args: readonly Buffer[]) => Reply | Promise<Reply> | Transaction;
 }
 
-/** On all keys of a database: it waits for what was asked before, and what is asked after waits for it. */
+/** A command on a whole database. It waits for earlier commands, and later commands wait for it. */
 export interface DatabaseCommand extends Named {
   readonly kind: 'database';
   /** A scoped token reaches only the keys in its scope. */
@@ -55,7 +52,7 @@ export interface Database {
 
 /** A command on keys that depends on something that the executing node may lack, such as the text of a script. */
 interface BoundCommand extends KeyCommand {
-  /** Runs on the receiving node, in the order of the connection. Returns the request to execute instead. */
+  /** Runs on the receiving node, in command order. Returns the arguments to execute instead. */
   readonly bind?: (args: readonly Buffer[], session: ClientSession) => readonly Buffer[] | Promise<readonly Buffer[]>;
 }
 

@@ -1,10 +1,10 @@
-/** Times at which keys end, as options and arguments tell them. */
+/** Parses expiry times. */
 import { limits, type StateView } from '@holdfast/protocol';
 import { ReplyError } from '../protocol/reply.ts';
 import type { Call } from './call.ts';
 import { integerMax, integerMin } from './numbers-in-text.ts';
 
-/** How a time is told: in seconds or milliseconds, from now on or since 1970. */
+/** Seconds or milliseconds, either relative or as Unix time. */
 export interface TimeUnit {
   readonly ms: 1 | 1_000;
   readonly isAbsolute: boolean;
@@ -20,7 +20,7 @@ export const units = {
 type Now = Pick<StateView, 'nowMs' | 'wallOffsetMs'>;
 
 /**
- * The log time that an argument stands for. A time beyond the longest TTL is shortened to that.
+ * Converts an argument to an expiry time on the log's clock, capped at the longest TTL.
  * @throws {ReplyError} for a time that does not fit 64 bits, as in Redis
  */
 export function timeIn(call: Call, at: number, unit: TimeUnit, { nowMs, wallOffsetMs }: Now): number {
@@ -30,7 +30,7 @@ export function timeIn(call: Call, at: number, unit: TimeUnit, { nowMs, wallOffs
   return Math.min(Number(givenMs) + (unit.isAbsolute ? -wallOffsetMs : nowMs), nowMs + limits.ttlMsMax);
 }
 
-/** @throws {ReplyError} also for a time that is not above 0, which those who store a value refuse */
+/** Like `timeIn`, but refuses zero and negative times, as SET does. @throws {ReplyError} */
 export function positiveTimeIn(call: Call, at: number, unit: TimeUnit, now: Now): number {
   if (call.integer(at) <= 0n) throw invalidTime(call);
   return timeIn(call, at, unit, now);

@@ -1,4 +1,4 @@
-/** Commands on the time at which keys end. */
+/** EXPIRE, TTL and their variants. */
 
 import { limits } from '@holdfast/protocol';
 import type { Keyspace } from '../execution/keyspace.ts';
@@ -39,7 +39,7 @@ function checkConditions(words: readonly string[], call: Call): void {
   }
 }
 
-/** A key without an end ends later than any. */
+/** A key without a TTL counts as expiring infinitely late. */
 function holds(word: string, keyspace: Keyspace, key: string, expiresAt: number): boolean {
   const current = keyspace.expiresAt(key);
   if (word === 'NX') return current === null;

@@ -1,4 +1,4 @@
-/** Patterns of keys: `*`, `?`, `[a-z]`, `[^a]`, and `\` before a character that means itself. Bytes, whatever they mean. */
+/** Redis glob patterns, matched bytewise: `*`, `?`, `[a-z]`, `[^a]`, and `\` as the escape. */
 
 import { Abort } from '../execution/interruptions.ts';
 import { ReplyError } from '../protocol/reply.ts';
@@ -6,7 +6,7 @@ import { ReplyError } from '../protocol/reply.ts';
 const segmentBytesMax = 1_024;
 /** Matching blocks the node. This many steps take about 100 ms. */
 export const stepsMax = 20_000_000;
-/** What each key of a search adds to that. An ordinary pattern takes one or two steps for each byte. */
+/** The budget that each searched key adds. An ordinary pattern takes one or two steps per byte. */
 const stepsPerKey = 1_024;
 const stepsPerByte = 32;
 const star = 0x2a;
@@ -17,7 +17,7 @@ const backslash = 0x5c;
 const caret = 0x5e;
 const dash = 0x2d;
 
-/** What follows a star is compared at every offset of a key, so its length bounds the cost. @throws {ReplyError} */
+/** Limits the segment after each star, because it is compared at every offset of a key. @throws {ReplyError} */
 export function checkPattern(pattern: Buffer): void {
   let starAt = Number.POSITIVE_INFINITY;
   let isInClass = false;
@@ -32,7 +32,7 @@ export function checkPattern(pattern: Buffer): void {
   }
 }
 
-/** What every key begins with that matches. */
+/** The literal prefix of all matching keys. */
 export function literalStart(pattern: Buffer): Buffer {
   const start: number[] = [];
   for (let at = 0; at < pattern.length; at += 1) {
@@ -55,7 +55,7 @@ export class MatchBudget {
     throw new Abort('ERR the pattern is too expensive to match, and nothing was written: use a shorter one');
   };
 
-  /** For a search, whose time may grow with its keys. @throws {Abort} */
+  /** Refills the budget for each key, so that a search may take time in proportion to its keys. @throws {Abort} */
   matchesKey(pattern: Buffer, key: Buffer): boolean {
     this.#left = Math.min(stepsMax, this.#left + stepsPerKey + stepsPerByte * key.length);
     return matches(pattern, key, this.spend);
@@ -63,8 +63,8 @@ export class MatchBudget {
 }
 
 /**
- * Takes no more steps than pattern and key are long, multiplied: only the last star is tried again.
- * @param spend is told of the steps, at least before each such retry. It may throw.
+ * Takes O(pattern × key) steps, because it backtracks only to the last star.
+ * @param spend receives the steps taken, at least before each backtrack. It may throw.
  */
 export function matches(pattern: Buffer, key: Buffer, spend?: (steps: number) => void): boolean {
   let spentAt = 0;
@@ -95,7 +95,7 @@ export function matches(pattern: Buffer, key: Buffer, spend?: (steps: number) =>
   return at >= pattern.length;
 }
 
-/** Where the pattern goes on behind what stands for this byte. Negated if the byte does not match. */
+/** The offset after the pattern element at `at`, negated if the byte does not match. */
 function endOfMatch(pattern: Buffer, at: number, byte: number): number {
   const sign = pattern[at];
   if (sign === question) return at + 1;

@@ -1,9 +1,6 @@
 import { type Reply, ReplyError, Status } from '../protocol/reply.ts';
 
-/**
- * The reply to a subcommand that the caller does not handle, which must be HELP.
- * @throws {ReplyError} for any other
- */
+/** Replies to the HELP subcommand. @throws {ReplyError} for any other subcommand */
 export function helpFor([command, subcommand = '']: readonly (Buffer | string)[], usage: readonly string[]): Reply {
   const name = String(command).toUpperCase();
   if (!/^help$/i.test(String(subcommand))) {

@@ -1,3 +1,3 @@
-/** Which commands of Redis there are, for tools that examine another server. */
+/** The supported and missing Redis commands, for tools that examine another server. */
 export { commandOf } from './table.ts';
 export { type MissingFeature, missingFeatureOf, missingFeatures } from './unsupported.ts';

@@ -1,4 +1,4 @@
-/** Which arguments of a command are keys. */
+/** Finds the keys among a command's arguments. */
 
 import { idOf } from '../values/ids.ts';
 import type { KeyCommand } from './call.ts';
@@ -25,7 +25,7 @@ export function placesOf({ keys, movableKeys }: KeyCommand, args: readonly Buffe
   return movableKeys === undefined ? places : places.concat(movableKeys(args));
 }
 
-/** For a command whose keys follow their count. By default, the arguments before the count are keys too. */
+/** Describes keys that follow a `numkeys` argument. By default, the arguments before it are keys too. */
 export function countedKeys(countAt: number, leadingKeys = countAt - 1): Pick<KeyCommand, 'keys' | 'movableKeys'> {
   return {
     keys: [1, leadingKeys, 1],

@@ -11,7 +11,7 @@ const pageSize = 1_000;
 
 export interface Search {
   readonly pattern: Buffer;
-  /** As TYPE reports it; undefined: any. */
+  /** A type name as TYPE reports it. Undefined matches all. */
   readonly type: string | undefined;
 }
 
@@ -28,7 +28,7 @@ export function keysIn(items: readonly ListItem[], { number }: Database, { patte
   return keys;
 }
 
-/** Listed data does not show the type of a tree: it may be omitted, and sets, lists and sorted sets are all arrays. */
+/** Looks the types up, because a listing may omit a collection's data, and shows sets, lists and sorted sets as arrays. */
 export async function ofType(
   items: readonly ListItem[],
   { requester, cluster }: Database,
@@ -37,7 +37,7 @@ export async function ofType(
   return type === undefined ? items : cluster.ofType(requester, items, type);
 }
 
-/** What ids may begin with whose keys match and are in the caller's scope. No key is longer than an id. */
+/** The ID prefixes of keys that can match within the caller's scope. Prefixes longer than any ID are dropped. */
 export function prefixesFor(
   { number, requester }: Pick<Database, 'number' | 'requester'>,
   { pattern }: Search,

@@ -1,4 +1,4 @@
-/** Commands on keys, whatever they hold. */
+/** Commands on keys of any type. */
 
 import type { Keyspace } from '../execution/keyspace.ts';
 import { ok, type Reply, ReplyError, Status } from '../protocol/reply.ts';
@@ -65,7 +65,7 @@ function copy(keyspace: Keyspace, call: Call): Reply {
   return 1;
 }
 
-/** MEMORY USAGE: the data as it is stored; what stands around it is not counted. */
+/** MEMORY USAGE reports the value's encoded size, without overhead. */
 function memory(keyspace: Keyspace, call: Call): Reply {
   if (call.word(1) !== 'USAGE' || call.args.length < 3) return helpFor(call.args, ['USAGE <key>']);
   return keyspace.valueBytes(call.key) ?? null;

@@ -31,7 +31,7 @@ export async function setMany(call: Call): Promise<Reply> {
   // A value that is too long must not leave the command half done.
   for (const [id, bytes] of values)
     if (bytes.length > stepBytesMax) checkCommand(storeCommand(id, encodeText(bytes), {}));
-  // A node hands the step of a proxy back if it has waited too long for its turn.
+  // A node sheds a proxy's write that has queued too long, so retry it.
   const write = (): Promise<void> =>
     writeEffects(call.requester, step).catch((error) =>
       isRequestError(error) && isShed(error.failure) ? write() : failAfter(written)(error),
@@ -50,7 +50,7 @@ export async function setMany(call: Call): Promise<Reply> {
   return ok;
 }
 
-/** The error of a later step would otherwise tell the client that nothing was written. */
+/** Reports partial progress. A later step's own error would tell the client that nothing was written. */
 export function failAfter(keys: number): (error: unknown) => never {
   return (error) => {
     if (!isRequestError(error) || error.code === 'OUTCOME_UNKNOWN' || isResultDropped(error)) throw error;

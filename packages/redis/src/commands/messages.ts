@@ -115,7 +115,7 @@ export const messages: readonly ConnectionCommand[] = [
   unsubscribing('unsubscribe', 'named'),
   unsubscribing('punsubscribe', 'patterns'),
   unsubscribing('sunsubscribe', 'shard'),
-  // Whoever gets a message finds what was written before it.
+  // PUBLISH runs alone, so that a subscriber sees the writes that preceded the message.
   {
     kind: 'connection',
     name: 'publish',

@@ -1,4 +1,4 @@
-/** Numbers as Redis reads them in text: whole ones of 64 bits, without spaces, signs and zeros that say nothing. */
+/** Parses integers as Redis does: 64 bits, without spaces, a plus sign or leading zeros. */
 import { textAt } from '@holdfast/protocol';
 import { ReplyError } from '../protocol/reply.ts';
 

@@ -1,4 +1,3 @@
-/** SCAN: the keys of a database, some at a time. */
 import { isRequestError, limits } from '@holdfast/protocol';
 import type { ScanPosition } from '../cluster/scan-cursors.ts';
 import { type Reply, ReplyError } from '../protocol/reply.ts';
@@ -11,7 +10,7 @@ interface ScanOptions extends Search {
   readonly count: number;
 }
 
-/** @param subject for the members of a collection, a key comes before the cursor, and TYPE is not allowed */
+/** @param subject with `members` (HSCAN and the like), a key precedes the cursor, and TYPE is not allowed */
 export function optionsIn(args: readonly Buffer[], subject: 'keys' | 'members' = 'keys'): ScanOptions {
   const options = { ...everything, count: 10 };
   for (let at = subject === 'keys' ? 2 : 3; at < args.length; at += 2) {
@@ -46,7 +45,7 @@ export async function scan(database: Database, args: readonly Buffer[]): Promise
   return [next === undefined ? '0' : String(cursors.issue(next, hasRestarted || page === undefined)), found];
 }
 
-/** The cursor of another pattern or scope. */
+/** Treats a cursor from another pattern or scope as unknown. */
 function ignoreForeignCursor(error: unknown): undefined {
   if (!isRequestError(error) || error.code !== 'VALIDATION') throw error;
 }

@@ -1,4 +1,4 @@
-/** Scripts in Lua: run here over the same functions as other commands, so they never become part of the replicated state. */
+/** EVAL and SCRIPT. Scripts call the ordinary command functions, so only their effects are replicated. */
 
 import { hasAccess, mayUseKey } from '@holdfast/frontend';
 import type { Caller } from '../access/cluster-access.ts';
@@ -22,7 +22,7 @@ export const scriptBytesMax = 262_144;
 
 const noScript = 'NOSCRIPT No matching script. Please use EVAL.';
 
-/** The scripts of a transaction share one. */
+/** The scripts of a transaction share one time limit. */
 const timeLimits = new WeakMap<Keyspace, TimeLimit>();
 
 const keys = countedKeys(2, 0);

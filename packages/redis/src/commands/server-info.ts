@@ -45,7 +45,7 @@ const sections: Readonly<Record<string, (port: PortFacts, gauges: Gauges) => Fie
     aof_rewrite_in_progress: 0,
   }),
   Stats: statsFields,
-  // Every node takes everything: there is no other role.
+  // Every node accepts writes, so all report as master.
   Replication: () => ({ role: 'master', connected_slaves: 0, master_replid: '0'.repeat(40), master_repl_offset: 0 }),
   CPU(_, { process: { processorMs, systemProcessorMs = 0 } }) {
     const seconds = (ms: number): string => (ms / 1_000).toFixed(6);
@@ -92,12 +92,12 @@ function memoryFields({ meters }: PortFacts, { process }: Gauges): Fields {
   };
 }
 
-/** 0 without a budget, as in Redis. */
+/** 0 means no memory limit, as in Redis. */
 export function maxMemoryBytes({ memory: { limitBytes } }: PortFacts['meters']): number {
   return Number.isFinite(limitBytes) ? limitBytes : 0;
 }
 
-/** In the format of Redis: `1.50M`. */
+/** Formats a size like Redis: `1.50M`. */
 function humanBytes(sizeBytes: number): string {
   if (sizeBytes < 1_024) return `${sizeBytes}B`;
   const power = Math.min(5, Math.floor(Math.log2(sizeBytes) / 10));
@@ -152,7 +152,7 @@ export function isWanted(title: string, args: readonly Buffer[]): 'requested' | 
   return (names.length === 0 || names.includes('default')) && title !== 'Commandstats' ? 'default' : undefined;
 }
 
-/** The totals include the keys of other scopes. */
+/** Scoped tokens get no Keyspace section, because its totals include other scopes. */
 function wantsKeyspace({ principal }: Requester, args: readonly Buffer[]): ReturnType<typeof isWanted> {
   return principal.scope === undefined ? isWanted('Keyspace', args) : undefined;
 }
@@ -173,7 +173,7 @@ export async function infoOnNode(
   return ownText();
 }
 
-/** Scripts use this too. They cannot wait, so they get the keyspace section once the keys have been counted. */
+/** Builds INFO without waiting, as scripts require. The Keyspace section is omitted until the keys have been counted. */
 export function infoText(port: PortFacts, requester: Requester, args: readonly Buffer[]): string {
   const gauges = port.gauges();
   const parts = Object.entries(sections).flatMap(([title, fieldsOf]) =>

@@ -1,4 +1,4 @@
-/** Commands about the node. What an operator of Redis would set here is set by start options. */
+/** Commands about the node. Most Redis settings correspond to start options here. */
 
 import { slowEntriesMax } from '@holdfast/monitoring';
 import type { ClientSession } from '../connection/client-session.ts';
@@ -24,7 +24,7 @@ const settings: Readonly<Record<string, string>> = {
 const eventsSetting = 'notify-keyspace-events';
 const trackingSetting = 'tracking-table-max-keys';
 
-/** How Redis lays values out in its memory: nobody would see a difference. */
+/** Settings for Redis's internal encodings, which CONFIG SET accepts and ignores. */
 const layout = /^((hash|list|set|stream|zset)-max-[a-z-]+|list-compress-depth)$/i;
 
 function config({ port, requester }: ClientSession, args: readonly Buffer[]): Reply {
@@ -83,7 +83,7 @@ function countIn(name: string, value: string): number {
   );
 }
 
-/** There is no cluster to those who could only take it for one of Redis, and no functions to remove. */
+/** Replies like a standalone Redis, so that clients do not mistake Holdfast for Redis Cluster. */
 function cluster(): Reply {
   throw new ReplyError('ERR This instance has cluster support disabled');
 }

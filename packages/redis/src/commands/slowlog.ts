@@ -27,12 +27,12 @@ async function run({ requester, port }: ClientSession, args: readonly Buffer[]):
   if (subcommand === 'reset') return read(0, true).then(() => ok);
   const count = args[2] === undefined ? defaultCount : Number(integerIn(args[2]));
   if (!(count >= -1)) throw new ReplyError('ERR count should be greater than or equal to -1');
-  // Entries beyond the count need their numbers too.
+  // Read all entries, because those beyond the count must be numbered too.
   const entries = port.slowLogNumbers.renumber((await read(Number.MAX_SAFE_INTEGER)).entries);
   return entries.slice(0, count === -1 ? undefined : count).map(replyOf);
 }
 
-/** The token takes the place of the client's name. What Redis has no field for follows the arguments. */
+/** The token replaces the client name. Details for which Redis has no field follow the arguments. */
 function replyOf(entry: SlowEntry): Reply {
   const { id, atMs, durationMs, operation, script, key, address, token, phases } = entry;
   const details = {

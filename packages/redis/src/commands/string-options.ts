@@ -9,11 +9,11 @@ import { unsupportedDigests } from './unsupported.ts';
 export type OptionGroups = readonly (readonly string[])[];
 
 export const expiryWords: readonly string[] = Object.keys(units);
-/** Each is followed by the value, or the digest, to compare with. */
+/** Options that are followed by a value or digest to compare with. */
 export const comparisonWords: readonly string[] = ['IFEQ', 'IFNE', 'IFDEQ', 'IFDNE'];
 
 export class StringOptions {
-  /** In log time. Null: the key never expires. Undefined: it keeps its expiry, as `KEEPTTL` asks. */
+  /** The expiry on the log's clock. Null: never. Undefined: unchanged (`KEEPTTL`). */
   readonly expiresAt: number | null | undefined;
   readonly #words = new Set<string>();
   #operand: Buffer | undefined;

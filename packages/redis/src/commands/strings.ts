@@ -1,4 +1,3 @@
-/** Commands on strings. */
 
 import { limits, textAt } from '@holdfast/protocol';
 import type { Keyspace } from '../execution/keyspace.ts';
@@ -12,7 +11,7 @@ import { integerIn } from './numbers-in-text.ts';
 import { comparisonWords, expiryWords, type OptionGroups, StringOptions } from './string-options.ts';
 
 const empty = Buffer.alloc(0);
-/** Longer strings are refused when they are written; no memory is taken for them before. */
+/** A longer string would be refused when written, so it is never allocated. */
 const lengthMax = limits.valueBytesMax;
 
 const setWords: OptionGroups = [['NX', 'XX', ...comparisonWords], ['GET'], ['KEEPTTL', ...expiryWords]];
@@ -50,7 +49,7 @@ function plainSetex(call: Call): Call['plainSet'] {
   return plainSetFor(call.bytes(3), call.bytes(2), 1_000);
 }
 
-/** Nine digits of seconds are within the limit of a time to live. */
+/** Accepts up to nine digits, which stay within the TTL limit even as seconds. */
 function plainSetFor(value: Buffer, digits: Buffer, unitMs: number): Call['plainSet'] {
   const time = textOf(digits);
   return /^[1-9]\d{0,8}$/.test(time) ? { value, ttlMs: Number(time) * unitMs } : undefined;
@@ -112,7 +111,7 @@ function mset(keyspace: Keyspace, call: Call): Reply {
 
 function msetnx(keyspace: Keyspace, call: Call): Reply {
   if (call.args.length % 2 === 0) throw wrongArity(call.command.name);
-  // All are looked at: what is read must be read together.
+  // Reads every key, without stopping at the first that exists.
   if (call.keys.filter((key) => keyspace.has(key)).length > 0) return 0;
   mset(keyspace, call);
   return 1;

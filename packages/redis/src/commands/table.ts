@@ -1,4 +1,4 @@
-/** Every command that there is. To add one: a definition in the file of its group. */
+/** The table of all commands. Define a new command in its group's file. */
 
 import { textAt } from '@holdfast/protocol';
 import { ReplyError } from '../protocol/reply.ts';
@@ -39,7 +39,7 @@ import { replicasAt, wait } from './wait.ts';
 
 const commands = new Map<string, Command>();
 
-/** By heading in the manual. After a change, run `scripts/redis-commands.mjs`. */
+/** Keyed by the manual's headings. After a change, run `scripts/redis-commands.mjs`. */
 export const commandGroups: Readonly<Record<string, readonly Command[]>> = {
   Strings: [...strings, ...counters, ...bitmaps, ...hyperLogLogs],
   Hashes: hashes,
@@ -58,11 +58,11 @@ export const commandGroups: Readonly<Record<string, readonly Command[]>> = {
 };
 for (const command of Object.values(commandGroups).flat()) commands.set(command.name, command);
 
-/** As libraries spell them. */
+/** A fast lookup by all-lowercase or all-uppercase name, as libraries send it. */
 const asSent = new Map<string | undefined, Command>(commands);
 for (const [name, command] of commands) asSent.set(name.toUpperCase(), command);
 
-/** @param name in any letters */
+/** @param name case-insensitive */
 export function commandOf(name: Buffer): Command | undefined {
   return asSent.get(textAt(name, 0, name.length)) ?? commands.get(name.toString('latin1').toLowerCase());
 }

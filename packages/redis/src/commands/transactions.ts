@@ -1,4 +1,4 @@
-/** Commands around transactions. What stands between MULTI and EXEC is queued by the connection. */
+/** MULTI, EXEC and WATCH. The connection itself queues a transaction's commands. */
 
 import type { Answers, StateView } from '@holdfast/protocol';
 import { Transaction } from '../connection/transaction.ts';
@@ -7,7 +7,7 @@ import { idOf } from '../values/ids.ts';
 import type { ConnectionCommand } from './definition.ts';
 import { requireKeys } from './permissions.ts';
 
-/** EXEC checks each on the leader. */
+/** Limited because EXEC checks every watched key on the leader. */
 export const watchedKeysMax = 100_000;
 /** Stands for keys that could not be watched. No key has this expiry time, so EXEC fails. */
 const unwatchable = { revision: 0, expiresAt: 1 };
@@ -39,7 +39,7 @@ const discard: ConnectionCommand['run'] = (session) => {
   return ok;
 };
 
-/** What WATCH remembers. It is the same on every node, so it outlasts the failover of a proxy. */
+/** The state that WATCH records. It is the same on every node, so it survives a proxy's failover. */
 export function watchedIn(view: StateView, ids: readonly string[]): Answers['redis-watch'] {
   const expiries = ids.map((id) => {
     const found = view.read(id, false);

@@ -15,34 +15,33 @@ import type { IdleTimeout } from './idle-timeout.ts';
 import type { Login } from './login.ts';
 import type { Transaction } from './transaction.ts';
 
-/** What one connection has told of itself, and where it stands. */
+/** The state of one client connection, as commands see it. */
 export interface ClientSession extends TrackedClient {
   readonly id: number;
   readonly port: PortFacts;
-  /** `host:port` of the other end. */
+  /** The client's `host:port`. */
   readonly address: string;
-  /** That of this end. */
+  /** The server's `host:port`. */
   readonly localAddress: string;
   readonly bornMs: number;
-  /** Since it last sent something. */
+  /** The time since the client last sent data. */
   readonly idleMs: number;
-  /** It waits for a reply or for messages, so its silence does not make it idle. */
+  /** The client awaits a reply or messages, so it does not count as idle. */
   readonly isWaiting: boolean;
   /** Memory held by requests that have no reply yet, and by an open transaction. */
   readonly inputBytes: number;
   /** Replies and messages that the client has not read. */
   readonly outputBytes: number;
-  /** Both, with subscriptions and watched keys. */
+  /** Input and output bytes, plus the memory of subscriptions and watched keys. */
   readonly bufferBytes: number;
-  /** It connected over loopback. */
+  /** Whether the client connected over loopback. */
   readonly isNear: boolean;
-  /** Undefined until it has authenticated. */
+  /** Undefined until the client has authenticated. */
   readonly principal: Principal | undefined;
-  /** Submits requests as that principal. @throws {ReplyError} NOAUTH */
+  /** Submits requests as `principal`. @throws {ReplyError} NOAUTH */
   readonly requester: Requester;
   readonly login: Login;
   readonly sender: Sender;
-  /** When its last bytes were read. */
   readonly lastReadAtMs: number;
   version: ProtocolVersion;
   database: number;
@@ -50,26 +49,26 @@ export interface ClientSession extends TrackedClient {
   libraryName: string;
   libraryVersion: string;
   lastCommand: string;
-  /** Between MULTI and EXEC. */
+  /** Set between MULTI and EXEC. */
   transaction: Transaction | undefined;
   readonly watched: Map<string, WatchedKey>;
   /** The blocking command in progress. */
   readonly waiter: Waiter | undefined;
-  /** The client or the node is closing it. */
+  /** The client or the node is closing the connection. */
   readonly isEnding: boolean;
-  /** Channels and patterns that it listens to. */
+  /** The number of subscribed channels and patterns. */
   subscriptions: number;
-  /** It wants to be told before this node stops; with the database that it had when it said so. */
+  /** Set if the client wants a MOVING push before this node stops. `database` was selected when it opted in. */
   moving: { readonly wantsAddress: boolean; readonly database: number } | undefined;
-  /** Ends all its subscriptions. */
+  /** Ends all subscriptions. */
   unsubscribe(): void;
-  /** Ends it when all that was asked before has its reply. */
+  /** Closes the connection after the pending replies. */
   close(): void;
-  /** Ends it at once. */
+  /** Closes the connection at once. */
   destroy(): void;
 }
 
-/** What commands are told of the port. */
+/** The state and services that all connections of a port share. */
 export interface PortFacts extends Pick<RedisBackend, 'shared' | 'cluster'>, Statistics {
   readonly backend: RedisBackend;
   readonly channels: Channels;
@@ -80,7 +79,7 @@ export interface PortFacts extends Pick<RedisBackend, 'shared' | 'cluster'>, Sta
   readonly slowLogNumbers: SlowLogNumbers;
   readonly tracking: Tracking;
   readonly sessions: ReadonlyMap<number, ClientSession>;
-  /** Random, of 40 hexadecimal digits: it changes with each start. */
+  /** 40 random hexadecimal digits, new at each start. */
   readonly runId: string;
   readonly tcpPort: () => number;
   readonly startedMs: number;

@@ -6,11 +6,11 @@ import { RequestReader } from '../protocol/request-reader.ts';
 
 /** With this many bytes of unread replies, no further commands are executed. */
 export const unsentBytesMax = 1_048_576;
-/** Requests that are received ahead of their execution while replies are unread: many clients send a whole pipeline before they read. */
+/** The read-ahead limit while replies are unread: many clients send a whole pipeline before they read. */
 const pipelineBytesMax = 256 * 1_048_576;
-/** The same after a pause, when a close may wait behind all that the TCP buffers of both ends hold. */
+/** The read-ahead limit after a process pause, when a client's close may wait behind full TCP buffers at both ends. */
 const catchUpBytesMax = 16 * 1_048_576;
-/** A client that is past that limit and reads nothing for this long is deadlocked. */
+/** A client that fills the read-ahead buffer and reads nothing for this long is deadlocked. */
 const deadlockMs = 2_000;
 
 /** Flow control of one connection. Requests that were received remain available after the client has gone. */
@@ -27,7 +27,7 @@ export class ClientSocket {
   #isReading = false;
   #mayBeCongested = false;
 
-  /** @param onChange it has ended or closed, or can take more replies */
+  /** @param onChange called when the socket ends, closes or drains */
   constructor(socket: Socket, sender: Sender, clock: Clock, onData: (sizeBytes: number) => void, onChange: () => void) {
     this.#socket = socket;
     this.#clock = clock;
@@ -38,7 +38,7 @@ export class ClientSocket {
       onData(bytes.length);
     });
     socket.on('drain', () => {
-      // The time that a client takes to read its replies is no wait for the node.
+      // Time spent reading replies does not count as waiting for the node.
       sender.onProgress(clock.monotonicMs());
       onChange();
     });
@@ -89,9 +89,9 @@ export class ClientSocket {
   }
 
   /**
-   * Closes it after the replies are sent.
-   * @param lingerMs how long it still takes input. A closed socket answers that with a reset, at which a client drops the
-   * replies that it has not read, and may send their commands again.
+   * Closes the socket after the replies are sent.
+   * @param lingerMs how long it still accepts input. Input to a closed socket causes a TCP reset, at which a client
+   *   drops its unread replies, and may resend their commands.
    */
   end(lingerMs = 0): void {
     if (this.#socket.writableEnded || this.#socket.destroyed) return;

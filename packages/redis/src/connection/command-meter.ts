@@ -40,11 +40,11 @@ export class MeteredCommand implements MeteredRequest {
 
 /** Counts the commands of one connection for INFO, and passes them to the recorder. */
 export class CommandMeter {
-  /** Shared by the commands that are taken together. NaN until the first of them needs it. */
+  /** The start time of the commands that are parsed together. NaN until one needs it. */
   takenAtMs = Number.NaN;
   readonly #session: ClientSession;
   readonly #requests: RequestService;
-  /** Of the command that was taken last; undefined if it is unknown or was rejected. */
+  /** The current command's stats. Undefined if it is unknown or was rejected. */
   #stats: CommandStats | undefined;
   #receivedBytes = 0;
 
@@ -66,16 +66,16 @@ export class CommandMeter {
     if (this.#stats !== undefined) this.#stats.calls += 1;
   }
 
-  /** The current command did not. */
+  /** The current command was refused before execution. */
   rejected(): void {
     if (this.#stats !== undefined) this.#stats.rejected += 1;
     this.#stats = undefined;
   }
 
   /**
-   * The current command has to wait for its reply.
-   * @param calls what it executes on keys; undefined for a connection command, which the slow log leaves out
-   * @param sizeBytes for EXEC, that of the whole transaction
+   * Starts timing a command whose reply comes later.
+   * @param calls undefined for a connection command, which the slow log omits
+   * @param sizeBytes for EXEC, the size of the whole transaction
    */
   start(calls: readonly Call[] | undefined, sizeBytes = this.#receivedBytes): MeteredCommand {
     if (Number.isNaN(this.takenAtMs)) this.takenAtMs = this.#requests.clock.monotonicMs();

@@ -44,13 +44,13 @@ export class CommandRouter {
   readonly #pipeline: Pipeline;
   readonly #meter: CommandMeter;
   readonly #repeats = new RepeatGuard();
-  /** The next command waits until all before have their replies. */
+  /** Starts a command that is waiting for all earlier replies. */
   #next: (() => void) | undefined;
   #pauses = 0;
   #unanswered = 0;
-  /** Set while the unanswered commands belong to a group. Any other command waits for them. */
+  /** Set while the pending commands belong to a group. Any other command waits for them. */
   #group: CommandGroup | undefined;
-  /** Its last INFO came while the node was cut off. */
+  /** Whether the client's last INFO arrived while the node was cut off from the quorum. */
   #knowsOutage = false;
 
   constructor(session: ClientSession, reader: RequestReader, replies: ReplyQueue, ports: CommandRouterPorts) {
@@ -71,7 +71,7 @@ export class CommandRouter {
     return this.#replies.length === 0 && this.#next === undefined && this.waiter === undefined;
   }
 
-  /** The commands that are taken next have just been read from the socket. */
+  /** Call after a socket read, so that its commands are timed from then. */
   onRead(): void {
     this.#meter.takenAtMs = this.#session.lastReadAtMs;
   }
@@ -86,7 +86,7 @@ export class CommandRouter {
     this.#pipeline.advance();
   }
 
-  /** The form in which an error is sent now. */
+  /** Rewrites an error that would make a library resend executed writes. */
   errorToSend(error: Reply): Reply {
     return this.#repeats.filter(error, this.#reader.waitingBytes > 0 && this.#session.principal !== undefined);
   }
@@ -151,7 +151,7 @@ export class CommandRouter {
       if (this.#session.transaction !== undefined) this.#session.transaction.isBroken = true;
       this.#meter.rejected();
       this.#answer(new ReplyError(refusal ?? ''));
-      // A web page that was made to post here, to a port that only this machine reaches.
+      // As in Redis, close on an HTTP request: a web page could use one to attack a loopback port.
       if (/^(post|host:)$/i.test(name.toString('latin1'))) this.#session.close();
       return;
     }
@@ -183,9 +183,10 @@ export class CommandRouter {
   }
 
   /**
-   * A closed connection is the only sign that all libraries take for an outage. Those that send their commands again after
-   * each reconnection, as ioredis does, would never give up. They check a new connection with INFO, and then get an error.
-   * So does a pipeline with an executed write, which a library would send again after a disconnect.
+   * Fails a command while the node has no quorum. It normally disconnects, the only signal that all libraries treat as
+   * an outage. It sends an error instead if the client sent INFO during the outage, as ioredis does on reconnecting, or
+   * such a library would resend forever. So does a pipeline with an executed write get an error, because a disconnect
+   * would repeat the write.
    */
   #failAtOnce(): void {
     this.#meter.rejected();
@@ -220,7 +221,7 @@ export class CommandRouter {
     );
   }
 
-  /** Reads no further request until it has settled. */
+  /** Reads no further request until `work` has settled. */
   #pauseFor(work: Promise<unknown>): void {
     this.#pauses += 1;
     const resume = (): void => {
@@ -247,13 +248,13 @@ export class CommandRouter {
     }
   }
 
-  /** Runs alone. It reserves no reply position while it waits, so that pushes still reach the client. */
+  /** Runs a blocking command alone. It reserves no reply slot while it waits, so that pushes still reach the client. */
   #block(call: Call, pop: BlockingPop): void {
     if (call.hasTooManyKeys) throw pastKeyLimit();
     const { requestBytes: sizeBytes } = this.#reader;
     let command = this.#meter.start([call]);
     const onWake = (): void => {
-      // The time spent blocked is no wait for the node.
+      // Time spent blocked does not count as waiting for the node.
       this.#session.sender.onProgress(this.#ports.requests.clock.monotonicMs());
       this.#meter.takenAtMs = Number.NaN;
       command = this.#meter.start([call]);
@@ -288,7 +289,7 @@ export class CommandRouter {
       else this.#next = start;
       return;
     }
-    // The commands that shape transactions only affect how later requests are read, so they need not wait.
+    // MULTI, EXEC and the like only affect how later requests are read, so they need not wait.
     const waits = command.inTransaction === undefined && !this.#pipeline.isIdle && command.isImmediate?.(args) !== true;
     if (command.isAlone === true || waits) {
       this.#alone(async () => command.run(this.#session, args));
@@ -333,7 +334,7 @@ export class CommandRouter {
     this.#answer(queued);
   }
 
-  /** The position of its reply must be the one that was opened last. */
+  /** Adds the calls to the pipeline. Their reply slot must be the last one opened. */
   #enter(
     calls: Unit['calls'],
     watched: Unit['watched'],
@@ -364,7 +365,7 @@ export class CommandRouter {
     });
   }
 
-  /** Something that waits for all before, and for which all that follows waits. */
+  /** Runs a command after all earlier commands, and makes later commands wait for it. */
   #alone(run: () => Promise<Reply>, calls?: Unit['calls']): void {
     this.#next = () => {
       this.#await(run, calls, true);
@@ -373,7 +374,7 @@ export class CommandRouter {
     if (this.#replies.length === 0) this.#ports.wake();
   }
 
-  /** Its reply comes before the messages that it causes. */
+  /** Reserves the reply slot first, so that the reply precedes the messages that the command causes. */
   #await(run: () => Promise<Reply>, calls?: Unit['calls'], isAlone = false): void {
     const settle = this.#open(this.#meter.start(calls), isAlone);
     run().then(settle, (error) => settle(replyErrorOf(error, false)));
@@ -388,7 +389,7 @@ export class CommandRouter {
       this.#unanswered -= 1;
       if (this.#unanswered === 0) this.#group = undefined;
       this.#repeats.settled(writes, reply);
-      // A command that runs alone may take long without completing a request, as a search of all keys does.
+      // Record progress here, because a command such as KEYS may run long without completing any request.
       if (isAlone && !(reply instanceof ReplyError))
         this.#session.sender.onProgress(this.#ports.requests.clock.monotonicMs());
       // HELLO replies in the version that it selects.

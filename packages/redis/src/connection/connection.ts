@@ -20,31 +20,31 @@ import { ReplyQueue } from './reply-queue.ts';
 import { isForAdministrators, tooManyClients } from './reserved-commands.ts';
 import type { Transaction } from './transaction.ts';
 
-/** Requests without a reply: from here on nothing more is read. */
+/** A connection stops reading at this many pending commands. */
 const openCommands = new Threshold('redis.openCommands', 1_024, [1, 4]);
-/** The same while the node has more than `busyUnits` for all connections. */
+/** The limit on pending commands while all connections together have more than `BUSY_UNITS`. */
 const openMaxWhenBusy = 16;
 const busyUnits = 32_768;
-/** A small memory budget lowers that to one unit, of about 1 KiB, for each 32 KiB. */
+/** A small memory budget lowers `BUSY_UNITS` to one command, of about 1 KiB, per 32 KiB. */
 const busyUnitsPerByte = 1 / 32_768;
-/** The same in bytes, of what was asked. */
+/** A connection also stops reading beyond this many bytes of pending requests and replies. */
 const openBytesMax = 8 * 1_048_576;
-/** Taken in one turn from a client that has gone. No reply paces them, and hundreds of such clients may go at once. */
+/** Commands taken per turn from a disconnected client. No replies pace them, and hundreds may disconnect at once. */
 const abandonedPerTurn = 64;
 /** A read of this size shows a bulk load that is still being sent, whose client is not waiting for replies yet. */
 const bulkReadBytes = 16_384;
-/** Who needs a password and has not given it by then loses its place. */
+/** A client that has not authenticated within this time is disconnected. */
 const strangerMs = 10_000;
-/** Messages cannot wait until there is room: a subscriber that is so far behind loses its connection. */
+/** Messages have no backpressure, so a subscriber this far behind is disconnected. */
 const behindBytesMax = 32 * 1_048_576;
-/** What a pending command, a subscription or a watched key takes in memory besides its bytes, about. */
+/** The approximate memory overhead of a pending command, subscription or watched key. */
 const overheadBytes = 512;
 
 export interface ConnectionPorts extends Omit<CommandRouterPorts, 'wake' | 'isClosing'> {
   /** Undefined for a connection that uses no descriptor. */
   readonly slot: ConnectionSlot | undefined;
   readonly facts: PortFacts;
-  /** Calls `flush` when all that is ready now has been handled. */
+  /** Schedules `flush` for after the current work. */
   readonly flushSoon: (connection: Connection) => void;
   readonly onClose: () => void;
 }
@@ -77,11 +77,11 @@ export class Connection implements ClientSession, BufferHolder {
   readonly #router: CommandRouter;
   readonly #busyUnits: number;
   #requester: Requester | undefined;
-  /** An estimate for the commands that are pending or in a transaction. */
+  /** The estimated overhead of the pending commands and the open transaction. */
   #commandOverheadBytes = 0;
-  /** Subscriptions and watched keys, added up again only when their number has changed. */
+  /** The memory of subscriptions and watched keys, recomputed only when their count changes. */
   #names = { count: 0, sizeBytes: 0 };
-  /** The most that `catchUp` has seen since the last pause. */
+  /** The largest unparsed input that `catchUp` has seen since the last process pause. */
   #backlogBytes = 0;
   #isYielding = false;
   #isEnding = false;
@@ -116,7 +116,7 @@ export class Connection implements ClientSession, BufferHolder {
       if (this.principal === undefined) this.close();
     };
     const timer = ports.requests.clock.after(strangerMs, () => {
-      // A local client of a proxy may need no password. It stays while the cluster cannot say.
+      // A proxy's local client may need no password. It stays connected while the cluster cannot confirm that.
       if (this.login.isUndecided) this.login.decide().then(closeIfStranger, () => {});
       else closeIfStranger();
     });
@@ -131,7 +131,7 @@ export class Connection implements ClientSession, BufferHolder {
     return this.#router.waiter;
   }
 
-  /** It is between two requests, and has no transaction, which no client can take along to another connection. */
+  /** Whether the client is between requests, with no MULTI or WATCH state that reconnecting would lose. */
   get isAtRest(): boolean {
     return (
       this.inputBytes === 0 && !this.#router.isBlocked && this.transaction === undefined && this.watched.size === 0
@@ -200,7 +200,7 @@ export class Connection implements ClientSession, BufferHolder {
     this.#ports.flushSoon(this);
   }
 
-  /** After a pause, reads further ahead than usual. Returns whether it is still receiving such a backlog. */
+  /** After a process pause, reads further ahead than usual. Returns whether the backlog is still growing. */
   catchUp(): boolean {
     const { waitingBytes } = this.#socket.reader;
     if (waitingBytes < readAheadBytes || this.#socket.hasEnded) return false;
@@ -224,7 +224,7 @@ export class Connection implements ClientSession, BufferHolder {
     this.#ports.flushSoon(this);
   }
 
-  /** Closes it as soon as it has taken all the commands that have arrived. */
+  /** Closes the connection once all received commands have been taken. */
   closeAfterInput(lingerMs: number): void {
     this.#lingerMs = lingerMs;
     this.#endsAfterInput = true;
@@ -233,11 +233,11 @@ export class Connection implements ClientSession, BufferHolder {
 
   destroy(): void {
     this.#socket.destroy();
-    // Its event comes later, and until then others would see it.
+    // Clean up now: until the socket's close event, other clients would still see this connection.
     this.#closed();
   }
 
-  /** Writes the replies that are there, as far as none before them is missing. */
+  /** Writes the ready replies, up to the first missing one. */
   flush(writer: ReplyWriter): void {
     if (this.#isClosed) return;
     this.#ports.requests.recorder.flush();

@@ -29,7 +29,7 @@ export class Login {
 
   /**
    * @param onRevoked must close the connection, as Redis does when a user is deleted
-   * @param onWait a token must be confirmed with the leader
+   * @param onWait called when a token must be confirmed with the leader
    */
   constructor(authenticator: Authentication, caller: Caller, onRevoked: () => void, onWait?: () => void) {
     this.#authenticator = authenticator;
@@ -62,8 +62,8 @@ export class Login {
 
   /**
    * As in Redis, a failure keeps an earlier authentication.
-   * @param user `default`, or the name of the token
-   * @param waitMs for a node that is not ready
+   * @param user `default`, or the token's name
+   * @param waitMs how long to retry while the node is not ready
    * @throws {ReplyError} for a wrong password
    * @throws {RequestError} when the node cannot verify a token now
    */

@@ -1,25 +1,25 @@
 /**
- * How a proxy ends its connections. Its clients have no other server, and wait until the next process has started, so this
- * must be quick. They reconnect without an error if they find the connection closed before they send, so it is closed in a
- * pause: a close right behind a reply would cross the next command.
+ * Closes a stopping proxy's connections. This must be quick, because its clients have no other server until the next
+ * process starts. Clients reconnect without an error if they find the connection closed before they send. So each
+ * connection is closed while idle: a close right after a reply would race with the next command.
  */
 import { type Clock, Threshold } from '@holdfast/base';
 import type { Connection } from './connection.ts';
 
 const pollMs = 5;
-/** The pause in which a connection is closed at first. The longer the stop takes, the shorter a pause will do. */
+/** How long a connection must be idle to be closed. The requirement shrinks as the stop proceeds. */
 const pauseMs = new Threshold('redis.stopPauseMs', 80, [1, 20]);
 const pauseShrinksForMs = 450;
-/** From then on, no connection may start another pipeline. */
+/** After this time, no connection may start another pipeline. */
 const cutOffMs = new Threshold('redis.stopCutOffMs', 600, [1, 20]);
-/** The further time for the rest of a pipeline. After a cut, some libraries send all of it again. */
+/** Extra time to finish a pipeline. Some libraries resend the whole of an interrupted pipeline. */
 const pipelineMs = new Threshold('redis.stopPipelineMs', 200, [0, 1]);
 /** See `ClientSocket.end`. */
 const lingerMs = 100;
 
 /**
  * Resolves when all connections have closed, or after `timeoutMs`.
- * @param connections loses those that close, and gains those that finish a TLS handshake
+ * @param connections a live map, which changes as connections close or finish a TLS handshake
  * @param hasSockets whether any socket is open, if only for a handshake
  */
 export async function closeInPauses(
@@ -35,7 +35,7 @@ export async function closeInPauses(
 
   const mayClose = (connection: Connection): boolean => {
     const { waiter, isAtRest, lastReadAtMs } = connection;
-    // It gets no reply, because a null would tell the client that its timeout has passed.
+    // A blocked client gets no reply, because a null would mean that its timeout has passed.
     if (waiter?.isBlocked === true && !waiter.isPopping) return true;
     const sinceMs = pausedSinceMs.get(connection);
     if (!isAtRest) pausedSinceMs.delete(connection);
@@ -50,7 +50,7 @@ export async function closeInPauses(
     const mayPublish = open.some(({ subscriptions }) => subscriptions === 0);
     for (const connection of open.filter(mayClose)) {
       if ((mayPublish && connection.subscriptions > 0) || cutOffMs.isReachedBy(elapsedMs())) continue;
-      // One at a time, each right after a poll for input.
+      // Yield before each close, so that newly arrived input is seen.
       await sleep(0);
       if (mayClose(connection)) connection.close(lingerMs);
     }
@@ -60,7 +60,7 @@ export async function closeInPauses(
     const isLate = pipelineMs.isReachedBy(elapsedMs() - cutOffMs.value);
     for (const connection of connections.values()) {
       if (!isLate) connection.closeAfterInput(lingerMs);
-      // All other clients would wait for a subscriber that does not read.
+      // A subscriber that does not read would delay the restart for all other clients.
       else if (connection.isEnding && connection.isOnlySendingMessages) connection.destroy();
       else connection.close(lingerMs);
     }

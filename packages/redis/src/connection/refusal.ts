@@ -1,4 +1,4 @@
-/** The one place that decides whether a connection may ask for a command. */
+/** Decides whether a connection may run a command. */
 
 import { fitsArity, wrongArity } from '../commands/call.ts';
 import type { Command } from '../commands/definition.ts';
@@ -9,7 +9,7 @@ import type { ClientSession } from './client-session.ts';
 export const noAuth = 'NOAUTH Authentication required.';
 export const noQuorum = 'LOADING this node cannot reach a quorum';
 
-/** Undefined: it may. */
+/** Returns the error message, or undefined if the command is allowed. */
 export function whyNot(
   command: Command | undefined,
   args: readonly Buffer[],
@@ -45,7 +45,7 @@ export function authorize(command: Command, args: readonly Buffer[], session: Cl
   }
 }
 
-/** AUTH, or HELLO with that option. */
+/** Whether the command is AUTH, or HELLO with AUTH. */
 export function bringsPassword(args: readonly Buffer[]): boolean {
   const [name, ...rest] = args.slice(0, 7).map((arg) => arg.toString('latin1', 0, 6).toLowerCase());
   return name === 'auth' || (name === 'hello' && rest.includes('auth'));
@@ -55,7 +55,7 @@ export function needsQuorum({ kind, name }: Command): boolean {
   return kind !== 'connection' || name === 'watch';
 }
 
-/** In RESP2 a subscriber could not tell replies from messages. */
+/** A RESP2 subscriber may send only a few commands, because it cannot tell replies from messages. */
 export function isOnlyListening({ subscriptions, version }: ClientSession): boolean {
   return subscriptions > 0 && version === 2;
 }
@@ -65,7 +65,7 @@ function refuseUnknown(args: readonly Buffer[], session: ClientSession): string 
   return withUnsupportedHint(unknownCommand(args), args[0]);
 }
 
-/** The same words as in Redis: some libraries look for them, and do without the command. */
+/** Uses Redis's exact wording, by which some libraries detect a missing command and fall back. */
 function unknownCommand([name, ...rest]: readonly Buffer[]): string {
   let shown = '';
   for (const arg of rest) {

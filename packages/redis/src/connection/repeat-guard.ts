@@ -9,7 +9,7 @@ import type { Reply } from '../protocol/reply.ts';
 export class RepeatGuard {
   /** The writes of the pipeline that have been or may still be executed. */
   #writes = 0;
-  /** Those without a position among the replies yet, as in an open transaction. */
+  /** The writes that have no reply slot yet, as in an open transaction. */
   #unassigned = 0;
 
   get hasWrites(): boolean {
@@ -22,7 +22,7 @@ export class RepeatGuard {
     this.#unassigned += 1;
   }
 
-  /** Returns the number of writes that the reply which was opened last stands for. */
+  /** Call when a reply slot is reserved. Returns the number of writes that it covers. */
   opened(): number {
     const writes = this.#unassigned;
     this.#unassigned = 0;
@@ -33,12 +33,12 @@ export class RepeatGuard {
     if (isLoading(reply)) this.#writes -= writes;
   }
 
-  /** All that the client has sent is answered. */
+  /** Call when every received command has its reply. */
   endPipeline(): void {
     this.#writes = this.#unassigned;
   }
 
-  /** @param hasUnread commands are waiting that may be writes */
+  /** @param hasUnread whether unparsed commands, possibly writes, are waiting */
   filter(reply: Reply, hasUnread: boolean): Reply {
     return isLoading(reply) && (this.#writes > 0 || hasUnread) ? withoutRetry(reply) : reply;
   }

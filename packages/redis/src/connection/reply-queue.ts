@@ -14,15 +14,15 @@ export interface Slot {
 
 /** Keeps the replies of one connection in the order of their requests. */
 export class ReplyQueue {
-  /** Of the requests whose replies have not been sent. */
+  /** The size of the requests whose replies have not been sent. */
   requestBytes = 0;
-  /** Of the replies and messages that wait here. */
+  /** The size of the queued replies and messages. */
   replyBytes = 0;
   #slots: Slot[] = [];
   readonly #onReady: () => void;
   readonly #memory: MemoryBudget;
 
-  /** @param onReady the first reply can be sent */
+  /** @param onReady called when the first reply can be sent */
   constructor(memory: MemoryBudget, onReady: () => void) {
     this.#memory = memory;
     this.#onReady = onReady;
@@ -68,7 +68,7 @@ export class ReplyQueue {
     if (slot !== undefined) slot.onSent = onSent;
   }
 
-  /** Removes the replies that no missing one precedes. */
+  /** Sends and removes replies, up to the first missing one. */
   drain(send: (reply: Reply, version: ProtocolVersion) => void): void {
     let count = 0;
     for (const { reply, version, requestBytes, replyBytes, onSent } of this.#slots) {

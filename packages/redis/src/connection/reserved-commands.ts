@@ -1,6 +1,6 @@
 export const tooManyClients = 'ERR max number of clients reached';
 
-/** What an administrator needs to find and disconnect the clients that use up the connections. */
+/** The commands that an administrator needs to find and disconnect clients at the connection limit. */
 const reservedCommands = /^(auth|hello|info|client|slowlog|config|command|quit)$/i;
 
 /** Whether a connection beyond the limit may send this request. */

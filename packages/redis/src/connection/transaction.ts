@@ -8,7 +8,7 @@ import { type Reply, ReplyError } from '../protocol/reply.ts';
 import { replyBytes } from '../protocol/reply-size.ts';
 
 export const commandsMax = 100_000;
-/** Of the replies to connection commands. That of COMMAND takes many times its size in memory. */
+/** Limits the replies to connection commands. COMMAND's reply takes many times its encoded size in memory. */
 const deferredBytesMax = 4 * 1_048_576;
 /** Connection commands yield to the event loop after this long. */
 const sliceMs = 20;
@@ -23,9 +23,9 @@ export class Transaction {
   isBroken = false;
   /** The client sent one of its commands before it had all earlier replies. */
   isPipelined = false;
-  /** It may turn on tracking or caching for its own reads. */
+  /** A queued CLIENT command may turn on tracking or caching for the transaction's own reads. */
   hasClientCommand = false;
-  /** A SELECT in it lasts only if it is executed. */
+  /** Restored if the transaction does not execute, to undo a queued SELECT. */
   readonly databaseBefore: number;
   readonly calls: Call[] = [];
   /** Set by EXEC. */

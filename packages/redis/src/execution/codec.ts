@@ -13,7 +13,7 @@ import { pastByteLimit } from './problems.ts';
 import type { Outcome, ReadSet, Unit } from './unit.ts';
 
 const packLimits = { depthMax: 5, itemsMax: Number.MAX_SAFE_INTEGER };
-/** Room for the longest command, or for many watched keys. Each value takes far more memory than its encoding. */
+/** Allows the longest command, or many watched keys. Items are limited because they take far more memory when decoded. */
 const clientPackLimits = { ...packLimits, itemsMax: 1.5 * argumentsMax };
 /** Arguments of this size are numbered, and sent as their number when they recur, as the text of a script does. */
 const numberedBytesMin = 256;
@@ -31,7 +31,7 @@ export function encodeInput({ name, role, address, scope }: Principal, units: re
   ]);
 }
 
-/** What a proxy sends. This and the output are part of the client protocol. */
+/** Encodes a proxy's request. This format and the output are part of the client protocol. */
 export function encodeUnits(units: readonly Unit[]): Uint8Array {
   return encodeArray(packUnits(units));
 }
@@ -110,7 +110,7 @@ export function encodeOutput(
   tookMs = 0,
   isWritten = false,
 ): Uint8Array {
-  // Sharded messages stand apart, because a node of 0.3.0 would deliver them to the subscribers of plain channels.
+  // Sharded messages have a separate field, because a 0.3.0 node would deliver them to plain channels.
   const sharded = outcomes.map((outcome) => packPublications(outcome, true));
   const hasSharded = sharded.some(({ length }) => length > 0);
   return encodeArray([
@@ -150,7 +150,7 @@ export function resultBytesOf(deferral: Uint8Array): number {
   return Number(decodeArray(deferral, 'a deferral')[3]);
 }
 
-/** The `tookMs` of an output. That of a fast run is not decoded. */
+/** Reads only the `tookMs` of an output. A fast run has none, and needs no decoding. */
 export function tookMsOf(output: Uint8Array): number {
   if (output[0] === arrayOfOne) return 0;
   const fields = open(output, 'the replies to Redis commands');
@@ -185,7 +185,7 @@ function readReadSet(from: Fields): ReadSet {
   return { revision: from.integer('revision'), isWritten: from.integer('isWritten') === 1, ids: from.texts('ids') };
 }
 
-/** RESP, apart from what the receiving node must look into: aborts, and the replies of a transaction. */
+/** Encodes a reply as RESP. Aborts and a transaction's array stay structured, because the receiving node inspects them. */
 function packReply(reply: Reply, unit: Unit | undefined): Packed {
   if (reply instanceof Abort) return reply.message;
   if (unit?.watched === undefined) return respOf(reply, unit?.version ?? 2);

@@ -38,7 +38,11 @@ const succeeded: Outcome = { reply: ok };
 const oneSucceeded = [succeeded];
 const noTime = (): number => 0;
 
-/** Decides where a run is executed, for all connections of a node. */
+/**
+ * Decides where a run (consecutive commands of one connection) executes, for all connections of a node. Read-only runs
+ * go to `ClusterAccess.read`. Unconditional SETs and a single EXPIRE are proposed directly. The leader executes all
+ * other runs, and logs their effects. Slow or large writes first queue in `SlowRuns`.
+ */
 export class Dispatcher {
   /** Units that wait in the pipelines of all connections. */
   openUnits = 0;
@@ -83,7 +87,7 @@ export class Dispatcher {
       const fail = (error: unknown): void => {
         if (stores?.length === 1 || !isOwnFault(error)) done(failed(units, error));
         else {
-          // The commands themselves were refused, so executing them gives the replies.
+          // The direct write was refused, so let the leader execute the commands, which gives each its own reply.
           finish();
           this.#sendToLeader(run);
         }
@@ -145,7 +149,7 @@ export class Dispatcher {
       const outcomes = await executeOnLeader(this.#cluster, run.requester, units).catch((error) =>
         failed(units, error),
       );
-      // The runs record their times first, because the queue chooses by them.
+      // Settle first: that records the run times by which `finish` chooses the next run.
       settle(outcomes);
       finish(outageIn(outcomes));
     };
@@ -159,7 +163,7 @@ function outageIn([first]: readonly Outcome[]): Unavailable | undefined {
   return first?.reply instanceof Unavailable ? first.reply : undefined;
 }
 
-/** Returns the runs that must be sent again. If the request was late, those are the runs of the other connections. */
+/** Returns the runs to resend. After a `LateWrite`, those are the runs whose own clients are not late. */
 function settleRuns(runs: readonly Run[], outcomes: readonly Outcome[]): Run[] {
   const isLate = outcomes[0]?.reply instanceof LateWrite;
   const left: Run[] = [];

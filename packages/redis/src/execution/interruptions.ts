@@ -1,13 +1,13 @@
 /** Exceptions that end a whole command, transaction or script. Scripts cannot catch them. */
 import { ReplyError } from '../protocol/reply.ts';
 
-/** Unlike other errors, it also discards what the transaction or script has written so far. */
+/** Unlike other errors, an abort discards the earlier writes of its transaction or script. */
 export class Abort extends ReplyError {}
 
 /** A local read that fails with this is repeated on the leader, which may take longer after warning its followers. */
 export class WorkTimeExceeded extends Abort {}
 
-/** The leader defers the request, which must be admitted for values of this size. */
+/** Makes the leader defer the request, so that the sender queues it again with this size. */
 export class AdmissionNeeded extends Abort {
   readonly sizeBytes: number;
 

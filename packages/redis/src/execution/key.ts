@@ -2,11 +2,11 @@ import type { ChangeCause, SessionMetadata, ViewedSession } from '@holdfast/prot
 import { PagedValue } from '../values/paged-value.ts';
 import { EncodedValue, type Value } from '../values/value.ts';
 
-/** What is known of a key, and what is to become of it. */
+/** A key's state as it was read, and its pending changes. */
 export class Key {
-  /** Null: there is none; undefined: not read. */
+  /** Null: the key does not exist. Undefined: it has not been read. */
   loaded: ViewedSession | null | undefined;
-  /** Undefined: as read. */
+  /** Undefined until a command stores or deletes the key. */
   isPresent: boolean | undefined;
   value: Value | EncodedValue | PagedValue | undefined;
   /** See `MemoryUse.hold`. */
@@ -15,17 +15,17 @@ export class Key {
   isValueChanged = false;
   expiresAt: number | null = null;
   areTimesChanged = false;
-  /** It was deleted at some point. Whatever it holds afterwards is a new session. */
+  /** The key was deleted at some point, so any later value is a new session. */
   isEnded = false;
-  /** A write found it missing, and that must be logged. */
+  /** A write found the key missing, which must be logged. */
   isMissed = false;
-  /** It is no longer the session that was read, and has none of its labels. */
+  /** The key was overwritten, so it loses the user, tags and lifetime that were read. */
   isReplaced = false;
   labels: Pick<SessionMetadata, 'user' | 'tags' | 'lifetimeMs'> | undefined;
   cause: ChangeCause | undefined;
 }
 
-/** Members count as what their table entries take. */
+/** Approximate memory. A decoded hash or set counts only its table entries. */
 export function sizeOf(value: Key['value']): number {
   if (value instanceof PagedValue) return 0;
   if (value instanceof EncodedValue) return value.data.length;

@@ -29,16 +29,16 @@ import { requestStall } from './stalls.ts';
 
 /** Changing this many members is a bulk write. */
 const bulkMembers = 10_000;
-/** Decoding a hash or set of this size may take as long. */
+/** Decoding a hash or set of this size may take as long as a bulk write. */
 const bulkBytes = 262_144;
 
-/** What commands may use besides keys, on whichever node executes them. */
+/** The services that commands may use besides keys, on whichever node executes them. */
 export interface ExecutionEnvironment {
-  /** Of Raft. A longer tick extends the time limit of scripts. */
+  /** The Raft tick. A longer tick extends the time limit of scripts. */
   readonly tickMs?: number | undefined;
   /** The page size of new collections. All their thresholds derive from it, so tests lower it. */
   readonly collectionPageBytes?: number | undefined;
-  /** Of the values that one unit reads, and of its reply, if the node's memory budget lowers these limits. */
+  /** The memory budget's limits on the values that a command or transaction reads, and on its reply. */
   readonly valueBytesMax?: ValueLimits | undefined;
   /** Keeps the scripts that this node runs, so that later requests can omit their texts. */
   readonly scripts?: ScriptCache | undefined;
@@ -48,15 +48,15 @@ export interface ExecutionEnvironment {
   readonly info: (requester: Requester, args: readonly Buffer[]) => string;
 }
 
-/** The ids that searches found in the view, by the names of the searches. */
+/** Returns the IDs that a key search found, given its `Listing.name`. */
 export type Listings = (name: string) => readonly string[] | Abort | undefined;
 
 /** A key at the time of WATCH. */
 export interface WatchedKey {
   readonly id: string;
-  /** Of the whole state. */
+  /** The revision of the whole state. */
   readonly revision: number;
-  /** 0: it was absent. Expiry and native touches change it without a new revision. */
+  /** 0: the key was absent. Expiry and native touches change this field without a new revision. */
   readonly expiresAt: number | null;
 }
 
@@ -90,7 +90,7 @@ export class Keyspace {
     return this.#memory.sizeBytes;
   }
 
-  /** @param withData the value is needed next */
+  /** @param withData load the value too, because the caller needs it next */
   has(id: string, withData = false): boolean {
     const key = this.#key(id);
     if (key.isPresent !== undefined) return key.isPresent;
@@ -155,7 +155,7 @@ export class Keyspace {
     return { collection: value.collection, apply, onRead };
   }
 
-  /** When a key that is there expires, by the cluster's time; null: never. */
+  /** An existing key's expiry in cluster time. Null: never. */
   expiresAt(id: string): number | null {
     const key = this.#key(id);
     if (key.areTimesChanged || !this.has(id)) return key.expiresAt;
@@ -168,7 +168,7 @@ export class Keyspace {
     return (this.has(id) ? this.expiresAt(id) : 0) !== expiresAt || this.view.wasWrittenAfter(id, revision);
   }
 
-  /** @throws {ListingNeeded} the first time */
+  /** @throws {ListingNeeded} until the leader has listed these keys */
   list(listing: Listing): string[] {
     const listed = this.#listings?.(listing.name) ?? new ListingNeeded(listing);
     if (listed instanceof Error) throw listed;
@@ -185,7 +185,7 @@ export class Keyspace {
     this.#publications.push(publication);
   }
 
-  /** Those since the last call. */
+  /** Returns the messages published since the last call. */
   takePublications(): readonly Publication[] | undefined {
     const publications = this.#publications;
     this.#publications = undefined;
@@ -220,7 +220,7 @@ export class Keyspace {
     return this.string(id) ?? sum;
   }
 
-  /** Whether it was there. */
+  /** Returns whether the key existed. */
   delete(id: string, cause?: ChangeCause): boolean {
     const key = this.#key(id);
     this.noteIfMissing(id);
@@ -233,12 +233,12 @@ export class Keyspace {
     return true;
   }
 
-  /** For a key that a write names: see `LeaderView.recordsMisses`. */
+  /** Records that a write named a missing key. See `LeaderView.recordsMisses`. */
   noteIfMissing(id: string): void {
     if (this.view.leader?.recordsMisses && !this.has(id)) this.#key(id).isMissed = true;
   }
 
-  /** A flush also means the keys that a restore is about to bring back. */
+  /** Records a flush, so that it also covers keys that a running restore would bring back. */
   noteFlush(flush: FlushCommand): void {
     if (!this.view.leader?.recordsMisses) return;
     const others = this.flushes?.filter(
@@ -247,7 +247,7 @@ export class Keyspace {
     this.flushes = [...(others ?? []), flush];
   }
 
-  /** Of a key that is there. What lies in the past ends it. */
+  /** Sets an existing key's expiry. A time in the past deletes the key. */
   expire(id: string, expiresAt: number | null): void {
     const key = this.#key(id);
     if (expiresAt !== null && expiresAt <= this.nowMs) {
@@ -258,7 +258,7 @@ export class Keyspace {
     key.areTimesChanged = true;
   }
 
-  /** A key that is there gets another name, with all that belongs to it. */
+  /** Moves a key with its expiry, user, tags and lifetime. */
   rename(from: string, to: string): void {
     const value = this.#get(from);
     if (value === undefined || from === to) return;
@@ -387,7 +387,7 @@ export class Keyspace {
     return data;
   }
 
-  /** The absolute limit counts from now on, since the new session begins now. */
+  /** Returns the labels for a renamed session. It counts as created now, so it gets only the remaining lifetime. */
   #labelsOf(metadata: SessionMetadata | undefined): Key['labels'] {
     if (metadata === undefined) return undefined;
     const { user, tags, lifetimeMs, createdAt } = metadata;

@@ -1,4 +1,8 @@
-/** Executes the runs of all nodes on the leader, whether or not that has a Redis listener itself. */
+/**
+ * Executes Redis commands from all nodes on the leader, even if it has no Redis listener. Commands run on a `Keyspace`
+ * over a view of the state, and only their effects and replies are logged. Execution is synchronous. A command that
+ * must wait, for a key listing or a stall notice to followers, throws, and is then executed again from the start.
+ */
 import type { RequestService } from '@holdfast/frontend';
 import {
   checkCommand,
@@ -32,7 +36,7 @@ import type { Outcome, Unit } from './unit.ts';
 /** All writes of the cluster wait while a unit lists keys. */
 const listingMsMax = 1_500;
 const listedKeysMax = 100_000;
-/** What an operation, a cause or the command itself takes besides ids, data and labels, at most. */
+/** The maximum encoded size of an operation, cause or command, excluding IDs, data and labels. */
 const overheadBytes = 48;
 /** Executing and applying a write to values of this size can outlast the election timeout on a busy host. */
 const stallBytes = 4 * 1_048_576;
@@ -111,7 +115,8 @@ function attempt(units: readonly Unit[], context: RunContext): Effects | Listing
 function effectsOf(units: readonly Unit[], context: RunContext): Effects | ListingNeeded {
   const startMs = context.clock.monotonicMs();
   const { view } = context;
-  // All writes wait while the leader sizes a burst, so the first execution of a request ends at its first large value.
+  // All writes wait while the leader executes, so defer an unsized request at its first large value, without finishing
+  // it.
   const onGrowth = (sizeBytes: number): void => {
     const isUnsized = isLargeValue(sizeBytes) && units[0]?.resultBytes === 0;
     if (isUnsized && mustDefer(units, sizeBytes, view.leader?.backlogBytes?.() ?? 0))
@@ -150,7 +155,7 @@ function effectsOf(units: readonly Unit[], context: RunContext): Effects | Listi
   return executeRun(units, context, finish, onGrowth);
 }
 
-/** Only the deletion of an absent key takes no revision. */
+/** Every effect advances the revision, except deleting absent keys. */
 function changesState(operations: readonly Effect[], { view }: RunContext): boolean {
   return operations.some(
     (effect) => effect.type !== 'delete' || effect.ids.some((id) => view.read(id, false) !== null),

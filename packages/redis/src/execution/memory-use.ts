@@ -2,15 +2,15 @@ import { limits } from '@holdfast/protocol';
 import { Abort } from './interruptions.ts';
 import { pastByteLimit } from './problems.ts';
 
-/** Of the values that one unit reads, writes and deletes. All of them are in memory at once. */
+/** Limits the values that one command or transaction reads, writes and deletes, which are all in memory at once. */
 export const valueBytesMax = 512 * 1_048_576;
-/** Of new data at one time. It is above what can be logged, because a script may delete its temporary keys. */
+/** Limits the new data held at once. It exceeds the log's limit, because a script may delete its temporary keys. */
 const newBytesMax = 64 * 1_048_576;
 
 /** The limits that a node's memory budget puts on the values of one unit. */
 export interface ValueLimits {
   readonly sizeBytesMax: number;
-  /** How much more fits into memory now. It measures, so it is asked only beyond `alwaysAllowedBytes`. */
+  /** Measures how many more bytes fit into memory. That is costly, so it is called only beyond `ALWAYS_ALLOWED_BYTES`. */
   readonly affordableBytes: () => number;
 }
 

@@ -19,7 +19,7 @@ const sentScriptBytes = new Threshold('redis.sentScriptBytes', 40, [1, 512]);
 const evalNames = { write: Buffer.from('eval'), read: Buffer.from('eval_ro') };
 const evalshaNames = { write: Buffer.from('evalsha'), read: Buffer.from('evalsha_ro') };
 
-/** Sets `Unit.omitsScripts` for a request, if it has scripts and every member understands that. Returns its value. */
+/** Sets and returns `Unit.omitsScripts`, by default true if the request has scripts and every member supports omission. */
 export function omitScripts({ service }: Requester, units: readonly Unit[]): boolean {
   if (units[0] === undefined || !units.some(({ calls }) => calls.some(namesScript))) return false;
   units[0].omitsScripts ??= service.state.committed().version >= sinceVersion.omittedScripts;

@@ -6,21 +6,21 @@ import type { Clock } from '@holdfast/base';
 import { lua } from '../lua/engine.ts';
 import type { Unit } from './unit.ts';
 
-/** The pause that each millisecond of work earns. */
+/** Milliseconds of pause per millisecond of work. */
 const pausePerMs = 0.4;
-/** Shorter pauses accumulate. */
+/** Shorter pauses are postponed until they add up to this. */
 const pauseMsMin = 15;
 /** Raft's default. Work that delays a tick is followed by at least one heartbeat interval. */
 const tickMs = 50;
 
-/** By clock: nodes that share a clock share an event loop. */
+/** Keyed by clock, because nodes that share a clock share an event loop. */
 const resumeAtMs = new WeakMap<Clock, number>();
 
 function pauseMs(clock: Clock): number {
   return Math.max(0, (resumeAtMs.get(clock) ?? 0) - clock.monotonicMs());
 }
 
-/** @param earnsPause asked after `run` */
+/** @param earnsPause called after `run`, to decide whether a pause follows */
 export function paced<T>(clock: Clock, run: () => T, earnsPause = (): boolean => true): T {
   const [startMs, owedMs] = [clock.monotonicMs(), pauseMs(clock)];
   try {
@@ -33,14 +33,14 @@ export function paced<T>(clock: Clock, run: () => T, earnsPause = (): boolean =>
   }
 }
 
-/** For work that starts again after a pause of its own. It would never get its turn if its first attempt had earned another. */
+/** Cancels the pause for work that restarts after its own wait. Otherwise each attempt would delay the next forever. */
 export function waivePause(clock: Clock): void {
   resumeAtMs.delete(clock);
 }
 
 export function mustPause(clock: Clock, units: readonly Unit[]): boolean {
   if (units.some(({ calls }) => calls.some(({ command }) => command.name.startsWith('eval')))) {
-    // Loading the VM earns its own pause, so that it does not add to the first script's turn.
+    // Loading the VM is paced separately, so that it does not lengthen the first script's turn.
     paced(clock, () => lua.load());
   } else if (!units.some(({ calls }) => calls.some((call) => call.mayBeSlow))) return false;
   return pauseMs(clock) >= pauseMsMin;

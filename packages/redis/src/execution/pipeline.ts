@@ -12,7 +12,7 @@ const discarded: Outcome = {
 };
 
 const retryAfterMs = 50;
-/** A run that is handed back waits by its size, or the node would spend its time on receiving the same values again. */
+/** A shed run backs off in proportion to its size, or the node would spend its time receiving the same values again. */
 const resentBytesPerMs = 128;
 const resendAfterMsMax = 4_000;
 
@@ -36,8 +36,9 @@ function isOverloaded({ reply }: Outcome): boolean {
 }
 
 /**
- * The units of one connection. Only one run of them is in flight, so they take effect in the order sent. Under load, the
- * connection's share of the node's window limits the length of a run.
+ * Queues one connection's units (commands or transactions), and submits them in batches called runs. Only one run is in
+ * flight, so units take effect in order. Under load, the connection's share of the admission window limits a run's
+ * length.
  */
 export class Pipeline implements Share, RunHistory {
   inFlight = 0;
@@ -49,7 +50,7 @@ export class Pipeline implements Share, RunHistory {
   #run: Run | undefined;
   /** The length of the run in flight. */
   #running = 0;
-  /** Of the units behind that run. */
+  /** The size of the units queued behind the run in flight. */
   #waitingBytes = 0;
   #waitingCost = 0;
   #isAbandoned = false;
@@ -63,7 +64,7 @@ export class Pipeline implements Share, RunHistory {
     return this.#queue.length === 0;
   }
 
-  /** It needs no more units until its run ends. Further commands stay unparsed, which makes them cheap to keep. */
+  /** Whether enough units are queued for the next run. Further commands stay unparsed, which takes less memory. */
   get isFull(): boolean {
     if (runUnits.isReachedBy(this.#queue.length - this.#running) || runBytes.isExceededBy(this.#waitingBytes))
       return true;
@@ -106,7 +107,7 @@ export class Pipeline implements Share, RunHistory {
     this.#dispatcher.submit(this.#run);
   }
 
-  /** Redis under overload is slow and refuses nothing, and applications are written for that. */
+  /** Retries on overload, because applications expect an overloaded Redis to be slow but refuse nothing. */
   readonly #onOutcomes = (outcomes: readonly Outcome[]): void => {
     const { clock, closing } = this.#service;
     const mustWait = outcomes.every(isOverloaded) && this.#isWanted && !closing.aborted;
@@ -119,7 +120,7 @@ export class Pipeline implements Share, RunHistory {
     return Math.min(retryAfterMs + (this.#run as Run).sizeBytes / resentBytesPerMs, resendAfterMsMax);
   }
 
-  /** The writes of a client that has gone take effect unless they are late. */
+  /** A disconnected client's writes are still retried, unless they have waited too long. */
   get #isWanted(): boolean {
     const { sender } = (this.#run as Run).requester;
     const mayWrite = sender?.hasClosed === true && !sender.isLate(this.#service.clock.monotonicMs());
@@ -142,7 +143,7 @@ export class Pipeline implements Share, RunHistory {
     for (const { settle } of units) settle(outcome);
   }
 
-  /** For a client that has gone: its writes still take effect, but nobody would see the results of its reads. */
+  /** Drops a disconnected client's queued reads. Its writes still take effect. */
   skipReads(): void {
     this.#isAbandoned = true;
     const waiting = this.#queue.splice(this.#running);

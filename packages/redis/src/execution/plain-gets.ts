@@ -30,7 +30,7 @@ export function plainGets(units: readonly Unit[]): string[] | undefined {
 const isPlainGet = (unit: Unit): boolean => plainCall(unit)?.isGet === true;
 const keyOf = ({ calls }: Unit): string => calls[0]?.key ?? '';
 
-/** Reads the first keys, at least one, from the local replica. It is both the query and the target of its answer. */
+/** Reads the first keys, at least one, from the local replica. The object is both the query and its reply target. */
 export class LocalGets implements ViewQuery, ReplyTarget {
   readonly type = 'view';
   readonly stale = false;
@@ -83,9 +83,9 @@ export function mayReadMuch(requester: Requester): boolean {
 }
 
 /**
- * Reads the first key while the local replica is unavailable. A view has no wire format, and on the leader the value would
- * be logged.
- * @param fallBack called if the peer is unavailable too, since the local replica may have recovered meanwhile
+ * Reads the first key with a native `get` while the local replica is unavailable. A view query cannot be forwarded, and
+ * executing on the leader would log the value.
+ * @param fallBack called if the peer is unavailable too, since the local replica may have recovered
  */
 export function forwardGet(
   requester: Requester,
@@ -112,7 +112,7 @@ export function forwardGet(
         history.readBytes ??= 0;
       }
       const outcome = { reply: replyToFailedGet(failure) };
-      // Otherwise each of the other keys would wait for its own timeout.
+      // A cluster failure fails all keys, or each would wait for its own timeout.
       const isOfKey = failure.code === 'NOT_FOUND' || failure.code === 'TOO_LARGE';
       done(isOfKey ? [outcome] : ids.map(() => outcome));
     },
@@ -134,7 +134,7 @@ export function outcomeOf(data: Uint8Array | null): Outcome {
 function replyOf(data: Uint8Array): Reply {
   const headBytes = headBytesOf(data[0] ?? 0xc0);
   if (headBytes !== undefined) return encodeBulk(data, headBytes) ?? passingCopy(data.subarray(headBytes));
-  // A hash, a set, or what another program has stored.
+  // The value is a hash, a set, or a native client's value.
   try {
     return typeOf(data) === 'string' ? decodeText(data) : new ReplyError(wrongType);
   } catch (error) {

@@ -1,4 +1,4 @@
-/** Turns what commands did to some keys into operations of the state machine. */
+/** Turns a keyspace's changes into state machine operations. */
 import {
   type CollectionKind,
   collectionEffect,
@@ -20,7 +20,7 @@ import type { Key } from './key.ts';
 import { pastByteLimit, pastMemberLimit } from './problems.ts';
 
 export interface Plan extends Omit<Effects, 'output'> {
-  /** Deletes the sessions whose keys `operations` create again. It goes first. */
+  /** Deletions of the sessions that `operations` recreate. They are applied first. */
   readonly endings: readonly Effect[];
 }
 
@@ -81,7 +81,7 @@ function changesToBuild(inline: Hash | Members): MemberChange[] {
     : Array.from(inline, (member) => put(encodeText(Buffer.from(member, 'latin1')), noValue));
 }
 
-/** @param pageBytes of new trees. A hash or set becomes one when it outgrows a page. */
+/** @param pageBytes the page size of new trees. A hash or set that outgrows a page becomes a tree. */
 export function planOf(keys: IdMap<Key>, view: StateView, pageBytes: number): Plan {
   const writer = new ValueWriter(pageBytes);
   const causes: Plan['causes'][number][] = [];
@@ -90,7 +90,7 @@ export function planOf(keys: IdMap<Key>, view: StateView, pageBytes: number): Pl
   for (const [id, key] of keys) {
     const { loaded, cause } = key;
     if (cause !== undefined) causes.push({ id, cause });
-    // During a restore, the session that has ended may be one that only the backup holds.
+    // During a restore, the deleted session may exist only in the backup.
     const hasEnded = key.isMissed || (key.isEnded && (loaded !== null || view.leader?.recordsMisses === true));
     if (hasEnded && key.isPresent === true) endings.push({ type: 'delete', ids: [id] });
     operations.push(...operationsOn(id, key, view, writer));
@@ -102,7 +102,7 @@ function operationsOn(id: string, key: Key, view: StateView, writer: ValueWriter
   const { loaded, value, expiresAt } = key;
   if (key.isPresent === false || (key.isPresent === undefined && key.isMissed)) {
     const remove: Effect = { type: 'delete', ids: [id] };
-    // WATCH must notice a key that came and went.
+    // WATCH must notice a key that was created and deleted again.
     const isTransient = key.isValueChanged && view.read(id, false) === null;
     return isTransient ? [storeCommand(id, encodeValue(Buffer.alloc(0)), {}), remove] : [remove];
   }

@@ -1,4 +1,4 @@
-/** Failures of the cluster as errors of Redis, by whose first word clients decide what to do. */
+/** Converts cluster failures to Redis errors, whose first word tells clients how to react. */
 import { isLateWrite } from '@holdfast/frontend';
 import { describe, type Failure, isRequestError, isShed, isValueTooLarge, limits, problemOf } from '@holdfast/protocol';
 import { changedMembers, writtenKeys } from '../protocol/limits.ts';
@@ -12,7 +12,7 @@ export class OutcomeUnknown extends ReplyError {
   }
 }
 
-/** The commands behind it must not overtake it, so its connection executes nothing further. */
+/** A write was dropped as too late. Later commands must not overtake it, so its connection executes nothing further. */
 export class LateWrite extends ReplyError {
   constructor() {
     super('ERR not executed: the command has waited too long, and the client has closed its connection');
@@ -28,12 +28,12 @@ export class HandedBack extends Overloaded {}
 /** The cluster did not take the request in time, and nothing was written. */
 export class Unavailable extends ReplyError {}
 
-/** Libraries answer it by sending the whole pipeline again. */
+/** Libraries react to LOADING by resending the whole pipeline. */
 export function isLoading(reply: Reply): reply is ReplyError {
   return reply instanceof ReplyError && reply.message.startsWith('LOADING ');
 }
 
-/** The same refusal as an error that libraries pass to the application. */
+/** Turns LOADING into ERR, which libraries pass to the application instead of retrying. */
 export function withoutRetry({ message }: ReplyError): ReplyError {
   const problem = message.replace(/^LOADING |(;|, and) nothing was written$/g, '');
   return new ReplyError(`ERR ${problem}; nothing was written by this command`);
@@ -55,11 +55,11 @@ export function pastByteLimit(): Abort {
   );
 }
 
-/** The same messages as in Redis: programs look for them. */
+/** Redis's exact messages, which programs match. */
 export const wrongType = 'WRONGTYPE Operation against a key holding the wrong kind of value';
 export const tooLong = 'ERR string exceeds maximum allowed size (proto-max-bulk-len)';
 
-/** @param isRead whoever asked has written nothing that it could not know the outcome of */
+/** @param isRead the request wrote nothing, so its outcome cannot be unknown */
 export function replyErrorOf(error: unknown, isRead: boolean): ReplyError {
   if (error instanceof ReplyError) return error;
   if (!isRequestError(error)) return new ReplyError(`ERR internal error: ${problemOf(error)}`);
@@ -107,7 +107,7 @@ function messageOf(failure: Failure): string {
   }
 }
 
-/** Whether it was the request itself that was refused, so that others that went with it may do better alone. */
+/** Whether the request was refused for its content, so that commands batched in it may succeed separately. */
 export function isOwnFault(error: unknown): boolean {
   return (
     !isRequestError(error) ||

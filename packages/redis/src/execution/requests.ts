@@ -13,7 +13,7 @@ export function readView<T extends object>(
   return requester.request({ type: 'view', stale: false, commands, history: requester.history, read });
 }
 
-/** For writes that depend on no state. Resolves once they are applied. */
+/** Proposes writes that depend on no state. Resolves once they are applied. */
 export async function writeEffects(
   requester: Requester,
   operations: Effects['operations'],

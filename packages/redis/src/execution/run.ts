@@ -16,7 +16,7 @@ import { bulkArguments, localStallMs, requestStall, StallNoticePending, stallTic
 import { Stopwatch } from './stopwatch.ts';
 import { isRead, type Outcome, type Unit } from './unit.ts';
 
-/** A run starts no further unit after this long, or after this many bytes beyond those of its first. */
+/** A run starts no further unit after this long, or after using this many bytes since its first unit. */
 const sliceMs = 20;
 export const sliceBytes = new Threshold('redis.sliceBytes', 524_288, [1, 128]);
 /** A transaction that outlasted the election timeout of 10 ticks would be resent, and depose the next leader too. */
@@ -123,7 +123,7 @@ function executeUnit({ calls, watched }: Unit, keyspace: Keyspace, clock: Clock)
       throw new StallNoticeNeeded(localStallMs);
     }
     if (elapsedMs > limitMs) {
-      // On a busy host only CPU time counts, for as long as warned followers wait.
+      // On a busy host only CPU time counts, up to the time that followers wait after a stall notice.
       const capMs = watch.cpuMs() <= limitMs && requestStall(view) ? tickMs * stallTicksMax : limitMs;
       if (elapsedMs > capMs) {
         throw new Abort(`ERR the transaction ran longer than ${capMs} ms, and nothing was written: split it`);
@@ -145,7 +145,7 @@ function checkReplyBytes(sizeBytes: number, { view, environment }: Keyspace): vo
   }
 }
 
-/** As in Redis, an error does not undo what went before it. */
+/** As in Redis, an error does not undo earlier commands. */
 function executeCall(call: Call, keyspace: Keyspace, clock: Clock): Reply {
   if (keyspace.view.leader !== undefined && !call.isRead && call.hasTooManyKeys) throw pastKeyLimit();
   try {

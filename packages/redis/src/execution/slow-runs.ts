@@ -7,29 +7,29 @@ import type { RunHistory, Unit } from './unit.ts';
 
 /** A run that takes this long on the leader is slow. */
 export const slowRunMs = new Threshold('redis.slowRunMs', 5, [1, 2]);
-/** The slow runs that one node has in flight are expected to take this long together, unless there is only one. */
+/** Limits the total expected time of a node's slow runs in flight. A single run may exceed it. */
 const budgetMs = new Threshold('redis.slowRunBudgetMs', 50, [1, 5]);
 const scriptsMax = 4_096;
 /**
- * The bytes that a node or proxy has in flight, beyond which only runs within an equal part of them start. With the longest
- * value on top, this leaves room for small writes in the replica, and in the 12 MiB of a proxy's native connection.
+ * Once a node or proxy has this many bytes in flight, only runs within their fair share start. Even with the largest
+ * value on top, small writes still fit into the replica, and into the 12 MiB of a proxy's native connection.
  */
 const budgetBytes = new Threshold('frontend.admissionBytes', 3 * 1_048_576, [64, 4_096]);
-/** As shares of that budget: a run of up to 4 KiB does not count, and a result of up to 32 KiB is never deferred. */
+/** Fractions of `budgetBytes`: a run of up to 4 KiB does not count, and a result of up to 32 KiB is never deferred. */
 const SMALL_RUN_SHARE = 1 / 768;
 const SMALL_RESULT_SHARE = 1 / 96;
 /** From 768 KiB, a value counts even if a write only reads it, or rewrites it without logging it. */
 const LARGE_VALUE_SHARE = 1 / 4;
 
 export interface LeaderRun {
-  /** Of its request, or of its result if that is known to be larger. */
+  /** The size of the request, or of the result if that is known to be larger. */
   readonly sizeBytes: number;
   /** The current estimate, from `SlowRuns.costMs`. It changes when another connection runs the same script. */
   readonly costMs: () => number | undefined;
   /** Must lead to one call of `finish`, with the error if the run found no quorum. */
   readonly start: (finish: (outage?: unknown) => void) => void;
   readonly refuse: (outage: unknown) => void;
-  /** The queue assigns it. A run that is added with one gets that position back. */
+  /** Assigned by the queue. A run that is added with a position keeps it. */
   position?: { readonly finishTime: number; readonly arrival: number } | undefined;
 }
 
@@ -61,7 +61,7 @@ export function mustDefer(units: readonly Unit[], resultBytes: number, backlogBy
  */
 export class SlowRuns {
   readonly #scriptsMs = new BoundedCache<string, number>(scriptsMax, () => 1);
-  /** In order of position. */
+  /** Sorted by `position`. */
   #waiting: LeaderRun[] = [];
   #virtualTime = 0;
   #arrivals = 0;
@@ -86,7 +86,7 @@ export class SlowRuns {
     if (script !== undefined || costMs > 0 || history.lastRunMs !== undefined) history.lastRunMs = costMs;
   }
 
-  /** A run of unknown cost is next, but runs alone. */
+  /** A run of unknown cost queues as if it took no time, but takes the whole time budget while in flight. */
   add(run: LeaderRun): void {
     const partBytes = budgetBytes.value / (this.#largeInFlight + this.#waiting.length + 1);
     if (run.costMs() === 0 && (isSmallRun(run.sizeBytes) || run.sizeBytes <= partBytes)) {
@@ -101,7 +101,7 @@ export class SlowRuns {
     if (this.#fits(run, chargedMs(run))) this.#advance();
   }
 
-  /** For a run that has not started. */
+  /** Removes a run that has not started. */
   withdraw(run: LeaderRun): void {
     this.#waiting = this.#waiting.filter((other) => other !== run);
   }
@@ -163,7 +163,7 @@ function chargedMs({ costMs, sizeBytes }: LeaderRun): number | undefined {
   return sizeBytes > budgetBytes.value ? 0 : costMs();
 }
 
-/** Of the budget that a run needs most. One measurement that a pause has lengthened must not cost it several turns. */
+/** The run's share of the time or byte budget, whichever is larger. Time is capped, as a process pause may inflate it. */
 function shareOf({ costMs, sizeBytes }: LeaderRun): number {
   return Math.max(Math.min(1, (costMs() ?? 0) / budgetMs.value), sizeBytes / budgetBytes.value);
 }

@@ -7,7 +7,7 @@ import { replyBytes } from '../protocol/reply-size.ts';
 import { Abort } from './interruptions.ts';
 import type { Unit } from './unit.ts';
 
-/** @param reply undefined if it will be executed again */
+/** @param reply undefined if the unit will be executed again */
 export function recordExecution({ calls, watched }: Unit, durationMs: number, reply: Reply | undefined): void {
   const first = calls[0];
   if (first === undefined) return;

@@ -5,14 +5,14 @@ import { type StateView, scan, tooManyItems } from '@holdfast/protocol';
 
 /** A command or transaction with this many arguments is a bulk write. */
 export const bulkArguments = new Threshold('redis.bulkArguments', 4_000, [4, 12]);
-/** Decoding is announced beyond this many times `bulkArguments` encoded values, in one unit or in many. */
+/** Decoding needs a stall notice if a request has more values than this multiple of `bulkArguments`. */
 const BULK_VALUES_FACTOR = 8;
-/** Far below the speed of a busy node. */
+/** A conservative decoding speed, even for a busy node. */
 const DECODED_BYTES_PER_MS = 1_024;
 /** Covers the time limit of a local read, the command that exceeds it, and the reply. */
 export const localStallMs = 3_000;
 
-/** The time limit of such a write, in Raft ticks. Warned followers wait for at least 50. */
+/** The time limit of a bulk write, in Raft ticks. Warned followers wait for at least 50. */
 export const stallTicksMax = 30;
 
 /** The leader waits until its warning has been sent, and then executes the unit again. */
@@ -41,7 +41,7 @@ export function isSlowToDecode(encoded: Uint8Array): boolean {
   return encoded.length > itemsMax && scan(encoded, { depthMax: 5, itemsMax }) === tooManyItems(itemsMax);
 }
 
-/** Runs a step on these units after a notice of its own. Clients detect no failure until that ends, so it fits their size. */
+/** Runs `step` after announcing a stall. Clients detect no failure meanwhile, so its length depends on the input size. */
 export function afterNotice<T>({ state }: RequestService, encoded: Uint8Array, step: () => T | Promise<T>): Promise<T> {
   return state.announceStall(Math.min(localStallMs, Math.ceil(encoded.length / DECODED_BYTES_PER_MS))).then(step);
 }

@@ -5,13 +5,13 @@ import type { Reply } from '../protocol/reply.ts';
 import type { ProtocolVersion } from '../protocol/reply-writer.ts';
 import type { WatchedKey } from './keyspace.ts';
 
-/** What takes effect atomically: a command, a script, or the commands of a transaction. */
+/** The unit of atomic execution: a command, a script or a transaction. */
 export interface Unit {
   readonly calls: readonly Call[];
   /** Undefined unless it is a transaction. */
   readonly watched: readonly WatchedKey[] | undefined;
   readonly version: ProtocolVersion;
-  /** Its outcome must have `reads`. `exclusive`: its write must not share a revision with that of another connection. */
+  /** Requests `Outcome.reads`. `exclusive`: the write must not share a revision with another connection's write. */
   readonly tracking?: 'shared' | 'exclusive' | undefined;
   /**
    * In the first unit of a request: the size of effects and replies for which the request was admitted, or 0 if that is not
@@ -22,13 +22,13 @@ export interface Unit {
   omitsScripts?: boolean;
 }
 
-/** For client-side caching. */
+/** The keys that a unit has read, for client-side caching. */
 export interface ReadSet {
   /** The keys of read-only commands, including those that a script called. */
   readonly ids: readonly string[];
-  /** Of the state that the run was executed on. */
+  /** The revision of the state that the run executed on. */
   readonly revision: number;
-  /** The run has changed that state, and its changes have the next revision. */
+  /** Whether the run changed the state. Its changes then have the next revision. */
   readonly isWritten?: boolean;
 }
 
@@ -37,14 +37,14 @@ export interface Outcome {
   readonly reply: Reply;
   /** To be delivered by the receiving node, after the commit. */
   readonly publications?: readonly Publication[] | undefined;
-  /** Its part of the leader's time for its request, if that was slow. */
+  /** The unit's share of its request's execution time on the leader, if that was slow. */
   readonly tookMs?: number | undefined;
 }
 
 /** Receives the outcomes of the first units of a run, at least one. The others have not been executed. */
 export type OnOutcomes = (outcomes: readonly Outcome[]) => void;
 
-/** What is remembered of a connection. */
+/** A connection's history, which predicts the cost of its next run. */
 export interface RunHistory {
   /** How long its last run took on the leader: 0 if it was not slow, undefined before the first script or slow run. */
   lastRunMs: number | undefined;
@@ -56,7 +56,6 @@ export interface Run {
   readonly units: readonly Unit[];
   readonly sizeBytes: number;
   readonly done: OnOutcomes;
-  /** Of its connection. */
   readonly history?: RunHistory | undefined;
 }
 

@@ -83,7 +83,7 @@ export function writePieces(pieces: readonly Piece[], memory: Buffer, start: num
   }
 }
 
-/** Returns pieces: a reply that repeats a large value is not assembled outside the VM's bounded memory. */
+/** Returns chunks, so that a reply that repeats a large value is assembled only in the VM's bounded memory. */
 export function encodeReply(reply: Reply, isResp3: boolean, to: Piece[] = []): Piece[] {
   if (typeof reply === 'string' || reply instanceof Uint8Array) scalar(tag.bulk, reply, to);
   else if (typeof reply === 'number' || typeof reply === 'bigint')

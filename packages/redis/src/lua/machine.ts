@@ -29,7 +29,7 @@ const stackBytes = 4 * 1_048_576;
 const iterationsPerInterrupt = 20_000;
 /** The import `fd_close`, which no script can reach, serves as the interrupt. */
 const interruptImport = 16;
-/** Of the field `readonly` in a Lua table. */
+/** The offset of the `readonly` field in a Lua table. */
 const readonlyOffset = 8;
 
 /** Whatever these functions throw ends the evaluation. */
@@ -60,7 +60,7 @@ interface Exports {
   _emscripten_stack_restore(pointer: number): void;
 }
 
-/** TypeScript declares it only for browsers. */
+/** TypeScript declares `WebAssembly` only for browsers. */
 declare const WebAssembly: {
   Module: { new (bytes: Uint8Array): object; imports(module: object): { name: string }[] };
   Instance: new (module: object, imports: object) => { exports: Exports };
@@ -124,7 +124,7 @@ export class Machine {
     this.#memory.set(heap, this.#heapStart);
   }
 
-  /** The module does not export `lua_enablereadonlytable`. */
+  /** Writes the flag directly, because the module does not export `lua_enablereadonlytable`. */
   setReadonly(table: number, isReadonly: boolean): void {
     assert(this.#memory.readUInt32LE(table + readonlyOffset) <= 1);
     this.#memory.writeUInt32LE(Number(isReadonly), table + readonlyOffset);

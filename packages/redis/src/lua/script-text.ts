@@ -4,7 +4,7 @@ const shas = new WeakMap<Uint8Array, string>();
 
 /** A copy of a script's text for a cache. It is hashed only once, and requests may name it by its SHA-1. */
 export function cachedText(source: Uint8Array): Buffer {
-  // Not from Node's buffer pool, of which a short text would retain a whole slab.
+  // Avoids Node's buffer pool, where a short text would retain a whole slab.
   const text = Buffer.from(new Uint8Array(source).buffer);
   shas.set(text, shaOf(source));
   return text;

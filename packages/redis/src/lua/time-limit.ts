@@ -4,11 +4,11 @@ import { stallTicksMax } from '../execution/stalls.ts';
 import { Stopwatch, type TimeSource } from '../execution/stopwatch.ts';
 import { exceed } from './machine.ts';
 
-/** CPU time that every script gets. */
+/** The CPU time that every script gets, in Raft ticks. */
 const baseTicks = 5;
 /**
- * Commands earn the rest, so that a script can process many keys. This also caps the elapsed time, unless followers
- * have been warned: an election starts after 10 ticks at the earliest, and heartbeats are 2 ticks apart.
+ * Each command that a script calls extends its limit, up to this many ticks. This also caps the elapsed time, unless
+ * followers have been warned: an election starts after 10 ticks at the earliest, and heartbeats are 2 ticks apart.
  */
 const ticksMax = 7;
 const commandsPerTick = 200;
@@ -16,7 +16,7 @@ const commandsPerTick = 200;
 const bulkCommandsMin = 500;
 const bulkCommandsMax = 50_000;
 const defaultTickMs = 50;
-/** `baseTicks` at the default tick. Lowering it scales all limits of a script down. */
+/** `BASE_TICKS` at the default tick. Lowering it scales down all time limits of scripts. */
 const scriptMs = new Threshold('redis.scriptMs', baseTicks * defaultTickMs, [1, 10]);
 
 /** Limits the CPU time of a script, and on a busy host also the time for which it blocks the node. */

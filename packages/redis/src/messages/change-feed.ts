@@ -5,7 +5,7 @@ import type { ChangeObserver, SessionChange } from '@holdfast/protocol';
 import { readView } from '../execution/requests.ts';
 
 const checkIntervalMs = 250;
-/** A check vouches for this long from its start. An election ends within it. */
+/** The replica counts as current for this long after a successful check began. That outlasts an election. */
 export const changeLagMs = new Threshold('redis.changeLagMs', 2_750, [400, 1_500]);
 
 /**
@@ -15,9 +15,9 @@ export const changeLagMs = new Threshold('redis.changeLagMs', 2_750, [400, 1_500
  */
 export type Gap = 'bulk' | 'missed' | 'start';
 
-/** It is called in the apply loop, so it must be quick and must not throw. */
+/** Listeners run in the apply loop, so they must be quick and must not throw. */
 export interface ChangeListener {
-  /** Keys are removed, and therefore reported, as soon as they expire instead of at the next cleanup. */
+  /** If set, keys are removed and reported as soon as they expire, instead of at the next cleanup. */
   readonly needsExpiries?: boolean;
   onChanges(changes: readonly SessionChange[]): void;
   onGap(gap: Gap): void;
@@ -41,7 +41,7 @@ export class ChangeFeed {
   readonly #requests: RequestService;
   readonly #requester: Requester;
   readonly #listeners = new Set<ChangeListener>();
-  /** It changes when the member restarts within the process. */
+  /** The observed state, which is replaced when the member restarts within the process. */
   #observed: RequestService['state'] | undefined;
   /** The state for which a check is in progress. */
   #checking: RequestService['state'] | undefined;
@@ -102,7 +102,7 @@ export class ChangeFeed {
     void this.#check();
   };
 
-  /** A view is never forwarded. Once it is served, all that was committed before its start has been reported. */
+  /** Runs a linearizable local read. Once it succeeds, all changes committed before it began have been reported. */
   async #check(): Promise<void> {
     const { clock, state } = this.#requests;
     if (this.#checking === state) return;
@@ -113,7 +113,7 @@ export class ChangeFeed {
       const { nowMs } = await readView(this.#requester, (view) => ({ nowMs: view.nowMs }), { commands: 0 });
       if (needsExpiries && (await this.#removeExpired(state, nowMs)) === false) this.#report('bulk');
     } catch {
-      // The deadline reports it, unless a later check succeeds.
+      // The deadline timer reports a gap, unless a later check succeeds.
       return;
     } finally {
       if (this.#checking === state) this.#checking = undefined;
@@ -124,7 +124,7 @@ export class ChangeFeed {
     this.#setDeadline(leftMs);
   }
 
-  /** False: some remain. A long sweep is not awaited, or a healthy replica would count as behind. */
+  /** Resolves to false if expired keys remain. A long sweep is not awaited, or a healthy replica would count as behind. */
   #removeExpired(state: RequestService['state'], nowMs: number): Promise<boolean> {
     let timer: Timer | undefined;
     const late = new Promise<boolean>((resolve) => {

@@ -1,19 +1,19 @@
-/** Who listens at this node, and to what. Names have one character for each byte. */
+/** This node's pub/sub subscriptions. Names are Latin-1 strings, one character per byte. */
 import { hasAccess, mayUseKey, type Principal } from '@holdfast/frontend';
 import { matches, stepsMax } from '../commands/glob.ts';
 import { mayUseChannel } from '../commands/permissions.ts';
 import { Push, ReplyError } from '../protocol/reply.ts';
 
-/** Of each kind, for one connection. */
+/** Limits per connection and subscription kind. */
 const subscriptionsMax = 10_000;
 const subscriptionBytesMax = 16 * 1_048_576;
-/** What a message takes in memory besides its bytes, about. */
+/** The approximate memory overhead of a message. */
 const overheadBytes = 64;
 
 export interface Publication {
   readonly channel: Buffer;
   readonly message: Uint8Array;
-  /** The publisher's. Channels span databases, except for scoped subscribers. Null when it is not known. */
+  /** The publisher's database, or null if unknown. Channels span databases, except for scoped subscribers. */
   readonly database: number | null;
   readonly isSharded: boolean;
 }
@@ -21,9 +21,9 @@ export interface Publication {
 export interface Subscriber {
   /** Checked for every message: it can change after subscribing. */
   readonly principal: Principal | undefined;
-  /** Set if it stands for this many subscribers at a proxy, which gets the events of keys in another way. */
+  /** The number of a proxy's subscribers that this one represents. Proxies get keyspace events separately. */
   readonly proxied?: number;
-  /** Sends what was not asked for. It may end the connection. */
+  /** Sends a push message. It may close the connection. */
   push(message: Push, sizeBytes: number): void;
   destroy(): void;
 }
@@ -63,7 +63,7 @@ const everyone: PrincipalFilter = () => true;
 
 const noNames: ReadonlySet<string> = new Set();
 
-/** Whether a channel or pattern asks for the events of keys. */
+/** Whether a channel or pattern selects keyspace notifications. */
 export function isAboutKeys(name: string): boolean {
   return name.startsWith('__key');
 }
@@ -72,7 +72,7 @@ export function isAboutKeys(name: string): boolean {
 class Subscriptions {
   readonly audiences = new Map<string, Audience>();
   readonly #names = new Map<Subscriber, Set<string>>();
-  /** How many of the audiences ask for the events of keys. */
+  /** The number of channels or patterns that select keyspace notifications. */
   aboutKeys = 0;
   readonly onChange: (name: string) => void;
 
@@ -84,7 +84,7 @@ class Subscriptions {
     return this.#names.get(subscriber) ?? noNames;
   }
 
-  /** @throws {ReplyError} when it cannot have all of these too */
+  /** @throws {ReplyError} if these subscriptions would exceed the subscriber's limits */
   checkRoom(subscriber: Subscriber, names: readonly string[]): void {
     const own = this.of(subscriber);
     const all = [...own, ...names.filter((name) => !own.has(name))];
@@ -160,7 +160,7 @@ export class Channels {
     this.#send(channel, message, 'key-event', (principal) => mayUseKey(principal, id) && isFor(principal));
   }
 
-  /** A pattern such as `*` gets no key events: what it gets must not depend on who else listens. */
+  /** A pattern such as `*` gets no keyspace events, because they are produced only while someone subscribes explicitly. */
   #send(
     channel: Buffer,
     message: Uint8Array,
@@ -192,7 +192,7 @@ export class Channels {
       totalSteps += steps;
       this.matchSteps += steps;
       if (totalSteps <= stepsMax) continue;
-      // Matching would block the node at every such message.
+      // Disconnect the costliest pattern's subscribers, or every such message would block the node.
       for (const subscriber of [...(costliest?.subscribers ?? [])]) {
         this.leave(subscriber);
         subscriber.destroy();
@@ -201,7 +201,7 @@ export class Channels {
     }
   }
 
-  /** A lost connection is the only sign of lost messages that clients of Redis know. */
+  /** Disconnects keyspace subscribers, which is the only way to tell Redis clients that they missed messages. */
   dropListenersOfKeys(isFor: PrincipalFilter = everyone): void {
     for (const [name, { subscribers }] of [...this.named.audiences, ...this.patterns.audiences]) {
       for (const subscriber of isAboutKeys(name) ? subscribers : []) {

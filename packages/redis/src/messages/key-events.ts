@@ -1,4 +1,4 @@
-/** The events of the cluster as keyspace notifications. One watch serves all, and there is none while nobody listens. */
+/** Turns cluster events into keyspace notifications. All subscribers share one watch, which ends with the last of them. */
 
 import type { Logger } from '@holdfast/base';
 import type { ClientApi, WatchEvent } from '@holdfast/client';
@@ -9,11 +9,11 @@ import type { Channels, PrincipalFilter } from './channels.ts';
 
 type Watch = ReturnType<ClientApi['watch']>;
 
-/** What `A` stands for in `notify-keyspace-events`, and the other letters, each in the order in which Redis tells them. */
+/** The flags of `notify-keyspace-events` that `A` stands for, and the other flags, in Redis's output order. */
 const classesOfAll = 'g$lshzxetd';
 const otherFlags = 'nKEm';
 
-/** The names that an event has in Redis, and the letters that ask for them. The log does not know the command. */
+/** Redis event names, with the flags that enable them. Every write is `set`, because the log lacks the command. */
 const created = { name: 'new', flags: /n/ };
 const written = { name: 'set', flags: /[A$hslzt]/ };
 const notices: Readonly<Record<WatchEvent<unknown>['type'], readonly (typeof created)[]>> = {
@@ -30,7 +30,7 @@ function noticesOf(type: WatchEvent<unknown>['type'], cause: ChangeCause | undef
   return [...(type === 'create' ? [created] : []), { name: cause, flags: /[Ag]/ }];
 }
 
-/** A value of `notify-keyspace-events` as Redis tells it back. @throws {ReplyError} */
+/** Normalizes `notify-keyspace-events` as CONFIG GET reports it. @throws {ReplyError} */
 export function eventFlagsIn(text: string): string {
   const given = new Set(text);
   if ([...given].some((flag) => !`A${classesOfAll}${otherFlags}`.includes(flag))) {
@@ -44,10 +44,10 @@ export function eventFlagsIn(text: string): string {
 }
 
 export class KeyEvents {
-  /** On from the start: an application sets it once, at one node, and may listen at any other later. */
+  /** Enabled by default, because an application sets the flags on one node, and may later subscribe on another. */
   flags = 'AKE';
   readonly #channels: Channels;
-  /** Undefined in a proxy, which passes the events to `tell` itself. */
+  /** Undefined in a proxy, which calls `notify` itself. */
   readonly #source: Pick<ClientApi, 'watch'> | undefined;
   readonly #report: Logger;
   readonly #causeOf: LocalState['causeOf'];
@@ -67,8 +67,8 @@ export class KeyEvents {
   }
 
   /**
-   * Runs `subscribe` as soon as every write that is acknowledged later will be told.
-   * @throws {RequestError} when the cluster does not answer
+   * Runs `subscribe` once the watch covers every write that is acknowledged later.
+   * @throws {RequestError} if the cluster does not respond
    */
   async whenWatching<T>(subscribe: () => T): Promise<T> {
     if (this.#source === undefined) return subscribe();

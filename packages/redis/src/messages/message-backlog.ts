@@ -5,7 +5,7 @@ import { Offsets } from './offsets.ts';
 
 const backlogBytes = new Threshold('redis.messageBacklogBytes', 16 * 1_048_576, [512, 16_384]);
 const KEEP_MS = 30_000;
-/** What a message takes in memory besides its bytes, about. */
+/** The approximate memory overhead of a message. */
 const OVERHEAD_BYTES = 640;
 
 export interface NumberedPublication extends Publication, MessageId {}
@@ -29,7 +29,7 @@ interface Entry {
 export class MessageBacklog {
   readonly offsets = new Offsets();
   readonly readers = new Set<BacklogReader>();
-  /** Its share of the memory budget. */
+  /** The backlog's share of the memory budget. */
   bytesMax = Number.POSITIVE_INFINITY;
   readonly #channels: Channels;
   readonly #clock: Clock;
@@ -44,7 +44,7 @@ export class MessageBacklog {
     this.#completeSinceMs = clock.monotonicMs();
   }
 
-  /** It has all messages that have arrived in this much time. */
+  /** How far back the backlog is complete. */
   get coveredMs(): number {
     return this.#clock.monotonicMs() - this.#completeSinceMs;
   }
@@ -53,7 +53,7 @@ export class MessageBacklog {
     for (let entry = this.#oldest; entry !== undefined; entry = entry.next) yield entry;
   }
 
-  /** Returns the copy that it keeps, or undefined for a duplicate. */
+  /** Returns the stored copy, or undefined for a duplicate. */
   add(id: MessageId, { channel, message, database, isSharded }: Publication): NumberedPublication | undefined {
     if (!this.offsets.advance(id)) return undefined;
     const { publisher, number } = id;
@@ -69,7 +69,7 @@ export class MessageBacklog {
     return publication;
   }
 
-  /** A node has failed, perhaps with messages that it had not passed on. */
+  /** Call when a node has failed, perhaps before forwarding its messages. */
   noteGap(): void {
     this.#completeSinceMs = this.#clock.monotonicMs();
     for (const reader of this.readers) reader.onGap();

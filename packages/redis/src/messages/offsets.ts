@@ -1,13 +1,13 @@
 import type { MessageId } from '@holdfast/protocol';
 
 const PUBLISHERS_MAX = 4_096;
-/** No publisher has this name. In a proxy's position, its number says for how many ms the proxy has been subscribed. */
+/** A reserved publisher name. In a proxy's offsets, its number is how many ms the proxy has been subscribed. */
 export const SUBSCRIBED_MS = '';
 
-/** The number of the last message of each publisher. Those that have been silent the longest are forgotten. */
+/** The last message number of each publisher. The least recently active publishers are evicted. */
 export class Offsets {
   readonly #entries = new Map<string, { number: number; readonly generation: number }>();
-  /** Counts new publishers. An entry moves to the end once for each, because that is slow in a large Map. */
+  /** Counts new publishers. An entry moves to the Map's end only once per generation, because moving is slow. */
   #generation = 0;
 
   constructor(ids: readonly MessageId[] = []) {
@@ -27,7 +27,7 @@ export class Offsets {
     return this.#entries.get(publisher)?.number ?? 0;
   }
 
-  /** Returns false if this message or a later one has passed already. */
+  /** Returns false if this message or a later one was already seen. */
   advance({ publisher, number }: MessageId): boolean {
     const entry = this.#entries.get(publisher);
     if (number <= (entry?.number ?? 0)) return false;

@@ -3,7 +3,6 @@ import { setText } from '@holdfast/protocol';
 
 export const bulkChunkBytes = 32_768;
 const valueBytesMax = bulkChunkBytes / 4;
-/** That of an empty string. */
 const headBytesMin = '$0\r\n'.length;
 
 let chunk = Buffer.alloc(0);
@@ -37,7 +36,7 @@ export function encodeBulk(data: Uint8Array, skippedBytes: number): EncodedBulk 
   const from = usedBytes;
   const valueAt = from + headBytes;
   usedBytes = valueAt + valueBytes + 2;
-  // The head overwrites the skipped bytes, which is cheaper than a view without them.
+  // The header overwrites the skipped bytes, which is cheaper than creating a subarray.
   chunk.set(data, valueAt - skippedBytes);
   chunk[from] = 0x24;
   setText(chunk, from + 1, digits);

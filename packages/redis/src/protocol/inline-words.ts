@@ -1,7 +1,7 @@
 /** Inline commands: a line as people type it, with words in quotes where they hold spaces or special bytes. */
 
 const doubleQuoted = /"((?:[^"\\]|\\.)*)"/s;
-/** Only a quote can be escaped here. */
+/** Within single quotes, only a quote can be escaped. */
 const singleQuoted = /'((?:[^'\\]|\\'|\\(?!'))*)'/;
 /** Only ASCII counts: `\s` would also match 0xA0, a byte of many UTF-8 characters. */
 const space = /[ \t-\r\0]+/;
@@ -15,9 +15,9 @@ const word = new RegExp(
 );
 const escapes: Readonly<Record<string, string>> = { n: '\n', r: '\r', t: '\t', b: '\b', a: '\x07' };
 
-/** The words of a line; undefined when a quote is not closed, or something stands right behind one. */
+/** Splits a line into words. Undefined if a quote is unclosed, or text directly follows a closing quote. */
 export function inlineWords(line: Buffer): Buffer[] | undefined {
-  // Byte by byte, whatever they mean.
+  // Latin-1 preserves arbitrary bytes.
   const text = line.toString('latin1').replace(leadingSpace, '');
   const words: Buffer[] = [];
   word.lastIndex = 0;
@@ -30,7 +30,7 @@ export function inlineWords(line: Buffer): Buffer[] | undefined {
   return words;
 }
 
-/** @param code what follows the backslash */
+/** @param code the text after the backslash */
 function unescaped(_match: string, code: string): string {
   return code.length === 1 ? (escapes[code] ?? code) : String.fromCharCode(Number.parseInt(code.slice(1), 16));
 }

@@ -24,12 +24,12 @@ const startBytes = 65_536;
 const keptBytesMax = 1_048_576;
 /** A shorter range is copied: while it waits in a socket, it would hold its whole chunk. */
 const sharedBytesMin = bulkChunkBytes / 8;
-/** The longest head: a sign, twenty digits and a line end. */
+/** Fits the longest header: a type byte, twenty digits and CRLF. */
 const headBytesMax = 32;
-/** What `replyBytes` leaves out of a string, at most. */
+/** The most framing per string that `replyBytes` does not count. */
 const itemFramingBytes = 12;
 
-/** Writes replies one after the other into one piece of memory, which all connections share. */
+/** Encodes replies consecutively into one buffer, which all connections share. */
 export class ReplyWriter {
   #buffer = Buffer.allocUnsafe(startBytes);
   #length = 0;
@@ -42,7 +42,7 @@ export class ReplyWriter {
     return this.#length + this.#to - this.#from;
   }
 
-  /** What was written since the last call. */
+  /** Returns the bytes written since the last call. */
   take(): Buffer {
     if (this.#length === 0 && this.#chunk !== undefined) {
       const range = this.#takeRange(this.#chunk);
@@ -124,7 +124,7 @@ export class ReplyWriter {
     for (const item of items) {
       this.write(item, version);
       if (isReserved || this.#length - start <= keptBytesMax) continue;
-      // At once: doubling would allocate a large reply up to four times over.
+      // Reserve the full size now: doubling would allocate up to four times a large reply's size.
       isReserved = true;
       const endBytes = Math.min(
         replyBytesMax,

@@ -1,4 +1,4 @@
-/** What commands answer, whichever version of the protocol it is written in. */
+/** Command replies, independent of the RESP version. */
 
 import type { EncodedBulk } from './encoded-bulk.ts';
 
@@ -23,7 +23,7 @@ export type Reply =
   | EncodedBulk
   | NullList;
 
-/** A word such as `OK`. */
+/** A simple string, such as `OK`. */
 export class Status {
   readonly text: string;
   constructor(text: string) {
@@ -31,7 +31,7 @@ export class Status {
   }
 }
 
-/** An error; its first word is what programs look at. Thrown or answered: an error within a list is an answer. */
+/** An error reply, whose first word is its code. It can be thrown, or returned like any reply, as in an array. */
 export class ReplyError extends Error {
   override readonly name = 'ReplyError';
 }
@@ -44,7 +44,7 @@ export class DoubleReply {
   }
 }
 
-/** Keys and values by turns. RESP2 knows no maps, and sends the list `inResp2`. */
+/** Alternating keys and values. RESP2 has no maps, and sends the array `inResp2`. */
 export class MapReply {
   readonly items: readonly Reply[];
   readonly inResp2: readonly Reply[];
@@ -61,7 +61,7 @@ export class SetReply {
   }
 }
 
-/** A list of pairs, in which keys may repeat. RESP2 tells them as one list. */
+/** A list of pairs, in which keys may repeat. RESP2 flattens it. */
 export class PairsReply {
   readonly pairs: readonly (readonly [Reply, Reply])[];
   constructor(pairs: readonly (readonly [Reply, Reply])[]) {
@@ -69,7 +69,7 @@ export class PairsReply {
   }
 }
 
-/** Messages, one after the other, that may come unasked. RESP2 tells each as a list. */
+/** Consecutive push messages. RESP2 sends each as an array. */
 export class Push {
   readonly messages: readonly (readonly Reply[])[];
   constructor(messages: readonly (readonly Reply[])[]) {
@@ -77,7 +77,7 @@ export class Push {
   }
 }
 
-/** Text for people. */
+/** A RESP3 verbatim string. */
 export class VerbatimText {
   readonly text: string;
   constructor(text: string) {
@@ -87,7 +87,7 @@ export class VerbatimText {
 
 /** A script's boolean, double, big number or verbatim string. */
 export class Resp3Reply {
-  /** Without the final line end. */
+  /** The RESP3 encoding, without the final CRLF. */
   readonly encoded: Uint8Array;
   readonly inResp2: Reply;
   constructor(encoded: Uint8Array, inResp2: Reply) {
@@ -108,7 +108,7 @@ export function isError(reply: Reply): boolean {
   return reply instanceof ReplyError || (reply instanceof EncodedReply && reply.bytes[0] === '-'.charCodeAt(0));
 }
 
-/** Null where a list was expected: RESP2 tells them apart. */
+/** A null array, which RESP2 distinguishes from a null string. */
 class NullList {}
 
 export const nullList = new NullList();

@@ -8,12 +8,12 @@ import {
   strangerArgumentsMax,
 } from './limits.ts';
 
-/** The bytes are no requests: nothing behind them could be trusted, so the connection ends. */
+/** Malformed input. Nothing after it can be parsed reliably, so the connection closes. */
 export class ProtocolError extends Error {
   override readonly name = 'ProtocolError';
 }
 
-/** What the object for an argument takes in memory, about. */
+/** The approximate memory of an argument's Buffer object. */
 export const argumentOverheadBytes = 112;
 
 const nothing: Buffer = Buffer.alloc(0);
@@ -23,27 +23,27 @@ const asterisk = 0x2a;
 const dollar = 0x24;
 
 /**
- * Takes requests out of the bytes of one connection: arrays of arguments, or lines. Arguments are views on what came from
- * the socket. What came in pieces is joined once, when all of it is there.
+ * Parses one connection's input into requests: RESP arrays or inline commands. Arguments are views of the socket's
+ * buffers. An argument that spans chunks is joined once, when it is complete.
  */
 export class RequestReader {
-  /** Whether whoever asks may ask for anything: before, requests are small. */
+  /** Until this is set, the small limits for unauthenticated clients apply. */
   isTrusted = false;
-  /** The request that `next` gave last was longer than is kept: it has its name alone. */
+  /** The last request from `next` exceeded the size limit, so only its command name was kept. */
   isCut = false;
   #bytes = nothing;
   #at = 0;
-  /** What came behind `#bytes`. */
+  /** The chunks received after `#bytes`. */
   #later: Buffer[] = [];
   #laterBytes = 0;
   #hasLaterLine = false;
   #arguments: Buffer[] = [];
   #argumentsLeft = 0;
-  /** Of the request that was read last. */
+  /** The size of the last request. */
   requestBytes = 0;
-  /** Of the argument that is being read; -1 before its head. */
+  /** The current argument's length, or -1 before its header. */
   #argumentBytes = -1;
-  /** Of an argument that is passed over. */
+  /** The remaining bytes of an argument that is being discarded. */
   #skipBytes = 0;
   readonly #strangerArgumentsMax: number;
 
@@ -59,16 +59,16 @@ export class RequestReader {
     }
     this.#later.push(bytes);
     this.#laterBytes += bytes.length;
-    // Looked for once: a line may come byte by byte.
+    // Search each chunk only once, because a line may arrive byte by byte.
     this.#hasLaterLine ||= bytes.includes(newline);
   }
 
-  /** Bytes that wait here. */
+  /** Bytes received but not parsed. */
   get waitingBytes(): number {
     return this.#bytes.length - this.#at + this.#laterBytes;
   }
 
-  /** Its memory, including the arguments of an incomplete request and the announced rest of its last one. */
+  /** The reader's memory, including an incomplete request's arguments and the announced rest of the current argument. */
   get heldBytes(): number {
     const count = this.#arguments.length;
     const keptBytes = count === 0 ? 0 : Math.min(this.requestBytes - Math.max(0, this.#argumentBytes), requestBytesMax);
@@ -85,10 +85,7 @@ export class RequestReader {
     this.#arguments = [];
   }
 
-  /**
-   * The next request, perhaps an empty one; undefined until more has come.
-   * @throws {ProtocolError}
-   */
+  /** Returns the next request, which may be empty, or undefined if it is incomplete. @throws {ProtocolError} */
   next(): Buffer[] | undefined {
     if (this.#argumentsLeft === 0) {
       if (!this.#has(1)) return undefined;
@@ -140,7 +137,7 @@ export class RequestReader {
     return true;
   }
 
-  /** Passes over an argument without holding more than came at once. */
+  /** Discards an argument chunk by chunk, without buffering it. */
   #skip(): boolean {
     for (;;) {
       const passed = Math.min(this.#skipBytes, this.#bytes.length - this.#at);
@@ -155,7 +152,7 @@ export class RequestReader {
     }
   }
 
-  /** The number behind the first byte of a line; undefined until the line is whole. */
+  /** Parses the number in a `*` or `$` header. Undefined if the line is incomplete. */
   #head(name: string, refusal: string, max: number): number | undefined {
     const end = this.#lineEnd(`too big ${name}`);
     if (end === undefined) return undefined;
@@ -187,9 +184,9 @@ export class RequestReader {
     return words;
   }
 
-  /** Where the line ends that begins here; undefined until that has come. */
+  /** The offset of the current line's newline, or undefined if it has not arrived. */
   #lineEnd(refusal: string): number | undefined {
-    // Heads are short, and a loop over them costs less than a native call.
+    // Headers are short, so a loop costs less than a native call.
     for (let at = this.#at, near = Math.min(at + 8, this.#bytes.length); at < near; at += 1) {
       if (this.#bytes[at] === newline) return at;
     }
@@ -202,7 +199,7 @@ export class RequestReader {
     return end < 0 ? undefined : end;
   }
 
-  /** Whether so many bytes are here, in one piece. */
+  /** Whether `count` bytes have arrived. If so, makes them contiguous. */
   #has(count: number): boolean {
     if (this.#bytes.length - this.#at >= count) return true;
     if (this.waitingBytes < count) return false;
@@ -218,7 +215,7 @@ export class RequestReader {
     this.#hasLaterLine = false;
   }
 
-  /** A connection that is idle holds nothing. */
+  /** Releases a fully parsed buffer, so that an idle connection holds none. */
   #letGo(): void {
     if (this.#at < this.#bytes.length) return;
     this.#bytes = nothing;

@@ -16,12 +16,12 @@ import type { Publication } from '../messages/channels.ts';
 import { checkDatabase } from './checked-units.ts';
 import { MessageStream, noPage } from './message-stream.ts';
 
-/** Beside a silent node, the others get this long to forward messages. All commands behind a PUBLISH wait for it. */
+/** While a peer is unresponsive, the others get this long to forward messages. Commands behind a PUBLISH wait too. */
 const FLUSH_MS = 300;
 const PUBLISHER_LENGTH = 16;
 const [publishVerb, shardVerb] = [Buffer.from('publish'), Buffer.from('spublish')];
 
-/** A node's side of publish and subscribe through proxies. Those of 0.5.0 use `receive` and `publish`. */
+/** A node's side of pub/sub through proxies. Proxies of version 0.5.0 use `receive` and `publish`. */
 export class MessageService {
   readonly #port: PortFacts;
   readonly #access: LocalAccess;
@@ -67,7 +67,7 @@ export class MessageService {
     if (first < 1 || !Number.isSafeInteger(first + messages.length))
       throw invalid(`${first} is not a valid message number`, 'number the messages from 1');
     const publications = messages.map((message) => checked(requester, message));
-    // Every subscriber learns this name, and must not be able to use up its numbers.
+    // Subscribers see this name, so it is hashed: otherwise they could publish under it and use up its numbers.
     const publisher = createHash('sha256')
       .update(given)
       .digest()
@@ -88,7 +88,7 @@ export class MessageService {
     this.#streams.delete(connection);
   }
 
-  /** A publisher that comes from another node must not overtake its messages there, unless a node is silent. */
+  /** Waits for the messages that a publisher sent through its previous node. Gives up if a peer is unresponsive. */
   async #awaitEarlier(publisher: string, first: number): Promise<void> {
     const { shared, backend } = this.#port;
     if (first === 1) return;

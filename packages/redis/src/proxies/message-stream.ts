@@ -21,10 +21,10 @@ const waitingBytesMax = 32 * 1_048_576;
 const subscriptionBytesMax = 64 * 1_048_576;
 /** A page ends after this many bytes. */
 const pageBytes = 1_048_576;
-/** What a message or a subscription takes in memory besides its bytes, about. */
+/** The approximate memory overhead of a message or subscription. */
 const overheadBytes = 512;
 const offsetBytes = 128;
-/** For matching patterns with the backlog, which blocks the node. */
+/** Limits pattern matching during a backlog replay, which blocks the node. */
 const replayStepsMax = 2 * stepsMax;
 /** A proxy has no more connections than this. */
 const countMax = 10_000;
@@ -66,7 +66,7 @@ export class MessageStream implements BufferHolder, BacklogReader {
   /** The offsets that have advanced since the proxy last had all messages. */
   #unreported = new Offsets();
   #hasGap = false;
-  /** Of the message that is being delivered. */
+  /** The ID of the message being delivered. */
   #currentId: MessageId | undefined;
   #isDuplicate = false;
   #wake: (() => void) | undefined;
@@ -144,7 +144,7 @@ export class MessageStream implements BufferHolder, BacklogReader {
     };
   }
 
-  /** As `read`, for a proxy of 0.5.0. */
+  /** The form of `read` that 0.5.0 proxies use. */
   async receive(waitMs: number): Promise<MessagePage> {
     await this.#wait(waitMs);
     return { first: this.isClosed ? null : this.#first, messages: this.#take(pageBytes) };
@@ -170,8 +170,8 @@ export class MessageStream implements BufferHolder, BacklogReader {
     const own = new Channels();
     for (const subscriber of this.#subscribers.values())
       own[subscriber.kind].add(subscriber, subscriber.name.toString('latin1'));
-    // The offsets lack publishers that the proxy's earlier nodes never heard, so older messages are skipped by time.
-    // The proxy measured after this stream had opened, so a delayed request cannot make it skip too many.
+    // The offsets lack publishers that the proxy's earlier nodes never saw, so older messages are skipped by time. The
+    // proxy measured its subscription's age after this stream opened, so a delayed request cannot skip too many.
     const subscribedAtMs = this.#openedAtMs - (this.#offsets.of(SUBSCRIBED_MS) || Number.POSITIVE_INFINITY);
     for (const { publication, atMs } of backlog) {
       this.onMessage(publication);
@@ -182,7 +182,7 @@ export class MessageStream implements BufferHolder, BacklogReader {
     for (const id of backlog.offsets.ids) this.#advance(id, 0);
   }
 
-  /** Returns false for a message that has passed. @param count of the messages that are delivered with this step */
+  /** Returns false for a message already seen. @param count the messages delivered; a larger advance is a gap */
   #advance(id: MessageId, count: number): boolean {
     const last = this.#offsets.of(id.publisher);
     if (!this.#offsets.advance(id)) return false;
@@ -230,7 +230,7 @@ export class MessageStream implements BufferHolder, BacklogReader {
     this.#requests.resources.memory.allocated(bytesOf(message));
   }
 
-  /** Removes the oldest messages, until they have this size. */
+  /** Removes and returns the oldest messages, until they total `sizeBytes`. */
   #take(sizeBytes: number): WaitingMessage[] {
     const leftBytes = this.#waitingBytes - sizeBytes;
     let count = 0;

@@ -257,7 +257,7 @@ export class ProxyService implements ProxyHandler {
 function executing(principal: Principal, units: readonly Unit[]): ProxiedCommand {
   const input = encodeInput(principal, units);
   const first = units[0]?.calls[0]?.command;
-  // As on a node's own connections, the pops of blocked clients take no turns.
+  // As on a node's own connections, blocking pops are not queued by execution time.
   const isPop = units[0]?.calls[0]?.blocking !== undefined && units[0]?.watched === undefined;
   const [script, resultBytes] = [scriptOf(units, namesScript), units[0]?.resultBytes];
   const runKind = first === undefined || isPop ? undefined : { name: first.name, script, resultBytes };

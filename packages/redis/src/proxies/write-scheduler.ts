@@ -17,9 +17,9 @@ import { tookMsOf } from '../execution/codec.ts';
 import { isLargeValue, isSmallRun, type LeaderRun, type SlowRuns } from '../execution/slow-runs.ts';
 import type { RunHistory } from '../execution/unit.ts';
 
-/** How long a small write waits. Other writes of its proxy may depend on it, as they do when its client has gone. */
+/** How long a small write may queue. It is short, because the proxy's other writes may be waiting for it. */
 const holdMs = new Threshold('redis.proxyHoldMs', 250, [1, 10]);
-/** Sending a large write again is expensive, so it waits that long again for each this many bytes. */
+/** Resending a large write is expensive, so it queues for another `holdMs` per this many bytes. */
 const HOLD_BYTES = 16_384;
 /** A native write starts only with this much time left, or half its timeout. */
 const NATIVE_MARGIN_MS = 1_000;
@@ -39,7 +39,7 @@ interface Held {
 export class WriteScheduler {
   readonly #requests: Pick<RequestService, 'clock'>;
   readonly #slowRuns: SlowRuns;
-  /** A node cannot tell a proxy's clients apart, so each script or command stands for a connection. */
+  /** A node cannot tell a proxy's clients apart, so run times are recorded per script or command instead. */
   readonly #histories = new BoundedCache<string, RunHistory>(HISTORIES_MAX, () => 1);
   /** Oldest first. */
   readonly #held = new Map<ProxiedWrite, Held>();

@@ -7,11 +7,12 @@ export function isMasterName(name: string): boolean {
 }
 
 /**
- * The names by which clients know the master. Nodes share them, because a client may ask one Sentinel and subscribe at
- * another. The first ones stay, so that no client can remove them. Beyond those, each node keeps what it was asked last.
+ * The names by which clients know the master. Nodes share them, because a client may query one Sentinel and subscribe
+ * at another. The earliest names are permanent, so that no client can displace them. Each node also keeps its most
+ * recent names.
  */
 export class MasterNames {
-  /** What this node reports to its peers. */
+  /** The names that this node reports to its peers. */
   readonly own: string[] = [];
   readonly #ofPeers = new Map<number, readonly string[]>();
 
@@ -24,7 +25,7 @@ export class MasterNames {
     if (this.own.push(name) > 2 * namesMax) this.own.splice(namesMax, 1);
   }
 
-  /** A peer's names displace none, so that the exchange comes to rest. */
+  /** A peer's names never displace this node's, so that gossip converges. */
   learn(nodeId: number, names: readonly string[]): void {
     this.#ofPeers.set(nodeId, names);
     for (const name of names) if (this.own.length < namesMax) this.add(name);

@@ -22,7 +22,7 @@ const subscriptionsMax = 32;
 export interface SentinelFacts {
   readonly authenticator: Authenticator;
   readonly view: (localHost: string) => SentinelView;
-  /** A client knows the master by this name. */
+  /** Called with the name by which a client knows the master. */
   readonly onName: (name: string) => void;
 }
 
@@ -38,7 +38,7 @@ export class SentinelConnection implements BufferHolder {
   readonly #channels = new Set<string>();
   readonly #patterns = new Set<string>();
   readonly #login: Login | undefined;
-  /** Of the master, as this client asked for it last. */
+  /** The master name that this client last queried. */
   #name: string | undefined;
   #isAuthenticating = false;
   #version: ProtocolVersion = 2;
@@ -76,8 +76,8 @@ export class SentinelConnection implements BufferHolder {
   }
 
   /**
-   * Clients ignore the events of other names, and node-redis subscribes to `+odown` instead of `+switch-master`.
-   * @param names by which clients may know the master
+   * Publishes the events under every name, because clients ignore other masters. node-redis needs `+odown` instead of
+   * `+switch-master`.
    */
   announce(names: readonly string[], master: string, lost: readonly string[], sentinels: readonly string[]): void {
     const reached = (address: string): string => hostAndPort(address, this.#localHost).join(' ');
@@ -146,7 +146,7 @@ export class SentinelConnection implements BufferHolder {
     else this.#write(this.#replyTo(name, args));
   }
 
-  /** For the commands that have exactly one reply. */
+  /** Handles the commands that have exactly one reply. */
   #replyTo(name: string, args: readonly string[]): Reply {
     if (name === 'hello') return this.#hello(args);
     if (name === 'ping' && this.#subscriptions > 0 && this.#version === 2) return ['pong', args[0] ?? ''];

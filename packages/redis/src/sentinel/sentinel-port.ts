@@ -22,7 +22,7 @@ export interface SentinelBackend {
   readonly resources: Resources;
   /** The address that peers list for this port; null until it is known. */
   readonly sentinelAddress: () => string | null;
-  /** Of the Redis port. */
+  /** The Redis port's certificate. */
   readonly certificate: ServedCertificate | undefined;
   readonly topology: () => Topology;
   /** The master's name in listings. Default: `mymaster`. */
@@ -40,9 +40,9 @@ export class SentinelPort {
   readonly #facts: SentinelFacts;
   readonly #names: MasterNames;
   #lastMaster = '0.0.0.0:0';
-  /** What clients may believe. */
+  /** The topology last reported to clients. */
   #reported: Topology = { master: undefined, sentinels: [] };
-  /** `host:port` it listens on. */
+  /** The bound `host:port`. */
   address = '';
 
   private constructor(server: Server, backend: SentinelBackend) {
@@ -94,7 +94,7 @@ export class SentinelPort {
     clearTimeout(timer);
   }
 
-  /** Announces what has changed. Every reply goes through here, so no master is reported whose loss would not be announced. */
+  /** Announces topology changes. Every reply calls it, so the loss of any reported master is announced. */
   refresh(): Topology {
     const { master, sentinels } = this.#backend.topology();
     const before = this.#reported.master;

@@ -1,4 +1,4 @@
-/** What the Sentinel port knows about the cluster, and its replies to SENTINEL and INFO. */
+/** The cluster's topology, and the Sentinel port's replies to SENTINEL and INFO. */
 import { createHash } from 'node:crypto';
 import { joinHostPort, splitHostPort } from '@holdfast/base';
 import { helpFor } from '../commands/help.ts';
@@ -19,7 +19,7 @@ export interface Topology {
   readonly sentinels: readonly string[];
 }
 
-/** The topology as one client is told it. */
+/** The topology as reported to one client. */
 export interface SentinelView extends Topology {
   /** Queries accept any name; listings use this one. */
   readonly listedName: string;
@@ -104,7 +104,7 @@ function instanceFields(name: string, [ip, port]: readonly [string, string], fla
   };
 }
 
-/** Older versions of go-redis dial the name. */
+/** A Sentinel is named by its address, because older versions of go-redis dial the name. */
 function sentinelState(address: string, localHost: string): Reply {
   return new MapReply(Object.entries(instanceFields(address, hostAndPort(address, localHost), 'sentinel')).flat());
 }

@@ -3,7 +3,7 @@ import { databaseOf, keyOf } from '../values/ids.ts';
 const overheadBytes = 64;
 
 export interface Invalidation {
-  /** Of the change; undefined unless exactly one write caused it. */
+  /** The change's revision. Undefined unless exactly one write caused the invalidation. */
   readonly revision?: number | undefined;
   /** The prefix that the key matched in broadcast mode. */
   readonly prefix?: string | undefined;
@@ -27,7 +27,7 @@ export class Invalidations {
     this.#byId.set(id, isSameWrite ? invalidation : { prefix: invalidation.prefix ?? earlier.prefix });
   }
 
-  /** Removes and returns those that only one write caused, if it has one of these revisions. */
+  /** Removes and returns the invalidations caused by a single write with one of these revisions. */
   takeCausedBy(revisions: ReadonlySet<number>): { id: string; revision: number }[] {
     const taken: { id: string; revision: number }[] = [];
     for (const [id, { revision }] of this.#byId)
@@ -36,7 +36,7 @@ export class Invalidations {
     return taken;
   }
 
-  /** Removes all, and returns the keys of each message: as in Redis, one key, those of one prefix, or null for all. */
+  /** Empties the queue. As in Redis, each returned message has one key, the keys of one prefix, or null for all keys. */
   takeMessages(): (Buffer[] | null)[] {
     const messages = new Map<string | symbol, Buffer[]>();
     for (const [id, { prefix = Symbol() }] of this.#byId) {

@@ -8,7 +8,7 @@ const slots = 65_536;
  */
 export class RecentRevisions {
   readonly #revisions = new Float64Array(slots);
-  /** Changes up to here are not known individually. */
+  /** Changes up to this revision are not known by key. */
   unknownUntil: number;
 
   constructor(unknownUntil: number) {

@@ -13,7 +13,7 @@ export class TrackedUnit {
   /** Set if the unit may write. */
   readonly #writer: Tracker | undefined;
 
-  /** @param hasClientCommand it is a transaction that may turn on tracking or caching, which takes effect after its reads */
+  /** @param hasClientCommand the transaction may turn on tracking or caching, which takes effect after its reads */
   constructor(session: ClientSession, calls: readonly Call[], hasClientCommand: boolean) {
     const { tracker } = session;
     const mayRead = calls.some(({ isRead, command }) => isRead || command.name === 'eval');

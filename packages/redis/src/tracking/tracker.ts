@@ -15,7 +15,7 @@ import type { ProtocolVersion } from '../protocol/reply-writer.ts';
 import { type Invalidation, Invalidations } from './invalidations.ts';
 import type { TrackingTable } from './tracking-table.ts';
 
-/** With NOLOOP, the changes of this many own writes are recognized. Any other is reported, which is safe. */
+/** NOLOOP suppresses this many of the connection's latest writes. Older writes are reported, which is safe. */
 const OWN_REVISIONS_MAX = 32;
 
 export const invalidationChannel = '__redis__:invalidate';
@@ -59,7 +59,7 @@ export interface TrackerPorts {
 export class Tracker {
   readonly session: TrackedClient;
   options: TrackingOptions;
-  /** Of broadcast mode, with one character for each byte. */
+  /** The BCAST prefixes, as Latin-1 strings. */
   readonly prefixes: string[] = [];
   /** CLIENT CACHING applies to the current command. */
   isCachingSet = false;
@@ -70,7 +70,10 @@ export class Tracker {
   readonly #pending = new Invalidations();
   #wasClientCommand = false;
   #openWrites = 0;
-  /** Of its last writes. A proxy hears of a change after the reply, when further writes may have ended. */
+  /**
+   * The revisions of the connection's latest writes. A proxy sees a change after its reply, perhaps several writes
+   * later.
+   */
   readonly #ownRevisions = new Set<number>();
   #hold: Timer | undefined;
   #isDue = false;
@@ -81,7 +84,7 @@ export class Tracker {
     this.#ports = ports;
   }
 
-  /** Without its keys, which count as part of the table. */
+  /** Excludes the tracked keys, which count as part of the table. */
   get sizeBytes(): number {
     return this.prefixes.reduce((sum, { length }) => sum + 256 + length, this.#pending.sizeBytes);
   }
@@ -120,7 +123,7 @@ export class Tracker {
     this.#openWrites += 1;
   }
 
-  /** @param revision of the write, if it changed something and no other connection had a part in it */
+  /** @param revision the write's revision, if it changed something and no other connection shares that revision */
   onWriteReplied(revision: number | undefined): void {
     this.#openWrites -= 1;
     const own = this.#ownRevisions;
@@ -134,7 +137,7 @@ export class Tracker {
     for (const id of ids) {
       if (this.isLost || isStale(id, revision)) this.invalidate(id, {});
       else if (this.options.mode === 'bcast') continue;
-      // The table would compare it with every other ID of its length.
+      // V8 hashes such a long ID by its length alone, which would make the table slow.
       else if (id.length > hashedLengthMax) this.invalidate(id, {});
       else table.add(id, this);
     }
@@ -186,7 +189,7 @@ export class Tracker {
     this.#endHold();
     this.#pending.clear();
     this.#ports.table.removeReader(this);
-    // A client that redirects takes the end of that connection as the sign to empty its cache.
+    // A client that uses REDIRECT empties its cache when the target connection closes.
     if (this.isLost) this.target?.close();
   }
 

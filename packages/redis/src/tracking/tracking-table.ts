@@ -1,7 +1,7 @@
 import { type Cache, Threshold } from '@holdfast/base';
 
 const trackedKeys = new Threshold('redis.trackedKeys', 1_000_000, [1, 4]);
-/** What one reader of one key takes in memory besides the ID, about. */
+/** The approximate memory per key and reader, excluding the ID. */
 const itemOverheadBytes = 160;
 /** Finding the oldest key skips the gaps of earlier deletions, so a full table evicts up to this many keys at once. */
 const evictionBatchKeys = 1_024;
@@ -9,7 +9,7 @@ const evictionBatchKeys = 1_024;
 /** Which clients may have cached which keys. When it is full, it evicts the oldest keys. */
 export class TrackingTable<Reader> implements Cache {
   sizeBytes = 0;
-  /** Pairs of a key and a reader. */
+  /** The number of (key, reader) pairs. */
   items = 0;
   /** Most keys have one reader, and an array of one is much smaller than a set. */
   readonly #readers = new Map<string, readonly [Reader] | Set<Reader>>();

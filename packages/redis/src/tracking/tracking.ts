@@ -10,7 +10,7 @@ import { type TrackedClient, Tracker, type TrackingOptions } from './tracker.ts'
 import { TrackingTable } from './tracking-table.ts';
 
 const mebibyte = 1_048_576;
-/** Keys times their readers. From here on the rest waits for the next turn, so that the node does not stall. */
+/** The invalidations (keys times readers) per event loop turn. The rest wait, so that the node does not stall. */
 const entryInvalidations = new Threshold('redis.entryInvalidations', 20_000, [1, 3]);
 /** A backlog that lasts longer counts as missed changes. */
 const backlogMsMax = 2_000;
@@ -24,9 +24,12 @@ export class Tracking implements ChangeListener {
   readonly #requests: RequestService;
   readonly #report: Logger;
   readonly #tableBytes: number;
-  /** Each step invalidates one key, and yields the number of its readers. Some clients ignore a message without keys. */
+  /**
+   * Each step invalidates one key, and yields its reader count. Keys are named because some clients ignore a null
+   * message.
+   */
   #backlog: Iterator<number>[] = [];
-  /** Only while a connection tracks. */
+  /** Set only while some connection has tracking on. */
   #active: { readonly recent: RecentRevisions; readonly leaveBudget: () => void } | undefined;
 
   constructor(feed: ChangeSource, requests: RequestService, report: Logger) {
@@ -37,7 +40,7 @@ export class Tracking implements ChangeListener {
     this.table = new TrackingTable(this.#tableBytes, (id, tracker) => tracker.invalidate(id, {}));
   }
 
-  /** If it is on already, the options are replaced and the prefixes are added. */
+  /** If tracking is already on, replaces the options and adds the prefixes. */
   enable(session: TrackedClient, options: TrackingOptions, prefixes: readonly string[]): void {
     const { clock, resources } = this.#requests;
     if (this.#active === undefined) {
@@ -125,7 +128,7 @@ export class Tracking implements ChangeListener {
     });
   }
 
-  /** @param keys without a revision, a key is not known to have changed, and is not broadcast */
+  /** @param keys a key without a revision is not known to have changed, and is not broadcast */
   *#invalidate(keys: readonly { readonly id: string; readonly revision?: number }[]): Iterator<number> {
     for (const { id, revision } of keys) {
       let count = revision === undefined || this.prefixes.isEmpty ? 0 : this.#broadcast(id, revision);

@@ -20,7 +20,7 @@ interface Ranked<Item> {
 
 interface Keyed<Item> extends Ranked<Item> {
   has(name: Buffer): boolean;
-  /** Whether it existed. */
+  /** Returns whether the member existed. */
   delete(name: Buffer): boolean;
   /** About `count` items, or all of a small collection. A full scan returns every member that was present throughout. */
   scan(cursor: number, count: number): ScanPage<Item>;
@@ -51,7 +51,7 @@ export interface SetValue extends Keyed<Buffer> {
 }
 
 export interface ListValue extends Ranked<Buffer> {
-  /** @param rank of the new element, from 0 to `size` */
+  /** @param rank the new element's rank, from 0 to `size` */
   insert(rank: number, element: Buffer): void;
   replace(rank: number, element: Buffer): void;
   /** Takes logarithmic time. Both bounds are clamped. Returns the number removed. */
@@ -71,7 +71,7 @@ export interface SortedSetValue extends Keyed<ScoredMember> {
   set(member: Buffer, score: number): boolean;
   /** The number of members with a lower score, or with a lower or equal one. */
   countBelowScore(score: number, orEqual: boolean): number;
-  /** The same by member, for lexicographic ranges. As in Redis, it assumes that all scores are equal. */
+  /** Like `countBelowScore`, for lexicographic ranges. As in Redis, it assumes that all scores are equal. */
   countBelowMember(member: Buffer, orEqual: boolean): number;
   /** Takes logarithmic time. Both bounds are clamped. Returns the number removed. */
   removeRange(from: number, to: number): number;

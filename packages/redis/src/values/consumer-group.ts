@@ -51,7 +51,7 @@ export class ConsumerGroup {
     return read === null ? null : entriesAdded - read;
   }
 
-  /** Records an attempt to read or claim, and creates the consumer if it is new. @param isActive it gets entries */
+  /** Records an attempt to read or claim, and creates a new consumer. @param isActive whether it received entries */
   touchConsumer(name: Buffer, nowMs: number, isActive = false): Consumer {
     const before = this.consumers.get(name);
     const number = before?.number ?? this.stream.takeNumber();
@@ -86,7 +86,7 @@ export class ConsumerGroup {
     this.pending.delete(entry.id);
   }
 
-  /** Returns the number of pending entries that it had. */
+  /** Returns the consumer's number of pending entries. */
   deleteConsumer(consumer: Consumer): number {
     const owned = this.ownedBy(consumer);
     const count = owned.count();
@@ -110,7 +110,7 @@ export class ConsumerGroup {
   }
 }
 
-/** What a stream's counters tell about the entries that it has had. Like Redis, it draws no conclusions from their ranks. */
+/** Derives a stream's history from its counters. Like Redis, it does not use the ranks of entries. */
 export class StreamHistory {
   readonly head: StreamRow<'head'>;
   readonly length: number;

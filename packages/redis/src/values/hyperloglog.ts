@@ -35,7 +35,7 @@ export function checkHeader(value: Buffer): void {
     throw new ReplyError('WRONGTYPE Key is not a valid HyperLogLog string value.');
 }
 
-/** The count that Redis has stored in an imported value, unless that has changed since. */
+/** The count that Redis cached in an imported value, unless it is outdated. */
 export function cachedCount(value: Buffer): bigint | undefined {
   const count = value.readBigInt64LE(cacheOffset);
   return count < 0n ? undefined : count;
@@ -78,7 +78,7 @@ export class Registers {
   readonly #ranks = new Uint8Array(registerCount);
   #isDense = false;
 
-  /** Whether that changed the register. */
+  /** Returns whether the register changed. */
   raise(index: number, rank: number): boolean {
     if (rank <= (this.#ranks[index] as number)) return false;
     this.#ranks[index] = rank;

@@ -1,6 +1,6 @@
 /**
- * Keys of Redis as ids of sessions, both ways. A key that is text is its own id, so that every tool shows it as it is. Other
- * databases than 0, and keys that no id can be, have a sign before them which no application types.
+ * Converts between Redis keys and session IDs. A text key in database 0 is its own ID, so every tool shows it
+ * unchanged. Keys in other databases, and keys that are not valid IDs, are prefixed with a control character.
  */
 
 import { isUtf8 } from 'node:buffer';
@@ -10,16 +10,16 @@ import { keyBytesMax } from '../protocol/limits.ts';
 
 export const databasesMax = 16;
 
-/** Stands before the number of a database and a colon. */
+/** Starts an ID outside database 0. The database number and a colon follow. */
 export const databaseSign = '\u0010';
-/** Stands before the bytes of a key, one character for each. */
+/** Marks a binary key, whose bytes follow as Latin-1. */
 const bytesSign = '\u0011';
-/** Beyond these bytes a binary key continues in base64url, which takes at most 4 bytes of UTF-8 for 3 instead of 6. */
+/** Beyond this length a binary key continues in base64url: 3 bytes then take 4 in UTF-8, instead of up to 6. */
 const plainBytesMax = legacyLimits.idBytesMax;
 const firstSign = 0x10;
 const lastSign = 0x11;
 
-/** What the ids of all keys of a database begin with. Those of database 0 begin with anything but `databaseSign`. */
+/** The ID prefix of a database. IDs in database 0 begin with anything but `DATABASE_SIGN`. */
 export function prefixOf(database: number): string {
   return database === 0 ? '' : `${databaseSign}${database}:`;
 }
@@ -38,7 +38,7 @@ function nameOf(key: Buffer): string {
   return (isSign ? undefined : textAt(key, 0, key.length)) ?? bytesSign + key.toString('latin1');
 }
 
-/** NaN for an id that a native client stored under `databaseSign`, but in no database. */
+/** NaN for a native client's ID that starts with `DATABASE_SIGN` but names no database. */
 export function databaseOf(id: string): number {
   if (!id.startsWith(databaseSign)) return 0;
   const database = Number.parseInt(id.slice(1, 3), 10);
@@ -57,7 +57,7 @@ export function keyOf(database: number, id: string): Buffer | undefined {
   ]);
 }
 
-/** What ids begin with whose keys begin with `start`: as text, and as bytes. Other long binary keys may match too. */
+/** The ID prefixes of text and binary keys that begin with `start`. Other long binary keys may match too. */
 export function prefixesOf(database: number, start: Buffer): readonly string[] {
   const prefix = prefixOf(database);
   if (start.length === 0) return [prefix];

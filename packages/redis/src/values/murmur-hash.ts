@@ -30,7 +30,7 @@ class Word {
   }
 }
 
-/** @param seed of 32 bits. @returns the halves as signed integers */
+/** Takes a 32-bit seed, and returns the hash's halves as signed integers. */
 export function murmurHash64(bytes: Uint8Array, seed: number): { readonly high: number; readonly low: number } {
   const hash = new Word().xor(0, bytes.length).multiply().xor(0, seed);
   const block = new Word();

@@ -10,7 +10,7 @@ const orderedMembersMax = 1_024;
 /** A collection that is stored as a tree, with the changes to log for it. */
 export class PagedValue {
   readonly collection: Collection;
-  /** The ID that it was read from. Null: it is new. */
+  /** The ID that the collection was read from, or null if it is new. */
   readonly source: string | null;
   readonly changes: MemberChange[] = [];
 

@@ -17,9 +17,9 @@ import {
 } from '@holdfast/protocol';
 import { Abort } from '../execution/interruptions.ts';
 
-/** The memory of a decoded field or value besides its bytes, about. */
+/** The approximate memory overhead of a decoded field or value. */
 const fieldOverheadBytes = 100;
-/** Entries may fill this share of a stream. The rest is for deliveries, without which a queue cannot be worked off. */
+/** Entries may fill this share of a stream. The rest is for pending entries, so that a full queue can still be consumed. */
 const FULL_SHARE = 0.99;
 const emptyHead: StreamRow<'head'> = { type: 'head', lastId: 0n, maxDeletedId: 0n, entriesAdded: 0n, nextNumber: 0 };
 
@@ -124,7 +124,7 @@ export class Section<T extends StreamRowType> {
   }
 }
 
-/** It caches nothing, because one command may name a key twice. */
+/** A stream's rows. Nothing is cached, because one command may open the same key twice. */
 export class Stream {
   readonly entries: Section<'entry'>;
   readonly groups: Section<'group'>;
@@ -185,7 +185,7 @@ export class Stream {
   }
 }
 
-/** For a row that other rows imply. Only a stream that was loaded or restored from forged rows lacks it. @throws {Abort} */
+/** Asserts a row that other rows imply. Only a stream loaded or restored from forged rows lacks it. @throws {Abort} */
 export function required<Row>(row: Row | undefined): Row {
   if (row === undefined) throw malformedStream();
   return row;

@@ -1,8 +1,11 @@
-/** Strings of Redis as msgpack values, both ways: text as text, so that every tool shows it, and other bytes as bytes. */
+/**
+ * Converts between Redis strings and MessagePack. Valid UTF-8 is stored as text, so that tools show it; the rest as
+ * binary.
+ */
 import { isUtf8 } from 'node:buffer';
 import { decodeStored, legacyLimits, limits, passingBytes, textHead } from '@holdfast/protocol';
 
-/** What msgpack puts before the longest string. Of bytes it does not count against the limit, of text it does. */
+/** The longest MessagePack header. It counts against the value limit for text, but not for binary. */
 const headBytesMax = 5;
 
 export function encodeText(bytes: Uint8Array): Uint8Array {
@@ -40,7 +43,7 @@ export function textIn(value: Uint8Array): Uint8Array | undefined {
   return headBytes === undefined ? undefined : value.subarray(headBytes);
 }
 
-/** The bytes that precede text or bytes, by the first of them; undefined for any other value. */
+/** The header length of a text or binary value, given its first byte. Undefined for other types. */
 export function headBytesOf(token: number): number | undefined {
   if (token >= 0xa0 && token <= 0xbf) return 1;
   if (token === 0xd9 || token === 0xc4) return 2;
@@ -48,7 +51,7 @@ export function headBytesOf(token: number): number | undefined {
   return token === 0xdb || token === 0xc6 ? 5 : undefined;
 }
 
-/** Any value as a string of Redis: what other programs stored as a number or an object is told as JSON has it. */
+/** Returns any value as a Redis string. A native client's numbers and objects become JSON. */
 export function decodeText(value: Uint8Array): Buffer {
   const text = textIn(value);
   if (text !== undefined) return Buffer.from(text.buffer, text.byteOffset, text.length);

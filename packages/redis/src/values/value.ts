@@ -1,4 +1,4 @@
-/** Data of a session as a value of Redis, both ways. */
+/** Converts between session data and Redis values. */
 
 import {
   type Collection,
@@ -13,9 +13,9 @@ import { ReplyError } from '../protocol/reply.ts';
 import { fieldNameOf, fieldOf } from './ids.ts';
 import { decodeText, encodeString, encodeText, nativeText, textsIn } from './text-value.ts';
 
-/** Encoded values by the stored name of their field: what is not changed keeps the bytes of its writer. */
+/** Encoded values by stored field name. Unchanged fields keep their original bytes. */
 export type Hash = Map<string, Uint8Array>;
-/** Members, one character for each byte. */
+/** Set members, as Latin-1 strings. */
 export type Members = Set<string>;
 export type Value = Buffer | Hash | Members;
 
@@ -33,7 +33,7 @@ export function decodeField(name: Uint8Array): Buffer {
   return fieldOf(decodeText(name).toString());
 }
 
-/** What the first byte of the data tells. */
+/** Derives the type from the first MessagePack byte. */
 export function typeOf(data: Uint8Array): ValueType {
   const token = data[0] ?? 0xc0;
   if ((token >= 0x80 && token <= 0x8f) || token === 0xde || token === 0xdf) return 'hash';
@@ -43,7 +43,7 @@ export function typeOf(data: Uint8Array): ValueType {
 /** A value with the exact bytes to store. Renaming or copying it does not decode it, and keeps its native types. */
 export class EncodedValue {
   readonly data: Uint8Array;
-  /** Whoever changes it replaces this object with it. */
+  /** The cached decoded form. A caller that mutates it must store it instead of this object. */
   decoded: Value | undefined;
 
   constructor(data: Uint8Array) {

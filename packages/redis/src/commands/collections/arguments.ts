@@ -13,7 +13,7 @@ export interface RankRange {
 export const badKeyCount = 'ERR numkeys should be greater than 0';
 export const negativeLimit = "ERR LIMIT can't be negative";
 
-/** @throws {ReplyError} with `message`, also if it is not an integer */
+/** @throws {ReplyError} with `message`, if the argument is below `min` or not an integer */
 export function integerAtLeast(call: Call, at: number, min: number, message: string): number {
   const value = integerIn(call.bytes(at));
   if (value === undefined || value < min) throw new ReplyError(message);

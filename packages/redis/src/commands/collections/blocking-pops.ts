@@ -32,7 +32,7 @@ function withArguments({ requester, command, args, keys, database }: Call, rest:
   return new Call(requester, command, args.slice(0, 1).concat(rest), keys, database);
 }
 
-/** An attempt checks the timeout too. */
+/** Makes `run` validate the timeout too, although it never waits. */
 function behavior(blocking: (call: Call) => BlockingPop, attempt: KeyCommand['run']) {
   const run = (keyspace: Keyspace, call: Call): Reply => {
     blocking(call);

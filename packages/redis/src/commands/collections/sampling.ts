@@ -23,7 +23,7 @@ export function sampleOptions(call: Call, option: string): { count: number | und
   return { count: Number(count), hasOption };
 }
 
-/** @param count of distinct members; if it is negative, members may repeat */
+/** @param count the number of distinct members; if negative, members may repeat */
 export function sample<T extends Item>(keyspace: Keyspace, call: Call, population: Population<T>, count = 1): T[] {
   const work = workOf(keyspace, call);
   const { random } = keyspace.environment;

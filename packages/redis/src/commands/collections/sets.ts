@@ -1,4 +1,3 @@
-/** Commands on sets. */
 import type { Keyspace } from '../../execution/keyspace.ts';
 import { type Reply, ReplyError, SetReply } from '../../protocol/reply.ts';
 import { type Call, type KeyCommand, readsKey, readsMembers, writesKey, writesMembers } from '../call.ts';

@@ -1,4 +1,4 @@
-/** Bounds what a command, transaction or script does with collections, because it blocks the node's event loop. */
+/** Bounds the work of a command, transaction or script on collections, because it blocks the event loop. */
 import type { Clock } from '@holdfast/base';
 import { Abort, WorkTimeExceeded } from '../../execution/interruptions.ts';
 import type { Keyspace } from '../../execution/keyspace.ts';
@@ -8,10 +8,10 @@ import type { Call } from '../call.ts';
 
 export type Item = Uint8Array | HashEntry | ScoredMember;
 
-/** What one command may read. */
+/** The read limits of one command. */
 const visitedMembersMax = 250_000;
 const visitedBytesMax = 64 * 1_048_576;
-/** An election starts after 10 ticks at the earliest, and heartbeats are 2 ticks apart. */
+/** The time limit in Raft ticks. An election starts after 10 ticks at the earliest, and heartbeats are 2 ticks apart. */
 const ticksMax = 6;
 const tickMsMin = 50;
 /** The clock is read after this many steps. Each KiB counts as a further step. */
@@ -39,7 +39,7 @@ export class WorkLimit {
     this.#requestStall = requestStall;
   }
 
-  /** Only the time carries over from earlier commands, and small commands use none of it. */
+  /** Starts counting for a command. Only the elapsed time carries over, and small commands add none. */
   enter(call: Call): this {
     if (call === this.#call) return this;
     this.#call = call;
@@ -51,7 +51,7 @@ export class WorkLimit {
     return this;
   }
 
-  /** Whether the current command has done enough work to earn a pause. */
+  /** Whether the current command has done enough work to require a pause afterwards. */
   get isLarge(): boolean {
     return this.#steps >= largeSteps;
   }
@@ -117,7 +117,7 @@ export class WorkLimit {
   }
 }
 
-/** The units of a run share one. A unit that exceeds it is executed again on its own. */
+/** Commands that execute together share one limit. The command or transaction that exceeds it is retried alone. */
 const workLimits = new WeakMap<Keyspace, WorkLimit>();
 
 export function workOf(keyspace: Keyspace, call: Call): WorkLimit {

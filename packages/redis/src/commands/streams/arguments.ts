@@ -29,7 +29,7 @@ export function requireGroup(stream: Stream, key: Buffer, name: Buffer, context 
   return group;
 }
 
-/** For `COMMAND SUBCOMMAND KEY GROUP`. */
+/** Finds the group in `COMMAND SUBCOMMAND KEY GROUP`. */
 export function groupOfSubcommand(stream: Stream, call: Call): ConsumerGroup {
   const group = ConsumerGroup.find(stream, call.bytes(3));
   if (group !== undefined) return group;
@@ -45,7 +45,7 @@ export function idText(call: Call, at: number): string {
   return call.bytes(at).toString('latin1', 0, idBytesMax + 2);
 }
 
-/** @param sequence of an ID that has only milliseconds */
+/** @param sequence the default for an ID that has only milliseconds */
 export function idIn(text: string, sequence = 0n): StreamId | undefined {
   const match = text.length > idBytesMax ? null : idPattern.exec(text);
   if (match === null) return undefined;
@@ -63,12 +63,12 @@ export function idAt(call: Call, at: number): StreamId {
   return requireId(idText(call, at));
 }
 
-/** All remaining arguments. */
+/** Parses all remaining arguments as IDs. */
 export function idsFrom(keyspace: Keyspace, call: Call, from: number): StreamId[] {
   return workOf(keyspace, call).map([...call.args.keys()].slice(from), (at) => idAt(call, at));
 }
 
-/** Also accepts `-` and `+`. */
+/** Parses an ID, `-` or `+`. */
 export function idOrExtreme(text: string, sequence = 0n): StreamId {
   return text === '-' ? 0n : text === '+' ? streamIdMax : requireId(text, sequence);
 }
@@ -89,7 +89,7 @@ export function entryReply({ id, fields }: StreamRow<'entry'>): Reply {
 
 type Subcommands = Readonly<Record<string, Pick<KeyCommand, 'arity' | 'run'> & { readonly usage: string }>>;
 
-/** For a command whose key follows a subcommand. */
+/** Defines a command whose key follows a subcommand. */
 export function withSubcommands(subcommands: Subcommands): Pick<KeyCommand, 'arity' | 'keys' | 'run'> {
   const help = Object.entries(subcommands).map(([name, { usage }]) => `${name} ${usage}`);
   const run: KeyCommand['run'] = (keyspace, call) => {

@@ -87,7 +87,7 @@ function describeStream(keyspace: Keyspace, call: Call): Reply {
   const count = fullCountOf(call);
   const history = new StreamHistory(stream);
   const { head, length, firstId } = history;
-  // There is no radix tree, but libraries require its figures.
+  // There is no radix tree, but libraries require these fields.
   const batches = Math.ceil(length / trimBatch.entries);
   const common = {
     length,

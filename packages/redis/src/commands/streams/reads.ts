@@ -13,7 +13,7 @@ import { integerMax, requireInteger } from '../numbers-in-text.ts';
 import { entryReply, idIn, idText, openStream, requireGroup, requireId, wallTimeMs } from './arguments.ts';
 
 interface ReadOptions {
-  /** Of each stream. May be infinite, as may the timeout. */
+  /** The maximum entries per stream. It may be infinite, as may the timeout. */
   count: number;
   timeoutMs?: number;
   reader?: { readonly group: Buffer; readonly consumer: Buffer };
@@ -24,7 +24,7 @@ interface ReadOptions {
 interface Source {
   readonly key: Buffer;
   readonly stream: Stream;
-  /** It reads what follows this ID. `>`: what its group has not delivered yet. `+`: the last entry. */
+  /** Selects the entries after this ID. `>`: the group's undelivered entries. `+`: the last entry. */
   readonly after: StreamId | '>' | '+';
 }
 
@@ -32,7 +32,7 @@ interface Source {
 const optionValues: Readonly<Record<string, number>> = { BLOCK: 1, COUNT: 1, GROUP: 2, NOACK: 0 };
 const inXreadgroup = ' in XREADGROUP with GROUP option';
 
-/** A group or consumer may itself be named STREAMS. */
+/** Parses the options instead of searching for STREAMS, which may also name a group or consumer. */
 function keyPositions(args: readonly Buffer[]): number[] {
   for (let at = 1; at < args.length; at += 1) {
     const word = args[at]?.toString('latin1', 0, 8).toUpperCase() ?? '';
@@ -46,7 +46,7 @@ function keyPositions(args: readonly Buffer[]): number[] {
 function timeoutMsAt(call: Call, at: number): number {
   const timeoutMs = requireInteger(call.args[at], 'ERR timeout is not an integer or out of range');
   if (timeoutMs < 0n) throw new ReplyError('ERR timeout is negative');
-  // Redis refuses a deadline beyond 64 bits. The current time has 41.
+  // Redis refuses a deadline that overflows 64 bits. The current Unix time takes 41 bits.
   if (timeoutMs > integerMax - 2n ** 41n) throw new ReplyError('ERR timeout is out of range');
   return Number(timeoutMs) || Infinity;
 }
@@ -149,7 +149,7 @@ function read(keyspace: Keyspace, call: Call): Reply {
   return pairs.length === 0 ? nullList : new MapReply(pairs.flat(), pairs);
 }
 
-/** A read of a consumer's history, or with an invalid ID, has its reply at once. */
+/** A read of a consumer's history, or with an invalid ID, never blocks. */
 function blocking(call: Call): BlockingPop | undefined {
   const { timeoutMs, count, reader } = readOptions(call);
   const mayWait = (text: string): boolean =>
@@ -176,9 +176,9 @@ function probe(keyspace: Keyspace, call: Call): Reply {
 const keysAfterStreams = { keys: [1, 0, 1], movableKeys: keyPositions } as const;
 
 /**
- * What a node or proxy asks for a blocked client. It takes the arguments of either command, and replies with one line. For
- * XREAD, that has the IDs with `$` resolved. For XREADGROUP, it has the highest number of undelivered entries in any of the
- * streams, and whether the consumer is `known` or `new`.
+ * The internal read that a node or proxy runs for a blocked client. It takes the arguments of XREAD or XREADGROUP. For
+ * XREAD, it returns the IDs with `$` resolved. For XREADGROUP, it returns the highest number of undelivered entries in
+ * any of the streams, and whether the consumer is `known` or `new`.
  */
 export const streamProbe: KeyCommand = {
   ...readsMembers,
