@@ -2,7 +2,7 @@ import { uptime } from 'node:os';
 import { ElapsedTime } from '@holdfast/base';
 import type { RedisConnection } from './redis/connection.ts';
 
-/** Unlike `performance.now()`, it goes on while this machine is suspended. */
+/** Unlike `performance.now()`, this clock advances while the machine is suspended. */
 export const elapsed = new ElapsedTime({
   awakeMs: () => performance.now(),
   uptimeMs: () => uptime() * 1_000,

@@ -39,7 +39,7 @@ export async function* listSessions(
   } while (cursor !== null);
 }
 
-/** Where the next event will be. */
+/** The position of the cluster's next event. */
 export async function currentPosition(client: ClusterClient): Promise<EventPlace> {
   return (await client.execute<'watch'>({ type: 'watch', from: null, filter: {}, waitMs: 0 }, requestOptions)).next;
 }

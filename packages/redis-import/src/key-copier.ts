@@ -25,7 +25,7 @@ export class KeyCopier {
   readonly #source: Source;
   readonly #writer: SessionWriter;
   readonly #onCopied: (count: number) => void;
-  /** The keys that were last read as streams, by their IDs. */
+  /** The IDs of the keys that were last read as streams. */
   readonly #streams = new Set<string>();
 
   constructor(context: ImportContext, source: Source, writer: SessionWriter, onCopied: (count: number) => void) {
@@ -62,7 +62,7 @@ export class KeyCopier {
       for (const result of results) if (result.status === 'rejected') throw result.reason;
       this.#onCopied(group.length);
     };
-    // Reading pauses while a large collection is written, so that they do not accumulate in memory.
+    // Reading pauses while a large collection is written, so that collections do not accumulate in memory.
     async function* smallGroups(groups: AsyncIterable<SourceKey[]>): AsyncGenerator<SourceKey[]> {
       for await (const group of groups) {
         if (group.some(({ data }) => hasMembers(data) && data.sizeBytes > keptBytesMax)) await write(group);
@@ -138,7 +138,7 @@ export class KeyCopier {
 /** Rethrows the error unless the cluster refused only this key. */
 function refusalOf(error: unknown, { data }: SourceKey): { readonly reason: string | undefined } {
   const code = isRequestError(error) ? error.code : undefined;
-  // A node from before streams cannot decode the request.
+  // A node without stream support cannot decode the request.
   const isUnknownKind = code === 'VALIDATION' && data instanceof SourceStream && /\bkind\b/.test(problemOf(error));
   if (code === 'NOT_SUPPORTED' || isUnknownKind) return { reason: 'unsupported until the cluster upgrade is complete' };
   if (code !== 'TOO_LARGE') throw error;

@@ -13,10 +13,10 @@ const sampleMax = 100;
 /** Keys to name in the report, each with one reason. */
 export class KeyNotes {
   readonly #byReason = new Map<string, { names: Set<string>; overflow: number }>();
-  /** Set while keys come that a full sync may have counted already. Those beyond `namesMax` are then ignored. */
+  /** Set after a full sync, when keys may be noted twice. Keys beyond `NAMES_MAX` are then ignored. */
   mayRepeat = false;
 
-  /** Records why a key is reported, or with no reason, that it no longer is. */
+  /** Records why a key is reported. An undefined reason removes the key. */
   set(database: number, key: Buffer | string, reason: string | undefined): void {
     if (reason === undefined && this.#byReason.size === 0) return;
     const name = database === 0 ? String(key) : `${key} (database ${database})`;
@@ -28,7 +28,7 @@ export class KeyNotes {
     else if (!this.mayRepeat) entry.overflow += 1;
   }
 
-  /** A full sync finds all keys again. */
+  /** Call before a full sync, which notes all keys again. */
   reset(): void {
     this.#byReason.clear();
     this.mayRepeat = false;

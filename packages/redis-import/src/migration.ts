@@ -1,4 +1,4 @@
-/** What an import and an export have in common: options, progress, and retries after temporary failures. */
+/** Code shared by import and export: options, progress, and retries after temporary failures. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { isRequestError, isRetryable, problemOf } from '@holdfast/protocol';
 import type { TlsFiles } from './redis/tls.ts';
@@ -10,7 +10,7 @@ export interface MigrationOptions extends TlsFiles {
   readonly follow?: boolean | undefined;
   readonly signal: AbortSignal;
   readonly onProgress: (progress: MigrationProgress) => void;
-  /** The migration is waiting for a temporary problem to clear. */
+  /** Called when the migration waits for a temporary problem to clear. */
   readonly onWait: (problem: string) => void;
   readonly onWarning: (message: string) => void;
 }

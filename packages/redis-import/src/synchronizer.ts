@@ -69,7 +69,7 @@ export class Synchronizer {
     const total = selected.reduce((sum, [, count]) => sum + count, 0);
     this.#progress = startOf('copying', scope.prefix.length > 0 ? undefined : total);
     const imported = await new SyncPlanner(this.#context, connection, reader, this.#ownership).plan([...counts.keys()]);
-    // Only now: a server that the planner refuses must not become a known source.
+    // Checkpoint only after planning: a server that the planner refuses must not become a known source.
     await this.#checkpoint(true);
     for (const { database, missing } of imported) await this.#copier.deleteMissing(database, missing);
     for (let database = 0; database < databasesMax; database += 1) {

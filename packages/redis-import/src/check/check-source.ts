@@ -15,7 +15,7 @@ export interface SourceCheck {
   /** The statistics cover at most this time. */
   readonly uptimeMs: number | null;
   readonly sampledKeys: number;
-  /** Estimates for the selected keys, and what each node needs for them. Null if the keys were not seen. */
+  /** Estimates of the selected keys, and of each node's memory and disk for them. Null if the keys were not seen. */
   readonly size: Readonly<Record<'keys' | 'dataBytes' | 'memoryBytes' | 'diskBytes', number>> | null;
   /** The most severe first. */
   readonly findings: readonly SourceFinding[];
@@ -82,7 +82,7 @@ async function examine(connection: RedisConnection, scope: Scope, isEncrypted: b
     if (!sample.isComplete) size = null;
   }
 
-  // Last, because some services disconnect a client that sends one of these.
+  // These commands go last, because some services disconnect a client that sends them.
   const ask = (...command: string[]): Promise<unknown> => connection.tryCall(command).catch(() => undefined);
   const sentinels = await ask('PUBSUB', 'NUMSUB', '__sentinel__:hello');
   const slowLog = await ask('SLOWLOG', 'GET', '128');
@@ -112,10 +112,10 @@ async function examine(connection: RedisConnection, scope: Scope, isEncrypted: b
   return { address: connection.address, uptimeMs, sampledKeys: sample.measuredKeys, size, findings };
 }
 
-/** Follows the recommendations in the manual's page on sizing. @param serverBytes of all data, as Redis counts it */
+/** Follows the manual's page on sizing. @param serverBytes the size of all data, as Redis reports it */
 function sizeOf(sample: KeySample, serverBytes: number | undefined, scope: Scope): SourceCheck['size'] {
   let { keys, sizeBytes: dataBytes } = sample;
-  // A sample misses a few huge keys, or multiplies them.
+  // Prefer the server's total: a sample either misses rare huge keys or overweights them.
   if (serverBytes !== undefined && (!sample.isComplete || sample.hasGuessedSizes))
     dataBytes = isEverything(scope) ? serverBytes : Math.min(dataBytes, serverBytes);
   const cacheBytes = Math.min(2 * GiB, 1.125 * (dataBytes + 124 * keys));

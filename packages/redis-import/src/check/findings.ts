@@ -18,26 +18,29 @@ export interface Observations {
   readonly calls: ReadonlyMap<string, number>;
   /** Only some of the server's keys are selected. */
   readonly isScoped: boolean;
-  /** The selected ones that have keys. */
+  /** The selected databases that have keys. */
   readonly databases: readonly number[];
   readonly notes: readonly NotedKeys[];
   readonly hasSentinels: boolean;
   readonly idleTimeoutSeconds: number;
   readonly verifiesClients: boolean;
-  /** These are undefined if the server hides them. */
+  /** The remaining fields are undefined if the server hides them. */
   readonly policy: string | undefined;
   readonly keyEvents: string | undefined;
   readonly slowestScriptMs: number | undefined;
 }
 
-/** Sent by operators, replicas and libraries' probes. The last line is how exporters, browsers and the import inspect keys. */
+/**
+ * Commands of operators, replicas and library probes. Exporters, browsers and the import use the last line to inspect
+ * keys.
+ */
 const harmless = new Set(
   `acl asking bgrewriteaof bgsave commandlog debug dump failover hotkeys lastsave latency lolwut migrate module monitor
   pfdebug pfselftest psync replconf replicaof restore restore-asking save sentinel shutdown slaveof sync waitaof host: post
   ft._list ft.config ft.info hpttl httl`.split(/\s+/),
 );
 const missingSubcommands = ['client|reply', 'function|load'];
-/** A script takes many times as long in Holdfast. */
+/** Low, because a script takes many times as long in Holdfast as in Redis. */
 const slowScriptMs = 20;
 
 export function finding(level: SourceFinding['level'], code: string, text: string, advice: string): SourceFinding {

@@ -8,11 +8,11 @@ import { isCollection, measureKeys, type SizedKey } from '../source/key-sizes.ts
 
 const keysMax = 20_000;
 const durationMsMax = 2_000;
-/** Of each collection. Redis executes hundreds of pipelined commands before it serves another client. */
+/** Members sampled per collection. Few, because Redis runs hundreds of pipelined commands before serving another client. */
 const measuredMembers = 16;
 /** Assumed if MEMORY USAGE is denied. */
 const memberBytes = 64;
-/** A fifth of the keys that one script may write, because a job can have several, and time is limited too. */
+/** A fifth of the keys that one script may write, because a BullMQ job can have several keys, and time is limited too. */
 export const finishedJobsMax = 5_000;
 
 export class KeySample {
@@ -33,7 +33,7 @@ export class KeySample {
     this.#prefix = prefix;
   }
 
-  /** Samples the selected database. @param databases how many share the limits */
+  /** Samples the selected database. @param databases the number of databases that share the sampling limits */
   async add(database: number, totalKeys: number, databases: number): Promise<void> {
     const deadlineMs = performance.now() + durationMsMax / databases;
     let [scanned, measured, sizeBytes, scale] = [0, 0, 0, 1];
@@ -81,7 +81,7 @@ function reasonOf(entry: SizedKey): string | undefined {
   if (isTooLarge || tryIdOf(0, key) === undefined) return 'too-large';
   if (type === 'string' || type === 'none') return undefined;
   if (!isCollection(entry)) return 'module';
-  // The memory that Redis uses for a collection is more than its size.
+  // Only a suspicion, because Redis's memory usage overstates a collection's size.
   const bytesMax = Math.min(limits.collectionBytesMax, Math.max(1, elements) * limits.valueBytesMax);
   return bytes > bytesMax ? 'maybe-too-large' : undefined;
 }

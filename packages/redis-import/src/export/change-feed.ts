@@ -20,13 +20,13 @@ export class ChangeFeed {
   #position: EventPlace = { revision: 0, order: 0 };
   #queue: Promise<unknown> = Promise.resolve();
   #isClosed = false;
-  /** Some changes are not known by ID. */
+  /** Set when changes may have been missed. */
   needsFullSync = true;
   /** Counts the changes and gaps seen so far. */
   writes = 0;
   idleSinceMs = Date.now();
 
-  /** @param filters disjoint */
+  /** @param filters must be disjoint */
   constructor(client: ClusterClient, filters: readonly EventFilter[], includes: (id: string) => boolean) {
     this.#client = client;
     this.#filters = filters.map((filter) => ({ ...filter, touches: true }));

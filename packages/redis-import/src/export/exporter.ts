@@ -71,7 +71,7 @@ export class Exporter {
     await this.#feed.reset();
     for (const each of Object.values(notes)) each.reset();
 
-    // Deletions come first, so that they make room.
+    // Deletions come first, to free memory.
     const filled = [...(await countKeys(connection, scope.database))].filter(([database]) =>
       databasesIn(scope).includes(database),
     );

@@ -10,18 +10,18 @@ import type { RedisValue } from './redis-value.ts';
 
 export interface Expiring {
   readonly key: Buffer;
-  /** By the cluster's clock. */
+  /** In cluster time. */
   readonly expiresAt: number | null;
 }
 
-/** Its commands build the value. */
+/** A key with the commands that build its value. */
 export type Entry = Expiring & { readonly commands: readonly RedisCommand[] };
 type Send = (commands: readonly RedisCommand[]) => Promise<readonly RedisReply[]>;
 
 const addCommands = { string: 'SET', hash: 'HSET', set: 'SADD', list: 'RPUSH', zset: 'ZADD' } as const;
 /** Even, so that pairs stay together. */
 const argumentsMax = 2_000;
-/** Restarted by each page. The staging key of an export that is killed expires. */
+/** Each page renews this TTL, so the staging key expires only if the export stops. */
 const stagingTtlMs = 120_000;
 /** The lowest limit on the size of a value that Redis can be configured with. */
 const bulkLimitBytesMin = 1_048_576;
@@ -32,7 +32,7 @@ export class KeyWriter {
   readonly #prefix: Buffer;
   readonly #clock: RedisClock;
 
-  /** @param prefix of keys that the Redis user may write */
+  /** @param prefix a key prefix that the Redis user may write */
   constructor(connection: RedisConnection, cluster: ClusterClient, prefix: Buffer) {
     this.#connection = connection;
     this.#cluster = cluster;
@@ -90,7 +90,7 @@ export class KeyWriter {
     return (await this.#connection.callAll(commands)).map((reply) => reply === 1);
   }
 
-  /** Not in a transaction, which Redis refuses when it is full. @returns how many keys existed */
+  /** Uses no transaction, which a full Redis would refuse. @returns how many keys existed */
   async delete(keys: readonly Buffer[]): Promise<number> {
     return keys.length === 0 ? 0 : Number(await this.#connection.call(['UNLINK', ...keys]));
   }

@@ -4,7 +4,7 @@ import { countKeys } from '../redis/server.ts';
 import { databasesIn, tryIdOf } from '../scope.ts';
 import type { ExportContext } from './context.ts';
 
-/** Of each database. SCAN returns keys in the order of their hashes, so the first ones are a fair sample. */
+/** The sample size per database. SCAN returns keys in hash order, so the first keys are a fair sample. */
 const sampledKeysMin = 1_000;
 /** Fewer deletions are suspicious only if no key stays. */
 const massDeletionMin = 10;

@@ -6,11 +6,11 @@ export interface ExportOptions extends MigrationOptions {
   readonly target: RedisAddress;
   /** Overwrite and delete keys of the target that an export did not write. */
   readonly replace?: boolean | undefined;
-  /** With `replace`: streams too. */
+  /** Lets `replace` overwrite and delete streams too. */
   readonly replaceStreams?: boolean | undefined;
   /** Skips the check, and the warning, for a `replace` that deletes most keys. */
   readonly allowMassDelete?: boolean | undefined;
-  /** Called before the first write, with that warning if there is one. It rejects to cancel the export. */
+  /** Called before the first write, with any mass deletion warning. Rejecting cancels the export. */
   readonly confirm?: ((massDeletion: string | undefined) => Promise<void>) | undefined;
   /** How long the cluster must see no write at the end for the cutover to count as safe. Default: one second. */
   readonly quietMs?: number;

@@ -45,7 +45,7 @@ export async function runExport(client: ClusterClient, options: ExportOptions): 
     try {
       if ((await inspectServer(connection)).isReplica)
         throw new RedisUnavailable(connection.address, 'it is a replica', 'export to the primary');
-      // Fails if it is denied: without the target's time, every expiry could be wrong.
+      // Fail if TIME is denied: without the target's time, every expiry could be wrong.
       await connection.call(['TIME']);
       await guard.check(connection);
       if (!hasStarted) {
@@ -60,7 +60,7 @@ export async function runExport(client: ClusterClient, options: ExportOptions): 
       }
       return await new Exporter(context, connection).run();
     } finally {
-      // Without a receipt, the next export only needs --replace.
+      // A failure is harmless: without the receipt, the next export merely requires --replace.
       if (hasStarted) await guard.leaveReceipt(connection, streams.ownsAll).catch(() => {});
       connection.close();
     }

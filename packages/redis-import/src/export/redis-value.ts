@@ -15,7 +15,7 @@ import type { MemberPage, SessionReader } from './session-reader.ts';
 
 export interface RedisValue {
   readonly type: 'string' | Exclude<CollectionKind, 'stream'>;
-  /** What follows the key in SET, HSET, SADD, RPUSH or ZADD. */
+  /** The arguments after the key in SET, HSET, SADD, RPUSH or ZADD. */
   readonly args: readonly Argument[];
   /** Native numbers, objects or the like became text, or an array lost its duplicates. */
   readonly isConverted: boolean;

@@ -39,7 +39,7 @@ export class SessionCopier {
     this.#onStep = onStep;
   }
 
-  /** Copies one page of a list. */
+  /** Copies one page of listed sessions. */
   async copy(sessions: readonly ListItem[]): Promise<void> {
     const { reader } = this.#context;
     const reads = sessions.flatMap((session) => {
@@ -103,7 +103,7 @@ export class SessionCopier {
     return { ...key, metadata: session?.metadata, content: session ? await contentOf(reader, session) : absent };
   }
 
-  /** @returns the keys for which that was not possible */
+  /** @returns the keys that have no expiry to set, or are missing in the target */
   async #setExpiry(keys: readonly Located[]): Promise<Located[]> {
     const failed = keys.filter((key) => expiryOf(key) === null);
     const expiring = keys.flatMap((key) => {
@@ -148,7 +148,7 @@ export class SessionCopier {
     }
   }
 
-  /** Leaves out what would delete one of the target's own streams, or replace it by a copy that may be outdated. */
+  /** Omits writes that would delete one of the target's own streams, or replace it with a possibly outdated copy. */
   async #skipProtected(reads: readonly Read[]): Promise<Read[]> {
     const { streams, notes, warn } = this.#context;
     const candidates = reads.filter(({ content }) => content.kind === 'absent' || isStream(content));
@@ -178,7 +178,7 @@ export class SessionCopier {
       return isWhole;
     });
     if (isExact) return;
-    // A change has an event, which repeats the copy.
+    // The concurrent change has an event, so the key will be copied again.
     if ((await reader.metadata(id)) === undefined) await this.#writer.delete([key]);
     else notes.inexact.set(database, key, 'changed while it was copied');
   }

@@ -112,7 +112,7 @@ export class SessionReader {
     }
   }
 
-  /** As TYPE would return it. Undefined if the session has changed since it was listed. */
+  /** The session's Redis type. Undefined if it has changed since it was listed. */
   async typeOf({ id, data }: ListItem): Promise<'string' | CollectionKind | undefined> {
     // Sets, lists and sorted sets all look like arrays.
     return data === null || typeOf(data) === 'set' ? (await this.members(id, 0, 1))?.kind : typeOf(data);

@@ -8,13 +8,13 @@ export class StreamCommands {
   readonly #losses = new Set<string>();
   readonly #version: number;
   readonly #groups = new Map<number, Buffer>();
-  /** Until it is written, which must follow the entries and precede the groups. */
+  /** Held until XSETID writes it, which must follow the entries and precede the groups. */
   #head: StreamRow<'head'> | undefined;
   #lastName: Uint8Array = new Uint8Array(0);
   #lastId = 0n;
   #entries = 0n;
 
-  /** @param version of Redis, such as 6.2 */
+  /** @param version the Redis version, such as 6.2 */
   constructor(version: number) {
     this.#version = version;
   }
@@ -27,7 +27,7 @@ export class StreamCommands {
     }
   }
 
-  /** Follows the last row. */
+  /** Call after the last row. */
   *end(key: Buffer): Generator<RedisCommand> {
     if (this.#head === undefined) return;
     const { lastId, maxDeletedId, entriesAdded } = this.#head;
@@ -41,7 +41,7 @@ export class StreamCommands {
     yield ['XSETID', key, formatStreamId(max(lastId, this.#lastId)), ...(this.#version < 7 ? [] : counters)];
   }
 
-  /** Describes what Redis could not take so far. It ignores the claim of an entry that the stream no longer has. */
+  /** Describes the data lost so far. Redis ignores an XCLAIM for an entry that the stream no longer has. */
   lossesAfter(commands: readonly RedisCommand[], replies: readonly RedisReply[]): string | undefined {
     if (commands.some(([name], i) => name === 'XCLAIM' && String(replies[i]) === ''))
       this.#losses.add('pending IDs of deleted entries dropped');
@@ -52,7 +52,7 @@ export class StreamCommands {
     const group = 'group' in row ? this.#groups.get(row.group) : undefined;
     if (row.type === 'head') {
       this.#head = row;
-      // Only this creates a stream without using up an ID.
+      // Only MKSTREAM creates a stream without using up an ID.
       yield ['XGROUP', 'CREATE', key, 'export', 0, 'MKSTREAM'];
       yield ['XGROUP', 'DESTROY', key, 'export'];
     } else if (row.type === 'entry') {

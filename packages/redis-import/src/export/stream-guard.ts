@@ -1,6 +1,6 @@
 /**
- * Protects the target's own streams, because users may have left their job queues in Redis. Without `replaceStreams`, an
- * export deletes a stream, or replaces it by another, only if it or the same export before it has written that stream.
+ * Protects the target's own streams, because users may have left their job queues in Redis. Without `replaceStreams`,
+ * an export deletes a stream, or replaces it with another, only if this or an earlier run of the same export wrote it.
  */
 import type { RedisConnection } from '../redis/connection.ts';
 import { scanKeys } from '../redis/scan.ts';
@@ -40,7 +40,7 @@ export class StreamGuard {
     }
   }
 
-  /** Those keys of the selected database that are the target's own streams. */
+  /** Returns the keys that hold the target's own streams in the selected database. */
   async protectedAmong<T extends { key: Buffer; id: string }>(
     connection: RedisConnection,
     keys: readonly T[],

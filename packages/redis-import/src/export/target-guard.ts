@@ -1,6 +1,6 @@
 /**
- * Notices what else happens to the target: writes of other clients, flushes and evictions. It compares the server's
- * command statistics with the export's own count, so it stores nothing among the keys.
+ * Detects other clients' writes, flushes and evictions on the target. It compares the server's command statistics with
+ * the export's own count, so it stores no keys.
  */
 import { createHash } from 'node:crypto';
 import { invalid } from '@holdfast/protocol';
@@ -20,7 +20,7 @@ const flushCommands = new Set(['flushall', 'flushdb', 'swapdb']);
 const restarted = { writes: 0, flushes: 0, evictions: 0 };
 const unseenWrites = 'INFO commandstats of Redis does not show whether another client has written';
 const unseenEvictions = 'INFO stats of Redis does not show whether keys were evicted';
-/** For a server that does not describe its commands. Any other command counts as a write, which errs toward stopping. */
+/** The fallback if COMMAND is unavailable. Any other command counts as a write, which errs toward stopping. */
 const harmlessCommands = new Set(
   `acl auth client cluster command config echo hello info latency memory module ping quit role select slowlog time
   bgrewriteaof bgsave lastsave psync replconf save sync wait discard exec multi unwatch watch eval evalsha script
@@ -31,7 +31,7 @@ const harmlessCommands = new Set(
   ),
 );
 
-/** It outlives connections, so that writes during an outage are noticed too. */
+/** The guard outlives connections, so that it notices writes during an outage too. */
 export class TargetGuard {
   readonly #exportName: string;
   #isWrite: ((command: string) => boolean) | undefined;
@@ -39,9 +39,9 @@ export class TargetGuard {
   /** Write commands sent since `#last`. Redis may have rejected or lost some. */
   #sent = 0;
   hasForeignWrites = false;
-  /** Of Redis, such as 6.2. */
+  /** The Redis version, such as 6.2. */
   version = 0;
-  /** What the server's statistics do not show. */
+  /** Describes the checks that the server's statistics do not allow. */
   readonly blindSpots = new Set<string>();
 
   /** @param exportName identifies the cluster and the scope */
@@ -117,7 +117,7 @@ async function readWriteCommands(connection: RedisConnection): Promise<(command:
   const writes = new Set(
     commands.flatMap(([name, , flags]) => (flags.includes('write') ? String(name).toLowerCase() : [])),
   );
-  // From Redis 7 on, only its subcommands are flagged.
+  // From Redis 7 on, only XGROUP's subcommands are flagged as writes.
   if (writes.size > 0) writes.add('xgroup');
   // The fallback knows neither subcommands nor modules.
   return (command) => (writes.size > 0 ? writes.has(command) : !harmlessCommands.has(command) && !/\W/.test(command));

@@ -4,7 +4,7 @@ import { invalid } from '@holdfast/protocol';
 export interface RedisAddress {
   readonly host: string;
   readonly port: number;
-  /** Of a Unix socket, which replaces the host and the port. */
+  /** A Unix socket path, which replaces the host and port. */
   readonly path?: string;
   readonly isEncrypted: boolean;
   readonly user: string | undefined;

@@ -127,7 +127,7 @@ export class RedisConnection {
     if (database === this.#database) return true;
     const reply = await this.tryCall(['SELECT', database]);
     if (reply instanceof ReplyError) {
-      // Services with a single database have their own words for it, or no SELECT.
+      // Services with a single database word this error differently, or lack SELECT.
       if (/DB index|database|unknown command|not (allowed|supported)/i.test(reply.message)) return false;
       throw commandError(this.address, 'SELECT', reply);
     }

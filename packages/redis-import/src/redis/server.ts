@@ -1,4 +1,4 @@
-/** What kind of server a Redis is. ACLs often deny INFO, so HELLO and DBSIZE serve as fallbacks. */
+/** Inspects a Redis server. ACLs often deny INFO, so HELLO and DBSIZE serve as fallbacks. */
 import { invalid } from '@holdfast/protocol';
 import { ignoring } from '../cluster-client.ts';
 import type { RedisConnection } from './connection.ts';
@@ -64,8 +64,8 @@ export async function inspectServer(connection: RedisConnection): Promise<Server
 }
 
 /**
- * The number of calls by command, such as `get`, `xgroup|create` or `json.set`. Empty if the server hides them, because it
- * would at least have counted INFO.
+ * The number of calls by command, such as `get`, `xgroup|create` or `json.set`. An empty map means that the server
+ * hides them, since INFO itself would be counted.
  */
 export function callsOf(info: ReadonlyMap<string, string>): Map<string, number> {
   const lines = [...info].filter(([name]) => name.startsWith('cmdstat_'));
@@ -92,7 +92,7 @@ export async function countKeys(
       if (count > 0) counts.set(database, count);
     }
   };
-  // Where it only confirms what INFO says, it goes as far as the user's permissions do.
+  // If the probe only confirms an empty INFO, a denied command is not an error.
   await (info === undefined ? probe() : ignoring('VALIDATION', probe()));
   return counts;
 }

@@ -8,7 +8,7 @@ export class ChangeTracker {
   /** Key names in latin1, oldest change first. */
   readonly #pending = new Set<string>();
   #connection: RedisConnection | undefined;
-  /** Some changes are not known by key. */
+  /** Set when changes may have been missed. */
   needsFullSync = true;
 
   /** @param connection a dedicated connection that delivers its push messages to `onPush` */

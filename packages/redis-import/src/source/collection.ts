@@ -3,7 +3,7 @@ import { createHash } from 'node:crypto';
 import { type CollectionKind, type CollectionMember, isRequestError, legacyLimits } from '@holdfast/protocol';
 import { encodeField, encodeText, encodeValue, fieldNameOf } from '@holdfast/redis/values';
 
-/** As in the Redis port. Every lookup in a single value decodes all its members. */
+/** Larger collections become trees, as in the Redis port, because every lookup in an inline value decodes all members. */
 const inlineMembersMax = 128;
 const empty = new Uint8Array(0);
 const bytesOf = (text: string): Buffer => Buffer.from(text, 'latin1');
@@ -40,13 +40,13 @@ export class SourceCollection {
     }
   }
 
-  /** Equal for equal collections, in whatever order they were scanned and in whichever form they are stored. */
+  /** The bytes to digest. They are equal for equal collections, whatever their scan order or storage form. */
   get content(): Uint8Array {
     this.#content ??= this.toValue() ?? this.#hash();
     return this.#content;
   }
 
-  /** The form in which it is best stored. */
+  /** One encoded value for a small hash or set, otherwise the collection itself. */
   get data(): Uint8Array | SourceCollection {
     return (this.size <= inlineMembersMax ? this.toValue() : undefined) ?? this;
   }

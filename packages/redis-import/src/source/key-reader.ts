@@ -14,7 +14,7 @@ import { SourceCollection } from './collection.ts';
 import { isCollection, measureKeys, type SizedKey } from './key-sizes.ts';
 import { describeStream, SourceStream } from './stream.ts';
 
-/** What is written in steps. */
+/** A value whose members are uploaded in steps. */
 export type SourceMembers = SourceCollection | SourceStream;
 
 export interface SourceKey {

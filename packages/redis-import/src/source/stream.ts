@@ -32,7 +32,7 @@ export function describeStream(key: Buffer): RedisCommand {
 
 export class SourceStream {
   readonly kind = 'stream';
-  /** These describe the last complete read. */
+  /** The size and digest of the last complete read. */
   sizeBytes = 0;
   content: Uint8Array = new Uint8Array(0);
   readonly #connection: RedisConnection;
@@ -83,7 +83,8 @@ export class SourceStream {
       checkLimit(member.value.length, streamLimits.entryBytesMax);
       if (row.type === 'entry') checkLimit(row.fields.length / 2, streamLimits.entryFieldsMax);
       if ('name' in row) checkLimit(row.name.length, streamLimits.nameBytesMax);
-      // A time of delivery is derived from an idle time, so it varies between reads. A delivery also changes its consumer.
+      // The digest omits delivery times, which derive from idle times and vary between reads. A delivery still changes
+      // its consumer's row.
       const { name, value } = row.type === 'pending' ? encodeStreamRow({ ...row, deliveredAt: 0 }) : member;
       hash.update(`${name.length},${value.length},`).update(name).update(value);
       yield member;

@@ -25,7 +25,7 @@ const usedOnBothSides =
 
 interface Replay {
   readonly end: EventPlace;
-  /** What compaction has removed. Touches are retained separately, and usually go first. */
+  /** The events that compaction has removed. Touches are retained separately, and usually go first. */
   readonly lost: 'nothing' | 'touches' | 'changes';
 }
 

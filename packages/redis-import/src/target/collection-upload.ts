@@ -10,7 +10,7 @@ type Destination = Pick<Load, 'id' | 'ifRevision' | 'ttlMs' | 'tags'>;
 
 const stepMembersMax = 1_000;
 const stepBytesMax = 256 * 1_024;
-/** Restarted by each step. The staging session of an import that is killed expires. */
+/** Each step renews this TTL, so the staging session expires only if the import stops. */
 const stagingTtlMs = 120_000;
 
 /**

@@ -43,12 +43,12 @@ export class SessionWriter {
     const isCreated = isProbablyNew && (await this.#create(id, key)) === 'created';
     const result = isCreated ? 'created' : await this.#reconcile(id, key, true);
     if (key.expiresAt !== null && this.#clock.nowMs - startedMs > expiryLagMsMax) await this.#reconcile(id, key, false);
-    // A quota may evict a session that has a TTL and was never read, but these belong to real users.
+    // Read the session once: a quota may evict unread sessions with a TTL, but these belong to real users.
     if (key.expiresAt !== null && (result === 'created' || result === 'updated')) await this.#read(id);
     return result;
   }
 
-  /** Undefined if the session is gone, or too large. A read of a large one counts too. */
+  /** Undefined if the session is gone or too large. A session that is too large still counts as accessed. */
   #read(id: string): Promise<Session | undefined> {
     return ignoring('TOO_LARGE', readSession(this.#client, 'get', id));
   }
@@ -105,7 +105,8 @@ export class SessionWriter {
 
   /** False if the session is not at this revision. */
   async #upload(id: string, ifRevision: number | null, { data, expiresAt }: CollectionKey): Promise<boolean> {
-    // The digest of a collection sorts its members, so it comes first. That of a large stream is renewed by the upload.
+    // Compute the digest first, because that sorts a collection's members. Uploading a large stream recomputes its
+    // digest.
     void data.content;
     return uploadCollection(this.#client, data, () => {
       this.#lock.assertHeld();
