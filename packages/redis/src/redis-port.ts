@@ -58,10 +58,7 @@ export class RedisPort {
   readonly #backend: RedisBackend;
   readonly facts: PortFacts;
   #flushing: Connection[] = [];
-  /**
-   * The base of client IDs. It differs between nodes, so that REDIRECT behind a load balancer cannot name the wrong
-   * client.
-   */
+  /** The base of client IDs differs by node, so that REDIRECT behind a load balancer cannot name the wrong client. */
   #idBase = 0;
   /** The bound `host:port`. */
   address = '';
@@ -138,7 +135,8 @@ export class RedisPort {
     const restingPolls = new Map<Connection, number>();
     await this.#pollUntil(movingSeconds * 1_000, (elapsedMs) => {
       for (const connection of open()) {
-        // Clients move only once they have all replies. Those behind a load balancer can simply reconnect.
+        // Unblock the client, which moves only once it has all replies. Clients behind a load balancer can simply
+        // reconnect.
         if (this.#moving.has(connection) && connection.moving?.wantsAddress) connection.waiter?.unblock(nullList);
         const polls = connection.isAtRest && connection.idleMs >= pollMs ? (restingPolls.get(connection) ?? 0) + 1 : 0;
         restingPolls.set(connection, polls);

@@ -23,7 +23,7 @@ export interface Caller extends Pick<TrackedClient, 'tracker'> {
 
 export interface ReadPorts {
   readonly environment: ExecutionEnvironment;
-  /** Executes a run like a write. */
+  /** Executes a batch of read commands on the leader, as writes are. */
   readonly sendToLeader: (run: Run) => void;
 }
 
@@ -38,7 +38,7 @@ export interface ClusterAccess {
   /** Whether a replica in this process can serve reads now. */
   readonly hasLocalState: boolean;
 
-  /** Executes a read-only run. */
+  /** Executes a batch of read-only commands. */
   read(run: Run, ports: ReadPorts): void;
   /** The input of an `execute` request. */
   encode(principal: Principal, units: readonly Unit[]): Uint8Array;
@@ -53,7 +53,7 @@ export interface ClusterAccess {
   /** A log index that includes the caller's writes. */
   writtenIndex(requester: Requester): Promise<number>;
 
-  /** @param ownText the sections as this process would report them */
+  /** @param ownText returns this process's own INFO text */
   info(session: Caller, args: readonly Buffer[], ownText: () => string): Promise<string>;
   script(session: Caller, args: readonly Buffer[]): Promise<Reply>;
   pubsub(session: Caller, args: readonly Buffer[]): Reply | Promise<Reply>;

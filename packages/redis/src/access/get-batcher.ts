@@ -13,7 +13,7 @@ const GET_BYTES_MIN = 1_024;
 
 export interface GetBatcherPorts {
   readonly soon: (run: () => void) => void;
-  /** The same object for all connections that have the same credential. */
+  /** Returns the connection to a node, which all clients with the same credential share. */
   readonly upstreamOf: (principal: Principal) => { readonly hasBatchedGets: boolean } | undefined;
 }
 

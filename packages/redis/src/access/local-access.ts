@@ -131,7 +131,7 @@ export class LocalAccess implements ClusterAccess {
     return this.#shared.announceSubscriptions();
   }
 
-  /** A node sees the changes and messages of all tokens. */
+  /** Nothing to do: a node sees the changes and messages of all tokens. */
   async onTokenChange(): Promise<void> {}
 }
 

@@ -63,12 +63,12 @@ export class RemoteAccess implements ClusterAccess {
     );
   }
 
-  /** A node takes the principal from the native connection. */
+  /** Omits the principal, which the node takes from the native connection. */
   encode(_principal: Principal, units: readonly Unit[]): Uint8Array {
     return encodeUnits(units);
   }
 
-  /** A node may have the script that a proxy lacks. */
+  /** An unresolved EVALSHA counts too, because a node may have a script that the proxy lacks. */
   readonly mayRunScript = namesScript;
 
   watch(requester: Requester, ids: readonly string[]): Promise<Answers['redis-watch']> {
@@ -143,7 +143,7 @@ export class RemoteAccess implements ClusterAccess {
   }
 
   deliver(requester: Requester, publication: Publication): void {
-    // The proxy counts a message that it could not send.
+    // The error can be ignored, because the proxy counts unsent messages itself.
     this.#messages.publish(requester, publication, false).catch(() => {});
   }
 

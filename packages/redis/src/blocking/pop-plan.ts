@@ -15,7 +15,7 @@ export function planPops(sizes: ReadonlyMap<WaitQueue, number>, newcomers: reado
   const left = new Map(sizes);
   const batches = new Map<string, { readonly waiters: Waiter[]; sizeBytes: number }>();
   const deferred: Waiter[] = [];
-  /** The token whose batch may use a queue. Null: none, because one of its waiters is deferred. */
+  /** For each queue, the token whose batch may pop from it. Null: no batch may, because a waiter is deferred. */
   const owners = new Map<WaitQueue, string | null>();
   for (const waiter of candidatesOf(sizes, newcomers)) {
     const { count, sizeBytes } = waiter.request;

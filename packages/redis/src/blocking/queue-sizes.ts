@@ -8,7 +8,7 @@ import { EncodedReply, isError, type Reply } from '../protocol/reply.ts';
 import { databaseOf, keyOf } from '../values/ids.ts';
 import type { WaitQueue } from './waiter.ts';
 
-/** The size of a key that holds another type. */
+/** The size reported for a key of the wrong type. */
 export const otherType = -1;
 
 type Execute = (requester: Requester, units: readonly Unit[]) => Promise<readonly Outcome[]>;

@@ -81,14 +81,15 @@ export class StreamWaiters extends Waiters {
     const { call } = waiter.request;
     // As in Redis, an XREAD goes on waiting if its key gets another type.
     if (waiter.isBlocked && call.isRead && waiter.queues.length === 1 && lineOf(error).startsWith('WRONGTYPE')) return;
-    // A read that goes through the leader can fail like a write, also because of another waiter's connection.
+    // Via the leader, a read can fail like a write, even because another waiter's client has gone. Such a read is
+    // retried.
     const mayRepeat = error instanceof OutcomeUnknown || (error instanceof LateWrite && !call.requester.isLate());
     if (error instanceof Overloaded) this.fail([waiter], error, true);
     else if (!mayRepeat) waiter.finish(error);
     if (!waiter.isDone) this.revisit(waiter.queues);
   }
 
-  /** Unless all its IDs were `$`, the waiter stays a newcomer, and reads in the next round. */
+  /** Replaces `$` with actual IDs. Unless all IDs were `$`, the waiter does not block yet, and reads in the next round. */
   #resolve(waiter: Waiter, ids: readonly string[]): void {
     const { call } = waiter.request;
     const args = [...call.args.slice(0, -ids.length), ...ids.map((id) => Buffer.from(id))];

@@ -132,7 +132,7 @@ export abstract class Waiters implements ChangeListener {
     waiter.block();
   }
 
-  /** Overload refuses only new commands. */
+  /** Ends the waiters with an error. On overload, waiters that are already blocked keep waiting. */
   protected fail(waiters: readonly Waiter[], error: unknown, isRead: boolean): void {
     const isOverload = error instanceof Overloaded || (isRequestError(error) && error.code === 'OVERLOADED');
     this.#isOverloaded ||= isOverload;

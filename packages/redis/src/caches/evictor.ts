@@ -14,12 +14,11 @@ const targetShare = 0.9;
 /** The pause between scans for idle keys is at least this share of the idle timeout, and this multiple of a scan's time. */
 const idleIntervalShare = 0.01;
 const idlePauseFactor = 20;
-/** Other requests wait while a deletion is applied. */
+/** Deletions are small, because other requests wait while one is applied. */
 const keysPerCommand = 250;
 
 export interface CacheNode {
   readonly requester: Requester;
-  /** The cluster's time. */
   readonly nowMs: () => number;
   readonly onEvicted?: (keys: number) => void;
   readonly isLeader: () => boolean;
@@ -89,7 +88,7 @@ export class Evictor {
     const filter = { prefix: prefixOf(this.#settings.database), accessedBefore: Math.max(0, Math.floor(timeMs) + 1) };
     let cursor: string | null = null;
     do {
-      // If few keys match, one page scans the whole cache.
+      // The timeout is long because, if few keys match, one page scans the whole cache.
       const page: Answers['list'] = await this.#node.requester.list(filter, {
         limit: limits.idsPerCommandMax,
         cursor,

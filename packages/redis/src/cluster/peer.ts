@@ -4,7 +4,7 @@ import { type Clock, Threshold, type Timer } from '@holdfast/base';
 const silenceMs = new Threshold('redis.peerSilenceMs', 300, [1, 100]);
 /** Silence is counted in timer steps, so that a pause of this process counts as only one step. */
 const STEPS = 6;
-/** Clients must not exhaust the streams that members need for other queries. */
+/** Redis clients must not exhaust the RPC streams that members need for other queries. */
 const IN_FLIGHT_MAX = 4;
 
 /** The requests to the `SharedState` of one other node, and whether that node responds. */
@@ -35,7 +35,7 @@ export class Peer {
       this.#watch(0);
       return response;
     } catch (error) {
-      // Nobody waits for these requests, so they would pile up.
+      // Drop a silent peer's queued requests. No client waits for them, so they would pile up.
       if (this.isSilent) for (const { fail } of this.#queue.splice(0)) fail(error);
       throw error;
     } finally {

@@ -5,7 +5,6 @@ import { Peer } from './peer.ts';
 /** Carries requests to the `SharedState` of other nodes. */
 export interface PeerTransport {
   readonly clock: Clock;
-  /** The connected members. */
   readonly reachable: () => readonly number[];
   /** Rejects after a short timeout. */
   readonly request: (nodeId: number, body: Uint8Array) => Promise<Uint8Array>;

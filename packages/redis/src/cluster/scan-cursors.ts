@@ -29,7 +29,7 @@ export class ScanCursors {
     this.#first = (Math.floor(random * 2 ** 20) + 1) * cursorsPerNode;
   }
 
-  /** The number is odd if the scan has started over. */
+  /** Returns a new cursor, which is odd if the scan has started over. */
   issue(position: ScanPosition, hasRestarted: boolean): number {
     const number = this.#first + ((2 * this.#issued++) % cursorsPerNode) + Number(hasRestarted);
     this.cache.set(number, position);

@@ -52,7 +52,7 @@ export class SubscriberCounts {
     return true;
   }
 
-  /** The reply of PUBLISH. It omits patterns once they are too expensive, as delivery then closes their connections. */
+  /** Counts receivers for PUBLISH. It stops matching patterns at the cost limit, where delivery disconnects subscribers. */
   receivers({ channel, database, isSharded }: Publication): number {
     const matching: CountedAudience[] = [];
     const { spend } = new MatchBudget();

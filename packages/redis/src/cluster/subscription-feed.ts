@@ -47,7 +47,7 @@ export class SubscriptionFeed {
 
   async #sendChanges(): Promise<'applied' | 'gap' | 'failed'> {
     if (!this.hasStarted) this.#stream = Math.floor(this.#random() * 2 ** 32);
-    // Shard channels are sent last, so that a peer that does not know them has applied the rest.
+    // Shard channels go last, so that an older peer without them has applied the rest before it fails.
     const pending = subscriptionKinds.flatMap((kind) => {
       const names = [...(this.hasStarted ? this.#changed[kind] : this.#channels[kind].audiences.keys())];
       this.#changed[kind].clear();

@@ -44,7 +44,7 @@ interface Scan {
   readonly rest: { readonly id: string; readonly hash: number }[];
 }
 
-/** Spares a loop from sorting the keys again for each page. */
+/** Caches the sorted keys, so that a script's SCAN loop does not sort them again for each page. */
 const lastScans = new WeakMap<Keyspace, Scan>();
 
 /** Keys come in the order of their hashes, and the cursor is the next hash. So it stays valid from one script to the next. */

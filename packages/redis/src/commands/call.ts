@@ -155,7 +155,7 @@ export class Call {
   }
 
   run(keyspace: Keyspace): Reply {
-    // A script's lookups are those of the commands that it calls.
+    // EVAL_RO counts no keyspace hits or misses itself: the commands that it calls do.
     const isLookup = this.isRead && this.command.name !== 'eval_ro';
     // Track the keys before the command runs, because a client may cache an error.
     if (isLookup && keyspace.readIds !== undefined) for (const id of this.keys) keyspace.readIds.set(id, true);
@@ -177,7 +177,7 @@ export function fitsArity(arity: number, args: readonly Buffer[]): boolean {
   return arity < 0 ? args.length >= -arity : args.length === arity;
 }
 
-/** @param name of a command, or `command|subcommand` */
+/** @param name `command` or `command|subcommand` */
 export function wrongArity(name: string): ReplyError {
   return new ReplyError(`ERR wrong number of arguments for '${name}' command`);
 }

@@ -54,7 +54,7 @@ export async function setMany(call: Call): Promise<Reply> {
 export function failAfter(keys: number): (error: unknown) => never {
   return (error) => {
     if (!isRequestError(error) || error.code === 'OUTCOME_UNKNOWN' || isResultDropped(error)) throw error;
-    // A step of DEL has steps of its own if the values are large.
+    // The requester splits a deletion of large values further, so even the first step may be partly done.
     if (error.failure.code === 'TIMEOUT' && error.failure.problem !== undefined)
       throw new ReplyError('ERR only some keys were processed: repeat the command');
     if (keys === 0) throw error;

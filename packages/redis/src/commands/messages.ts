@@ -33,7 +33,7 @@ function subscribing(verb: string, kind: SubscriptionKind): ConnectionCommand {
   const run: ConnectionCommand['run'] = async (session, args) => {
     const { channels, changes, keyEvents, sessions } = session.port;
     const names = args.slice(1).map(nameOf);
-    // Patterns, keyspace notifications and invalidations are filtered message by message.
+    // Patterns, keyspace notifications and invalidations are authorized per message instead.
     for (const name of kind === 'patterns' ? [] : names) {
       if (kind === 'shard' || (!isAboutKeys(name) && name !== invalidationChannel))
         requireChannel(session.requester, verb, Buffer.from(name, 'latin1'));
@@ -52,7 +52,7 @@ function subscribing(verb: string, kind: SubscriptionKind): ConnectionCommand {
     await session.port.cluster.announceSubscriptions(session.requester);
     return reply;
   };
-  // A subscription to keyspace notifications takes effect only after a wait.
+  // Keyspace subscriptions must wait for their watch to start, so they cannot overlap with other subscriptions.
   const group: ConnectionCommand['group'] = (args) =>
     args.some((name) => isAboutKeys(name.toString('latin1', 0, channelBytesMax))) ? undefined : 'subscriptions';
   return { ...ofSubscribers, name: verb, access: 'read', arity: -2, group, run };
@@ -91,7 +91,7 @@ function publish({ port, requester, database }: ClientSession, args: readonly Bu
 
 const usage = ['CHANNELS [<pattern>]', 'NUMPAT', 'NUMSUB', 'SHARDCHANNELS [<pattern>]', 'SHARDNUMSUB'];
 
-/** PUBSUB on a node. */
+/** Runs PUBSUB on a node. */
 export function pubsub({ port, requester }: Caller, args: readonly Buffer[]): Reply {
   const { counts } = port.shared;
   const { principal } = requester;

@@ -11,7 +11,7 @@ import { requireInteger } from './numbers-in-text.ts';
 const pollMsMin = 5;
 const pollMsMax = 1_000;
 
-/** Internal: counts the replicas that have a log index. */
+/** An internal command that counts the replicas whose log has reached the given index. */
 export const replicasAt: KeyCommand = {
   kind: 'keys',
   name: 'replicas-at',

@@ -77,7 +77,7 @@ export class ClientSocket {
   regulate(isStarved: boolean, isCatchingUp: boolean): void {
     const { isCongested, reader } = this;
     const aheadBytesMax = isCongested ? pipelineBytesMax : isCatchingUp ? catchUpBytesMax : readAheadBytes;
-    // The close of a client that has given up may also wait behind an AUTH that is still being verified.
+    // After a process pause, read ahead even before AUTH is verified, to see whether the client has closed.
     const mayReadAhead = reader.isTrusted || (isCatchingUp && !isCongested);
     const hasRoom = isStarved || (mayReadAhead && reader.waitingBytes < aheadBytesMax);
     if (hasRoom && !this.#isReading) this.#socket.resume();

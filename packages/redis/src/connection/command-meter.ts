@@ -6,7 +6,6 @@ import type { Reply } from '../protocol/reply.ts';
 import { replyBytes } from '../protocol/reply-size.ts';
 import type { ClientSession } from './client-session.ts';
 
-/** One command, as the recorder of requests sees it. */
 export class MeteredCommand implements MeteredRequest {
   readonly stats: CommandStats | undefined;
   readonly receivedBytes: number;

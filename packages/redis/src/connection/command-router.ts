@@ -122,7 +122,7 @@ export class CommandRouter {
       () => this.#ports.isClosing() || this.#take(args),
       (error) => {
         this.#replies.add(replyErrorOf(error, true), this.#session.version);
-        // Later commands would run in the wrong database, or without their transaction.
+        // Close, or later commands would run in the wrong database, or outside their transaction.
         if (/^(select|multi|watch)$/i.test(String(args[0]))) this.#session.close();
       },
     );
@@ -183,10 +183,11 @@ export class CommandRouter {
   }
 
   /**
-   * Fails a command while the node has no quorum. It normally disconnects, the only signal that all libraries treat as
-   * an outage. It sends an error instead if the client sent INFO during the outage, as ioredis does on reconnecting, or
-   * such a library would resend forever. So does a pipeline with an executed write get an error, because a disconnect
-   * would repeat the write.
+   * Fails a command while the node has no quorum. Normally it disconnects, the only signal that all libraries treat as
+   * an outage. It sends an error instead in two cases:
+   * - The client sent INFO during the outage. Libraries such as ioredis do so on reconnecting, and would resend
+   *   forever.
+   * - The pipeline has an executed write, which a library would resend after a disconnect.
    */
   #failAtOnce(): void {
     this.#meter.rejected();

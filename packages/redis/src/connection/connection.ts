@@ -41,7 +41,7 @@ const behindBytesMax = 32 * 1_048_576;
 const overheadBytes = 512;
 
 export interface ConnectionPorts extends Omit<CommandRouterPorts, 'wake' | 'isClosing'> {
-  /** Undefined for a connection that uses no descriptor. */
+  /** Undefined if the connection uses no file descriptor. */
   readonly slot: ConnectionSlot | undefined;
   readonly facts: PortFacts;
   /** Schedules `flush` for after the current work. */

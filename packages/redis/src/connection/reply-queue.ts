@@ -53,7 +53,7 @@ export class ReplyQueue {
     this.settle(this.open(version, 0), reply, sizeBytes);
   }
 
-  /** Adds a message before the replies that are missing. */
+  /** Queues a push message ahead of the replies that are not ready. */
   addAhead(message: Reply, version: ProtocolVersion, sizeBytes: number): void {
     const slot = this.open(version, 0);
     const at = this.#slots.findIndex(({ reply }) => reply === undefined);

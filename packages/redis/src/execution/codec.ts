@@ -15,7 +15,7 @@ import type { Outcome, ReadSet, Unit } from './unit.ts';
 const packLimits = { depthMax: 5, itemsMax: Number.MAX_SAFE_INTEGER };
 /** Allows the longest command, or many watched keys. Items are limited because they take far more memory when decoded. */
 const clientPackLimits = { ...packLimits, itemsMax: 1.5 * argumentsMax };
-/** Arguments of this size are numbered, and sent as their number when they recur, as the text of a script does. */
+/** An argument of at least this size, such as a script, is sent once per request, and then referenced by number. */
 const numberedBytesMin = 256;
 /** The MessagePack header of an output that has nothing but outcomes. */
 const arrayOfOne = 0x91;
@@ -141,7 +141,7 @@ export function decodeOutput(output: Uint8Array): Outcome[] {
   }));
 }
 
-/** An output without outcomes: nothing was written, and the request must be admitted for a result of this size. */
+/** Encodes a deferral: nothing was written, and the sender must queue the request again for a result of this size. */
 export function encodeDeferral(tookMs: number, resultBytes: number): Uint8Array {
   return encodeArray([[], tookMs, [], resultBytes]);
 }

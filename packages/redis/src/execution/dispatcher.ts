@@ -217,7 +217,7 @@ export async function executeOnLeader(
     if (isResultDropped(error)) throw new OutcomeUnknown();
     if (!isRequestError(error)) throw error;
     const call = units[0] && soleCall(units[0]);
-    // Plain deletions always get through: they have a reserve in a full queue, and stop at the work budget.
+    // Fall back to a plain delete, which has reserved capacity in a full queue, and splits itself at the work budget.
     const isRefused = error.code === 'OVERLOADED' || (error.code === 'TOO_LARGE' && units.length === 1);
     if (isRefused && call?.command.inParts === deleteMany) {
       return [{ reply: await deleteMany(call) }];

@@ -18,7 +18,7 @@ export class AdmissionNeeded extends Abort {
 }
 
 export interface Listing {
-  /** Equal for equal searches. */
+  /** Identifies the search, so that its result can be reused. */
   readonly name: string;
   readonly prefixes: readonly string[];
   readonly matches: (id: string) => boolean;

@@ -27,7 +27,7 @@ import { type Plan, planOf } from './plan.ts';
 import { pastByteLimit, pastMemberLimit, wrongType } from './problems.ts';
 import { requestStall } from './stalls.ts';
 
-/** Changing this many members is a bulk write. */
+/** A write that changes this many members warns the followers of a stall. */
 const bulkMembers = 10_000;
 /** Decoding a hash or set of this size may take as long as a bulk write. */
 const bulkBytes = 262_144;
@@ -66,9 +66,8 @@ export class Keyspace {
   readonly nowMs: number;
   readonly view: StateView;
   readonly environment: ExecutionEnvironment;
-  /** Collects the keys that read-only commands name, while a unit is tracked. */
+  /** Collects the keys that read-only commands name, for CLIENT TRACKING. */
   readIds: IdMap<true> | undefined;
-  /** See `noteFlush`. */
   flushes: FlushCommand[] | undefined;
   readonly #memory: MemoryUse;
   readonly #listings: Listings | undefined;
@@ -95,7 +94,7 @@ export class Keyspace {
     const key = this.#key(id);
     if (key.isPresent !== undefined) return key.isPresent;
     const { loaded } = key;
-    // Loading the data is what counts as a read, also if an earlier command has loaded the metadata.
+    // Only loading the data counts as an access, so read again if only the metadata was loaded.
     const lacksData = withData && loaded !== null && (loaded?.data ?? loaded?.collection) === undefined;
     if (loaded === undefined || lacksData) {
       key.loaded = this.view.read(id, withData);
@@ -213,7 +212,7 @@ export class Keyspace {
     key.labels = undefined;
   }
 
-  /** Stores the result of an increment with `encodeSum`, and returns it as `string` will. */
+  /** Stores an increment's result, keeping a native number's type. Returns it as GET would. */
   setSum(id: string, sum: Buffer): Buffer {
     const before = this.#get(id);
     this.set(id, before instanceof EncodedValue ? new EncodedValue(encodeSum(sum, before.data)) : sum);
@@ -225,7 +224,7 @@ export class Keyspace {
     const key = this.#key(id);
     this.noteIfMissing(id);
     if (!this.has(id)) return false;
-    // The event of a deletion carries the last value. For trees, the state machine bounds that.
+    // Count the value, because the delete event carries it. For paged collections, the state machine bounds the event.
     if (key.value === undefined && key.loaded?.collectionKind === undefined)
       this.#memory.countDeleted(key.loaded?.metadata.sizeBytes ?? 0);
     this.#remove(key);
@@ -290,7 +289,7 @@ export class Keyspace {
     const { kind, size, sizeBytes } = value.collection;
     if (changedMembers.isExceededBy(size * treesOf(value))) throw pastMemberLimit();
     if (sizeBytes > limits.commandBytesMax) throw pastByteLimit();
-    // Restoring the insertion order is one long step.
+    // Sorting the members into insertion order cannot be interrupted, so warn the followers first.
     if (size >= bulkMembers) requestStall(this.view);
     const copy = new PagedValue(this.view.newCollection(kind), null);
     this.set(to, copy, expiresAt);

@@ -40,7 +40,7 @@ const listedKeysMax = 100_000;
 const overheadBytes = 48;
 /** Executing and applying a write to values of this size can outlast the election timeout on a busy host. */
 const stallBytes = 4 * 1_048_576;
-/** Stands in for member changes, to which the limits of one value do not apply. */
+/** Replaces a collection's member changes during validation, because the limits of one value do not apply to them. */
 const nil = Uint8Array.of(0xc0);
 const lacksScript: Effects = { operations: [], causes: [], output: new Uint8Array(0), isDeferred: true };
 
@@ -79,7 +79,10 @@ function withWaiting(units: readonly Unit[], context: RunContext): Effects | Pro
   return mustPause(context.clock, units) ? afterPause(context.clock, execute) : execute();
 }
 
-/** Undefined if the units must wait. Checking their declared keys first saves an execution that would be discarded. */
+/**
+ * Executes while earlier writes are pending. Undefined if the units must wait. Declared keys are checked first, to save
+ * work.
+ */
 function withoutWaiting(
   units: readonly Unit[],
   context: RunContext,
@@ -95,7 +98,7 @@ function withoutWaiting(
   return result instanceof ListingNeeded || result instanceof StallNoticePending ? undefined : result;
 }
 
-/** An exception would drop the whole batch, with the requests of other clients. The other units are sent again. */
+/** Fails only the first unit; the rest are resent. Throwing would drop the whole batch, with other clients' requests. */
 function failFirstUnit(error: unknown): Effects {
   const reply = new Abort(replyErrorOf(error, true).message);
   return { operations: [], causes: [], output: encodeOutput([{ reply }], []) };
@@ -182,7 +185,7 @@ function grows(operation: Effect, keyspace: Keyspace): boolean {
   }
   if (operation.type !== 'collection' || isStreamDelivery(operation)) return false;
   if (operation.kind === 'stream' && operation.source !== null) {
-    // Removing entries also rewrites rows that count them.
+    // Compare sizes, because removing stream entries also rewrites counter rows.
     return (
       (keyspace.valueBytes(operation.store.id) ?? 0) > (view.read(operation.source, false)?.metadata.sizeBytes ?? 0)
     );

@@ -10,7 +10,7 @@ import type { Unit } from './unit.ts';
 const pausePerMs = 0.4;
 /** Shorter pauses are postponed until they add up to this. */
 const pauseMsMin = 15;
-/** Raft's default. Work that delays a tick is followed by at least one heartbeat interval. */
+/** The default Raft tick. Work that lasts a tick is followed by a pause of at least one heartbeat interval. */
 const tickMs = 50;
 
 /** Keyed by clock, because nodes that share a clock share an event loop. */

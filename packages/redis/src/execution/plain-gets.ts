@@ -130,7 +130,7 @@ export function outcomeOf(data: Uint8Array | null): Outcome {
   return data === null ? absent : { reply: replyOf(data) };
 }
 
-/** @param data the node's own memory, which it may reuse */
+/** @param data a view of memory that the node may reuse, so the reply must copy it */
 function replyOf(data: Uint8Array): Reply {
   const headBytes = headBytesOf(data[0] ?? 0xc0);
   if (headBytes !== undefined) return encodeBulk(data, headBytes) ?? passingCopy(data.subarray(headBytes));

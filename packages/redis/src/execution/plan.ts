@@ -34,7 +34,7 @@ class ValueWriter {
     this.#pageBytes = pageBytes;
   }
 
-  /** Copies of a value share its memory until they are encoded, so this stops as soon as they cannot be logged. */
+  /** Aborts as soon as the log's limit is exceeded, because copies of a value take memory only once they are encoded. */
   #counted(data: Uint8Array): Uint8Array {
     this.#sizeBytes += data.length;
     if (this.#sizeBytes > limits.commandBytesMax) throw pastByteLimit();

@@ -1,4 +1,4 @@
-/** Executes consecutive units on one view of the state. Both local reads and the leader use it. */
+/** Executes consecutive units (commands, scripts or transactions) on one view of the state, locally or on the leader. */
 import { type Clock, Threshold } from '@holdfast/base';
 import { IdMap, limits, StallNoticeNeeded, type StateView } from '@holdfast/protocol';
 import type { Call } from '../commands/call.ts';
@@ -68,7 +68,7 @@ export function executeRun<Result>(
       } else if (count === 0) {
         const unit = units[aborted.length];
         aborted.push({ reply: error instanceof Abort ? error : new Abort(replyErrorOf(error, true).message) });
-        // The receiving node repeats an aborted read without the limits of the log, so nothing may overtake it.
+        // Stop after an aborted read: the receiving node retries it locally, and later units must not overtake it.
         if (unit !== undefined && !isRead(unit) && clock.monotonicMs() < untilMs) count = 1;
       }
     }

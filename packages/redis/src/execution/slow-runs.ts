@@ -1,4 +1,7 @@
-/** Keeps the connections whose commands are slow to execute or large to log from delaying all others. */
+/**
+ * Keeps runs (batches of one connection's commands) that are slow to execute or large to log from delaying other
+ * clients.
+ */
 import { Threshold } from '@holdfast/base';
 import { BoundedCache } from '../bounded-cache.ts';
 import type { Call } from '../commands/call.ts';
@@ -145,7 +148,7 @@ export class SlowRuns {
     this.#count(costMs, sizeBytes);
     run.start((outage) => {
       this.#count(-costMs, -sizeBytes);
-      // Otherwise each waiting run would time out in turn.
+      // In an outage, refuse all waiting runs, or each would time out in turn.
       if (outage !== undefined && sizeBytes > 0) for (const waiting of this.#waiting.splice(0)) waiting.refuse(outage);
       if (costMs + sizeBytes > 0) this.#advance();
     });

@@ -1,4 +1,4 @@
-/** Accounts for the time that units take to execute, on the node that executes them. */
+/** Records the execution time of commands and transactions, on the node that executes them. */
 import type { SlowRequest } from '@holdfast/monitoring';
 import type { Call } from '../commands/call.ts';
 import { shaOf } from '../lua/script-text.ts';

@@ -4,7 +4,6 @@ export type TimeSource = Pick<Clock, 'monotonicMs' | 'cpuMs'>;
 
 /** Measures synchronous work, from its construction on. */
 export class Stopwatch {
-  /** Updated by `lap`. */
   elapsedMs = 0;
   /** The longest time between two laps. It may have been a pause of the process. */
   longestLapMs = 0;

@@ -34,7 +34,7 @@ export class TimeLimit {
     this.#clock = clock;
   }
 
-  /** Counts from its first use, which comes after the VM has loaded. */
+  /** The timer starts on first use, so that loading the VM does not count. */
   get #watch(): Stopwatch {
     this.#stopwatch ??= new Stopwatch(this.#clock);
     return this.#stopwatch;

@@ -34,7 +34,7 @@ export interface ChangeSource extends Pick<ChangeFeed, 'revision' | 'isBehind' |
 
 /** A listener gets each change, or a gap, within `changeLagMs` of its commit. Without listeners, the feed does nothing. */
 export class ChangeFeed {
-  /** No change after this revision has been applied here yet. */
+  /** The latest revision that this node has applied. */
   revision = 0;
   /** No linearizable read of the local replica has succeeded for `changeLagMs`. */
   isBehind = false;

@@ -68,7 +68,6 @@ export function isAboutKeys(name: string): boolean {
   return name.startsWith('__key');
 }
 
-/** Subscriptions of one kind. */
 class Subscriptions {
   readonly audiences = new Map<string, Audience>();
   readonly #names = new Map<Subscriber, Set<string>>();

@@ -87,7 +87,7 @@ export class MessageBacklog {
   }
 }
 
-/** A view, or a copy in Node.js's shared pool, would keep all the bytes around it. */
+/** Allocates a separate buffer, because a view or a pooled copy would retain its whole backing buffer. */
 function copyOf(bytes: Uint8Array): Buffer {
   const copy = Buffer.alloc(bytes.length);
   copy.set(bytes);

@@ -20,7 +20,7 @@ import { replyBytes } from './reply-size.ts';
 export type ProtocolVersion = 2 | 3;
 
 const startBytes = 65_536;
-/** A longer buffer is handed over instead of copied. */
+/** `take` returns a larger buffer itself instead of a copy. */
 const keptBytesMax = 1_048_576;
 /** A shorter range is copied: while it waits in a socket, it would hold its whole chunk. */
 const sharedBytesMin = bulkChunkBytes / 8;

@@ -93,7 +93,7 @@ export class WriteScheduler {
     this.#slowRuns.add(run);
   }
 
-  /** Prepares a write for the queue, in which `item` stands for it. */
+  /** Restores a resent write's queue position, and starts the timer that hands the write back. */
   #hold(write: ProxiedWrite, key: string | number, item: LeaderRun): void {
     const at = this.#handedBack.findIndex((earlier) => earlier.key === key);
     if (at >= 0) item.position = this.#handedBack.splice(at, 1)[0]?.position;

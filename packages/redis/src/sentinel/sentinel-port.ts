@@ -16,7 +16,6 @@ const connectionBytes = 8_192;
 const closeWithinMs = 1_000;
 const defaultName = 'mymaster';
 
-/** The node behind the port. */
 export interface SentinelBackend {
   readonly authenticator: Authenticator;
   readonly resources: Resources;

@@ -44,7 +44,6 @@ export interface TrackedClient extends Subscriber {
   tracker: Tracker | undefined;
   /** Like `push`, but it overtakes the replies that are missing, and is sent while the connection is ending too. */
   pushAhead(message: Push, sizeBytes: number): void;
-  /** Schedules a flush. */
   wake(): void;
   close(): void;
 }
@@ -70,10 +69,7 @@ export class Tracker {
   readonly #pending = new Invalidations();
   #wasClientCommand = false;
   #openWrites = 0;
-  /**
-   * The revisions of the connection's latest writes. A proxy sees a change after its reply, perhaps several writes
-   * later.
-   */
+  /** The revisions of the latest own writes. A proxy sees a change after its reply, perhaps several writes later. */
   readonly #ownRevisions = new Set<number>();
   #hold: Timer | undefined;
   #isDue = false;

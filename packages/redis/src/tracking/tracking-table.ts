@@ -3,7 +3,7 @@ import { type Cache, Threshold } from '@holdfast/base';
 const trackedKeys = new Threshold('redis.trackedKeys', 1_000_000, [1, 4]);
 /** The approximate memory per key and reader, excluding the ID. */
 const itemOverheadBytes = 160;
-/** Finding the oldest key skips the gaps of earlier deletions, so a full table evicts up to this many keys at once. */
+/** A full table evicts up to this many keys at once, because finding a Map's oldest key must skip its deleted slots. */
 const evictionBatchKeys = 1_024;
 
 /** Which clients may have cached which keys. When it is full, it evicts the oldest keys. */

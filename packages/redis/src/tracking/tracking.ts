@@ -73,7 +73,7 @@ export class Tracking implements ChangeListener {
 
   onChanges(changes: readonly SessionChange[]): void {
     const { state } = this.#requests;
-    /** The trackers that a flush in this entry has not reached yet. */
+    /** The trackers whose caches no FLUSHDB or FLUSHALL in these changes has invalidated yet. */
     let unflushed: Tracker[] | undefined;
     for (const { id, revision } of changes) {
       this.#active?.recent.note(id, revision);

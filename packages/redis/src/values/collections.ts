@@ -36,7 +36,7 @@ export interface HashValue extends Keyed<HashEntry> {
   get(field: Buffer): Buffer | undefined;
   /** Whether the field is new. */
   set(field: Buffer, value: Buffer): boolean;
-  /** Stores the result of an increment with `encodeSum`, and returns it as `get` will. */
+  /** Stores an increment's result, keeping a native number's type. Returns it as `get` would. */
   setSum(field: Buffer, sum: Buffer): Buffer;
   /** In insertion order, unless the hash is large. */
   all(): Iterable<HashEntry>;

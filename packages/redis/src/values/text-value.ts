@@ -1,7 +1,4 @@
-/**
- * Converts between Redis strings and MessagePack. Valid UTF-8 is stored as text, so that tools show it; the rest as
- * binary.
- */
+/** Converts between Redis strings and MessagePack. UTF-8 is stored as text, for tools to show; the rest as binary. */
 import { isUtf8 } from 'node:buffer';
 import { decodeStored, legacyLimits, limits, passingBytes, textHead } from '@holdfast/protocol';
 

@@ -21,7 +21,7 @@ export type Value = Buffer | Hash | Members;
 
 export type ValueType = 'string' | CollectionKind;
 
-/** The value of a member of a set or sorted set. */
+/** The placeholder value for members of sets and sorted sets, which have none. */
 export const noValue = new Uint8Array(0);
 
 /** The name of a hash field in a tree. */

@@ -16,7 +16,7 @@ type PoppedType = keyof typeof multiPops;
 
 const multiPops = { list: { run: lmpop, ends }, zset: { run: zmpop, ends: extremes } } as const;
 
-/** Converts seconds. 0 means no timeout. @throws {ReplyError} */
+/** Parses a timeout in seconds, where 0 means none. @throws {ReplyError} */
 function timeoutMsAt(call: Call, at: number): number {
   const seconds = parseLongDouble(call.bytes(at));
   if (seconds === undefined) throw new ReplyError('ERR timeout is not a float or out of range');
@@ -41,7 +41,7 @@ function behavior(blocking: (call: Call) => BlockingPop, attempt: KeyCommand['ru
   return { blocking, run };
 }
 
-/** `KEY... TIMEOUT`. The reply is that of LMPOP or ZMPOP without its nesting. */
+/** Defines a command that takes `KEY... TIMEOUT`. It runs LMPOP or ZMPOP, and flattens the reply. */
 function singlePop(name: string, type: PoppedType, end: string): KeyCommand {
   const blocking = (call: Call) => ({
     type,
@@ -58,7 +58,7 @@ function singlePop(name: string, type: PoppedType, end: string): KeyCommand {
   return { ...writesMembers, name, arity: -3, keys: [1, -2, 1], ...behavior(blocking, attempt) };
 }
 
-/** `TIMEOUT`, then the arguments of LMPOP or ZMPOP. */
+/** Defines a command that takes `TIMEOUT`, then the arguments of LMPOP or ZMPOP. */
 function multiPop(name: string, type: PoppedType): KeyCommand {
   const { run, ends } = multiPops[type];
   const withoutTimeout = (call: Call): Call => withArguments(call, call.args.slice(2));
@@ -70,7 +70,7 @@ function multiPop(name: string, type: PoppedType): KeyCommand {
   return { ...writesMembers, name, arity: -5, ...countedKeys(2, 0), ...behavior(blocking, attempt) };
 }
 
-/** The arguments of LMOVE or RPOPLPUSH, then `TIMEOUT`. */
+/** Defines a command that takes the arguments of LMOVE or RPOPLPUSH, then `TIMEOUT`. */
 function move(name: string, arity: number, attempt: KeyCommand['run']): KeyCommand {
   const blocking = (call: Call): BlockingPop => {
     for (let at = 3; at < arity - 1; at += 1) isSecondOf(call, at, ends);

@@ -10,7 +10,7 @@ import { type WorkLimit, workOf } from './work-limit.ts';
 const zeroRank =
   "ERR RANK can't be zero: use 1 to start from the first match, 2 from the second ... or use negative to start from the end of the list";
 
-/** For both limits, 0 means none. */
+/** A limit of 0 means unlimited. */
 interface Search {
   readonly matchesMax: number;
   readonly comparisonsMax?: number;

@@ -98,7 +98,7 @@ export class WorkLimit {
       throw new WorkTimeExceeded(`ERR work on many keys or large collections ran longer than ${limitMs} ms, ${advice}`);
   }
 
-  /** Counts a key that is about to be used. A hash or set that is stored as one value is decoded in one step. */
+  /** Charges in advance for decoding a hash or set that is stored as one value, which cannot be interrupted. */
   open(keyspace: Keyspace, id: string): void {
     this.step(keyspace.undecodedBytes(id));
   }

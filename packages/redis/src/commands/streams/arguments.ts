@@ -40,7 +40,7 @@ export function wallTimeMs({ view }: Keyspace): number {
   return Math.max(0, Math.floor(view.nowMs + view.wallOffsetMs));
 }
 
-/** An argument that should be an ID or a symbol. A long one is cut, and stays invalid. */
+/** Reads an ID or a symbol such as `$`. Overlong text is truncated, but stays too long to be valid. */
 export function idText(call: Call, at: number): string {
   return call.bytes(at).toString('latin1', 0, idBytesMax + 2);
 }

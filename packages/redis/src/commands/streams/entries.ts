@@ -27,7 +27,7 @@ interface Options {
   isApproximate?: boolean;
   limit?: number;
   mustExist?: boolean;
-  /** The position of the first argument that is no option. */
+  /** The position of the first argument after the options. */
   end: number;
 }
 
