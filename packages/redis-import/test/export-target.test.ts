@@ -72,7 +72,7 @@ describe('export: the target server', () => {
     ['noeviction', /OOM/],
     ['allkeys-lru', /evicted keys|OOM/],
   ] as const) {
-    it(`fails when Redis is full with ${policy}, and continues once it has room`, async () => {
+    it(`fails when Redis is full with ${policy}, and continues once it has free memory`, async () => {
       await using server = await startRedisServer('--maxmemory', '4mb', '--maxmemory-policy', policy);
       for (let i = 0; i < 30; i += 1) await holdfast().set(`k${i}`, Buffer.alloc(200_000));
       await assert.rejects(t.export(to(server)), { code: 'NO_SPACE', message: problem });

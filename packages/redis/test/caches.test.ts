@@ -18,7 +18,7 @@ describe('a database that is a cache', () => {
     const value = 'x'.repeat(1_000);
     await cache.mset(...Array.from({ length: 50 }, (_, i) => [`old:${i}`, value]).flat());
     await sessions.mset(...Array.from({ length: 150 }, (_, i) => [`sess:${i}`, value]).flat());
-    // Ages are told apart to a tenth: this difference shows even if the cache is looked through ten seconds late.
+    // Ages have a resolution of 10%, so this difference shows even if the eviction scan is ten seconds late.
     await sleep(1_500);
     await cache.get('old:7');
     // Reads are counted once a second.

@@ -61,7 +61,7 @@ describe('clients of Redis', () => {
         for (const key of page as string[]) found.add(key);
       }
       assert.deepEqual([...found].sort(), keys.sort());
-      // A place that another node gave: all comes at once.
+      // An unknown cursor of a restarted scan returns all keys at once.
       const [next, rest] = await redis.scan(123_456_789, 'MATCH', 'scanned:*');
       assert.deepEqual([next, rest.sort()], ['0', keys]);
       assert.equal(await redis.del(...keys), 1_000);

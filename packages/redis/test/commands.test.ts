@@ -26,7 +26,7 @@ describe('a command of Redis', () => {
     }
   });
 
-  it('EXEC of many deletions never deletes a key that it only looks at', async () => {
+  it('EXEC of many deletions never deletes a key that it only reads', async () => {
     await say('SET looked-at 1', 'SET many:0 1', 'MULTI', 'EXISTS looked-at', `DEL ${many.join(' ')}`, 'EXEC');
     assert.equal(await say('EXISTS looked-at'), ':1');
   });

@@ -22,7 +22,7 @@ describe('subscribers of the Redis port', () => {
     clients.push(client);
     return client;
   };
-  /** What comes for these patterns, as soon as there are so many. */
+  /** Collects the messages for these patterns, until the expected number has arrived. */
   const listen = async (...patterns: string[]): Promise<(count: number) => Promise<string[]>> => {
     const heard: string[] = [];
     const client = open(here).on('pmessage', (_, channel, message) => heard.push(`${channel} ${message}`));
@@ -95,7 +95,7 @@ describe('subscribers of the Redis port', () => {
     await open(here).config('SET', 'notify-keyspace-events', 'AKE');
   });
 
-  it('may go on asking in RESP3, and hear of native clients too', async () => {
+  it('may send commands in RESP3, and are notified of native writes too', async () => {
     const client = await createClient({ url: `redis://${here.node.redis}` }).connect();
     const values: Promise<string | null>[] = [];
     await client.subscribe('__keyspace@0__:native', () => values.push(client.get('native')));

@@ -37,7 +37,7 @@ describe('the protocol of Redis', () => {
     assert.match(await wire.ask('HELLO 4\r\n', '\r\n'), /^-NOPROTO /);
   });
 
-  it('refuses what there is not with the words that libraries look for', async () => {
+  it('refuses unknown commands with the wording that libraries match', async () => {
     assert.equal(
       await wire.ask('PUSH list a\r\n', '\r\n'),
       "-ERR unknown command 'PUSH', with args beginning with: 'list' 'a' \r\n",
@@ -56,7 +56,7 @@ describe('the protocol of Redis', () => {
     assert.match(await wire.end('*1\r\nfoo\r\n'), /^-ERR Protocol error: expected '\$', got 'f'\r\n$/);
   });
 
-  it('closes on whoever goes on sending what is no request', async () => {
+  it('disconnects a client that keeps sending malformed input', async () => {
     const socket = connectPlainly({ port: server.port, host: server.host, allowHalfOpen: true });
     socket.on('error', () => {});
     const writing = setInterval(() => socket.write('x'.repeat(30_000)), 5);
@@ -72,15 +72,15 @@ describe('the protocol of Redis', () => {
     other.close();
   });
 
-  it('answers who has sent all and closed its half', async () => {
+  it('replies to a client that has half-closed its connection', async () => {
     assert.equal(await wire.end('SET half 1\r\nGET half\r\nQUIT\r\n'), '+OK\r\n$1\r\n1\r\n+OK\r\n');
   });
 });
 
-describe('who may ask the Redis port', () => {
+describe('access to the Redis port', () => {
   const token = Buffer.from('a secret of the cluster');
 
-  it('is everyone on its own machine, unless a wrong password is given', async () => {
+  it('is open to local clients, unless a wrong password is given', async () => {
     await using server = await startRedisNode({ token });
     const wire = new Wire(server.port);
     assert.equal(await wire.ask('PING\r\n', '\r\n'), '+PONG\r\n');
@@ -89,7 +89,7 @@ describe('who may ask the Redis port', () => {
     wire.close();
   });
 
-  it('is asked over TLS when the operator gives a certificate', async () => {
+  it('uses TLS when the operator gives a certificate', async () => {
     await using scratch = await temporaryDirectory();
     const { cert, key } = await makeCertificate(decodePrivateKey(await generatePrivateKey()));
     const [certificateFile, keyFile] = [join(scratch.path, 'cert.pem'), join(scratch.path, 'key.pem')];
@@ -123,11 +123,11 @@ describe('who may ask the Redis port', () => {
     assert.equal(await shown(), first);
     const second = await renew();
     while ((await shown()) !== second) await new Promise((resolve) => setTimeout(resolve, 10));
-    // As a load balancer does that only looks whether somebody listens. The node can stop all the same.
+    // Connect like a load balancer's health check. The node must still be able to stop.
     await once(connectPlainly(server.port, server.host), 'connect');
   });
 
-  it('is nobody else without a token', async () => {
+  it('is denied to remote clients without a token', async () => {
     await assert.rejects(startRedisNode({ redis: { listen: '0.0.0.0:0' } }), { code: 'VALIDATION' });
   });
 });

@@ -65,7 +65,7 @@ const wrongArguments = [
   'WITHSCORES',
   'REV',
 ];
-/** Of forms that read or write the keys of other clients. */
+/** Matches the forms that read or write the keys of other clients. */
 const sharedWords = /^(DBSIZE|KEYS)$|^weight:/;
 const types = ['hash', 'list', 'set', 'zset'];
 

@@ -1,4 +1,4 @@
-/** A whole node in this process that clients of Redis can ask. */
+/** An in-process node with a Redis listener. */
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

@@ -19,7 +19,7 @@ export async function startRedisServer(...flags: readonly string[]): Promise<Red
 export async function startRedisServerAt(port: number, ...flags: readonly string[]): Promise<RedisServer> {
   const all = ['--port', String(port), '--save', '', '--bind', '127.0.0.1', ...flags];
   const server: ChildProcess = spawn('redis-server', all, { stdio: 'ignore', env: { ...process.env, LC_ALL: 'C' } });
-  // It is waited for as long as it lives, however slowly it starts.
+  // Wait for as long as the process runs, however slowly it starts.
   const retryStrategy = () => (server.exitCode === null && server.signalCode === null ? 20 : null);
   const redis = new Redis(port, '127.0.0.1', { retryStrategy, maxRetriesPerRequest: null });
   redis.on('error', () => {});

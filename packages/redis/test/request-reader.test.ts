@@ -88,7 +88,7 @@ describe('requests of Redis', () => {
     });
   }
 
-  it('of strangers are small', () => {
+  it('are limited in size before authentication', () => {
     const reader = new RequestReader();
     reader.push(Buffer.from('*100\r\n'));
     assert.throws(() => reader.next(), /unauthenticated multibulk length/);

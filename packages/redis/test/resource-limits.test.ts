@@ -9,7 +9,7 @@ import { systemPlatform } from '../../node/src/system-platform.ts';
 import { RespClient } from './resp-client.ts';
 
 const MEBIBYTE = 1_048_576;
-/** What a listener has whatever the descriptor limit, and as many again in reserve. */
+/** A listener's minimum connections under any descriptor limit. As many again are reserved. */
 const SLOTS = 16;
 
 describe('a Redis listener with few descriptors and little memory', () => {

@@ -11,7 +11,7 @@ import { skip } from '../../base/test/skip.ts';
 import { type RedisNode, startRedisNode } from './redis-node.ts';
 import { Wire } from './wire.ts';
 
-/** The one with Debian's package python3-redis; undefined: it is not there. */
+/** The Python that has Debian's python3-redis, if any. */
 const pythonProgram = ['python3', '/usr/bin/python3'].find(
   (program) => spawnSync(program, ['-c', 'import redis']).status === 0,
 );

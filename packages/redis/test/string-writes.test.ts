@@ -4,7 +4,7 @@ import { Redis } from 'ioredis';
 import { startRedisNode } from './redis-node.ts';
 
 describe('SET', () => {
-  it('waits for room at a leader that has too much uncommitted', async () => {
+  it('waits for capacity at a leader with too many uncommitted entries', async () => {
     await using server = await startRedisNode({ uncommittedBytesMax: 4 * legacyLimits.valueBytesMax });
     const redis = new Redis(server.port, server.host);
     const keys = [...'abcde'];

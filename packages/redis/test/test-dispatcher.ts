@@ -5,7 +5,7 @@ import { Dispatcher } from '../src/execution/dispatcher.ts';
 import type { ExecutionEnvironment } from '../src/execution/keyspace.ts';
 import { SlowRuns } from '../src/execution/slow-runs.ts';
 
-/** Of a node without peers. Each run brings its own request service. */
+/** The dispatcher of a node without peers. Each run brings its own request service. */
 export const testAccess = new LocalAccess(testService(), {} as SharedState, {} as never);
 
 export function testDispatcher(soon: (run: () => void) => void, environment: ExecutionEnvironment): Dispatcher {

@@ -1,4 +1,4 @@
-/** The bare protocol: what is sent is sent as it is, and replies are told as they came. */
+/** A raw connection, which sends and returns bytes without parsing them. */
 import { connect, type Socket } from 'node:net';
 
 export class Wire {
@@ -20,7 +20,7 @@ export class Wire {
     this.#socket.on('error', () => {});
   }
 
-  /** Sends lines, and resolves to what comes back, as soon as it ends with `end`. */
+  /** Sends text, and resolves to the received bytes once they end with `end`. */
   async ask(text: string, end: string): Promise<string> {
     this.#socket.write(text);
     while (!this.#received.endsWith(end) && !this.#isClosed) await this.#change();
@@ -29,18 +29,18 @@ export class Wire {
     return received;
   }
 
-  /** Everything that has arrived since the last `ask`. */
+  /** Everything that has arrived since the last `send`. */
   get received(): string {
     return this.#received;
   }
 
-  /** Closes this half, and resolves to all that still comes. */
+  /** Half-closes the connection, and resolves to the remaining input. */
   async end(text = ''): Promise<string> {
     this.#socket.end(text);
     return this.rest();
   }
 
-  /** All that comes before the other end closes. */
+  /** Resolves to the remaining input when the server closes. */
   async rest(): Promise<string> {
     while (!this.#isClosed) await this.#change();
     return this.#received;
