@@ -56,13 +56,13 @@ export async function proveQueueRoundTrip(size: number): Promise<void> {
 
   await runJobs(valkey, size, 0);
   await addToStream(valkey, 'orders', ['acknowledged', ...numbered('', size), 'unread']);
-  for (const count of visitors) await valkey.pfadd(`visitors:${count}`, numbered(`${count}:`, count));
+  for (const count of visitors) await valkey.call('PFADD', [`visitors:${count}`, ...numbered(`${count}:`, count)]);
   const part = Math.ceil(size / 4);
   await migrate(['import', ...args], () => work('Valkey, during the import', valkey, part));
   await compare();
 
   await work('Holdfast', ours, part);
-  for (const key of counters) await ours.pfadd(key, numbered('later', 500));
+  for (const key of counters) await ours.pfadd(key, ...numbered('later', 500));
   assert.match((await holdfast(['export', ...args, '--replace'])).stderr, /left unchanged.*--replace-streams/s);
   await addToStream(ours, 'trimmed', numbered('', 3));
   await ours.xtrim('trimmed', 'MAXLEN', 0);
