@@ -1,6 +1,7 @@
 /** Thirty connections send a short command with a large result at once, while users save and log out through another proxy. */
 import { Redis } from 'ioredis';
 import { Client } from '../../../packages/client/src/index.ts';
+import { isRequestError, isShed } from '../../../packages/protocol/src/index.ts';
 import { cpuUsOf } from '../cpu.ts';
 import { isSmoke } from '../proofs/criteria.ts';
 import { chosen } from '../proofs/options.ts';
@@ -99,7 +100,9 @@ export async function largeResults({ addresses, processIds, commands, sizes }: S
         print(`  ${name}, ${mebibytes} MiB: ${load}; users: ${tally}`);
         for (const text of new Set(errors.map((error) => `${error}`.replace(/request \S+:\d+/, 'a request'))))
           print(`    ${text}`);
-        holds &&= errors.length === 0 && tally.ok === tally.sent;
+        // A native write is refused, without effect, if its turn does not come within its timeout. Redis commands wait.
+        const areRefusals = errors.every((error) => isRequestError(error) && isShed(error.failure));
+        holds &&= areRefusals && errors.length < CONNECTIONS - 1 && tally.ok === tally.sent;
       }
     }
     for (const sender of senders) await prepare(sender, undefined, 0);
