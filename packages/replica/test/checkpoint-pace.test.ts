@@ -45,6 +45,27 @@ describe('the pace of a checkpoint', () => {
     assert.equal(pace.rest(), undefined);
   });
 
+  it('rests after a large record for as long as it took, until applying has stopped', async () => {
+    const recordBytes = 8 * 1_048_576;
+    dirtyBytes = 2_000;
+    for (const [sliceMs, restMs] of [
+      [2_000, 750],
+      [100, 100],
+    ] as const) {
+      await clock.pass(sliceMs);
+      let hasRested = false;
+      void pace.rest(recordBytes, true)?.then(() => {
+        hasRested = true;
+      });
+      await clock.pass(restMs - 1);
+      assert.equal(hasRested, false);
+      await clock.pass(1);
+      assert.equal(hasRested, true);
+    }
+    dirtyBytes = 2_500;
+    assert.equal(pace.rest(recordBytes), undefined);
+  });
+
   it('resumes at once for a caller that waits', async () => {
     const rest = pace.rest() ?? assert.fail('it does not rest');
     pace.endRest();

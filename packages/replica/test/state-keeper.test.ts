@@ -141,7 +141,7 @@ describe('the state keeper', () => {
     const flush = machine.flush.bind(machine);
     const hasRested: boolean[] = [];
     machine.flush = (options) => {
-      hasRested.push(options?.rest?.() !== undefined);
+      hasRested.push(options?.rest?.(0) !== undefined);
       return flush(options);
     };
     return hasRested;

@@ -4,7 +4,7 @@ const recordCostBytes = 384;
 const restingShare = 1 / 8;
 
 /** Delays a background job between two slices. Undefined lets it continue in the next turn. */
-export type Rest = () => Promise<void> | undefined;
+export type Rest = (sliceBytes: number) => Promise<void> | undefined;
 
 /** Divides a long job into slices by the work done, so that short jobs never yield. */
 export class Pacer {
@@ -26,7 +26,7 @@ export class Pacer {
   }
 
   pause(): Promise<void> {
-    const resting = this.rest?.();
+    const resting = this.rest?.(this.#spentBytes);
     this.#spentBytes = resting === undefined ? 0 : (1 - restingShare) * this.#sliceBytes;
     return resting ?? this.#yieldTurn();
   }

@@ -18,6 +18,9 @@ const INTERVAL_MS = 60_000;
 const SPREAD = 0.15;
 /** A slice of background work takes about 0.5 ms between rests, so this leaves nine tenths of the time to requests. */
 const REST_MS = 4;
+/** Only a large record makes a slice this large. Such slices in a row starve a large entry, which arrives over many turns. */
+const LARGE_SLICE_BYTES = 3 * MEBIBYTE;
+const LARGE_REST_MS_MAX = 750;
 /** Above this multiple of the checkpoint size, background work runs at full speed. */
 const HURRY = 1.1;
 /** It does so too on a node that has applied nothing for this long. */
@@ -46,6 +49,7 @@ export class CheckpointPace {
   #share: number;
   #appliedAtMs = Number.NEGATIVE_INFINITY;
   #restedMs = 0;
+  #sliceEndWorkMs = 0;
   #resting: { readonly timer: Timer; readonly resume: () => void } | undefined;
 
   constructor(ports: CheckpointPacePorts) {
@@ -77,12 +81,17 @@ export class CheckpointPace {
   }
 
   /** Awaited between slices of background work, to spread it out under load. Undefined if it must not slow down. */
-  rest(): Promise<void> | undefined {
+  rest(sliceBytes = 0, isLogLong = false): Promise<void> | undefined {
     const { clock } = this.#ports;
-    if (this.#backlog() >= HURRY || clock.monotonicMs() - this.#appliedAtMs >= IDLE_MS) return undefined;
     const beganAtMs = clock.monotonicMs();
+    const sliceMs = this.workMs - this.#sliceEndWorkMs;
+    this.#sliceEndWorkMs += sliceMs;
+    const isLarge = sliceBytes >= LARGE_SLICE_BYTES && this.#backlog() < STOP;
+    const isHurried = isLogLong || this.#backlog() >= HURRY || beganAtMs - this.#appliedAtMs >= IDLE_MS;
+    if (isHurried && !isLarge) return undefined;
+    const restMs = isLarge ? Math.min(sliceMs, LARGE_REST_MS_MAX) : REST_MS;
     return new Promise<void>((resume) => {
-      this.#resting = { timer: clock.after(REST_MS, resume), resume };
+      this.#resting = { timer: clock.after(restMs, resume), resume };
     }).then(() => {
       this.#restedMs += clock.monotonicMs() - beganAtMs;
     });

@@ -184,10 +184,10 @@ export class StateKeeper {
     });
   }
 
-  /** Only background work that nobody waits for may rest, and only while no disk space needs to be freed. */
-  readonly #rest = (): Promise<void> | undefined => {
+  /** Only background work that nobody waits for may rest, and only while the disk has space. */
+  readonly #rest = (sliceBytes: number): Promise<void> | undefined => {
     const isAwaited = !this.#isBusy || this.#jobs > 1 || this.#isStopped || this.#ports.isMemoryWanted?.() === true;
-    return isAwaited || this.#retention.isDue || this.#ports.isDiskLow() ? undefined : this.#pace.rest();
+    return isAwaited || this.#ports.isDiskLow() ? undefined : this.#pace.rest(sliceBytes, this.#retention.isDue);
   };
 
   async #checkpoint(urgency: Urgency): Promise<boolean> {

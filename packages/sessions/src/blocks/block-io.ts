@@ -28,6 +28,8 @@ const defaultOptions: BlockOptions = {
 const cachedBlocksMax = 1_024;
 /** The fixed cost of an engine operation, which limits the number of deletions in a batch. */
 const operationBytes = 256;
+/** The sender waits for a batch of this size, whose write would otherwise take up the sender's next rest. */
+const largeBatchBytes = 3 * 1_048_576;
 
 export interface Block {
   readonly number: number;
@@ -131,6 +133,7 @@ export class BlockIo {
     });
     // The next `send` or `drain` reports the failure.
     this.#written.catch(() => {});
+    if (batch.sizeBytes >= largeBatchBytes) await this.#written;
   }
 
   async drain(): Promise<void> {

@@ -87,7 +87,7 @@ export class Flusher {
       try {
         if (this.#isClosed) throw closed();
         if (this.#failure !== undefined) throw this.#failure.error;
-        this.#ports.store.pacer.rest = () => (this.#jobs === 1 ? rest?.() : undefined);
+        this.#ports.store.pacer.rest = (sliceBytes) => (this.#jobs === 1 ? rest?.(sliceBytes) : undefined);
         return await job();
       } finally {
         this.#jobs -= 1;
