@@ -6,17 +6,7 @@ export type HashBytes = (bytes: Uint8Array, seed: number) => number;
 
 /** MurmurHash3, x86, 32 bits (Austin Appleby, public domain), over `bytes` up to `length`. */
 export function murmur3(bytes: Uint8Array, length: number, seed: number): number {
-  // A view reads whole words, but creating it pays off only for long input.
-  if (length > 256) return hashIdAt(new DataView(bytes.buffer, bytes.byteOffset, length), 0, length, seed);
-  let hash = seed | 0;
-  const blocksEnd = length & ~3;
-  for (let i = 0; i < blocksEnd; i += 4) {
-    const word = at(bytes, i) | (at(bytes, i + 1) << 8) | (at(bytes, i + 2) << 16) | (at(bytes, i + 3) << 24);
-    hash = mix(hash, word);
-  }
-  let tail = 0;
-  for (let i = length - 1; i >= blocksEnd; i--) tail = (tail << 8) | at(bytes, i);
-  return finish(hash ^ scramble(tail) ^ length);
+  return hashIdAt(new DataView(bytes.buffer, bytes.byteOffset, length), 0, length, seed);
 }
 
 /** Hash of an id. Its shard is this modulo the number of shards. */
@@ -38,8 +28,8 @@ export function hashId(id: string): number {
     word = 0;
   }
   if (bits < 0x80) return finish(hash ^ scramble(word) ^ id.length);
-  const { bytes, length } = utf8OfId(id);
-  return murmur3(bytes, length, 0);
+  const { view, length } = utf8OfId(id);
+  return hashIdAt(view, 0, length);
 }
 
 /** Like `hashId`, for an encoded ID within a buffer. */
@@ -78,8 +68,8 @@ export function foldNumber(value: number): number {
 }
 
 function mixText(seed: number, text: string): number {
-  const { bytes, length } = utf8(text);
-  return murmur3(bytes, length, seed);
+  const { view, length } = utf8(text);
+  return hashIdAt(view, 0, length, seed);
 }
 
 /** Adds one 32-bit word to a running hash. */
@@ -101,8 +91,4 @@ export function finish(hash: number): number {
 function scramble(word: number): number {
   const spread = Math.imul(word, 0xcc9e2d51);
   return Math.imul((spread << 15) | (spread >>> 17), 0x1b873593);
-}
-
-function at(bytes: Uint8Array, i: number): number {
-  return bytes[i] ?? 0;
 }

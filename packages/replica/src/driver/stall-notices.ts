@@ -39,11 +39,8 @@ export class StallNotices {
 
   /** For a long read on any node. Resolves after the turn in which a leader's notice has been sent. */
   announce(): Promise<void> {
-    if (this.#raft.isLeader) {
-      this.#term = this.#raft.term;
-      this.#ticksLeft = NOTICE_TICKS;
-    }
-    return this.#heartbeats.pause();
+    const sent = this.request();
+    return sent instanceof Promise ? sent : this.#heartbeats.pause();
   }
 
   attachTo(message: Message): Message {

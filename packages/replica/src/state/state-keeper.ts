@@ -68,7 +68,7 @@ export class StateKeeper {
 
   onApplied(entryBytes: number, commands: number): void {
     this.#pace.onApplied(entryBytes, commands);
-    this.#checkpointIfDue();
+    if (!this.#isBusy && this.#pace.isDue) this.#checkpointInBackground();
   }
 
   /** Checkpoints are not keeping up, so applying must wait. */
@@ -155,10 +155,6 @@ export class StateKeeper {
     this.#retention.onTick();
     if (this.#retention.isDue || this.#pace.isDue || this.#pace.isOverdue) this.#checkpointInBackground();
     else if (machine().needsCompaction) this.#inBackground(async () => {});
-  }
-
-  #checkpointIfDue(): void {
-    if (!this.#isBusy && this.#pace.isDue) this.#checkpointInBackground();
   }
 
   #checkpointInBackground(): void {
