@@ -1,4 +1,4 @@
-/** Turns credentials into a principal, for every listener, and withdraws it when they stop being valid. */
+/** Turns credentials into a principal for every listener, and ends the grant when they stop being valid. */
 import {
   type Failure,
   isSameProof,
@@ -20,7 +20,7 @@ export type AuthMode = 'remote' | 'always';
 
 export interface Caller {
   readonly address: string;
-  /** It connected over loopback, and shows no sign of a proxy. */
+  /** The caller connected over loopback, and shows no sign of being a proxy. */
   readonly isLocal: boolean;
   /** Every request of this caller passes `authorize`, so it can be given an unconfirmed principal. */
   readonly acceptsUnconfirmed?: boolean;
@@ -29,16 +29,16 @@ export interface Caller {
 /** A successful authentication. */
 export interface Grant {
   readonly principal: Principal;
-  /** Of the credential that matched; undefined for a trusted local caller. */
+  /** The verifier of the credential that matched; undefined for a trusted local caller. */
   readonly verifier: Verifier | undefined;
 }
 
-/** What a listener needs to authenticate its callers. A proxy has the nodes decide. */
+/** How a listener authenticates its callers. A proxy's implementation delegates the decision to the nodes. */
 export interface Authentication extends Pick<Authenticator, 'clock' | 'anonymous' | 'authenticate' | 'watch'> {
-  /** Present if `anonymous` may grant more once the cluster has been asked. */
+  /** Present if `anonymous` may admit more callers after a check with the cluster. */
   readonly anonymousCheck?: {
     appliesTo(caller: Caller): boolean;
-    /** Rejects if the cluster cannot be asked now. */
+    /** Rejects if the cluster is unreachable. */
     run(caller: Caller): Promise<void>;
   };
 }
@@ -81,7 +81,7 @@ export class Authenticator {
     this.#staleReadGraceMs = options.staleReadGraceMs ?? 0;
   }
 
-  /** The current one and, during a rotation, the next. None: only local callers are served. */
+  /** The current root secret and, during a rotation, the next. If empty, only local callers are served. */
   get rootSecrets(): readonly Uint8Array[] {
     return this.#rootSecrets;
   }
@@ -97,7 +97,7 @@ export class Authenticator {
     this.#schedule();
   }
 
-  /** What a caller gets without credentials, if anything. */
+  /** The grant for a caller without credentials; undefined if that caller must authenticate. */
   anonymous({ address, isLocal }: Caller): Grant | undefined {
     return isLocal && this.mode === 'remote' ? { principal: localPrincipal(address), verifier: undefined } : undefined;
   }
@@ -116,7 +116,7 @@ export class Authenticator {
     const hasRoot = this.#rootSecrets.length > 0;
     if (!hasRoot && !caller.isLocal)
       refuse('this node accepts only local connections', 'to allow remote clients, start it with --token-file');
-    // Without a root secret, none can be wrong.
+    // A node without a root secret ignores any that the caller presents.
     if (credentials.length === 0 || (!hasRoot && tokenName === null)) {
       return this.anonymous(caller) ?? refuse('a token is required');
     }
@@ -143,8 +143,8 @@ export class Authenticator {
   }
 
   /**
-   * Calls `end` once when a grant stops being valid. For whatever outlasts its authentication: connections and streams.
-   * @returns stops watching
+   * Calls `end` once when a grant stops being valid, so that its connection or stream can be closed.
+   * @returns a function that stops watching
    */
   watch(grant: Grant, end: (reason: Failure) => void): () => void {
     if (grant.verifier === undefined) return () => {};
@@ -179,12 +179,15 @@ export class Authenticator {
     return tokens.isCutOff && tokens.ageMs < timeouts.tokenGraceMs + this.#staleReadGraceMs;
   }
 
-  /** The grace period counts from the last confirmation, and clients may first come to this node during an outage. */
+  /**
+   * An idle node must confirm its tokens too: the grace period for stale reads counts from the last confirmation, and
+   * the first client may arrive during an outage.
+   */
   get #confirmsWhileIdle(): boolean {
     return this.#staleReadGraceMs > 0 && this.#tokens !== undefined;
   }
 
-  /** Polling covers every cause alike: log entries, snapshots, expiry, partitions and a changed token file. */
+  /** Grants are polled, since many things end them: log entries, snapshots, expiry, partitions, a changed token file. */
   #schedule(): void {
     if (this.#watched.size > 0 || this.#confirmsWhileIdle)
       this.#timer ??= this.clock.after(RECHECK_MS, () => this.#recheck());

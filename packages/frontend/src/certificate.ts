@@ -1,4 +1,4 @@
-/** The operator's certificate and its key, read and checked. */
+/** Loads and validates the operator's TLS certificate and key. */
 import { createPrivateKey, X509Certificate } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
 import { createSecureContext } from 'node:tls';
@@ -9,7 +9,7 @@ import { invalid, problemOf } from '@holdfast/protocol';
 export interface CertificateFiles {
   readonly certificateFile: string;
   readonly keyFile: string;
-  /** The CAs of which clients need a certificate. */
+  /** If set, clients need a certificate issued by one of the CAs in this file. */
   readonly clientCaFile?: string | undefined;
 }
 
@@ -66,13 +66,13 @@ export class Certificate {
     return this.#chain[0].checkHost(name) !== undefined;
   }
 
-  /** Covers the chain and the client CAs. */
+  /** The most urgent validity period among the chain and the client CAs. */
   validityAt(timeMs: number): Validity {
     const cas = this.#clientCas.map((ca): Validity => ({ ...validityOf(ca), isClientCa: true }));
     return mostUrgent([...this.#chain.map(validityOf), ...cas], timeMs);
   }
 
-  /** Why clients would refuse it at that time; undefined when it is valid. */
+  /** Why clients would refuse the certificate at `timeMs`; undefined if it is valid. */
   problemAt(timeMs: number): string | undefined {
     const chain = this.#chain.map((each, at) => ({ ...validityOf(each), isLeaf: at === 0 }));
     const { notBeforeMs, notAfterMs, isLeaf } = mostUrgent(chain, timeMs);

@@ -1,8 +1,8 @@
 import { isSameProof, storedKeyOf, tokenNameOf, type Verifier } from '@holdfast/protocol';
 
-/** What a caller presents: a password, or a proof that it knows one. */
+/** A caller's password, or an auth code which shows that the caller knows the password. */
 export interface Credential {
-  /** Null: it claims to be the root secret. */
+  /** Null if the caller claims to have the root secret. */
   readonly tokenName: string | null;
   /** Set if the caller has sent the secret itself. */
   readonly password?: Uint8Array;
@@ -15,5 +15,5 @@ export function passwordCredential(password: Uint8Array): Credential {
   return { tokenName: tokenNameOf(password), password, matches: ({ storedKey }) => isSameProof(given, storedKey) };
 }
 
-/** One that a listener has found wrong by itself; the authenticator refuses and reports it like any other. */
+/** Stands for a credential that a listener has already found invalid, so that the authenticator reports it as usual. */
 export const invalidCredential: Credential = { tokenName: null, matches: () => false };

@@ -1,4 +1,4 @@
-/** What the HTTP and Redis ports of a node share: where they listen, the operator's certificate, all connections. */
+/** Code shared by all listeners: sockets, TLS, authentication, resource limits and the request service. */
 
 export * from './authenticator.ts';
 export { hasAccess, mayUseKey, missingAccess, outsideScope } from './authorization/rights.ts';

@@ -4,7 +4,7 @@ import { afterAccepts, isAcceptFlood, isAccepting, noteAccepted } from '@holdfas
 import type { ConnectionSlot, ListenerSlots } from './resources/connection-limits.ts';
 import { handleFailedHandshakes } from './tls-failures.ts';
 
-/** Of the sockets that were accepted in a flood, so many begin to be read in one turn of the event loop. */
+/** During a connection flood, this many new sockets start reading per turn of the event loop. */
 const RESUMED_PER_TURN = 16;
 
 interface OpenSocket {
@@ -14,14 +14,15 @@ interface OpenSocket {
 }
 
 /**
- * All connections of a server, each in a slot. One whose TLS handshake is not over is known to nobody else: the server waits
- * for it when it closes, and never lets go of it where sockets may be half open.
+ * Tracks all connections of a server, and their slots in the connection limit. Only this class knows the sockets with
+ * an unfinished TLS handshake. A closing server waits for those, and never releases them if it allows half-open
+ * sockets.
  */
 export class OpenSockets {
   readonly #sockets = new Set<Socket>();
-  /** By both addresses, which a TLS socket has in common with the socket beneath it. */
+  /** Keyed by remote and local address, which a TLS socket shares with its TCP socket. */
   readonly #byAddresses = new Map<string, OpenSocket>();
-  /** Accepted in a flood and not yet read, oldest first. Their requests would slow down accepting on all listeners. */
+  /** Sockets paused during a flood, oldest first. Reading their requests would slow down accepting on all listeners. */
   readonly #unread = new Set<Socket>();
   #isResuming = false;
 
@@ -36,7 +37,7 @@ export class OpenSockets {
       const open: OpenSocket = { slot, onDisplaced: undefined };
       this.#sockets.add(socket);
       this.#byAddresses.set(key, open);
-      // In a microtask, because the listener's own handler starts to read. TLS reads beneath the socket.
+      // Pause in a microtask, after the listener's handler has started reading. TLS reads bypass a paused socket.
       if (isAcceptFlood() && !(server instanceof TlsServer)) queueMicrotask(() => this.#postpone(socket));
       socket.once('close', () => {
         slot.release();

@@ -6,22 +6,22 @@ import { Certificate, type CertificateFiles, type Validity } from './certificate
 const CHECK_MS = 10_000;
 const names = { http: 'HTTP', redis: 'Redis' } as const;
 
-/** Which port it is for, as its options are named. */
+/** The listener that serves the certificate, as named in its command line options. */
 type Port = keyof typeof names;
 
 /**
- * Keeps a server's certificate as it is on disk: whoever renews it need not start the node again. What is wrong with it is
- * told once. A wrong one never takes the place of one that works.
+ * Reloads a server's certificate from disk, so that a renewal needs no restart. Each problem is logged once. An invalid
+ * certificate never replaces a working one.
  */
 export class ServedCertificate {
   readonly #files: CertificateFiles;
   readonly #port: Port;
   readonly #report: Logger;
   current: Certificate;
-  /** Why the files on disk are not those in use. */
+  /** Why the certificate files on disk could not be put into use. */
   reloadProblem: string | undefined;
   #told: string | undefined;
-  /** What the last look found: one of the two files may have been written at that moment. */
+  /** The error of the last poll. It is reported only if it repeats, since a file may have been half written. */
   #suspected: string | undefined;
 
   private constructor(files: CertificateFiles, certificate: Certificate, port: Port, report: Logger) {
@@ -29,13 +29,13 @@ export class ServedCertificate {
     this.#port = port;
     this.current = certificate;
     this.#report = report;
-    // A member must start all the same: sessions do not depend on who trusts this port.
+    // An expired certificate only causes a warning: the member must start even if no client trusts this port.
     this.#tell(certificate.problemAt(Date.now()));
   }
 
   /**
-   * Undefined when there are no files: nothing is to be encrypted then.
-   * @throws {RequestError} VALIDATION for one without the other, and for files that are of no use
+   * Returns undefined if no files are given, which disables TLS.
+   * @throws {RequestError} VALIDATION if the certificate or the key is missing, or a file is unusable
    */
   static async read(
     files: { readonly [Name in keyof CertificateFiles]?: string | undefined },
@@ -67,7 +67,7 @@ export class ServedCertificate {
     return { ...this.current.pem, requestCert: this.verifiesClients };
   }
 
-  /** Looks at the files again and again, until the server is closed. */
+  /** Polls the files for a renewal until the server closes. */
   renewOn(server: Server, everyMs = CHECK_MS): void {
     let timer: NodeJS.Timeout | undefined;
     const look = async () => {

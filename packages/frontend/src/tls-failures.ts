@@ -24,7 +24,7 @@ export function handleFailedHandshakes(server: Server, slots: ListenerSlots): vo
   });
 }
 
-/** For a listener that completes the handshake with any client. Undefined if the client has a valid certificate. */
+/** Why the client's certificate is invalid, if it is. Used by listeners that complete the handshake with any client. */
 export function clientCertificateProblem(socket: TLSSocket): string | undefined {
   // A resumed TLS 1.3 session counts as authorized even if it began without a certificate.
   return socket.getPeerX509Certificate() === undefined ? noCertificate : verificationProblem(socket);

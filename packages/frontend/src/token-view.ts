@@ -34,7 +34,7 @@ export class TokenView {
     return this.ageMs < timeouts.tokenGraceMs;
   }
 
-  /** Age alone does not show it: the process may have been paused. */
+  /** The table is stale and a confirmation has failed. Age alone is not enough, since the process may have been paused. */
   get isCutOff(): boolean {
     return this.#hasFailed && !this.isRecent;
   }

@@ -1,4 +1,4 @@
-/** Applies a principal's role and scope to a request, by what the operation declares. */
+/** Checks a request against a principal's role and scope, using the operation's declared `access` and `keys`. */
 import {
   type AccessLevel,
   type AnyDefinition,
@@ -37,7 +37,7 @@ export function authorize<R extends Request>(principal: Principal, definition: C
   if (scope === undefined) return request;
   switch (definition.keys) {
     case 'none':
-    // The state machine confines these: see `scoped-users.ts`.
+    // The state machine confines operations on users to the scope: see `scoped-users.ts`.
     case 'user':
       return request;
     case 'named':
@@ -62,7 +62,7 @@ function isStaleReadById(request: Request): boolean {
   return (request.type === 'get' || request.type === 'meta' || request.type === 'read-members') && request.stale;
 }
 
-/** Removes from an answer what a scoped token must not see. */
+/** Hides the session counts in a `status` response from a scoped token. */
 export function redact({ scope }: Principal, operation: Operation, answer: object): object {
   if (scope === undefined || operation !== 'status') return answer;
   const status = answer as ClusterStatus;

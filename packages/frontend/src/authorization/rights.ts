@@ -1,4 +1,4 @@
-/** What roles and scopes allow. Every refusal names the missing right. */
+/** Permission checks for roles and scopes. Every refusal names the missing right. */
 import { type AccessLevel, describeScope, type Failure, isInScope } from '@holdfast/protocol';
 import type { Principal, Role } from '../principal.ts';
 

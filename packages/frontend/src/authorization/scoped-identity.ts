@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import { clientIdBytes, type RequestIdentity, type Scope } from '@holdfast/protocol';
 
-/** By client id: a connection passes the same bytes with every write. */
+/** Caches derived IDs by the original client ID: a connection passes the same array with every write. */
 const derived = new WeakMap<Uint8Array, { readonly scope: Scope; readonly clientId: Uint8Array }>();
 
 /**

@@ -2,11 +2,11 @@
 import { type Clock, Threshold } from '@holdfast/base';
 import { MovingAverage, sampleMs } from '@holdfast/protocol';
 
-/** The window is what this node completes in one sample, less what followers forward to it, but at least this. */
+/** The window is the write cost completed per sample interval, minus writes forwarded by followers. This is its floor. */
 const windowMin = new Threshold('frontend.admissionWindow', 1_024, [1, 8]);
 /** A write costs 1, and 1 more for each this many bytes. */
 const COST_BYTES = 1_024;
-/** In samples. A longer estimate describes a stall that is over. */
+/** Caps the latency estimate, in sample intervals. A longer estimate would reflect a stall that is already over. */
 const LATENCY_MAX = 2.5;
 const SAMPLE_LENGTH_MAX = 5;
 
@@ -16,24 +16,24 @@ export function writeCost(sizeBytes: number): number {
 
 /** One connection's part of the window. */
 export interface Share {
-  /** The cost of its writes in progress. */
+  /** The cost of the connection's writes in progress. */
   inFlight: number;
-  /** It has writes for which there was no room. */
+  /** The connection has writes that did not fit into the window. */
   isWaiting: boolean;
 }
 
 /**
- * More writes in progress than the cluster completes in a moment add only delay, in queues where they can be neither
- * reordered nor refused. The rest waits with its connection instead. It measures nothing while the load is light.
+ * Admits about as many writes as the cluster completes in one sample interval. More would only add delay, in queues
+ * that can neither reorder nor refuse them, so they wait in their connection. Throughput is measured only under load.
  */
 export class Admission {
-  /** The memory of the writes that wait with native connections. */
+  /** The memory used by the write queues of all native connections. */
   waitingBytes = 0;
   waitingShares = 0;
   /** The writes that followers have forwarded to this node since the last call. */
   takeForwardedCount = (): number => 0;
   readonly #clock: Clock;
-  /** 0 unless it was measured under load. */
+  /** Write cost completed per millisecond; 0 unless measured under load. */
   readonly #servedPerMs = new MovingAverage();
   readonly #forwardedPerMs = new MovingAverage();
   #served = 0;
@@ -55,8 +55,8 @@ export class Admission {
   }
 
   /**
-   * The cost that a connection may start now: the rest of an equal part, or its part of what the others leave free. One
-   * write may exceed it.
+   * The write cost that a connection may start now: the rest of its equal share of the window or, if larger, its share
+   * of the unused window. One write may exceed the result.
    */
   roomOf({ inFlight }: Share): number {
     // The leader's own writes complete soonest, so its window would grow at the expense of the followers' clients.
@@ -78,7 +78,7 @@ export class Admission {
     if (windowMin.isReachedBy(this.#inFlight)) this.#sampleIfDue();
   }
 
-  /** @param servedCost the part of it that the cluster has executed */
+  /** @param servedCost the part of `cost` that the cluster has executed */
   finish(share: Share, cost: number, servedCost: number): void {
     share.inFlight -= cost;
     this.#inFlight -= cost;

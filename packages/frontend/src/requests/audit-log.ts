@@ -3,11 +3,11 @@ import type { Operation, Request } from '@holdfast/protocol';
 import type { Principal } from '../principal.ts';
 
 const WINDOW_MS = 10_000;
-/** Refusals logged in one window for one token, so that one noisy client does not hide the others, and in total. */
+/** Limits on the refusals logged per window. The limit per token keeps one noisy client from hiding the others. */
 const PER_TOKEN_MAX = 10;
 const TOTAL_MAX = 100;
 
-/** Repeated steps of an action whose start is logged. */
+/** These operations are not logged: they are the repeated steps of an action whose start is logged. */
 const steps: ReadonlySet<Operation> = new Set(['backup-read', 'restore-chunk', 'restore-status']);
 /** The only fields of a request that are logged: others may hold data or token verifiers. */
 const loggedFields: ReadonlySet<string> = new Set([
@@ -60,7 +60,7 @@ export class AuditLog {
     this.action(principal, request.type, outcome, details.join(' '));
   }
 
-  /** A deletion by filter, or a step of one. It can have thousands, so a token gets one record per window. */
+  /** Logs a deletion by filter. It can take thousands of requests, so each token gets one record per window. */
   deletionByFilter(principal: Principal): void {
     const nowMs = this.#clock.monotonicMs();
     for (const [name, loggedMs] of this.#deletionsMs) if (nowMs - loggedMs >= WINDOW_MS) this.#deletionsMs.delete(name);

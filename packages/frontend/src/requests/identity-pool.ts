@@ -2,7 +2,7 @@ import { Threshold } from '@holdfast/base';
 import { ClientIdentity, EarlierIdentity, type Identity, parseRequestId } from '@holdfast/client/internal';
 import { clientIdBytes, limits, timeouts } from '@holdfast/protocol';
 
-/** Each has a window of 1,024 writes. Together they fill a node's proposal queue. */
+/** Client IDs per token. Each allows 1,024 writes in flight, so together they can fill a node's proposal queue. */
 const IDENTITIES_MAX = 8;
 const quietMs = new Threshold('frontend.quietMs', timeouts.quietClientMs, [50, 5_000]);
 
@@ -11,7 +11,7 @@ interface PoolPorts {
   readonly birthTimeMs: () => number;
 }
 
-/** What makes the attempts of one write take effect once. */
+/** The client identity and sequence number by which the cluster deduplicates the attempts of one write. */
 export interface Ticket {
   readonly identity: Identity;
   readonly sequence: number;
@@ -36,7 +36,7 @@ export class IdentityPools {
     pool.usedAtMs = nowMs;
     for (let i = 0; i < IDENTITIES_MAX; i += 1) {
       let identity = pool.identities[i];
-      // The cluster may have forgotten a quiet one, which would leave the outcome of a repeated attempt unknown.
+      // Replace an idle identity: the cluster may have forgotten it, which would leave a retry's outcome unknown.
       if (identity === undefined || quietMs.isReachedBy(nowMs - (identity.usedAtMs ?? nowMs)))
         identity = this.#newIdentity();
       identity.usedAtMs = nowMs;
@@ -78,7 +78,7 @@ export class IdentityPools {
     return new PooledIdentity(this.#ports.randomBytes(clientIdBytes), bornMs);
   }
 
-  /** Also drops idle pools, such as those of revoked tokens. */
+  /** Creates a token's pool, and drops idle pools, such as those of revoked tokens. */
   #create(token: string, nowMs: number) {
     for (const [name, { usedAtMs }] of this.#pools)
       if (nowMs - usedAtMs > limits.clientIdleMs) this.#pools.delete(name);

@@ -1,7 +1,8 @@
 /**
- * A client that gives up on a node closes its connection and goes on through another: it saves again, and logs the user out.
- * The write that it left behind must not take effect after that. Yet a client may also close because it has nothing more to
- * send. The difference is how long the client had been waiting when it closed.
+ * Detects late writes. A client that times out on a node closes its connection and continues through another node,
+ * where it may save the session again and log the user out. The abandoned write is then late, and must not take effect.
+ * But a client may also close just because it has nothing more to send. The two cases differ in how long the client had
+ * waited.
  */
 import { Threshold } from '@holdfast/base';
 import { type Failure, isRequestError, timeouts, type WriteSender, type WriteValidity } from '@holdfast/protocol';
@@ -11,7 +12,7 @@ const gaveUpMs = new Threshold('frontend.gaveUpMs', timeouts.gaveUpMs, [300, 800
 const lateMs = new Threshold('frontend.lateWriteMs', timeouts.closedClientMs, [100, 1_000]);
 /** A request may have waited this long in its socket, during a pause that was too short to be detected. */
 const UNDETECTED_MS = 250;
-/** After a short timeout, a proposal is valid for at least this long. */
+/** Once a client has waited beyond `timeouts.shortClientMs`, each new proposal is valid for at least this long. */
 export const renewalMs = new Threshold('frontend.renewalMs', 250, [100, 200]);
 
 export const lateWrite: Failure = {
@@ -27,12 +28,12 @@ export const lateWrite: Failure = {
  * The client's wait begins when its request arrives, and begins again whenever the node completes a step for the client.
  */
 export class Sender implements WriteSender {
-  /** Set by a proxy, which must pass the news on before the client's next write arrives by another route. */
+  /** Set by a proxy, which must cancel the abandoned write before the client's next write arrives by another route. */
   onGiveUp: (() => void) | undefined;
   readonly #pauses: PauseWatch;
   /** When the node saw the wait begin. */
   #seenAtMs = 0;
-  /** When the wait may have begun. A pause makes this earlier than `#seenAtMs`. */
+  /** The earliest time at which the wait may have begun. A pause of this process puts it before `#seenAtMs`. */
   #sinceMs = Number.NEGATIVE_INFINITY;
   /** The value of `PauseWatch.computedMs` at `#seenAtMs`. */
   #computedMs = 0;
@@ -72,7 +73,7 @@ export class Sender implements WriteSender {
   onClose(nowMs: number, isReset: boolean): void {
     if (this.#state === 'gave up') return;
     this.#pauses.delayMs(nowMs);
-    // A node that computes notices a close later than it arrived.
+    // Subtract time spent computing, which delays the node in noticing the close.
     const waitedMs = nowMs - this.#sinceMs - (this.#pauses.computedMs - this.#computedMs);
     if (this.#state === 'open' && gaveUpMs.isExceededBy(waitedMs)) this.#state = 'gave up';
     else if (this.#state === 'open' || isReset) this.#state = isReset ? 'reset' : 'closed';
@@ -99,8 +100,9 @@ export class Sender implements WriteSender {
 }
 
 /**
- * No proposal is valid when a short timeout ends. A client that is still connected afterward may give up at any moment, so
- * its proposals expire soon. They last longer as the wait goes on, so that one gets through even a slow network.
+ * Returns the expiry of a proposal made now, or `later` if the write must wait. No proposal is valid at
+ * `timeouts.shortClientMs`, when many clients give up. A client that stays longer may give up at any moment, so its
+ * proposals expire soon. Their validity grows with the wait, so that one gets through even a slow network.
  */
 export function proposalValidity(sinceMs: number, nowMs: number): number | 'later' {
   const waitedMs = nowMs - sinceMs;
@@ -108,12 +110,12 @@ export function proposalValidity(sinceMs: number, nowMs: number): number | 'late
   if (waitedMs < timeouts.shortClientMs) return sinceMs + timeouts.firstValidityMs;
   const grownMs = waitedMs - timeouts.shortClientMs - renewalMs.value;
   const untilMs = waitedMs + (renewalMs.isExceededBy(grownMs) ? grownMs : renewalMs.value);
-  // An expiry just before a usual timeout moves behind it too, because the next copy would race with the client's close.
+  // Expire just after the next common client timeout. Just before it, the next proposal would race with the close.
   const usualMs = timeouts.usualClientMs.find((ms) => waitedMs < ms && untilMs > ms - timeouts.overrunMs);
   return sinceMs + (usualMs === undefined ? untilMs : usualMs + timeouts.overrunMs);
 }
 
-/** Nothing was written. */
+/** Whether a write was dropped because its client had gone. Nothing was written in that case. */
 export function isLateWrite(error: unknown): boolean {
   return isRequestError(error) && error.failure === lateWrite;
 }

@@ -16,7 +16,7 @@ import type { Sender } from './late-writes.ts';
 import type { RedisCommand } from './proxy-ports.ts';
 
 export type ListenerWrite = ClientCommand | RedisCommand;
-/** What clients can send, and what only a listener in this process can. */
+/** Any client request, or an internal one that only a listener in this process can send. */
 export type ListenerRequest = Query | ViewQuery | ListenerWrite;
 
 /** On whose behalf a request is made. */
@@ -25,7 +25,7 @@ interface Origin {
   readonly sender: Sender | undefined;
 }
 
-/** How requests reach the cluster. A node retries them itself, and a proxy relays them to a native client, which does. */
+/** Carries requests to the cluster, with retries. A node retries them itself; a proxy leaves that to a native client. */
 export interface RequestRoute {
   /** @param repeated the request ID of an earlier call */
   send(outgoing: OutgoingRequest, timeoutMs: number, repeated?: Ticket): void;
@@ -35,10 +35,10 @@ const deferred: Failure = { code: 'OVERLOADED', problem: 'the write was deferred
 
 /** A request of a Redis or HTTP listener, with the rules that hold on every route. */
 export class OutgoingRequest implements WriteSender {
-  /** A deferral may replace it: see `ExecuteCommand.fallbackInput`. */
+  /** May be replaced after the leader defers it: see `ExecuteCommand.fallbackInput`. */
   request: ListenerRequest;
   readonly principal: Principal;
-  /** The clients whose commands it carries. The node's own work has none. */
+  /** The clients whose commands the request carries. Empty for the node's own requests. */
   readonly senders: Sender[];
   /** Called once, before the caller gets the result. */
   onEnd: ((failure?: Failure) => void) | undefined;

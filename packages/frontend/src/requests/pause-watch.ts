@@ -1,7 +1,7 @@
 import { type Clock, Threshold, type Timer } from '@holdfast/base';
 import { timeouts } from '@holdfast/protocol';
 
-/** The time between two ticks, without the time spent computing, from which the process counts as paused. */
+/** A gap this long between two ticks, not counting CPU time, means that the process was paused. */
 const pauseMs = new Threshold('frontend.pauseMs', 350, [150, 300]);
 const TICK_MS = 100;
 /** A tick is late after this time, not counting computation. The next one follows soon, once the waiting input is read. */
@@ -10,11 +10,11 @@ const AFTER_LATE_TICK_MS = 20;
 /** While the node catches up, a tick takes this share of the pause, because a longer pause leaves more data in transit. */
 const CATCH_UP_TICK_SHARE = 0.01;
 /**
- * Ticks without a backlog. The first precedes all input. Each of the others is at least one turn of the event loop, and a
- * connection needs a turn each to be resumed, to be read, and to be found closed.
+ * A catch-up ends after this many ticks without a backlog. The first tick precedes all input. Each later one takes at
+ * least one turn of the event loop, and a connection needs a turn each to be resumed, read, and found closed.
  */
 const CATCH_UP_TICKS = 5;
-/** A steady flood of connections must not hold writes back for good. A busy host needs seconds for a full listen queue. */
+/** Ends a catch-up even during a steady flood of connections. A busy host needs seconds to drain a full listen queue. */
 const CATCH_UP_MS_MAX = 15_000;
 const NEAR_TIMEOUT_MS = 150;
 /** If proxies deliver this much in one tick, more of their input is probably waiting. */
@@ -27,7 +27,7 @@ export function isNearTimeout(waitedMs: number): boolean {
 
 interface HeldWrite {
   isLate(nowMs: number): boolean;
-  /** @param mustRefuse its client may be about to fail over */
+  /** @param mustRefuse the write must fail, because its client may be about to fail over */
   resume(mustRefuse: boolean): void;
 }
 
@@ -38,17 +38,17 @@ interface CatchUp {
   readonly tickMs: number;
   readonly isLong: boolean;
   quietTicks: number;
-  /** Since the last tick. */
+  /** Bytes received from proxies since the last tick. */
   proxyBytes: number;
 }
 
 /**
- * Detects that the process was paused, as by SIGSTOP, swapping or a suspended machine. Time spent computing is no pause.
+ * Detects that the process was paused, as by SIGSTOP, swapping or a suspended machine. CPU time does not count.
  *
- * What clients sent meanwhile waits in the sockets, ahead of the news that they have gone. So the node then catches up: it
- * reads all of that before it proposes a write whose client may have given up.
+ * After a pause, the sockets hold old requests, followed by the closes of clients that gave up. So the node first
+ * catches up: it reads all waiting input before it proposes a write whose client may have given up.
  *
- * If some clients did give up, others may be a moment from it, and could log out through a peer before their write has reached
+ * If some clients did give up, others may be about to, and could log out through a peer before their write has reached
  * the log. All held writes are refused then.
  */
 export class PauseWatch {
@@ -85,7 +85,7 @@ export class PauseWatch {
     return this.#held.some((write) => write.isLate(nowMs)) && this.hasPeers();
   }
 
-  /** For a process that inherits its listener, in whose queue requests may have waited for any length of time. */
+  /** Starts with a catch-up, for a process that inherits its listener: queued requests may have waited for any time. */
   startAfterPause(): void {
     const nowMs = this.#clock.monotonicMs();
     this.#mark(nowMs - timeouts.shortClientMs);
@@ -108,19 +108,19 @@ export class PauseWatch {
     if (this.#catchUp !== undefined) this.#release();
   }
 
-  /** @param hasBacklog polled while the node catches up: a listener is still accepting or reading what has waited */
+  /** @param hasBacklog polled during a catch-up: whether a listener still has waiting connections or input */
   waitFor(hasBacklog: () => boolean): void {
     this.#backlogs.push(hasBacklog);
   }
 
-  /** The cancellation of a proxy's write waits behind the writes of all its other clients. */
+  /** Heavy proxy input prolongs a catch-up: a write's cancellation may be queued behind the proxy's other writes. */
   onProxyInput(sizeBytes: number): void {
     if (this.#catchUp !== undefined) this.#catchUp.proxyBytes += sizeBytes;
   }
 
   /** How long the input that is read now may have waited because of a pause; 0 once the node has caught up. */
   delayMs(nowMs: number): number {
-    // The code that the pause interrupted runs before the next tick.
+    // Check here too, because the code that the pause interrupted resumes before the next tick.
     if (this.#timer !== undefined && nowMs - this.#tickAtMs >= pauseMs.value) this.#onGap(nowMs);
     return this.#catchUp === undefined ? 0 : nowMs - this.#catchUp.sinceMs;
   }
@@ -157,7 +157,7 @@ export class PauseWatch {
     if (pauseMs.isReachedBy(pausedMs) && (this.#catchUp === undefined || isLong)) {
       this.#catchUp = {
         sinceMs: this.#catchUp?.sinceMs ?? this.#tickAtMs,
-        // A second pause must not use up the time in which its own input is read.
+        // Extend the deadline by a second pause, to leave time for reading the input that arrived during it.
         untilMs: this.#catchUp === undefined ? nowMs + CATCH_UP_MS_MAX : this.#catchUp.untilMs + pausedMs,
         tickMs: Math.min(TICK_MS, pausedMs * CATCH_UP_TICK_SHARE),
         isLong,
@@ -177,7 +177,7 @@ export class PauseWatch {
     const backlogs = this.#backlogs.filter((hasBacklog) => hasBacklog());
     if (backlogs.length === 0 && !proxyBacklogBytes.isReachedBy(catchUp.proxyBytes)) catchUp.quietTicks += 1;
     catchUp.proxyBytes = 0;
-    // Whether the first clients that waited give up decides whether the held writes are refused.
+    // Wait to see whether the oldest clients time out, since that decides whether the held writes are refused.
     const isUndecided = isNearTimeout(delayMs) && this.#held.length > 0 && this.hasPeers();
     if ((catchUp.quietTicks < CATCH_UP_TICKS || isUndecided) && nowMs < catchUp.untilMs) return;
     this.#release();

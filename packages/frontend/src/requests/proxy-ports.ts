@@ -1,4 +1,4 @@
-/** What the request service of a node needs to serve Redis proxies. */
+/** The interfaces through which a node's request service serves Redis proxies. */
 import type {
   EffectsCommand,
   ExecuteCommand,
@@ -24,11 +24,11 @@ export interface ProxyConnection {
   readonly principal: Principal;
 }
 
-/** What predicts the time that a run takes on the leader: the name of its first command, and the SHA-1 of its first script. */
+/** Predicts the leader's execution time for a run of commands: its first command's name and first script's SHA-1. */
 interface RunKind {
   readonly name: string;
   readonly script: string | undefined;
-  /** The size of its result, if the leader has reported that. */
+  /** The size of the run's result, if the leader has reported it. */
   readonly resultBytes?: number | undefined;
 }
 
@@ -44,9 +44,9 @@ export interface ProxiedWrite {
   readonly rewrittenBytes?: number;
   readonly isNative?: boolean;
   readonly timeoutMs: number;
-  /** @param onEnd gets the answer, or nothing if the write fails */
+  /** @param onEnd gets the response, or nothing if the write fails */
   start(onEnd?: (answer?: object) => void): void;
-  /** Refuses it. That counts as an error only for a native client, because a proxy sends it again. */
+  /** Refuses the write. That counts as an error only for a native client, because a proxy sends the write again. */
   handBack(failure: Failure): void;
 }
 
@@ -62,7 +62,7 @@ export interface ProxyHandler {
   onClose(connection: ProxyConnection): void;
 }
 
-/** Passes on the answer to an internal command as that of the write which it stands for. */
+/** Wraps `target` so that the response to an internal command arrives under the client's original operation `type`. */
 export function answeringAs(type: Operation, target: ReplyTarget, onEnd?: (answer?: object) => void): ReplyTarget {
   return {
     sinceMs: target.sinceMs,

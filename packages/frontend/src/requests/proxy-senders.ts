@@ -9,7 +9,7 @@ import type { PauseWatch } from './pause-watch.ts';
  */
 export class ProxySenders {
   readonly #pauses: PauseWatch;
-  /** The writes that somebody waits for, by request number. */
+  /** The writes that the proxy still waits for, by request number. */
   readonly #awaited = new PassingMap<number, Sender>();
   #lowestUnanswered = 0;
 
@@ -31,7 +31,8 @@ export class ProxySenders {
         // A new leader gets the write at once, as it would if the proxy sent it there.
         const validity = proposalValidity(Math.max(nowMs, leaderSinceMs), atMs);
         if (validity !== nowMs + timeouts.firstValidityMs || unreadMs > timeouts.gaveUpMs) return validity;
-        // The client's timer ran during a short pause, so the first proposal expires sooner. It is never held back for that.
+        // The client's timeout kept running while this node was paused, so shorten the first proposal's validity, but
+        // never so much that it cannot be sent.
         firstUntilMs ??= Math.min(validity, Math.max(validity - unreadMs, atMs + renewalMs.value));
         return atMs < firstUntilMs ? firstUntilMs : 'later';
       },

@@ -13,19 +13,19 @@ export interface RequestDescription extends Pick<SlowRequest, 'protocol' | 'oper
   readonly isWrite: boolean;
 }
 
-/** A request that has its reply, on any listener. */
+/** A completed request of any listener. */
 export interface MeteredRequest {
-  /** Undefined if it is not part of a client's traffic. */
+  /** Undefined if the request does not count as client traffic. */
   readonly caller: Principal | undefined;
   readonly startedAtMs: number;
-  /** Undefined if the slow log leaves it out. */
+  /** Undefined if the request is excluded from the slow log. */
   readonly start: Mark | undefined;
   readonly receivedBytes: number;
   readonly sentBytes: number;
-  /** What the slow log adds to its size, for the commands of a Redis transaction. */
+  /** The size of a Redis transaction's queued commands, which the slow log adds to the request's size. */
   readonly queuedBytes?: number;
   readonly isError: boolean;
-  /** Adds it to the statistics of its operation or command. */
+  /** Adds the request to the statistics of its operation or command. */
   measure?(durationMs: number): void;
   /** Called only for the few requests that enter the slow log. */
   describe(): RequestDescription;
@@ -48,7 +48,7 @@ export class Recorder {
     this.#ports.soon(this.#endTurn);
   }
 
-  /** For a listener that sends its replies before the end of the turn. */
+  /** Records the completed requests now, for a listener that sends its replies before the end of the turn. */
   flush(): void {
     const completed = this.#completed;
     if (completed.length === 0) return;

@@ -61,7 +61,7 @@ export interface RequestServicePorts extends RecorderPorts {
   readonly route: (service: RequestService) => RequestRoute;
 }
 
-/** Takes the requests of HTTP and Redis callers, whom a peer serves while the local replica cannot. */
+/** Takes the requests of HTTP and Redis callers, and forwards them to a peer while the local replica is unavailable. */
 export interface FailoverSink extends RequestSink, Pick<LocalState, 'submitView'> {
   /** The local replica is unavailable. Everything but views is forwarded to a peer. */
   readonly isForwarding: boolean;
@@ -69,7 +69,7 @@ export interface FailoverSink extends RequestSink, Pick<LocalState, 'submitView'
 
 /** The member that serves the requests. */
 interface AttachedMember {
-  /** For native clients, which fail over themselves. */
+  /** Takes the requests of native clients, which fail over by themselves. */
   readonly local: RequestSink;
   readonly failover: FailoverSink;
   readonly state: Omit<LocalState, 'submitView'>;
@@ -89,11 +89,11 @@ interface PreparedWrite {
   readonly operationCode: number;
   readonly body: Uint8Array;
   readonly number: number;
-  /** Set if it affects users, of whose sessions only those in the caller's scope count. */
+  /** Set if a scoped token's write affects a user's sessions, and must be confined to those in the scope. */
   readonly scoped: { readonly scope: NonNullable<Principal['scope']>; readonly command: ClientCommand } | undefined;
 }
 
-/** These log only their request, but every node then copies the whole session. */
+/** Writes whose log entry is small, but which make every node copy the whole session. */
 const rewrites: ReadonlySet<string> = new Set(['touch', 'persist', 'patch', 'save', 'increment', 'regenerate', 'txn']);
 const LATE_WARNING_EVERY_MS = 10_000;
 
@@ -134,7 +134,7 @@ export class RequestService {
   /** Retry identities for callers whose protocol has none. */
   readonly identities: IdentityPools;
   readonly recorder: Recorder;
-  /** Set on a node. */
+  /** Serves the requests of proxies. Only nodes set it. */
   proxies: ProxyHandler | undefined;
   readonly route: RequestRoute;
   readonly #soon: RecorderPorts['soon'];
@@ -176,7 +176,7 @@ export class RequestService {
     return totalWaitMs(defaultMs, this.#electionTimeoutMs);
   }
 
-  /** The client has gone, so only the log can tell that its write was dropped. */
+  /** Logs a rate-limited warning about a dropped write, since its client is no longer there to get an error. */
   noteLateWrite(nowMs: number): void {
     if (nowMs - this.#warnedOfLateAtMs < LATE_WARNING_EVERY_MS) return;
     this.#warnedOfLateAtMs = nowMs;
@@ -187,7 +187,7 @@ export class RequestService {
     this.#member = member;
   }
 
-  /** For a proxy, which has no member, and knows only this much of the state. */
+  /** Replaces `attach` in a proxy, which has no member and can provide only these parts of the state. */
   attachState(state: Pick<LocalState, 'causeOf' | 'committed'>): void {
     this.#member = { ...detached, state: { ...noState, ...state } };
   }
@@ -210,14 +210,14 @@ export class RequestService {
     return idsOf(command as ClientCommand).reduce((sum, id) => sum + this.state.storedBytes(id), 0);
   }
 
-  /** For a native connection, which closes it at its end. */
+  /** Creates the write queue of a native connection. The connection must close the queue when it ends. */
   newWriteQueue(): WriteQueue {
     return new WriteQueue({ admission: this.admission, clock: this.clock, soon: this.#soon });
   }
 
   /**
    * Submits a request of the native protocol. A write's bytes go into the log as they are.
-   * @param sender of a write that comes through a proxy
+   * @param sender set for a write that comes through a proxy
    */
   submitEncoded(
     client: NativeClient,
@@ -249,7 +249,8 @@ export class RequestService {
           );
         }
         if (this.pauses.delayMs(submission.startedAtMs) >= timeoutMs) throw new RequestError(paused);
-        // A native client waits a margin longer than `timeoutMs`. Any more time in the socket shortens the attempt.
+        // A native client waits for `timeoutMs` plus a margin. Time spent unread in the socket beyond that margin is
+        // deducted.
         const marginMs = Math.min(timeouts.replyMarginMs, timeoutMs / 4);
         const lostMs = sender ? 0 : Math.max(0, this.pauses.unreadMs(submission.startedAtMs) - marginMs);
         const identity = { clientId: client.clientId, bornMs: client.bornMs, sequence, lowestUnanswered };
@@ -368,7 +369,7 @@ export class RequestService {
     }
   }
 
-  /** Records a refusal by a listener's own table: of a Redis command, or of an HTTP route. */
+  /** Records that a listener's own permission check has refused a Redis command or an HTTP route. */
   refuse({ name, address }: Principal, failure: Failure): RequestError {
     this.meter.countForToken(name, failure.code);
     this.audit.refusal(name, address, describe(failure));
@@ -430,7 +431,7 @@ function isClientCommand(command: ListenerWrite): command is ClientCommand {
   return definitionOf(command.type).kind === 'write';
 }
 
-/** The writes by which a listener's request is checked and authorized. */
+/** The equivalent client commands, which are validated and authorized on behalf of a listener's write. */
 function operationsOf(command: ListenerWrite): readonly ClientCommand[] {
   if (command.type === 'refresh') return [{ type: 'touch', id: command.id, ttlMs: command.ttlMs }];
   if (command.type === 'effects') return command.operations.map(sessionEffect);

@@ -49,14 +49,14 @@ export class Requester extends Operations {
     return this.#timeoutMs ?? this.service.totalWaitMs(timeouts.requestMs);
   }
 
-  /** Its sender has gone, and no more of its writes may be proposed. */
+  /** Whether the client has given up, so that no more of its writes may be proposed. */
   isLate(nowMs = this.service.clock.monotonicMs()): boolean {
     return this.sender?.isLate(nowMs) === true;
   }
 
   /**
    * Authorizes work that a listener does itself.
-   * @param keys `all`: it concerns the keys of all scopes
+   * @param keys `all` if the work concerns the keys of all scopes
    * @throws {RequestError} FORBIDDEN
    */
   require(access: AccessLevel, action: string, keys: 'all' | 'none' = 'none'): void {
@@ -67,15 +67,15 @@ export class Requester extends Operations {
   }
 
   override async deleteMatching(filter: ListFilter, options?: DeleteMatchingOptions): Promise<number> {
-    // A deletion by user is a logout. A filter that is no object is refused below.
+    // A deletion by user is a logout, and is not audited. The base class refuses a filter that is not an object.
     const isMassDeletion = filter?.user === undefined && hasAccess(this.principal, 'write');
     if (isMassDeletion) this.service.audit.deletionByFilter(this.principal);
     return super.deleteMatching(filter, options);
   }
 
   /**
-   * Like `execute`, without a promise or a copy: bytes in the answer are valid until the end of the turn.
-   * @param others whose commands it carries too. It is late if any of them is.
+   * Like `execute`, without a promise or a copy: bytes in the response are valid until the end of the turn.
+   * @param others further clients whose commands the request carries. It is late if any of them has given up.
    */
   send(request: ListenerRequest, target: ReplyTarget, others?: readonly Requester[]): void {
     const timeoutMs = this.defaultTimeoutMs + transferMs(payloadBytes(request));
@@ -104,7 +104,7 @@ export class Requester extends Operations {
       const outgoing = new OutgoingRequest(service.clock, this, request, {
         reply(_number, operation, value) {
           try {
-            // Encoding copies the answer out of the replica's memory.
+            // Encoding copies the response out of the replica's memory.
             resolve(read(request.type, encodeAnswer(operation, value as Answers[Operation])));
           } catch (error) {
             reject(error);

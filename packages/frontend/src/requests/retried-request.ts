@@ -25,10 +25,10 @@ import type { RequestService } from './request-service.ts';
 const resumed: Failure = { code: 'NOT_READY', problem: 'the write waited while this node was paused' };
 const expired: Failure = { code: 'NOT_READY', problem: 'this node was paused or busy, and the write has timed out' };
 const windowsFull: Failure = { code: 'OVERLOADED', problem: 'too many writes are in progress for this token' };
-/** The caller did not choose the client id, so its expiry is this node's problem. */
+/** Reported instead of the expiry of a client ID, because this node chose that ID and the caller did not. */
 const clockUnsettled: Failure = { code: 'NOT_READY', problem: "this node does not know the cluster's time yet" };
 
-/** The route of a node: to its own replica, or to a peer while that is unavailable. */
+/** A node's route: requests go to its own replica, or to a peer while the replica is unavailable. */
 export function retryingRoute(service: RequestService): RequestRoute {
   return {
     send: (outgoing, timeoutMs, repeated) =>
@@ -94,7 +94,7 @@ class RetriedRequest implements ReplyTarget {
       this.#retireIdentity(bornTooLateMs(failure));
       this.#retry(clockUnsettled);
     } else if (step === 'retry') {
-      // A starting node knows only an old time. The next attempt gets a client id that is created then.
+      // A starting node's cluster time is stale, so the next attempt gets a client ID with a fresh creation time.
       if (failure.code === 'NOT_READY' && this.#isSubmitting && !this.inDoubt && !this.isRepeat) this.#retireIdentity();
       this.#retry(failure);
     } else this.#finish(failure, step === 'unknown');

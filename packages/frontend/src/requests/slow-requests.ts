@@ -1,4 +1,4 @@
-/** What the slow log needs to know of native and HTTP requests. */
+/** Describes native and HTTP requests for the slow log. */
 import { type Answers, definitionOf, definitionOfCode, type Operation, type Request } from '@holdfast/protocol';
 
 /** A proxy's batches of Redis commands. They declare no keys, because each command is authorized by itself. */
@@ -21,7 +21,7 @@ export function firstIdOf(request: Request): string | undefined {
   return id ?? ('filter' in request ? request.filter.prefix : undefined);
 }
 
-/** The size of the session data in an answer, and of the IDs that it lists. */
+/** The size of the session data and listed IDs in a response. */
 export function dataBytes(operation: Operation, answer: object): number {
   if (operation === 'get' || operation === 'take') return (answer as Answers['get']).data.length;
   if (isRedisBatch(operation)) return (answer as Answers['redis-read' | 'redis-write']).output?.length ?? 0;

@@ -31,16 +31,16 @@ interface SubmissionPorts extends Omit<RecorderPorts, 'soon'> {
 const noBody = new Uint8Array(0);
 const notFound: Failure = { code: 'NOT_FOUND', id: '' };
 
-/** One attempt in progress. It has its outcome recorded, and passes it on. */
+/** One attempt in progress. Records the outcome for metrics and auditing, and passes it on to the target. */
 export class Submission implements ReplyTarget, MeteredRequest {
   readonly principal: Principal;
   readonly startedAtMs: number;
   /** Set for an authorized administrative request. */
   audited: Request | undefined;
   failureIn: ViewQuery['failureIn'];
-  /** The number of client commands that it carries. */
+  /** The number of client commands in the request. */
   commands = 1;
-  /** How many of them are reads that were pipelined with writes. */
+  /** How many of `commands` are reads. */
   reads = 0;
   isProxied = false;
   caller: Principal | undefined;
@@ -75,7 +75,7 @@ export class Submission implements ReplyTarget, MeteredRequest {
     return isErrorCode(this.#failure?.code);
   }
 
-  /** In the native protocol, an attempt is a whole request. The other listeners record their requests themselves. */
+  /** Records this attempt as a whole request, as the native protocol needs. Other listeners record their own requests. */
   native(body: Uint8Array): this {
     this.caller = this.principal;
     this.#body = body;
@@ -134,7 +134,7 @@ export class Submission implements ReplyTarget, MeteredRequest {
     const code = this.#failure?.code;
     if (this.reads > 0) meter.count(operationCodes.get, code, durationMs, this.reads);
     if (this.commands > this.reads) meter.count(this.#operationCode, code, durationMs, this.commands - this.reads);
-    // Only requests on sessions have a start. The others are the proxy's own, and it repeats those that fail.
+    // Only requests on sessions have `start`. The others are the proxy's own, and the proxy repeats failed requests.
     if (this.isProxied && this.start !== undefined && !this.isError) meter.proxiedCommands += this.commands;
     if (this.commands > 0) meter.countForToken(this.principal.name, code, this.commands);
   }
@@ -154,7 +154,7 @@ export class Submission implements ReplyTarget, MeteredRequest {
       const batch = 'units' in request ? this.#ports.proxies?.subjectOf(this.principal, request.units) : undefined;
       return batch ?? { id: firstIdOf(request) };
     } catch {
-      // It was refused as malformed or forbidden.
+      // The request was refused as malformed or forbidden.
       return { id: undefined };
     }
   }

@@ -13,15 +13,15 @@ import {
 } from '@holdfast/protocol';
 import type { Admission, Share } from './admission.ts';
 
-/** Of all connections. Beyond it, writes wait in their clients, which retry them. */
+/** Limits the queued writes of all connections together. Further writes are refused, and their clients retry them. */
 const waitingBytesMax = new Threshold('frontend.waitingBytes', 16 * 1_048_576, [1_024, 16_384]);
-/** Beyond this share of it, a connection holds only the writes of the last sample. */
+/** Beyond this share of `waitingBytesMax`, a crowded node queues only one sample interval of writes per connection. */
 const CROWDED_SHARE = 1 / 16;
-/** What a waiting write takes in memory besides its bytes, about. */
+/** The approximate memory overhead of a queued write. */
 const OVERHEAD_BYTES = 512;
-/** A write that had to wait starts only with this many samples left, or half its timeout, since latency varies under load. */
+/** A queued write starts only with this many sample intervals or half its timeout left, as latency varies under load. */
 const MARGIN_SAMPLES = 5;
-/** A client sends the time that is left, so writes with the default timeout arrive with any time up to it. */
+/** The least timeout assumed for load shedding. Clients send their remaining time, which understates their timeout. */
 const defaultTimeoutMs = new Threshold('frontend.defaultTimeoutMs', timeouts.requestMs, [20, 200]);
 
 const full: Failure = { code: 'OVERLOADED', problem: 'this node has too many waiting writes' };
@@ -39,7 +39,7 @@ export interface QueuedWrite {
   readonly target: ReplyTarget;
   readonly number: number;
   readonly sender?: WriteSender | undefined;
-  /** Passes it to the replica. */
+  /** Passes the write to the replica. */
   start(leftMs: number, target: ReplyTarget): void;
 }
 
@@ -58,7 +58,7 @@ export class WriteQueue implements Share {
   #waiting: QueuedWrite[] = [];
   #isScheduled = false;
   #isClosed = false;
-  /** Ends writes in time while none completes. */
+  /** Times out queued writes even if no write completes. */
   #timer: Timer | undefined;
 
   constructor(ports: WriteQueuePorts) {
@@ -74,7 +74,7 @@ export class WriteQueue implements Share {
     const { admission } = this.#ports;
     // The connection may have closed while the write was being prepared.
     if (this.#isClosed) write.target.fail(write.number, closed);
-    // The queue is checked once per sample, which is too seldom for a short timeout.
+    // A write with a short timeout skips the queue, which may be checked only once per sample interval.
     else if (this.hasRoom || write.timeoutMs <= 2 * sampleMs.value) {
       if (write.timeoutMs < admission.latencyMs) write.target.fail(write.number, tooLate);
       else this.#start(write, write.timeoutMs);
@@ -108,7 +108,7 @@ export class WriteQueue implements Share {
     this.#timer?.cancel();
   }
 
-  /** Called by the writes that it started. */
+  /** Called when a write that this queue started has completed. */
   finish(cost: number, isServed: boolean): void {
     this.#ports.admission.finish(this, cost, isServed ? cost : 0);
     if (isServed) this.#shedder.served(1);
@@ -172,7 +172,7 @@ class StartedWrite implements ReplyTarget {
   readonly sinceMs: number;
   readonly sender: WriteSender | undefined;
   readonly #queue: WriteQueue;
-  /** 0 once it is answered. */
+  /** 0 once the write has completed. */
   #cost: number;
   readonly #target: ReplyTarget;
 

@@ -4,7 +4,7 @@ const SHARE_MIN = 1 / 16;
 
 /** Scales all caches of a node together, by halving and doubling. */
 export class CacheSizes {
-  /** Of each cache's full size. */
+  /** The fraction of its full size that each cache may use. */
   share = 1;
   readonly #fullBytes = new Map<Cache, number>();
 
@@ -12,7 +12,7 @@ export class CacheSizes {
     return this.share > SHARE_MIN;
   }
 
-  /** How much more they would hold if they were doubled and full. */
+  /** How many more bytes the caches would hold if they were doubled and full. */
   get growthBytes(): number {
     let growthBytes = 0;
     for (const [cache, fullBytes] of this.#fullBytes) growthBytes += 2 * this.share * fullBytes - cache.sizeBytes;
@@ -25,7 +25,7 @@ export class CacheSizes {
     return () => void this.#fullBytes.delete(cache);
   }
 
-  /** At the smallest size, caches still return what they no longer use. */
+  /** Halves the caches. At the minimum size, the call still makes them release unused memory. */
   shrink(): void {
     this.#resize(Math.max(SHARE_MIN, this.share / 2));
   }

@@ -7,23 +7,23 @@ import type { ConnectionMeter, ListenerCounts, ListenerName } from '@holdfast/mo
 
 /** LevelDB keeps table files open with up to a fifth of the descriptors. */
 const TABLE_SHARE = 1 / 5;
-/** For unfinished handshakes on the port of members and native clients. */
+/** The share of descriptors for unfinished handshakes on the port of members and native clients. */
 const HANDSHAKE_SHARE = 1 / 16;
 const LINK_SHARE = 0.6;
-/** For the runtime, the log, snapshots, backups and peers. */
+/** Descriptors set aside for the runtime, the log, snapshots, backups and peers. */
 const FIXED_DESCRIPTORS = 96;
-/** Of each listener: it has this many ordinary slots whatever the others use, and this many reserved ones. */
+/** Each listener has these numbers of ordinary and reserved slots, whatever the other listeners use. */
 const GUARANTEED_SLOTS = 16;
 const RESERVED_SLOTS = 16;
 const LISTENERS = 4;
-/** The most that one listener takes of the descriptors for clients, and its idle connections of the memory budget. */
+/** One listener's maximum share of the client descriptors, and of the memory budget for its idle connections. */
 const LISTENER_SHARE = 0.8;
 const MEMORY_SHARE = 1 / 8;
 /** The memory of an idle native connection, most of it for TLS. */
 const NATIVE_BYTES = 65_536;
 /** A node without a memory budget cannot tell how many native connections it can afford. */
 const UNBUDGETED_NATIVE_MAX = 1_000;
-/** Beyond the native limit: for reserved slots, and for connections that are being refused. */
+/** Connections allowed above the native limit, for reserved slots and for clients that are being refused. */
 const SPARE_LINKS = 64;
 const LOG_INTERVAL_MS = 60_000;
 
@@ -53,7 +53,7 @@ interface Bound {
 export class ConnectionLimits {
   /** Connections to the port of members and native clients that have not finished their handshake. */
   readonly handshakesMax: number;
-  /** Established connections to that port, including those that never become a client. More than its listener's limit. */
+  /** Limits established connections to that port, clients or not. It exceeds the native listener's limit. */
   readonly linksMax: number;
   readonly #ports: ConnectionLimitsPorts;
   /** Descriptors that the listeners share. */
@@ -71,7 +71,7 @@ export class ConnectionLimits {
     this.linksMax = Math.max(nativeMax + SPARE_LINKS, Math.min(4_096, Math.floor(LINK_SHARE * descriptorsMax)));
   }
 
-  /** The leader needs a connection for every client that writes, so only memory and descriptors limit these. */
+  /** Only memory and descriptors limit native connections, because the leader needs one for every client that writes. */
   nativeListener(): ListenerSlots {
     return this.#listener('native', this.#nativeBound, NATIVE_BYTES);
   }
@@ -126,7 +126,7 @@ export class ListenerSlots implements ListenerCounts {
   readonly #ports: ConnectionLimitsPorts;
   /** Oldest first. */
   readonly #reserved = new Set<Reservation>();
-  /** By cause. The causes are fixed texts, so there are few. */
+  /** When each cause of TLS failures was last logged. Causes are fixed texts, so the map stays small. */
   readonly #tlsLoggedAtMs = new Map<string, number>();
   #loggedAtMs = Number.NEGATIVE_INFINITY;
 

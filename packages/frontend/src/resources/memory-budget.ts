@@ -1,36 +1,37 @@
 /**
- * Keeps a node below its memory limit. Memory use is measured, not added up, so it includes indexes, garbage and
- * whatever else the process holds. Only the buffers of clients are counted, to find those that hold most.
+ * Keeps a node below its memory limit in three escalating steps: it shrinks caches, disconnects the clients with the
+ * largest buffers, and refuses writes that add data. Memory use is measured, not added up, so it includes indexes,
+ * garbage and whatever else the process holds. Only client buffers are counted, to find the largest.
  */
 import { type Cache, type Clock, type Logger, type MemoryPressure, Threshold, type Timer } from '@holdfast/base';
 import type { ListenerName, MemoryMeter } from '@holdfast/monitoring';
 import { CacheSizes } from './cache-sizes.ts';
 import { RetainedMemory } from './retained-memory.ts';
 
-/** Shares of the limit at which each step begins or ends. The rest absorbs what is under way, and the kernel's buffers. */
+/** Shares of the limit at which each step begins or ends. The rest is headroom for work in flight and kernel buffers. */
 const GROW_BELOW = 0.7;
 const SHRINK_AT = 0.75;
 const DISCONNECT_AT = 0.8;
 const REFUSE_AT = 0.85;
 const ACCEPT_BELOW = 0.8;
-/** Large reads get no memory beyond this, and clients keep only a quarter of their minimum. */
+/** Beyond this share, large reads get no memory, and clients keep only a quarter of `CLIENT_SHARE_MIN`. */
 const CRITICAL_AT = 0.88;
 /** Clients may always hold this share together, so that reads go on when data has taken the rest. */
 const CLIENT_SHARE_MIN = 1 / 16;
-/** The same in bytes, if that is less. */
+/** Caps `CLIENT_SHARE_MIN`, in bytes. */
 const clientBytesMin = new Threshold('frontend.clientBytesMin', 256 * 1_048_576, [1, 2_048]);
-/** Sockets can fill memory within one turn of the event loop, so a check also follows each such share of traffic. */
+/** Allocating this share of the limit triggers a check, as sockets can fill memory within one turn of the event loop. */
 const CHECK_SHARE = 1 / 128;
 const checkBytes = new Threshold('frontend.memoryCheckBytes', 32 * 1_048_576, [1, 8_192]);
 /** Below this limit, the queues between clients and the state machine shrink in proportion. */
 const FULL_QUEUES_BYTES = 1_024 * 1_048_576;
 const CHECK_MS = 250;
-/** From this share on, more often: a checkpoint of large values copies each of them several times within that interval. */
+/** From this share on, checks are more frequent: a checkpoint copies large values several times within `CHECK_MS`. */
 const FREQUENT_FROM = 0.65;
 const FREQUENT_CHECK_MS = 25;
-/** The session cache returns its memory only after a checkpoint. */
+/** The time between shrinks. The session cache releases its memory only after a checkpoint. */
 const SHRINK_INTERVAL_MS = 2_000;
-/** Between other changes of the cache sizes, and between log entries about disconnected clients. */
+/** The minimum time between other changes of the cache sizes, and between warnings about disconnected clients. */
 const QUIET_MS = 10_000;
 
 export interface MemoryGauge {
@@ -45,7 +46,7 @@ export interface MemoryGauge {
 export interface BufferHolder {
   readonly listener: ListenerName;
   readonly address: string;
-  /** Requests, replies and subscriptions. Read at every check. */
+  /** The memory held by the connection's requests, replies and subscriptions. Read at every check. */
   readonly bufferBytes: number;
   /** Closes the connection at once, and drops its buffers. */
   destroy(): void;
@@ -87,12 +88,12 @@ export class MemoryBudget implements MemoryPressure {
     ports.meter.limitBytes = this.limitBytes;
   }
 
-  /** For a limit that follows the budget. */
+  /** A share of the memory limit in bytes, clamped to the given range. */
   share(share: number, sizeBytesMin: number, sizeBytesMax: number): number {
     return Math.min(sizeBytesMax, Math.max(sizeBytesMin, Math.floor(share * this.limitBytes)));
   }
 
-  /** The steps begin as if the limit were lower by this much. */
+  /** Sets memory aside: the budget acts as if the limit were lower by this much. */
   reserve(sizeBytes: number): void {
     this.#reservedBytes = sizeBytes;
   }
@@ -109,14 +110,14 @@ export class MemoryBudget implements MemoryPressure {
     this.#clients.delete(client);
   }
 
-  /** Call after buffers have grown. Any client may be destroyed during the call, also the one that holds them. */
+  /** Call after buffers have grown. Any client may be destroyed during the call, including the caller. */
   allocated(sizeBytes: number): void {
     if (this.#ports.limit === undefined) return;
     this.#uncheckedBytes += sizeBytes;
     if (this.#uncheckedBytes >= this.#checkBytes || checkBytes.isReachedBy(this.#uncheckedBytes)) this.#check();
   }
 
-  /** For work that is about to allocate much in one step. Any client may be destroyed during the call. */
+  /** Call before a large allocation. Any client may be destroyed during the call. */
   measureFreeBytes(): number {
     this.#check();
     return Math.max(0, CRITICAL_AT * this.limitBytes - this.#ports.meter.usedBytes);
@@ -225,7 +226,7 @@ export class MemoryBudget implements MemoryPressure {
     } else if (meter.usedBytes >= REFUSE_AT * limitBytes) {
       if (this.#retained?.mayContinue(meter.usedBytes, allocatedBytes()) === true) return;
       this.#measureWithoutGarbage(gauge);
-      // With a margin, or every check would collect garbage.
+      // Use the lower threshold, or every check near `REFUSE_AT` would collect garbage.
       if (meter.usedBytes < ACCEPT_BELOW * limitBytes) return;
       if (this.#retained?.mayResume(meter.usedBytes, allocatedBytes(), nowMs) === true) return;
       this.#retained ??= new RetainedMemory(limitBytes, nowMs);

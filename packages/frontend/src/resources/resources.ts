@@ -12,7 +12,7 @@ export interface ResourcesPorts {
   readonly descriptorsMax?: number | undefined;
 }
 
-/** What all listeners of a node share. Without limits, only those of each listener apply. */
+/** The memory and descriptors that a node's listeners share. If unlimited, only each listener's own limits apply. */
 export class Resources {
   readonly memory: MemoryBudget;
   readonly connections: ConnectionLimits;

@@ -1,10 +1,10 @@
-/** Shares of the limit that live objects may take. The rest is for what only the resident size shows. */
+/** Shares of the limit that live objects may take. The rest is for overhead that shows only in the resident size. */
 const ACCEPT_BELOW = 0.6;
 const REFUSE_AT = 0.7;
 /** The process may reach this share in any case, since work needs some memory that is not reused. */
 const CEILING_MIN = 0.9;
 const CEILING_MARGIN = 0.01;
-/** Memory that is going to be returned is back by then. */
+/** How long the allocator gets to return freed memory to the system. */
 const WAIT_MS = 10_000;
 
 /**
