@@ -3,13 +3,13 @@ import type { SessionMachine } from '@holdfast/sessions';
 import type { Driver } from './driver/driver.ts';
 import type { ClusterClock } from './time/cluster-clock.ts';
 
-/** What all parts of a replica work with. */
+/** The objects that all components of a replica share. */
 export interface Core {
   readonly raft: RawNode;
   readonly driver: Driver;
   readonly clusterClock: ClusterClock;
-  /** The state machine in force: a state that comes from another member takes its place as a whole. */
+  /** Returns the current state machine. Installing a snapshot replaces the instance. */
   readonly machine: () => SessionMachine;
-  /** The replica must stop. */
+  /** Stops the replica after an unrecoverable error. */
   readonly onFatal: (error: unknown) => void;
 }

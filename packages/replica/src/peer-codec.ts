@@ -16,17 +16,17 @@ import type { ConfState, Entry, EntryType, LogIndex, Message, MessageType, Snaps
 import type { Promised } from './members/peer-memory.ts';
 import type { ToldRoom } from './writes/store-gate.ts';
 
-/** What one member can say wrongly to another, or fail to do for it. */
+/** Failures of the protocol between members. */
 export type PeerErrorCode =
   /** Bytes that no member of this version sends. */
   | 'MALFORMED'
-  /** The far end is not who it says, or not a member. */
+  /** The peer's identity is wrong, or it is not a member. */
   | 'NOT_A_MEMBER'
-  /** The far end refused us; the message says why. */
+  /** The peer refused this node; the message says why. */
   | 'REFUSED'
-  /** Another snapshot is on its way there. */
+  /** The peer is busy with another snapshot. */
   | 'BUSY'
-  /** No progress in time. */
+  /** A transfer made no progress within its timeout. */
   | 'STALLED'
   | 'CLOSED';
 
@@ -39,27 +39,26 @@ export class PeerError extends Error {
   }
 }
 
-/** What every frame of messages says besides them. */
 export interface PeerFrameHeader {
   /** Raised by `recover`: members of an older epoch are refused. */
   readonly epoch: number;
   /** The sender's log time. */
   readonly logTimeMs: number;
-  /** The latest term with whose leader this time has agreed. Default 0: it may come from wall clocks after a start. */
+  /** The term of the last leader that `logTimeMs` was synchronized with. Default 0: it may come from wall clocks alone. */
   readonly timeTerm?: Term;
   /** The sender's wall clock, for the median that slews log time. */
   readonly wallMs: number;
-  /** What the sender has promised durably; absent: it does not say. */
+  /** The term and log index that the sender has durably acknowledged, if it reports them. */
   readonly promised?: Promised;
-  /** Room on the sender's disk; absent: enough. */
+  /** The state of the sender's disk space and memory. Default: sufficient. */
   readonly room?: ToldRoom;
-  /** All changes of members up to this index the sender knows durably. Default 0. */
+  /** The sender durably knows all membership changes up to this index. Default 0. */
   readonly notedIndex?: LogIndex;
 }
 
-/** Encode adds at most this for the header of a frame. */
+/** The maximum size of a frame header. */
 export const frameHeaderBytes = 61;
-/** Where the time term is, or the header ends without one. */
+/** The offset of the optional time term, and so the size of a header without it. */
 const timeTermAt = 53;
 const frameKind = 1;
 const frameVersion = 2;
@@ -73,16 +72,16 @@ export const messagesPerFrameMax = 4_096;
 const entriesPerMessageMax = 65_535;
 const confIdsMax = 4_096;
 const nodeIdMax = 0xffff_ffff;
-/** In the byte for room: the place in this list, and flags. */
+/** The header's status byte holds an index into this list, plus the flags below. */
 const diskRooms = ['ok', 'low', 'full'] as const satisfies DiskRoom[];
 const roomRefuses = 4;
 /** Nodes before state machine version 4 reject this flag. */
 const roomLacksMemory = 8;
-/** Shares the byte for room. Nodes before state machine version 6 reject this flag. */
+/** Set in the status byte if the header has a time term. Nodes before state machine version 6 reject this flag. */
 const flagTimeTerm = 16;
 const enoughRoom: ToldRoom = { disk: 'ok', refusesStores: false };
 
-/** Never renumber: old and new versions meet during an upgrade. Messages inside one node are not here. */
+/** Never renumber: old and new versions meet during an upgrade. Node-local message types have no code. */
 const messageCodes: Partial<Record<MessageType, number>> = {
   MsgProp: 1,
   MsgApp: 2,
@@ -122,10 +121,8 @@ function confIds(conf: ConfState): number {
 }
 
 /**
- * One frame as parts for `Channel.send`: everything but the data of the entries first, then that data, uncopied.
- *
- * @throws {RangeError} on what cannot travel: messages inside a node, ids, terms or counts out of range. Those are
- * mistakes of the caller.
+ * Encodes one frame as parts for `Channel.send`: all headers first, then the data of the entries, uncopied.
+ * @throws {RangeError} for a caller's bug: a node-local message, or an ID, term or count out of range
  */
 export function encodeMessages(header: PeerFrameHeader, messages: readonly Message[]): Uint8Array[] {
   if (messages.length > messagesPerFrameMax) throw new RangeError(`${messages.length} messages in one frame`);
@@ -134,7 +131,7 @@ export function encodeMessages(header: PeerFrameHeader, messages: readonly Messa
   const headerBytes = timeTerm === 0 ? timeTermAt : frameHeaderBytes;
   let size = headerBytes;
   for (const message of messages) size += headBytes(message);
-  // From Node's pool: memory of its own would cost more than all the rest here. Every byte of it is written below.
+  // Use Node's buffer pool, since a separate allocation would cost more than the encoding. Every byte is written below.
   const { buffer, byteOffset } = Buffer.allocUnsafe(size);
   const head = new Uint8Array(buffer, byteOffset, size);
   const view = new DataView(buffer, byteOffset, size);
@@ -216,7 +213,7 @@ function checkedCount(value: number): number {
   return value;
 }
 
-/** Where decoding stands in one frame: `at` in the head, `dataAt` in the data that follows it. */
+/** The decoder's offsets in a frame: `at` in the headers, and `dataAt` in the entry data that follows them. */
 interface Cursor {
   readonly frame: Uint8Array;
   readonly view: DataView;
@@ -226,10 +223,8 @@ interface Cursor {
 }
 
 /**
- * The messages of one frame. Data of entries are views of `frame`.
- *
- * @throws {PeerError} MALFORMED for anything {@link encodeMessages} does not produce. Nothing is allocated for lengths
- * that the frame does not have.
+ * Decodes one frame. Entry data is returned as views of `frame`. Lengths are checked before anything is allocated.
+ * @throws {PeerError} MALFORMED for anything {@link encodeMessages} does not produce
  */
 export function decodeMessages(frame: Uint8Array): { header: Required<PeerFrameHeader>; messages: readonly Message[] } {
   const hasTimeTerm = ((frame[44] ?? 0) & flagTimeTerm) !== 0;
@@ -281,7 +276,7 @@ function readMessage(cursor: Cursor): Message {
   const entryCount = view.getUint16(start + 2);
   if (hasSnapshot !== (type === 'MsgSnap')) throw malformed(`the snapshot field does not match message type ${type}`);
   if (entryCount > 0 && type !== 'MsgApp' && type !== 'MsgProp') throw malformed(`${type} must not contain entries`);
-  // In the order of the core's own messages, so that all have one shape.
+  // Keep the property order of the Raft core's messages, so that all share one V8 hidden class.
   return {
     type,
     to: view.getUint32(start + 4),

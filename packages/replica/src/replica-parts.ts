@@ -8,25 +8,24 @@ import type { DiskSpaceOptions } from './state/disk-space.ts';
 import type { IncomingState, WantedState } from './state/snapshot-receiver.ts';
 import type { Stored } from './state/storage-boot.ts';
 
-/** What every frame says besides its messages. */
+/** The sender's status, which accompanies every frame of Raft messages. */
 export type FrameFacts = Omit<PeerFrameHeader, 'epoch'>;
 
-/** Who a replica is. */
 interface ReplicaIdentity {
   readonly clusterId: string;
   readonly nodeId: NodeId;
-  /** How it is called in reports. */
+  /** The node's name, for messages to operators. */
   readonly name: string;
 }
 
-/** The ways to the other members, and to whoever runs this replica. */
+/** The transport to the other members, and callbacks to the node that hosts this replica. */
 interface ReplicaPeers {
   readonly send: (messages: readonly Message[]) => void;
   /** Whether messages to that peer can be sent now. */
   readonly isReachable: (nodeId: NodeId) => boolean;
-  /** Opens the state of another member, from its `serveState`; the leader's only if no other has it. */
+  /** Fetches a snapshot from another member's `serveState`. The leader is the last resort. */
   readonly fetchState: (wanted: WantedState) => Promise<IncomingState>;
-  /** Applied entries of another member, from its `backups.appliedLog`. @throws {RequestError} BACKUP_GAP when nobody has them */
+  /** Fetches entries from another member's `backups.appliedLog`. @throws {RequestError} BACKUP_GAP if none has them */
   readonly fetchEntries: AppliedLogPorts['fetchEntries'];
   readonly onLeader: (lead: NodeId) => void;
   /** A read is about to block this node for up to this long. */
@@ -35,22 +34,21 @@ interface ReplicaPeers {
   readonly onMembers: () => void;
 }
 
-/** How a replica works; what is not given is the default. */
 export interface ReplicaSettings {
   readonly logKeepBytes: number;
-  /** Of log kept for backups that go on, at most; beyond it the log is trimmed, and they must begin anew. */
+  /** The most log that is retained for incremental backups. Beyond it the log is trimmed, and a full backup is needed. */
   readonly backupLogBytesMax: number;
-  /** Changes that trigger a checkpoint. Default 128 MiB. */
+  /** The size of unwritten changes that triggers a checkpoint. Default 128 MiB. */
   readonly checkpointBytes?: number | undefined;
-  /** Time between sweeps by the leader; 0: only when asked. */
+  /** The time between the leader's sweeps of expired sessions. With 0, sweeps run only on request. */
   readonly cleanupIntervalMs: number;
   /** IDs per expire command. The sweeper's other sizes derive from it. Default 100. */
   readonly sweepBatchSize?: number | undefined;
-  /** Watches the room on the disk. Absent: there always is enough. */
+  /** Enables monitoring of free disk space. Without it, space is assumed to suffice. */
   readonly diskSpace?: DiskSpaceOptions | undefined;
   /**
-   * A heartbeat goes out every two ticks, and an election begins after 10 to 19 without one: longer where messages take
-   * tens of milliseconds. The same on all nodes. Default 50.
+   * A heartbeat is sent every two ticks, and an election begins after 10 to 19 ticks without one. Raise it if messages
+   * take tens of milliseconds. Must be the same on all nodes. Default 50.
    */
   readonly tickMs?: number | undefined;
   /** While this node leads, it serves reads under a lease, which relies on clocks (Raft thesis §6.4.1). Default false. */
@@ -59,21 +57,21 @@ export interface ReplicaSettings {
   readonly leasePromiseMs?: number | undefined;
   /** Keeps the cluster at its current state machine version. Default false. */
   readonly holdUpgrade?: boolean | undefined;
-  /** Proposed and not yet applied by the leader; more is refused with OVERLOADED. Default 32 MiB. */
+  /** Limits the proposals that the leader has not yet applied. More are refused with OVERLOADED. Default 32 MiB. */
   readonly uncommittedBytesMax?: number | undefined;
-  /** Handed out to be applied and not yet applied. Default 16 MiB. */
+  /** Limits the committed entries that are queued for applying. Default 16 MiB. */
   readonly unappliedBytesMax?: number | undefined;
-  /** What seals log, engine and snapshot files. Default: nothing does. */
+  /** Encrypts the log, the engine and snapshot files. Default: no encryption. */
   readonly keyring?: Keyring | undefined;
-  /** Reads the keys anew, oldest first. @throws {StorageError} `KEY_FILE_UNUSABLE` */
+  /** Rereads the encryption keys, oldest first. @throws {StorageError} `KEY_FILE_UNUSABLE` */
   readonly readKeys?: (() => Promise<readonly MasterKey[]>) | undefined;
 }
 
-/** What a replica is made of. Everything that touches the world is passed in. */
+/** The dependencies of a replica. All I/O is injected. */
 export interface ReplicaParts {
   readonly identity: ReplicaIdentity;
   readonly environment: Environment;
-  /** What its disk holds, opened. */
+  /** The opened log, engine and state machine. */
   readonly stored: Stored;
   readonly peers: ReplicaPeers;
   /** Executes the requests of all nodes while this one leads. */

@@ -32,15 +32,15 @@ import { changesMembers, type SystemCommands } from './writes/system-commands.ts
 import { Writes } from './writes/writes.ts';
 
 /**
- * One copy of the state: Raft and the loop around it (`driver.ts`), the state, the ways of writes and reads through it, and
- * the members. Knows peers only as receivers of messages.
+ * One copy of the replicated state. Connects Raft and its loop (`driver.ts`) to the state machine, the read and write
+ * paths, and membership. It has no network of its own, and reaches peers only through callbacks.
  */
 export class Replica {
   readonly raft: RawNode;
   readonly clusterClock: ClusterClock;
   readonly requests: RequestSink<StateQuery> & LocalState;
   #fail: (error: Error) => void = () => {};
-  /** Resolves with what went wrong when this replica can no longer go on; never otherwise. */
+  /** Resolves with the error if this replica fails fatally. Never settles otherwise. */
   readonly failed: Promise<Error> = new Promise((resolve) => {
     this.#fail = resolve;
   });
@@ -61,7 +61,7 @@ export class Replica {
     this.#machine = stored.machine;
     const machine = () => this.#machine;
 
-    // Tells this start from every other: its proposals, and its links.
+    // Distinguishes the proposals and connections of this start from those of every other start.
     const life = Math.floor(random() * 2 ** 48);
     this.clusterClock = new ClusterClock(clock, stored.machine.logTimeMs, {
       nodeId: parts.identity.nodeId,
@@ -129,37 +129,35 @@ export class Replica {
     return this.#members.membership;
   }
 
-  /** To be asked when a link to a peer is made. */
+  /** Must admit each peer when it connects. */
   get trust(): PeerTrust {
     return this.#members.trust;
   }
 
-  /** The cluster goes on without this node, for good. */
+  /** This node has been permanently removed from the cluster. */
   get isRemoved(): boolean {
     return this.trust.isRemoved(this.#parts.identity.nodeId);
   }
 
-  /** A majority knows durably who the members are: those that were removed may stop. */
+  /** A majority durably knows the current membership, so removed members may stop. */
   get areMembersKnown(): boolean {
     return this.#members.known.areMembersKnown;
   }
 
-  /** Why nothing can be asked of the state now; undefined when it can. */
+  /** Why requests cannot be served now; undefined if they can. */
   get notReady(): Failure | undefined {
     return this.#state.notReady;
   }
 
-  /** Room on the disk of this node. */
   get diskRoom(): DiskRoom {
     return this.#state.room;
   }
 
-  /** As of the last look; undefined before the first, and where nobody looks. */
+  /** The result of the last poll. Undefined before the first, or if disk space is not monitored. */
   get diskFreeBytes(): number | undefined {
     return this.#state.diskFreeBytes;
   }
 
-  /** How it stands now, for who watches the node. */
   gauges(): ReplicaGauges {
     const { raft, machine, diskRoom, diskFreeBytes } = this;
     const { totalSessions, totalSizeBytes } = machine.stats();
@@ -183,7 +181,7 @@ export class Replica {
     };
   }
 
-  /** Why a session could not be stored now; undefined when disks have room. */
+  /** Why a session could not be stored now; undefined if there is enough disk space and memory. */
   get storeRefusal(): Failure | undefined {
     return this.#writes.gate.refusal(operationCodes.store);
   }
@@ -207,7 +205,7 @@ export class Replica {
     this.#upkeep.start();
   }
 
-  /** What goes with every frame to a peer. */
+  /** This node's status, for the header of every frame to a peer. */
   frameFacts(): FrameFacts {
     return {
       logTimeMs: this.clusterClock.nowMs(),
@@ -219,16 +217,16 @@ export class Replica {
     };
   }
 
-  /** Messages of one frame of a peer that was admitted. */
+  /** Handles one frame of messages from an admitted peer. */
   onMessages(from: NodeId, messages: readonly Message[], facts: FrameFacts): void {
-    // Whoever was removed knows less than it promised, or has not heard of it: nothing it says counts.
+    // Ignore removed members: they may have lost acknowledged data, or not know of their removal.
     if (this.trust.isRemoved(from)) return;
     this.#members.heard(from, facts);
     if (facts.room !== undefined) this.#writes.gate.heard(from, facts.room);
     this.#driver.onMessages(from, messages, facts);
   }
 
-  /** The state, with every entry up to `indexMin`. @throws {PeerError} BUSY @throws {RequestError} TIMEOUT: not that far */
+  /** Opens a snapshot that includes `indexMin`. @throws {PeerError} BUSY @throws {RequestError} TIMEOUT if this node lags */
   serveState(indexMin: LogIndex): Promise<ServedState> {
     return this.#state.snapshotSender.serve(indexMin);
   }
@@ -239,19 +237,20 @@ export class Replica {
 
   onLinkDown(nodeId: NodeId): void {
     this.#writes.gate.forget(nodeId);
-    // If it led, somebody else may.
+    // If the peer was the leader, start an election early.
     this.#members.election.onLinkDown(nodeId);
   }
 
   /**
-   * Lets another voter lead; may be asked of any node. Writes wait meanwhile, and then go to whoever leads.
-   * @param timeoutMs given up then; default 1,000
+   * Transfers leadership to another voter. Works on any node. Writes wait meanwhile, and then go to the resulting
+   * leader.
+   * @param timeoutMs default 1,000
    */
   transferLeadership(to: NodeId, timeoutMs?: number): Promise<TransferOutcome> {
     return this.#members.transfers.transfer(to, timeoutMs);
   }
 
-  /** Proposes the writes that their senders have postponed. A throttled process is paused again before its next tick. */
+  /** Proposes postponed writes without waiting for a tick, by which time a CPU-throttled process would be paused again. */
   resumeWrites(): void {
     this.#writes.proposals.onTick();
   }
@@ -267,7 +266,7 @@ export class Replica {
     if (target !== undefined && this.raft.isLeader && !signal.aborted) await this.transferLeadership(target);
   }
 
-  /** Ends all activity; what is applied is written to the engine unless `abandon` says that it cannot be trusted. */
+  /** Stops the replica, and writes the applied state to the engine unless `abandon` says that it cannot be trusted. */
   async stop({ abandon }: { abandon: boolean }): Promise<void> {
     this.#driver.stop();
     this.#state.halt();

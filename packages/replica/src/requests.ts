@@ -38,7 +38,7 @@ export interface RequestsPorts {
   readonly notReady: () => Failure | undefined;
 }
 
-/** Sends each client request its way: writes into the log, queries behind a read index, local ones straight on. */
+/** Dispatches client requests: writes to the log, linearizable reads to ReadIndex, and other reads to the local state. */
 export class Requests implements RequestSink<StateQuery>, LocalState {
   readonly #ports: RequestsPorts;
   readonly #restores: RestoreRequests;
@@ -58,8 +58,8 @@ export class Requests implements RequestSink<StateQuery>, LocalState {
   ): void {
     const { proposals, machine, notReady, refusalOf } = this.#ports;
     const failure = notReady() ?? refusalOf(operationCode);
-    // A client gives up on an attempt after two seconds. If every attempt took longer, it would never get its reply, so
-    // a retry of an applied write does not go through the log. Refusing one for lack of space would be untrue.
+    // A retry of an applied write gets the cached response at once. Clients abandon an attempt after two seconds, so a
+    // slow log might never deliver it. This also overrides NO_SPACE, which would wrongly say that nothing was written.
     const mayRepeat = failure === undefined || failure.code === 'NO_SPACE';
     const applied = mayRepeat ? machine().replyTo(identity) : undefined;
     if (applied?.ok === true) reply.reply(replyNumber, applied.operation as Operation, applied.answer);

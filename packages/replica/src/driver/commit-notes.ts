@@ -15,7 +15,7 @@ export class CommitNotes {
   readonly #send: (messages: readonly Message[]) => void;
   readonly #held = new Map<NodeId, Message>();
   #timer: Timer | undefined;
-  /** The range of the log with a peer's own writes that it does not know to be committed. */
+  /** For each peer, the index range of its forwarded writes that it does not yet know to be committed. */
   readonly #awaited = new Map<NodeId, { first: LogIndex; last: LogIndex }>();
 
   constructor(clock: Clock, send: (messages: readonly Message[]) => void) {
@@ -23,12 +23,12 @@ export class CommitNotes {
     this.#send = send;
   }
 
-  /** The entry at `index` is a write of this peer. */
+  /** Records that `peer` forwarded the entry at `index`, and waits for its commit. */
   await(peer: NodeId, index: LogIndex): void {
     this.#awaited.set(peer, { first: Math.min(this.#awaited.get(peer)?.first ?? index, index), last: index });
   }
 
-  /** Returns the messages that leave now, with those that were held back for the same peers and are due. */
+  /** Returns the messages to send now, including any held append that its peer now needs. */
   filter(messages: readonly Message[]): readonly Message[] {
     const leaving: Message[] = [];
     for (const message of messages) {

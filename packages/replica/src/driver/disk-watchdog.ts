@@ -3,11 +3,11 @@ import { NONE, type RaftStatus, type RawNode } from '@holdfast/raft';
 import { bestHeir } from '../members/heirs.ts';
 import type { Clock } from '../time/clock.ts';
 
-/** A write of the log that takes longer than this means that the disk hangs. */
+/** The disk counts as hung once a log write takes this long. */
 const DISK_STALL_MAX_MS = 2_000;
-/** A hand-over that did not succeed by then is given up: an election timeout. */
+/** A leadership transfer is abandoned after one election timeout. */
 const HAND_OVER_MS = 500;
-/** Time between two looks counts at most this much: a process that stood still says nothing about its disk. */
+/** A gap between ticks counts as at most this long, so that a paused process is not mistaken for a hung disk. */
 const LOOK_MAX_MS = 200;
 
 export interface DiskWatchdogPorts {
@@ -19,13 +19,13 @@ export interface DiskWatchdogPorts {
 }
 
 /**
- * Notices a disk that neither fails nor answers. A leader with one would go on sending heartbeats, and the cluster
- * would wait for it (hashicorp/raft#503): it hands over to another voter, or else steps down, so that the others elect
- * one. While the disk hangs this node does not campaign. Once it answers all goes on by itself.
+ * Detects a hung disk. A leader with one would keep sending heartbeats and stall the cluster (hashicorp/raft#503). So
+ * the leader transfers leadership to another voter, or else steps down. The node does not campaign while its disk
+ * hangs, and resumes automatically when the disk responds.
  */
 export class DiskWatchdog {
   readonly #ports: DiskWatchdogPorts;
-  /** When each write that is not done was handed in, oldest first, by the watchdog's own time. */
+  /** The start times of unfinished log writes, oldest first, on the `#runMs` clock, which skips process pauses. */
   readonly #startedAtMs: number[] = [];
   #runMs = 0;
   #lookedAtMs: number;
@@ -42,7 +42,7 @@ export class DiskWatchdog {
     return this.#isHung;
   }
 
-  /** A write was handed to the log. Writes end in their order. */
+  /** Call when a log write starts. Writes complete in order. */
   onAppend(): void {
     this.#startedAtMs.push(this.#runMsAt(this.#ports.clock.monotonicMs()));
   }

@@ -27,35 +27,34 @@ import { DiskWatchdog } from './disk-watchdog.ts';
 import { HeartbeatPauses } from './heartbeat-pauses.ts';
 import { StallNotices } from './stall-notices.ts';
 
-/** One Raft tick, unless told otherwise; elections and heartbeats count in it. */
+/** The default length of a Raft tick, the unit of election and heartbeat timeouts. */
 export const TICK_MS = 50;
-/** Two intervals and a sync fit into a second. */
+/** How often the log records where its durable part ends. Two intervals and an fsync fit into a second. */
 const DURABLE_END_MS = 400;
 
-/** What the loop has others do. */
+/** The driver's callbacks into the rest of the replica. */
 export interface DriverWork {
-  /** Hands writes and reads over that wait: once a turn. */
+  /** Submits the queued writes and reads to Raft. Called once per turn of the event loop. */
   flush(): void;
-  /** Whether a follower's proposal is taken over, to be passed to `appendHeld` now or later. */
+  /** Returns true to take over a follower's proposal, which may then be passed to `appendHeld` now or later. */
   holdsForwarded(message: Message): boolean;
-  /** Now and then, with every tick. */
   onTick(): void;
   /** Applies committed entries, in order. */
   apply(entries: readonly Entry[], done: () => void): void;
-  /** The state has moved on, by entries or as a whole: reads may have waited for that. */
+  /** Entries or a snapshot have been applied, which may unblock reads. */
   onApplied(): void;
   /** A read may be answered once `index` is applied. */
   onReadState(context: number, index: LogIndex): void;
   onLeader(lead: NodeId, isSelf: boolean): void;
   /** This follower has not heard from its leader for an election timeout. */
   onLeaderSilent(): void;
-  /** A peer is told that it needs a whole state. Should it not take one over, `reportSnapshot` must be called. */
+  /** This leader is telling a peer to fetch a snapshot. If the peer installs none, `reportSnapshot` must be called. */
   onStateNeeded(by: NodeId): void;
-  /** A leader tells this node that it needs one: it comes on a way of its own, then `onSnapshot` is called. */
+  /** The leader says that this node needs a snapshot. Fetch it separately, and then call `onSnapshot`. */
   onStateAnnounced(message: Message): void;
-  /** The log begins anew after this snapshot: the state machine must be replaced by it before anything is applied. */
+  /** The log now starts after this snapshot, which must replace the state machine before any entry is applied. */
   installSnapshot(snapshot: SnapshotMeta): Promise<void>;
-  /** The version of the state machine in force: nothing that needs more enters the log. */
+  /** The active state machine version. No entry that needs a newer one may enter the log. */
   activeVersion(): number;
   /** The node must stop: the log or the state can no longer be trusted. */
   onFatal(error: Error): void;
@@ -73,9 +72,9 @@ export interface DriverPorts {
 }
 
 /**
- * The loop around the Raft core. Inputs (messages, ticks, proposals, finished disk work) are given to the core as they
- * come; once a turn of the event loop, everything the core wants done is carried out together, so that one frame per
- * peer and one write of the log serve all that happened meanwhile.
+ * The loop around the Raft core. Inputs (messages, ticks, proposals, completed disk writes) go to the core as they
+ * arrive. Its output is processed once per turn of the event loop, so that one frame per peer and one log write cover
+ * all inputs of that turn.
  */
 export class Driver {
   readonly heartbeats: HeartbeatPauses;
@@ -93,7 +92,7 @@ export class Driver {
   readonly #tickMs: number;
   readonly #silence = new LeaderSilence();
   readonly #promise = new OwnPromise();
-  /** While a state is being installed: what was written to the log behind it is told only after it. */
+  /** Set while a snapshot is being installed. Later log writes are acknowledged only after the installation. */
   #installing: Promise<void> | undefined;
 
   constructor(ports: DriverPorts) {
@@ -120,16 +119,16 @@ export class Driver {
     this.#durableEndTimer?.cancel();
   }
 
-  /** What this node has promised since it started. */
+  /** The term and log index that this node has durably acknowledged since it started. */
   get promised(): Promised {
     return this.#promise.promised;
   }
 
-  /** Messages of one frame of one peer. */
+  /** Handles one frame of messages from a peer. */
   onMessages(from: NodeId, messages: readonly Message[], times: FrameFacts): void {
     this.#input(({ raft, clusterClock, work }) => {
       clusterClock.observePeerWall(from, times.wallMs);
-      // A peer that has missed a term may have missed a start at which the cluster chose another time.
+      // Ignore the time of a peer that has missed a term: the cluster may since have restarted with another time.
       const { timeTerm = 0 } = times;
       if (raft.lead === NONE && timeTerm >= Math.max(1, raft.lastTerm))
         clusterClock.observePeer(times.logTimeMs, timeTerm);
@@ -155,7 +154,7 @@ export class Driver {
     });
   }
 
-  /** A snapshot was received, verified and made durable; `message` announces exactly it. */
+  /** Call once a snapshot is received, verified and durable. `message` must describe exactly that snapshot. */
   onSnapshot(message: Message): void {
     this.#input(({ raft }) => void raft.step(message));
   }
@@ -190,7 +189,7 @@ export class Driver {
     return isTaken;
   }
 
-  /** Resolves when what the core has told to be committed would be known to be so after a power cut; never once stopped. */
+  /** Resolves when the commit index last passed to the log is durable. Never settles after `stop`. */
   noteCommit(): Promise<void> {
     return new Promise((resolve, reject) => {
       const done = (error?: Error) => {
@@ -233,7 +232,7 @@ export class Driver {
     return true;
   }
 
-  /** Something happened: its consequences are carried out at the end of this turn. */
+  /** Schedules the processing of Raft's output for the end of this turn of the event loop. */
   wake(): void {
     if (this.#scheduled || this.#stopped) return;
     this.#scheduled = true;
@@ -248,7 +247,7 @@ export class Driver {
       this.#ticker = clock.after(this.#tickMs, () => this.#tick());
       this.#watchdog.onTick();
       const isLeaderBusy = this.stalls.tick();
-      // Without ticks no election timeout runs out; what this node would say to candidates waits for the disk anyway.
+      // Skipping ticks suspends the election timeout. With a hung disk, this node could not persist a vote anyway.
       if (raft.isLeader || !(this.#watchdog.isHung || isLeaderBusy)) {
         raft.tick();
         if (this.#silence.tick(raft.term)) work.onLeaderSilent();
@@ -263,7 +262,7 @@ export class Driver {
     log.recordDurableEnd();
   }
 
-  /** Whatever the core cannot take, such as a log that was lost, must stop the node, not only the caller. */
+  /** Passes an input to Raft. An exception, as over a lost log, must stop the node and not just fail the caller. */
   #input(give: (ports: DriverPorts) => void): void {
     if (this.#stopped) return;
     try {
@@ -323,8 +322,8 @@ export class Driver {
   }
 
   /**
-   * Answers leave in the order of the writes. Entries behind a snapshot that is not yet installed count for nothing:
-   * told of them first, the core would take its log to end at the snapshot, and vote for one that lacks them.
+   * Delivers responses in the order of their log writes. Entries after a snapshot must not be acknowledged before it is
+   * installed: Raft would take its log to end at the snapshot, and could vote for a candidate that lacks them.
    */
   #deliverAfterInstall(snapshot: SnapshotMeta | undefined, responses: readonly Message[]): void {
     const { work } = this.#ports;
@@ -347,7 +346,7 @@ export class Driver {
     });
   }
 
-  /** The work these messages waited for is done. */
+  /** Delivers the responses that waited for a log write or an apply to complete. */
   #deliver(responses: readonly Message[]): void {
     if (responses.length === 0) return;
     this.#input(({ raft, send }) => {

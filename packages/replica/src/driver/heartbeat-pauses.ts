@@ -2,9 +2,9 @@ import { Threshold } from '@holdfast/base';
 import type { RawNode } from '@holdfast/raft';
 import type { Environment } from '../environment.ts';
 
-/** A batch of this size can hold over 10,000 keys. */
+/** Batches of this size, which can hold over 10,000 keys, get pauses. */
 const pauseBytes = new Threshold('replica.heartbeatPauseBytes', 131_072, [1, 4_096]);
-/** A pause takes about a millisecond, so this bounds the cost to a stream of large writes. */
+/** The minimum time between pauses. Each takes about a millisecond, so this bounds their cost to large writes. */
 const INTERVAL_MS = 50;
 
 /**

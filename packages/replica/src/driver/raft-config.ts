@@ -9,17 +9,19 @@ import { raftLogView } from './raft-log-view.ts';
 /** With ticks of 50 ms an election timeout lies between 500 and 950 ms: event-loop pauses under load stay below it. */
 const ELECTION_TICKS = 10;
 const HEARTBEAT_TICKS = 2;
-/** The most that a lease adds to a failover. The lease itself, 64 ms, outlasts a tick, at which it is renewed. */
+/**
+ * How long a follower refuses to vote after granting a lease, and so the most that leases add to a failover. The lease
+ * itself, 64 ms, outlasts a tick, at which it is renewed.
+ */
 const LEASE_PROMISE_MS = 80;
 const UNCOMMITTED_BYTES_MAX = 32 * 1_048_576;
 const UNAPPLIED_BYTES_MAX = 16 * 1_048_576;
 
-/** The shortest that a follower draws. */
+/** The lower bound of the randomized election timeout. */
 export function electionTimeoutMs(tickMs = TICK_MS): number {
   return ELECTION_TICKS * tickMs;
 }
 
-/** The core as a replica runs it; what is not said here is the core's default. */
 export function raftConfig(
   { identity, environment, stored, settings }: ReplicaParts,
   machine: () => SessionMachine,

@@ -8,14 +8,14 @@ export function raftLogView(log: Log, machine: () => SessionMachine): LogView {
     initialState() {
       const { term, vote, commit } = log.initialState().hardState;
       const { conf, appliedIndex } = machine();
-      // A commit index alone is written without fsync: what was applied is committed all the same.
+      // The stored commit index may lag, as it is written without fsync. Applied entries are committed regardless.
       return { hardState: { term, vote, commit: Math.max(commit, appliedIndex) }, conf };
     },
     firstIndex: () => log.firstIndex(),
     lastIndex: () => log.lastIndex(),
     term: (index) => log.term(index),
     entries: (low, high, sizeBytesMax) => log.entries(low, high, sizeBytesMax),
-    // Made when it is sent; by then it may be newer.
+    // Only metadata: the snapshot is created when it is sent, and may be newer by then.
     snapshot: () => ({ index: machine().appliedIndex, term: machine().appliedTerm, conf: machine().conf }),
   };
 }

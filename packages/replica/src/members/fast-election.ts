@@ -1,13 +1,13 @@
 import { NONE, type NodeId } from '@holdfast/raft';
 import type { Clock, Timer } from '../time/clock.ts';
 
-/** The first campaign comes a random part of this after the link broke, so that peers do not tie. */
+/** The maximum random delay before the first campaign, which keeps followers from splitting the vote. */
 const FIRST_DELAY_MS = 20;
 const RETRY_MIN_MS = 30;
 const RETRY_SPREAD_MS = 20;
-/** Votes that are not decided by then are split, with the missing one at a node that is gone: ask anew. */
+/** An election that is undecided after this long is repeated: the vote is split, and the deciding voter is down. */
 const SPLIT_VOTE_MS = 100;
-/** By then the election timer of the core has taken over. */
+/** After this long, Raft's own election timer takes over. */
 const GIVE_UP_AFTER_MS = 1_000;
 
 export interface FastElectionPorts {
@@ -24,9 +24,9 @@ export interface FastElectionPorts {
 }
 
 /**
- * Starts an election as soon as the link to the leader breaks, or the leader has been silent for an election timeout. A
- * killed process is noticed within milliseconds. The follower forgets the leader and asks for pre-votes. A peer that still
- * hears the leader refuses (check-quorum), so one broken link cannot depose a living leader.
+ * Starts an election as soon as the connection to the leader breaks, or the leader has been silent for an election
+ * timeout. A killed process is noticed within milliseconds. The follower forgets the leader and requests pre-votes. A
+ * peer that still hears the leader refuses (check-quorum), so one broken connection cannot depose a live leader.
  */
 export class FastElection {
   readonly #ports: FastElectionPorts;

@@ -1,10 +1,10 @@
 import type { NodeId, RaftStatus } from '@holdfast/raft';
 
 /**
- * The voter that could take over from this leader soonest: heard from lately, with the longest log. Undefined while
- * there is none, and on a node that does not lead.
- * @param isReachable what the caller knows of links to peers; the core alone notices a broken one late
- * @param isPreferred others are chosen only if none of these is available
+ * The best target for a leadership transfer: the recently active voter with the longest log. Undefined if there is
+ * none, or if this node is not the leader.
+ * @param isReachable whether a peer is connected; Raft itself notices a broken connection late
+ * @param isPreferred other voters are chosen only if no preferred one is available
  */
 export function bestHeir(
   { id: self, progress }: Pick<RaftStatus, 'id' | 'progress'>,

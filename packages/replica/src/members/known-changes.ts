@@ -4,47 +4,47 @@ import type { SessionMachine } from '@holdfast/sessions';
 export interface KnownChangesPorts {
   readonly nodeId: NodeId;
   readonly machine: () => Pick<SessionMachine, 'appliedIndex' | 'conf' | 'removedMemberIds'>;
-  /** Makes durable how much is committed. */
+  /** Makes the commit index durable. */
   readonly noteCommit: () => Promise<void>;
   readonly onFatal: (error: unknown) => void;
 }
 
 /**
- * Who would still know the members as they are now after a power cut.
+ * Tracks which nodes would still know the current membership after a power cut.
  *
- * A change of members counts from when it is applied, so one that only a leader knows of is lost with it: the others go
- * on asking those that left for their votes. Therefore every node notes a change durably when it applies it, and tells
- * in each frame how far it has; and whoever left is let go only when a majority knows.
+ * A membership change takes effect when it is applied. If only the leader knows that it is committed and then fails,
+ * the others still need the votes of removed members. So every node makes its commit index durable ("notes" it) when it
+ * applies a change, and reports that index in each frame. A removed member may stop only once a majority has noted it.
  */
 export class KnownChanges {
   readonly #ports: KnownChangesPorts;
-  /** The newest change that is in force here came here, or before. */
+  /** The newest membership change applied on this node is at or before this index. */
   #inForce: LogIndex;
   #noted: LogIndex;
-  /** Up to here it is noted, or about to be. */
+  /** The highest index that is noted or being noted. */
   #asked: LogIndex;
   readonly #heard = new Map<NodeId, LogIndex>();
 
   constructor(ports: KnownChangesPorts) {
     this.#ports = ports;
-    // What a node starts with it has from its disk.
+    // The state at startup comes from disk, so it is already durable.
     this.#inForce = ports.machine().appliedIndex;
     this.#noted = this.#inForce;
     this.#asked = this.#inForce;
   }
 
-  /** All changes of members up to here this node knows durably. To be told to the others. */
+  /** This node durably knows all membership changes up to this index. Sent to peers in every frame. */
   get noted(): LogIndex {
     return this.#noted;
   }
 
-  /** A majority knows durably who the members are now, as far as this node has heard. */
+  /** Whether a majority has reported that it durably knows the current membership. */
   get areMembersKnown(): boolean {
     const { voters, votersOutgoing } = this.#ports.machine().conf;
     return this.#isMajority(voters) && this.#isMajority(votersOutgoing);
   }
 
-  /** A change was applied, or a state with changes taken over. */
+  /** Call after applying a membership change or installing a snapshot. */
   onChange(): void {
     const { appliedIndex, removedMemberIds } = this.#ports.machine();
     this.#inForce = appliedIndex;
@@ -52,14 +52,14 @@ export class KnownChanges {
     this.#note(appliedIndex);
   }
 
-  /** A peer told how far it has noted. */
+  /** Records the noted index from a peer's frame. */
   heard(from: NodeId, noted: LogIndex): void {
     if (noted > (this.#heard.get(from) ?? 0)) this.#heard.set(from, noted);
-    // It may wait for a majority to know as much, though there was no change here since; and word comes before the entries.
+    // The peer may wait for a majority to reach its index, even without a change. Its report can precede the entries.
     if (noted > this.#asked && noted <= this.#ports.machine().appliedIndex) this.#note(noted);
   }
 
-  /** No further than asked: else each would note more than the other in turn, without end. */
+  /** Notes exactly `index`, even if more is applied. Otherwise, nodes would keep raising each other's index forever. */
   #note(index: LogIndex): void {
     const { noteCommit, onFatal } = this.#ports;
     this.#asked = index;

@@ -2,7 +2,7 @@ import type { Term } from '@holdfast/raft';
 
 /** The first tick at which a whole election timeout of 10 ticks has certainly passed. */
 const SILENT_TICKS = 11;
-/** After a false alarm. By then, Raft's randomized timer has usually expired on some follower. */
+/** The limit after a near miss. By then, Raft's randomized timer has usually expired on some follower. */
 const SILENT_TICKS_MAX = 15;
 /** A leader that returns after a silence in this range is short of CPU time. A longer silence was an outage. */
 const NEAR_MISS_TICKS = [8, 20] as const;
@@ -26,7 +26,7 @@ export class LeaderSilence {
     this.#silentTicks = 0;
   }
 
-  /** Returns true once for each silence. Ticks that a stall notice covers must be left out. */
+  /** Returns true once per silence. Do not call it while the leader has announced a stall. */
   tick(term: Term): boolean {
     // In a later term, an election has already begun.
     if (term !== this.#term) return false;

@@ -1,10 +1,10 @@
 import { type ConfState, NONE, type NodeId } from '@holdfast/raft';
 import type { Clock, Timer } from '../time/clock.ts';
 
-/** `rejected`: it was not tried, or somebody else leads now. `timeout`: the old leader leads on, or nobody does yet. */
+/** `rejected`: the transfer was not tried, or a third node won. `timeout`: the old leader remains, or there is none. */
 export type TransferOutcome = 'done' | 'rejected' | 'timeout';
 
-/** The core gives up after an election timeout; by then the target may be campaigning. */
+/** Raft aborts a transfer after one election timeout, but the target may still be campaigning then. */
 const TRANSFER_TIMEOUT_MS = 1_000;
 
 export interface LeadershipTransfersPorts {
@@ -22,8 +22,8 @@ interface Transfer {
 }
 
 /**
- * Leadership handed over on request, with an end in any case (Raft thesis §3.10). Meanwhile the leader takes no
- * proposals; those wait where they are and go to whoever leads then.
+ * Runs requested leadership transfers (Raft thesis §3.10), each of which ends within its timeout. Meanwhile the leader
+ * accepts no proposals; they wait on their nodes and then go to the resulting leader.
  */
 export class LeadershipTransfers {
   readonly #ports: LeadershipTransfersPorts;
@@ -47,7 +47,7 @@ export class LeadershipTransfers {
     });
   }
 
-  /** Another node leads, or none for now. */
+  /** Call when the leader changes. `NONE` means that no leader is known. */
   onLeader(lead: NodeId): void {
     if (lead === NONE) return;
     for (const transfer of this.#open) {
@@ -63,7 +63,7 @@ export class LeadershipTransfers {
   #giveUp(transfer: Transfer): void {
     const { raft, transferLeader } = this.#ports;
     this.#end(transfer, 'timeout');
-    // Asking for the leader itself ends a transfer, so that writes go on at once.
+    // A transfer to the leader itself aborts the pending one, so that writes resume at once.
     if (raft.isLeader) transferLeader(raft.id);
   }
 

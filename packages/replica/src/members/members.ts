@@ -7,7 +7,7 @@ import { LeadershipTransfers } from './leadership-transfers.ts';
 import { Membership } from './membership.ts';
 import { PeerTrust } from './peer-trust.ts';
 
-/** Who is in the cluster, who leads, and whom this node may believe. */
+/** Wires up the components for membership, leadership and the admission of peers. */
 export class Members {
   readonly trust: PeerTrust;
   readonly known: KnownChanges;
@@ -15,7 +15,7 @@ export class Members {
   readonly transfers: LeadershipTransfers;
   readonly election: FastElection;
 
-  /** @param life tells this start from every other */
+  /** @param life a random number that identifies this start of the node */
   constructor({ identity, environment, stored, peers }: ReplicaParts, core: Core, life: number) {
     const { clock, random, report } = environment;
     const { log, peerMemory, bootCounter } = stored;
@@ -61,7 +61,7 @@ export class Members {
     });
   }
 
-  /** What a peer says of itself and of the members. */
+  /** Records the acknowledged log position and the durable membership index from a peer's frame. */
   heard(from: NodeId, { promised, notedIndex }: FrameFacts): void {
     if (promised !== undefined) this.trust.heard(from, promised);
     if (notedIndex !== undefined) this.known.heard(from, notedIndex);

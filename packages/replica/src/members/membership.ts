@@ -6,41 +6,39 @@ import { bestHeir } from './heirs.ts';
 
 /** A learner this close to the commit index follows in real time: it may become a voter. */
 const CATCH_UP_ENTRIES = 64;
-/** A change that is neither pending nor in effect by then was dropped: it is proposed again. */
+/** A change that is neither pending nor in effect after this long was dropped, and is proposed again. */
 const PROPOSE_AGAIN_MS = 250;
 
 export interface MembershipPorts {
   readonly raft: RawNode;
   readonly clock: Clock;
   readonly conf: () => ConfState;
-  /** From the member table; undefined for an unknown id. */
+  /** Looks up the member table; undefined for an unknown ID. */
   readonly member: (nodeId: NodeId) => Pick<MemberRecord, 'peerId' | 'name'> | undefined;
   readonly isRemoved: (nodeId: NodeId) => boolean;
   /** Whether messages to that peer can be sent now. */
   readonly isReachable: (nodeId: NodeId) => boolean;
   readonly propose: (change: ConfChange) => boolean;
   readonly transferLeader: (to: NodeId) => void;
-  /** Whether a majority knows durably who the members are. */
+  /** Whether a majority durably knows the current membership. */
   readonly areMembersKnown: () => boolean;
 }
 
-/** A change that somebody waits for. */
+/** A membership change that a caller waits for. */
 interface Agreement {
   readonly what: string;
   readonly isDone: () => boolean;
   /** Refuses a change that is unsafe. Called before every proposal, while no other change is pending. */
   readonly check?: () => void;
-  /** What to propose now. */
   readonly change: () => ConfChange;
 }
 
 /**
- * Who is in the cluster. Adds new members as learners and, on the leader, makes voters of those that have caught up.
+ * Changes the membership. New members join as learners, and the leader promotes them once they have caught up.
  *
- * A member whose disk was lost comes back under the same peer id with a new Raft id, since its old one has promised
- * votes and entries that it no longer knows. That the ids belong together is in the member table, and ids only go up,
- * so every leader sees alike which one is the past: one joint change (Raft thesis §4.3) makes the new id a voter and
- * drops the old one.
+ * A member that lost its disk returns with the same peer ID but a new Raft ID, since it has forgotten the votes and
+ * entries that the old ID acknowledged. The member table maps both to the peer ID, and Raft IDs only increase, so every
+ * leader can tell which is obsolete. One joint change (Raft thesis §4.3) promotes the new ID and removes the old one.
  */
 export class Membership {
   readonly #ports: MembershipPorts;
@@ -65,10 +63,10 @@ export class Membership {
   }
 
   /**
-   * Resolves when `nodeId` is no member any more, voter or learner; its id is refused from then on, and those that
-   * remain do not need it to be sure of that. Only on the leader, which hands over first when it is itself to go.
-   * @throws {RequestError} VALIDATION when it is no member, or those that remain could not commit without it; otherwise
-   * as `addLearner`
+   * Removes a voter or learner, whose ID is refused from then on. Resolves when a majority of the remaining voters
+   * knows that durably. Only the leader can do this; to remove itself, it first transfers leadership.
+   * @throws {RequestError} VALIDATION if the node is not a member, or the others would have no quorum; otherwise as
+   *   `addLearner`
    */
   async remove(nodeId: NodeId, timeoutMs: number): Promise<void> {
     const change = changeOf({ type: 'ConfChangeRemoveNode', nodeId });
@@ -78,9 +76,10 @@ export class Membership {
   }
 
   /**
-   * Makes a learner a voter that waits since a voter of its name is down: for a machine that does not stand in for it.
-   * Resolves when it took effect.
-   * @throws {RequestError} VALIDATION unless it is a learner that has caught up, or a voter; otherwise as `addLearner`
+   * Promotes a learner that is held back because a voter of the same name is down, when it is not meant to replace that
+   * voter. Resolves when the change has taken effect.
+   * @throws {RequestError} VALIDATION unless the node is a voter or a learner that has caught up; otherwise as
+   *   `addLearner`
    */
   async promote(nodeId: NodeId, timeoutMs: number): Promise<void> {
     const change = changeOf({ type: 'ConfChangeAddNode', nodeId });
@@ -90,8 +89,8 @@ export class Membership {
   }
 
   /**
-   * Puts a learner in the place of another member, by one joint change: for a machine that comes back under another
-   * peer id. Resolves when it took effect.
+   * Replaces a member with a learner in one joint change, for a machine that returns with another peer ID. Resolves
+   * when the change has taken effect.
    * @throws {RequestError} VALIDATION unless `newId` is a learner that has caught up, or a voter; otherwise as `remove`
    */
   async replace(oldId: NodeId, newId: NodeId, timeoutMs: number): Promise<void> {
@@ -110,7 +109,7 @@ export class Membership {
     };
     const change = () => {
       const add = { type: 'ConfChangeAddNode', nodeId: newId } as const;
-      // Somebody must be there to hand over to.
+      // A sole voter first promotes its replacement, so that it can transfer leadership there.
       if (oldId === raft.id && conf().voters.length === 1) return changeOf(add);
       return changeOf(add, { type: 'ConfChangeRemoveNode', nodeId: oldId });
     };
@@ -130,7 +129,7 @@ export class Membership {
     let submittedAtMs = Number.NEGATIVE_INFINITY;
     let isInLog = false;
     for (;;) {
-      // What is done is for the leader to say, too: others may lag.
+      // Only the leader may report success, because a follower's configuration may be stale.
       if (raft.isLeader && isDone() && areMembersKnown()) return;
       const nowMs = clock.monotonicMs();
       const isLate = nowMs >= untilMs;
@@ -151,8 +150,8 @@ export class Membership {
   }
 
   /**
-   * A leader does not take itself out: it may be the only one to know that this is committed, and nobody hears of it
-   * again once it is gone. It hands over, and whoever leads then does it.
+   * A leader does not propose its own removal, because it might leave as the only node that knows the change to be
+   * committed. It transfers leadership instead, and leaves the removal to the next leader.
    * @returns whether the change entered the log
    */
   #submit(change: ConfChange): boolean {
@@ -168,7 +167,7 @@ export class Membership {
     return bestHeir(this.#ports.raft.status(), this.#ports.isReachable);
   }
 
-  /** What the leader does of its own accord: one step at a time, each seen to take effect before the next. */
+  /** On the leader, removes obsolete IDs and promotes learners. Each change takes effect before the next. */
   onTick(): void {
     const { raft, clock, conf } = this.#ports;
     const nowMs = clock.monotonicMs();
@@ -187,7 +186,7 @@ export class Membership {
     return changeOf({ type: 'ConfChangeAddNode', nodeId }, ...past);
   }
 
-  /** Earlier ids of a node that votes under a newer one. */
+  /** Returns a change that removes an obsolete ID of a node that already votes under a newer one. */
   #dropPast(): ConfChange | undefined {
     const { conf } = this.#ports;
     const past = conf().voters.flatMap((voter) => this.#pastOf(voter));
@@ -197,7 +196,7 @@ export class Membership {
 
   #mayVote(learner: NodeId): boolean {
     const { conf } = this.#ports;
-    // One that has come back under a newer id is nobody any more.
+    // Never promote the obsolete ID of a node that has returned under a newer one.
     const isPast = [...conf().voters, ...conf().learners].some((id) => this.#pastOf(id).includes(learner));
     return !isPast && this.#hasCaughtUp(learner) && !this.#replacesUnreachableVoter(learner);
   }
@@ -208,7 +207,7 @@ export class Membership {
     return peer?.isHeard === true && peer.state === 'StateReplicate' && peer.match + CATCH_UP_ENTRIES >= commit;
   }
 
-  /** Members that are this node's earlier ids. */
+  /** The members that are earlier IDs of `nodeId`. */
   #pastOf(nodeId: NodeId): NodeId[] {
     const { conf, member } = this.#ports;
     const peerId = member(nodeId)?.peerId;
@@ -217,8 +216,8 @@ export class Membership {
   }
 
   /**
-   * A learner of the same name as a voter that is down was made to stand in for it: another voter more would only cost
-   * quorum. Their peer ids differ, so that it is for the operator to say: see `replace`.
+   * A learner with the name of an unreachable voter is probably its replacement, and an extra voter would only enlarge
+   * the quorum. Their peer IDs differ, so the operator must decide: see `replace`.
    */
   #replacesUnreachableVoter(nodeId: NodeId): boolean {
     const { conf, member } = this.#ports;
@@ -235,9 +234,9 @@ export class Membership {
   }
 
   /**
-   * @param newId who votes in its place, if somebody does
-   * @throws {RequestError} VALIDATION when that node is no member, or the voters without it, as far as they are
-   * reachable, are no majority, or none of them could lead instead of it
+   * @param newId the voter that replaces it, if any
+   * @throws {RequestError} VALIDATION if the node is not a member, no majority of the remaining voters is reachable, or
+   *   none of them could take over as leader
    */
   #checkLeaving(nodeId: NodeId, newId?: NodeId): void {
     const { raft, conf, member, isRemoved } = this.#ports;

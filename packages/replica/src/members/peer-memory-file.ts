@@ -16,9 +16,9 @@ export interface PeerMemoryFilePorts {
 }
 
 /**
- * Keeps a {@link PeerMemory} in the data directory, written anew every five seconds while something changes: a restart
- * of this node must not make it forget. What it learned after the last write is lost by a crash; the other peers, and
- * the peer's next frame, know it too. A file that is missing or damaged counts as empty: it only ever adds suspicion.
+ * Persists a {@link PeerMemory} across restarts, rewriting its file every five seconds if it has changed. A crash loses
+ * the latest updates, but other nodes have them, and each peer's next frame repeats them. A missing or damaged file
+ * counts as empty, since its contents only ever serve to refuse peers.
  */
 export class PeerMemoryFile {
   readonly memory: PeerMemory;
@@ -44,14 +44,14 @@ export class PeerMemoryFile {
     });
   }
 
-  /** Writes what is new, for an orderly stop. */
+  /** Saves any remaining changes, for an orderly stop. */
   async stop(report: Logger): Promise<void> {
     this.abandon();
     await this.#saving;
     await this.#save(report);
   }
 
-  /** Ends saving. */
+  /** Stops without saving. */
   abandon(): void {
     this.#isStopped = true;
     this.#timer?.cancel();

@@ -1,47 +1,46 @@
 /**
- * What this node remembers of each peer's promises, so that a peer whose disk went back to an older state is noticed:
- * it would vote twice, or elect a leader without entries that it had acknowledged.
+ * Remembers the term and log index that each peer has acknowledged, to detect a peer whose disk was rolled back. Such a
+ * peer could vote twice, or elect a leader that lacks entries which the peer had acknowledged.
  */
 import type { LogIndex, Message, NodeId, Term } from '@holdfast/raft';
 
-/** What a node says of itself before anything else, whenever a link is made; the same for all its life. */
+/** A node's state at startup. It sends the same claim first on every peer connection, until it restarts. */
 export interface PeerClaim {
   /** Raised durably at every start. */
   readonly bootCounter: number;
-  /** Random, new with every start: two starts with one counter are a copy and its original. */
+  /** Random for each start. Two incarnations with the same boot counter reveal a copied directory. */
   readonly life: number;
-  /** Term and last index of its log, as its disk held them when it started. */
+  /** The term and last log index on the node's disk at startup. */
   readonly term: Term;
   readonly lastIndex: LogIndex;
 }
 
-/** What a node has promised so far, durably: it is in `term`, and holds that term's log up to `index`. */
+/** A node's durable acknowledgments: it is in `term`, and has the log of that term's leader up to `index`. */
 export interface Promised {
   readonly term: Term;
   readonly index: LogIndex;
 }
 
 export type ClaimRefusal =
-  /** A start that is over, or a data directory from before a later one. */
+  /** The boot counter is outdated: the claim comes from an earlier process or an old copy of the directory. */
   | 'STALE_BOOT'
-  /** Its disk holds less than it acknowledged. */
+  /** The peer's disk holds less than the peer has acknowledged. */
   | 'ROLLED_BACK';
 
-/** What is kept of one peer. */
 export interface RememberedPeer extends Promised {
   readonly nodeId: NodeId;
   readonly bootCounter: number;
   readonly life: number;
-  /** It acknowledged the log up to here, and all of it is committed: no leader will ever have it drop that. */
+  /** The peer has acknowledged committed entries up to this index, so no leader will ever make it drop them. */
   readonly committed: LogIndex;
 }
 
 /**
- * One per node, about all its peers. Every frame tells what its sender has promised, so each node knows of each other
- * one, not only the leader of its followers: whoever meets a rolled-back node first is likely to notice.
+ * One node's record of all its peers. Every frame carries its sender's acknowledgments, so followers track each other
+ * too, and the first node that a rolled-back peer connects to is likely to notice.
  */
 export class PeerMemory {
-  /** Changed in place: a peer promises more with every frame. */
+  /** The records are mutated, because nearly every frame updates one. */
   readonly #peers = new Map<NodeId, { -readonly [K in keyof RememberedPeer]: RememberedPeer[K] }>();
   #changes = 0;
 
@@ -49,7 +48,7 @@ export class PeerMemory {
     for (const peer of peers) this.#peers.set(peer.nodeId, { ...peer });
   }
 
-  /** Grows with everything newly remembered. */
+  /** Counts updates, so that callers can tell when to save. */
   get changes(): number {
     return this.#changes;
   }
@@ -65,11 +64,11 @@ export class PeerMemory {
   }
 
   /**
-   * Judges a peer when a link to it is made, before any message of it counts.
+   * Checks a peer's claim when it connects, before any of its messages is accepted.
    *
-   * A log may lose entries of its end when a later leader has others there. So the last index alone proves nothing,
-   * but: terms never fall; within one term nothing that was acknowledged is dropped; and what is committed is never
-   * dropped by anyone who acknowledged it.
+   * A later leader may truncate a log, so a lower last index alone proves nothing. But terms never decrease,
+   * acknowledged entries are never dropped within one term, and acknowledged entries that are committed are never
+   * dropped at all.
    */
   admit(nodeId: NodeId, claim: PeerClaim): ClaimRefusal | undefined {
     const known = this.#peers.get(nodeId);
@@ -90,8 +89,8 @@ export class PeerMemory {
   }
 
   /**
-   * An admitted peer told what it has promised. Frames may overtake each other: an older word changes nothing.
-   * @param own term and commit index here; the commit index says something about logs of the same term and later ones
+   * Records the acknowledgments in an admitted peer's frame. Frames may be reordered, so older values are ignored.
+   * @param own this node's term and commit index. That index applies only to logs of the same or a later term.
    */
   heard(nodeId: NodeId, { term, index }: Promised, own: { readonly term: Term; readonly commit: LogIndex }): void {
     const known = this.#peers.get(nodeId);
@@ -104,13 +103,13 @@ export class PeerMemory {
     this.#changes += 1;
   }
 
-  /** Removed ids are refused for what they are: nothing needs remembering. */
+  /** Drops the records of removed members, which are refused by ID anyway. */
   forget(nodeIds: readonly NodeId[]): void {
     for (const nodeId of nodeIds) if (this.#peers.delete(nodeId)) this.#changes += 1;
   }
 }
 
-/** What this node itself has promised, by the answers that left, or came back to itself, once their write was durable. */
+/** Tracks this node's own acknowledgments, from the Raft responses that are released once their log write is durable. */
 export class OwnPromise {
   #term: Term = 0;
   #index: LogIndex = 0;
@@ -125,7 +124,7 @@ export class OwnPromise {
       this.#term = term;
       this.#index = 0;
     }
-    // A leader acknowledges its own entries to itself in the same words.
+    // This covers a leader too, which acknowledges its own entries with a `MsgAppResp` to itself.
     if (type === 'MsgAppResp' && !reject && term === this.#term) this.#index = Math.max(this.#index, index);
   }
 }

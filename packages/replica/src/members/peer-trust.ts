@@ -5,30 +5,30 @@ import type { Clock } from '../time/clock.ts';
 import type { ClaimRefusal, PeerClaim, Promised } from './peer-memory.ts';
 import type { PeerMemoryFile } from './peer-memory-file.ts';
 
-/** Why a peer may not take part. */
+/** Why a peer's connection is refused. */
 export type PeerObjection =
   | ClaimRefusal
   | 'REMOVED'
   /** Another process of this member is connected. */
   | 'DUPLICATE'
-  /** Removed, but not enough others know it durably yet: it must stay, for their votes. */
+  /** The peer was removed, but no majority knows that durably yet. It must keep running, as its vote may be needed. */
   | 'LEAVING';
 
 export interface PeerTrustPorts {
   readonly file: PeerMemoryFile;
-  /** What this node says of itself. */
+  /** This node's state at startup, which its peers check. */
   readonly claim: PeerClaim;
   readonly removedIds: () => readonly NodeId[];
-  /** Whether a majority knows durably who the members are. */
+  /** Whether a majority durably knows the current membership. */
   readonly areMembersKnown: () => boolean;
-  /** Term and commit index here. */
+  /** This node's term and commit index. */
   readonly own: () => { readonly term: Term; readonly commit: LogIndex };
   readonly clock: Clock;
   readonly report: Logger;
   readonly onFatal: (error: Error) => void;
 }
 
-/** Who may take part: told at each new link, in both directions, before any message of the peer counts. */
+/** Admits or refuses peers. Both ends of a new connection run this check before they accept any Raft message. */
 export class PeerTrust {
   readonly #ports: PeerTrustPorts;
   #lostData: string | undefined;
@@ -37,12 +37,12 @@ export class PeerTrust {
     this.#ports = ports;
   }
 
-  /** To be told to every peer when a link to it is made. */
+  /** Sent to the peer on every new connection. */
   get claim(): PeerClaim {
     return this.#ports.claim;
   }
 
-  /** What this node's disk lacks, by the word of a peer; undefined while none has refused it for that. */
+  /** The error message, once a peer has refused this node for having lost acknowledged data. */
   get lostData(): string | undefined {
     return this.#lostData;
   }
@@ -61,12 +61,12 @@ export class PeerTrust {
   }
 
   /**
-   * Judges a peer by what it says of itself. Undefined: it may take part.
+   * Checks a peer's claim. Returns undefined if the peer is admitted.
    * @param isConnectedElsewhere this member is already connected from another address
    */
   admit(nodeId: NodeId, claim: PeerClaim, isConnectedElsewhere = false): PeerObjection | undefined {
     if (this.isRemoved(nodeId)) return this.#ports.areMembersKnown() ? 'REMOVED' : 'LEAVING';
-    // Before the claim is remembered: the higher boot counter of a copy would lock the original out.
+    // Check this before recording the claim: the higher boot counter of a copy would lock the original out.
     if (isConnectedElsewhere && !this.#ports.file.memory.isCurrent(nodeId, claim)) return 'DUPLICATE';
     const refusal = this.#ports.file.memory.admit(nodeId, claim);
     if (refusal !== undefined) {
@@ -77,14 +77,15 @@ export class PeerTrust {
     return refusal;
   }
 
-  /** An admitted peer told in a frame what it has promised. */
+  /** Records the term and log index that an admitted peer has acknowledged. */
   heard(nodeId: NodeId, promised: Promised): void {
     this.#ports.file.memory.heard(nodeId, promised, this.#ports.own());
   }
 
   /**
-   * A peer has not admitted this node. Unless that is for now, it must not go on: what it promised is no longer true.
-   * @param by the peer, as an operator knows it
+   * Handles a peer's refusal of this node. Unless the objection is temporary, this node was removed or has lost
+   * acknowledged data, and must stop.
+   * @param by the peer's name, for the operator
    */
   onRefused(by: string, objection: PeerObjection): void {
     if (objection === 'LEAVING') return;
@@ -103,7 +104,7 @@ export class PeerTrust {
     this.#ports.onFatal(reason);
   }
 
-  /** The members changed: nothing needs remembering of those that are refused for what they are. */
+  /** Forgets removed members, which are refused by ID anyway. */
   membersChanged(): void {
     this.#ports.file.memory.forget(this.#ports.removedIds());
   }

@@ -5,7 +5,7 @@ import type { SessionMachine } from '@holdfast/sessions';
 export class ChangeReports {
   readonly #machine: () => SessionMachine;
   #observer: ChangeObserver | undefined;
-  /** Up to which the observer knows the state. */
+  /** The last revision reported to the observer. */
   #revision = 0;
 
   constructor(machine: () => SessionMachine) {

@@ -23,7 +23,7 @@ import type { ReadCounter } from '../upkeep/read-counter.ts';
 import { asFailure } from './read-failures.ts';
 import type { ReadPacer } from './read-pacer.ts';
 
-/** The first value of a query must wait for a later turn. Nothing has been counted. */
+/** Thrown when pacing postpones a query's first value to a later turn of the event loop. No read has been counted. */
 export class ValueTooLargeNow {
   readonly sizeBytes: number;
 
@@ -32,22 +32,22 @@ export class ValueTooLargeNow {
   }
 }
 
-/** The applied state, and on the leader the overlay on top of it. */
+/** A view of the applied state. On the leader, an overlay can add the effects of commands that are not yet applied. */
 export class MachineView implements QueryView {
   readonly nowMs: number;
   leader?: LeaderView;
   isStallAnnounced?: boolean;
   /** A session was reported absent that has expired by `nowMs`, but not yet by log time. */
   isAheadOfLog = false;
-  /** Of the values and pages that were read. */
+  /** The total size of the values and pages read so far. */
   readBytes = 0;
   /** See `ReadCounter.isFirstRead`. */
   hasFirstRead = false;
-  /** The query runs a second time. Only sessions that are new since then are counted. */
+  /** The query is being rerun, and its reads are already counted, except for sessions created since the first run. */
   isCounted = false;
-  /** Takes over the counting of first reads. */
+  /** If set, called instead of counting a session's first read. */
   onFirstRead: ((record: SessionRecord) => void) | undefined;
-  /** With it, `readValue` may throw `ValueTooLargeNow`. */
+  /** If set, `readValue` may throw `ValueTooLargeNow`. */
   pacer: ReadPacer | undefined;
   readonly #machine: SessionMachine;
   readonly #accesses: ReadCounter;
@@ -126,7 +126,7 @@ export class MachineView implements QueryView {
     this.readBytes += record.sizeBytes;
   }
 
-  /** It may have to load the session's read counts. */
+  /** Can fail, because the session's read counts may have to be loaded from the engine. */
   #metadataOf(record: SessionRecord): SessionMetadata {
     try {
       return metadataOf(record);

@@ -16,7 +16,7 @@ import { openCollection, type SessionMachine, type SessionRecord } from '@holdfa
 
 type Members = Pick<Collection, 'kind' | 'size' | 'range'>;
 
-/** A larger member is a page of its own. */
+/** The size limit of a page. A larger member gets a page of its own. */
 const PAGE_BYTES = 1_048_576;
 const empty = new Uint8Array(0);
 

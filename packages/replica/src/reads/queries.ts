@@ -35,7 +35,7 @@ import type { Watches } from './watches.ts';
 const COMMAND_TIMEOUT_MS = 5_000;
 const EMPTY_MAP = Uint8Array.of(0x80);
 const notReplicated: Failure = { code: 'NOT_READY', problem: 'the first read of a session could not be replicated' };
-/** Reads waiting for log time at most; more are refused. */
+/** Limits the reads that wait for log time to pass an expiry. Further reads are refused. */
 const awaitingTimeMax = new Threshold('replica.readsAwaitingTimeMax', 16_384, [1, 2]);
 
 export interface QueriesPorts {
@@ -100,7 +100,7 @@ export class Queries {
   #serveStale(read: WaitingRead, query: SessionQuery): void {
     const record = this.#ports.machine().get(query.id);
     const nowMs = this.#ports.nowMs();
-    // Only here may a node's own clock hide a session: nothing better is promised for a stale read.
+    // Only a stale read may judge expiry by this node's own clock, since it promises no consistency.
     if (record !== undefined && !isLive(record, nowMs)) notFound(read, query.id);
     else this.#answerSession(read, query, record, nowMs);
   }
@@ -139,7 +139,10 @@ export class Queries {
     else void serve();
   }
 
-  /** Looking a session up may show that the engine is damaged: that ends the node by itself, and the read goes elsewhere. */
+  /**
+   * A lookup may find the engine damaged. The engine then stops the node, and the read fails so that it is retried
+   * elsewhere.
+   */
   #serveSafely(read: WaitingRead, serve: () => void): void {
     try {
       serve();
@@ -170,7 +173,7 @@ export class Queries {
     });
   }
 
-  /** Dead stays dead: "not found" for an expiry is told only after log time has passed it, for every later leader. */
+  /** Delays "not found" until an applied entry's time has passed the expiry, so that no later leader revives the session. */
   #awaitTime(read: WaitingRead): void {
     if (awaitingTimeMax.isReachedBy(this.#awaitingTime.length)) {
       read.target.fail(read.number, {
@@ -186,7 +189,7 @@ export class Queries {
     queueMicrotask(() => void this.#passTime());
   }
 
-  /** One entry after the other: what comes while one is under way may be later than its time. */
+  /** Advances log time, one entry at a time. Reads that arrive meanwhile may be later than that entry, and need the next. */
   async #passTime(): Promise<void> {
     while (this.#awaitingTime.length > 0) {
       const reads = this.#awaitingTime;
@@ -331,7 +334,7 @@ function isTouchDue(record: SessionRecord, { ttlMs, skipBelow }: RequestOf<'touc
   return expiresAt - record.expiresAt >= skipBelow * sliding;
 }
 
-/** As stored, plus the reads this node has served and not yet replicated. */
+/** The stored metadata, plus the reads that this node has served but not yet replicated. */
 function metadataWith(record: SessionRecord, uncounted: UncountedReads): SessionMetadata {
   const metadata = metadataOf(record);
   metadata.lastAccessedAt = Math.max(metadata.lastAccessedAt, uncounted.lastAccessedAt);
@@ -343,7 +346,7 @@ function notFound(read: WaitingRead, id: string): void {
   read.target.fail(read.number, { code: 'NOT_FOUND', id });
 }
 
-/** A reader has written nothing that it could not know the outcome of. */
+/** Reports an unknown outcome as a timeout, since the client of a read has written nothing. */
 function asReadFailure(error: unknown): Failure {
   const failure = asFailure(error);
   return failure.code === 'OUTCOME_UNKNOWN' ? { code: 'TIMEOUT', timeoutMs: COMMAND_TIMEOUT_MS } : failure;

@@ -1,7 +1,7 @@
 import { type Failure, failureOf } from '@holdfast/protocol';
 import { StorageError } from '@holdfast/storage';
 
-/** Another node can answer. This one stops, and restarts if it can. */
+/** Retryable, so the client tries another node. This node stops, and restarts if it can. */
 const withoutEngine: Failure = { code: 'NOT_READY', problem: "this node's storage engine has failed" };
 
 export function isEngineFailure(error: unknown): boolean {

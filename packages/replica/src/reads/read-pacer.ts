@@ -5,13 +5,14 @@ import type { WaitingRead } from './read-rounds.ts';
 
 /** Large reads yield to the event loop after this many bytes. */
 const sliceBytes = new Threshold('replica.readSliceBytes', 4 * 1_048_576, [1, 2_048]);
-/** Smaller reads never wait for large ones, and are not counted. */
+/** Reads below this share of `sliceBytes` never wait for large ones, and do not count toward the slice. */
 const SMALL_SHARE = 1 / 1_024;
 /** The size of a session is known only once it is loaded. After this long of loading, further reads wait for a turn. */
 const loadSliceMs = new Threshold('replica.loadSliceMs', 20, [0, 1]);
 /**
- * A turn that takes longer, as when values come from disk and memory is short, is followed by as long a pause, up to a
- * limit. Heartbeats, handshakes and small requests need several turns each, and get short ones then.
+ * A turn slower than this, as when values come from disk, is followed by an equally long pause of large reads, up to
+ * `PAUSE_MS_MAX`. Heartbeats, handshakes and small requests need several turns each, and get fast ones during the
+ * pause.
  */
 const slowTurnMs = new Threshold('replica.slowReadTurnMs', 50, [0, 1]);
 const PAUSE_MS_MAX = 250;
@@ -34,7 +35,7 @@ export class ReadPacer {
   readonly #clock: Clock;
   readonly #notReady: () => Failure | undefined;
   readonly #postponed: PostponedRead[] = [];
-  /** Of the sessions that have made a read wait in this turn. A cache that is too small would load them again. */
+  /** The sizes of the sessions whose reads were postponed in this turn, so that a small cache need not load them again. */
   readonly #sizesById = new Map<string, number>();
   #spentBytes = 0;
   #loadedMs = 0;
@@ -54,7 +55,7 @@ export class ReadPacer {
     return this.#postponed.length > 0;
   }
 
-  /** Only while `isBehind`. Calls `serve`, which looks the session up, now, or else `retry` in a later turn. */
+  /** Call only while `isBehind`. Either calls `serve` now to look the session up, or calls `retry` in a later turn. */
   lookUp(read: WaitingRead, id: string, serve: () => void, retry: () => void): void {
     const sizeBytes = this.#sizesById.get(id) ?? (loadSliceMs.isReachedBy(this.#loadedMs) ? 0 : undefined);
     if (sizeBytes !== undefined) this.#postponed.push({ read, sizeBytes, serve: retry });
@@ -64,11 +65,11 @@ export class ReadPacer {
   spend(sizeBytes: number): void {
     if (sizeBytes < SMALL_SHARE * sliceBytes.value) return;
     this.#spentBytes += sizeBytes;
-    // Early, so that steady traffic never has to wait for the timer.
+    // Schedule the reset at half the slice, so that steady traffic never has to wait for the timer.
     if (2 * this.#spentBytes >= sliceBytes.value) this.#schedule();
   }
 
-  /** Only while `mustWait`. Smaller reads go first, so that a backlog of huge values does not hold up sessions. */
+  /** Call only if `mustWait`. Smaller reads resume first, so that a backlog of huge values does not hold up sessions. */
   postpone(read: WaitingRead, sizeBytes: number, serve: () => void, id?: string): void {
     if (id !== undefined) this.#sizesById.set(id, sizeBytes);
     this.#postponed.push({ read, sizeBytes, serve });

@@ -1,9 +1,9 @@
 import { Threshold } from '@holdfast/base';
 import type { Failure, ReplyTarget, StateQuery, ViewQuery } from '@holdfast/protocol';
 
-/** Reads waiting at most; more are refused. */
+/** Limits the pending reads. Further reads are refused. */
 const readsMax = new Threshold('replica.pendingReadsMax', 16_384, [2, 8]);
-/** Rounds asked and not yet confirmed at most. Reads that arrive meanwhile share the next one. */
+/** Limits the unconfirmed ReadIndex rounds. Reads that arrive meanwhile share the next round. */
 const ROUNDS_IN_FLIGHT_MAX = 2;
 /**
  * With distant voters, that limit would make even occasional reads wait for an earlier round. So while rounds are small,
@@ -12,13 +12,13 @@ const ROUNDS_IN_FLIGHT_MAX = 2;
 const extraRoundMs = new Threshold('replica.extraReadRoundMs', 2, [0, 2]);
 const SMALL_ROUNDS_IN_FLIGHT_MAX = 8;
 /**
- * A round costs the cluster as much as some thirty reads. Behind one that several share, the next waits to be that
- * large, but for no longer than this and a tick.
+ * A round costs the cluster as much as about thirty reads. So while a round of `READS_OF_LOAD` or more is in flight,
+ * the next waits for `READS_WORTH_A_ROUND` reads, but no longer than `GROW_MAX_MS` plus a tick.
  */
 const READS_OF_LOAD = 3;
 const READS_WORTH_A_ROUND = 32;
 const GROW_MAX_MS = 10;
-/** A round not confirmed for this long is asked again, under another id. A slow answer to an earlier one still counts. */
+/** A round unconfirmed for this long is resent with a new ID. A late response to an earlier attempt still counts. */
 const retryAfterMs = new Threshold('replica.readRetryMs', 1_000, [1, 200]);
 
 /** A query that waits for its read index. */
@@ -27,14 +27,14 @@ export interface WaitingRead {
   readonly deadlineMs: number;
   readonly target: ReplyTarget;
   readonly number: number;
-  /** It has run once, and has waited for its counts to be replicated. */
+  /** The query has already run once, and its read counts have been replicated. */
   readonly isCounted?: boolean;
 }
 
 interface Round {
   reads: WaitingRead[];
   askedAtMs: number;
-  /** The ids under which it was asked again. */
+  /** The context IDs of the round's retries. */
   retries?: number[];
   /** Known once the leader confirmed; then the round waits only for apply. */
   confirmed: { readonly index: number; readonly nowMs: number } | undefined;
@@ -42,30 +42,31 @@ interface Round {
 
 export interface ReadRoundsPorts {
   readonly nowMs: () => number;
-  /** Asks Raft for a read index; false when there is no leader to ask. */
+  /** Requests a read index from Raft. Returns false if there is no leader. */
   readonly readIndex: (context: number) => boolean;
   readonly appliedIndex: () => number;
   /** Serves one read: everything up to its index is applied; `nowMs` is the leader's log time after the read began. */
   readonly serve: (read: WaitingRead, nowMs: number) => void;
-  /** These are served next. */
+  /** Called with a round's reads just before they are served, to prefetch their sessions. */
   readonly prepare?: (reads: readonly WaitingRead[]) => void;
   readonly wake: () => void;
 }
 
 /**
- * Linearizable reads without a log write (ReadIndex, Raft thesis §6.4): all reads that wait in one turn share one
- * round. A read joins only a round that was not yet sent. Each attempt carries an id never used before, so that a late
- * or repeated answer cannot confirm a younger round.
+ * Linearizable reads without a log write (ReadIndex, Raft thesis §6.4). The waiting reads share one round: the leader
+ * confirms its leadership and returns its commit index, and the reads are served once this node has applied that index.
+ * A read never joins a round that was already sent. Each attempt has a unique context ID, so that a late or duplicate
+ * response cannot confirm a newer round.
  */
 export class ReadRounds {
   readonly #ports: ReadRoundsPorts;
   #waiting: WaitingRead[] = [];
-  /** By context, in the order they were asked. */
+  /** The open rounds by context ID, oldest first. */
   readonly #rounds = new Map<number, Round>();
   #context: number;
   #count = 0;
 
-  /** @param firstContext where ids start: random per process, so that an answer to an earlier life fits nothing. */
+  /** @param firstContext random for each start, so that a response to an earlier incarnation matches no round */
   constructor(ports: ReadRoundsPorts, firstContext: number) {
     this.#ports = ports;
     this.#context = firstContext;
@@ -84,12 +85,12 @@ export class ReadRounds {
     this.#ports.wake();
   }
 
-  /** Called at the end of a turn: asks for the reads that wait. */
+  /** Starts a round for the waiting reads. Called at the end of each turn of the event loop. */
   flush(): void {
     if (this.#waiting.length === 0 || this.#isWindowFull() || this.#mayGrow()) return;
     const reads = this.#waiting;
     this.#context += 1;
-    // Registered first: a single voter is confirmed within the call.
+    // Register the round first, because a sole voter confirms it within the call.
     this.#rounds.set(this.#context, { reads, askedAtMs: this.#ports.nowMs(), confirmed: undefined });
     this.#waiting = [];
     if (this.#ports.readIndex(this.#context)) return;
@@ -107,14 +108,14 @@ export class ReadRounds {
     if (this.#waiting.length > 0) this.#ports.wake();
   }
 
-  /** More was applied: serves the rounds whose index is reached. */
+  /** Serves the rounds whose read index has been applied. */
   onApplied(): void {
     const appliedIndex = this.#ports.appliedIndex();
     for (const [context, round] of this.#rounds) {
       const { reads, confirmed } = round;
       if (confirmed === undefined || confirmed.index > appliedIndex) continue;
       this.#rounds.delete(context);
-      // A map that has grown old holds on to what was taken out of it, until all memory is searched.
+      // A long-lived Map can retain deleted values until a major garbage collection, so release the reads now.
       round.reads = [];
       this.#count -= reads.length;
       this.#ports.prepare?.(reads);
@@ -122,7 +123,7 @@ export class ReadRounds {
     }
   }
 
-  /** The leader changed: what an old leader did not confirm is asked again. */
+  /** After a leader change, requeues the reads that the old leader did not confirm. */
   onLeader(): void {
     for (const [context, round] of this.#rounds) {
       if (round.confirmed !== undefined) continue;
@@ -132,7 +133,7 @@ export class ReadRounds {
     if (this.#waiting.length > 0) this.#ports.wake();
   }
 
-  /** Called several times a second. */
+  /** Expires reads and resends unconfirmed rounds. */
   onTick(): void {
     const nowMs = this.#ports.nowMs();
     for (const [context, round] of this.#rounds) {
@@ -142,7 +143,7 @@ export class ReadRounds {
       if (round.reads.length === 0) this.#rounds.delete(context);
       else this.#askAgain(round, nowMs);
     }
-    // Who is told of a failure may ask again at once.
+    // A failure callback may submit a new read synchronously.
     const left = this.#expire(this.#waiting.splice(0), nowMs, unconfirmed);
     this.#waiting = left.concat(this.#waiting);
     if (this.#waiting.length > 0) this.#ports.wake();

@@ -11,14 +11,14 @@ import { ReadRounds } from './read-rounds.ts';
 import { ViewReads } from './view-reads.ts';
 import { Watches } from './watches.ts';
 
-/** The way of reads: behind a round that confirms the leader, or straight from what this node has. */
+/** Wires up the read path. Reads wait for a ReadIndex round, or are served directly from the local state. */
 export class Reads {
   readonly rounds: ReadRounds;
   readonly queries: Queries;
   readonly watches: Watches;
   readonly announceStall: (durationMs: number) => Promise<void>;
 
-  /** @param firstContext of the rounds of this start, unlike those of earlier ones */
+  /** @param firstContext the base of the ReadIndex context IDs, which must differ from those of earlier starts */
   constructor(
     { environment, stored, peers }: ReplicaParts,
     { raft, driver, clusterClock, machine }: Core,
@@ -44,7 +44,7 @@ export class Reads {
     const notReady = () => state.notReady;
     const pacer = new ReadPacer(clock, notReady);
     const announceStall = (durationMs: number): Promise<void> => {
-      // A node without a leader may be cut off, and repeated notices would keep its clients from leaving.
+      // Stall notices tell clients to keep waiting. A node without a leader may be cut off, so it must let them leave.
       if (raft.lead !== NONE) peers.onStall(durationMs);
       return driver.stalls.announce();
     };

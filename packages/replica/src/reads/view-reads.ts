@@ -7,9 +7,9 @@ import { asFailure } from './read-failures.ts';
 import type { ReadPacer } from './read-pacer.ts';
 import type { WaitingRead } from './read-rounds.ts';
 
-/** Views run scripts. After this long they yield to the event loop, so that heartbeats are sent. */
+/** View queries can run scripts. After this long they yield to the event loop, so that heartbeats are sent. */
 const SLICE_MS = 20;
-/** How much a view reads is known only afterwards. The first one of a connection ranks as this large. */
+/** A query is paced by the size of its connection's previous one. This size is assumed for the first. */
 const ASSUMED_BYTES = 65_536;
 
 interface ViewReadsPorts {
@@ -18,13 +18,13 @@ interface ViewReadsPorts {
   readonly accesses: ReadCounter;
   readonly pacer: ReadPacer;
   readonly notReady: () => Failure | undefined;
-  /** Resolves after the notices have been sent. */
+  /** Warns clients and followers that this node is about to block. Resolves after the notices have been sent. */
   readonly announceStall: (durationMs: number) => Promise<void>;
 }
 
-/** Called instead of answering. */
+/** Callbacks that take over a read whose response must wait. */
 export interface ViewWaits {
-  /** The answer depends on an expiry that the log has not reached. */
+  /** The response depends on an expiry that log time has not reached. */
   readonly forTime?: (read: WaitingRead) => void;
   /** The query read a session that can be evicted until that read is replicated. */
   readonly forCounts?: (read: WaitingRead, nowMs: number) => void;
@@ -35,7 +35,7 @@ export class ViewReads {
   readonly #ports: ViewReadsPorts;
   #postponed: (() => void)[] = [];
   readonly #postponedFirst: (() => void)[] = [];
-  /** Since the last yield. */
+  /** The time spent on queries since the last yield to the event loop. */
   #spentMs = 0;
   #resuming: Timer | undefined;
   #longReads = Promise.resolve();
@@ -103,7 +103,7 @@ export class ViewReads {
     else read.target.reply(read.number, 'get', answer);
   }
 
-  /** Long reads take turns, because one notice covers only one of them. */
+  /** Runs long reads one at a time, because a stall notice covers only one of them. */
   #afterNotice(durationMs: number, run: () => void): void {
     this.#longReads = this.#longReads.then(() => this.#ports.announceStall(durationMs)).then(run);
   }
@@ -112,7 +112,7 @@ export class ViewReads {
     this.#resuming = undefined;
     this.#spentMs = 0;
     for (const serve of this.#postponedFirst.splice(0)) serve();
-    // The others get a slice of their own, so that they cannot starve.
+    // Queries without priority get a time slice of their own, so that they cannot starve.
     if (this.#postponed.length > 0) this.#spentMs = 0;
     for (const serve of this.#postponed.splice(0)) serve();
   };

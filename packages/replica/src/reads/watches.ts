@@ -4,15 +4,15 @@ import { type EventPlace, type Failure, limits, RequestError, type RequestOf } f
 import type { SessionMachine } from '@holdfast/sessions';
 import type { Clock, Timer } from '../time/clock.ts';
 
-/** Watchers that wait for an event at most; more are refused. */
+/** Limits the watchers that wait for an event. Further ones are refused. */
 const watchesMax = new Threshold('replica.waitingWatchesMax', 16_384, [1, 2]);
-/** How often those are looked for that have waited long enough. */
+/** How often waiting watchers are checked for timeouts. */
 const CHECK_MS = 250;
-/** Telling watchers may hold the event loop this long; the others are told in a later turn. */
+/** Notifying watchers may block the event loop for this long. The rest are notified in a later turn. */
 const SLICE_MS = 4;
-/** Each watcher gets its own copy of an event. After this many bytes, the others wait until the budget has seen them. */
+/** Each watcher gets its own copy of an event. After this many bytes, yield so that the memory budget can react. */
 const sliceBytes = new Threshold('replica.watchSliceBytes', 2 * 1_048_576, [1, 2_048]);
-/** What a decoded event takes in memory besides its data, about. */
+/** The approximate memory overhead of a decoded event. */
 const EVENT_BYTES = 512;
 const pageBounds = { events: limits.eventsPerPageMax, bytes: limits.eventPageBytesMax };
 
@@ -20,13 +20,13 @@ export interface WatchesPorts {
   readonly machine: () => SessionMachine;
   readonly clock: Clock;
   readonly memory?: MemoryPressure;
-  /** Runs at the end of this turn of the event loop: what is applied until then is told together. */
+  /** Runs at the end of this turn of the event loop, so that one response covers all entries applied in the turn. */
   readonly soon: (run: () => void) => void;
 }
 
 const stopping: Failure = { code: 'NOT_READY', problem: 'this node is stopping' };
 
-/** A watcher's question, and where it goes on. */
+/** A watch request, with the cursor of its next event. */
 interface Watch {
   readonly query: RequestOf<'watch'>;
   readonly target: ReplyTarget;
@@ -36,17 +36,17 @@ interface Watch {
 }
 
 /**
- * Watchers that wait for the next event. Nothing is queued for them: each is answered from the event log when it asks,
- * and one that never asks again costs nothing.
+ * Long polls for events. Nothing is queued per watcher: each request is served from the event log, so a watcher that
+ * never returns costs nothing.
  */
 export class Watches {
   readonly #ports: WatchesPorts;
   readonly #waiting = new Set<Watch>();
-  /** Up to which those that wait were told, or are being told. */
+  /** The revision up to which the waiting watchers have been notified, or are being notified. */
   #revision = 0;
   #isTelling = false;
   #toldBytes = 0;
-  /** Defined until the turn after a full slice. */
+  /** Set once `sliceBytes` is used up: the watches to serve in the next turn. */
   #postponed: Watch[] | undefined;
   #timer: Timer | undefined;
   #stopped = false;
@@ -55,7 +55,7 @@ export class Watches {
     this.#ports = ports;
   }
 
-  /** The state here includes all that was committed before the watcher asked. */
+  /** The local state must include everything that was committed before the request arrived. */
   submit(query: RequestOf<'watch'>, target: ReplyTarget, number: number): void {
     const { machine, clock } = this.#ports;
     const { revision } = machine();
@@ -86,7 +86,7 @@ export class Watches {
     this.#timer ??= clock.after(CHECK_MS, () => this.#check());
   }
 
-  /** Called when more was applied, or the state was replaced. */
+  /** Call after applying entries or installing a snapshot. */
   onApplied(): void {
     const { machine, soon } = this.#ports;
     if (this.#waiting.size === 0 || this.#isTelling || machine().revision === this.#revision) return;
@@ -105,7 +105,7 @@ export class Watches {
     for (const { target, number } of this.#postponed?.splice(0) ?? []) target.fail(number, stopping);
   }
 
-  /** @param watches taken from the end */
+  /** Notifies watchers for one time slice, popping them from `watches`, and schedules the rest. */
   #tellSome(watches: Watch[]): void {
     const { clock, soon } = this.#ports;
     const untilMs = clock.monotonicMs() + SLICE_MS;
@@ -119,7 +119,7 @@ export class Watches {
     this.onApplied();
   }
 
-  /** Whether the watcher has its answer, or was postponed. */
+  /** Sends a watcher its new events. Returns true if it got a response or was postponed. */
   #tell(watch: Watch): boolean {
     const { query, target, number } = watch;
     if (this.#postponed !== undefined && !this.#stopped && this.#postponed.length < watchesMax.value) {
@@ -131,7 +131,8 @@ export class Watches {
       watch.from = page.next;
       if (page.events.length === 0) return false;
       target.reply(number, 'watch', page);
-      // A connection reports only what it sends, and hundreds of watchers may belong to one that has closed.
+      // Count the memory here: a connection counts only bytes that it sends, and a closed one may have hundreds of
+      // watchers.
       this.#spend(page.events.reduce((sum, { data }) => sum + EVENT_BYTES + (data?.length ?? 0), 0));
     } catch (error) {
       if (!(error instanceof RequestError)) throw error;
@@ -153,7 +154,7 @@ export class Watches {
     });
   }
 
-  /** One timer for all that wait. */
+  /** Sends an empty response to the watchers whose wait is over. They all share one timer. */
   #check(): void {
     const { clock } = this.#ports;
     this.#timer = undefined;

@@ -13,7 +13,7 @@ export interface DowngradeOutcome {
 
 /** Checks that the previous release can run a data directory. @throws {RequestError} VALIDATION at a version that it lacks */
 export async function downgrade(ports: StorageBootPorts, record: NodeRecord): Promise<DowngradeOutcome> {
-  // The switch may be in the part of the log that no checkpoint covers.
+  // Replay the log, because the version switch may have come after the last checkpoint.
   const survivor = await openSurvivor(ports, record, { allowsEmpty: true });
   const { version: machineVersion, sessions } = survivor.machine.facts;
   await survivor.close();

@@ -9,27 +9,30 @@ import {
 } from '@holdfast/sessions';
 import type { DroppedEntries } from './log-replay.ts';
 
-/** What a recovery drops of the survivor's own data. */
+/** The data that a recovery drops from the surviving node. */
 export interface Losses {
   readonly entries: DroppedEntries | null;
   /** Why the replay ended early, other than by `--until`. */
   readonly logProblem: string | null;
-  /** Sessions and Redis keys. */
+  /** The dropped sessions and Redis keys. */
   readonly sessions: readonly DroppedSession[];
-  /** Further ones, whose IDs were lost with them. They were in `ranges`. */
+  /** The number of further dropped sessions, whose IDs are lost too. They were in `ranges`. */
   readonly unidentifiedSessions: number;
   readonly ranges: readonly UnreadableRange[];
   /** Writes that were not replayed, because their outcome is unknown. Their sessions are dropped. */
   readonly uncertainWrites: readonly LoggedWrite[];
-  /** Records of recent deletions, which keep a restore or a late save from undoing a logout. */
+  /** Lost records of recent deletions, which keep a restore or a late save from undoing a logout. */
   readonly tombstones: number;
-  /** Records of retryable requests, events and read counts. */
+  /** Lost records of retryable requests, events and read counts. */
   readonly systemRecords: number;
   /** A restore must be run again. */
   readonly unfinishedRestore: boolean;
-  /** It was committed, but could not be replayed. Its sessions are missing, and are not counted above. */
+  /** A restore was committed, but could not be replayed. Its sessions are missing, and are not counted above. */
   readonly lostRestore: boolean;
-  /** A merge may decline even the newest backup. Also true if the log is compacted and no recent backup is known. */
+  /**
+   * A merge may refuse lost sessions even from the newest backup. Also true if the log is compacted and no recent
+   * backup is known.
+   */
   readonly backupsInDoubt: boolean;
 }
 

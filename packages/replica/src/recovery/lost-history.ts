@@ -15,11 +15,11 @@ import { commandEntries } from './log-replay.ts';
 
 /** What the readable log tells about lost sessions. */
 export interface LostHistory {
-  /** Those whose IDs it has. */
+  /** The lost sessions whose IDs appear in the log. */
   readonly namedIds: ReadonlySet<string>;
-  /** Those that it may change after `firstKnownIndex`. */
+  /** The lost sessions that entries after `firstKnownIndex` may have changed. */
   readonly changedIds: ReadonlySet<string>;
-  /** For a backup before this index, or for any backup, it does not tell which are unchanged. */
+  /** For backups older than this index, or for `all` backups, the log cannot show which lost sessions are unchanged. */
   readonly firstKnownIndex: LogIndex | 'all';
 }
 
@@ -29,8 +29,8 @@ export function newestBackupIndex(machine: SessionMachine): LogIndex {
 }
 
 /**
- * A tombstone needs a revision, and the log does not tell at which one a lost session was changed. So only the newest backup
- * is told apart: a change either follows it, or does not matter.
+ * Finds the lost sessions that changed after the newest backup. Older backups cannot be judged separately: that would
+ * need a tombstone with the revision of each change, and the log does not record revisions.
  */
 export function historyOfLost(machine: SessionMachine, log: Log | undefined, all: readonly Salvage[]): LostHistory {
   const salvages = all.filter(hasLostSessions);
@@ -39,7 +39,7 @@ export function historyOfLost(machine: SessionMachine, log: Log | undefined, all
   let firstKnownIndex = Math.max(log.firstIndex() - 1, newestBackupIndex(machine));
   let hasUnknownDeletions = false;
   for (const entry of commandEntries(log, 0, machine.appliedIndex + 1)) {
-    // An expiry adds nothing to what a backup holds.
+    // Skip `expire` commands, since a backup already holds each session's expiry time.
     for (const command of commandsOf(entry)?.filter(({ type }) => type !== 'expire') ?? []) {
       const ids = idsNamedBy(command).filter((id) => salvages.some((salvage) => mayBeLost(salvage, id)));
       for (const id of ids) if (salvages.every(({ lostHashes }) => lostHashes !== undefined)) namedIds.add(id);

@@ -73,7 +73,7 @@ export async function recover(ports: StorageBootPorts, survivor: Survivor, plan:
   await commitRecovery(ports.disk, ports.directory.path, record);
 }
 
-/** A repeated recovery retires nobody: it remembers the members that the first one retired. */
+/** A repeated recovery has no members left to retire, so it keeps the list from the first recovery. */
 function recoveryOf({ epoch = 0, recovery }: NodeRecord, { retired }: RecoveryPlan): Required<NodeRecord>['recovery'] {
   if (recovery === undefined || retired.length > 0) return { fromEpoch: epoch, retired: retired.map(knownMember) };
   return { fromEpoch: recovery.fromEpoch, retired: recovery.retired };
@@ -83,7 +83,7 @@ function knownMember({ nodeId, peerId, address, name }: MemberRecord): KnownMemb
   return { nodeId, peerId, address, name };
 }
 
-/** A snapshot, and an empty log after it. */
+/** Writes the recovered state as a snapshot, with an empty log after it. */
 async function writeFirstState(
   ports: StorageBootPorts,
   { machine, record }: Survivor,

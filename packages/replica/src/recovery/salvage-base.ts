@@ -19,9 +19,9 @@ import type { WorkEngines } from './work-engines.ts';
 export interface SalvageSources {
   readonly path: string;
   readonly engines: WorkEngines;
-  /** Undefined if it is damaged. */
+  /** Undefined if the log is unusable. */
   readonly log: Log | undefined;
-  /** Why its end is lost, if it is. */
+  /** Why the end of the log is lost, if it is. */
   readonly logProblem: string | undefined;
   readonly snapshotFiles: SnapshotFiles;
   readonly options: SessionMachineOptions;

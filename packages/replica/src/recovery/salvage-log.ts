@@ -14,9 +14,9 @@ import type { StorageBootPorts } from '../state/storage-boot-ports.ts';
 const SEGMENT_NAME = /^\d+\.log$/;
 
 interface SalvagedLog {
-  /** Undefined if nothing of its last segment is usable. */
+  /** Undefined if nothing of the last segment is usable. */
   readonly log?: Log;
-  /** Why its end is lost, if it is. */
+  /** Why the end of the log is lost, if it is. */
   readonly problem?: string;
 }
 

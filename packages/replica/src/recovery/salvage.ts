@@ -55,7 +55,7 @@ export async function salvageSurvivor(
   }
 }
 
-/** An entry that throws is half applied, so everything is repeated up to it. */
+/** An entry that throws is left half applied, so the salvage starts over and stops before that entry. */
 async function salvageUntilFailure(
   ports: StorageBootPorts,
   sources: SalvageSources,

@@ -1,7 +1,7 @@
 /**
- * The numbers with which a recovered cluster begins. They must exceed those of two histories that the survivor cannot
- * see: what the lost members did without it, and an earlier recovery from another survivor. Fixed gaps cover the
- * first; the wall clock orders the second.
+ * Chooses the epoch, revision and term of a recovered cluster. They must exceed those of two histories that the
+ * surviving node cannot see. Fixed gaps cover the progress that the lost members made without it. The wall clock covers
+ * an earlier recovery from another survivor.
  */
 import { invalid, recoveryRevisionGap } from '@holdfast/protocol';
 
@@ -9,11 +9,11 @@ import { invalid, recoveryRevisionGap } from '@holdfast/protocol';
 const CLOCK_ORIGIN_MS = 1_735_689_600_000;
 /** An epoch is a time in seconds whose low bits are those of the node id, so that simultaneous recoveries differ. */
 const EPOCH_STEP = 16;
-/** More than a cluster sustains. */
+/** A higher write rate than any cluster sustains. */
 const REVISIONS_PER_SECOND = 2 ** 17;
-/** Event keys hold 48 bits. */
+/** The keys of stored events have 48 bits for the revision. */
 const REVISION_MAX = 2 ** 48 - 16 * recoveryRevisionGap;
-/** Incremental backups recognize their history by index and term. */
+/** Terms must not be reused, because incremental backups identify their history by index and term. */
 const TERM_GAP = 2 ** 16;
 
 export interface HistoryPosition {

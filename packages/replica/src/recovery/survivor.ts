@@ -17,7 +17,7 @@ interface SurvivorOptions {
 
 export interface Survivor {
   readonly record: NodeRecord;
-  /** With the log applied. */
+  /** The node's state, with its log applied. */
   readonly machine: SessionMachine;
   /** The last entry that the node knew to be committed. */
   readonly commitIndex: LogIndex;

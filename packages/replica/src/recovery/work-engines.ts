@@ -14,7 +14,7 @@ export class WorkEngines {
   readonly #ports: StorageBootPorts;
   readonly #backend: string;
   readonly #root: string;
-  /** With the directory to remove, if it is temporary. */
+  /** Maps each open engine to its directory, if that is temporary and must be removed. */
   readonly #opened = new Map<Engine, string | undefined>();
   #count = 0;
 
@@ -29,7 +29,7 @@ export class WorkEngines {
     return this.#backend === 'disk';
   }
 
-  /** The node's own records. @throws {StorageError} */
+  /** Opens the node's own engine, or a copy of its readable records. @throws {StorageError} */
   async openSource(): Promise<Engine> {
     const { disk, directory, openEngine: open = openEngine } = this.#ports;
     if (!this.copiesSource) {
@@ -59,7 +59,7 @@ export class WorkEngines {
     }
   }
 
-  /** Also removes all other work files. */
+  /** Releases all engines, and removes the whole work directory. */
   async close(): Promise<void> {
     await this.release();
     await this.#ports.disk.remove(this.#root);

@@ -4,12 +4,12 @@ import type { LogIndex, Term } from '@holdfast/raft';
 import type { LogEntry, SessionMachine } from '@holdfast/sessions';
 import type { Log } from '@holdfast/storage';
 
-/** Entries read at once; one alone may be larger. */
+/** The size limit of one log read. A single entry may exceed it. */
 const SLICE_BYTES = 262_144;
 const sliceEntries = new Threshold('replica.backupSliceEntries', 1_000, [1, 8]);
 const NOTHING = new Uint8Array(0);
 
-/** An entry, and with its term all that came before it. */
+/** Identifies an entry and, by Raft's log matching property, all entries before it. */
 export interface LogPlace {
   readonly index: LogIndex;
   readonly term: Term;
@@ -18,11 +18,11 @@ export interface LogPlace {
 export interface AppliedLogPorts {
   readonly log: Pick<Log, 'firstIndex' | 'term' | 'entries'>;
   readonly machine: () => Pick<SessionMachine, 'appliedIndex'>;
-  /** From another member, by its `AppliedLog.serve`. @throws {RequestError} BACKUP_GAP */
+  /** Fetches entries from another member's `AppliedLog.serve`. @throws {RequestError} BACKUP_GAP */
   readonly fetchEntries: (after: LogPlace, indexMax: LogIndex) => Promise<readonly LogEntry[]>;
 }
 
-/** Entries that are applied already, for backups. */
+/** Reads applied log entries for incremental backups. */
 export class AppliedLog {
   readonly #ports: AppliedLogPorts;
 
@@ -31,9 +31,9 @@ export class AppliedLog {
   }
 
   /**
-   * The entries behind a place up to an index that is applied here, in slices: of this node's log or, where that begins
-   * too late, of another member's.
-   * @throws {RequestError} BACKUP_GAP when nobody has them, or the place is of another history
+   * Yields the entries that follow `after`, in slices, up to `indexMax`, which must be applied here. Entries that this
+   * node has compacted are fetched from another member.
+   * @throws {RequestError} BACKUP_GAP if no member has them, or `after` belongs to another history
    */
   async *read(after: LogPlace, indexMax: LogIndex): AsyncGenerator<readonly LogEntry[]> {
     let place = after;
@@ -47,8 +47,8 @@ export class AppliedLog {
   }
 
   /**
-   * The next entries behind a place, for another member.
-   * @throws {RequestError} BACKUP_GAP, NOT_READY when they are not applied here yet
+   * Returns the next slice of entries that follow `after`, for another member.
+   * @throws {RequestError} BACKUP_GAP; NOT_READY if they are not applied here yet
    */
   serve(after: LogPlace, indexMax: LogIndex): readonly LogEntry[] {
     const appliedMax = Math.min(indexMax, this.#ports.machine().appliedIndex);
@@ -60,7 +60,7 @@ export class AppliedLog {
     return entries;
   }
 
-  /** Undefined when the log here begins too late. */
+  /** Undefined if the local log no longer reaches back to `after`. */
   #own(after: LogPlace, indexMax: LogIndex): readonly LogEntry[] | undefined {
     const { log } = this.#ports;
     const { index } = after;
@@ -71,7 +71,7 @@ export class AppliedLog {
     return log.entries(index + 1, high, SLICE_BYTES)?.map((entry) => ({
       index: entry.index,
       term: entry.term,
-      // Who the members are stays in the cluster: of a change of them only the place is kept.
+      // Backups exclude the membership, so a membership change keeps only its index and term.
       payload: entry.type === 'EntryNormal' ? entry.data : NOTHING,
     }));
   }

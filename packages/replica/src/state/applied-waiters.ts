@@ -37,7 +37,6 @@ export class AppliedWaiters {
     });
   }
 
-  /** Called when more was applied. */
   onApplied(): void {
     if (this.#waiters.length === 0) return;
     const appliedIndex = this.#appliedIndex();

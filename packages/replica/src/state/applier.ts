@@ -6,9 +6,9 @@ import type { Clock } from '../time/clock.ts';
 import { applyFailure } from './apply-failure.ts';
 import type { ReplayPosition } from './replay-position.ts';
 
-/** Applying may hold the event loop this long; what is left goes on in a later turn. */
+/** Applying may block the event loop for this long, and then continues in a later turn. */
 const sliceMs = new Threshold('replica.applySliceMs', 4, [0, 1]);
-/** How soon it is looked again whether the engine has caught up. */
+/** How often to check whether the engine has caught up. */
 const BEHIND_RETRY_MS = 10;
 
 export interface ApplierPorts {
@@ -17,15 +17,15 @@ export interface ApplierPorts {
   readonly clock: Clock;
   readonly soon: (run: () => void) => void;
   readonly heartbeats?: Pick<HeartbeatPauses, 'pauseFor'>;
-  /** Told of the entries that were in the log at startup. */
+  /** Tracks progress through the entries that were in the log at startup. */
   readonly replay?: () => Pick<ReplayPosition, 'enter' | 'leave'> | undefined;
-  /** The engine takes changes more slowly than they come: applying must wait. */
+  /** Whether applying must wait, because the engine cannot keep up with the changes. */
   readonly isBehind: () => boolean;
-  /** Takes a committed configuration change into force. */
+  /** Applies a committed configuration change to Raft. */
   readonly applyConfChange: (change: ConfChange) => ConfState;
   readonly onApplied: (applied: Applied, timeMs: number, entryBytes: number) => void;
   readonly onConfChange: (conf: ConfState) => void;
-  /** Brings restored sessions to their places, after the entry that switches to them and before the next. */
+  /** Moves restored sessions into the live state. Runs between the entry that commits a restore and the next entry. */
   readonly finishRestore: (isStopped: () => boolean) => Promise<void>;
   readonly onRestored: () => void;
   /** An entry cannot be applied: the node must stop, since skipping it would make it differ from its peers. */
@@ -62,13 +62,13 @@ export class Applier {
     if (!this.#running) this.#slice();
   }
 
-  /** Resolves when all that was handed in is applied; never once applying has failed or ended. */
+  /** Resolves when all queued entries are applied. Never settles after a failure or `stop`. */
   settled(): Promise<void> {
     if (!this.#running && !this.#stopped) return Promise.resolve();
     return new Promise((resolve) => this.#waiting.push(resolve));
   }
 
-  /** After a start, or with another state: what its last entry left to do is done first. */
+  /** Call at startup and after installing a snapshot, to finish any restore that the last applied entry began. */
   resume(): void {
     if (!this.#running) this.#slice();
   }
@@ -86,7 +86,7 @@ export class Applier {
       return;
     }
     if (isBehind()) {
-      // Raft then holds back what it hands out, and refuses proposals once too much is uncommitted.
+      // This is backpressure: Raft stops handing out entries, and refuses proposals once too many are pending.
       clock.after(BEHIND_RETRY_MS, () => this.#slice());
       return;
     }
@@ -107,7 +107,7 @@ export class Applier {
             this.#applyEntry(entry);
             replay?.leave(entry.index);
           }
-          // If that took long, heartbeats are due again.
+          // If the entry took long to apply, heartbeats are due again.
           void heartbeats?.pauseFor(sizeBytes);
           this.#position += 1;
           if (sliceMs.isReachedBy(nowMs() - beganMs) || machine().restores.isMoving) {

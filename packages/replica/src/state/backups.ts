@@ -5,9 +5,9 @@ import { awaitedLater } from '@holdfast/storage';
 import type { Clock, Timer } from '../time/clock.ts';
 import { AppliedLog, type AppliedLogPorts, gap, type LogPlace } from './applied-log.ts';
 
-/** Backups read at the same time; one of the state holds a view of the engine, which keeps what is removed meanwhile. */
+/** Limits concurrent backups. A full backup holds a view of the engine, which retains data deleted in the meantime. */
 const openMax = new Threshold('replica.openBackupsMax', 4, [1, 2]);
-/** One that nobody reads for this long is closed. */
+/** A backup that is not read for this long is closed. */
 const idleMs = new Threshold('replica.backupIdleMs', 60_000, [3_000, 8_000]);
 
 interface OpenBackup {
@@ -20,7 +20,7 @@ interface OpenBackup {
   timer: Timer;
 }
 
-/** What is read of the cluster: its state, or a part of its log. */
+/** One part of a backup: the full state, or an incremental range of the log. */
 interface Link {
   readonly place: LogPlace;
   readonly facts: StateFacts;
@@ -36,7 +36,7 @@ export interface BackupsPorts {
   readonly log: AppliedLogPorts['log'];
   readonly fetchEntries: AppliedLogPorts['fetchEntries'];
   readonly hashBytes: (bytes: Uint8Array, seed: number) => number;
-  /** This node seals what it stores. */
+  /** Whether this node uses encryption at rest. */
   readonly isSealed: boolean;
 }
 
@@ -47,7 +47,7 @@ export class Backups {
   /** Backups that are beginning or ending. They hold a view too, and count against the limit. */
   #changing = 0;
   #isStopped = false;
-  /** Other members ask it too. */
+  /** Public because it also serves the incremental backups of other members. */
   readonly appliedLog: AppliedLog;
 
   constructor(ports: BackupsPorts) {
@@ -60,7 +60,7 @@ export class Backups {
   }
 
   /**
-   * @param since where the last link ends; null for the whole state
+   * @param since where the previous part of the backup ends; null for a full backup
    * @throws {RequestError} OVERLOADED, NOT_READY, BACKUP_GAP
    */
   async begin(since: BackupPlace | null): Promise<Answers['backup-begin']> {
@@ -113,7 +113,7 @@ export class Backups {
       );
     }
     const slices = this.appliedLog.read(since, index);
-    // The first is read now: that there is a gap is to be told before anything is written.
+    // Read the first slice now, so that a gap is reported before the client writes anything.
     const first = await slices.next();
     const all = async function* (): AsyncGenerator<readonly LogEntry[]> {
       if (first.done === true) return;
@@ -132,7 +132,7 @@ export class Backups {
     backup.timer = this.#closeLater(backupId);
     const { chunks, recent } = backup;
     for (; backup.count <= number && number < backup.count + limits.backupReadsMax; backup.count += 1) {
-      // Chained, so that a failure is never followed by what looks like the end.
+      // Chain the reads, because a failed iterator would report a normal end to the next read.
       const next = Promise.resolve(recent.get(backup.count - 1)).then(() => chunks.next());
       recent.set(backup.count, awaitedLater(next.then(({ done, value }) => (done === true ? null : value))));
       recent.delete(backup.count - limits.backupReadsMax);
@@ -175,7 +175,7 @@ export class Backups {
     });
   }
 
-  /** Nobody waits for the outcome, and an unhandled rejection would stop the node. */
+  /** Ends a backup and ignores errors, since an unhandled rejection would stop the node. */
   #discard(backupId: string): void {
     this.end(backupId).catch(() => {});
   }

@@ -4,36 +4,34 @@ import type { Ballast, Disk, Log } from '@holdfast/storage';
 import type { Clock, Timer } from '../time/clock.ts';
 
 const LOOK_EVERY_MS = 500;
-/** There is enough again only when this much more than the reserve is free: it must not change with every segment. */
+/** Hysteresis: a low disk recovers only at this multiple of the reserve, so that its state does not flap per log segment. */
 const ENOUGH_FACTOR = 1.25;
 
-/** What is watched, and how much of it is to be left. */
 export interface DiskSpaceOptions {
   readonly disk: Disk;
   /** The data directory. */
   readonly directory: string;
-  /** Below this nothing is taken that makes the data grow. */
+  /** With less free space than this, writes that add data are refused. */
   readonly reserveBytes: number;
   readonly ballast: Ballast;
 }
 
 export interface DiskSpacePorts {
-  /** Undefined: there always is enough. */
+  /** If undefined, space is assumed to suffice. */
   readonly watched: DiskSpaceOptions | undefined;
   readonly clock: Clock;
   readonly log: Pick<Log, 'noSpace' | 'makeSpare'>;
-  /** What was taken in already and will yet be written outside the log. */
+  /** The space that accepted writes will still need outside the log. */
   readonly owedBytes: () => number;
   readonly report: Logger;
-  /** Called after every look that found less than the reserve, but some. */
+  /** Called after every poll that finds the disk low, but not full. */
   readonly onLow: () => void;
-  /** Called after every look. */
   readonly onLook: () => void;
 }
 
 /**
- * How much room this node's disk has. Near the end the cluster stops taking more data, so that there is room for what
- * must go on: Raft's own state, deletions, expiry. When even the log cannot go on, the ballast makes room for it.
+ * Polls the free space on this node's disk. When it is low, the cluster stops accepting new data, to leave space for
+ * Raft's own state, deletions and expiry. If even the log runs out of space, a preallocated ballast file is released.
  */
 export class DiskSpace {
   readonly #ports: DiskSpacePorts;
@@ -50,12 +48,12 @@ export class DiskSpace {
     return this.#room;
   }
 
-  /** Undefined before the first look. */
+  /** Undefined before the first poll. */
   get freeBytes(): number | undefined {
     return Number.isFinite(this.#freeBytes) ? this.#freeBytes : undefined;
   }
 
-  /** Whether `sizeBytes` would fit, as far as the last look tells. */
+  /** Whether `sizeBytes` would fit, according to the last poll. */
   hasRoomFor(sizeBytes: number): boolean {
     return this.#freeBytes >= sizeBytes;
   }
@@ -84,7 +82,7 @@ export class DiskSpace {
       if (this.#isStopped) return;
       this.#freeBytes = freeBytes;
       const isFull = log.noSpace !== undefined;
-      // The ballast must fit in again, too.
+      // Besides the reserve, the disk needs space for unflushed changes, and to recreate a released ballast.
       const enough = this.#room === 'ok' ? reserveBytes : reserveBytes * ENOUGH_FACTOR;
       const unflushedBytes = owedBytes();
       const neededBytes = enough + (ballast.isHeld ? 0 : ballast.sizeBytes) + unflushedBytes;

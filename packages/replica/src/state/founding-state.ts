@@ -1,12 +1,12 @@
-/** The state with which several nodes begin a cluster together. */
+/** The initial state of a cluster that several nodes bootstrap together. */
 import type { SnapshotMeta } from '@holdfast/raft';
 import { SessionMachine } from '@holdfast/sessions';
 import { type Founder, type NodeRecord, noCompression, openEngine, SnapshotFiles } from '@holdfast/storage';
 import type { StorageBootPorts } from './storage-boot-ports.ts';
 
 /**
- * Keeps it as a snapshot: all founders vote from the first entry on, so a majority of them has every write. Each of
- * them makes the same. Whatever opens the directory later finds nothing special there.
+ * Saves the initial state as an ordinary snapshot, so that later starts need no special case. Each initial member
+ * computes the same one. All of them vote from the first entry on, so a majority of them has every write.
  */
 export async function keepFoundingState(
   { disk, directory, compression, keyring, randomBytes, hashBytes, yieldTurn }: StorageBootPorts,
@@ -22,7 +22,7 @@ export async function keepFoundingState(
   try {
     const machine = await SessionMachine.open(engine, { shards, hashBytes, yieldTurn, founding });
     const { meta, chunks, release } = await machine.snapshotChunks();
-    // A start that was cut off may have kept it already.
+    // An interrupted start may already have saved the snapshot.
     if (files.newest() === undefined) await files.keep(meta, chunks);
     await release();
     return meta;

@@ -12,9 +12,9 @@ import {
 import type { Clock } from '../time/clock.ts';
 import type { StateKeeper } from './state-keeper.ts';
 
-/** Old log files go once what they hold is applied and behind a checkpoint: looked at again after this long, and then twice as long. */
+/** The first delay of the exponential backoff while old log files remain. They go once a checkpoint covers them. */
 const RETRY_AFTER_MS = 500;
-/** A checkpoint may write the whole state: not more often than this while a quorum is missing. */
+/** Caps the backoff. Retries continue while there is no quorum, and each checkpoint may write the whole state. */
 const RETRY_AFTER_MS_MAX = 60_000;
 
 export interface KeyRotationPorts {
@@ -30,9 +30,9 @@ export interface KeyRotationPorts {
 }
 
 /**
- * Brings all that this node stores under the newest key of its key file, while it serves: the log goes on in a new file,
- * the state is sealed anew in slices, and a checkpoint lets go of older log and snapshot files. After that the older keys
- * are not needed any more. A rotation that was cut off is begun again.
+ * Re-encrypts this node's data with the newest key of its key file, while the node serves. The log starts a new file,
+ * the state is re-encrypted in slices, and a checkpoint releases older log and snapshot files. The older keys are then
+ * no longer needed. An interrupted rotation must be started again.
  */
 export class KeyRotation {
   readonly #ports: KeyRotationPorts;
@@ -47,7 +47,7 @@ export class KeyRotation {
   }
 
   /**
-   * What is in use; with `rotate`, a rotation runs when this resolves, unless all is under the newest key.
+   * Reports the keys in use. With `rotate`, first starts a rotation, unless all data already uses the newest key.
    * @throws {RequestError} VALIDATION when the node does not encrypt, or its key file cannot be used
    */
   async report(rotate: boolean): Promise<Answers['keys']> {
@@ -57,7 +57,7 @@ export class KeyRotation {
     return { node: name, keys, rotation: this.#state };
   }
 
-  /** Ends a rotation that runs; another one begins anew. When it resolves, log, engine and files are not used any more. */
+  /** Aborts a running rotation; a later one starts over. Resolves once the log, engine and files are no longer in use. */
   async stop(): Promise<void> {
     this.#isStopped = true;
     this.#wake();
@@ -113,14 +113,14 @@ export class KeyRotation {
     this.#state = { phase: 'state', records, problem: null };
     await engine.renewKey((count) => {
       if (this.#isStopped) throw new Error('the node is stopping');
-      // An engine that runs out of room must be opened again: what is not sealed anew yet is so by the next rotation.
+      // Stop early, because an engine that runs out of space must be reopened. The next rotation does the rest.
       if (!keeper.hasRoom) throw new Error('the disk is nearly full; free some disk space, then retry the rotation');
       records = count;
       this.#state = { phase: 'state', records, problem: null };
     });
     this.#state = { phase: 'checkpoint', records, problem: null };
     for (let pauseMs = RETRY_AFTER_MS; !this.#isStopped; pauseMs = Math.min(pauseMs * 2, RETRY_AFTER_MS_MAX)) {
-      // Again, should there have been no room for a new file.
+      // Repeated in case there was no space for a new log file.
       log.renewKey();
       if (keeper.hasRoom && (await keeper.checkpoint())) await engine.forgetOlderKeys();
       if (this.#isDone()) break;

@@ -4,11 +4,14 @@ import type { SessionMachine } from '@holdfast/sessions';
 import type { Log } from '@holdfast/storage';
 import type { Clock } from '../time/clock.ts';
 
-/** Compaction is due at this multiple of the retained size, or at the lower one after a while. */
+/** Compaction is due at this multiple of `logKeepBytes`, or at the lower multiple once `LATER_MS` have passed. */
 const DUE_FACTOR = 5;
 const DUE_FACTOR_LATER = 1.25;
 const LATER_MS = 600_000;
-/** A lagging follower gets this multiple of the retained size, or half the data size: beyond that, a snapshot is cheaper. */
+/**
+ * For a lagging follower, keep this multiple of `logKeepBytes`, or half the data size. Beyond that, a snapshot is
+ * cheaper.
+ */
 const FOLLOWER_FACTOR = 3;
 const FOLLOWER_BYTES_MAX = 2_048 * 1_048_576;
 /** Enough segments to last from one checkpoint to the next without allocating. */
@@ -31,7 +34,7 @@ export interface LogRetentionPorts {
 export class LogRetention {
   readonly #ports: LogRetentionPorts;
   #attemptedAtMs: number;
-  /** The log's size after the last attempt. Another is worthwhile only when it has grown. */
+  /** The log's size after the last compaction attempt. Another is worthwhile only once the log has grown. */
   #leftBytes = 0;
   #isRetaining = false;
   #spares = 0;

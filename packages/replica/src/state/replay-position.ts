@@ -18,7 +18,7 @@ export interface ReplayPositionPorts {
   readonly report?: Logger | undefined;
 }
 
-/** It is only a diagnostic: the file is not synced, and failures to write it are ignored. */
+/** The file is only a diagnostic: it is not synced, and failures to write it are ignored. */
 export class ReplayPosition {
   readonly #ports: ReplayPositionPorts;
   readonly #lastIndex: LogIndex;
@@ -30,7 +30,7 @@ export class ReplayPosition {
     this.#file = file;
   }
 
-  /** For a replay of the entries after `appliedIndex`, up to and including `lastIndex`. */
+  /** Starts tracking a replay of the entries after `appliedIndex`, up to and including `lastIndex`. */
   static async open(ports: ReplayPositionPorts, appliedIndex: LogIndex, lastIndex: LogIndex): Promise<ReplayPosition> {
     const { disk, directory, report } = ports;
     const path = `${directory}/${FILE}`;
@@ -53,7 +53,7 @@ export class ReplayPosition {
     this.#write(index);
   }
 
-  /** Call after it is applied. */
+  /** Call after an entry is applied. */
   leave(index: LogIndex): void {
     if (index === this.#lastIndex) void this.close();
     else if (index < this.#lastIndex) this.#write(0);

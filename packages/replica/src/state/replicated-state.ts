@@ -15,19 +15,18 @@ import { SnapshotReceiver } from './snapshot-receiver.ts';
 import { SnapshotSender } from './snapshot-sender.ts';
 import { StateKeeper } from './state-keeper.ts';
 
-/** Told what happens to the state. */
 export interface StateListener {
   onApplied(applied: Applied): void;
-  /** Restored sessions have reached their places. */
+  /** A committed restore has finished moving its sessions into the live state. */
   onRestored(): void;
   onConfChange(): void;
-  /** Another member's state is in force now. */
+  /** A snapshot from another member has replaced the state machine. */
   onReplaced(machine: SessionMachine): void;
-  /** The room on the disk was looked at. */
+  /** Called after each poll of the free disk space. */
   onRoom(): void;
 }
 
-/** The state machine, and all that fills, keeps, checks and hands out its state. */
+/** Wires up the components that apply entries, write checkpoints, verify stored data, and serve snapshots and backups. */
 export class ReplicatedState {
   readonly waiters: AppliedWaiters;
   readonly backups: Backups;
@@ -152,7 +151,6 @@ export class ReplicatedState {
     });
   }
 
-  /** Room on the disk of this node. */
   get room(): DiskRoom {
     return this.#space.room;
   }
@@ -190,12 +188,12 @@ export class ReplicatedState {
   }
 
   async install(snapshot: SnapshotMeta): Promise<void> {
-    // What was handed out before belongs to the state before.
+    // Entries that are already queued must be applied to the old state.
     await this.#applier.settled();
     await this.snapshotReceiver.install(snapshot);
   }
 
-  /** Takes nothing more in; what is applied stays to be kept. */
+  /** Stops applying and serving. The applied state remains, to be written by `close`. */
   halt(): void {
     this.#isHalted = true;
     this.#space.stop();
@@ -207,7 +205,7 @@ export class ReplicatedState {
     void this.backups.stop().catch(() => {});
   }
 
-  /** Writes what is applied to the engine, unless `abandon` says that it cannot be trusted. */
+  /** Writes the applied state to the engine, unless `abandon` says that it cannot be trusted. */
   async keep({ abandon }: { abandon: boolean }): Promise<void> {
     if (this.#replay !== 'opening') await this.#replay?.close();
     await this.keys.stop();

@@ -76,7 +76,7 @@ export class RestoreRequests {
     }
   }
 
-  /** The node runs these steps itself, so that the commit of any client can succeed. */
+  /** Finishes rechecking the staged sessions against recent deletions. The node does so itself, so any client can commit. */
   async #finishRecheck(restoreId: string, deadlineMs: number): Promise<void> {
     const { proposals, machine, nowMs } = this.#ports;
     const body = encodeCommandBody({ type: 'restore-copy', restoreId });

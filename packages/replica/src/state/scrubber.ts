@@ -3,9 +3,9 @@ import type { SessionMachine } from '@holdfast/sessions';
 import type { Engine } from '@holdfast/storage';
 import type { Clock, Timer } from '../time/clock.ts';
 
-/** After each slice of up to 1 MiB, so at most 40 MiB are read per second. */
+/** The pause after each slice of up to 1 MiB, which limits scrubbing to 40 MiB per second. */
 const PAUSE_MS = 25;
-/** A backup or a snapshot transfer needs the CPU, and verifies the same rows. */
+/** The pause during a backup or snapshot transfer, which needs the CPU and verifies the same rows anyway. */
 const YIELDING_PAUSE_MS = 1_000;
 const INTERVAL_MS = 86_400_000;
 

@@ -3,7 +3,7 @@ import type { SessionMachine } from '@holdfast/sessions';
 import type { Clock, Timer } from '../time/clock.ts';
 
 const STEP_MS = 5;
-/** Sessions that a backup or snapshot reads stay until it ends, so caching resumes after this many idle steps. */
+/** Emptying gives up after this many steps without progress, since a backup or snapshot pins the sessions that it reads. */
 const IDLE_STEPS_MAX = 20;
 
 export interface SessionCachePorts {
@@ -52,7 +52,7 @@ export class SessionCache implements Cache {
     const shrinks = sizeBytesMax <= (this.#sizeBytesMax ?? 0);
     this.#sizeBytesMax = sizeBytesMax;
     if (this.#timer !== undefined) return;
-    // Later, because the budget may call while a session is being read.
+    // Empty the cache in a later turn, because the memory budget may call this while a session is being read.
     if (shrinks) this.#timer = this.#ports.clock.after(0, () => this.#empty());
     else this.applyLimit();
   }
@@ -76,7 +76,7 @@ export class SessionCache implements Cache {
       this.applyLimit();
       return;
     }
-    // One that was already running does not cover all changes.
+    // Start a new checkpoint, because one that was already running does not cover all changes.
     const begins = !hasCheckpoint && !isCheckpointing();
     if (begins) checkpoint();
     const idle = leftBytes < beforeBytes || isCheckpointing() ? 0 : idleSteps + 1;

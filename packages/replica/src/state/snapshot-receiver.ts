@@ -5,19 +5,19 @@ import { SessionMachine, type SessionMachineOptions } from '@holdfast/sessions';
 import { type Engine, noCompression, type SnapshotFiles } from '@holdfast/storage';
 import type { StateKeeper } from './state-keeper.ts';
 
-/** What a member that lacks a state looks for. */
+/** A request to fetch a snapshot from any member. */
 export interface WantedState {
-  /** The state must contain every entry up to here. */
+  /** The snapshot must include every entry up to this index. */
   readonly indexMin: LogIndex;
-  /** Asked last: it has the most to do. */
+  /** The leader is tried last, because it is the busiest member. */
   readonly lead: NodeId;
   readonly signal: AbortSignal;
 }
 
-/** A whole state on its way in. */
+/** A snapshot that is being received. */
 export interface IncomingState {
   readonly meta: SnapshotMeta;
-  /** Ends when all has come; throws when no more of it can be had. */
+  /** Throws if the transfer cannot be completed. */
   readonly chunks: AsyncIterable<Uint8Array>;
 }
 
@@ -31,9 +31,9 @@ export interface SnapshotReceiverPorts {
   readonly files: SnapshotFiles;
   readonly keeper: StateKeeper;
   readonly raft: { readonly term: Term; readonly commitIndex: LogIndex };
-  /** Finds a member that has the state, which need not be the leader. */
+  /** Fetches a snapshot from a member, which need not be the leader. */
   readonly fetchState: (wanted: WantedState) => Promise<IncomingState>;
-  /** Gives the core a snapshot that is durable here. */
+  /** Passes Raft a snapshot that is durable on this node. */
   readonly step: (message: Message) => void;
   readonly report: Logger;
   readonly onFatal: (error: unknown) => void;
@@ -46,13 +46,13 @@ export interface SnapshotReceiverPorts {
 export class SnapshotReceiver {
   readonly #ports: SnapshotReceiverPorts;
   readonly #abort = new AbortController();
-  /** The newest announcement to this node. */
+  /** The latest `MsgSnap` from a leader. */
   #announced: Message | undefined;
-  /** Durable in a file, and not yet taken over by the core. */
+  /** The last fetched snapshot. It is durable in a file, but Raft may not have accepted it yet. */
   #held: SnapshotMeta | undefined;
   /** Completes the installation of `#held`, if that began during its transfer. */
   #completeHeld: (() => Promise<SessionMachine>) | undefined;
-  /** Given to the core. */
+  /** The index of the last snapshot passed to Raft. */
   #stepped: LogIndex = 0;
   #isFetching = false;
   #isInstalling = false;
@@ -61,13 +61,13 @@ export class SnapshotReceiver {
     this.#ports = ports;
   }
 
-  /** Why nothing may be read from the state here; undefined when all may. */
+  /** Why the state cannot be read now; undefined if it can. */
   get replacing(): Failure | undefined {
     if (this.#isInstalling) return installing;
     return this.#ports.machine().restores.refusal;
   }
 
-  /** A leader says that this node needs a state. */
+  /** Handles a leader's `MsgSnap`, which says that this node needs a snapshot. */
   onAnnounced(message: Message): void {
     const { raft, machine, step } = this.#ports;
     const { snapshot, from } = message;
@@ -79,7 +79,7 @@ export class SnapshotReceiver {
     else if (!this.#isFetching) void this.#fetch(snapshot.index, from);
   }
 
-  /** The log begins anew after this snapshot: the state machine becomes what its file holds. */
+  /** Replaces the state machine with the contents of the snapshot file. The log already starts after this snapshot. */
   async install(meta: SnapshotMeta): Promise<void> {
     const { keeper, files, replaceMachine } = this.#ports;
     this.#isInstalling = true;
@@ -112,7 +112,7 @@ export class SnapshotReceiver {
       if (!signal.aborted) this.#step(meta);
     } catch (error) {
       if (isRequestError(error) && error.code === 'UPGRADE_REQUIRED') onFatal(error);
-      // The leader announces it again.
+      // No retry is needed here, because the leader repeats its announcement.
       else if (!signal.aborted) report('warn', 'failed to fetch a snapshot', { problem: problemOf(error) });
     } finally {
       this.#isFetching = false;
@@ -121,11 +121,11 @@ export class SnapshotReceiver {
 
   #stage(chunks: AsyncIterable<Uint8Array>): Promise<() => Promise<SessionMachine>> {
     const { engine, machineOptions, onFatal } = this.#ports;
-    // Clearing the engine has renewed this promise.
+    // Staging clears the engine, which replaces `engine.failed`, so subscribe again.
     return SessionMachine.stage(engine, chunks, machineOptions).finally(() => void engine.failed.then(onFatal));
   }
 
-  /** In the name of the newest announcement: a core that has heard of a newer term takes none of an older one. */
+  /** Passes the snapshot to Raft under the latest announcement, because Raft ignores messages of an older term. */
   #step(held: SnapshotMeta): void {
     if (this.#announced === undefined) return;
     this.#stepped = held.index;

@@ -5,14 +5,14 @@ import type { Clock, Timer } from '../time/clock.ts';
 import type { AppliedWaiters } from './applied-waiters.ts';
 import type { IncomingState } from './snapshot-receiver.ts';
 
-/** A whole state on its way out, read from a frozen view. */
+/** A snapshot that is being sent, read from a frozen view of the state. */
 export interface ServedState extends IncomingState {
   readonly release: () => Promise<void>;
 }
 
-/** The leader tells a peer again that it needs a state: it may not have heard, or found nobody to fetch it from. */
+/** How often the leader tells a peer to fetch a snapshot. The peer may have missed the message, or found no source. */
 const ANNOUNCE_AGAIN_MS = 3_000;
-/** A member that is asked for a state newer than its own waits this long to get there. */
+/** How long a member waits to catch up if the requested snapshot is newer than its own state. */
 const SERVE_WAIT_MS = 2_000;
 
 export interface SnapshotSenderPorts {
@@ -38,7 +38,7 @@ export class SnapshotSender {
     return this.#served.size > 0;
   }
 
-  /** The core, as leader, has announced to a peer that it needs a state. */
+  /** Call when this leader has sent a peer `MsgSnap`. Schedules a failure report, which makes Raft send it again. */
   announcedTo(to: NodeId): void {
     const { clock, reportSnapshot } = this.#ports;
     this.#announcements.get(to)?.cancel();
@@ -50,9 +50,9 @@ export class SnapshotSender {
   }
 
   /**
-   * The state as of now, for another member. Release it.
-   * @throws {PeerError} BUSY when the state here is being replaced
-   * @throws {RequestError} TIMEOUT when it does not reach `indexMin`
+   * Opens a snapshot of the current state for another member. The caller must release it.
+   * @throws {PeerError} BUSY while the local state is being replaced
+   * @throws {RequestError} TIMEOUT if this node does not reach `indexMin` in time
    */
   async serve(indexMin: LogIndex): Promise<ServedState> {
     const { machine, waiters, isReplacing } = this.#ports;

@@ -4,7 +4,7 @@ import type { MachineVersions, SessionMachineOptions } from '@holdfast/sessions'
 import type { Compression, DataDirectory, Disk, Engine, EngineOptions, Keyring, LogOptions } from '@holdfast/storage';
 import type { IncomingState } from './snapshot-receiver.ts';
 
-/** With what a node opens, or makes, all that it keeps on disk. */
+/** The dependencies and options for opening or creating a node's storage. */
 export interface StorageBootPorts {
   readonly disk: Disk;
   readonly directory: Pick<DataDirectory, 'path' | 'logDirectory' | 'engineDirectory' | 'snapshotDirectory'>;
@@ -13,11 +13,11 @@ export interface StorageBootPorts {
   readonly yieldTurn: () => Promise<void>;
   /** Versions of the state machine that this node can run. Default: those of this code. */
   readonly versions?: MachineVersions;
-  /** Of engine records and snapshot files. Default: none. */
+  /** Compresses engine records and snapshot files. Default: none. */
   readonly compression?: Compression | undefined;
-  /** Seals log, engine and snapshot files. Default: they are stored in the clear. */
+  /** Encrypts the log, the engine and snapshot files. Default: no encryption. */
   readonly keyring?: Keyring | undefined;
-  /** Of sessions in memory. Default: as `SessionMachineOptions`. */
+  /** The size of the session cache. Default: as in `SessionMachineOptions`. */
   readonly sessionMemoryBytes?: number;
   /** Overrides the state machine's options, for simulation. */
   readonly machineOptions?: Partial<SessionMachineOptions>;
@@ -25,20 +25,20 @@ export interface StorageBootPorts {
   readonly openEngine?: (options: EngineOptions) => Promise<Engine>;
   /** Aborts the conversion of an old directory. */
   readonly signal?: AbortSignal | undefined;
-  /** For offline commands: an engine in the row layout is converted into this directory, and is itself left as it is. */
+  /** Offline commands convert an engine in the row layout of 0.1.0 into this directory, leaving the original unchanged. */
   readonly convertInto?: string;
   readonly logKeepBytes: number;
   /**
-   * Has `take` take over the state of another member, with every entry up to `indexMin`, for a node that has lost its
-   * own and not its log. Tries others when that fails, and rejects when all do. Default: there are none.
+   * Fetches a snapshot that includes `indexMin` and passes it to `take`, for a node that has lost its state but not its
+   * log. Tries each member in turn, and rejects if all fail. Default: no member is available.
    */
   readonly fetchState?: (indexMin: LogIndex, take: (state: IncomingState) => Promise<void>) => Promise<void>;
-  /** Told of an engine that cannot be used and is built anew. Default: nobody. */
+  /** Logs events such as the rebuild of an unusable engine. */
   readonly report?: Logger;
-  /** Of the log's files; as `LogOptions` when absent. */
+  /** The size of a log file. Default: as in `LogOptions`. */
   readonly logSegmentBytes?: number;
-  /** Of the newest entries, which are read from memory; as `LogOptions` when absent. */
+  /** The size of the cache of recent log entries. Default: as in `LogOptions`. */
   readonly logCacheBytes?: number;
-  /** Told of the log's syncs. Default: nobody. */
+  /** Measures the log's fsyncs. */
   readonly logSyncs?: LogOptions['syncs'];
 }

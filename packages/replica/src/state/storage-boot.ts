@@ -1,4 +1,4 @@
-/** Opening what a node keeps: log, engine, snapshot files, and the state machine that fits them. */
+/** Opens a node's storage: the log, the engine, the snapshot files, and a state machine that matches them. */
 import { RequestError } from '@holdfast/protocol';
 import type { SnapshotMeta } from '@holdfast/raft';
 import { hasRowLayout, SessionMachine, type SessionMachineOptions, secretParts } from '@holdfast/sessions';
@@ -25,13 +25,13 @@ import { keepFoundingState } from './founding-state.ts';
 import type { IncomingState } from './snapshot-receiver.ts';
 import type { StorageBootPorts } from './storage-boot-ports.ts';
 
-/** The state every cluster begins with: node 1 alone, as if by a snapshot at index 1. */
+/** The initial state of a cluster that one node starts: node 1 alone, as if from a snapshot at index 1. */
 const founding: SnapshotMeta = {
   index: 1,
   term: 1,
   conf: { voters: [1], votersOutgoing: [], learners: [], learnersNext: [], autoLeave: false },
 };
-/** What a joining node begins with: nothing. The leader fills it by snapshot. */
+/** The empty initial state of a joining node, which a snapshot later replaces. */
 const nothing: SnapshotMeta = {
   index: 0,
   term: 0,
@@ -48,15 +48,15 @@ export interface Stored {
   readonly peerMemory: PeerMemoryFile;
   /** The engine was found in the row layout of version 0.1.0. */
   readonly isConverted?: boolean;
-  /** Of this start. */
+  /** The number of this start of the node. */
   readonly bootCounter: number;
 }
 
 type OpenedState = Pick<Stored, 'engine' | 'machine' | 'isConverted'>;
 
 /**
- * Makes the log of a node that has none yet. One that a start made which was cut off before it noted so is kept.
- * @throws {StorageError} `LOG_EXISTS` when the log there has been used: nothing is removed
+ * Creates the log of a new node. An unused log left by an interrupted start is kept.
+ * @throws {StorageError} `LOG_EXISTS` if an existing log has been used; nothing is removed
  */
 export async function createLog(ports: StorageBootPorts, record: NodeRecord): Promise<void> {
   const { disk, directory } = ports;
@@ -78,11 +78,11 @@ async function refuseUsedLog(ports: StorageBootPorts, record: NodeRecord, base: 
 }
 
 /**
- * Opens everything. An engine that is damaged, or older than the log reaches back, is built again from the newest
- * snapshot file that the log vouches for, or by another member; it is removed only then. One that is ahead of the log
- * shows that the log is short (`LOG_SHORT`), and is kept.
- * @throws {StorageError} @throws {RequestError} CORRUPT when nothing on this disk can rebuild the state, and no member
- *   gave it
+ * Opens all storage. An engine that is damaged, or older than the start of the log, is rebuilt from the newest snapshot
+ * file that matches the log, or from another member. The old engine is removed only after that. An engine that is ahead
+ * of the log is kept, and shows that the log has lost entries (`LOG_SHORT`).
+ * @throws {StorageError}
+ * @throws {RequestError} CORRUPT if neither this disk nor another member can provide the state
  */
 export async function openStorage(ports: StorageBootPorts, record: NodeRecord): Promise<Stored> {
   const { disk, directory, hashBytes } = ports;
@@ -138,7 +138,7 @@ async function openState(
   return kept ?? rebuild(ports, engineOptions, log, snapshotFiles, options);
 }
 
-/** A new engine. The old one, of which it is not known yet whether anything can replace it, is kept aside meanwhile. */
+/** Builds a new engine. The old one is set aside meanwhile, and is put back if the rebuild fails. */
 async function rebuild(
   ports: StorageBootPorts,
   engineOptions: EngineOptions,
@@ -160,13 +160,13 @@ async function rebuild(
     return { engine, machine };
   } catch (error) {
     await engine?.close();
-    // If that fails, too, the next start finds it where it is.
+    // If this fails too, the next start finds the old engine still set aside.
     if (isOnDisk) await putEngineBack(directory).catch(() => {});
     throw error;
   }
 }
 
-/** From the newest snapshot file that will do, from the log alone, or from another member. */
+/** Fills a new engine from the newest usable snapshot file, from the log alone, or from another member. */
 async function fill(
   engine: Engine,
   { directory, fetchState }: StorageBootPorts,
@@ -198,9 +198,9 @@ async function fill(
 }
 
 /**
- * The state of another member, durable in a file that the log vouches for: its entries go on from there, or it begins
- * anew behind it. Term and vote stay.
- * @throws what asking the members threw, or writing here
+ * Fetches a snapshot from another member into a durable file, and installs it. A log that does not match the snapshot
+ * restarts after it. The term and vote are kept, unless the snapshot's term is higher.
+ * @throws any error of the transfer or of local writes
  */
 async function fetchedState(
   fetchState: NonNullable<StorageBootPorts['fetchState']>,
@@ -219,7 +219,7 @@ async function fetchedState(
   return kept.complete();
 }
 
-/** A state is made of committed entries: what the log holds instead of them was never committed. */
+/** Restarts the log after a snapshot. A snapshot holds committed entries, so conflicting ones were never committed. */
 function beginBehind(log: Log, snapshot: SnapshotMeta): Promise<void> {
   const { term, vote } = log.initialState().hardState;
   const promised = snapshot.term > term ? { term: snapshot.term, vote: 0 } : { term, vote };
@@ -236,19 +236,19 @@ function lostState(directory: string, log: Log, cause: unknown): RequestError {
   return new RequestError({ code: 'CORRUPT', problem: `${problem}${why}`, hint }, { cause });
 }
 
-/** Whether the log goes on where this state ends. */
+/** Whether the log continues from this state's last applied entry. */
 export function isCovered(state: Pick<SessionMachine, 'appliedIndex' | 'appliedTerm'>, log: Log): boolean {
   const { appliedIndex, appliedTerm } = state;
   return appliedIndex >= log.firstIndex() - 1 && log.term(appliedIndex) === appliedTerm;
 }
 
-/** Newest first. A file that Raft never took over is not vouched for by the log, and is passed over. */
+/** The snapshot files that match the log, newest first. This skips any file that Raft never accepted. */
 export function coveredByLog(snapshotFiles: SnapshotFiles, log: Log): SnapshotMeta[] {
   const isCovering = ({ index, term }: SnapshotMeta) => index >= log.firstIndex() - 1 && log.term(index) === term;
   return snapshotFiles.list().filter(isCovering).reverse();
 }
 
-/** What the last life left. Undefined when it cannot be read, or the log does not go on from there: then it is closed. */
+/** Opens the existing engine. Closes it and returns undefined if it is unreadable, or the log does not continue from it. */
 async function openKept(
   ports: StorageBootPorts,
   engineOptions: EngineOptions,
@@ -256,7 +256,7 @@ async function openKept(
   options: SessionMachineOptions,
 ): Promise<OpenedState | undefined> {
   const { directory, report = () => {} } = ports;
-  // Found to be damaged while it was read: it may look sound now.
+  // An earlier run set the engine aside as damaged. Do not trust it, even if it would open now.
   if (isStored(engineOptions) && isEngineAside(directory.engineDirectory)) {
     report('warn', 'moved the unusable storage engine aside; rebuilding it');
     return undefined;
@@ -271,7 +271,7 @@ async function openKept(
     refuseShortLog(machine, log, directory.logDirectory);
     if (isStored(engineOptions)) {
       const { appliedIndex } = machine;
-      // One that was empty is no loss: so begins who founds a cluster with others.
+      // An empty engine is no loss: the initial members of a new cluster start this way.
       report(
         appliedIndex === 0 ? 'info' : 'warn',
         'the storage engine is older than the start of the log; rebuilding it',
@@ -312,8 +312,8 @@ async function openConverted(
 }
 
 /**
- * An entry is applied only once it is durable in the log here, and a state of another member installed only once the
- * log begins anew behind it. A log without what was applied has lost it, and with it what this node has promised.
+ * A log that lacks applied entries has lost acknowledged data. That is certain, because an entry is applied only once
+ * it is durable in the local log, and a snapshot is installed only once the log restarts after it.
  */
 function refuseShortLog({ appliedIndex, appliedTerm }: SessionMachine, log: Log, directory: string): void {
   if (appliedIndex < log.firstIndex() - 1) return;
@@ -324,7 +324,7 @@ function isStored({ backend }: EngineOptions): boolean {
   return backend !== 'memory';
 }
 
-/** Whether what was read is not what was written. */
+/** Whether the error means that stored data is corrupt. */
 export function isDamage(error: unknown): error is StorageError | RequestError {
   if (error instanceof RequestError) return error.code === 'CORRUPT';
   return error instanceof StorageError && (error.code === 'ENGINE_DAMAGED' || error.code === 'SNAPSHOT_DAMAGED');

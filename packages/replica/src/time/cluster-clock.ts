@@ -4,17 +4,17 @@ import type { Clock } from './clock.ts';
 import { PeerWallClock } from './peer-wall-clock.ts';
 import type { RecordedSteps } from './recorded-steps.ts';
 
-/** The cluster's time may run at most this much faster or slower than a second per second. */
+/** Log time runs at most this fraction faster or slower than monotonic time. */
 const SLEW_MAX = 0.1;
-/** Longer than this nobody goes without hearing its peers, but in a pause or a sleep: what came meanwhile is old news. */
+/** Caps the interval that one slew covers. A longer gap means a pause or a sleep, after which peer readings are stale. */
 const SLEW_SPAN_MAX_MS = 10_000;
-/** No frame of a leader is on its way for longer. */
+/** The longest time that a leader's frame is assumed to be in transit. */
 const FRAME_LATE_MAX_MS = 30_000;
-/** A peer's wall clock heard longer ago than this no longer counts. */
+/** A reading of a peer's wall clock expires after this long. */
 const PEER_CLOCK_MS = 10_000;
 /** Correct clocks, log time among them, differ by no more than this. */
 const AGREEMENT_MS = 1_000;
-/** A start whose clocks disagree waits this long for those of the other voters. */
+/** If the known clocks disagree at startup, a node waits this long for the clocks of the other voters. */
 const startWaitMs = new Threshold('replica.clockStartWaitMs', 5_000, [200, 2_000]);
 
 interface ClockMembers {
@@ -23,11 +23,11 @@ interface ClockMembers {
   readonly steps: Pick<RecordedSteps, 'stoppedAtMs' | 'wallOffsetMs' | 'uncorrectedMs'>;
 }
 
-/** What a first leader made of the time for which all nodes were down. The two times are log times. */
+/** How the first leader after a full cluster stop accounted for the downtime. Both timestamps are in log time. */
 export interface ClusterStart {
   readonly stoppedAtMs: number;
   readonly startedAtMs: number;
-  /** The apparent downtime that was taken for the correction of a step back, and so lies in neither time. */
+  /** Apparent downtime that log time leaves out, because it was taken to correct an earlier backward step of the clocks. */
   readonly correctionMs: number;
   /** By how much the clocks differed if no majority of them agreed, or else 0. */
   readonly undecidedMs: number;
@@ -48,9 +48,9 @@ export class ClusterClock {
   readonly #clock: Clock;
   readonly #members: ClockMembers;
   #term: Term = 0;
-  /** Log time minus monotonic time. Until this node has the time: as if there had been no downtime. */
+  /** Log time minus monotonic time. Until this node learns the cluster's time, the value assumes no downtime. */
   #offsetMs: number;
-  /** The time is the leader's: only the leader itself is pulled toward the wall clocks. */
+  /** This node takes its time from the leader. Only the leader slews toward the wall clocks. */
   #isFollowing = false;
   #slewedAtMs: number;
   #lastMs: number;
@@ -59,7 +59,7 @@ export class ClusterClock {
   #unreportedStart: ClusterStart | undefined;
   #delayedSinceMs: number | undefined;
   #sleptMs: number;
-  /** A recent sleep, and the offset that holds if it was real. */
+  /** A recent suspension of the machine, and the value of `#offsetMs` if that sleep was real. */
   #sleep: { readonly offsetMs: number; readonly endedAtMs: number } | undefined;
   readonly #peerClocks = new Map<number, PeerWallClock>();
 
@@ -92,7 +92,7 @@ export class ClusterClock {
     return this.#members.steps.wallOffsetMs() ?? 0;
   }
 
-  /** Whether a start would now take apparent downtime for the correction of a step back. */
+  /** Whether a cluster restart would now treat apparent downtime as the correction of a backward clock step. */
   awaitsCorrection(): boolean {
     return this.#members.steps.uncorrectedMs() > AGREEMENT_MS;
   }
@@ -103,7 +103,7 @@ export class ClusterClock {
     return this.#sleep !== undefined;
   }
 
-  /** Returns a start of this node as the first leader once. */
+  /** If this node was the first leader after a full cluster stop, returns that start, but only once. */
   takeStart(): ClusterStart | undefined {
     const start = this.#unreportedStart;
     this.#unreportedStart = undefined;
@@ -120,13 +120,13 @@ export class ClusterClock {
     return !startWaitMs.isReachedBy(monotonicMs - this.#delayedSinceMs);
   }
 
-  /** For the leader: the wall offset that a step of the clocks requires, if there has been one. */
+  /** The new wall offset that the leader must record if the wall clocks have stepped; otherwise undefined. */
   steppedWallOffsetMs(): number | undefined {
     const driftMs = this.#driftMs(this.#monotonicMs());
     return this.#isStep(driftMs) ? Math.round(this.wallOffsetMs + driftMs) : undefined;
   }
 
-  /** This node leads from now on: its clock is the cluster's. A majority has been heard by then. */
+  /** Call on becoming leader: this clock then defines log time. The election has provided a majority's wall clocks. */
   lead(term: Term): void {
     const monotonicMs = this.#monotonicMs();
     if (this.#term === 0) {
@@ -141,7 +141,7 @@ export class ClusterClock {
     this.#slewedAtMs = monotonicMs;
   }
 
-  /** An applied entry carried this time: log time is at least that, and goes on from there. */
+  /** Advances log time to at least the timestamp of an applied entry. */
   observeEntry(timeMs: number): void {
     this.#entryMs = Math.max(this.#entryMs, timeMs);
     this.#lastMs = Math.max(this.#lastMs, timeMs);
@@ -149,15 +149,15 @@ export class ClusterClock {
   }
 
   /**
-   * The leader's log time, from one of its frames. A frame may be late, so it tells only how far log time is at least,
-   * and this clock slews back toward it. It is set back if it is further ahead than any frame is late, or if it is ahead
-   * of a new leader, which may have started the cluster with another time.
+   * Takes the log time from a leader's frame. Frames can be delayed, so that time is only a lower bound: this clock
+   * jumps forward to it, but slews back. It jumps back only if it is further ahead than any delay explains, or ahead of
+   * a new leader, which may have restarted the cluster with another time.
    */
   observeLeader(logTimeMs: number, term: Term): void {
     const monotonicMs = this.#monotonicMs();
     const heardMs = logTimeMs - monotonicMs;
     const sinceHeardMs = Math.max(0, monotonicMs - this.#slewedAtMs);
-    // A process that stood still finds frames that have waited as long as that.
+    // After a pause of this process, frames have also waited for the length of the pause.
     const toleratedMs = term > this.#term ? AGREEMENT_MS : FRAME_LATE_MAX_MS + sinceHeardMs;
     if (this.#term === 0 || this.#offsetMs - heardMs > toleratedMs) {
       this.#offsetMs = Math.max(logTimeMs, this.#entryMs) - monotonicMs;
@@ -183,7 +183,7 @@ export class ClusterClock {
     }
   }
 
-  /** A member's wall clock, from one of its frames. */
+  /** Records the wall clock reading in a member's frame. */
   observePeerWall(nodeId: number, wallMs: number): void {
     const nowMs = this.#monotonicMs();
     const peer = this.#peerClocks.get(nodeId);
@@ -191,7 +191,7 @@ export class ClusterClock {
     else peer.observe(wallMs, nowMs);
   }
 
-  /** How far the wall clock of a peer is from the one here; undefined when it was not heard lately. */
+  /** A peer's wall clock minus this node's; undefined without a recent reading. */
   peerOffsetMs(nodeId: number): number | undefined {
     const monotonicMs = this.#monotonicMs();
     const peer = this.#peerClocks.get(nodeId);
@@ -220,9 +220,9 @@ export class ClusterClock {
   }
 
   /**
-   * The start that this node would make now, by the median of the clocks. An expiry cannot be undone, so of two middle
-   * clocks the earlier one counts. A clock that is behind the last entry is ignored. After a recent step back, apparent
-   * downtime first counts as the correction of that step.
+   * Computes the log time at which this node would restart the cluster now, from the median wall clock. An expiry
+   * cannot be undone, so of two middle clocks the earlier one counts. A clock that is behind the last entry is ignored.
+   * After a recent backward step of the clocks, apparent downtime first counts as the correction of that step.
    */
   #start(monotonicMs: number): ClusterStart {
     const { steps } = this.#members;
@@ -260,13 +260,13 @@ export class ClusterClock {
     return Math.abs(driftMs) > AGREEMENT_MS && this.#members.steps.wallOffsetMs() !== undefined;
   }
 
-  /** How far a majority of the voters' clocks is ahead at least, or behind if negative. A minority has no say. */
+  /** The least amount by which a majority of the voters' clocks is ahead of log time, or behind it if negative. */
   #driftMs(monotonicMs: number): number {
     const [leastMs, mostMs] = this.#quorumRangeMs(monotonicMs);
     return Math.min(Math.max(this.#offsetMs, leastMs), mostMs) - this.#offsetMs;
   }
 
-  /** The reading that a quorum has reached, and the one that a quorum has not passed. Without a quorum, log time. */
+  /** A quorum of the clock readings is at least `leastMs`, and a quorum at most `mostMs`. Both default to `#offsetMs`. */
   #quorumRangeMs(monotonicMs: number): [leastMs: number, mostMs: number] {
     const readings = this.#readingsMs(monotonicMs);
     return [readings.at(-this.#quorum) ?? this.#offsetMs, readings[this.#quorum - 1] ?? this.#offsetMs];
@@ -276,7 +276,7 @@ export class ClusterClock {
     return (this.#members.voters().length >> 1) + 1;
   }
 
-  /** Log time minus monotonic time by the voters' wall clocks, in ascending order. A starting learner has only its own. */
+  /** The value of `#offsetMs` that each voter's wall clock implies, sorted. A starting learner counts its own clock too. */
   #readingsMs(monotonicMs: number, ageMsMax = PEER_CLOCK_MS): number[] {
     const { wallOffsetMs } = this;
     const voters = this.#members.voters();

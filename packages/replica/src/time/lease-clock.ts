@@ -32,7 +32,7 @@ export class LeaseClock {
     return this.#followerMs;
   }
 
-  /** A lease ends with any sign of a sleep. */
+  /** Includes even an unconfirmed suspension of the machine, so that any sign of one ends a lease. */
   #readMonotonicMs(): number {
     return this.#clock.monotonicMs() + (this.#clock.unconfirmedSleepMs?.() ?? 0);
   }

@@ -1,10 +1,10 @@
-/** For this long at least, and twice that at most, the frame that took least time tells. */
+/** The least delayed frame determines the estimate for between one and two windows of this length. */
 const WINDOW_MS = 5_000;
 
 /**
- * How far a peer's wall clock is from monotonic time here, by what its frames say. A frame that was on its way for a
- * while, or waited for a process that stood still, makes that clock look slow; so of the frames of the last seconds the
- * one that makes it look fastest counts (the minimum filter of NTP, RFC 5905 §10).
+ * Estimates the offset of a peer's wall clock from local monotonic time, using the timestamps in its frames. Network
+ * delays and process pauses make that clock seem slow, so the highest offset of the last few seconds counts (the
+ * minimum filter of NTP, RFC 5905 §10).
  */
 export class PeerWallClock {
   #windowStartMs: number;
@@ -22,7 +22,7 @@ export class PeerWallClock {
     return this.#heardAtMs;
   }
 
-  /** Its wall clock minus monotonic time here. */
+  /** The peer's wall clock minus local monotonic time. */
   get offsetMs(): number {
     return Math.max(this.#offsetMs, this.#offsetBeforeMs);
   }
@@ -33,7 +33,7 @@ export class PeerWallClock {
     this.#windowStartMs = Number.NEGATIVE_INFINITY;
   }
 
-  /** A frame told that wall clock. @param nowMs monotonic time here */
+  /** Records the wall clock reading in a frame. @param nowMs local monotonic time */
   observe(wallMs: number, nowMs: number): void {
     const offsetMs = wallMs - nowMs;
     this.#heardAtMs = nowMs;

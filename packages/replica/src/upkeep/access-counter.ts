@@ -4,12 +4,12 @@ import type { SystemCommands } from '../writes/system-commands.ts';
 import { type CountedSession, ReadCounts } from './read-counts.ts';
 
 const FLUSH_INTERVAL_MS = 1_000;
-/** Sessions with uncounted reads at most; reaching it flushes early, and reads of others are not counted until then. */
+/** Limits the sessions with unreplicated reads. Reaching it flushes early; until then, other sessions are not counted. */
 const SESSIONS_MAX = 131_072;
-/** The same for the bytes of their ids. */
+/** Likewise limits the total size of those sessions' IDs. */
 const BYTES_MAX = 32 * 1_048_576;
 const COMMAND_TIMEOUT_MS = 10_000;
-/** Counts are not worth a longer stop, as where all nodes stop at once and nobody is left to commit them. */
+/** Limits the final flush, which cannot commit if all nodes stop at once. Read counts do not justify a longer wait. */
 const STOP_MAX_MS = 2_000;
 
 /** Reads of one session that are not in its record yet. */
@@ -21,10 +21,10 @@ export interface UncountedReads {
 export interface AccessCounterPorts {
   readonly clock: Clock;
   readonly commands: SystemCommands;
-  /** A fresh identity of the node itself, for exactly-once counting. */
+  /** Creates a client identity for this node, so that its counts are applied exactly once. */
   readonly newIdentity: () => { readonly clientId: Uint8Array; readonly bornMs: number };
   readonly onError: (error: unknown) => void;
-  /** Between two batches. Default: a second. */
+  /** The time between flushes. Default: a second. */
   readonly intervalMs?: number;
 }
 
@@ -36,9 +36,9 @@ export interface AccessCounterPorts {
 export class AccessCounter {
   readonly #ports: AccessCounterPorts;
   #counts = new ReadCounts();
-  /** Being replicated; still shown by {@link pending} until applied. */
+  /** The counts that are being replicated. {@link pending} includes them until they are applied. */
   #flushing = new ReadCounts();
-  /** The records have the rows before this one. */
+  /** The first row of `#flushing` that has not been applied yet. */
   #unapplied: AccessRow = 0;
   #flush: Promise<void> | undefined;
   #timer: Timer | undefined;
@@ -62,7 +62,7 @@ export class AccessCounter {
     this.#note(session, nowMs, 1);
   }
 
-  /** The session was in use, but not read: moves the last access alone. */
+  /** Updates the session's last access time without counting a read. */
   see(session: CountedSession, nowMs: number): void {
     this.#note(session, nowMs, 0);
   }
@@ -78,7 +78,7 @@ export class AccessCounter {
     };
   }
 
-  /** Replicates what is counted so far, if that goes quickly; for an orderly stop. */
+  /** Flushes the counts for an orderly stop, waiting at most `STOP_MAX_MS`. */
   async stop(): Promise<void> {
     this.#timer?.cancel();
     this.#stopped = true;
@@ -92,7 +92,7 @@ export class AccessCounter {
     });
   }
 
-  /** Replicates what is counted so far. @returns false if some of it may be lost */
+  /** Replicates the counts so far. @returns false if some may have been lost */
   async flush(): Promise<boolean> {
     const failures = this.#failures;
     await this.#flush;
@@ -131,8 +131,8 @@ export class AccessCounter {
     [this.#flushing, this.#counts] = [this.#counts, this.#flushing];
     this.#unapplied = 0;
     this.#flushedAtMs = clock.monotonicMs();
-    // Evenly over the interval: applied one after the other, many of them would hold up every node at once.
-    // Larger commands would cost less, but a node that must read their sessions from disk would miss heartbeats.
+    // Spread the commands over the interval, because applying many back to back would stall every node at once. Larger
+    // commands would cost less, but a node that must read their sessions from disk would miss heartbeats.
     const ends = this.#flushing.commandEnds;
     const pauseMs = Math.floor(intervalMs / ends.length);
     try {
@@ -149,7 +149,7 @@ export class AccessCounter {
     this.#flushing.clear();
   }
 
-  /** Cut short by `stop`. */
+  /** `stop` ends the pause early. */
   #pause(delayMs: number): Promise<void> {
     if (this.#stopped) return Promise.resolve();
     return new Promise((resolve) => {
@@ -168,7 +168,7 @@ export class AccessCounter {
         {
           timeoutMs: COMMAND_TIMEOUT_MS,
           identity: this.#nextIdentity(),
-          // The records show them from now on.
+          // The session records now include these counts, so `pending` must leave them out.
           onApplied: () => {
             this.#unapplied = next;
           },
@@ -178,7 +178,7 @@ export class AccessCounter {
       await run();
     } catch (error) {
       if (!(error instanceof RequestError) || error.code !== 'CLIENT_EXPIRED') throw error;
-      // Nothing was counted: the identity lay idle too long. A new one may try again.
+      // The identity was idle for too long. Nothing was counted, so a retry with a new identity is safe.
       this.#identity = undefined;
       await run();
     }

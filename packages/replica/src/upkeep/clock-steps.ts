@@ -7,9 +7,12 @@ const POLL_EVERY_MS = 500;
 const COMMAND_TIMEOUT_MS = 5_000;
 /** Delayed frames make clocks look slow, so a step must be seen in this many consecutive polls. */
 const pollsMin = new Threshold('replica.clockStepPolls', 6, [1, 3]);
-/** While a start would forgive downtime, an idle leader logs its time this often, so that idle time is not forgiven too. */
+/**
+ * After a backward clock step, a cluster restart discounts time since the last entry as that step's correction. An idle
+ * leader then logs its time this often, so that idle time is not discounted too.
+ */
 const idleMs = new Threshold('replica.clockIdleMs', 10_000, [500, 2_000]);
-/** A start is reported if it skips this much time, or ends this many sessions. */
+/** A cluster restart is reported if its downtime is this long, or expires this many sessions. */
 const REPORTED_DOWNTIME_MS = 60_000;
 const REPORTED_SESSIONS = 100;
 /** `doctor` repeats the warning about ended sessions for this long. */
@@ -20,7 +23,7 @@ interface ClockStepsPorts extends UpkeepPorts {
   readonly report: Logger;
 }
 
-/** On the leader: records a step of a majority of the wall clocks as a new wall offset, and reports what a start did. */
+/** On the leader, records a step of a majority of the wall clocks as a new wall offset, and reports cluster downtime. */
 export class ClockSteps extends PeriodicTask {
   readonly #ports: ClockStepsPorts;
   #polls = 0;
@@ -31,7 +34,7 @@ export class ClockSteps extends PeriodicTask {
     this.#ports = ports;
   }
 
-  /** What a recent start has ended, if this node was its first leader. */
+  /** The downtime and expired sessions of a recent cluster restart, if this node was its first leader. */
   get facts(): NodeFacts {
     return this.#warned !== undefined && this.#ports.clock.monotonicMs() < this.#warned.untilMs
       ? this.#warned.facts
@@ -50,7 +53,8 @@ export class ClockSteps extends PeriodicTask {
 
   protected async run(): Promise<void> {
     const { clusterClock, commands, isLeader, machine } = this.#ports;
-    // Followers ask too, because at version 5 a node knows only the steps that it has seen.
+    // Followers make this call too: it tracks clock steps, and at version 5 a node knows only the steps that it has
+    // seen.
     const awaitsCorrection = clusterClock.awaitsCorrection();
     const wallOffsetMs = this.#steppedWallOffsetMs();
     this.#polls = wallOffsetMs === undefined ? 0 : this.#polls + 1;

@@ -2,7 +2,7 @@ import { PeriodicTask, type UpkeepPorts } from './periodic-task.ts';
 
 const INTERVAL_MS = 500;
 const COMMAND_TIMEOUT_MS = 5_000;
-/** A few milliseconds of work on every node. */
+/** Freeing this many pages takes a few milliseconds on every node. */
 const PAGES_PER_COMMAND = 256;
 
 /** On the leader, frees the pages of deleted and trimmed collections, one bounded command at a time. */

@@ -16,7 +16,7 @@ export abstract class PeriodicTask {
   readonly #pauseMs: number;
   #timer: Timer | undefined;
 
-  /** @param pauseMs 0: it never runs */
+  /** @param pauseMs 0 disables the task */
   constructor(clock: Clock, pauseMs: number) {
     this.#clock = clock;
     this.#pauseMs = pauseMs;

@@ -19,8 +19,8 @@ export interface EvictorPorts {
 }
 
 /**
- * Evicts for one quota. A flood would use up the room above the quota during a scan, so `search` finds the oldest
- * candidates ahead of time, and `evict` takes from them as needed. They may run at the same time.
+ * Evicts sessions for one quota. A flood of writes would use up the headroom above the quota during a scan, so `search`
+ * finds the oldest candidates ahead of time, and `evict` takes from them as needed. The two may run concurrently.
  */
 export class QuotaEvictor {
   readonly #machine: SessionMachine;
@@ -45,11 +45,11 @@ export class QuotaEvictor {
     return this.#candidates.length > 0;
   }
 
-  /** @returns whether it found enough to be worth its scans */
+  /** @returns whether the search found enough candidates to justify its scans */
   async search(): Promise<boolean> {
     const [machine, quota] = [this.#machine, this.#quota];
     const nowMs = this.#ports.nowMs();
-    // Ages count from the end of the grace period.
+    // Ages count from the time at which a session becomes evictable, `evictAfterMs` after its last use.
     const lastUsedMs = Math.floor(nowMs) - (quota.limits.evictAfterMs ?? 0);
     const weigh = (id: string) => Math.ceil(id.length / CANDIDATE_ID_LENGTH);
     const found: { readonly id: string; readonly usedMs: number }[] = [];
@@ -77,7 +77,7 @@ export class QuotaEvictor {
     return found.length > quota.sessions / 20;
   }
 
-  /** Until the quota has room again or the candidates run out. */
+  /** Evicts until the quota has no excess or the candidates run out. */
   async evict(): Promise<void> {
     while (this.#ports.isLeader()) {
       const ids = this.#take(COMMANDS_IN_FLIGHT * limits.idsPerCommandMax);
@@ -88,7 +88,7 @@ export class QuotaEvictor {
     }
   }
 
-  /** As many of the oldest as cover the excess. */
+  /** Takes enough of the oldest candidates to cover the quota's excess. */
   #take(countMax: number): string[] {
     const nowMs = this.#ports.nowMs();
     const ids: string[] = [];

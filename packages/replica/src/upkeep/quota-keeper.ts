@@ -6,7 +6,7 @@ import type { UpkeepPorts } from './periodic-task.ts';
 import { type EvictorPorts, QuotaEvictor } from './quota-evictor.ts';
 import type { Sweeper } from './sweeper.ts';
 
-/** A flood must not use up a tenth of a quota between two checks. */
+/** Short enough that a flood of writes cannot use up a tenth of a quota between two checks. */
 const INTERVAL_MS = 25;
 const IDLE_INTERVAL_MS = 500;
 const SWEEP_INTERVAL_MS = 1_000;
@@ -15,7 +15,7 @@ const REPORT_INTERVAL_MS = 60_000;
 const COMMAND_TIMEOUT_MS = 5_000;
 /** A search that finds few candidates is followed by a pause of this multiple of its duration. */
 const PAUSE_FACTOR = 4;
-/** The same while nothing has to be evicted yet, when the pause is also at least `IDLE_PAUSE_MS`. */
+/** Replaces `PAUSE_FACTOR` while nothing has to be evicted yet. The pause is then at least `IDLE_PAUSE_MS`. */
 const IDLE_PAUSE_FACTOR = 100;
 const IDLE_PAUSE_MS = 1_000;
 
@@ -26,16 +26,16 @@ interface QuotaKeeperPorts extends EvictorPorts, UpkeepPorts {
 
 type Task = 'count' | 'sweep' | 'search' | 'evict' | 'report';
 
-/** What the leader does for one quota. Times are by the monotonic clock. */
+/** The state of the leader's tasks for one quota. Times are monotonic. */
 interface Upkeep {
   readonly quota: Readonly<Quota>;
   readonly evictor: QuotaEvictor;
-  /** When each task may run again: never, while it is running. */
+  /** When each task may run again; infinite while it is running. */
   readonly dueMs: Map<Task, number>;
   idleSearchMs: number;
 }
 
-/** On the leader, counts the existing sessions of new quotas, and makes room in full ones by sweeping and evicting. */
+/** On the leader, counts the existing sessions of new quotas, and frees space in full ones by sweeping and evicting. */
 export class QuotaKeeper {
   readonly #ports: QuotaKeeperPorts;
   #upkeeps = new WeakMap<Readonly<Quota>, Upkeep>();

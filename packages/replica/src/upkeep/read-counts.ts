@@ -2,23 +2,23 @@ import { Threshold } from '@holdfast/base';
 import { type AccessRow, AccessRows, limits } from '@holdfast/protocol';
 import type { SessionRecord } from '@holdfast/sessions';
 
-/** What tells a session from all others, also from earlier ones of its id. */
+/** Identifies a session, and distinguishes it from earlier sessions with the same ID. */
 export type CountedSession = Pick<SessionRecord, 'id' | 'idHash' | 'createdRevision' | 'sizeBytes'>;
 
 /** Before version 4, counting a read rewrites its session on every node, so one command covers about this much data at most. */
 const commandBytes = new Threshold('replica.accessCommandBytes', 8 * 1_048_576, [256, 8_192]);
 
 /**
- * Reads by session, in rows in the order of their first. Numbers and bytes only: tens of thousands of objects that live
- * for a second would cost the collector more than the reads themselves.
+ * Read counts, with one row per session in the order of first reads. They are kept in flat arrays, because tens of
+ * thousands of objects that live for a second would cost more in garbage collection than the reads themselves.
  */
 export class ReadCounts {
   readonly rows = AccessRows.of([]);
-  /** Hash and row + 1 in turn, half of them free at least. */
+  /** An open-addressing hash table of (hash, row + 1) pairs, at most half full. */
   #slots = new Int32Array(64);
   /** The rows at which the second and later commands begin. */
   #starts: AccessRow[] = [];
-  /** Rows of the last command, and the data of their sessions. */
+  /** The number of rows in the last command, and the total size of their sessions. */
   #lastLength = 0;
   #lastBytes = 0;
 
@@ -41,7 +41,7 @@ export class ReadCounts {
     return -1;
   }
 
-  /** A row without reads, for a session that has none yet. */
+  /** Adds a row with a count of 0. The session must not have a row yet. */
   add({ id, idHash, createdRevision, sizeBytes }: CountedSession): AccessRow {
     if (4 * this.size >= this.#slots.length) this.#grow();
     const row = this.rows.add(id, createdRevision);
@@ -68,17 +68,17 @@ export class ReadCounts {
     rows.set(row, rows.count(row) + reads, Math.max(rows.lastAccessedAt(row), nowMs));
   }
 
-  /** 0 for no row. */
+  /** Returns 0 if `row` is -1. */
   countAt(row: AccessRow): number {
     return row < 0 ? 0 : this.rows.count(row);
   }
 
-  /** 0 for no row. */
+  /** Returns 0 if `row` is -1. */
   lastAccessedAt(row: AccessRow): number {
     return row < 0 ? 0 : this.rows.lastAccessedAt(row);
   }
 
-  /** Keeps its memory for the next. */
+  /** Keeps the allocated memory for reuse. */
   clear(): void {
     this.#slots.fill(0);
     this.rows.clear();

@@ -22,7 +22,7 @@ export interface SweeperPorts extends UpkeepPorts {
   readonly meters: Pick<Meters, 'expiredSessions'>;
 }
 
-/** Starts when the running sweep has finished. */
+/** A queued sweep, which starts when the running one has finished. */
 interface NextSweep {
   nowMs: number;
   readonly swept: Promise<number>;

@@ -11,10 +11,7 @@ import { ReadCounter } from './read-counter.ts';
 import { Sweeper } from './sweeper.ts';
 import { VersionSwitch } from './version-switch.ts';
 
-/**
- * What a replica proposes of its own accord: read counts, sweeps of expired sessions, evictions, newer versions,
- * steps of the clocks.
- */
+/** The background tasks that propose entries: read counts, expiry sweeps, evictions, version upgrades and clock steps. */
 export class Upkeep {
   readonly accesses: ReadCounter;
   readonly sweeper: Sweeper;
@@ -67,7 +64,7 @@ export class Upkeep {
     for (const task of this.#tasks) task.start();
   }
 
-  /** The reads counted so far stay uncounted, unless `accesses.stop` was waited for before. */
+  /** Unreplicated read counts are lost, unless the caller has awaited `accesses.stop` first. */
   stop(): void {
     for (const task of this.#tasks) task.stop();
   }

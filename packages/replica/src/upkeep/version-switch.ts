@@ -65,7 +65,7 @@ export class VersionSwitch extends PeriodicTask {
     try {
       const update = this.#update();
       if (update !== undefined) {
-        // Before, because a node that is catching up may apply its update and the switch in one step.
+        // Note the version first, because a node that is catching up may apply its update and the switch in one step.
         this.#noteVersion();
         await commands.run(update, { timeoutMs });
         this.#noteVersion();
@@ -100,7 +100,7 @@ export class VersionSwitch extends PeriodicTask {
     this.#seenVersion = isBootstrap ? commonVersion : Math.max(version, this.#seenVersion ?? version);
   }
 
-  /** During a rolling upgrade, waiting is normal. Below version 3, it costs features. */
+  /** Waiting for members is normal in a rolling upgrade, so this warns only below version 3, where features are missing. */
   #reportWait(): void {
     const { machine, report } = this.#ports;
     const { version } = machine();

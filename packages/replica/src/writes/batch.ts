@@ -1,12 +1,12 @@
-/** The commands that become one log entry, and who waits for them. */
+/** A batch holds the commands that become one log entry. Each proposal of a batch is called a copy. */
 import { type BatchCommand, type Failure, operationCodes, type ReplyTarget, transferMs } from '@holdfast/protocol';
 
-/** Who waits for one command. */
+/** The caller that waits for one command's result. */
 export interface Waiter {
   readonly target: ReplyTarget;
   readonly number: number;
   readonly deadlineMs: number;
-  /** From then on, its command must not enter the log. */
+  /** From this time on, the command must not enter the log. */
   readonly expiresAtMs: number;
 }
 
@@ -16,20 +16,20 @@ export interface Batch {
   /** Index-aligned with `commands`; undefined once answered. */
   waiters: (Waiter | undefined)[];
   sizeBytes: number;
-  /** Of the state machine, that its commands need. */
+  /** The minimum state machine version that the commands need. */
   version: number;
-  /** When its first command came. */
+  /** When the first command was added. */
   readonly openedAtMs: number;
   earliestDeadlineMs: number;
   /** The positions of the commands that later copies leave out, in the order in which they were first left out. */
   readonly omitted: number[];
-  /** When it was last handed to Raft; undefined: never, so nothing of it can be in any log. */
+  /** When the batch was last passed to Raft. If undefined, it never was, and cannot be in any log. */
   proposedAtMs: number | undefined;
-  /** When it is proposed again, unless it has been applied by then. */
+  /** When to propose the batch again, unless it has been applied by then. */
   resendAtMs: number;
-  /** It is in the log of this node as leader: it cannot get lost on the way, only with the leadership. */
+  /** This node appended the batch to its own log as leader, so only a leader change can lose it. */
   isAppended: boolean;
-  /** How often it was handed to Raft. Each copy may be committed. */
+  /** How many times the batch was passed to Raft. Each copy may be committed. */
   copies: number;
 }
 
@@ -70,7 +70,8 @@ export function consultSenders(
 }
 
 /**
- * Later copies of a batch have fewer commands, so their number tells which copy was applied.
+ * Aligns an applied entry's replies with `batch.commands`. Later copies only ever omit more commands, so the number of
+ * logged commands identifies the omitted ones.
  * @param logged the commands of the applied entry
  */
 export function alignReplies<Reply>(
@@ -87,7 +88,7 @@ export function alignReplies<Reply>(
   return batch.commands.map((_, position) => (absent.has(position) ? undefined : replies[next++]));
 }
 
-/** The commands of the next copy, which are those that somebody still waits for. */
+/** The commands of the next copy: those that still have a waiter. */
 export function awaitedCommands(batch: Batch): readonly BatchCommand[] {
   const { commands, waiters, omitted } = batch;
   if (!waiters.includes(undefined)) return commands;
@@ -97,7 +98,7 @@ export function awaitedCommands(batch: Batch): readonly BatchCommand[] {
   return commands.filter((_, position) => waiters[position] !== undefined);
 }
 
-/** For a write that its sender has withdrawn. Unlike `lateFailure`, it does not make the replica count as unavailable. */
+/** The failure of a write that its sender withdrew. Unlike `lateFailure`, it does not mark the replica unavailable. */
 function withdrawnFailure(batch: Batch): Failure {
   return batch.proposedAtMs === undefined
     ? { code: 'UNREACHABLE', addresses: [], problem: 'the write waited too long for a leader; nothing was written' }

@@ -37,7 +37,7 @@ export class EventLoopLoad {
     const nowMs = this.#clock.monotonicMs();
     const elapsedMs = nowMs - this.#sampledAtMs;
     if (elapsedMs <= 0) return;
-    // A pause says nothing about the next burst, which would otherwise begin with many small batches.
+    // Ignore samples without writes, or the next burst would begin with many small batches.
     const weight = writes === this.#writes ? 0 : Math.min(1, elapsedMs / WINDOW_MS);
     this.#percent += weight * (100 * Math.max(0, 1 - (idleMs - this.#idleMs) / elapsedMs) - this.#percent);
     this.#writesPerSecond += weight * ((1_000 * (writes - this.#writes)) / elapsedMs - this.#writesPerSecond);

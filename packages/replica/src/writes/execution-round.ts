@@ -33,11 +33,11 @@ const roundMs = new Threshold('replica.roundMs', 50, [0, 5]);
 const roundBytes = new Threshold('replica.roundBytes', 4 * 1_048_576, [64, 2_048]);
 /** Results up to this share of `roundBytes` still join a batch that has filled its round. */
 const SMALL_SHARE = 1 / 64;
-/** A command's head and identity, and the body of a deferral. */
+/** Covers a command's header and identity, plus the body of a deferral. */
 const COMMAND_OVERHEAD_BYTES = 96;
 const LIST_PAGE = 5_000;
 
-/** Effects that match no revision: the proposer sends its request again. */
+/** Logged instead of a deferred request. These effects match no revision, so the proposer sends the request again. */
 const deferral = encodeCommandBody({
   type: 'effects',
   revision: Number.MAX_SAFE_INTEGER,
@@ -71,23 +71,23 @@ export class ExecutionRound {
   readonly #pipelined: PipelinedView | undefined;
   readonly #startedAtMs: number;
   #batches = 0;
-  /** The requests whose effects are in the overlay or in `#lastEffects`. */
+  /** The number of requests whose effects are in the overlay or in `#lastEffects`. */
   #position = 0;
   #isSpoiled = false;
-  /** In a pipelined round, these count the reads of the current batch once it is complete. */
+  /** In a pipelined round, callbacks that count the current batch's reads once it has completed without a conflict. */
   #counts: (() => void)[] = [];
   /** The current batch's first reads of evictable sessions, each with a function that counts it like other reads. */
   #firstReads: { readonly access: Access; readonly count: () => void }[] = [];
   #sizeBytes = 0;
-  /** The time of the slowest request, and the end of the last one. */
+  /** The duration of the slowest request, and the time at which the last request ended. */
   #longestMs = 0;
   #executedAtMs: number;
   /** The last request's effects. The overlay needs them only if another request follows. */
   #lastEffects: Effects['operations'] = [];
 
   /**
-   * @param pending makes the round pipelined; it must be up to date, and free of barriers
-   * @param awaitedBytes of the earlier results that requests have waited for, even if those are applied by now
+   * @param pending makes the round pipelined; it must be up to date, and know the keys of all unapplied entries
+   * @param awaitedBytes the size of earlier results that the requests have waited behind, even if applied by now
    */
   constructor(ports: RoundPorts, pending?: PendingWrites, awaitedBytes = 0) {
     const { raft, clock, clusterClock } = ports;
@@ -131,7 +131,7 @@ export class ExecutionRound {
     );
   }
 
-  /** A deferred request loses its place, so one slow request does not cause the rest of its batch to be deferred. */
+  /** Deferred requests must queue again, so the time limit ignores the slowest request: it alone does not defer the rest. */
   get #mustDefer(): boolean {
     return this.#hasUsed(this.#executedAtMs - this.#startedAtMs - this.#longestMs);
   }
@@ -155,7 +155,7 @@ export class ExecutionRound {
     let freeBytes = limits.entryBytesMax - (commands.length + 1) * COMMAND_OVERHEAD_BYTES;
     for (const { identity, body: request } of commands) {
       let body = deferral;
-      // The state machine answers a duplicate from its table, whatever the body.
+      // Skip a duplicate: the state machine returns its cached response, whatever the body.
       if (!this.#mustDefer && identity !== undefined && this.#machine.replyTo(identity) === undefined) {
         const { input } = decodeCommandBody(operationCodes.execute, request) as ExecuteCommand;
         this.#applyLastEffects();

@@ -36,7 +36,7 @@ export class PendingLimits {
     return this.#sizeBytes.small + this.#sizeBytes.large;
   }
 
-  /** Undefined if there is room for the command. */
+  /** Undefined if the command fits within the limits. */
   refusal(command: BatchCommand): Failure | undefined {
     if (this.#fits(command, 1) || this.#fits(command, 1 + RESERVE_SHARE * reservesOf(command))) return undefined;
     return {

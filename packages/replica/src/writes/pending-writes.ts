@@ -8,7 +8,7 @@ const trackedEntryBytes = new Threshold('replica.trackedEntryBytes', 262_144, [2
 interface PendingEntry {
   readonly index: LogIndex;
   readonly payload: Uint8Array;
-  /** Empty until it is decoded. */
+  /** Empty until the entry is decoded. */
   readonly keys: string[];
 }
 
@@ -73,7 +73,7 @@ export class PendingWrites {
     return this.#barrierIndex <= appliedIndex;
   }
 
-  /** Of the last unapplied entry that may change the session; 0 if there is none. */
+  /** The index of the last unapplied entry that may change the session; 0 if there is none. */
   lastIndexOf(id: string): LogIndex {
     return this.#lastIndexByKey.get(keyOf(id)) ?? 0;
   }

@@ -17,7 +17,7 @@ import type { PendingWrites } from './pending-writes.ts';
 const readSetBytes = new Threshold('replica.readSetBytes', 32_768, [64, 512]);
 const READ_OVERHEAD_BYTES = 64;
 
-/** In place of a log index: the request needs an exclusive round. */
+/** A special `awaitedIndex`: the request needs an exclusive round, which starts once the whole log is applied. */
 export const WHOLE_LOG = Number.POSITIVE_INFINITY;
 
 /** The state as requests see it while earlier entries are unapplied. It records what they read, and finds conflicts. */
@@ -50,14 +50,14 @@ export class PipelinedView implements StateView {
       },
       refuseQuota: (operations) => {
         const refusal = leader.refuseQuota?.(operations);
-        // A pending deletion may make room.
+        // An unapplied deletion may free enough of the quota.
         if (refusal !== undefined) this.#await(WHOLE_LOG);
         return refusal;
       },
     };
   }
 
-  /** It is unknown how many revisions the pending entries will take. */
+  /** Reading the revision forces an exclusive round, since unapplied entries will raise it by an unknown amount. */
   get revision(): number {
     this.#await(WHOLE_LOG);
     return this.#view.revision;
@@ -70,7 +70,7 @@ export class PipelinedView implements StateView {
     this.#readBytes = 0;
   }
 
-  /** What the current request has read from the applied state. */
+  /** The current request's read set: the keys that it has read from the applied state. */
   get reads(): KeyRead[] {
     return Array.from(this.#reads, ([, read]) => read);
   }

@@ -28,17 +28,19 @@ import {
 import { isLarge, PendingLimits } from './pending-limits.ts';
 
 const batchBytesMax = new Threshold('replica.batchBytes', limits.batchBytesMax, [64, 4_096]);
-/** Own batches proposed and not yet applied at most. What arrives meanwhile makes the next batch larger. */
+/** Limits this node's proposed but unapplied batches. Commands that arrive meanwhile enlarge the next batch. */
 const batchesInFlightMax = new Threshold('replica.batchesInFlight', 32, [1, 2]);
-/** The same while the event loop is busy. */
+/** The lower limit on batches in flight while the event loop is busy. */
 const BUSY_BATCHES_IN_FLIGHT_MAX = 4;
-/** With so many commands under way the next batch is let grow, but for no longer than this and a tick. */
+/** With this many commands in flight, the next batch may wait to grow, for at most `GROW_MAX_MS` plus a tick. */
 const COMMANDS_OF_LOAD = 4;
 const GROW_MAX_MS = 10;
-/** A command expires with its whole batch. So if its sender limits each copy, a short timeout counts as this long. */
+/**
+ * The minimum lifetime of a command that has a `sender`, which limits each proposal's validity anyway. A batch expires
+ * with its earliest command, so one short timeout would otherwise expire the others too.
+ */
 const EXPIRY_MS_MIN = 1_000;
 
-/** What Raft says to a proposal. */
 export type ProposeOutcome = 'appended' | 'forwarded' | 'no-leader' | 'overloaded';
 
 export interface ProposalsPorts {
@@ -49,7 +51,7 @@ export interface ProposalsPorts {
   readonly isBusy: () => boolean;
   /** See `MemoryPressure`. */
   readonly queueScale?: number;
-  /** The version of the state machine in force, and the one that a command needs. */
+  /** The active state machine version, and the version that a command needs. */
   readonly activeVersion: () => number;
   readonly versionOf: (operationCode: number, body: Uint8Array) => number;
   /** The names of the members that keep the cluster from its next version. */
@@ -60,7 +62,7 @@ export interface ProposalsPorts {
   readonly replyTo?: (identity: RequestIdentity) => Reply | undefined;
   /** Hands one entry payload to Raft, here or at the leader. */
   readonly propose: (payload: Uint8Array) => ProposeOutcome;
-  /** Something waits to be flushed at the end of this turn. */
+  /** Schedules `flush` for the end of this turn of the event loop. */
   readonly wake: () => void;
   readonly writeParts: WriteParts;
   /** When the entry that is being applied was known to be committed. */
@@ -68,18 +70,18 @@ export interface ProposalsPorts {
 }
 
 /**
- * Writes on their way: all commands of one turn become one log entry, and the node that
- * received them answers when it applies that entry. The same commands are proposed again, under the same request
- * identities, after a leader change or a silence; the state machine applies each once.
+ * Batches and proposes this node's writes. The commands of one turn of the event loop become one log entry, and this
+ * node responds when it applies that entry. After a leader change, or if a forwarded batch seems lost, another copy of
+ * the batch is proposed with the same request identities, so the state machine applies each command once.
  *
- * No command is proposed after it has expired, or without its sender's consent. Until the leader stamps an entry, its time
- * is the earliest expiry of its commands, in log time.
+ * A command is never proposed after it has expired, or after its sender has given up. Until the leader stamps an entry,
+ * its time field holds the earliest expiry of its commands, in log time.
  */
 export class Proposals {
   /** The number of commands that were ever queued. */
   submitted = 0;
   readonly #ports: ProposalsPorts;
-  /** Batches not yet handed to Raft, oldest first; only the last of each kind is still open. */
+  /** Batches not yet passed to Raft, oldest first. Only the last `execute` batch and the last other batch can grow. */
   #queue: Batch[] = [];
   readonly #inFlight = new Map<number, Batch>();
   /** Commands that were taken out of a queued batch because their senders said `later`. Each tick queues them again. */
@@ -94,12 +96,12 @@ export class Proposals {
     this.#pending = new PendingLimits(ports.queueScale);
   }
 
-  /** What was taken in and has no outcome yet. */
+  /** The size of the accepted commands that have no outcome yet. */
   get sizeBytes(): number {
     return this.#pending.sizeBytes;
   }
 
-  /** Queues one command; its outcome goes to `target`. Refuses at once when too much waits already. */
+  /** Queues one command, whose outcome goes to `target`. Refuses it at once if too many writes are pending. */
   submit(
     identity: RequestIdentity | undefined,
     operationCode: number,
@@ -145,7 +147,10 @@ export class Proposals {
     for (const { command, waiter, version } of this.#postponed.splice(0)) this.#enqueue(command, waiter, version);
   }
 
-  /** An entry without commands: once applied, log time has passed every earlier reading of it. */
+  /**
+   * Proposes an empty entry. Once it is applied, the state's log time has passed every earlier reading of the cluster
+   * clock.
+   */
   submitTime(timeoutMs: number, applied: () => void, failed: (failure: Failure) => void): void {
     if (this.#isClosed) {
       failed(stopping);
@@ -156,18 +161,18 @@ export class Proposals {
     batch.earliestDeadlineMs = deadlineMs;
     const target: ReplyTarget = { reply: applied, fail: (_number, failure) => failed(failure) };
     batch.waiters.push({ target, number: 0, deadlineMs, expiresAtMs: Number.POSITIVE_INFINITY });
-    // A full batch: nothing may be added to it.
+    // Mark the batch as full, so that no command joins it.
     batch.sizeBytes = limits.batchBytesMax;
     this.#queue.push(batch);
     this.#ports.wake();
   }
 
-  /** Called at the end of a turn: hands over what waits, as far as the window allows. */
+  /** Proposes queued batches, up to the limit on batches in flight. Called at the end of each turn. */
   flush(): void {
     while (this.#queue.length > 0 && !batchesInFlightMax.isReachedBy(this.#inFlight.size)) {
       const batch = this.#queue[0];
       if (batch === undefined || this.#mayGrow(batch)) return;
-      // One at a time: a leader that has too much uncommitted drops a forwarded proposal without a reply.
+      // Send one large batch at a time: an overloaded leader drops a forwarded proposal without a reply.
       if (isLarge(batch.sizeBytes) && [...this.#inFlight.values()].some(({ sizeBytes }) => isLarge(sizeBytes))) return;
       const outcome = this.#propose(batch);
       if (outcome === 'no-leader') return;
@@ -180,7 +185,7 @@ export class Proposals {
     }
   }
 
-  /** An entry was applied here: if it is one of ours, its requests are answered. */
+  /** Responds to the requests in an applied entry, if this node proposed it. */
   onApplied(header: BatchHeader, applied: readonly Reply[], logged: readonly BatchCommand[]): void {
     const { self } = this.#ports;
     if (header.originNode !== self.nodeId || header.originIncarnation !== self.incarnation) return;
@@ -197,7 +202,7 @@ export class Proposals {
       if (command === undefined) waiter.target.reply(waiter.number, 'store', {});
       else if (reply === undefined)
         waiter.target.fail(waiter.number, { code: 'INTERNAL', problem: 'the state machine returned no reply' });
-      // The node's own commands do not look at the operation.
+      // The cast is safe: callers of system commands ignore the operation.
       else if (reply.ok) waiter.target.reply(waiter.number, reply.operation as Operation, reply.answer);
       // The state machine does not remember a temporary refusal, so it may still apply another copy.
       else if (batch.copies > 1 && !isPermanent(reply.failure))
@@ -205,7 +210,7 @@ export class Proposals {
       else waiter.target.fail(waiter.number, reply.failure);
     }
     this.#time(batch);
-    // A map that has grown old holds on to what was taken out of it, until all memory is searched.
+    // A long-lived Map can retain deleted values until a major garbage collection, so release the contents now.
     batch.commands = [];
     batch.waiters = [];
     if (this.#queue.length > 0) this.#ports.wake();
@@ -234,7 +239,7 @@ export class Proposals {
     if (rest !== undefined) this.#queue.push(rest);
   }
 
-  /** There is a new leader: what an old one did not get committed must be proposed to it. */
+  /** Proposes all batches in flight to the new leader, since the old one may not have committed them. */
   onLeader(): void {
     this.#leaderSinceMs = this.#ports.nowMs();
     this.#enqueuePostponed();
@@ -242,7 +247,7 @@ export class Proposals {
     this.#ports.wake();
   }
 
-  /** Called several times a second: answers what is past its deadline, and proposes again what seems lost. */
+  /** Ends the commands that are past their deadline, and resends the batches that seem lost. */
   onTick(): void {
     const nowMs = this.#ports.nowMs();
     this.#enqueuePostponed();
@@ -259,7 +264,7 @@ export class Proposals {
     if (this.#queue.length > 0) this.#ports.wake();
   }
 
-  /** The node stops: what was proposed may still happen, the rest will not. */
+  /** Fails all pending commands. Those already proposed may still be applied; the others will not be. */
   close(): void {
     this.#isClosed = true;
     this.#enqueuePostponed();
@@ -269,9 +274,9 @@ export class Proposals {
   }
 
   /**
-   * An entry costs every node as much as dozens of commands in it. So a small one does not follow larger ones at once: it
-   * goes when they are through, or when it is as large. Few writers never wait for each other, and no batch waits on a node
-   * that has CPU time to spare.
+   * Whether to hold a batch back, since an entry costs every node as much as dozens of commands. A small batch waits
+   * until the batches in flight complete, or until it has as many commands. No batch waits if there are only a few
+   * writers, or if the node has CPU time to spare.
    */
   #mayGrow(batch: Batch): boolean {
     if (this.#inFlight.size === 0 || !this.#ports.isBusy()) return false;
@@ -284,7 +289,7 @@ export class Proposals {
 
   #propose(batch: Batch): ProposeOutcome | 'expired' | 'postponed' {
     const { self } = this.#ports;
-    // In this order, a pause between the two readings shortens the expiry.
+    // Read log time first, so that a pause between the two readings can only make the expiry earlier.
     const [logTimeMs, nowMs] = [this.#ports.logTimeMs(), this.#ports.nowMs()];
     const expiresAtMs = consultSenders(batch, nowMs, this.#leaderSinceMs, this.#postponed);
     if (batch.proposedAtMs === undefined && batch.waiters.includes(undefined)) this.#removeAnswered(batch);
@@ -325,7 +330,7 @@ export class Proposals {
 
   #newBatch(): Batch {
     const number = this.#nextNumber;
-    // 32 bits on the wire; far more than a process can have open.
+    // Batch numbers wrap at their encoded size of 32 bits, far above the number of open batches.
     this.#nextNumber = (number + 1) >>> 0;
     return {
       number,
@@ -343,7 +348,7 @@ export class Proposals {
     };
   }
 
-  /** Of a write that another node led through, nobody here knows the parts. */
+  /** Records the duration of each phase of a write. The phases are known only if this node was the leader. */
   #time({ openedAtMs, proposedAtMs, isAppended }: Batch): void {
     const { writeParts, committedAtMs, nowMs } = this.#ports;
     if (isAppended && proposedAtMs !== undefined) {
@@ -370,7 +375,10 @@ export class Proposals {
     if (batch.proposedAtMs === undefined) this.#removeAnswered(batch);
   }
 
-  /** Its callers were told that nothing was written: then nothing of theirs may go out with the rest. */
+  /**
+   * Removes the commands without a waiter from a batch never proposed: their callers may have been told that nothing
+   * was written.
+   */
   #removeAnswered(batch: Batch): void {
     const { commands, waiters } = batch;
     batch.commands = commands.filter((command, position) => {

@@ -14,18 +14,18 @@ import { PendingWrites } from './pending-writes.ts';
 import { WHOLE_LOG } from './pipelined-view.ts';
 import type { ProposeOutcome } from './proposals.ts';
 
-/** Further proposals are dropped. Their proposers send them again. */
+/** Limits the size of held batches. Further ones are dropped, and their proposers send them again. */
 const heldBytesMax = new Threshold('replica.heldBytesMax', 64 * 1_048_576, [256, 4_096]);
 
 interface HeldBatch {
   payload: Uint8Array;
-  /** In log time. From then on it is dropped: its callers have given up, and may have written since. */
+  /** The log time after which the batch is dropped: its callers have given up, and may have written since. */
   expiresAtMs: number;
 }
 
 /** A batch of `execute` requests. */
 interface HeldRequests extends HeldBatch {
-  /** After a conflict, it waits until this index is applied. */
+  /** After a conflict, the batch waits until this index is applied. */
   awaitedIndex: LogIndex;
 }
 
@@ -36,12 +36,13 @@ export interface SequencerPorts extends RoundPorts, Pick<Environment, 'report'> 
 }
 
 /**
- * On the leader, replaces `execute` requests by their effects, which directly follow the last entry that their execution
- * took into account. A request stays held until they are appended, so no proposal can overtake them.
+ * On the leader, executes `execute` requests (Redis commands) and logs their effects instead. The effects must directly
+ * follow the last entry that the execution took into account, so other proposals are held until they are appended.
  *
- * A batch of requests is executed at once, in a pipelined round, unless it reads a key that an unapplied entry may change.
- * It then waits for that entry, while other proposals pass. After a second conflict, behind a barrier, or if it needs the
- * whole state, all proposals are held until the log is applied to its end, and an exclusive round follows.
+ * A batch of requests is executed at once, in a pipelined round, unless it reads a key that an unapplied entry may
+ * change. It then waits for that entry, while other proposals pass. After a second conflict, behind a barrier (an entry
+ * whose keys are unknown), or if it needs the whole state, all proposals are held until the log is applied to its end,
+ * and an exclusive round follows.
  */
 export class Sequencer {
   forwardedCount = 0;
@@ -51,7 +52,7 @@ export class Sequencer {
   readonly #others = new Map<string, HeldBatch>();
   readonly #pending: PendingWrites;
   #heldBytes = 0;
-  /** The size of all results since no request was waiting. */
+  /** The total size of the results since `#requests` was last empty. */
   #burstBytes = 0;
   #isExecuting = false;
 
@@ -60,7 +61,7 @@ export class Sequencer {
     this.#pending = new PendingWrites(ports.raft);
   }
 
-  /** Takes a batch of this node. One that is held may be lost, like one that is forwarded. */
+  /** Proposes one of this node's batches. A held batch is reported as `forwarded`, because it too may be lost. */
   propose(payload: Uint8Array): ProposeOutcome {
     if (this.#mustHold(payload)) {
       this.#hold(payload);
@@ -93,7 +94,7 @@ export class Sequencer {
     else this.#pending.clear();
     if (this.#heldBytes === 0 || this.#isExecuting) return;
     if (!raft.isLeader) {
-      // Their proposers send them to the next leader.
+      // Drop the held batches. Their proposers send them to the next leader.
       this.#requests.clear();
       this.#others.clear();
       this.#heldBytes = 0;
@@ -104,7 +105,7 @@ export class Sequencer {
     else if (step !== 'hold') this.#pauseOrRun(step === 'pipelined' ? this.#pending : undefined).catch(onFatal);
   }
 
-  /** Either a kind of round, or what happens to other proposals while the requests wait. */
+  /** The kind of round to run now or, if the requests must wait, whether other proposals are held or may pass. */
   #nextStep(): 'exclusive' | 'pipelined' | 'hold' | 'pass' {
     const { appliedIndex, version } = this.#ports.machine();
     if (appliedIndex === this.#ports.raft.lastIndex) return 'exclusive';
@@ -140,7 +141,7 @@ export class Sequencer {
     const key = `${originNode}:${originIncarnation}:${batchNumber}`;
     const held = isRequest(payload) ? this.#requests : this.#others;
     const earlier = held.get(key);
-    // A copy with the same commands renews the held one. One with fewer replaces it, so that those it left out end.
+    // An identical resend extends the held batch's expiry. A shorter one replaces it, dropping the withdrawn commands.
     if (earlier?.payload.length === payload.length) earlier.expiresAtMs = Math.max(earlier.expiresAtMs, expiresAtMs);
     else if (earlier !== undefined && payload.length < earlier.payload.length) {
       this.#heldBytes -= earlier.payload.length - payload.length;
@@ -189,7 +190,7 @@ export class Sequencer {
         let step = steps.next();
         while (!step.done) step = steps.next(await step.value);
         if (typeof step.value === 'number') {
-          // A stream of writes to its keys must not starve it.
+          // After a second conflict, use an exclusive round, so that steady writes to its keys cannot starve the batch.
           held.awaitedIndex = held.awaitedIndex === 0 ? step.value : WHOLE_LOG;
           continue;
         }
@@ -200,7 +201,7 @@ export class Sequencer {
           report('warn', `a batch of Redis commands was dropped: ${problemOf(error)}`);
           this.#release(this.#requests, key);
         } else held.awaitedIndex = WHOLE_LOG;
-        // The overlay may hold some of its effects.
+        // End the round, because the overlay may hold some effects of the failed batch.
         break;
       }
     }

@@ -3,15 +3,15 @@ import { type ConfState, NONE, type NodeId, type RaftStatus } from '@holdfast/ra
 import { bestHeir } from '../members/heirs.ts';
 import type { Clock } from '../time/clock.ts';
 
-/** So long a leader without room goes on taking data while it tries to let one with room lead. */
+/** A leader that is low on disk space accepts data for this long while it tries to transfer leadership. */
 const HAND_OVER_MS = 2_000;
 
-/** What a node tells with every frame about free disk space and memory. */
+/** The state of a node's disk space and memory, which it reports in every frame. */
 export interface ToldRoom {
   readonly disk: DiskRoom;
-  /** It leads, and takes nothing that makes the data grow. */
+  /** The sender is the leader, and refuses writes that add data. */
   readonly refusesStores: boolean;
-  /** Its memory is exhausted or, if it leads, that of any member. */
+  /** The sender's memory is exhausted or, if it is the leader, that of any reachable member. */
   readonly lacksMemory?: true;
 }
 
@@ -27,9 +27,9 @@ export interface StoreGatePorts {
 }
 
 /**
- * Whether more data is taken in. It is while a majority of the voters has room, the leader among them: a leader without
- * room lets another lead. The leader decides, and tells with every frame, so that every node refuses at its own door
- * before anything is proposed. What is under way already still gets in: the reserve is there for that.
+ * Decides whether writes may add data. They may while a majority of the voters has disk space, including the leader; a
+ * leader without space transfers leadership. The leader reports its decision in every frame, so that each node refuses
+ * writes before proposing them. Writes in flight still complete, using the disk reserve.
  *
  * Memory is stricter: one reachable member without it stops all growth. A follower with a full disk only falls behind,
  * but one without memory would go on applying entries until it is killed.
@@ -66,7 +66,7 @@ export class StoreGate {
     if (this.#heard.delete(nodeId)) this.look();
   }
 
-  /** Why this write is refused here and now; undefined when it may go on. */
+  /** Why this operation is refused now; undefined if it is allowed. */
   refusal(operationCode: number): Failure | undefined {
     const { raft } = this.#ports;
     if (this.#lacksMemory() || this.#withoutMemory.has(raft.lead))
@@ -75,7 +75,7 @@ export class StoreGate {
     return refuses && needsRoom(operationCode) ? noSpace : undefined;
   }
 
-  /** To be called whenever the room here or the leader may have changed, and now and then. */
+  /** Call periodically, and whenever the local disk state or the leader may have changed. */
   look(): void {
     const { raft, conf, clock, ownRoom, isReachable } = this.#ports;
     const { voters } = conf();

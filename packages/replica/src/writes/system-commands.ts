@@ -10,7 +10,7 @@ import {
 import type { Applied } from '@holdfast/sessions';
 import type { Proposals } from './proposals.ts';
 
-/** Proposes commands of the node itself: sweeps, counted reads, members, marks. */
+/** Proposes the node's own commands, such as expiry sweeps, read counts and member updates. */
 export class SystemCommands {
   readonly #proposals: Proposals;
 
@@ -41,7 +41,7 @@ export class SystemCommands {
     });
   }
 
-  /** Resolves when log time, as applied here, has passed what the leader's clock showed at the call. */
+  /** Resolves once this node has applied an entry whose log time is no earlier than the leader's clock at the call. */
   passTime(timeoutMs: number): Promise<void> {
     return new Promise((resolve, reject) => {
       this.#proposals.submitTime(timeoutMs, resolve, (failure) => reject(new RequestError(failure)));
@@ -49,7 +49,7 @@ export class SystemCommands {
   }
 }
 
-/** Whether a command that was applied changed what the member table says of a node. */
+/** Whether an applied command has changed the member table. */
 export function changesMembers(reply: Applied['replies'][number]): boolean {
   return reply.ok && (reply.operation === 'allocate-member' || reply.operation === 'update-member');
 }

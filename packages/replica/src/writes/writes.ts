@@ -8,7 +8,7 @@ import { Sequencer, type SequencerPorts } from './sequencer.ts';
 import { StoreGate, type StoreGatePorts } from './store-gate.ts';
 import { SystemCommands } from './system-commands.ts';
 
-/** The way of writes into the log: those of clients, and the node's own. */
+/** Wires up the write path, for client writes and the node's own commands. */
 export class Writes {
   readonly proposals: Proposals;
   readonly commands: SystemCommands;
@@ -16,7 +16,7 @@ export class Writes {
   readonly gate: StoreGate;
   readonly load: EventLoopLoad;
 
-  /** @param life tells this start from every other: an entry of an earlier one is nobody's */
+  /** @param life identifies this start of the node, so that entries proposed by an earlier start match no waiting request */
   constructor(
     { identity, environment, peers, executor = noExecutor }: ReplicaParts,
     core: Core,
