@@ -3,7 +3,7 @@ import type { HeartbeatPauses } from './heartbeat-pauses.ts';
 
 /** Added to the election timeout of a follower that has received a notice. */
 const GRACE_TICKS = 40;
-/** Covers executing, appending and applying one write. A stall of any length counts as one tick. */
+/** A leader repeats its notice for this many ticks, enough to execute, append and apply a write. Any stall is one tick. */
 const NOTICE_TICKS = 10;
 
 /**
@@ -37,7 +37,7 @@ export class StallNotices {
     return wasActive || this.#heartbeats.pause();
   }
 
-  /** For a long read on any node. Resolves after the turn in which a leader's notice has been sent. */
+  /** Call on any node before a long read. Resolves after the turn in which a leader's notice has been sent. */
   announce(): Promise<void> {
     const sent = this.request();
     return sent instanceof Promise ? sent : this.#heartbeats.pause();

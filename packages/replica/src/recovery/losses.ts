@@ -30,8 +30,8 @@ export interface Losses {
   /** A restore was committed, but could not be replayed. Its sessions are missing, and are not counted above. */
   readonly lostRestore: boolean;
   /**
-   * A merge may refuse lost sessions even from the newest backup. Also true if the log is compacted and no recent
-   * backup is known.
+   * `restore --merge` may decline even the newest backup. Also true if the log is compacted and no recent backup is
+   * known.
    */
   readonly backupsInDoubt: boolean;
 }

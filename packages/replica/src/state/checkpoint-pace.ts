@@ -5,7 +5,7 @@ import type { Clock, Timer } from '../time/clock.ts';
 const MEBIBYTE = 1_048_576;
 /** About 190,000 changed sessions of 512 bytes. A wider interval coalesces more changes, but lengthens recovery. */
 const CHECKPOINT_BYTES = 128 * MEBIBYTE;
-/** For a small or shrunk session cache. Unwritten changes can reach `STOP` times this, which a node of 256 MiB must hold. */
+/** The floor for a small session cache. Unwritten changes can reach `STOP` times this, which a 256 MiB node must hold. */
 const CHECKPOINT_BYTES_MIN = 8 * MEBIBYTE;
 /** Replaying a repeated change is cheaper than the first, which reads its session from the engine. */
 const REPLAY_WEIGHT = 0.5;
@@ -23,7 +23,7 @@ const LARGE_SLICE_BYTES = 3 * MEBIBYTE;
 const LARGE_REST_MS_MAX = 750;
 /** Above this multiple of the checkpoint size, background work runs at full speed. */
 const HURRY = 1.1;
-/** It does so too on a node that has applied nothing for this long. */
+/** Background work also runs at full speed once nothing has been applied for this long. */
 const IDLE_MS = 1_000;
 /** Applying slows down gradually between these multiples of the checkpoint size, and stops at the second. */
 const SLOWDOWN = 1.5;
@@ -33,7 +33,7 @@ const THROTTLE_WINDOW_MS = 40;
 export interface CheckpointPacePorts {
   readonly nodeId: NodeId;
   readonly clock: Clock;
-  /** In [0, 1). */
+  /** Returns a number in [0, 1). */
   readonly random: () => number;
   readonly machine: () => SessionMachine;
   readonly checkpointBytes?: number | undefined;
@@ -44,7 +44,7 @@ export class CheckpointPace {
   readonly #ports: CheckpointPacePorts;
   #replayBytes = 0;
   #finishedAtMs: number;
-  /** From the end of a periodic checkpoint to this node's next slot. Undefined after any other checkpoint. */
+  /** The time from the end of a periodic checkpoint to this node's next time slot. Undefined after other checkpoints. */
   #untilSlotMs: number | undefined;
   #share: number;
   #appliedAtMs = Number.NEGATIVE_INFINITY;
@@ -67,9 +67,9 @@ export class CheckpointPace {
     return this.#backlog() >= this.#share;
   }
 
-  /** Changes have waited long, however few they are. */
+  /** Whether a periodic checkpoint is due, however few changes there are. */
   get isOverdue(): boolean {
-    // Nodes that have started together differ from their first checkpoint on.
+    // Stagger even the first checkpoints of nodes that started together.
     const waitMs = this.#untilSlotMs ?? INTERVAL_MS - this.#slotMs() / 2;
     return this.#backlog() > 0 && this.#ports.clock.monotonicMs() - this.#finishedAtMs >= waitMs;
   }
@@ -119,14 +119,14 @@ export class CheckpointPace {
     this.#share = 1 - SPREAD * this.#ports.random();
   }
 
-  /** The voters divide each minute of the wall clock evenly, because random times would often overlap. */
+  /** This node's checkpoint time within each minute. Voters are spaced evenly, as random times would often overlap. */
   #slotMs(): number {
     const { voters } = this.#ports.machine().conf;
     const rank = voters.indexOf(this.#ports.nodeId);
     return rank < 0 ? 0 : (INTERVAL_MS * rank) / voters.length;
   }
 
-  /** In multiples of the checkpoint size. */
+  /** The work that no checkpoint covers yet, in multiples of the checkpoint size. */
   #backlog(): number {
     const { machine, checkpointBytes = CHECKPOINT_BYTES } = this.#ports;
     const { dirtyBytes, memory } = machine();

@@ -10,9 +10,9 @@ import { LogRetention, type LogRetentionPorts } from './log-retention.ts';
 const TICK_MS = 500;
 /** Without disk space for a checkpoint, changes accumulate in memory up to this size. */
 const DIRTY_BYTES_MAX = 512 * 1_048_576;
-/** Changes are written with their events, and compaction needs as much again. */
+/** Disk space needed per changed byte: changes are written with their events, and compaction needs as much again. */
 const ENGINE_WRITE_FACTOR = 2;
-/** For the engine's own log. */
+/** Extra disk space for the engine's own log. */
 const ENGINE_ROOM_BYTES = 8 * 1_048_576;
 
 export interface StateKeeperPorts extends CheckpointPacePorts, LogRetentionPorts {
@@ -29,8 +29,8 @@ export interface StateKeeperPorts extends CheckpointPacePorts, LogRetentionPorts
 }
 
 /**
- * An engine that is not durable needs a snapshot file for a checkpoint, which is too expensive for a `routine` one.
- * A `forced` one also discards the log that backups and followers need.
+ * An engine that is not durable can checkpoint only by writing a snapshot file, which `routine` skips as too expensive.
+ * A `forced` checkpoint also discards the log that backups and followers need.
  */
 type Urgency = 'routine' | 'required' | 'forced';
 
@@ -241,14 +241,14 @@ export class StateKeeper {
 
   async #removeSnapshotFiles({ index }: SnapshotMeta, urgency: Urgency): Promise<void> {
     const { log, machine, snapshotFiles, logKeepBytes } = this.#ports;
-    // A small one is kept while the log reaches back to it, because together they can rebuild a damaged engine.
+    // Keep a small snapshot while the log reaches back to it, because together they can rebuild a damaged engine.
     const keepsUsable = urgency === 'routine' && machine().facts.sizeBytes < logKeepBytes;
     await snapshotFiles.removeOlderThan(keepsUsable ? Math.min(index, log.firstIndex() - 1) : index);
     await snapshotFiles.removeOfOlderKeys(index);
   }
 }
 
-/** The write was not begun, or left nothing behind. The log still has the changes. */
+/** Such a failure is harmless: the write left nothing behind, and the log still has the changes. */
 function isNoRoom(error: unknown): boolean {
   return (error instanceof StorageError || error instanceof RequestError) && error.code === 'NO_SPACE';
 }
