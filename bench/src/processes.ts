@@ -7,7 +7,7 @@ import { Program } from '../../e2e/src/program.ts';
 import { type Relay, startRelay } from '../../e2e/src/relay.ts';
 import { until } from '../../e2e/src/waiting.ts';
 
-/** Where the program is on PATH (or in the places of system programs); undefined when it is not installed. */
+/** Where the program is on PATH (or in a system directory); undefined when it is not installed. */
 export function findProgram(name: string): string | undefined {
   const folders = [...(process.env.PATH ?? '').split(delimiter), '/usr/sbin', '/usr/local/sbin', '/sbin'];
   return folders

@@ -37,7 +37,7 @@ export function tableRow(measurement: Measurement): string {
   return errors === 0 ? line : `${line}  ${errors} errors, first: ${measurement.firstError}`;
 }
 
-/** Words to the left, figures to the right. */
+/** Aligns text left and numbers right. */
 function row(cells: readonly string[]): string {
   return cells
     .map((cell, index) => (index < 3 ? cell.padEnd(widths[index] ?? 0) : cell.padStart(widths[index] ?? 0)))
@@ -49,7 +49,7 @@ export function machineLine(): string {
   return `${cpus().length} x ${cpus()[0]?.model ?? 'CPU'}, ${memory}, Node ${process.version}`;
 }
 
-/** To three significant digits, but two decimals at most; empty if there is no figure. */
+/** To three significant digits, but two decimals at most; empty if there is no value. */
 export function rounded(value: number): string {
   if (!Number.isFinite(value)) return '';
   return value < 100 ? value.toFixed(value < 10 ? 2 : 1) : Number(value.toPrecision(3)).toLocaleString('en-US');

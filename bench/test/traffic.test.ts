@@ -123,7 +123,7 @@ describe('traffic benchmark', () => {
     }
   });
 
-  it('prints round trips and ratios, but no figure of a run with errors', () => {
+  it('prints round trips and ratios, but no metric of a run with errors', () => {
     const frame = { mode: 'open-loop', workload: 'set', inFlight: 1, seconds: 1, serverCpuUs: 0 } as const;
     const result = (system: SystemName, p50Ms: number, errors = 0): Measurement => ({
       ...summarise([], { ...frame, system }),

@@ -52,7 +52,7 @@ export class Mount implements AsyncDisposable {
     await run('mount', ['-o', 'loop', image, this.path]);
   }
 
-  /** Takes room away, as other programs do: a file of that size. What does not fit is left out. */
+  /** Uses up disk space with a file of that size. What does not fit is left out. */
   async fill(sizeBytes: number): Promise<void> {
     await writeFile(join(this.path, 'others'), new Uint8Array(sizeBytes)).catch((error: NodeJS.ErrnoException) => {
       if (error.code !== 'ENOSPC') throw error;

@@ -3,7 +3,7 @@ export function sleep(delayMs: number): Promise<void> {
 }
 
 /**
- * Looks until there is something.
+ * Polls until there is a result.
  * @param look false and undefined: nothing yet
  * @throws {Error} when there is nothing within `timeoutMs`
  */

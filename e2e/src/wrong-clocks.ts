@@ -44,7 +44,7 @@ function corrections(errorMs: number, offsetsMs: readonly number[]): Case[] {
   ];
 }
 
-/** The first node founds the cluster with its wrong clock. Later, it starts first and last. */
+/** The first node bootstraps the cluster with its wrong clock. Later, it starts first and last. */
 function oneWrongAtStarts(errorMs: number): Case {
   async function run(deployment: Deployment): Promise<void> {
     const { nodes } = deployment.cluster;

@@ -96,7 +96,7 @@ describe('a backup that goes on', function () {
     await commandJson(['backup', 'verify', dir]);
   });
 
-  it('of an encrypted cluster is encrypted, every link of it', async () => {
+  it('of an encrypted cluster is encrypted, every part of it', async () => {
     const dir = join(directory, 'b');
     const keyFile = join(directory, 'keys');
     await writeFile(keyFile, 'ab'.repeat(32), { mode: 0o600 });

@@ -53,7 +53,7 @@ describe('deploy/kubernetes', function () {
     assert.equal(pod?.containers[0].readinessProbe.httpGet.path, '/readyz?probe=read&voter');
   });
 
-  it('founds one cluster, and comes back from the loss of all pods and of a volume, and from an update', async function () {
+  it('bootstraps one cluster, and comes back from the loss of all pods and of a volume, and from an update', async function () {
     if (!(await canRunContainers())) skip(this, 'requires permission to create Linux namespaces');
     const statefulSet = manifests.find(isStatefulSet);
     assert.ok(statefulSet !== undefined);

@@ -86,7 +86,7 @@ describe('members, by command', function () {
     assert.equal((await membersOf(n1.address)).length, 2);
   });
 
-  it('make room for a machine of the same name that lost its peer key: it is replaced, or one more is promoted', async () => {
+  it('admit a machine of the same name that lost its peer key: it is replaced, or one more is promoted', async () => {
     await using cluster = await ClusterProcess.start(3);
     const [n1, n2, n3] = cluster.nodes;
     assert.ok(n1 !== undefined && n2 !== undefined && n3 !== undefined);

@@ -43,7 +43,7 @@ describe('the off-site backup job', function () {
     for (const file of files) await writeFile(join(parent, name, file), file.endsWith('manifest') ? manifest : 'data');
   }
 
-  it('uploads complete links in order, stops at the first failure, and continues there', async () => {
+  it('uploads complete parts in order, stops at the first failure, and continues there', async () => {
     const [chain, links] = [
       daysAgo(0),
       ['0001', '0002', '0003'].flatMap((link) => [`${link}.data`, `${link}.manifest`]),
@@ -63,7 +63,7 @@ describe('the off-site backup job', function () {
     assert.deepEqual(await readdir(join(remote, chain)), links);
   });
 
-  it('never replaces an uploaded link, and copies no chain but the current one', async () => {
+  it('never replaces an uploaded part, and copies no chain but the current one', async () => {
     const [old, current, ahead] = [daysAgo(1), daysAgo(0), daysAgo(-1)];
     for (const chain of [old, current, ahead]) await addChain(local, chain);
     await addChain(remote, current);
@@ -72,7 +72,7 @@ describe('the off-site backup job', function () {
     assert.deepEqual([code, stdout, await readdir(remote)], [0, '', [current]]);
   });
 
-  it('uploads a link again if the bucket has lost its data', async () => {
+  it('uploads a part again if the bucket has lost its data', async () => {
     const chain = daysAgo(0);
     await addChain(local, chain);
     await addChain(remote, chain, ['0001.manifest']);

@@ -41,7 +41,7 @@ describe('the salvage procedure', function () {
     await using client = new Client({ nodes: cluster.addresses, timeoutMs: 120_000 });
     const merge = (chain: string, address: string, ...more: string[]) =>
       holdfast(['restore', chain, '--merge', ...key, '--node', address, '--timeout', '2m', ...more]);
-    /** Old chains are removed after a link, so a second link shows that the removal has had its turn. */
+    /** Old chains are removed after a part, so a second part shows that the removal has had its turn. */
     const chainOtherThan = (other: string) =>
       until('a chain has two links', async () => {
         const path = join(backups, (await readdir(backups).catch(() => [])).sort().at(-1) ?? 'none');

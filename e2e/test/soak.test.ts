@@ -30,7 +30,7 @@ function grown(samples: readonly Sample[], tombstoneBytes = 0): string[] {
 }
 
 describe('the verdict of the soak test', () => {
-  it('names the process and the figure that leak', () => {
+  it('names the process and the metric that leak', () => {
     const leaking = hourOf((minute) => ({
       memoryBytes: { n1: (200 + minute) * MEBIBYTE, proxy: 80 * MEBIBYTE },
       descriptors: { n1: 50, proxy: 40 + Math.floor(minute / 5) },

@@ -61,7 +61,7 @@ describe('values', function () {
     }
   }
 
-  it('come back as they were, however a node packs and seals them, after restarts and by snapshots', async () => {
+  it('come back as they were, however a node compresses and encrypts them, after restarts and by snapshots', async () => {
     const keyFile = join(directory, 'keys');
     await succeed('key', 'create', keyFile);
     const flagsOf = ({ compression, isSealed }: Keeping) => [

@@ -59,7 +59,7 @@ async function start(
     await client.close();
     throw error;
   }
-  // Only questions before and after measurements: the client process that is measured has its own connection.
+  // Used only before and after measurements: the client process that is measured has its own connection.
   const leader = () =>
     waitFor('a leader', 30_000, async () => {
       const { leader } = await status();

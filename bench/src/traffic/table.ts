@@ -1,4 +1,4 @@
-/** The results as Markdown: a line for each row and figure, and a column for each system. */
+/** The results as Markdown: a line for each row and metric, and a column for each system. */
 
 import { markdownTable } from '../../../e2e/src/markdown-table.ts';
 import type { Measurement, SystemName } from '../model.ts';
@@ -41,7 +41,7 @@ function figureOf(figure: Figure, measurement: Measurement, row: Row): number {
   }
 }
 
-/** The ratios are Holdfast's figure divided by the other clone's and by Redis's. */
+/** The ratios are Holdfast's metric divided by the other clone's and by Redis's. */
 export function trafficTable(rows: readonly Row[], measurements: readonly Measurement[]): string {
   const ours = measurements.filter(({ workload }) => rows.some(({ name }) => name === workload));
   const systems = trafficSystems.filter((name) => ours.some(({ system }) => system === name));

@@ -13,7 +13,7 @@ export interface ContainerSettings {
   readonly env: Readonly<Record<string, string>>;
   /** Directories and files of this machine, by where they are seen. Only what is at a volume of the image may be written. */
   readonly mounts: Readonly<Record<string, string>>;
-  /** Take the place of the image's own. */
+  /** These override the image's defaults. */
   readonly overrides?: Partial<Pick<ImageSettings, 'command' | 'user' | 'volumes'>>;
 }
 

@@ -11,7 +11,7 @@ interface LogFile {
 const HEADER_BYTES = 1_024;
 const RECORD_HEADER_BYTES = 48;
 
-/** The files of a stopped node's log that hold records, oldest first. For logs that are not sealed. */
+/** The files of a stopped node's log that hold records, oldest first. For logs that are not encrypted. */
 export async function logFilesOf(dataDirectory: string): Promise<LogFile[]> {
   const directory = join(dataDirectory, 'log');
   const names = (await readdir(directory)).filter((name) => name.endsWith('.log')).sort();

@@ -1,4 +1,4 @@
-// The proof with damaged disks: npm run prove -- faults [--rounds 20] [--faults a,b] [--seed 1]
+// The stress test with damaged disks: npm run prove -- faults [--rounds 20] [--faults a,b] [--seed 1]
 import { chosen, integerOptions } from '../proofs/options.ts';
 import { fsyncError, fullDisk } from './disk-faults.ts';
 import { logBit, oldCopy, tornTail } from './log-faults.ts';

@@ -86,7 +86,7 @@ function ignoreGone(error: NodeJS.ErrnoException): void {
   if (error.code !== 'ENOENT') throw error;
 }
 
-/** A place in the content of a table file, by a number below 1; -1: none there. */
+/** Picks an offset in a table file from a fraction below 1; -1 if there is none. */
 type PlaceIn = (content: Buffer, share: number) => number;
 
 const anywhere: PlaceIn = (content, share) => Math.floor(share * content.length);

@@ -1,4 +1,4 @@
-/** The life of one pod on its host, and the status that it reports. */
+/** The lifecycle of one pod on its host, and the status that it reports. */
 import type { Container as ContainerSpec, Pod, PodCondition } from 'kubernetes-types/core/v1.js';
 import { Container } from '../containers/container.ts';
 import type { Image } from '../containers/image.ts';

@@ -94,7 +94,7 @@ export class Users implements AsyncDisposable {
     for (const { name, abandonedSaves } of this.#groups) assertSpeed(abandonedSaves > 0, `${name} abandoned no save`);
   }
 
-  /** Resolves when the users are under way, so that the first fault meets open connections. */
+  /** Resolves when the users are active, so that the first fault meets open connections. */
   async warmUp(): Promise<void> {
     await until('the users log out', async () => this.#loggedOut.size >= this.#loops.length);
   }

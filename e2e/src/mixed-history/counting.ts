@@ -1,4 +1,4 @@
-/** Increments as the checker knows writes: each puts its sum in the place of the number before. */
+/** Models increments as writes for the checker: each replaces the previous number with its sum. */
 import type { CasOperation, CreateOperation, Operation } from '../../../packages/linearizability/src/index.ts';
 
 /** `value` is the sum; undefined: not answered. */

@@ -1,4 +1,4 @@
-/** One way into the cluster, and what clients of every kind can ask there. */
+/** A client of one node's listener, with the requests that all protocols support. */
 import type { Output } from '../../../packages/linearizability/src/index.ts';
 
 export type Question =
@@ -18,7 +18,7 @@ export interface Door {
   close(): Promise<void>;
 }
 
-/** There was no answer: it is never done (`fail`), or nobody knows (`info`). */
+/** The request got no result: it was certainly not applied (`fail`), or its outcome is unknown (`info`). */
 export class Unanswered extends Error {
   override readonly name = 'Unanswered';
   readonly status: 'fail' | 'info';

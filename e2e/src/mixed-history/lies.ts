@@ -1,8 +1,8 @@
-/** Doors that do what no node may do: they show that the checker would notice. */
+/** Deliberately faulty endpoints, which show that the checker would notice. */
 import type { Output } from '../../../packages/linearizability/src/index.ts';
 import type { Door, Question } from './door.ts';
 
-/** Every so many questions that could be answered by a lie are. */
+/** One in this many eligible requests gets a false response. */
 const LIE_EVERY = 4;
 
 export type Lie = (door: Door) => Door;

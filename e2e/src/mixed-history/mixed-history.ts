@@ -39,7 +39,7 @@ export interface Round {
   readonly result: Result;
 }
 
-/** A cluster with every door of every node open. */
+/** A cluster with every listener of every node open. */
 export class MixedHistory implements AsyncDisposable {
   readonly #cluster: ClusterProcess;
   readonly #doors: readonly Door[];

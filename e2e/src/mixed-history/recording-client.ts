@@ -16,7 +16,7 @@ export interface Keys {
   readonly counters: Readonly<Record<Door['countsIn'], string>>;
 }
 
-/** Asks one thing after the other through one door, and notes when it asked, and what it was told. */
+/** Sends requests one at a time through one endpoint, and records their times and responses. */
 export class RecordingClient {
   readonly operations: Operation[] = [];
   readonly increments: Increment[] = [];

@@ -7,7 +7,7 @@ import { inParallel, sleep, until } from '../waiting.ts';
 import { isolated } from './isolation.ts';
 import { from, Site } from './site.ts';
 
-/** On both sides of the timeouts for opening a stream, 3 s, and for a silent link, 4 s. */
+/** On both sides of the timeouts for opening a stream, 3 s, and for a silent connection, 4 s. */
 const PARTITIONS_MS = [8_000, 1_000, 3_100, 4_200, 2_900];
 const WRITERS_PER_NODE = 4;
 const options = integerOptions({ partitions: 100 }, ['clone']);

@@ -16,7 +16,7 @@ import { encodeCommand, RedisConnection, type Result } from './targets.ts';
 const CONNECTIONS = isSmoke ? 4 : 30;
 const USERS = 8;
 const SIZES_MIB: Readonly<Record<string, number>> = isSmoke ? { 1: 1 } : { 1: 1, 8: 8 };
-/** Leaves room to grow below the limit for a value. */
+/** Leaves space to grow below the limit for a value. */
 const SPARE_BYTES = 1_024;
 
 async function saveAndLogOut(port: number, key: string, tally: Tally, isOver: () => boolean): Promise<void> {

@@ -1,4 +1,4 @@
-/** Each scenario prints its figures and returns whether they pass. */
+/** Each scenario prints its metrics and returns whether they pass. */
 import { once } from 'node:events';
 import { Worker } from 'node:worker_threads';
 import { Client } from '../../../packages/client/src/index.ts';

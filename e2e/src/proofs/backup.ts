@@ -15,7 +15,7 @@ const timeoutMs = 60_000;
 const exitCorrupt = 9;
 /** Bytes of the backup that are flipped, one at a time. */
 const flips = isSmoke ? 4 : 48;
-/** Of load before each link. */
+/** The duration of the load before each part. */
 const loadMs = isSmoke ? 500 : 2_000;
 /** Between two writes of each writer. */
 const writePauseMs = isSmoke ? 30 : 0;
@@ -27,7 +27,7 @@ interface Link {
 }
 
 /**
- * A full backup and three incremental links under load, each through another node; restored to each link and to two
+ * A full backup and three incremental parts under load, each through another node; restored to each part and to two
  * moments between, and compared with what an independent client recorded. Then one byte after the other is flipped.
  */
 export async function proveBackup(sessions: number): Promise<void> {
@@ -85,7 +85,7 @@ async function takeChain(backup: string, sessions: number): Promise<{ links: Lin
   return { links, recorder };
 }
 
-/** What to restore, and what the sessions were then: each link, and two moments between. */
+/** What to restore, and what the sessions were then: each part, and two moments between. */
 function momentsOf(links: readonly Link[], recorder: SessionRecorder) {
   const at = (flags: string[], revisionMax: number) => ({
     flags,

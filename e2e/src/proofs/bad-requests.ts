@@ -1,4 +1,4 @@
-/** Strangers at the ports of the first of three nodes: some are silent, others send what is no request. */
+/** Unauthenticated callers connect to the first of three nodes: some are silent, others send garbage. */
 import assert from 'node:assert/strict';
 import { createConnection } from 'node:net';
 import { AcknowledgedWriter } from '../acknowledged-writer.ts';
@@ -12,9 +12,9 @@ import { assertSpeed, isSmoke } from './criteria.ts';
 import { mebibytes, print } from './telling.ts';
 
 const SILENT = isSmoke ? 20 : 1_000;
-/** Of the requests, before memory is looked at first: caches and compiled code take their room. */
+/** The share of requests sent before memory is first measured, to warm up caches and compiled code. */
 const WARM_UP_SHARE = 0.2;
-/** A node gives a silent connection ten seconds, and looks every two. */
+/** A node gives a silent connection ten seconds, and checks every two. */
 const SILENCE_MS = isSmoke ? 0 : 15_000;
 
 export async function proveBadRequests(count: number): Promise<void> {

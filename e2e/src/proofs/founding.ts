@@ -54,7 +54,7 @@ async function foundAtOnce(size: number, random: Random): Promise<number> {
   return readyMs;
 }
 
-/** Once the node reports that all members are up: a link may take a moment. */
+/** Once the node reports that all members are up: a connection may take a moment. */
 async function clusterIdAt(address: string, members: readonly string[]): Promise<string> {
   await using client = new Client({ nodes: [address], timeoutMs: 60_000 });
   return await until(`${address} has all members`, async () => {

@@ -1,4 +1,4 @@
-/** What a proof says while it runs. */
+/** Prints the progress of a stress test. */
 export function print(line: string): void {
   console.log(line);
 }

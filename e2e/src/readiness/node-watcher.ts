@@ -5,7 +5,7 @@ import { seconds } from '../proofs/telling.ts';
 import { sleep } from '../waiting.ts';
 
 const EVERY_MS = 50;
-/** Answers within a second share one look, and what takes no longer is served. */
+/** Probes within a second share one readiness check, and a request that takes no longer counts as served. */
 const ALLOWED_MS = 1_000;
 
 interface Answer {

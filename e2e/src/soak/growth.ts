@@ -15,7 +15,7 @@ type Reading = (sample: Sample) => Readonly<Record<string, number>>;
 export interface Growth {
   readonly figure: string;
   readonly name: string;
-  /** The peak of each period. For the disk it is the low, because a compaction briefly needs room for two copies. */
+  /** The peak of each period. For the disk it is the low, because a compaction briefly needs space for two copies. */
   readonly middle: number;
   readonly end: number;
   readonly isSteady: boolean;
@@ -32,7 +32,7 @@ function inMebibytes(bytes: Readonly<Record<string, number>>, less = 0): Record<
   return Object.fromEntries(Object.entries(bytes).map(([name, value]) => [name, (value - less) / MEBIBYTE]));
 }
 
-/** The figures that must not grow. @param tombstoneBytes what each logout adds to a node's disk */
+/** The metrics that must not grow. @param tombstoneBytes what each logout adds to a node's disk */
 function steadyFigures(tombstoneBytes: number): Record<string, Reading> {
   return {
     [MEMORY]: ({ memoryBytes }) => inMebibytes(memoryBytes),

@@ -32,7 +32,7 @@ export class Project {
     await this.run('npm', 'install', '--no-audit', '--no-fund', '--prefer-offline', this.packed, ...packages);
   }
 
-  /** Writes files, with the cluster's addresses in the place of the manual's. */
+  /** Writes files, with the cluster's addresses instead of the manual's. */
   async write(files: Readonly<Record<string, string>>): Promise<void> {
     for (const [name, text] of Object.entries(files)) {
       const path = join(this.folder, name);

@@ -34,7 +34,7 @@ const parts: Readonly<Record<string, () => Promise<void>>> = {
 for (const name of process.argv[3]?.split(',') ?? Object.keys(parts))
   await (parts[name] ?? assert.fail(`the parts are ${Object.keys(parts).join(', ')}`))();
 
-/** Founders of both releases must compute the same first state. */
+/** Initial members of both releases must compute the same first state. */
 async function bootstrapsBesideRelease(): Promise<void> {
   for (const oldNodes of [1, 2]) {
     await using mixed = await ClusterProcess.start(0);

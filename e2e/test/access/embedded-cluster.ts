@@ -1,6 +1,6 @@
 /**
  * In-process nodes with all three listeners, and callers that present tokens to them. With
- * `HOLDFAST_TEST_ROUTE=proxy`, a proxy in front of each node takes the place of its Redis listener.
+ * `HOLDFAST_TEST_ROUTE=proxy`, a proxy in front of each node replaces its Redis listener.
  */
 import { randomBytes } from 'node:crypto';
 import { Redis } from 'ioredis';

@@ -211,7 +211,7 @@ describe('authenticator', () => {
     await assert.rejects(connect(root), refused);
   });
 
-  it('does not accept a stored verifier as a password or as a proof', async () => {
+  it('does not accept a stored verifier as a password or as an auth code', async () => {
     const token = create('web');
     const verifier = verifierOf(token);
     const transcript = {

@@ -59,7 +59,7 @@ describe('the memory budget', () => {
     assert.deepEqual([meter.step, sizes.at(-1)], ['ok', 3_200]);
   });
 
-  it('leaves clients alone while there is room for their buffers', async () => {
+  it('leaves clients alone while there is memory for their buffers', async () => {
     connect('large', 4_000);
     await use(0.45);
     assert.deepEqual([meter.step, meter.clientBytes, destroyed], ['ok', 4_000, []]);

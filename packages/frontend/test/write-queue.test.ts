@@ -61,7 +61,7 @@ describe('the write queues of native connections', () => {
     assert.ok(share > 0.4 && share < 0.6, `the first got ${share}`);
   });
 
-  it('leave room on the leader for the writes that followers forward', async () => {
+  it('leave capacity on the leader for the writes that followers forward', async () => {
     const { clock, service } = newNode();
     const share = { inFlight: 0, isWaiting: false };
     const windowBeside = async (forwarded: number): Promise<number> => {

@@ -68,7 +68,7 @@ describe('a backup of a replica', () => {
     yield* chunks;
   }
 
-  /** What a full link becomes with the others applied to it. */
+  /** What a full part becomes with the others applied to it. */
   async function replayed([full, ...links]: readonly Taken[]): Promise<SessionMachine> {
     assert.ok(full !== undefined);
     const engine = await openEngine({ backend: 'memory', directory: '' });
@@ -207,7 +207,7 @@ describe('a backup of a replica', () => {
     await machine.close();
   });
 
-  it('says whether the node seals what it stores', async () => {
+  it('says whether the node encrypts what it stores', async () => {
     await start(1);
     assert.equal((await take(1, null)).begun.isSealed, false);
   });

@@ -6,7 +6,7 @@ import { ManualClock } from './manual-clock.ts';
 const RESERVE_BYTES = 1_000;
 const BALLAST_BYTES = 200;
 
-describe('the room on the disk', () => {
+describe('the space on the disk', () => {
   let clock: ManualClock;
   let disk: MemoryDisk;
   let space: DiskSpace;
@@ -82,7 +82,7 @@ describe('the room on the disk', () => {
     assert.equal(await roomWith(RESERVE_BYTES + 400), 'low');
   });
 
-  it('gives the ballast to the log when that has no room, and takes it again when there is enough', async () => {
+  it('gives the ballast to the log when that has no space, and takes it again when there is enough', async () => {
     noSpace = new StorageError({ code: 'NO_SPACE', file: 'spare-1', errno: 'ENOSPC' });
     assert.equal(await roomWith(0), 'low');
     assert.equal(freeBytes(), BALLAST_BYTES);

@@ -41,7 +41,7 @@ describe('a damaged engine', () => {
     await stored.log.close();
   }
 
-  /** The log begins far behind the founding state. */
+  /** The log begins long after the initial state. */
   async function trimLog(): Promise<void> {
     const { disk, directory, randomBytes } = ports;
     const log = await Log.open(disk, { ...record, directory: directory.logDirectory, randomBytes });

@@ -81,11 +81,11 @@ describe('the fast election', () => {
     await clock.pass(150);
     assert.deepEqual(campaigns, [10]);
     await clock.pass(50);
-    // 40 ms to look again, 150 ms to wait.
+    // 40 ms to check again, 150 ms to wait.
     assert.deepEqual(campaigns, [10, 200]);
   });
 
-  it('does nothing when the link to another follower breaks, or on a leader', async () => {
+  it('does nothing when the connection to another follower breaks, or on a leader', async () => {
     election.onLinkDown(2);
     Object.assign(raft, { lead: 1, state: 'StateLeader' });
     election.onLinkDown(1);

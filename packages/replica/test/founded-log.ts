@@ -2,14 +2,14 @@ import type { SnapshotMeta } from '@holdfast/raft';
 import { Log, type LogOptions, type MemoryDisk } from '@holdfast/storage';
 import { bytes } from './messages.ts';
 
-/** Where the log of a cluster begins that node 1 founded. */
+/** The start of the log of a cluster that node 1 bootstrapped. */
 export const founding: SnapshotMeta = {
   index: 1,
   term: 1,
   conf: { voters: [1], votersOutgoing: [], learners: [], learnersNext: [], autoLeave: false },
 };
 
-/** A log that nothing was appended to: that of node 1, at the founding, unless `options` say otherwise. */
+/** The empty log of node 1 at bootstrap, unless `options` say otherwise. */
 export function foundedLog(
   disk: MemoryDisk,
   options: Partial<LogOptions> & { readonly base?: SnapshotMeta } = {},

@@ -1,4 +1,4 @@
-/** Replicas whose disks run out of room. */
+/** Replicas whose disks run out of space. */
 import assert from 'node:assert/strict';
 import { ScriptedCluster } from '../../simulation/test/scripted-cluster.ts';
 import { revisionOf, store, TestClient } from './test-client.ts';
@@ -30,7 +30,7 @@ describe('a disk that is nearly full', () => {
     for (const node of cluster.live) await client.store(node, id, id);
   }
 
-  it('refuses stores through every node when all lack room, and serves reads, deletions and touches', async () => {
+  it('refuses stores through every node when all lack space, and serves reads, deletions and touches', async () => {
     await start(3);
     setLow(true);
     await refusesStores();
@@ -47,7 +47,7 @@ describe('a disk that is nearly full', () => {
     assert.deepEqual(cluster.failures, []);
   });
 
-  it('lets one with room lead, without refusing a store', async () => {
+  it('lets a node with space lead, without refusing a store', async () => {
     await start(3);
     const before = cluster.needLeader();
     setLow(true, [before]);
@@ -58,7 +58,7 @@ describe('a disk that is nearly full', () => {
     assert.notEqual(cluster.needLeader(), before);
   });
 
-  it('goes on with a majority that has room, and not without', async () => {
+  it('goes on with a majority that has space, and not without', async () => {
     await start(3);
     const [one, other] = cluster.followers;
     assert.ok(one !== undefined && other !== undefined);
@@ -68,12 +68,12 @@ describe('a disk that is nearly full', () => {
     await refusesStores();
     setLow(false, [one]);
     await takesStores('e');
-    // The one with room counts only while it runs.
+    // The one with space counts only while it runs.
     one.machine.kill();
     await refusesStores();
   });
 
-  it('a store that was applied and is asked again when there is no room left gets its answer', async () => {
+  it('a store that was applied and is retried on a full disk gets its response', async () => {
     await start(3);
     const identity = client.next();
     const before = await client.write(cluster.node(1), store('c', 'c'), identity);

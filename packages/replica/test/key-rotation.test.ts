@@ -107,7 +107,7 @@ describe('the rotation of keys', () => {
     assert.fail(`never ${phase}`);
   }
 
-  it('lets go of every file that an older key has sealed', async () => {
+  it('lets go of every file that an older key has encrypted', async () => {
     (await append())();
     await keeper.checkpoint();
     assert.deepEqual(files.keyIds, [old.id]);

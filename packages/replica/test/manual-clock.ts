@@ -6,7 +6,7 @@ interface Due {
   readonly run: () => void;
 }
 
-/** A clock that moves only when told to. One order of events for one script. */
+/** A deterministic clock that advances only on request. */
 export class ManualClock implements Clock {
   #nowMs = 0;
   #order = 0;
@@ -57,7 +57,7 @@ export class ManualClock implements Clock {
   }
 }
 
-/** All that microtasks can reach has happened. */
+/** Resolves once all pending microtasks have run. */
 export function settled(): Promise<void> {
   return new Promise((resolve) => setImmediate(resolve));
 }

@@ -373,7 +373,7 @@ describe('membership', () => {
       assert.deepEqual(proposed, []);
     });
 
-    it('counts who comes in the place of another one', async () => {
+    it('counts the replacement of a member', async () => {
       progress.set(4, caughtUp);
       reachable.clear();
       reachable.add(4);

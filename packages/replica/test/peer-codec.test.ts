@@ -113,7 +113,7 @@ describe('peer codec', () => {
     assert.equal(decoded?.entries[0]?.data.buffer, frame.buffer);
   });
 
-  it('tells the room on the disk, enough of it when nothing is said, and nothing else', () => {
+  it('encodes the disk state, defaults to ok, and rejects other values', () => {
     for (const disk of ['ok', 'low', 'full'] as const) {
       for (const refusesStores of [false, true]) {
         const frame = joined(encodeMessages({ ...header, room: { disk, refusesStores } }, []));

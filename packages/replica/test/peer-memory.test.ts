@@ -10,7 +10,7 @@ import { ManualClock } from './manual-clock.ts';
 const first = { bootCounter: 5, life: 1, term: 3, lastIndex: 10 };
 const own = { term: 3, commit: 15 };
 
-/** A memory of peer 2, in its fifth life, which has promised the log of term 3 up to 20, of which 15 are committed. */
+/** A memory of peer 2, in its fifth incarnation, which has promised the log of term 3 up to 20, of which 15 are committed. */
 function remembering(): PeerMemory {
   const memory = new PeerMemory();
   assert.equal(memory.admit(2, first), undefined);
@@ -57,7 +57,7 @@ describe('the memory of peers', () => {
   it('takes entries of an older leader for committed only as far as it knew before', () => {
     const memory = new PeerMemory();
     memory.admit(2, first);
-    // Acknowledged to a leader of term 3 that was cut off, while term 4 committed other entries at these places.
+    // Acknowledged to a leader of term 3 that was cut off, while term 4 committed other entries at these indices.
     memory.heard(2, { term: 3, index: 20 }, { term: 4, commit: 30 });
     assert.equal(memory.admit(2, { ...again, term: 4, lastIndex: 12 }), undefined);
   });

@@ -220,7 +220,7 @@ describe('proposals', () => {
     assert.ok(before > 0);
   });
 
-  it('of another node or an earlier life answer nobody', () => {
+  it('of another node or an earlier incarnation complete no request', () => {
     submit(1);
     proposals.flush();
     const { header } = proposed[0] ?? assert.fail();

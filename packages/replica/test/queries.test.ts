@@ -159,7 +159,7 @@ describe('queries', () => {
     assert.equal(target.outcome(1), 'NOT_FOUND');
   });
 
-  it('count no look at the metadata', () => {
+  it('count no read of the metadata', () => {
     serve(1, { type: 'meta', id: 's', stale: false }, 100);
     assert.equal(target.outcome(1), 'ok');
     assert.deepEqual(counted, []);
@@ -194,7 +194,7 @@ describe('queries', () => {
     assert.equal(target.outcome(1), 'NOT_FOUND');
   });
 
-  it('share one entry for all such reads of a turn, and one more for those that come while it is under way', async () => {
+  it('share one entry for all such reads of a turn, and one more for those that come while it is in flight', async () => {
     record = recordOf(110);
     for (const number of [1, 2, 3]) serve(number, get(), 110);
     await settled();

@@ -178,7 +178,7 @@ describe('read rounds (Raft thesis §6.4)', () => {
     });
   }
 
-  it('make room for others once their reads have timed out', () => {
+  it('free capacity for others once their reads have timed out', () => {
     for (const number of [1, 2, 3]) {
       submit(number, number === 3 ? 5_000 : 100);
       rounds.flush();

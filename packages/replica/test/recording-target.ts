@@ -1,6 +1,6 @@
 import type { Failure, ReplyTarget } from '@holdfast/protocol';
 
-/** Keeps what requests were answered, by number; an answer more than one shows as an error. */
+/** Records the outcome of each request by its number. A second outcome is an error. */
 export class RecordingTarget implements ReplyTarget {
   readonly answers = new Map<number, object>();
   readonly failures = new Map<number, Failure>();

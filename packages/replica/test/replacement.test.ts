@@ -26,7 +26,7 @@ describe('a member that lost its disk', () => {
     }, `the voters are ${voters.join()}`);
   }
 
-  it('comes back under a new id, which takes the place of the old one', async () => {
+  it('comes back under a new id, which replaces the old one', async () => {
     const lost = cluster.node(2);
     await client.store(cluster.node(1), 's');
     lost.machine.crash();

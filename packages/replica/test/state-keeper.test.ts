@@ -231,7 +231,7 @@ describe('the state keeper', () => {
     assert.equal(created, before);
   });
 
-  it('writes no state while restored sessions move to their places, takes that for no failure, and makes up for it', async () => {
+  it('writes no state while restored sessions are being moved, takes that for no failure, and makes up for it', async () => {
     let isMoving = false;
     Object.defineProperty(machine.restores, 'isMoving', { get: () => isMoving });
     const refusal = { code: 'NOT_READY', problem: 'a restore is being applied' };
@@ -282,7 +282,7 @@ describe('the state keeper', () => {
     assert.equal(created, 1);
   });
 
-  it('trims the log early when it is told to make room', async () => {
+  it('trims the log early when it is told to free space', async () => {
     await fill(2 * MEBIBYTE);
     await clock.pass(2_000);
     await keeper.exclusively(settled);
@@ -293,7 +293,7 @@ describe('the state keeper', () => {
     assert.equal(created, 1);
   });
 
-  it('keeps the log for a backup, up to its limit, and gives it up for room on the disk', async () => {
+  it('keeps the log for a backup, up to its limit, and gives it up for space on the disk', async () => {
     const trimmed = async () => {
       await clock.pass(2_000);
       await keeper.exclusively(settled);
@@ -339,7 +339,7 @@ describe('the state keeper', () => {
     assert.equal(log.lastCheckpoint.index, 1_000);
   });
 
-  it('runs one piece of work after the other, and goes on after one that failed', async () => {
+  it('runs one job after the other, and goes on after one that failed', async () => {
     const order: string[] = [];
     const first = keeper.exclusively(async () => {
       await settled();

@@ -89,7 +89,7 @@ describe('watches', () => {
     assert.deepEqual(told(2), ['c', 14]);
   });
 
-  it('go on from where they have looked when the wait is over', async () => {
+  it('continue from their cursor when the wait is over', async () => {
     watch(1, 11, 'c');
     happen('a');
     endTurn();
@@ -98,7 +98,7 @@ describe('watches', () => {
     assert.equal(clock.pending, 0);
   });
 
-  it('are not looked at when no revision passed', () => {
+  it('are not checked when no revision passed', () => {
     watch(1, 11);
     const before = reads;
     watches.onApplied();
