@@ -8,7 +8,7 @@ import type { RedisProxy } from './redis-proxy.ts';
 
 const CONNECTIONS_MAX = 64;
 /** The metrics of a node that describe a proxy as well, by the start of their names. */
-const sharedMetrics = /^(process_|holdfast_(redis_|listener_|certificate_|reload_|memory_(?!write)))/;
+export const sharedMetrics: RegExp = /^(process_|holdfast_(redis_|listener_|certificate_|reload_|memory_(?!write)))/;
 
 export interface Endpoints {
   readonly address: string;
@@ -53,7 +53,7 @@ export async function openEndpoints(
   return { address, close: () => server.close().closeAllConnections() };
 }
 
-function proxyMetrics({ counters, upstreams }: RedisProxy): Metric[] {
+export function proxyMetrics({ counters, upstreams }: RedisProxy): Metric[] {
   const total = (name: string, field: keyof typeof counters, help: string): Metric =>
     counter(`holdfast_proxy_${name}_total`, help, () => counters[field]);
   return [

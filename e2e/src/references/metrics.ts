@@ -1,0 +1,43 @@
+/** The reference of metrics, from the definitions that `/metrics` serves. */
+import { type Metric, nodeMetrics } from '../../../packages/http/src/metrics/index.ts';
+import { proxyMetrics, sharedMetrics } from '../../../packages/proxy/src/endpoints.ts';
+import type { RedisProxy } from '../../../packages/proxy/src/redis-proxy.ts';
+import { readRecords } from '../promises/records.ts';
+import { escapeText, generatedNotice, table } from './markdown.ts';
+
+export function metricsPage(): string {
+  // No value is read, so the definitions need no running proxy.
+  const ofProxies = proxyMetrics({} as RedisProxy);
+  return `# Metrics
+
+${generatedNotice}
+
+Nodes and proxies serve these metrics at \`GET /metrics\`. A metric has no samples while its value is unknown. The labels are those
+that releases [promise](compatibility.md). [Monitoring](../operating/monitoring.md) shows how to scrape them, and which to watch first.
+
+## Nodes
+
+${metricsTable(nodeMetrics.filter(({ name }) => !sharedMetrics.test(name)))}
+
+## Nodes and proxies
+
+On a proxy, these describe the proxy itself.
+
+${metricsTable(nodeMetrics.filter(({ name }) => sharedMetrics.test(name)))}
+
+## Proxies
+
+${metricsTable(ofProxies)}
+`;
+}
+
+function metricsTable(metrics: readonly Metric[]): string {
+  // Definitions do not declare their labels. The promises record them from a running cluster.
+  const promises = [...readRecords().values()].flat().join('\n');
+  const rows = metrics.map(({ name, type, help }) => {
+    const matches = promises.matchAll(new RegExp(`^metric \\w+ ${name} label (\\w+)$`, 'gm'));
+    const labels = new Set(Array.from(matches, ([, label]) => `\`${label}\``));
+    return [`\`${name}\``, type, [...labels].sort().join(', '), escapeText(help)];
+  });
+  return table(['metric', 'type', 'labels', 'description'], rows);
+}

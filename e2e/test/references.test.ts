@@ -1,0 +1,40 @@
+import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
+import { readRecords } from '../src/promises/records.ts';
+import { flagsPage } from '../src/references/flags.ts';
+import { metricsPage } from '../src/references/metrics.ts';
+
+const read = (page: string): string => readFileSync(new URL(`../../docs/reference/${page}`, import.meta.url), 'utf8');
+
+function sectionOf(text: string, heading: string): string {
+  return text.split(/^## /m).find((section) => section.startsWith(`${heading}\n`)) ?? assert.fail(`no ${heading}`);
+}
+
+function promised(pattern: RegExp): RegExpExecArray[] {
+  const matches = [...[...readRecords().values()].flat().join('\n').matchAll(pattern)];
+  assert.ok(matches.length >= 90, `only ${matches.length} promises match ${pattern}`);
+  return matches;
+}
+
+describe('the generated references', () => {
+  it('are current', async () => {
+    assert.equal(read('flags.md'), await flagsPage(), 'run: npm run references');
+    assert.equal(read('metrics.md'), metricsPage(), 'run: npm run references');
+  });
+
+  it('list every promised flag under its command', () => {
+    const page = read('flags.md');
+    for (const [line, command = '', flag] of promised(/^flag (.+?) (-\S+)/gm)) {
+      const section = sectionOf(page, flag === '--version' ? 'Common flags' : command);
+      assert.match(section, new RegExp(`\`(-\\w, )?${flag}[\`, ]`), line);
+    }
+  });
+
+  it('list every promised metric with its type, under the process that serves it', () => {
+    const page = read('metrics.md');
+    for (const [line, server, name, type] of promised(/^metric (\w+) (\w+) (\w+)$/gm)) {
+      const text = sectionOf(page, server === 'node' ? 'Nodes' : 'Proxies') + sectionOf(page, 'Nodes and proxies');
+      assert.ok(text.includes(`| \`${name}\` | ${type} |`), line);
+    }
+  });
+});
