@@ -1,7 +1,7 @@
 // npm run api-reference [-- DIR]: generates docs/reference/api from the declarations. It is in this package because TypeDoc
 // needs the compiler API, which the TypeScript 7 of the root lacks.
 import { mkdirSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import {
   Application,
@@ -110,6 +110,11 @@ for (const id of listed) for (const target of referencesOf(serialized.get(id))) 
 for (const declaration of declarationsOf(project)) {
   if (!listed.has(declaration.id)) project.removeReflection(declaration);
 }
-for (const module of project.children ?? []) module.name = module.name.replace(/^@holdfast\/|\/dist.*/g, '');
+for (const module of project.children ?? []) {
+  module.name = basename(module.name.replace(/\/dist.*/, ''));
+  // Pages are rendered from the groups, which keep removed declarations.
+  for (const group of module.groups ?? []) group.children = group.children.filter(({ id }) => listed.has(id));
+  module.groups = (module.groups ?? []).filter((group) => group.children.length > 0);
+}
 await application.generateOutputs(project);
 writeFileSync(join(out, 'README.md'), introduction);
