@@ -25,7 +25,7 @@ describe('a backup in a bucket', function () {
   });
 
   it('is uploaded, downloaded and restored by the commands of the manual', async () => {
-    const page = await readFile(new URL('../../docs/operating/backup.md', import.meta.url), 'utf8');
+    const page = await readFile(new URL('../../docs/reference/backups.md', import.meta.url), 'utf8');
     const section = page.split(/^#+ /m).find((text) => text.startsWith('Buckets')) ?? '';
     const [remote, upload, download] = [...section.matchAll(/^```sh\n(.*?)^```/gms)].map(([, block]) => block);
     const address = `127.0.0.1:${await freePort()}`;

@@ -94,7 +94,8 @@ function limitsInCode(): Record<string, string> {
 
 describe('the limits in the manual', () => {
   it('match the code, row by row', () => {
-    const [legacy = ''] = /^\| During the upgrade .*\n(?:\|.*\n)+/m.exec(read('docs/operating/upgrading.md')) ?? [];
+    const [legacy = ''] =
+      /^\| During the upgrade .*\n(?:\|.*\n)+/m.exec(read('docs/reference/older-releases.md')) ?? [];
     const rows = [...`${read('docs/reference/limits.md')}${legacy}`.matchAll(/^\| (\w.*?) *\| (.*?) *\|$/gm)]
       .map(([, name, limit]) => [name, limit])
       .filter(([, limit]) => limit !== 'Limit');

@@ -29,7 +29,7 @@ describe('the tables of the manual', () => {
   it('have every alert, and no other', () => {
     const rules = readFileSync(new URL('../../deploy/prometheus/alerts.yml', import.meta.url), 'utf8');
     const alerts = [...rules.matchAll(/- alert: (\w+)/g)].map(([, name]) => name);
-    const told = tableBehind('operating/monitoring.md', '## Alerts').map(([name]) => name);
+    const told = tableBehind('reference/health.md', '## Alerts').map(([name]) => name);
     assert.deepEqual(told, alerts);
   });
 

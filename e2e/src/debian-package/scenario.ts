@@ -58,7 +58,7 @@ async function startNode(host: string, hostName = host): Promise<void> {
 
 /** Runs the manual's restart line on all hosts at once, and plays the part of systemd. */
 async function restartAll(nameAtBoot?: string): Promise<void> {
-  const drain = await root.documented('deploying.md', /^holdfast drain .*(?= && systemctl restart holdfast$)/m);
+  const drain = await root.documented('upgrading.md', /^holdfast drain .*(?= && systemctl restart holdfast$)/m);
   const down = new Set<string>();
   const restart = async (host: string): Promise<void> => {
     await root.shell(drain, 'root', host);

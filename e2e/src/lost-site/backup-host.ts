@@ -25,7 +25,7 @@ export function blocksIn(page: string, heading: string, language: string): strin
 
 /** The manual's lines for `backup.env`, for an S3 server at that address. */
 export function bucketSettings(address: string): string {
-  const lines = blocksIn('offsite-backups.md', 'Set it up', 'ini').join('');
+  const lines = blocksIn('backup.md', 'Back up off site', 'ini').join('');
   assert.match(lines, /=ENDPOINT$/m);
   return replaced(lines, { '=ENDPOINT': `=http://${address}`, '=REGION': '=eu-west-1' });
 }

@@ -1,5 +1,5 @@
 /**
- * Follows docs/operating/offsite-backups.md and lost-site.md, while applications and their proxy keep running.
+ * Follows docs/operating/backup.md and lost-site.md, while applications and their proxy keep running.
  *   npm run prove -- lost-site [SESSIONS]
  */
 import assert from 'node:assert/strict';
@@ -94,7 +94,7 @@ async function backUpUnderLoad(host: BackupHost, bucket: string, token: string):
   const load = (async () => {
     for (; isLoaded; await sleep(100)) await storeMore(10);
   })();
-  for (const block of blocksIn('offsite-backups.md', 'Set it up', 'sh')) await host.run(block);
+  for (const block of blocksIn('backup.md', 'Back up off site', 'sh')) await host.run(block);
   let backedUp = 0;
   for (let run = 0; run < 3; run += 1) {
     backedUp = written;

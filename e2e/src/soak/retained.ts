@@ -10,7 +10,7 @@ import { idBytes } from './traffic.ts';
 
 const MEBIBYTE = 1_048_576;
 
-/** From "Disk" in docs/operating/sizing.md and "Schedule" in docs/operating/backup.md, with the default options. */
+/** From "Disk" in docs/operating/sizing.md and "Schedule" in docs/reference/backups.md, with the default options. */
 export const manual = {
   /** "About 40" is taken as at most 48. */
   tombstoneBytes: idBytes + 48,

@@ -56,7 +56,7 @@ interface Measurement {
 }
 
 /**
- * Checks the promises of `docs/operating/clocks.md` by true time. Sessions and tokens expire by the leader's time, so one
+ * Checks the promises of `docs/reference/clock-rules.md` by true time. Sessions and tokens expire by the leader's time, so one
  * ends early or late by as much as that time gains or loses on true time during its life. Between any two moments, only
  * slewing may explain that. The exception is a start of the whole cluster, which may move the time as far as the true
  * errors of the clocks explain. Whether there was such a start follows from which processes ran, not from what they claim.

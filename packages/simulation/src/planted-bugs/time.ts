@@ -32,7 +32,7 @@ export const timeBugs: readonly PlantedBug[] = [
   },
   {
     name: 'a start counts the correction of a step back as downtime',
-    source: 'docs/operating/clocks.md',
+    source: 'docs/reference/clock-rules.md',
     breaks: 'an operator who corrects slow clocks while all nodes are stopped loses every session and token',
     patches: [
       {
@@ -45,7 +45,7 @@ export const timeBugs: readonly PlantedBug[] = [
   },
   {
     name: 'a first leader revises its start until a majority of the clocks agrees',
-    source: 'docs/operating/clocks.md',
+    source: 'docs/reference/clock-rules.md',
     breaks: 'enabling NTP on hosts whose clocks are behind and disagree ends every session',
     patches: [
       {
@@ -68,7 +68,7 @@ export const timeBugs: readonly PlantedBug[] = [
   },
   {
     name: 'a jump of the uptime counts as a sleep',
-    source: 'docs/operating/clocks.md',
+    source: 'docs/reference/clock-rules.md',
     breaks: 'a wrong uptime on the leader ends every session',
     patches: [
       {
