@@ -49,7 +49,7 @@ const shortInProcess = [
 /** A short simulation, the manual, and real nodes on every protocol. */
 const shortClusters = [
   'packages/simulation/test/@(clock-corrections|clock-steps|default-seeds|failover|virtual-cluster).test.ts',
-  'e2e/test/@(cluster|mixed-history|manual-limits|manual-tables).test.ts',
+  'e2e/test/@(cluster|mixed-history|manual-limits|manual-recipes|manual-tables).test.ts',
 ];
 
 const checks = [

@@ -74,9 +74,9 @@ describe('the examples for a local cluster', function () {
   }
 });
 
-describe('the three-host walkthrough in docs/start.md', function () {
+describe('the three-host walkthrough', function () {
   this.timeout(120_000);
-  const page = 'docs/start.md';
+  const page = 'docs/operating/three-hosts.md';
 
   it('bootstraps a cluster whose application keeps its session when a node stops', async function () {
     if (!isInstalled('openssl')) skip(this, 'requires openssl');
@@ -101,7 +101,7 @@ describe('the three-host walkthrough in docs/start.md', function () {
     );
     assert.match(await project.run(example(page, 'sh', 'token create')), /leader/);
 
-    await project.write('app.mjs', example(page, 'js'));
+    await project.write('app.mjs', example('docs/using/web-sessions.md', 'js'));
     const app = await project.start('exec node app.mjs', /listening/);
     const url = `http://127.0.0.1:${appPort}`;
     const first = await fetch(url);

@@ -9,9 +9,8 @@ import { startRedisNode } from '../../packages/redis/test/redis-node.ts';
 import { Counter } from '../src/applications/counter.ts';
 import { type EventName, events } from '../src/applications/events.ts';
 import { serveExpress } from '../src/applications/express.ts';
-import { type Route, recipe } from '../src/applications/recipes.ts';
 import { plainSite } from '../src/applications/site.ts';
-import { routesOf, type Stack, stacks } from '../src/applications/stacks.ts';
+import { type Stack, stacks } from '../src/applications/stacks.ts';
 import { isDocumented, mayFailRequests } from '../src/applications/verdict.ts';
 import { Findings, Visitor } from '../src/applications/visitor.ts';
 import { Balancer } from '../src/balancer.ts';
@@ -68,24 +67,6 @@ describe('Express with connect-redis', function () {
   });
 });
 
-describe('the recipes', () => {
-  it('configure every application of the stress test, on each of its routes', () => {
-    for (const stack of Object.values<Stack>(stacks)) {
-      for (const route of routesOf(stack)) {
-        const code = recipe(stack.blocks, route);
-        assert.match(code, /TOKEN/);
-        assert.equal(code.includes('26379'), route === 'sentinel', code);
-      }
-    }
-  });
-
-  it('have no wrapper, retry or timeout for the proxy', () => {
-    for (const { blocks } of Object.values<Stack>(stacks)) {
-      assert.doesNotMatch(recipe(blocks, 'proxy'), /^class |catch|error_handler|retry|max_retries|timeout|max-idle/im);
-    }
-  });
-});
-
 describe('the verdict of the stress test', () => {
   it('lets a request through the proxy fail only in an outage', () => {
     for (const stack of Object.values<Stack>(stacks)) {
@@ -95,12 +76,13 @@ describe('the verdict of the stress test', () => {
     }
   });
 
-  it('excuses a logout only in an outage, and only without the workaround', () => {
-    const excuses = (route: Route, step: string) =>
-      isDocumented({ stack: stacks.Django, route }, { step, fault: 'logged out' });
-    assert.ok(excuses('proxy', 'quorum'));
-    assert.ok(!excuses('proxy', 'freeze'));
-    assert.ok(!excuses('wrapped', 'quorum'));
+  it('excuses a logout only in an outage, and only for the stack that departs from its recipe', () => {
+    const excusedIn = (step: string): string[] =>
+      Object.entries<Stack>(stacks)
+        .filter(([, stack]) => isDocumented({ stack, route: 'proxy' }, { step, fault: 'logged out' }))
+        .map(([name]) => name);
+    assert.deepEqual(excusedIn('quorum'), ['phpredis with the default lock wait']);
+    assert.deepEqual(excusedIn('freeze'), []);
   });
 
   it('tells a lost or doubled increment from one whose outcome is unknown', async () => {

@@ -19,12 +19,7 @@ export async function checkApplications(cluster: SecuredCluster): Promise<string
   await install();
   for (const [stack, replacements] of [
     [stacks['Express on node-redis 6'], { "password: 'TOKEN'": `url: 'redis://Express:${express}@${address}'` }],
-    [
-      stacks.Django,
-      isThroughProxy
-        ? { ':TOKEN@127.0.0.1:6379': `Django:${django}@${address}/2` }
-        : { TOKEN: django, '127.0.0.1:6379': `Django@${address}/2` },
-    ],
+    [stacks.Django, { ':TOKEN@127.0.0.1:6379': `Django:${django}@${address}/2`, TOKEN: django }],
   ] as const) {
     await using application = await Application.start(stack, route, { directory: cluster.directory, replacements });
     await visit(application.origin);

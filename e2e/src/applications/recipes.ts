@@ -1,12 +1,10 @@
 /** The settings that users are given. The runner changes only their addresses and tokens. */
 import assert from 'node:assert/strict';
-import { readdirSync, readFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 
 /** For each route, what listens on 127.0.0.1:6379, and the label of the workarounds that the application uses. */
 export const routes = {
   proxy: { front: 'proxy' },
-  /** The proxy, with the workarounds that keep a login through an outage. */
-  wrapped: { front: 'proxy', label: 'HAProxy' },
   haproxy: { front: 'haproxy', label: 'HAProxy' },
   sentinel: { front: 'haproxy', label: 'Sentinel' },
   /** HAProxy without workarounds. The runner reports this route for comparison, and does not judge it. */
@@ -40,16 +38,17 @@ function blocksOf(path: string): Block[] {
   });
 }
 
-const pages = readdirSync(new URL('../../../docs/recipes', import.meta.url));
-const plain = pages.flatMap((page) => blocksOf(`docs/recipes/${page}`));
+const plain = blocksOf('docs/using/redis-applications.md');
 const workarounds = blocksOf('docs/using/redis-other-routes.md');
+
+export const blockNames: ReadonlySet<string> = new Set([...plain, ...workarounds].map(({ name }) => name));
 
 /** The code blocks with these names, joined. The route's workarounds replace the plain blocks of the same name. */
 export function recipe(names: readonly string[], route: Route): string {
   const { label }: { readonly front: string; readonly label?: string } = routes[route];
   const blocks = names.flatMap((name) => {
     const isNamed = (block: Block): boolean => block.name === name;
-    assert.ok([...plain, ...workarounds].some(isNamed), `no page has a block named ${name}`);
+    assert.ok(blockNames.has(name), `no page has a block named ${name}`);
     const replacing = workarounds.filter((block) => isNamed(block) && label && block.label.includes(label));
     return replacing.length > 0 ? replacing : plain.filter(isNamed);
   });

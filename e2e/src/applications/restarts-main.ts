@@ -1,4 +1,4 @@
-// npm run prove -- proxy-restarts [--only Django,Spring] [--cases remote,busy,matrix,crowd,remedies,valkey] [--restarts 10]
+// npm run prove -- proxy-restarts [--only Django,Spring] [--cases remote,busy,matrix,crowd,valkey] [--restarts 10]
 import assert from 'node:assert/strict';
 import { writeFile } from 'node:fs/promises';
 import { connect } from 'node:net';
@@ -17,7 +17,7 @@ import { HeldProxyDeployment } from './held-proxy.ts';
 import { type Hosts, onHosts } from './hosts.ts';
 import { startIdentityProvider } from './identity-provider.ts';
 import { PATH } from './install.ts';
-import { type Stack, stacks } from './stacks.ts';
+import { stacks } from './stacks.ts';
 import { ValkeyDeployment } from './valkey-deployment.ts';
 import { isDocumentedInRestart } from './verdict.ts';
 
@@ -149,16 +149,7 @@ const cases = {
   async crowd(deployment) {
     const cell = new Cell(`Django with ${crowdFactor} times the users`, stacks.Django, 'proxy');
     const pauseMs = await browse(deployment, restartRepeatedly, [cell], crowdThinkMs, crowdFactor);
-    return pauseMs < pauseMsMax && cell.findings.faults.every((one) => ['requests fail', 'logged out'].includes(one));
-  },
-
-  async remedies(deployment) {
-    const cells = names.flatMap((name) => {
-      const { closeRemedy: replacements, ...stack }: Stack = stacks[name];
-      return replacements === undefined ? [] : new Cell(name, { ...stack, replacements }, 'proxy');
-    });
-    await browse(deployment, restartRepeatedly, cells, pauseMsPerCell * cellsAtOnce);
-    return cells.every(({ findings }) => findings.faults.length === 0);
+    return pauseMs < pauseMsMax && cell.findings.faults.every((one) => one === 'requests fail');
   },
 } satisfies Record<string, (deployment: HeldProxyDeployment) => Promise<boolean>>;
 
@@ -192,7 +183,7 @@ async function onValkey(hosts: Hosts): Promise<boolean> {
   print('valkey');
   await using deployment = new ValkeyDeployment(hosts);
   await deployment.open();
-  const libraries = ['Spring on Jedis', 'Redisson', 'Rails on its cache store', 'Express on node-redis 4'] as const;
+  const libraries = ['Redisson', 'Express on node-redis 4'] as const;
   const cells = libraries.map((name) => new Cell(name, stacks[name], 'defaults'));
   await browse(deployment, closeConnections, cells, pauseMsPerCell / 2);
   return cells.every(({ stack, findings }) => findings.faults.some((fault) => stack.onClose?.includes(fault)));

@@ -37,15 +37,13 @@ export interface Stack {
   readonly hasCounter?: boolean;
   /** It serves `/events`, which lists the sessions that it knows to be deleted or expired. */
   readonly hasEvents?: boolean;
-  /** What the manual says that its plain configuration suffers without a quorum, or while the proxy restarts. */
+  /** The faults that the manual predicts in an outage, for a stack that omits its recipe's handling of errors. */
   readonly inOutage?: readonly string[];
   /** What the manual says that it suffers when any server closes a connection. */
   readonly onClose?: readonly string[];
-  /** The manual's remedy for that, as a change to the recipe. */
-  readonly closeRemedy?: Replacements;
   /** It waits only this long for a reply, and takes a longer pause for an outage. */
   readonly timeoutMs?: number;
-  /** Its workarounds for HAProxy also hide the loss of a node from users. */
+  /** Its recipe retries, which hides the loss of a node from users even without the proxy. */
   readonly isSeamless?: boolean;
   readonly limitation?: Limitation;
 }
@@ -70,7 +68,7 @@ const spring = (...blocks: string[]): Stack => ({
 });
 
 const python = (name: string, ...blocks: string[]): Stack => ({
-  blocks: ['redis-py', ...blocks, name],
+  blocks: ['redis-py', ...blocks],
   file: 'recipe.py',
   command: () => ['env', 'PYTHONPATH=.', 'python', join(programs, `${name}_application.py`)],
   hasCounter: true,
@@ -85,12 +83,6 @@ const php = (...blocks: string[]): Stack => ({
   blocks: [...blocks, 'php'],
   file: 'recipe.php',
   command: phpServer('sessions.php'),
-});
-
-/** If its handler fails, PHP only warns, and continues without the session. */
-const phpredis = (...blocks: string[]): Stack => ({
-  ...php('phpredis', ...blocks),
-  inOutage: ['logged out', 'change lost', 'logout undone', 'lock held twice'],
 });
 
 const rackup = (program: string) => (port: number) => [
@@ -127,11 +119,7 @@ const lettuce: Limitation = { route: 'sentinel', event: 'freeze', fault: 'does n
 export const stacks = {
   'Spring Session': { ...spring(), limitation: lettuce },
   'Spring indexed': { ...spring('indexed'), hasEvents: true, limitation: lettuce },
-  'Spring on Jedis': {
-    ...spring('jedis'),
-    onClose: ['requests fail'],
-    closeRemedy: { '=jedis': '=jedis\nspring.data.redis.jedis.pool.max-idle=0' },
-  },
+  'Spring on Jedis': spring('jedis'),
   Redisson: {
     blocks: ['redisson'],
     file: 'redisson.yaml',
@@ -142,13 +130,8 @@ export const stacks = {
     onClose: ['requests fail'],
     limitation: { route: 'haproxy', event: 'drain', fault: 'requests fail' },
   },
-  Django: {
-    ...python('django'),
-    onClose: ['requests fail', 'logged out'],
-    inOutage: ['logged out'],
-    routes: ['wrapped', 'haproxy', 'sentinel', 'defaults'],
-  },
-  'Flask-Session': { ...python('flask', 'flask-client'), hasLock: true },
+  Django: { ...python('django', 'django', 'django-cache'), onClose: ['requests fail'] },
+  'Flask-Session': { ...python('flask', 'flask-client', 'flask'), hasLock: true },
   SCS: {
     blocks: ['scs', 'go-redis'],
     file: 'recipe.go',
@@ -169,22 +152,22 @@ export const stacks = {
   'oauth2-proxy': {
     blocks: ['oauth2-proxy'],
     file: 'recipe.toml',
-    routes: ['wrapped', 'haproxy', 'defaults'],
+    routes: ['haproxy', 'defaults'],
     command: (port) => oauth2ProxyCommand(`127.0.0.1:${port}`, lifetimeS),
     site: oauth2ProxySite,
-    inOutage: ['logged out'],
     isSeamless: true,
   },
-  phpredis: { ...phpredis(), routes: ['wrapped', 'haproxy', 'sentinel', 'defaults'] },
+  phpredis: php('phpredis'),
   'phpredis with locks': {
-    ...phpredis('phpredis-locks'),
+    ...php('phpredis', 'phpredis-locks'),
     // With this expiry, a lock that a drain left behind would outlast the wait for it.
     replacements: { "expire', 10": "expire', 30" },
     hasLock: true,
   },
   'phpredis with the default lock wait': {
-    ...phpredis('phpredis-locks'),
-    replacements: { "ini_set('redis.session.lock_": '// ' },
+    ...php('phpredis', 'phpredis-locks'),
+    replacements: { "ini_set('redis.session.lock_": '// ', set_error_handler: '// ' },
+    inOutage: ['logged out', 'change lost', 'logout undone', 'lock held twice'],
     routes: [],
     hasLock: true,
     limitation: { route: 'proxy', event: 'calm', fault: 'lock held twice' },
@@ -193,11 +176,10 @@ export const stacks = {
   Symfony: {
     blocks: ['symfony'],
     file: 'framework.yaml',
-    routes: ['wrapped', 'defaults'],
+    routes: ['defaults'],
     prepare: (directory, route) =>
       writeFile(join(directory, 'front.php'), `<?php\n${recipe(['symfony-front'], route)}`),
     command: phpServer('symfony.php'),
-    inOutage: ['logged out'],
   },
   Laravel: {
     blocks: ['laravel'],
@@ -215,7 +197,7 @@ export const stacks = {
     blocks: ['mediawiki'],
     file: 'recipe.php',
     replacements: { $wgSessionCacheType: `$wgObjectCacheSessionExpiry = ${lifetimeS};\n$wgSessionCacheType` },
-    routes: ['wrapped', 'haproxy', 'defaults'],
+    routes: ['haproxy', 'defaults'],
     prepare: installMediaWiki,
     command: (port) => [
       'sh',
@@ -223,18 +205,13 @@ export const stacks = {
       `MW_CONFIG_FILE=$PWD/LocalSettings.php exec php -S 127.0.0.1:${port} -t ${mediaWikiRoot}`,
     ],
     site: mediaWikiSite,
-    timeoutMs: 1_000,
-    inOutage: ['logged out', 'logout undone'],
     isSeamless: true,
   },
   Rack: { blocks: ['rack-options', 'rack'], file: 'recipe.ru', command: rackup('config.ru'), hasCounter: true },
   Rails: rails('rails'),
   'Rails on its cache store': {
     ...rails('rails-cache'),
-    onClose: ['logged out', 'change lost', 'logout undone'],
-    closeRemedy: { '{ url:': '{ reconnect_attempts: 1, url:' },
     timeoutMs: 1_000,
-    inOutage: ['logged out', 'change lost', 'logout undone'],
   },
   'Express on node-redis 6': express(11, 'redis6'),
   'Express on node-redis 5': express(9, 'redis5'),

@@ -10,7 +10,6 @@ import { join } from 'node:path';
 import { Client } from '@holdfast/client';
 import { Application } from '../applications/application.ts';
 import { onHosts } from '../applications/hosts.ts';
-import type { Route } from '../applications/recipes.ts';
 import { stacks } from '../applications/stacks.ts';
 import { NodeProcess } from '../cluster-process.ts';
 import { Program } from '../program.ts';
@@ -24,12 +23,7 @@ import { Users } from './users.ts';
 const sessions = Number(process.argv[2] ?? 100_000);
 const addresses = ['127.0.0.1:7400', '127.0.0.1:7401', '127.0.0.1:7402'];
 const rootSecret = randomBytes(32).toString('hex');
-/** Django has the manual's session engine, without which it logs users out in any outage. */
-const applications = [
-  ['Express on node-redis 6', 'proxy'],
-  ['Express on ioredis 6', 'proxy'],
-  ['Django', 'wrapped'],
-] as const satisfies readonly (readonly [keyof typeof stacks, Route])[];
+const applications = ['Express on node-redis 6', 'Express on ioredis 6', 'Django'] as const;
 const takeBackup = 'systemctl start holdfast-backup';
 const [listChains, restore, setQuotas, createTokens, resumeBackups] = blocksIn('lost-site.md', 'On hosts', 'sh');
 const asOperator = 'export HOLDFAST_TOKEN_FILE=/etc/holdfast/token\n';
@@ -136,9 +130,9 @@ async function prove(directory: string): Promise<void> {
   const token = (await readFile(join(vault, 'shop-a.token'), 'utf8')).trim();
   await using _proxy = await ProxyProcess.start(addresses, ['--redis', '127.0.0.1:6379']);
   const crowds = new Map<string, Users>();
-  for (const [name, route] of applications) {
+  for (const name of applications) {
     const setting = { directory, replacements: { TOKEN: token }, lifetimeS: 3_600 };
-    crowds.set(name, await Users.logIn((await Application.start(stacks[name], route, setting)).site));
+    crowds.set(name, await Users.logIn((await Application.start(stacks[name], 'proxy', setting)).site));
   }
   const backedUp = await backUpUnderLoad(lost.host, bucket, token);
   await cp(join(lost.host.settings, 'backup.keys'), join(vault, 'backup.keys'));

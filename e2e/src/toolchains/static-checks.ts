@@ -7,7 +7,7 @@ const adapters = ['express-session', 'fastify-session', 'koa-session', 'hono-ses
 const libraries = ['client', 'session-store', 'keyv', 'unstorage', 'better-auth', 'node', 'backup'];
 const pages = [
   'README.md',
-  ...['start', 'using/client', 'using/events', 'using/transactions'].map((name) => `docs/${name}.md`),
+  ...['web-sessions', 'client', 'events', 'transactions'].map((name) => `docs/using/${name}.md`),
   ...[...adapters, ...libraries].map((name) => `${packageFolder(name)}/README.md`),
 ];
 

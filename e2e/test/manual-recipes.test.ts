@@ -1,0 +1,55 @@
+/** The settings that users copy from the manual are those that `npm run prove -- applications` runs. */
+import assert from 'node:assert/strict';
+import { readdirSync } from 'node:fs';
+import { blockNames, readFromClone, recipe } from '../src/applications/recipes.ts';
+import { routesOf, type Stack, stacks } from '../src/applications/stacks.ts';
+
+describe('the recipes', () => {
+  it('configure every application of the stress test, on each of its routes', () => {
+    for (const stack of Object.values<Stack>(stacks)) {
+      for (const route of routesOf(stack)) {
+        const code = recipe(stack.blocks, route);
+        assert.match(code, /TOKEN/);
+        assert.equal(code.includes('26379'), route === 'sentinel', code);
+      }
+    }
+  });
+
+  it('have no code block that the stress test does not run', () => {
+    const used = Object.values<Stack>(stacks).flatMap(({ blocks }) => blocks);
+    // Symfony's `prepare` writes this block to a second file.
+    assert.deepEqual(blockNames, new Set([...used, 'symfony-front']));
+    for (const page of ['redis-applications', 'redis-other-routes']) {
+      assert.deepEqual(
+        readFromClone(`docs/using/${page}.md`).match(/^```(?!sh$)\w+$/gm),
+        null,
+        `${page}: unnamed blocks`,
+      );
+    }
+  });
+
+  it('leave failover to the proxy, except for three that must retry in an outage or a restart', () => {
+    const retrying = Object.entries<Stack>(stacks).filter(([, { blocks }]) =>
+      /catch|retry|max_retries|reconnect|timeout/i.test(recipe(blocks, 'proxy')),
+    );
+    assert.deepEqual(
+      retrying.map(([name]) => name),
+      ['oauth2-proxy', 'MediaWiki', 'Rails on its cache store'],
+    );
+  });
+
+  it("are repeated in full wherever a page configures Django's sessions", () => {
+    const withoutUrl = (code: string): string => code.replaceAll(/redis:\/\/[^"]*/g, 'URL');
+    const files = readdirSync(new URL('../../docs', import.meta.url), { recursive: true, encoding: 'utf8' });
+    const pages = ['README.md', ...files.filter((file) => file.endsWith('.md')).map((file) => `docs/${file}`)];
+    const copies = pages.flatMap((page) =>
+      readFromClone(page)
+        .split('```')
+        .filter((code) => code.includes('SESSION_ENGINE ='))
+        .map((code) => ({ page, code })),
+    );
+    assert.ok(copies.some(({ page }) => page === 'docs/start.md'));
+    for (const { page, code } of copies)
+      assert.ok(withoutUrl(code).includes(withoutUrl(recipe(['django'], 'proxy'))), page);
+  });
+});
