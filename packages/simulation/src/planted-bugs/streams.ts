@@ -1,6 +1,7 @@
 import type { PlantedBug } from './planted-bug.ts';
 
 const waiters = 'packages/redis/src/blocking/stream-waiters.ts';
+const options = { workload: 'streams', nodes: 1, faults: [], thresholds: [] } as const;
 
 /** Bugs in streams and their blocking reads. */
 export const streamBugs: readonly PlantedBug[] = [
@@ -9,7 +10,7 @@ export const streamBugs: readonly PlantedBug[] = [
     source: 'a key for request coalescing that lacks an argument',
     breaks: 'a blocked XREAD gets the entries of another reader, and so repeats or skips some',
     patches: [{ file: waiters, find: 'positionsOf(call),', replace: '' }],
-    options: { workload: 'streams', nodes: 1, faults: [] },
+    options,
     foundBy: ['entries arrive once and in order', 'blocked clients are woken', 'linearizability'],
   },
   {
@@ -17,6 +18,7 @@ export const streamBugs: readonly PlantedBug[] = [
     source: 'a blocked XREAD must remember the last ID from when it began',
     breaks: 'the entry that wakes a reader is never new to it',
     patches: [{ file: waiters, find: 'call.command, args, call.keys', replace: 'call.command, call.args, call.keys' }],
+    options,
     foundBy: ['blocked clients are woken'],
   },
   {
@@ -30,6 +32,7 @@ export const streamBugs: readonly PlantedBug[] = [
         replace: 'start: group.row.lastId',
       },
     ],
+    options,
     foundBy: ['one delivery per group'],
   },
 ];

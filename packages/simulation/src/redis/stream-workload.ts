@@ -70,7 +70,7 @@ export class StreamWorkload implements Scenario {
     const machines = [...this.#machines, ...Array<Machine>(8).fill(random.pick(this.#machines))];
     const connect = () => new Connection(this.#world, simulatedTarget(this.#world, machines, random));
     // These wait before the stream exists, and so also across the switch to a version with streams.
-    const readers = [1, 1, 100].map((limit) => this.#follow(connect(), key, limit, count));
+    const readers = [1, 100].map((limit) => this.#follow(connect(), key, limit, count));
     const groups = ['mail', 'audit'].slice(random.below(3));
     for (const group of groups) await this.#retry(producer, `XGROUP CREATE ${key} ${group} 0 MKSTREAM`);
     const consumers = groups.map((group) =>
@@ -78,7 +78,12 @@ export class StreamWorkload implements Scenario {
     );
     await this.#target.sleep(random.between(0, random.pick([5, 500, 2_000])));
     const added: Entry[] = [];
-    while (added.length < count) added.push(await this.#add(producer, key));
+    while (added.length < count) {
+      added.push(await this.#add(producer, key));
+      // It begins while the others wait at a later ID.
+      if (random.chance(0.4)) readers.push(this.#follow(connect(), key, 1, count));
+      await this.#target.sleep(random.pick([0, 20]));
+    }
     const [followed, deliveries] = await Promise.all([Promise.all(readers), Promise.all(consumers)]);
     if (random.chance(0.3)) await this.#readNewest(connect(), producer, key, added);
 
@@ -120,6 +125,7 @@ export class StreamWorkload implements Scenario {
       const timeoutMs = this.#random.pick([0, 0, 0, 2, 10]);
       const command = `XREADGROUP GROUP ${group} ${name} COUNT 1 BLOCK ${timeoutMs} STREAMS ${key} >`;
       const outcome = await this.#send(redis, command);
+      this.#waiting.delete(redis);
       if (outcome === 'info') return undefined;
       if (outcome !== 'fail') return outcome.reply === null && timeoutMs > 0 ? [] : entriesIn(outcome.reply);
       // A lowered limit on changed members refuses every delivery.
