@@ -10,7 +10,7 @@ import type { Resp } from './resp-client.ts';
 import { type RedisTarget, simulatedTarget } from './simulated-target.ts';
 
 const RETRY_MS = 150;
-/** After the faults have ended. */
+/** The deadline for waking blocked clients, counted from the end of the faults. */
 const WAKE_WITHIN_MS = 50_000;
 
 /** An entry's ID, its field and its value, separated by commas. */
@@ -170,7 +170,7 @@ function idOf(entry: Entry): string {
   return entry.split(',')[0] ?? '';
 }
 
-/** For a read that has no timeout, or has not reached it. */
+/** The entries in the reply to a blocking read that has not timed out. There must be at least one. */
 function entriesIn(reply: Resp): Entry[] {
   const entries = (reply as [string, Resp[]][] | null)?.flatMap(([, all]) => all.map(String)) ?? [];
   if (entries.length === 0) throw new Violation('blocked clients are woken', `a read ends with ${show(reply)}`);
