@@ -59,11 +59,12 @@ export class Flood {
   }
 
   async #runConnection(keys: number): Promise<void> {
-    const socket = connect(this.#port, '127.0.0.1').setEncoding('latin1');
-    const chunks: AsyncIterator<string> = socket[Symbol.asyncIterator]();
+    const open = () => connect(this.#port, '127.0.0.1').setEncoding('latin1');
+    let socket = open();
+    let chunks: AsyncIterator<string> = socket[Symbol.asyncIterator]();
     const batch = Buffer.from(template);
     const read = async (): Promise<string> => (await chunks.next()).value ?? assert.fail('the connection was closed');
-    const send = async (): Promise<string | undefined> => {
+    const exchange = async (): Promise<string | undefined> => {
       let replies = '';
       socket.write(batch.subarray(0, leadingBytes));
       while (replies.split('\n').length <= leadingSets) replies += await read();
@@ -71,6 +72,14 @@ export class Flood {
       while (!replies.endsWith(lastReply)) replies += await read();
       return /^-(.*)/m.exec(replies)?.[1];
     };
+    // A node closes the connection after an unknown outcome. A batch can safely be repeated.
+    const send = (): Promise<string | undefined> =>
+      exchange().catch((error: Error) => {
+        socket.destroy();
+        socket = open().on('error', () => {});
+        chunks = socket[Symbol.asyncIterator]();
+        return error.message;
+      });
     try {
       while (this.keys < keys) {
         writeKeys(batch, this.keys);

@@ -76,11 +76,11 @@ describe('the state machine of the previous release', function () {
     const load: Command = { type: 'load-members', ...key, kind: 'stream', members: [head] };
     const wrapped = { operationCode: operationCodes[load.type], body: encodeCommandBody(load) };
     const scoped: Command = { type: 'scoped-write', prefix: 's', db: 0, users: [], ...wrapped };
+    const commands: readonly Command[] = [create, load, scoped, upload];
     for (const version of [3, previousVersion]) {
       const node = await openAtVersion(version);
       node.done(1, { type: 'restore-begin', restoreId: 'r', mode: 'replace', deletedAfter: null });
-      for (const command of [create, load, scoped, upload] as readonly Command[])
-        assert.equal(node.apply(1, command).ok, false);
+      for (const command of commands) assert.equal(node.apply(1, command).ok, false);
       await replay(node.log.entries);
       assert.throws(() => node.machine.restores.proposalCheck.checkUpload(upload), /streams need/);
       for (const command of [load, scoped] as readonly Command[]) {
