@@ -22,13 +22,14 @@ const debian = `haproxy iproute2 nftables default-jdk-headless maven mediawiki p
 const conda = ['python=3.13', 'pip', 'oauth2-proxy=7.15', 'valkey-server=9'];
 const pypi =
   `celery[redis]==5.7.0 channels==4.3.2 channels-redis==4.3.0 Django==6.1.4 django-redis==7.0.0 Flask-Session==0.8.0
-  kombu==5.7.0 python-redis-lock==4.0.1 redis==8.2.1`.split(/\s+/);
+  kombu==5.7.0 python-redis-lock==4.0.1 redis==8.2.1 rq==3.1.0 taskiq==0.13.0 taskiq-redis==1.2.4`.split(/\s+/);
 const scs = 'github.com/alexedwards/scs';
 const npm = [
   ...['socket.io@4.8.4', 'socket.io-client@4.8.4', '@socket.io/redis-adapter@8.3.0'],
   ...['connect-redis@7.1.1', 'connect-redis@8.1.0', 'connect-redis@9.0.0', 'connect-redis@10.0.0'].map(aliased),
   ...['connect-redis@11.0.0', 'ioredis@5.11.1', 'ioredis@6.2.0'].map(aliased),
   ...['redis@4.7.1', 'redis@5.8.3', 'redis@6.4.0'].map(aliased),
+  ...['@socket.io/redis-streams-adapter@0.3.1', 'bullmq@6.9.0', 'ioredis@5.11.1'],
   ...['bull@4.16.5', 'express-session@1.19.0', 'rate-limiter-flexible@11.7.1'],
 ];
 

@@ -29,4 +29,10 @@ export const applicationProofs: Readonly<Record<string, ProgramProof>> = {
     minutes: 4,
     program: 'e2e/src/applications/libraries-main.ts',
   },
+  'stream-libraries': {
+    does: "Runs BullMQ with QueueEvents, RQ, Taskiq and Socket.IO's streams adapter on two proxies, through twelve drains, twelve kills and twelve freezes, and on Valkey with Sentinel at the same time. Needs root, and installs its programs. Options: --only, --events, --rounds.",
+    passesIf: 'on Holdfast, no job is lost or run twice, no event is missed, and no call or worker fails or hangs',
+    minutes: 10,
+    program: 'e2e/src/applications/streams-main.ts',
+  },
 };
