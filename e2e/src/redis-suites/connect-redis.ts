@@ -3,16 +3,16 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { run } from '../adoption/run.ts';
 import { ClusterProcess } from '../cluster-process.ts';
 import { isThroughProxy } from '../redis-route.ts';
 import type { Suite } from './suite.ts';
+import { runVitest, vitest } from './vitest.ts';
 
 const holdfast = fileURLToPath(new URL('../../../packages/cli/bin/holdfast.js', import.meta.url));
 
 export const connectRedis: Suite = {
   name: 'connect-redis',
-  program: 'node_modules/.bin/vitest',
+  program: vitest,
   hasOwnServer: true,
   async run(folder) {
     const directory = await mkdtemp(join(tmpdir(), 'holdfast-suite-'));
@@ -26,34 +26,9 @@ export const connectRedis: Suite = {
       const server = join(directory, 'redis-server');
       await writeFile(server, `#!/bin/sh\n${start} --redis "127.0.0.1:$2"\n`, { mode: 0o755 });
       const env = { PATH: `${directory}:${process.env.PATH}` };
-      const words = ['node_modules/.bin/vitest', 'run', '--testTimeout', '60000', '--reporter', 'json'];
-      const { stdout, stderr } = await run([...words, 'index_test.ts'], folder, { isAllowedToFail: true, env });
-      const line = stdout.split('\n').find((text) => text.startsWith('{"numTotalTestSuites"'));
-      if (line === undefined) throw new Error(`vitest tells nothing: ${stdout.slice(-1_000)}${stderr}`);
-      const report = JSON.parse(line) as VitestReport;
-      const failed = report.testResults.flatMap(({ assertionResults }) =>
-        assertionResults.filter(({ status }) => status === 'failed'),
-      );
-      return {
-        passed: report.numPassedTests,
-        failed: failed.map(({ fullName, failureMessages }) => `${fullName}: ${failureMessages.join(' ')}`),
-        leftOut: 0,
-        skipped: report.numPendingTests,
-      };
+      return await runVitest('connect-redis', folder, ['index_test.ts'], env);
     } finally {
       await rm(directory, { recursive: true, force: true });
     }
   },
 };
-
-interface VitestReport {
-  readonly numPassedTests: number;
-  readonly numPendingTests: number;
-  readonly testResults: readonly {
-    readonly assertionResults: readonly {
-      readonly fullName: string;
-      readonly status: string;
-      readonly failureMessages: readonly string[];
-    }[];
-  }[];
-}

@@ -6,13 +6,14 @@ import { ClusterProcess } from '../cluster-process.ts';
 import { freePort } from '../free-port.ts';
 import { ProxyProcess } from '../proxy-process.ts';
 import { isThroughProxy } from '../redis-route.ts';
+import { bullmq } from './bullmq.ts';
 import { connectRedis } from './connect-redis.ts';
 import { ioredis } from './ioredis.ts';
 import { redisPy } from './redis-py.ts';
 import { type Suite, type SuiteRun, summaryOf } from './suite.ts';
 import { valkey } from './valkey.ts';
 
-const suites = [connectRedis, ioredis, redisPy, valkey];
+const suites = [connectRedis, ioredis, redisPy, valkey, bullmq];
 const [directory, ...names] = process.argv.slice(2);
 const asked = names.length === 0 ? suites : suites.filter(({ name }) => names.includes(name));
 if (directory === undefined || asked.length < names.length) {

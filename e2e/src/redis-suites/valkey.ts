@@ -4,8 +4,9 @@ import { join } from 'node:path';
 import { run } from '../adoption/run.ts';
 import { leftOutOf, type Suite, type SuiteRun, summaryOf } from './suite.ts';
 
-const typeUnits = ['string', 'incr', 'hash', 'set', 'list', 'list-2', 'list-3', 'zset'];
+const typeUnits = ['string', 'incr', 'hash', 'set', 'list', 'list-2', 'list-3', 'zset', 'stream', 'stream-cgroups'];
 const otherUnits = [
+  'hyperloglog',
   'sort',
   'expire',
   'keyspace',
@@ -20,13 +21,14 @@ const otherUnits = [
 ];
 
 /** These units run from a copy with one replacement. */
-const replacements: Readonly<Record<string, readonly [original: string, replacement: string]>> = {
+const replacements: Readonly<Record<string, readonly [original: string | RegExp, replacement: string]>> = {
   // It runs its tests twice under the same names, with FUNCTION and with EVAL.
   scripting: ['is_eval {0 1}', 'is_eval {1}'],
   // Its first block needs no server of its own, unlike the tests of replication behind it.
   pubsubshard: ['pubsubshard external:skip', 'pubsubshard'],
-  // The tests of MOVE rely on the FLUSHDB of a stream test.
-  keyspace: ['test {MOVE basic usage}', 'r flushdb; $&'],
+  // Holdfast has no stream nodes whose size could be set.
+  stream: [/r config set stream-node-max-entries \d+/g, ''],
+  'stream-cgroups': [/r config set stream-node-max-entries \d+/g, ''],
 };
 
 function prepareUnit(name: string, folder: string): string {
@@ -42,9 +44,9 @@ async function runUnit(name: string, folder: string, port: number): Promise<Suit
   const unit = prepareUnit(name, folder);
   const words = ['./runtest', '--host', '127.0.0.1', '--port', `${port}`, '--clients', '1', '--durable'];
   words.push('--single', unit, ...leftOutOf('valkey').flatMap((test) => ['--skiptest', test]));
-  // These inspect Redis's memory layout, or need DEBUG, its replication stream, RDB files or values of gigabytes.
+  // These inspect Redis's memory layout, or need DEBUG, PFDEBUG, its replication stream, RDB files or values of gigabytes.
   words.push('--ignore-encoding', '--ignore-digest');
-  words.push('--tags', '-needs:debug -needs:repl -needs:save -needs:config-maxmemory -large-memory');
+  words.push('--tags', '-needs:debug -needs:pfdebug -needs:repl -needs:save -needs:config-maxmemory -large-memory');
   const { code, stdout, stderr } = await run(words, folder, { isAllowedToFail: true });
   const reported = (kind: string) => [
     ...stdout.matchAll(new RegExp(`^\\S*\\[\\S*${kind}\\S*\\]: (.*(?:\\n\\w.*)?)`, 'gm')),
