@@ -1,7 +1,7 @@
 // npm run prove -- shared-url [--only Celery,Bull] [--events drain,kill] [--rounds 12] [--store valkey]
 import assert from 'node:assert/strict';
 import { parseArgs } from 'node:util';
-import { print } from '../proofs/telling.ts';
+import { print, seconds } from '../proofs/telling.ts';
 import { sleep } from '../waiting.ts';
 import { chosen } from './chosen.ts';
 import type { Deployment } from './deployment.ts';
@@ -77,6 +77,7 @@ await onHosts(async (hosts) => {
       await sleep(calmMs);
       if (event === 'proxy-restart') await proxies[round % proxies.length]?.restart();
       else await disrupt(deployment, event, await victimOf(deployment, round));
+      console.error(`${event} ${round + 1} of ${rounds} is done after ${seconds(performance.now())}`);
     }
     await sleep(calmMs);
     end.abort();

@@ -20,5 +20,6 @@ holdfast.child.stderr.pipe(process.stderr);
 await holdfast.printed(/the libraries are running/);
 const valkey = start('valkey');
 const [ending] = await Promise.all([holdfast.ended(), valkey.ended()]);
-print(`For comparison, Valkey with Sentinel:\n${valkey.output.replace(/^.*\bholds\n/m, '')}`);
-process.exitCode = ending === 'exit 0' && valkey.child.exitCode === 0 ? 0 : 1;
+print(`For comparison, Valkey with Sentinel:\n${valkey.stdout.replace(/^.*\bholds\n/m, '')}`);
+await valkey.succeeded();
+process.exitCode = ending === 'exit 0' ? 0 : 1;

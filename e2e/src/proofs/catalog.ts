@@ -438,9 +438,9 @@ export const catalog: Readonly<Record<string, SizedProof | ProgramProof>> = {
     program: 'e2e/src/promises/check.ts',
   },
   'redis-suites': {
-    does: 'Runs the test suites of Valkey, redis-py, ioredis and connect-redis from checkouts in DIR.',
+    does: 'Runs the test suites of Valkey, BullMQ, redis-py, ioredis and connect-redis from checkouts in DIR.',
     passesIf: 'every test passes that is not excluded with a reason',
-    minutes: 10,
+    minutes: 22,
     hasProxyRoute: true,
     program: 'e2e/src/redis-suites/main.ts',
     requires: 'DIR',

@@ -23,7 +23,7 @@ if (process.argv[2] === 'worker') {
     // `waitUntilFinished` also reads the job's state, which could hide a missed event.
     if (!received.get(id)?.includes('completed'))
       await new Promise((resolve) => events.once(`completed:${id}`, resolve));
-    const sequence = received.get(id).join();
+    const sequence = received.get(id)?.join();
     received.delete(id);
     assert.ok(sequence === expected.join(), `the events were ${sequence}`);
   });
