@@ -679,6 +679,9 @@ importers:
       '@holdfast/storage':
         specifier: workspace:*
         version: link:../storage
+      '@holdfast/tables':
+        specifier: workspace:*
+        version: link:../tables
     devDependencies:
       fast-check:
         specifier: 4.10.2
@@ -769,6 +772,22 @@ importers:
       unstorage:
         specifier: 1.17.6
         version: 1.17.6(ioredis@5.11.1(supports-color@10.2.2))
+
+  packages/tables:
+    dependencies:
+      '@holdfast/base':
+        specifier: workspace:*
+        version: link:../base
+      '@holdfast/protocol':
+        specifier: workspace:*
+        version: link:../protocol
+      '@holdfast/storage':
+        specifier: workspace:*
+        version: link:../storage
+    devDependencies:
+      fast-check:
+        specifier: 4.10.2
+        version: 4.10.2
 
   packages/transport:
     dependencies:

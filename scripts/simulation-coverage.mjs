@@ -3,7 +3,19 @@ import { execFileSync } from 'node:child_process';
 import { readFileSync, rmSync } from 'node:fs';
 import { resolve, sep } from 'node:path';
 
-const packages = ['raft', 'node', 'frontend', 'replica', 'sessions', 'redis', 'proxy', 'client', 'storage', 'backup'];
+const packages = [
+  'raft',
+  'node',
+  'frontend',
+  'replica',
+  'sessions',
+  'tables',
+  'redis',
+  'proxy',
+  'client',
+  'storage',
+  'backup',
+];
 const areas = packages.map((name) => `${name}/src`);
 const directory = 'coverage/simulation';
 const seeds = Number(process.argv[2] ?? 200);

@@ -20,7 +20,7 @@ const countsPath = join(scratch, 'counts');
 process.on('exit', () => rmSync(scratch, { recursive: true, force: true }));
 
 /** Packages whose tests open no sockets and use no real time, so they can run in parallel. */
-const pure = 'api-json|base|linearizability|monitoring|protocol|raft|replica|sessions|storage';
+const pure = 'api-json|base|linearizability|monitoring|protocol|raft|replica|sessions|storage|tables';
 /** Packages with network timeouts of a few hundred milliseconds, which run before any node process starts. */
 const sensitive = 'client|transport';
 /** The other packages start nodes in the test process, on ephemeral ports. */

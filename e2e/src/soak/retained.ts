@@ -2,10 +2,10 @@
 import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { bytesOf, openBackup } from '../../../packages/backup/src/backup-files.ts';
-import { blockKey } from '../../../packages/sessions/src/engine/keys.ts';
 import { loadMachine } from '../../../packages/sessions/src/machine-loader.ts';
 import { loadLevelDb } from '../../../packages/storage/src/engine/leveldb/load-leveldb.ts';
 import { checksum, openEngine } from '../../../packages/storage/src/index.ts';
+import { blockKey } from '../../../packages/tables/src/blocks/keys.ts';
 import { idBytes } from './traffic.ts';
 
 const MEBIBYTE = 1_048_576;

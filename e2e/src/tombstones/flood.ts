@@ -1,7 +1,7 @@
 /** Sets and deletes distinct keys over the Redis protocol. It encodes one batch, and then only overwrites its keys. */
 import assert from 'node:assert/strict';
 import { connect } from 'node:net';
-import { finish } from '../../../packages/sessions/src/hash.ts';
+import { finish } from '../../../packages/tables/src/murmur3.ts';
 import { sleep } from '../waiting.ts';
 
 const keysPerBatch = 1_000;

@@ -13,7 +13,9 @@ export const released = commandIn(clone);
 /** The earlier build of version 0.1.0 has neither an HTTP nor a Redis listener. */
 export const hasListeners = existsSync(resolve(clone, 'packages/redis'));
 /** The engine of version 0.1.0 must be converted. */
-export const hasRowLayout = !existsSync(resolve(clone, 'packages/sessions/src/blocks'));
+export const hasRowLayout = !['sessions', 'tables'].some((name) =>
+  existsSync(resolve(clone, 'packages', name, 'src/blocks')),
+);
 
 if (process.argv[2] === undefined || !existsSync(released)) {
   console.error('the first argument must be the directory of a built clone of a release');

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { MergeCursor } from '../../sessions/src/blocks/merge-cursor.ts';
+import { MergeCursor } from '../../tables/src/blocks/merge-cursor.ts';
 import { useRedisNode } from './redis-node.ts';
 
 const keys = 5_000;

@@ -3,9 +3,9 @@ import { readdirSync, readFileSync, truncateSync, writeFileSync } from 'node:fs'
 import { type Command, decodeValue, encodeStreamRow, encodeValue } from '@holdfast/protocol';
 import { checksum, Keyring, MasterKey, openEngine } from '@holdfast/storage';
 import { Random } from '../../base/test/random.ts';
-import { bitmapKey, blockKey } from '../../sessions/src/engine/keys.ts';
 import { addition, additions, collectionAt, edit, effects } from '../../sessions/test/collection-harness.ts';
 import { type Driven, store } from '../../sessions/test/harness.ts';
+import { bitmapKey, blockKey } from '../../tables/src/blocks/keys.ts';
 import { openSurvivor, type Survivor, salvageSurvivor } from '../src/index.ts';
 import {
   copyOf,

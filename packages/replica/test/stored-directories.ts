@@ -19,8 +19,8 @@ import {
   writeNodeRecord,
 } from '@holdfast/storage';
 import { Random } from '../../base/test/random.ts';
-import { blockKey } from '../../sessions/src/engine/keys.ts';
 import { openAtVersion, type Request, store } from '../../sessions/test/harness.ts';
+import { blockKey } from '../../tables/src/blocks/keys.ts';
 import { createLog, openStorage, planRecovery, recover, type StorageBootPorts, type Survivor } from '../src/index.ts';
 
 const identity = { clusterId: 'c0ffee', nodeId: 1, name: 'n1', nonce: 'd1', listen: 'n1:1', advertise: null };

@@ -3,8 +3,6 @@
 import { viewOf } from '@holdfast/base';
 import { setText, textAt } from '@holdfast/protocol';
 
-export { viewOf };
-
 /** Longer text is copied by native calls, which cost more than a loop to start. */
 export const shortTextMax = 512;
 
@@ -83,11 +81,6 @@ export function textOf(bytes: Uint8Array, from = 0, to = bytes.length): string {
   return isHidden ? hiddenIdPrefix + text : text;
 }
 
-/** A copy that shares no memory with `bytes`, whatever kind of array that is. */
-export function copyOf(bytes: Uint8Array): Uint8Array {
-  return new Uint8Array(bytes);
-}
-
 /** The first key after all keys that begin with `prefix`. */
 export function prefixEnd(prefix: Uint8Array): Uint8Array {
   let length = prefix.length;
@@ -95,14 +88,4 @@ export function prefixEnd(prefix: Uint8Array): Uint8Array {
   const end = prefix.slice(0, length);
   if (length > 0) end[length - 1] = (end[length - 1] ?? 0) + 1;
   return end;
-}
-
-/** Compares keys in the storage engine's order: bytewise, with a prefix before any longer key. */
-export function compareBytes(left: Uint8Array, right: Uint8Array): number {
-  const length = Math.min(left.length, right.length);
-  for (let i = 0; i < length; i++) {
-    const difference = (left[i] ?? 0) - (right[i] ?? 0);
-    if (difference !== 0) return difference;
-  }
-  return left.length - right.length;
 }

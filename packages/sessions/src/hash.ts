@@ -1,13 +1,9 @@
 /** Hashes that are part of the replicated state: none of them may ever change. */
+import { finish, hashIdAt, mix, scramble } from '@holdfast/tables';
 import { shortTextMax, utf8, utf8OfId } from './bytes.ts';
 
 /** A checksum that continues from `seed`, the checksum of the preceding bytes, as CRC-32 does. */
 export type HashBytes = (bytes: Uint8Array, seed: number) => number;
-
-/** MurmurHash3, x86, 32 bits (Austin Appleby, public domain), over `bytes` up to `length`. */
-export function murmur3(bytes: Uint8Array, length: number, seed: number): number {
-  return hashIdAt(new DataView(bytes.buffer, bytes.byteOffset, length), 0, length, seed);
-}
 
 /** Hash of an id. Its shard is this modulo the number of shards. */
 export function hashId(id: string): number {
@@ -30,16 +26,6 @@ export function hashId(id: string): number {
   if (bits < 0x80) return finish(hash ^ scramble(word) ^ id.length);
   const { view, length } = utf8OfId(id);
   return hashIdAt(view, 0, length);
-}
-
-/** Like `hashId`, for an encoded ID within a buffer. */
-export function hashIdAt(view: DataView, from: number, to: number, seed = 0): number {
-  let hash = seed | 0;
-  let next = from;
-  for (; next + 4 <= to; next += 4) hash = mix(hash, view.getInt32(next, true));
-  let tail = 0;
-  for (let i = to - 1; i >= next; i--) tail = (tail << 8) | view.getUint8(i);
-  return finish(hash ^ scramble(tail) ^ (to - from));
 }
 
 /** The shard of an id: stable for the life of a cluster. */
@@ -70,25 +56,4 @@ export function foldNumber(value: number): number {
 function mixText(seed: number, text: string): number {
   const { view, length } = utf8(text);
   return hashIdAt(view, 0, length, seed);
-}
-
-/** Adds one 32-bit word to a running hash. */
-export function mix(hash: number, word: number): number {
-  // Stay within signed 32 bits, or V8 would allocate a heap number for every call.
-  const mixed = hash ^ scramble(word);
-  return (Math.imul((mixed << 13) | (mixed >>> 19), 5) + 0xe6546b64) | 0;
-}
-
-/** Spreads every bit over the whole hash; the result is not negative. */
-export function finish(hash: number): number {
-  hash ^= hash >>> 16;
-  hash = Math.imul(hash, 0x85ebca6b);
-  hash ^= hash >>> 13;
-  hash = Math.imul(hash, 0xc2b2ae35);
-  return (hash ^ (hash >>> 16)) >>> 0;
-}
-
-function scramble(word: number): number {
-  const spread = Math.imul(word, 0xcc9e2d51);
-  return Math.imul((spread << 15) | (spread >>> 17), 0x1b873593);
 }

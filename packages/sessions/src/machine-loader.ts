@@ -1,11 +1,11 @@
 import { limits } from '@holdfast/protocol';
 import type { Engine } from '@holdfast/storage';
-import { readRoot } from './blocks/manifest.ts';
+import { keyPrefixBytes, readRoot } from '@holdfast/tables';
 import { ClientTable } from './clients/client-table.ts';
-import { clientRange, keyPrefixBytes } from './engine/keys.ts';
+import { clientRange } from './engine/keys.ts';
+import { TableStore } from './engine/table-store.ts';
 import { type LoadedEvents, loadEvents } from './events/event-codec.ts';
 import { decodeState, foundingState, type MachineState } from './machine-state.ts';
-import { TableStore } from './tables/table-store.ts';
 import type { SessionMachineOptions } from './types.ts';
 
 const defaultShards = 64;

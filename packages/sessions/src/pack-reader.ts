@@ -1,4 +1,5 @@
-import { textOf, viewOf } from './bytes.ts';
+import { viewOf } from '@holdfast/base';
+import { textOf } from './bytes.ts';
 
 const nothing = 0xc0;
 /** By MessagePack type byte: the size of the number or length that follows it. */

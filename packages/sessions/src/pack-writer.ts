@@ -2,9 +2,8 @@
  * A minimal MessagePack encoder that appends to a reusable buffer, so it allocates nothing per value. Both
  * `decodeArray` and `PackReader` can read its output.
  */
-import { ByteBuffer } from '@holdfast/base';
+import { ByteBuffer, invariant } from '@holdfast/base';
 import { setText } from '@holdfast/protocol';
-import { invariant } from './invariant.ts';
 
 export class PackWriter extends ByteBuffer {
   /** Writes the header of an array of fewer than 65,536 values, as `encodeArray` would. */

@@ -1,7 +1,8 @@
+import { invariant } from '@holdfast/base';
 import type { Answers, EventFilter, EventPage, EventPlace, ListFilter, RequestIdentity } from '@holdfast/protocol';
 import type { ConfState, LogIndex, NodeId, Term } from '@holdfast/raft';
 import type { Engine, EnginePair } from '@holdfast/storage';
-import { closed } from './blocks/block-io.ts';
+import { closed, type Rest } from '@holdfast/tables';
 import { isHiddenId } from './bytes.ts';
 import type { ClientTable } from './clients/client-table.ts';
 import { HiddenRecords } from './collections/hidden-records.ts';
@@ -14,14 +15,13 @@ import { Overlay } from './commands/overlay.ts';
 import { AppliedChanges } from './commands/session-changes.ts';
 import { WorkMeter } from './commands/work-meter.ts';
 import { Flusher } from './engine/flusher.ts';
+import type { TableStore } from './engine/table-store.ts';
 import { type CommandFilter, EntryApplier } from './entry-applier.ts';
 import { EventLog, type EventPageBounds } from './events/event-log.ts';
 import { RecentChanges } from './events/recent-changes.ts';
 import { hashId } from './hash.ts';
-import { invariant } from './invariant.ts';
 import { type Loaded, loadMachine, loadSystem } from './machine-loader.ts';
 import { encodeState, factsOf, type MachineState, type StateFacts } from './machine-state.ts';
-import type { Rest } from './pacer.ts';
 import { Quotas } from './quotas/quotas.ts';
 import { Contents } from './records/contents.ts';
 import { LazyRecords } from './records/lazy-records.ts';
@@ -40,7 +40,6 @@ import {
   takeSnapshot,
   verifyState,
 } from './snapshots/snapshot-source.ts';
-import type { TableStore } from './tables/table-store.ts';
 import type { Applied, LogEntry, MemberRecord, Reply, SessionMachineOptions, SessionRecord } from './types.ts';
 import { builtInVersions, type MachineVersions } from './versions.ts';
 

@@ -2,7 +2,7 @@
 
 import type { BatchCommand, BatchHeader, Command, CommandType, Failure, RequestIdentity } from '@holdfast/protocol';
 import type { ConfState, LogIndex, NodeId, Term } from '@holdfast/raft';
-import type { BlockOptions } from './blocks/block-io.ts';
+import type { BlockOptions } from '@holdfast/tables';
 import type { MachineVersions } from './versions.ts';
 
 /** A stored session. It is immutable: a change creates a new record. Times are log time, in ms since 1970. */

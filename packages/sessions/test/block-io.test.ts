@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { setImmediate } from 'node:timers/promises';
 import type { Engine } from '@holdfast/storage';
-import { BlockIo } from '../src/blocks/block-io.ts';
+import { BlockIo } from '@holdfast/tables';
 
 describe('sending a batch of blocks', () => {
   it('waits for the engine only if the batch is large', async () => {

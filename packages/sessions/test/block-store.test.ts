@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { AccessRows, type Command, type ListFilter } from '@holdfast/protocol';
-import { finish, hashId } from '../src/hash.ts';
+import { finish } from '@holdfast/tables';
+import { hashId } from '../src/hash.ts';
 import { isLive, metadataOf, SessionMachine, shardOf } from '../src/index.ts';
 import { loadMachine } from '../src/machine-loader.ts';
 import { itWithEvents } from './event-bounds.ts';

@@ -3,9 +3,9 @@ import { setImmediate as nextTurn } from 'node:timers/promises';
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import type { Command } from '@holdfast/protocol';
+import { keyOf } from '@holdfast/tables';
 import { restoreChunks, SessionMachine } from '../src/index.ts';
 import { loadMachine } from '../src/machine-loader.ts';
-import { keyOf } from '../src/tables/table.ts';
 import { type Driven, each, openAtVersion, options, store, takeSnapshot } from './harness.ts';
 import { TinyEngine } from './tiny-engine.ts';
 

@@ -12,8 +12,8 @@ import {
 import fc from 'fast-check';
 import { metadata as unowned } from '../../protocol/test/metadata.ts';
 import { ClientTable } from '../src/clients/client-table.ts';
+import { TableStore } from '../src/engine/table-store.ts';
 import type { Reply } from '../src/index.ts';
-import { TableStore } from '../src/tables/table-store.ts';
 import { options } from './harness.ts';
 import { TinyEngine } from './tiny-engine.ts';
 

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { basicKinds, type CollectionKind, decodeValue, type MemberChange } from '@holdfast/protocol';
-import { finish } from '../src/hash.ts';
+import { finish } from '@holdfast/tables';
 import { requireNativeData } from '../src/index.ts';
 import { addition, assertEmpty, collectionAt, edit, effects, nameIn } from './collection-harness.ts';
 import { audit, type Driven, openAtVersion, openMachine } from './harness.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
+import { rootKey } from '@holdfast/tables';
 import { utf8 } from '../src/bytes.ts';
-import { rootKey } from '../src/engine/keys.ts';
 import type { SessionMachine } from '../src/index.ts';
 import { loadMachine } from '../src/machine-loader.ts';
 import { openAtVersion, openMachine, options, sessionOf, store, takeSnapshot } from './harness.ts';

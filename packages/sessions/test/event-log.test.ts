@@ -10,14 +10,12 @@ import {
   RequestError,
   type SessionEvent,
 } from '@holdfast/protocol';
+import { BlockIo, keyOf, Pacer, Table } from '@holdfast/tables';
 import fc from 'fast-check';
 import { metadata as unowned } from '../../protocol/test/metadata.ts';
-import { BlockIo } from '../src/blocks/block-io.ts';
 import { eventHeadsKey, eventKey, eventKinds } from '../src/engine/keys.ts';
 import { loadEvents } from '../src/events/event-codec.ts';
 import { EventLog } from '../src/events/event-log.ts';
-import { Pacer } from '../src/pacer.ts';
-import { keyOf, Table } from '../src/tables/table.ts';
 import { itWithEvents } from './event-bounds.ts';
 import { TinyEngine } from './tiny-engine.ts';
 

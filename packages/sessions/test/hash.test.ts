@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
+import { viewOf } from '@holdfast/base';
+import { hashIdAt, murmur3 } from '@holdfast/tables';
 import fc from 'fast-check';
-import { viewOf } from '../src/bytes.ts';
-import { hashId, hashIdAt, murmur3 } from '../src/hash.ts';
+import { hashId } from '../src/hash.ts';
 
 describe('the hash of an id', () => {
   it('is the same of its text, of its bytes, and of those among others', () => {

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { Pacer } from '../src/pacer.ts';
+import { Pacer } from '@holdfast/tables';
 
 describe('the slices of a background job', () => {
   it('are short while the job rests, and long again when it hurries', async () => {

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
-import { withThresholds } from '@holdfast/base';
+import { viewOf, withThresholds } from '@holdfast/base';
 import { type CollectionKind, encodeArray, encodeValue, type MemberChange } from '@holdfast/protocol';
 import { Random } from '../../simulation/src/world/random.ts';
-import { isHiddenId, viewOf } from '../src/bytes.ts';
+import { isHiddenId } from '../src/bytes.ts';
 import { headAt } from '../src/collections/head.ts';
 import { isPageId, pageId } from '../src/collections/record-ids.ts';
 import type { Context } from '../src/commands/context.ts';

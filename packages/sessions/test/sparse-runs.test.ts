@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
 import { withThresholds } from '@holdfast/base';
-import { blockKey } from '../src/engine/keys.ts';
-import { finish, hashId } from '../src/hash.ts';
+import { finish } from '@holdfast/tables';
+import { blockKey } from '../../tables/src/blocks/keys.ts';
+import { hashId } from '../src/hash.ts';
 import { readCheckpoint, SessionMachine, salvageCheckpoint } from '../src/index.ts';
 import { type Loaded, loadMachine } from '../src/machine-loader.ts';
 import { type Tombstone, Tombstones } from '../src/restore/tombstones.ts';

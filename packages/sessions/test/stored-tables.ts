@@ -1,6 +1,7 @@
 /** Inspects the tables that a machine has stored. */
+
+import type { TableStore } from '../src/engine/table-store.ts';
 import { loadMachine } from '../src/machine-loader.ts';
-import type { TableStore } from '../src/tables/table-store.ts';
 import { options } from './harness.ts';
 import type { TinyEngine } from './tiny-engine.ts';
 

@@ -9,8 +9,8 @@ import {
   type RequestIdentity,
   type TxnOperation,
 } from '@holdfast/protocol';
+import { Heap } from '../../tables/src/memory/heap.ts';
 import { deferral } from '../src/index.ts';
-import { Heap } from '../src/memory/heap.ts';
 import { additions, edit, effects } from './collection-harness.ts';
 import { audit, Driven, openAtVersion, openMachine, sessionOf, store } from './harness.ts';
 

@@ -22,13 +22,12 @@
  *    millisecond, so those are always treated together.
  * 5. Whether a write is applied depends neither on where its client is nor on which bodies were dropped.
  */
-import { Threshold } from '@holdfast/base';
+import { invariant, Threshold } from '@holdfast/base';
 import { bornTooLate, type Failure, limits, type RequestIdentity, sinceVersion } from '@holdfast/protocol';
 import type { EngineWrite } from '@holdfast/storage';
+import type { Table } from '@holdfast/tables';
 import { clientKey } from '../engine/keys.ts';
-import { invariant } from '../invariant.ts';
 import type { MachineState } from '../machine-state.ts';
-import type { Table } from '../tables/table.ts';
 import type { Reply } from '../types.ts';
 import { type Client, decodeClient, encodeClient, idOf, nameOf, type ReplyTotals } from './client-record.ts';
 import { KeptReplies, largeReplyBytes } from './kept-replies.ts';

@@ -1,6 +1,4 @@
-import { Threshold } from '@holdfast/base';
-import { copyOf } from '../bytes.ts';
-import { invariant } from '../invariant.ts';
+import { copyOf, invariant, Threshold } from '@holdfast/base';
 import { PackReader } from '../pack-reader.ts';
 import { PackWriter } from '../pack-writer.ts';
 import type { Reply } from '../types.ts';

@@ -1,7 +1,7 @@
-import { viewOf } from '../bytes.ts';
+import { viewOf } from '@holdfast/base';
+import { keyOf, type Table } from '@holdfast/tables';
 import { PackReader } from '../pack-reader.ts';
 import { PackWriter } from '../pack-writer.ts';
-import { keyOf, type Table } from '../tables/table.ts';
 import type { Client } from './client-record.ts';
 import { KeptReplies } from './kept-replies.ts';
 

@@ -1,5 +1,5 @@
 /** The table of clients that have left memory. A key is a client ID. A value is an f64 expiry, then the client's record. */
-import type { TableFormat } from '../tables/table-parts.ts';
+import type { TableFormat } from '@holdfast/tables';
 
 export const spilledClientFormat: TableFormat = {
   partitions: 1,

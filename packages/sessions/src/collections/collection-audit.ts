@@ -1,6 +1,7 @@
 import { problemOf } from '@holdfast/protocol';
+import { finish, mix } from '@holdfast/tables';
 import { isHiddenId } from '../bytes.ts';
-import { finish, foldNumber, mix } from '../hash.ts';
+import { foldNumber } from '../hash.ts';
 import type { SessionRecord } from '../types.ts';
 import { type Child, firstEntry, overflowChild, Page, pageTypes } from './page.ts';
 import { openCollection } from './paged-collection.ts';

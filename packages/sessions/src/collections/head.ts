@@ -2,8 +2,9 @@
  * The data of a collection's own record: f64 collection ID, u8 kind, u16 page size, f64 next page number, f64 next
  * insertion number, and three root pages, each after its u16 length. A small collection needs no other record.
  */
+
+import { viewOf } from '@holdfast/base';
 import { type CollectionKind, collectionKinds, knownKinds, passingBytes } from '@holdfast/protocol';
-import { viewOf } from '../bytes.ts';
 import { firstEntry, Page, pageTypes } from './page.ts';
 
 export const headAt = { kind: 8, pageBytes: 9, nextPage: 11, nextSequence: 19, roots: 27 } as const;

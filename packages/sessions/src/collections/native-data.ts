@@ -4,9 +4,8 @@
  * array of [ID, fields and values] pairs, without its consumer groups.
  */
 
-import { copyBytes } from '@holdfast/base';
+import { copyBytes, viewOf } from '@holdfast/base';
 import { legacyLimits, limits, packedStreamEntries, textAt, tooLarge } from '@holdfast/protocol';
-import { viewOf } from '../bytes.ts';
 import type { SessionRecord } from '../types.ts';
 import { collectionKindOf } from './head.ts';
 import { type Page, type Part, parts } from './page.ts';

@@ -6,8 +6,9 @@
  *   A name or value whose length has the top bit set is an f64 number of an overflow page and a u32 length.
  * - An overflow page holds one name or value.
  */
+
+import { viewOf } from '@holdfast/base';
 import { passingBytes } from '@holdfast/protocol';
-import { viewOf } from '../bytes.ts';
 
 export const pageTypes = { positional: 0, scored: 1, hashed: 2, branch: 3, overflow: 4 } as const;
 export const firstEntry = 1;

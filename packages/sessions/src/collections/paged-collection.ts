@@ -14,7 +14,7 @@ import {
   streamRowOverheadBytes,
   streamRowScore,
 } from '@holdfast/protocol';
-import { murmur3 } from '../hash.ts';
+import { murmur3 } from '@holdfast/tables';
 import { decodeHead, type Head, leafTypes, newHead } from './head.ts';
 import { firstEntry, type Page, type Part, pageTypes, parts } from './page.ts';
 import { Pager, type ReadPage } from './pager.ts';

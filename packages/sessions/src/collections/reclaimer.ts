@@ -2,7 +2,9 @@
  * Frees the pages of collections in bounded steps, from a replicated queue of jobs. A job is either the last head of a
  * deleted collection, or names a live collection that has garbage: f64 collection ID, u8 255, session ID.
  */
-import { copyOf, textOf, utf8Copy, viewOf } from '../bytes.ts';
+
+import { copyOf, viewOf } from '@holdfast/base';
+import { textOf, utf8Copy } from '../bytes.ts';
 import type { SessionRecord } from '../types.ts';
 import { encodeHead, hasGarbage, headAt, mayHavePages } from './head.ts';
 import type { HiddenRecords } from './hidden-records.ts';

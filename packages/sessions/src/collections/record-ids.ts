@@ -1,5 +1,7 @@
 /** The hidden records of collections: pages, and the jobs that free them. */
-import { copyOf, hiddenIdPrefix, viewOf } from '../bytes.ts';
+
+import { copyOf, viewOf } from '@holdfast/base';
+import { hiddenIdPrefix } from '../bytes.ts';
 import { type HashBytes, hashId } from '../hash.ts';
 import { plain } from '../records/session-record.ts';
 import type { SessionRecord } from '../types.ts';

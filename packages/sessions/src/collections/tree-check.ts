@@ -1,17 +1,15 @@
 import { ByteBuffer } from '@holdfast/base';
 import { excerpt } from '@holdfast/protocol';
-import { Row } from '../blocks/row.ts';
+import { overflowBytesOf, Pacer, Row } from '@holdfast/tables';
 import { hiddenIdByte, textOf } from '../bytes.ts';
 import { type HashBytes, hashFields } from '../hash.ts';
 import type { MachineState } from '../machine-state.ts';
-import { Pacer } from '../pacer.ts';
 import { headFlags } from '../records/record-codec.ts';
 import type { RecordStore } from '../records/record-store.ts';
 import { hasFlag } from '../records/session-format.ts';
 import { recordOf } from '../records/stored-record.ts';
 import { restoreProblemOf } from '../restore/restore-check.ts';
 import { isMoving } from '../restore/restore-state.ts';
-import { overflowBytesOf } from '../tables/table-parts.ts';
 import { CollectionAudit } from './collection-audit.ts';
 
 /** On request, audits all collections and decodes every record as a restore does, over a point-in-time view. */

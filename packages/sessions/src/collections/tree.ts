@@ -2,8 +2,9 @@
  * A counted B+tree: entries are found by key or rank, and changed by rank. Pages are part of the replicated state, so a
  * change to the rules for splitting and merging needs a new state machine version.
  */
+
+import { compareBytes } from '@holdfast/base';
 import { collectionPageBytes } from '@holdfast/protocol';
-import { compareBytes } from '../bytes.ts';
 import { type Child, childBytes, type Entry, firstEntry, Page, pageTypes, parts } from './page.ts';
 import type { Pager } from './pager.ts';
 

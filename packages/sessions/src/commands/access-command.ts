@@ -1,6 +1,6 @@
 /** Applies batches of read counts. They are too frequent to be ordinary changes, so they cause no events. */
 import { type AccessCommand, type AccessRow, type AccessRows, limits, sinceVersion } from '@holdfast/protocol';
-import { hashIdAt } from '../hash.ts';
+import { hashIdAt } from '@holdfast/tables';
 import type { AccessTable } from '../records/access-table.ts';
 import { groupLength } from '../records/record-store.ts';
 import { isLive } from '../records/session-record.ts';

@@ -1,7 +1,7 @@
 /** Commands that take a session away from its ID: `regenerate` and `take`. */
 
+import { copyOf } from '@holdfast/base';
 import { limits, type RequestOf, type Session, tooLarge } from '@holdfast/protocol';
-import { copyOf } from '../bytes.ts';
 import { isStream, memberCountOf, requireNativeData } from '../collections/native-data.ts';
 import { hashId } from '../hash.ts';
 import { isLive, logicalBytes, metadataOf, plain } from '../records/session-record.ts';

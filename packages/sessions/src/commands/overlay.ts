@@ -1,5 +1,5 @@
+import { copyOf } from '@holdfast/base';
 import { type Effect, type Failure, IdMap, isRequestError, type SessionMetadata } from '@holdfast/protocol';
-import { copyOf } from '../bytes.ts';
 import type { PageStore } from '../collections/hidden-records.ts';
 import type { ReadPage } from '../collections/pager.ts';
 import { hashId } from '../hash.ts';

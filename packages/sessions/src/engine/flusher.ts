@@ -1,12 +1,11 @@
 import { RequestError } from '@holdfast/protocol';
 import type { LogIndex } from '@holdfast/raft';
-import { closed } from '../blocks/block-io.ts';
+import { closed, type Rest } from '@holdfast/tables';
 import type { ClientTable } from '../clients/client-table.ts';
 import type { EventLog } from '../events/event-log.ts';
 import type { MachineState } from '../machine-state.ts';
-import type { Rest } from '../pacer.ts';
 import type { RestoreStaging } from '../restore/restore-staging.ts';
-import type { CheckpointView, TableStore } from '../tables/table-store.ts';
+import type { CheckpointView, TableStore } from './table-store.ts';
 
 export interface FlusherPorts {
   readonly store: TableStore;

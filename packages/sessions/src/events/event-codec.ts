@@ -9,9 +9,8 @@ import {
   metadataPart,
   type SessionEvent,
 } from '@holdfast/protocol';
+import type { Pacer, TableView } from '@holdfast/tables';
 import { eventHeadsKey, eventKinds, rangeOf } from '../engine/keys.ts';
-import type { Pacer } from '../pacer.ts';
-import type { TableView } from '../tables/table-view.ts';
 
 /** The stored event log. */
 export interface LoadedEvents {

@@ -1,7 +1,6 @@
-import { Threshold } from '@holdfast/base';
+import { firstWhere, Threshold } from '@holdfast/base';
 import { type EventFilter, type EventPlace, isBefore, placeAfter, type SessionEvent } from '@holdfast/protocol';
 import type { EngineWrite } from '@holdfast/storage';
-import { firstWhere } from '../binary-search.ts';
 import { eventKey } from '../engine/keys.ts';
 import { dataBytesOf, matcherOf, sizeOf } from './event-bytes.ts';
 import type { StoredPage } from './event-codec.ts';

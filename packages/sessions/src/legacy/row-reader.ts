@@ -1,7 +1,8 @@
 /** Reads an engine in the row layout of version 0.1.0. Nothing may write to it meanwhile. */
+
+import { viewOf } from '@holdfast/base';
 import { encodeArray } from '@holdfast/protocol';
 import type { Engine, EnginePair } from '@holdfast/storage';
-import { viewOf } from '../bytes.ts';
 import type { HashBytes } from '../hash.ts';
 import { decodeState, encodeState } from '../machine-state.ts';
 import { ShardCounters } from '../records/shard-counters.ts';

@@ -7,11 +7,8 @@
  * snapshots omit them, and the state's hashes cover reads only once they are in a record.
  */
 import type { AccessRow, AccessRows } from '@holdfast/protocol';
-import type { Row } from '../blocks/row.ts';
+import { marks, type Place, type Row, type Table } from '@holdfast/tables';
 import { utf8OfId } from '../bytes.ts';
-import { marks } from '../memory/entries.ts';
-import type { Place } from '../memory/heap.ts';
-import type { Table } from '../tables/table.ts';
 import type { SessionReads, SessionRecord } from '../types.ts';
 import { headAt } from './record-codec.ts';
 import { type ReadsOf, recordHeadAt } from './stored-record.ts';

@@ -1,5 +1,5 @@
+import type { TableStore } from '../engine/table-store.ts';
 import type { MachineState } from '../machine-state.ts';
-import type { TableStore } from '../tables/table-store.ts';
 import { AccessTable } from './access-table.ts';
 import { RecordStore } from './record-store.ts';
 import { UserRosters } from './user-rosters.ts';

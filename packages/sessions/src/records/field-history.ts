@@ -4,8 +4,9 @@
  * State machine versions 1 to 3 also record names of 64 KiB and more, with only the low 16 bits of their length. Such
  * records remain in directories, snapshots and backups, so the readers here work out the true lengths.
  */
+
+import { viewOf } from '@holdfast/base';
 import { textAt } from '@holdfast/protocol';
-import { viewOf } from '../bytes.ts';
 import type { FieldRevision } from '../types.ts';
 import { headAt, headFlags, labelsEnd, type ViewedBytes } from './record-codec.ts';
 

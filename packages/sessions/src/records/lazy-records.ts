@@ -1,10 +1,10 @@
 /** Lets commands read large sessions without loading them into the cache, where they would stay until the next eviction. */
+
+import { viewOf } from '@holdfast/base';
 import { passingCopy } from '@holdfast/protocol';
-import { Row } from '../blocks/row.ts';
-import { utf8OfId, viewOf } from '../bytes.ts';
+import { checkedOverflow, marks, overflowBytesOf, Row } from '@holdfast/tables';
+import { utf8OfId } from '../bytes.ts';
 import { lookupBytes, type WorkMeter } from '../commands/work-meter.ts';
-import { marks } from '../memory/entries.ts';
-import { checkedOverflow, overflowBytesOf } from '../tables/table-parts.ts';
 import type { SessionRecord } from '../types.ts';
 import { isApart } from './record-codec.ts';
 import type { RecordStore } from './record-store.ts';

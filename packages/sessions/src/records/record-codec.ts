@@ -4,10 +4,11 @@
  * marked by flags), u32 data size, u32 data hash, u16 user length, u16 fields, user, for each tag u8 length and tag, for
  * each field u16 length, name and f64 revision, u32 collection size if flagged, then the data unless it is kept apart.
  */
+
+import { invariant } from '@holdfast/base';
 import { corrupt, RequestError, setText, unsupportedFormat } from '@holdfast/protocol';
 import { textOf, utf8Length } from '../bytes.ts';
 import { hashFields, hashId, hashLabels } from '../hash.ts';
-import { invariant } from '../invariant.ts';
 import type { FieldRevision, SessionRecord } from '../types.ts';
 
 export const recordFormat = 1;

@@ -1,10 +1,8 @@
+import { invariant } from '@holdfast/base';
 import { sinceVersion } from '@holdfast/protocol';
+import { marks, type Place, type Table } from '@holdfast/tables';
 import { utf8OfId } from '../bytes.ts';
-import { invariant } from '../invariant.ts';
 import type { MachineState } from '../machine-state.ts';
-import { marks } from '../memory/entries.ts';
-import type { Place } from '../memory/heap.ts';
-import type { Table } from '../tables/table.ts';
 import type { SessionRecord } from '../types.ts';
 import type { AccessTable } from './access-table.ts';
 import { headAt, headBytesOf, isApart, type ViewedBytes, writeHead } from './record-codec.ts';

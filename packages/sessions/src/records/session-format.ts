@@ -1,7 +1,7 @@
 /** How the session table indexes its rows. */
-import { type HashBytes, hashIdAt } from '../hash.ts';
-import { never } from '../memory/expiry-bounds.ts';
-import type { TableFormat } from '../tables/table-parts.ts';
+
+import { hashIdAt, never, type TableFormat } from '@holdfast/tables';
+import type { HashBytes } from '../hash.ts';
 import { headAt, headFlags, labelsAt } from './record-codec.ts';
 import { recordHeadAt } from './stored-record.ts';
 

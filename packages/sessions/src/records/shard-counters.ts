@@ -1,8 +1,9 @@
 /** Per shard: how many sessions, how many bytes, and a running hash that does not depend on their order. */
 
 import type { Answers } from '@holdfast/protocol';
+import { finish, mix } from '@holdfast/tables';
 import { isHiddenId } from '../bytes.ts';
-import { finish, foldNumber as fold, mix } from '../hash.ts';
+import { foldNumber as fold } from '../hash.ts';
 import type { SessionHead } from './record-codec.ts';
 
 /**

@@ -1,7 +1,6 @@
 /** A row of the session table. Its value is: u32 hash of labels, u32 hash of fields, u32 head length, head, data. */
-import type { Row } from '../blocks/row.ts';
+import type { Place, Row } from '@holdfast/tables';
 import { textOf } from '../bytes.ts';
-import type { Place } from '../memory/heap.ts';
 import type { FieldRevision, SessionReads, SessionRecord } from '../types.ts';
 import { fieldRangeIn, hasOverflowed, readFieldRevisions, readLegacyFieldRevisions } from './field-history.ts';
 import { headAt, headFlags, labelsAt, tagsIn, type ViewedBytes } from './record-codec.ts';

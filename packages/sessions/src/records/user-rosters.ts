@@ -3,13 +3,10 @@
  * is a u32 count of untracked sessions, a u16 count of IDs, and each ID as a u16 length and UTF-8.
  */
 
-import { copyBytes } from '@holdfast/base';
+import { copyBytes, invariant } from '@holdfast/base';
 import { limits } from '@holdfast/protocol';
+import { hashIdAt, type Key, type Place, type Table } from '@holdfast/tables';
 import { textOf, utf8, utf8OfId } from '../bytes.ts';
-import { hashIdAt } from '../hash.ts';
-import { invariant } from '../invariant.ts';
-import type { Place } from '../memory/heap.ts';
-import type { Key, Table } from '../tables/table.ts';
 
 /** The sessions of one user, in the order in which they were added. */
 export interface Roster {

@@ -15,10 +15,10 @@ import {
   type Scope,
   sinceVersion,
 } from '@holdfast/protocol';
+import { type Key, keyOf } from '@holdfast/tables';
 import { utf8Copy } from '../bytes.ts';
+import type { TableStore } from '../engine/table-store.ts';
 import type { MachineState } from '../machine-state.ts';
-import { type Key, keyOf } from '../tables/table.ts';
-import type { TableStore } from '../tables/table-store.ts';
 import type { SessionRecord } from '../types.ts';
 import { isOpen } from './restore-state.ts';
 import { tombstoneRetention } from './tombstones.ts';

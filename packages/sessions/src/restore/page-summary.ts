@@ -1,12 +1,14 @@
 /** Validates one record of a collection from outside the cluster. Every function throws if the bytes are malformed. */
+
+import { viewOf } from '@holdfast/base';
 import { collectionPageBytes, limits } from '@holdfast/protocol';
-import { textOf, viewOf } from '../bytes.ts';
+import { finish, mix, murmur3 } from '@holdfast/tables';
+import { textOf } from '../bytes.ts';
 import { decodeHead, type Head, headAt } from '../collections/head.ts';
 import { type Child, childBytes, firstEntry, Page, pageTypes, parts } from '../collections/page.ts';
 import { PagedCollection } from '../collections/paged-collection.ts';
 import { namesLiveCollection } from '../collections/reclaimer.ts';
 import { isPageId } from '../collections/record-ids.ts';
-import { finish, mix, murmur3 } from '../hash.ts';
 import type { SessionRecord } from '../types.ts';
 
 /** Counters from a backup must have room to grow. */

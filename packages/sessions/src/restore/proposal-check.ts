@@ -6,10 +6,9 @@ import {
   refuseStreams,
   sinceVersion,
 } from '@holdfast/protocol';
-import type { Row } from '../blocks/row.ts';
+import { Pacer, type Row } from '@holdfast/tables';
 import { hiddenIdByte, textOf } from '../bytes.ts';
 import { collectionIdOf } from '../collections/record-ids.ts';
-import { Pacer } from '../pacer.ts';
 import { headFlags } from '../records/record-codec.ts';
 import { hasFlag } from '../records/session-format.ts';
 import { recordOf } from '../records/stored-record.ts';

@@ -2,7 +2,7 @@
 
 import type { ByteBuffer } from '@holdfast/base';
 import { corrupt, excerpt, limits, machineVersionMax, problemOf, type RequestError } from '@holdfast/protocol';
-import type { Row } from '../blocks/row.ts';
+import type { Row } from '@holdfast/tables';
 import { isHiddenId, textOf } from '../bytes.ts';
 import type { HashBytes } from '../hash.ts';
 import { writeSessionItem } from '../snapshots/row-items.ts';

@@ -1,4 +1,6 @@
 /** A restore chunk is a sequence of a snapshot's session items, each preceded by its u32 length. */
+
+import { viewOf } from '@holdfast/base';
 import {
   type CollectionKind,
   checkCommand,
@@ -11,7 +13,7 @@ import {
   sinceVersion,
   storeCommand,
 } from '@holdfast/protocol';
-import { isHiddenId, viewOf } from '../bytes.ts';
+import { isHiddenId } from '../bytes.ts';
 import { CollectionAudit } from '../collections/collection-audit.ts';
 import { collectionIdOf } from '../collections/record-ids.ts';
 import type { HashBytes } from '../hash.ts';

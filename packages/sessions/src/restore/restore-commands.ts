@@ -13,7 +13,7 @@ import {
   type RestoreDropCommand,
   sinceVersion,
 } from '@holdfast/protocol';
-import { noKey } from '../blocks/row.ts';
+import { noKey } from '@holdfast/tables';
 import { isHiddenId } from '../bytes.ts';
 import { newCollectionCounters } from '../collections/record-ids.ts';
 import { type Context, done, refused } from '../commands/context.ts';

@@ -1,5 +1,7 @@
 /** The client's side of a restore: converts a snapshot to restore chunks. */
-import { hiddenIdByte, utf8Copy, viewOf } from '../bytes.ts';
+
+import { viewOf } from '@holdfast/base';
+import { hiddenIdByte, utf8Copy } from '../bytes.ts';
 import { collectionIdOf, renumbered } from '../collections/record-ids.ts';
 import type { HashBytes } from '../hash.ts';
 import { headAt, headBytesOf, headFlags, isApart, labelsAt, labelsEnd, writeHead } from '../records/record-codec.ts';

@@ -1,7 +1,7 @@
+import { copyOf } from '@holdfast/base';
 import type { EngineWrite } from '@holdfast/storage';
-import { copyOf } from '../bytes.ts';
+import type { Table } from '@holdfast/tables';
 import { stagedKey } from '../engine/keys.ts';
-import type { Table } from '../tables/table.ts';
 
 /** Chunks of sessions that wait to be restored; checkpoints move them to the system table. */
 export class RestoreStaging {

@@ -1,6 +1,7 @@
 /** The replicated state of the current restore, or of the last completed one. */
+
+import { copyOf } from '@holdfast/base';
 import type { Fields, Packed } from '@holdfast/protocol';
-import { copyOf } from '../bytes.ts';
 import { type CollectionCounters, newCollectionCounters } from '../collections/record-ids.ts';
 import { ShardCounters } from '../records/shard-counters.ts';
 

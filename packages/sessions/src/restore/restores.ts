@@ -7,9 +7,9 @@ import {
   sinceVersion,
 } from '@holdfast/protocol';
 import type { Context } from '../commands/context.ts';
+import type { TableStore } from '../engine/table-store.ts';
 import { hashId } from '../hash.ts';
 import type { MachineState } from '../machine-state.ts';
-import type { TableStore } from '../tables/table-store.ts';
 import { MissedDeletions } from './missed-deletions.ts';
 import { ProposalCheck } from './proposal-check.ts';
 import { finishRestore, type RestoreMoverPorts } from './restore-mover.ts';

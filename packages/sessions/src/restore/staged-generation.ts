@@ -1,5 +1,5 @@
 import { Threshold } from '@holdfast/base';
-import { noKey } from '../blocks/row.ts';
+import { noKey } from '@holdfast/tables';
 import { isHiddenId, textOf } from '../bytes.ts';
 import { collectionIdOf, isPageId, jobId } from '../collections/record-ids.ts';
 import { entryWorkBytes } from '../commands/entry-budget.ts';

@@ -1,9 +1,8 @@
-import { Threshold } from '@holdfast/base';
+import { Threshold, viewOf } from '@holdfast/base';
 import { sinceVersion } from '@holdfast/protocol';
-import { utf8OfId, viewOf } from '../bytes.ts';
+import type { Table, TableFormat } from '@holdfast/tables';
+import { utf8OfId } from '../bytes.ts';
 import { isLive } from '../records/session-record.ts';
-import type { Table } from '../tables/table.ts';
-import type { TableFormat } from '../tables/table-parts.ts';
 import type { SessionRecord } from '../types.ts';
 
 /** The record of a session's deletion. */

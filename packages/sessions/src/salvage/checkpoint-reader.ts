@@ -2,21 +2,17 @@
 
 import { ByteBuffer } from '@holdfast/base';
 import type { Engine } from '@holdfast/storage';
-import { readRoot } from '../blocks/manifest.ts';
-import type { Row } from '../blocks/row.ts';
-import { RunCursor } from '../blocks/run-cursor.ts';
-import type { RunSet } from '../blocks/run-set.ts';
+import { keyPrefixBytes, overflowBytesOf, type Row, RunCursor, type RunSet, readRoot } from '@holdfast/tables';
 import { hiddenIdByte, textOf, utf8Copy } from '../bytes.ts';
 import { nameOf } from '../clients/client-record.ts';
-import { clientRange, keyPrefixBytes } from '../engine/keys.ts';
+import { clientRange } from '../engine/keys.ts';
+import { TableStore } from '../engine/table-store.ts';
 import { type HashBytes, hashId } from '../hash.ts';
 import { decodeState, type MachineState } from '../machine-state.ts';
 import { isAccessOf } from '../records/access-table.ts';
 import { tombstoneBytes } from '../restore/tombstones.ts';
 import { writeFixedItem, writeRosterItem, writeRowItem, writeSessionItem } from '../snapshots/row-items.ts';
 import { type ItemBytes, itemKinds } from '../snapshots/snapshot-items.ts';
-import { overflowBytesOf } from '../tables/table-parts.ts';
-import { TableStore } from '../tables/table-store.ts';
 import { loadReadableSegment, SetDamage } from './readable-segments.ts';
 import { unlessDamaged } from './unless-damaged.ts';
 

@@ -1,10 +1,5 @@
 /** Rebuilds the directory of a segment of sessions from its blocks, in which each record states its own length. */
-import type { Block } from '../blocks/block-io.ts';
-import { Directory, DirectoryBuilder } from '../blocks/directory.ts';
-import { Row } from '../blocks/row.ts';
-import type { RunSet } from '../blocks/run-set.ts';
-import { keyLengthBytes } from '../blocks/segment.ts';
-import { hashIdAt } from '../hash.ts';
+import { type Block, Directory, DirectoryBuilder, hashIdAt, keyLengthBytes, Row, type RunSet } from '@holdfast/tables';
 import { headAt, isApart, labelsAt, recordFormat } from '../records/record-codec.ts';
 import { recordHeadAt } from '../records/stored-record.ts';
 import { unlessDamaged } from './unless-damaged.ts';

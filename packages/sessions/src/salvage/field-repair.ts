@@ -1,5 +1,5 @@
+import { viewOf } from '@holdfast/base';
 import { limits } from '@holdfast/protocol';
-import { viewOf } from '../bytes.ts';
 import { headAt } from '../records/record-codec.ts';
 import { withoutFieldRevisions } from '../restore/restore-source.ts';
 import type { SessionRecord } from '../types.ts';

@@ -1,5 +1,5 @@
+export { rootKey } from '@holdfast/tables';
 export { namedIds } from '../commands/named-ids.ts';
-export { rootKey } from '../engine/keys.ts';
 export { type Checkpoint, readCheckpoint } from './checkpoint-reader.ts';
 export { commandsOf, type LoggedWrite, writesOf } from './logged-writes.ts';
 export { LossyReplay } from './lossy-replay.ts';

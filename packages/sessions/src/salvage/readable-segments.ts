@@ -1,12 +1,10 @@
 /** Loads the segments of a checkpoint with only those rows that can be read and are known to be live. */
+
+import { copyOf } from '@holdfast/base';
 import type { Fields } from '@holdfast/protocol';
 import type { Engine } from '@holdfast/storage';
-import { Directory } from '../blocks/directory.ts';
-import { Row } from '../blocks/row.ts';
-import { Run, type RunSet } from '../blocks/run-set.ts';
-import { isSet, type Segment } from '../blocks/segment.ts';
-import { copyOf, hiddenIdByte, textOf } from '../bytes.ts';
-import { bitmapKey } from '../engine/keys.ts';
+import { bitmapKey, Directory, isSet, Row, Run, type RunSet, type Segment } from '@holdfast/tables';
+import { hiddenIdByte, textOf } from '../bytes.ts';
 import { rebuildDirectory } from './directory-rebuild.ts';
 import { unlessDamaged } from './unless-damaged.ts';
 

@@ -1,6 +1,8 @@
 /** Finds the per-user indexes that do not match the kept sessions, and rebuilds them. */
+
+import { viewOf } from '@holdfast/base';
 import { decodeArray, encodeArray, Fields, limits } from '@holdfast/protocol';
-import { textOf, utf8Copy, viewOf } from '../bytes.ts';
+import { textOf, utf8Copy } from '../bytes.ts';
 import { hashId } from '../hash.ts';
 import type { Roster } from '../records/user-rosters.ts';
 import type { SessionRecord } from '../types.ts';

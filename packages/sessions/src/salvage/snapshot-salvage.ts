@@ -2,8 +2,10 @@
  * Makes a consistent snapshot from a damaged state. It drops each record that does not decode and each collection that
  * fails its audit, and rebuilds the counters and the per-user indexes.
  */
+
+import { viewOf } from '@holdfast/base';
 import { encodeArray } from '@holdfast/protocol';
-import { isHiddenId, textOf, viewOf } from '../bytes.ts';
+import { isHiddenId, textOf } from '../bytes.ts';
 import { type HashBytes, hashId } from '../hash.ts';
 import { decodeState, encodeState, type MachineState } from '../machine-state.ts';
 import { ShardCounters } from '../records/shard-counters.ts';

@@ -1,7 +1,7 @@
 /** A list cursor is a checksum and the ID of the last item (see `positionOf` for long IDs). */
 import { invalid, type ListFilter } from '@holdfast/protocol';
+import { finish, murmur3 } from '@holdfast/tables';
 import { textOf, utf8, utf8Copy } from '../bytes.ts';
-import { finish, murmur3 } from '../hash.ts';
 
 /**
  * The checksum keeps a cursor from being used with another filter or cluster by mistake. It need not be secure, because

@@ -1,12 +1,7 @@
-import type { Segment } from '../blocks/segment.ts';
+import { endOfGroup, marks, never, Pacer, type Place, type Segment, type Table } from '@holdfast/tables';
 import { textOf } from '../bytes.ts';
-import { marks } from '../memory/entries.ts';
-import { endOfGroup, never } from '../memory/expiry-bounds.ts';
-import type { Place } from '../memory/heap.ts';
-import { Pacer } from '../pacer.ts';
 import type { RecordStore } from '../records/record-store.ts';
 import { expiryOf } from '../records/session-format.ts';
-import type { Table } from '../tables/table.ts';
 
 /** Yields expired IDs, and undefined after work that found none, so that the caller can pause. */
 type Pass = Generator<string | undefined, void>;

@@ -1,4 +1,6 @@
 /** `list` and `count`, each over a point-in-time view taken at the call. */
+
+import { compareBytes, copyOf, invariant } from '@holdfast/base';
 import {
   type Answers,
   invalid,
@@ -8,19 +10,16 @@ import {
   type RequestError,
   type RequestOf,
 } from '@holdfast/protocol';
-import type { Row } from '../blocks/row.ts';
-import { compareBytes, copyOf, hiddenIdByte, prefixEnd, textOf, utf8Copy } from '../bytes.ts';
+import { Pacer, type Row, type ScanPosition, type TableView } from '@holdfast/tables';
+import { hiddenIdByte, prefixEnd, textOf, utf8Copy } from '../bytes.ts';
 import { nativeData } from '../collections/native-data.ts';
 import { hashId, shardOf } from '../hash.ts';
-import { invariant } from '../invariant.ts';
-import { Pacer } from '../pacer.ts';
 import { readsIn } from '../records/access-table.ts';
 import { isApart, type SessionHead } from '../records/record-codec.ts';
 import type { RecordStore } from '../records/record-store.ts';
 import { logicalBytes, metadataOf, plain } from '../records/session-record.ts';
 import { type ReadsOf, recordOf, StoredRecord } from '../records/stored-record.ts';
 import type { UserRosters } from '../records/user-rosters.ts';
-import type { ScanPosition, TableView } from '../tables/table-view.ts';
 import type { SessionReads } from '../types.ts';
 import { decodeCursor, encodeCursor } from './cursor.ts';
 import { filtersByAccess, matches } from './list-filter.ts';

@@ -3,10 +3,10 @@
  * in a scan. A list orders them by digest, so that stem, digest and shard mark a position, even after that id is deleted.
  */
 import { limits } from '@holdfast/protocol';
+import { murmur3, type ScanPosition } from '@holdfast/tables';
 import { textOf, utf8, utf8Copy } from '../bytes.ts';
-import { murmur3, shardOf } from '../hash.ts';
+import { shardOf } from '../hash.ts';
 import type { SessionHead } from '../records/record-codec.ts';
-import type { ScanPosition } from '../tables/table-view.ts';
 
 const stemBytes = 960;
 const digestLength = 16;

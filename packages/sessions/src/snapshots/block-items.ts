@@ -2,14 +2,9 @@
  * Tables as items that hold their blocks, so that a member takes over a state without decoding or sorting its rows.
  * A `run` item names the table. Each of its segments follows as `block` items and one `segment` item.
  */
-import type { BlockIo } from '../blocks/block-io.ts';
-import { Directory } from '../blocks/directory.ts';
-import { Row } from '../blocks/row.ts';
-import { Run, type RunSet } from '../blocks/run-set.ts';
-import { isSet, type SegmentView } from '../blocks/segment.ts';
-import { copyOf, viewOf } from '../bytes.ts';
-import type { Pacer } from '../pacer.ts';
-import type { CheckpointView, TableStore } from '../tables/table-store.ts';
+import { copyOf, viewOf } from '@holdfast/base';
+import { type BlockIo, Directory, isSet, type Pacer, Row, Run, type RunSet, type SegmentView } from '@holdfast/tables';
+import type { CheckpointView, TableStore } from '../engine/table-store.ts';
 import type { ItemWriter } from './item-writer.ts';
 import { damagedSnapshot, itemKinds } from './snapshot-items.ts';
 

@@ -2,9 +2,10 @@
  * Encodes a range of the log for an incremental backup, framed like a snapshot (see `snapshot-items.ts`): a preamble,
  * one item for each entry, and a checksum trailer.
  */
+
+import { viewOf } from '@holdfast/base';
 import { type BatchCommand, decodeBatch, encodeArray, encodeBatch, operationCodes } from '@holdfast/protocol';
 import type { LogIndex, Term } from '@holdfast/raft';
-import { viewOf } from '../bytes.ts';
 import type { HashBytes } from '../hash.ts';
 import type { LogEntry } from '../types.ts';
 import { sealedItems } from './sealed-items.ts';

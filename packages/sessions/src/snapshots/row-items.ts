@@ -2,15 +2,13 @@
 
 import { ByteBuffer, copyBytes } from '@holdfast/base';
 import { limits, type RequestError, textAt, unsupportedFormat } from '@holdfast/protocol';
-import { Row } from '../blocks/row.ts';
+import { hashIdAt, mix, pointToEntry, Row, type Table } from '@holdfast/tables';
 import { hiddenIdByte } from '../bytes.ts';
-import { foldNumber, type HashBytes, hashIdAt, mix } from '../hash.ts';
+import { foldNumber, type HashBytes } from '../hash.ts';
 import { nameLengthsIn } from '../records/field-history.ts';
 import { headAt, headFlags, isApart, labelsAt, recordFormat } from '../records/record-codec.ts';
 import { recordHeadAt, writePreface } from '../records/stored-record.ts';
 import { idLengthBytes, rosterAt } from '../records/user-rosters.ts';
-import { pointToEntry } from '../tables/change-cursor.ts';
-import type { Table } from '../tables/table.ts';
 import { damagedSnapshot } from './snapshot-items.ts';
 
 /** MessagePack headers: the short form and its limit, then the forms with 8, 16 and 32 bits. */

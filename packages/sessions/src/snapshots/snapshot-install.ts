@@ -1,14 +1,14 @@
+import { viewOf } from '@holdfast/base';
 import { decodeArray, Fields, RequestError } from '@holdfast/protocol';
 import type { Engine, EnginePair } from '@holdfast/storage';
-import { viewOf } from '../bytes.ts';
+import { keyOf } from '@holdfast/tables';
 import { clientKey, stagedKey } from '../engine/keys.ts';
+import { TableStore } from '../engine/table-store.ts';
 import { decodeState, type MachineState } from '../machine-state.ts';
 import { accessValueBytes } from '../records/access-table.ts';
 import { ShardCounters } from '../records/shard-counters.ts';
 import { isStaged } from '../restore/restore-state.ts';
 import { timedTombstoneBytes, tombstoneBytes } from '../restore/tombstones.ts';
-import { keyOf } from '../tables/table.ts';
-import { TableStore } from '../tables/table-store.ts';
 import type { SessionMachineOptions } from '../types.ts';
 import { builtInVersions } from '../versions.ts';
 import { BlockLoader } from './block-items.ts';

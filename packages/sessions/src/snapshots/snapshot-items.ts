@@ -3,8 +3,10 @@
  * order is: preamble, state, clients, user indexes, staged chunks, tombstones, sessions, and a trailer with the
  * checksum and counters. The user indexes and sessions that a restore is staging follow the live ones.
  */
+
+import { viewOf } from '@holdfast/base';
 import { corrupt, limits, type RequestError } from '@holdfast/protocol';
-import { textOf, viewOf } from '../bytes.ts';
+import { textOf } from '../bytes.ts';
 import type { HashBytes } from '../hash.ts';
 import { damagedSession, decodeSession, headAt, headFlags, type ViewedBytes } from '../records/record-codec.ts';
 import type { SessionRecord } from '../types.ts';

@@ -1,5 +1,6 @@
+import { compareBytes, copyOf, viewOf } from '@holdfast/base';
 import { unsupportedFormat } from '@holdfast/protocol';
-import { compareBytes, copyOf, hiddenIdByte, viewOf } from '../bytes.ts';
+import { hiddenIdByte } from '../bytes.ts';
 import type { HashBytes } from '../hash.ts';
 import { decodeState, factsOf, type StateFacts } from '../machine-state.ts';
 import { accessValueBytes, readsIn } from '../records/access-table.ts';

@@ -1,4 +1,4 @@
-import type { Row } from '../blocks/row.ts';
+import type { Row } from '@holdfast/tables';
 import { hiddenIdByte, textOf } from '../bytes.ts';
 import { CollectionAudit } from '../collections/collection-audit.ts';
 import type { MachineState } from '../machine-state.ts';

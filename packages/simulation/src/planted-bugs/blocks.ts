@@ -24,7 +24,7 @@ export const blockBugs: readonly PlantedBug[] = [
     breaks: 'a deleted row stays live in its run, and is found again after the checkpoint',
     patches: [
       {
-        file: 'packages/sessions/src/tables/write-changes.ts',
+        file: 'packages/tables/src/write-changes.ts',
         find: 'stored.removeKey(',
         replace: 'if (!isDeleted) stored.removeKey(',
       },
@@ -37,7 +37,7 @@ export const blockBugs: readonly PlantedBug[] = [
     breaks: 'only the first bitmap of a segment is stored',
     patches: [
       {
-        file: 'packages/sessions/src/blocks/manifest.ts',
+        file: 'packages/tables/src/blocks/manifest.ts',
         find: "io.add({ type: 'put', key: bitmapKey(",
         replace: "if (!io.engine.get(bitmapKey(segment.firstBlock))) io.add({ type: 'put', key: bitmapKey(",
       },
@@ -50,7 +50,7 @@ export const blockBugs: readonly PlantedBug[] = [
     breaks: 'a crash during a checkpoint leaves a root that refers to deleted blocks',
     patches: [
       {
-        file: 'packages/sessions/src/blocks/manifest.ts',
+        file: 'packages/tables/src/blocks/manifest.ts',
         find: '    this.#sets = sets;\n    for (const segment',
         replace: '    this.#sets = sets;\n    await this.#deleteObsolete();\n    for (const segment',
       },
@@ -63,7 +63,7 @@ export const blockBugs: readonly PlantedBug[] = [
     breaks: 'a snapshot or a scan reads blocks that were deleted after it began',
     patches: [
       {
-        file: 'packages/sessions/src/blocks/manifest.ts',
+        file: 'packages/tables/src/blocks/manifest.ts',
         find: 'this.#obsolete.filter(({ pins }) => pins === 0)',
         replace: 'this.#obsolete.splice(0)',
       },
@@ -76,7 +76,7 @@ export const blockBugs: readonly PlantedBug[] = [
     breaks: 'rows that are replaced while a snapshot is read are missing from it',
     patches: [
       {
-        file: 'packages/sessions/src/blocks/segment.ts',
+        file: 'packages/tables/src/blocks/segment.ts',
         find: 'this.live = this.live.slice();',
         replace: 'void 0;',
       },
@@ -89,12 +89,12 @@ export const blockBugs: readonly PlantedBug[] = [
     breaks: 'the root claims entries whose changes are only in memory',
     patches: [
       {
-        file: 'packages/sessions/src/tables/table-store.ts',
+        file: 'packages/sessions/src/engine/table-store.ts',
         find: 'const { logTimeMs } = machine;',
         replace: 'const { logTimeMs } = machine;\n    this.machine = machine;',
       },
       {
-        file: 'packages/sessions/src/tables/table-store.ts',
+        file: 'packages/sessions/src/engine/table-store.ts',
         find: 'commit(this.#committed.state,',
         replace:
           'commit(this.machine ? { ...this.#committed.state, bytes: encodeState(this.machine) } : this.#committed.state,',
@@ -121,7 +121,7 @@ export const blockBugs: readonly PlantedBug[] = [
     breaks: 'a session that expires after it was written to a block is never removed',
     patches: [
       {
-        file: 'packages/sessions/src/blocks/segment.ts',
+        file: 'packages/tables/src/blocks/segment.ts',
         find: 'if (isLive) this.bounds.note(',
         replace: 'if (false) this.bounds.note(',
       },

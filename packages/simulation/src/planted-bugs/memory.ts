@@ -18,7 +18,7 @@ export const memoryBugs: readonly PlantedBug[] = [
     breaks: 'the engine gets what another session has put into the place meanwhile',
     patches: [
       {
-        file: 'packages/sessions/src/memory/entries.ts',
+        file: 'packages/tables/src/memory/entries.ts',
         find: 'if (this.isSeen(place)) this.#seen.push(place);\n    else this.#passing.push(place);',
         replace: 'this.#passing.push(place);',
       },
@@ -31,14 +31,14 @@ export const memoryBugs: readonly PlantedBug[] = [
     breaks: 'a session is not found after the table has grown, and an older one is read from the engine',
     patches: [
       {
-        file: 'packages/sessions/src/memory/place-table.ts',
+        file: 'packages/tables/src/memory/place-table.ts',
         find: 'for (let at = 0; at < slots.length; at += 2) {',
         replace: 'for (let at = 2; at < slots.length; at += 2) {',
       },
     ],
     setting: [
       {
-        file: 'packages/sessions/src/memory/place-table.ts',
+        file: 'packages/tables/src/memory/place-table.ts',
         find: 'const segmentBits = 8;',
         replace: 'const segmentBits = 1;',
       },
@@ -52,7 +52,7 @@ export const memoryBugs: readonly PlantedBug[] = [
     breaks: 'a session that changes while it is being written counts as written, and is let go',
     patches: [
       {
-        file: 'packages/sessions/src/memory/changes.ts',
+        file: 'packages/tables/src/memory/changes.ts',
         find: '    this.add(by);',
         replace: '    if (!this.isWriting) this.add(by);',
       },
@@ -67,7 +67,7 @@ export const memoryBugs: readonly PlantedBug[] = [
     breaks: 'a session that is deleted during a checkpoint comes back from the engine',
     patches: [
       {
-        file: 'packages/sessions/src/memory/changes.ts',
+        file: 'packages/tables/src/memory/changes.ts',
         find: '    this.add(by);',
         replace:
           '    if (this.isWriting && entries.hasMark(by, marks.gone)) entries.remove(by);\n    else this.add(by);',

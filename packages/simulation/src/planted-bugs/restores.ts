@@ -84,7 +84,7 @@ export const restoreBugs: readonly PlantedBug[] = [
     breaks: 'a node that restarts during a restore switches to a part of the backup',
     patches: [
       {
-        file: 'packages/sessions/src/tables/table-store.ts',
+        file: 'packages/sessions/src/engine/table-store.ts',
         find: "name === 'system' ?",
         replace: "name === 'system' || name === 'stagedSessions' ?",
       },

@@ -1,15 +1,14 @@
-import { MergeCursor } from '../blocks/merge-cursor.ts';
-import { noKey, Row } from '../blocks/row.ts';
-import { findInRuns, RunCursor, type RunView } from '../blocks/run-cursor.ts';
-import { unpin } from '../blocks/run-set.ts';
-import { compareBytes, copyOf, viewOf } from '../bytes.ts';
-import { murmur3 } from '../hash.ts';
-import { invariant } from '../invariant.ts';
-import type { ChangesView } from '../memory/changes.ts';
-import { type Entries, marks } from '../memory/entries.ts';
-import type { Place } from '../memory/heap.ts';
-import { Pacer } from '../pacer.ts';
+import { compareBytes, copyOf, invariant, viewOf } from '@holdfast/base';
+import { MergeCursor } from './blocks/merge-cursor.ts';
+import { noKey, Row } from './blocks/row.ts';
+import { findInRuns, RunCursor, type RunView } from './blocks/run-cursor.ts';
+import { unpin } from './blocks/run-set.ts';
 import { changeCursors, pointToEntry, sortedPieces } from './change-cursor.ts';
+import type { ChangesView } from './memory/changes.ts';
+import { type Entries, marks } from './memory/entries.ts';
+import type { Place } from './memory/heap.ts';
+import { murmur3 } from './murmur3.ts';
+import { Pacer } from './pacer.ts';
 import { checkedOverflow, overflowBytesOf, type TableParts } from './table-parts.ts';
 
 export interface ScanPosition {

@@ -1,4 +1,4 @@
-import { invariant } from '../invariant.ts';
+import { invariant } from '@holdfast/base';
 import { endOfGroup } from '../memory/expiry-bounds.ts';
 import { PlaceTable } from '../memory/place-table.ts';
 import type { Pacer } from '../pacer.ts';

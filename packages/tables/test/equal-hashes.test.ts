@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { viewOf } from '../src/bytes.ts';
+import { viewOf } from '@holdfast/base';
 import { Entries } from '../src/memory/entries.ts';
 
 describe('entries with equal hashes', () => {

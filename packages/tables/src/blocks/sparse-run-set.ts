@@ -1,5 +1,4 @@
-import { Threshold } from '@holdfast/base';
-import { firstWhere } from '../binary-search.ts';
+import { firstWhere, Threshold } from '@holdfast/base';
 import { never } from '../memory/expiry-bounds.ts';
 import type { Pacer } from '../pacer.ts';
 import type { BlockIo } from './block-io.ts';

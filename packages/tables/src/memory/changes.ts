@@ -1,4 +1,4 @@
-import { invariant } from '../invariant.ts';
+import { invariant } from '@holdfast/base';
 import type { Pacer } from '../pacer.ts';
 import { Entries, marks, type View } from './entries.ts';
 import { ExpiryBounds } from './expiry-bounds.ts';

@@ -1,4 +1,4 @@
-import { finish } from '../hash.ts';
+import { finish } from '../murmur3.ts';
 
 /** Gives 0.5% false positives. Three probes are too few for that size, but suit a filter that was halved twice (15%). */
 const bitsPerKey = 16;

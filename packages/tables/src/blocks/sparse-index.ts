@@ -1,5 +1,5 @@
-import { firstWhere } from '../binary-search.ts';
-import { hashIdAt, mix } from '../hash.ts';
+import { firstWhere } from '@holdfast/base';
+import { hashIdAt, mix } from '../murmur3.ts';
 import type { BlockIo } from './block-io.ts';
 import { BloomFilter } from './bloom-filter.ts';
 import { type Directory, fenceBytesMax } from './directory.ts';

@@ -1,10 +1,8 @@
-import { ByteBuffer } from '@holdfast/base';
+import { ByteBuffer, copyOf, firstWhere, viewOf } from '@holdfast/base';
 import { RequestError } from '@holdfast/protocol';
 import type { Engine, EngineWrite } from '@holdfast/storage';
-import { firstWhere } from '../binary-search.ts';
-import { copyOf, viewOf } from '../bytes.ts';
-import { blockKey } from '../engine/keys.ts';
 import { Directory } from './directory.ts';
+import { blockKey } from './keys.ts';
 
 /** Local tuning: nodes may differ, and stored blocks stay readable when it changes. */
 export interface BlockOptions {

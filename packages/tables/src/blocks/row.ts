@@ -1,4 +1,4 @@
-import { viewOf } from '../bytes.ts';
+import { viewOf } from '@holdfast/base';
 
 export const noKey: Uint8Array = new Uint8Array(0);
 const noView = viewOf(noKey);

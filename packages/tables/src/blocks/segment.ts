@@ -1,7 +1,6 @@
-import { firstWhere } from '../binary-search.ts';
-import { hashIdAt } from '../hash.ts';
-import { invariant } from '../invariant.ts';
+import { firstWhere, invariant } from '@holdfast/base';
 import { ExpiryBounds, never } from '../memory/expiry-bounds.ts';
+import { hashIdAt } from '../murmur3.ts';
 import type { Block, BlockIo } from './block-io.ts';
 import { type Directory, ordinalMask } from './directory.ts';
 import { Row } from './row.ts';

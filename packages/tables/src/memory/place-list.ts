@@ -1,4 +1,4 @@
-import { invariant } from '../invariant.ts';
+import { invariant } from '@holdfast/base';
 import type { Place } from './heap.ts';
 
 const placesMin = 32;

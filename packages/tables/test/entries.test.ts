@@ -1,9 +1,11 @@
 import assert from 'node:assert/strict';
 import fc from 'fast-check';
-import { utf8Copy } from '../src/bytes.ts';
-import { hashId } from '../src/hash.ts';
 import { Entries, marks, type View } from '../src/memory/entries.ts';
 import { Heap, type Place } from '../src/memory/heap.ts';
+import { murmur3 } from '../src/murmur3.ts';
+
+const utf8Copy = (text: string): Uint8Array => new TextEncoder().encode(text);
+const hashId = (id: string): number => murmur3(utf8Copy(id), Buffer.byteLength(id), 0);
 
 /** Entries that change, and what a view of them has to show. */
 class Shown {

@@ -9,8 +9,7 @@
  * zero, key, value. The epoch is that of its creation, the negated epoch of its retirement, or 0 in a free slot.
  */
 
-import { copyBytes, debugChecks } from '@holdfast/base';
-import { invariant } from '../invariant.ts';
+import { copyBytes, debugChecks, invariant } from '@holdfast/base';
 import { Heap, type Place, type Slab } from './heap.ts';
 import { PlaceList } from './place-list.ts';
 import { PlaceTable } from './place-table.ts';

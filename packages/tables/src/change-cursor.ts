@@ -1,8 +1,8 @@
-import { type Cursor, Row } from '../blocks/row.ts';
-import type { Entries } from '../memory/entries.ts';
-import type { Place } from '../memory/heap.ts';
-import { sortByKey, sortLengthMax } from '../memory/key-order.ts';
-import type { Pacer } from '../pacer.ts';
+import { type Cursor, Row } from './blocks/row.ts';
+import type { Entries } from './memory/entries.ts';
+import type { Place } from './memory/heap.ts';
+import { sortByKey, sortLengthMax } from './memory/key-order.ts';
+import type { Pacer } from './pacer.ts';
 import type { TableParts } from './table-parts.ts';
 
 /** Points `row` to an entry. */

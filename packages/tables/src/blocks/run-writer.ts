@@ -1,5 +1,4 @@
-import { ByteBuffer } from '@holdfast/base';
-import { invariant } from '../invariant.ts';
+import { ByteBuffer, invariant } from '@holdfast/base';
 import type { Pacer } from '../pacer.ts';
 import { Directory, DirectoryBuilder } from './directory.ts';
 import { Row } from './row.ts';

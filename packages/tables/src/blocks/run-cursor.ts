@@ -1,4 +1,4 @@
-import { firstWhere } from '../binary-search.ts';
+import { firstWhere } from '@holdfast/base';
 import type { Pacer } from '../pacer.ts';
 import type { Block } from './block-io.ts';
 import type { Directory } from './directory.ts';

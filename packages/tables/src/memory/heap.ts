@@ -6,9 +6,7 @@
  * the caller closes a sparse slab and moves its allocations, after which the slab is released.
  */
 
-import { Threshold } from '@holdfast/base';
-import { viewOf } from '../bytes.ts';
-import { invariant } from '../invariant.ts';
+import { invariant, Threshold, viewOf } from '@holdfast/base';
 import { SlabBuffers, slabBytesMax } from './slab-buffers.ts';
 
 /** A slab number and a slot within that slab, packed into 32 bits. 0 is the null address. */

@@ -5,9 +5,9 @@
  */
 import { decodeArray, encodeArray, Fields, RequestError } from '@holdfast/protocol';
 import type { Engine } from '@holdfast/storage';
-import { bitmapKey, blockKey, rootKey } from '../engine/keys.ts';
 import type { Pacer } from '../pacer.ts';
 import type { BlockIo } from './block-io.ts';
+import { bitmapKey, blockKey, rootKey } from './keys.ts';
 import { Run, type RunSet } from './run-set.ts';
 import { isSet, type Segment } from './segment.ts';
 

@@ -1,6 +1,6 @@
-import type { Row, RowFormat } from '../blocks/row.ts';
-import type { RunSet } from '../blocks/run-set.ts';
-import type { Changes } from '../memory/changes.ts';
+import type { Row, RowFormat } from './blocks/row.ts';
+import type { RunSet } from './blocks/run-set.ts';
+import type { Changes } from './memory/changes.ts';
 
 export interface TableFormat extends RowFormat {
   /** The end of a large value is stored as a separate row, so that changes to the beginning do not rewrite it. */

@@ -7,10 +7,7 @@
  *     postings  u32, ascending: the high bits of a label hash and an ordinal
  *     fences    the beginning of each block's first key
  */
-import { ByteBuffer, Threshold } from '@holdfast/base';
-import { firstWhere } from '../binary-search.ts';
-import { viewOf } from '../bytes.ts';
-import { invariant } from '../invariant.ts';
+import { ByteBuffer, firstWhere, invariant, Threshold, viewOf } from '@holdfast/base';
 import { never } from '../memory/expiry-bounds.ts';
 import { compareRanges, type Row, type RowFormat } from './row.ts';
 

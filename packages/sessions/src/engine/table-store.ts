@@ -1,21 +1,28 @@
 import { sinceVersion } from '@holdfast/protocol';
 import type { Engine, EngineWrite } from '@holdfast/storage';
-import { BlockIo, type BlockOptions } from '../blocks/block-io.ts';
-import { entryBytes } from '../blocks/directory.ts';
-import { type EncodedState, Manifest, type Root } from '../blocks/manifest.ts';
-import type { RunSet } from '../blocks/run-set.ts';
-import { SparseRunSet } from '../blocks/sparse-run-set.ts';
+import {
+  BlockIo,
+  type BlockOptions,
+  type EncodedState,
+  entryBytes,
+  keyOf,
+  Manifest,
+  Pacer,
+  type Root,
+  type RunSet,
+  SparseRunSet,
+  type StoredTable,
+  Table,
+  TableCaches,
+  type TableFormat,
+  TableView,
+  writeChanges,
+} from '@holdfast/tables';
 import { spilledClientFormat } from '../clients/spilled-format.ts';
 import type { HashBytes } from '../hash.ts';
 import { encodeState, type MachineState } from '../machine-state.ts';
-import { Pacer } from '../pacer.ts';
 import { sessionFormat } from '../records/session-format.ts';
 import { timedTombstoneBytes, tombstoneFormat } from '../restore/tombstones.ts';
-import { keyOf, type StoredTable, Table } from './table.ts';
-import { TableCaches } from './table-caches.ts';
-import type { TableFormat } from './table-parts.ts';
-import { TableView } from './table-view.ts';
-import { writeChanges } from './write-changes.ts';
 
 const defaultMemoryBytes = 256 * 1_048_576;
 /** Bytes that compaction may move for each byte that a checkpoint wrote. */

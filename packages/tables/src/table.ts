@@ -1,13 +1,12 @@
-import { copyBytes } from '@holdfast/base';
-import type { BlockIo } from '../blocks/block-io.ts';
-import { Compactor } from '../blocks/compactor.ts';
-import { noKey, type Row } from '../blocks/row.ts';
-import { RunSet } from '../blocks/run-set.ts';
-import { viewOf } from '../bytes.ts';
-import { hashIdAt } from '../hash.ts';
-import { Changes } from '../memory/changes.ts';
-import { type Entries, marks } from '../memory/entries.ts';
-import type { Place } from '../memory/heap.ts';
+import { copyBytes, viewOf } from '@holdfast/base';
+import type { BlockIo } from './blocks/block-io.ts';
+import { Compactor } from './blocks/compactor.ts';
+import { noKey, type Row } from './blocks/row.ts';
+import { RunSet } from './blocks/run-set.ts';
+import { Changes } from './memory/changes.ts';
+import { type Entries, marks } from './memory/entries.ts';
+import type { Place } from './memory/heap.ts';
+import { hashIdAt } from './murmur3.ts';
 import { checkedOverflow, overflowBytesOf, type TableFormat, type TableParts } from './table-parts.ts';
 import { TableView } from './table-view.ts';
 

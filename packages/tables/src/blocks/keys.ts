@@ -1,0 +1,33 @@
+/** The keys under which tables are stored in the engine. None contains user data. */
+
+const kinds = { root: 16, block: 32, bitmap: 33 } as const;
+/** The prefix of every key: two bytes and its kind. */
+export const keyPrefixBytes = 3;
+
+export const rootKey = newKey(kinds.root);
+
+/** Blocks sort before all keys that are overwritten, so LevelDB's new tables do not overlap those with older blocks. */
+export function blockKey(number: number): Uint8Array {
+  const key = numberedKey(kinds.block, number, 6);
+  key[1] = 0xfe;
+  return key;
+}
+
+export function bitmapKey(firstBlock: number): Uint8Array {
+  return numberedKey(kinds.bitmap, firstBlock, 6);
+}
+
+export function numberedKey(kind: number, number: number, numberBytes: number): Uint8Array {
+  const key = newKey(kind, numberBytes);
+  for (let at = key.length - 1, rest = number; at >= keyPrefixBytes; at -= 1, rest = Math.floor(rest / 256))
+    key[at] = rest;
+  return key;
+}
+
+export function newKey(kind: number, restBytes = 0): Uint8Array {
+  const key = new Uint8Array(keyPrefixBytes + restBytes);
+  key[0] = 0xff;
+  key[1] = 0xff;
+  key[2] = kind;
+  return key;
+}
