@@ -1,5 +1,5 @@
 /** A client process: runs what the parent orders. Talks to the parent over the IPC channel. */
-import type { Answer, Order, RunReport } from './model.ts';
+import type { ClientResponse, Order, RunReport } from './model.ts';
 import { runArrivals } from './realistic/arrivals.ts';
 import { Visitors } from './realistic/visitors.ts';
 import { TrafficClient } from './traffic/client.ts';
@@ -28,18 +28,18 @@ async function carryOut(order: Order): Promise<RunReport | undefined> {
   }
 }
 
-function answer(message: Answer): void {
+function respond(message: ClientResponse): void {
   process.send?.(message);
 }
 
 process.on('message', (order: Order) => {
   carryOut(order).then(
     (report) => {
-      answer(report === undefined ? { type: 'done' } : { type: 'done', report });
+      respond(report === undefined ? { type: 'done' } : { type: 'done', report });
       if (order.type === 'close') process.disconnect();
     },
     (error: unknown) =>
-      answer({ type: 'failed', message: error instanceof Error ? (error.stack ?? error.message) : String(error) }),
+      respond({ type: 'failed', message: error instanceof Error ? (error.stack ?? error.message) : String(error) }),
   );
 });
 // Nobody to report to: the parent died.

@@ -5,7 +5,7 @@ import { rm } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { build } from 'esbuild';
-import type { Answer, Order, RunReport } from './model.ts';
+import type { ClientResponse, Order, RunReport } from './model.ts';
 
 const here = dirname(fileURLToPath(import.meta.url));
 
@@ -55,18 +55,18 @@ export class ClientProcess implements LoadGenerator {
 
   async order(order: Order): Promise<RunReport[]> {
     if (this.#child.exitCode !== null) throw new Error(`client process ended (exit ${this.#child.exitCode})`);
-    const answered = new AbortController();
-    const exited = once(this.#child, 'exit', { signal: answered.signal }).then(([code]) => {
+    const responded = new AbortController();
+    const exited = once(this.#child, 'exit', { signal: responded.signal }).then(([code]) => {
       throw new Error(`client process ended (exit ${String(code)})`);
     });
     exited.catch(() => undefined);
     try {
       this.#child.send(order);
-      const [answer] = (await Promise.race([once(this.#child, 'message'), exited])) as [Answer];
-      if (answer.type === 'failed') throw new Error(answer.message);
-      return answer.report === undefined ? [] : [answer.report];
+      const [response] = (await Promise.race([once(this.#child, 'message'), exited])) as [ClientResponse];
+      if (response.type === 'failed') throw new Error(response.message);
+      return response.report === undefined ? [] : [response.report];
     } finally {
-      answered.abort();
+      responded.abort();
     }
   }
 

@@ -61,7 +61,7 @@ export interface RunReport {
   readonly buckets: readonly number[];
 }
 
-export type Answer =
+export type ClientResponse =
   | { readonly type: 'done'; readonly report?: RunReport }
   | { readonly type: 'failed'; readonly message: string };
 

@@ -4,11 +4,11 @@ import { createHost } from '../../packages/transport/src/index.ts';
 import { inParallel } from './waiting.ts';
 
 /** Clients of the first release brought libp2p. */
-export type Link = 'direct' | 'libp2p';
+export type Transport = 'direct' | 'libp2p';
 
 export type Task =
   /** New clients, so many at a time, until each was served once. */
-  | { readonly what: 'open'; readonly count: number; readonly atOnce: number; readonly link: Link }
+  | { readonly what: 'open'; readonly count: number; readonly atOnce: number; readonly transport: Transport }
   /** Every client stores a session. */
   | { readonly what: 'use' };
 
@@ -22,8 +22,12 @@ const nodes = process.argv.slice(2);
 const clients: Client[] = [];
 
 /** One more client, which counts when it was served. */
-async function open(link: Link): Promise<void> {
-  const client = new Client({ nodes, timeoutMs: 60_000, ...(link === 'libp2p' && { host: await createHost({}) }) });
+async function open(transport: Transport): Promise<void> {
+  const client = new Client({
+    nodes,
+    timeoutMs: 60_000,
+    ...(transport === 'libp2p' && { host: await createHost({}) }),
+  });
   clients.push(client);
   await client.get('nobody');
 }
@@ -31,7 +35,7 @@ async function open(link: Link): Promise<void> {
 process.on('message', async (task: Task) => {
   const beganMs = performance.now();
   const before = process.cpuUsage();
-  if (task.what === 'open') await inParallel(task.count, task.atOnce, () => open(task.link));
+  if (task.what === 'open') await inParallel(task.count, task.atOnce, () => open(task.transport));
   else await Promise.all(clients.map((client, at) => client.store(`${process.pid}-${at}`, at)));
   const { user, system } = process.cpuUsage(before);
   process.send?.({ tookMs: performance.now() - beganMs, cpuMs: (user + system) / 1_000 } satisfies Done);

@@ -2,8 +2,8 @@
 import { spawnSync } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import { catalog } from './proofs/catalog.ts';
-import type { SizedProof } from './proofs/proof.ts';
-import { releaseProofs } from './proofs/release-proofs.ts';
+import type { SizedStressTest } from './proofs/proof.ts';
+import { releaseTests } from './proofs/release-proofs.ts';
 
 function usage(): number {
   console.error(`usage: npm run prove -- NAME [SIZE | --smoke] [--proxy] | --list | --all
@@ -13,11 +13,11 @@ function usage(): number {
 }
 
 function list(): number {
-  for (const [name, proof] of Object.entries(catalog)) {
-    const args = 'size' in proof ? `[SIZE=${proof.size}]` : (proof.requires ?? '[OPTIONS]');
-    const route = proof.hasProxyRoute ? ' [--proxy]' : '';
+  for (const [name, stressTest] of Object.entries(catalog)) {
+    const args = 'size' in stressTest ? `[SIZE=${stressTest.size}]` : (stressTest.requires ?? '[OPTIONS]');
+    const route = stressTest.hasProxyRoute ? ' [--proxy]' : '';
     console.log(
-      `${name} ${args}${route}  (about ${proof.minutes} min)\n  ${proof.does}\n  Passes if ${proof.passesIf}.`,
+      `${name} ${args}${route}  (about ${stressTest.minutes} min)\n  ${stressTest.does}\n  Passes if ${stressTest.passesIf}.`,
     );
   }
   return 0;
@@ -25,11 +25,11 @@ function list(): number {
 
 /** The jobs of the weekly workflow: every stress test that needs no more than the previous release. */
 function matrix(): number {
-  const jobs = Object.entries(catalog).flatMap(([name, proof]) => {
-    const needsRelease = name in releaseProofs && 'requires' in proof;
-    const timeoutMinutes = Math.min(360, 30 + 3 * proof.minutes);
-    if ('requires' in proof && !needsRelease) return [];
-    const routes = proof.hasProxyRoute ? ['', '--proxy'] : [''];
+  const jobs = Object.entries(catalog).flatMap(([name, stressTest]) => {
+    const needsRelease = name in releaseTests && 'requires' in stressTest;
+    const timeoutMinutes = Math.min(360, 30 + 3 * stressTest.minutes);
+    if ('requires' in stressTest && !needsRelease) return [];
+    const routes = stressTest.hasProxyRoute ? ['', '--proxy'] : [''];
     return routes.map((route) => ({ name, route, needsRelease, timeoutMinutes }));
   });
   console.log(JSON.stringify(jobs));
@@ -41,11 +41,11 @@ function runProgram(program: string, args: readonly string[]): number {
   return spawnSync(process.execPath, [...process.execArgv, path, ...args], { stdio: 'inherit' }).status ?? 1;
 }
 
-async function runSized(proof: SizedProof, args: readonly string[]): Promise<number> {
-  const size = Number(args[0] ?? proof.size);
+async function runSized(stressTest: SizedStressTest, args: readonly string[]): Promise<number> {
+  const size = Number(args[0] ?? stressTest.size);
   // With size 0 a stress test would pass without testing anything.
   if (!Number.isSafeInteger(size) || size < 1 || args.length > 1) return usage();
-  await (await proof.load())(size);
+  await (await stressTest.load())(size);
   console.log('holds');
   return 0;
 }
@@ -60,9 +60,9 @@ function runAll(): number {
     hasFailed ||= !holds;
     return `${name}: ${holds ? 'holds' : 'DOES NOT HOLD'} (${Math.round((performance.now() - startMs) / 1_000)} s)`;
   };
-  const results = Object.entries(catalog).flatMap(([name, proof]) => {
-    if ('requires' in proof) return `${name}: skipped, needs ${proof.requires}`;
-    return proof.hasProxyRoute ? [run(name), run(`${name} --proxy`)] : run(name);
+  const results = Object.entries(catalog).flatMap(([name, stressTest]) => {
+    if ('requires' in stressTest) return `${name}: skipped, needs ${stressTest.requires}`;
+    return stressTest.hasProxyRoute ? [run(name), run(`${name} --proxy`)] : run(name);
   });
   console.log(`\n${results.join('\n')}`);
   return hasFailed ? 1 : 0;
@@ -73,23 +73,23 @@ async function main([name = '', ...given]: readonly string[]): Promise<number> {
   if (name === '--list' && given.length === 0) return list();
   if (name === '--matrix' && given.length === 0) return matrix();
   if (name === '--all' && given.length === 0) return runAll();
-  const proof = Object.hasOwn(catalog, name) ? catalog[name] : undefined;
-  if (proof === undefined) return usage();
+  const stressTest = Object.hasOwn(catalog, name) ? catalog[name] : undefined;
+  if (stressTest === undefined) return usage();
   if (given.includes('--proxy')) {
-    if (!proof.hasProxyRoute) {
+    if (!stressTest.hasProxyRoute) {
       console.error(`error: ${name} has no route through the proxy`);
       return 2;
     }
     process.env.HOLDFAST_TEST_ROUTE = 'proxy';
   }
   const isSmoke = args.join() === '--smoke';
-  const words = isSmoke ? proof.smoke?.split(' ') : args;
+  const words = isSmoke ? stressTest.smoke?.split(' ') : args;
   if (words === undefined) {
     console.error(`error: ${name} has no smoke mode`);
     return 2;
   }
   if (isSmoke) process.env.HOLDFAST_TEST_SMOKE = '1';
-  return 'program' in proof ? runProgram(proof.program, words) : runSized(proof, words);
+  return 'program' in stressTest ? runProgram(stressTest.program, words) : runSized(stressTest, words);
 }
 
 process.exitCode = await main(process.argv.slice(2));

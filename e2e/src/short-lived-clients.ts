@@ -45,8 +45,8 @@ export async function serveShortLivedClients(count: number): Promise<void> {
 
   const longCaller = newCaller();
   const writes = Array.from({ length: longCallerWrites }, (_, i) => txnOf(10, `${longCaller}:${i + 1}`));
-  const answers: string[] = [];
-  for (const [i, write] of writes.entries()) answers.push(await succeed(write, i));
+  const replies: string[] = [];
+  for (const [i, write] of writes.entries()) replies.push(await succeed(write, i));
 
   const taken: Write[] = [];
   for (let i = 0; i < takes; i += 1) {
@@ -60,7 +60,7 @@ export async function serveShortLivedClients(count: number): Promise<void> {
   await inParallel(count, atOnce, async (i) => {
     const write = txnOf(1, `${newCaller()}:1`);
     writes[longCallerWrites + i] = write;
-    answers[longCallerWrites + i] = await succeed(write, i);
+    replies[longCallerWrites + i] = await succeed(write, i);
   });
   const nativeIds = Array.from({ length: Math.ceil(count / 4) }, () => `${newCaller()}:1`);
   const incrementNatively = async (i: number): Promise<void> => {
@@ -72,7 +72,7 @@ export async function serveShortLivedClients(count: number): Promise<void> {
   await leader.kill();
   await until('a new leader', async () => ![undefined, leader].includes(await cluster.leader()));
   await inParallel(writes.length, atOnce, async (i) =>
-    assert.equal(await succeed(writes[i] as Write, i + 1), answers[i]),
+    assert.equal(await succeed(writes[i] as Write, i + 1), replies[i]),
   );
   await inParallel(nativeIds.length, atOnce, incrementNatively);
   let droppedReplies = 0;

@@ -27,8 +27,8 @@ describe('a backup that goes on', function () {
     await commandJson(['store', 'a', '{}', '--node', node]);
     await commandJson(['backup', 'create', dir, '--node', node]);
     await commandJson(['store', 'a', '{"b":1}', '--node', node]);
-    const link = await commandJson(['backup', 'create', dir, '--incremental', '--node', node]);
-    assert.deepEqual([link.kind, link.revision, link.sessions], ['incremental', 2, 1]);
+    const part = await commandJson(['backup', 'create', dir, '--incremental', '--node', node]);
+    assert.deepEqual([part.kind, part.revision, part.sessions], ['incremental', 2, 1]);
     const { links } = await commandJson<{ links: object[] }>(['backup', 'inspect', dir]);
     assert.deepEqual(
       links.map((one) => ['fromRevision', 'revision'].map((name) => Reflect.get(one, name))),

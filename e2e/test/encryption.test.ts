@@ -19,14 +19,14 @@ describe('encryption at rest, in processes', function () {
     const [keyId, otherId] = [await key(file), await key(other)];
     await using cluster = await ClusterProcess.start(1, [flag, file]);
     await cluster.add([]);
-    const [sealed = '', plain = ''] = cluster.nodes.map((node) => node.dataDirectory);
+    const [encrypted = '', plain = ''] = cluster.nodes.map((node) => node.dataDirectory);
     await Promise.all(cluster.nodes.map((node) => node.stop()));
-    assert.match(await refusal(sealed), new RegExp(`key ${keyId}, but no key was given`));
+    assert.match(await refusal(encrypted), new RegExp(`key ${keyId}, but no key was given`));
     assert.match(
-      await refusal(sealed, flag, other),
+      await refusal(encrypted, flag, other),
       new RegExp(`key ${keyId}, but the key file contains only ${otherId}`),
     );
     assert.match(await refusal(plain, flag, other), /not encrypted, but a key was given/);
-    assert.match(await refusal(sealed, flag, join(scratch.path, 'none')), /key create/);
+    assert.match(await refusal(encrypted, flag, join(scratch.path, 'none')), /key create/);
   });
 });

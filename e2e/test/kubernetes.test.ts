@@ -63,7 +63,7 @@ describe('deploy/kubernetes', function () {
     assert.ok(first !== undefined && second !== undefined && third !== undefined);
     const ready = async (pod: Pod) => {
       await pod.container.served();
-      await until(`${pod.name} is ready`, () => pod.answers('readinessProbe'), 60_000);
+      await until(`${pod.name} is ready`, () => pod.passes('readinessProbe'), 60_000);
     };
     const read = async (pod: Pod, ...words: readonly string[]) => {
       const { code, stdout, stderr } = await pod.holdfast(...words, '--json');
@@ -92,8 +92,8 @@ describe('deploy/kubernetes', function () {
     await Promise.all(pods.map((pod) => pod.container.end('SIGKILL')));
     await second.emptyVolume();
     await first.container.start();
-    await until('it is alive', () => first.answers('livenessProbe'), 60_000);
-    assert.equal(await first.answers('readinessProbe'), false, 'there is no majority');
+    await until('it is alive', () => first.passes('livenessProbe'), 60_000);
+    assert.equal(await first.passes('readinessProbe'), false, 'there is no majority');
     await Promise.all([second, third].map((pod) => pod.container.start()));
     await Promise.all(pods.map(ready));
     await until('the one without data votes in its old place', async () => {

@@ -52,10 +52,10 @@ describe('members, by command', function () {
     await until('n2 is told as up', async () => (await statesOf(n1.address)).includes('n2 up'));
     assert.equal((await drain(n3, n1)).code, 0);
 
-    for (const asked of cluster.nodes) {
+    for (const contacted of cluster.nodes) {
       const before = await cluster.leader();
-      const { leader } = await json(['step-down', '--node', asked.address]);
-      assert.notEqual(leader, before?.name, `asked through ${asked.name}`);
+      const { leader } = await json(['step-down', '--node', contacted.address]);
+      assert.notEqual(leader, before?.name, `asked through ${contacted.name}`);
       assert.equal((await cluster.leader())?.name, leader);
     }
     assert.deepEqual(await json(['step-down', '--to', 'n3', '--node', n1.address]), { leader: 'n3' });

@@ -46,7 +46,7 @@ describe('the off-site backup job', function () {
   it('uploads complete parts in order, stops at the first failure, and continues there', async () => {
     const [chain, links] = [
       daysAgo(0),
-      ['0001', '0002', '0003'].flatMap((link) => [`${link}.data`, `${link}.manifest`]),
+      ['0001', '0002', '0003'].flatMap((part) => [`${part}.data`, `${part}.manifest`]),
     ];
     await addChain(local, chain, [...links, '0004.data', 'LOCK']);
     assert.equal((await run(['copy'], { REFUSED: '0002.data' })).code, 5);

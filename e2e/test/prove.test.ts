@@ -39,7 +39,9 @@ describe('npm run prove', function () {
   });
 
   it('names programs that exist', () => {
-    const programs = Object.values(catalog).flatMap((proof) => ('program' in proof ? [proof.program] : []));
+    const programs = Object.values(catalog).flatMap((stressTest) =>
+      'program' in stressTest ? [stressTest.program] : [],
+    );
     assert.deepEqual(
       programs.filter((program) => !existsSync(new URL(`../../${program}`, import.meta.url))),
       [],

@@ -9,7 +9,7 @@ import { commandJson } from '../src/backup-commands.ts';
 import { ClusterProcess, holdfast, type NodeProcess } from '../src/cluster-process.ts';
 import { until } from '../src/waiting.ts';
 
-interface Link {
+interface BackupPart {
   readonly kind: string;
 }
 
@@ -43,12 +43,12 @@ describe('nodes that take backups by themselves', function () {
     await Promise.all(ids.map((id) => client.store(id, { id })));
 
     const names = async () => (await readdir(backups).catch(() => [])).sort();
-    const linksOf = async (name: string | undefined) => {
+    const partsOf = async (name: string | undefined) => {
       const { code, stdout } = await holdfast(['backup', 'inspect', join(backups, name ?? 'none'), '--json']);
-      return code === 0 ? (JSON.parse(stdout).links as Link[]) : [];
+      return code === 0 ? (JSON.parse(stdout).links as BackupPart[]) : [];
     };
     const chain = (count: number) => async () => {
-      const links = await linksOf((await names())[0]);
+      const links = await partsOf((await names())[0]);
       return links.length >= count ? links : undefined;
     };
     const links = await until('three links are there', chain(3));
@@ -59,7 +59,7 @@ describe('nodes that take backups by themselves', function () {
     const leader = await cluster.leader();
     await leader?.kill();
     const running = cluster.nodes.filter((node) => node !== leader);
-    await until('another one goes on', chain((await linksOf((await names())[0])).length + 2));
+    await until('another one goes on', chain((await partsOf((await names())[0])).length + 2));
     assert.equal((await names()).length, 1, 'with the same backup');
 
     // Where they went is no directory any more.

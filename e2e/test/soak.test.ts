@@ -26,7 +26,7 @@ function hourOf(change: (minute: number) => Partial<Sample>): Sample[] {
 
 function grown(samples: readonly Sample[], tombstoneBytes = 0): string[] {
   const unsteady = growthOf(samples, tombstoneBytes).filter(({ isSteady }) => !isSteady);
-  return unsteady.map(({ name, figure }) => `${name} ${figure.split(/[ ,]/)[0]}`);
+  return unsteady.map(({ name, metric }) => `${name} ${metric.split(/[ ,]/)[0]}`);
 }
 
 describe('the verdict of the soak test', () => {

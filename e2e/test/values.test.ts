@@ -27,19 +27,19 @@ const values: readonly (readonly [name: string, bytes: Uint8Array])[] = [
 /** How a node keeps what it stores. */
 interface Keeping {
   readonly compression: string;
-  readonly isSealed: boolean;
+  readonly isEncrypted: boolean;
 }
 
 const keepings: readonly Keeping[] = [
-  { compression: 'none', isSealed: false },
-  { compression: 'deflate', isSealed: true },
-  { compression: 'brotli', isSealed: false },
+  { compression: 'none', isEncrypted: false },
+  { compression: 'deflate', isEncrypted: true },
+  { compression: 'brotli', isEncrypted: false },
 ];
 /** Of the nodes that are filled by a snapshot. */
 const laterKeepings: readonly Keeping[] = [
-  { compression: 'brotli', isSealed: true },
-  { compression: 'none', isSealed: true },
-  { compression: 'deflate', isSealed: false },
+  { compression: 'brotli', isEncrypted: true },
+  { compression: 'none', isEncrypted: true },
+  { compression: 'deflate', isEncrypted: false },
 ];
 
 describe('values', function () {
@@ -64,9 +64,9 @@ describe('values', function () {
   it('come back as they were, however a node compresses and encrypts them, after restarts and by snapshots', async () => {
     const keyFile = join(directory, 'keys');
     await succeed('key', 'create', keyFile);
-    const flagsOf = ({ compression, isSealed }: Keeping) => [
+    const flagsOf = ({ compression, isEncrypted }: Keeping) => [
       ...['--log-keep-size', '1M', '--compression', compression],
-      ...(isSealed ? ['--encryption-key-file', keyFile] : []),
+      ...(isEncrypted ? ['--encryption-key-file', keyFile] : []),
     ];
     await using cluster = await ClusterProcess.start(0);
     for (const keeping of keepings) await cluster.add(flagsOf(keeping));

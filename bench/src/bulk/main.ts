@@ -11,12 +11,12 @@ import { machineLine } from '../report.ts';
 import { HoldfastServer } from './holdfast-server.ts';
 import { type Options, type Path, parseOptions, type SystemName, usage } from './options.ts';
 import { RedisServer } from './redis-server.ts';
-import { type Figures, Scenario, type ScenarioPorts } from './scenario.ts';
+import { type Metrics, Scenario, type ScenarioPorts } from './scenario.ts';
 import { sizingTable, timesTable } from './tables.ts';
 
 const holdfastOnly: readonly Path[] = ['replace', 'expiry', 'reclaim', 'merge'];
 
-interface Result extends Figures {
+interface Result extends Metrics {
   readonly system: SystemName;
 }
 
@@ -84,10 +84,10 @@ async function run(options: Options): Promise<boolean> {
       print(`${system}: not installed, skipped`);
       continue;
     }
-    const report = (figures: Figures): void => {
-      const ours = results.find((result) => result.system === 'holdfast' && result.path === figures.path);
-      results.push({ system, ...figures });
-      print(resultLine({ system, ...figures }, ours));
+    const report = (metrics: Metrics): void => {
+      const ours = results.find((result) => result.system === 'holdfast' && result.path === metrics.path);
+      results.push({ system, ...metrics });
+      print(resultLine({ system, ...metrics }, ours));
     };
     const directory = join(root, system);
     mkdirSync(directory);

@@ -13,7 +13,7 @@ import { diskBytesOf, type Usage, usageDuring } from './usage.ts';
 const reclaimedShare = 0.1;
 const walAllowanceBytes = 192 * 2 ** 20;
 
-export interface Figures extends Usage {
+export interface Metrics extends Usage {
   readonly path: Path | 'load';
   /** Size of the data directory afterwards, or of the backup. */
   readonly diskBytes: number;
@@ -23,7 +23,7 @@ export interface Figures extends Usage {
 export interface ScenarioPorts {
   readonly directory: string;
   readonly createServer: (directory: string, port: number) => Server;
-  readonly report: (figures: Figures) => void;
+  readonly report: (metrics: Metrics) => void;
 }
 
 export class Scenario {
@@ -160,7 +160,7 @@ export class Scenario {
 
   /** @param serving a server that keeps running during the work */
   async #measure(
-    path: Figures['path'],
+    path: Metrics['path'],
     directory: string,
     work: () => Promise<unknown>,
     serving?: Server,

@@ -1,17 +1,17 @@
 /** This clone's results as Markdown, for the sizing and benchmark pages. */
 import { markdownTable } from '../../../e2e/src/markdown-table.ts';
 import { rounded } from '../report.ts';
-import type { Figures } from './scenario.ts';
+import type { Metrics } from './scenario.ts';
 
 /** Of filling a node, restarting it and copying its data. */
-const sizingPaths: readonly Figures['path'][] = ['load', 'crash', 'stop', 'start', 'backup', 'join', 'restore'];
+const sizingPaths: readonly Metrics['path'][] = ['load', 'crash', 'stop', 'start', 'backup', 'join', 'restore'];
 
 function mebibytes(bytes: number | undefined): string {
   return bytes === undefined ? '' : `${rounded(bytes / 2 ** 20)} MiB`;
 }
 
-export function sizingTable(ours: readonly Figures[], sessions: number): string {
-  const of = (wanted: Figures['path']) => ours.find(({ path }) => path === wanted);
+export function sizingTable(ours: readonly Metrics[], sessions: number): string {
+  const of = (wanted: Metrics['path']) => ours.find(({ path }) => path === wanted);
   const peaks = ours.filter(({ path }) => sizingPaths.includes(path)).map(({ memoryBytes }) => memoryBytes);
   return markdownTable(
     [
@@ -25,7 +25,7 @@ export function sizingTable(ours: readonly Figures[], sessions: number): string 
   );
 }
 
-export function timesTable(ours: readonly Figures[], redis: readonly Figures[]): string {
+export function timesTable(ours: readonly Metrics[], redis: readonly Metrics[]): string {
   const lines = ours
     .filter(({ path }) => path !== 'load')
     .map(({ path, seconds, waits }) => [

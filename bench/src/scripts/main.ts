@@ -76,8 +76,8 @@ async function measureCpu(sides: readonly Side[], rows: readonly Row[], seconds:
   );
   for (const { row, side, count, ms, cpuUs } of cells) {
     const [proxy = 0, ...nodes] = cpuUs.map((us) => us / count);
-    const figures = [(1_000 * count) / ms, nodes.reduce((sum, us) => sum + us, proxy), Math.max(...nodes), proxy];
-    console.log(`| ${row} | ${side.name} | ${figures.map(rounded).join(' | ')} |`);
+    const metrics = [(1_000 * count) / ms, nodes.reduce((sum, us) => sum + us, proxy), Math.max(...nodes), proxy];
+    console.log(`| ${row} | ${side.name} | ${metrics.map(rounded).join(' | ')} |`);
   }
 }
 

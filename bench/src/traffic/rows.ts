@@ -10,7 +10,7 @@ export const trafficSystems = [
   'floor',
 ] as const satisfies readonly SystemName[];
 
-export type Figure =
+export type Metric =
   | 'round trips'
   | 'median'
   | 'p99'
@@ -47,7 +47,7 @@ export interface Row {
   readonly isShort?: boolean;
   /** Runs without turns, because the tail depends on what the servers do periodically. */
   readonly isSustained?: boolean;
-  readonly figures: readonly Figure[];
+  readonly metrics: readonly Metric[];
 }
 
 const distant = {
@@ -57,11 +57,11 @@ const distant = {
   keys: 2_000,
   roundTripMs: 20,
   isShort: true,
-  figures: ['round trips', 'p99'],
+  metrics: ['round trips', 'p99'],
 } as const;
-const saturated = { group: 'cpu', connections: 64, keys: 10_000, figures: ['CPU', 'throughput'] } as const;
+const saturated = { group: 'cpu', connections: 64, keys: 10_000, metrics: ['CPU', 'throughput'] } as const;
 const multiplexed = { connections: 1, inFlight: 256 } as const;
-const cold = { group: 'cold', connections: 64, keys: 100_000, cachedShare: 0.4, figures: ['CPU', 'p99'] } as const;
+const cold = { group: 'cold', connections: 64, keys: 100_000, cachedShare: 0.4, metrics: ['CPU', 'p99'] } as const;
 const stored = { ...saturated, ...multiplexed, group: 'storage', request: 'store' } as const;
 const lone = {
   group: 'lease',
@@ -69,14 +69,14 @@ const lone = {
   connections: 1,
   keys: 10_000,
   isShort: true,
-  figures: ['median'],
+  metrics: ['median'],
 } as const;
-const failover = { group: 'lease', request: 'failover', connections: 1, keys: 1, figures: ['median'] } as const;
+const failover = { group: 'lease', request: 'failover', connections: 1, keys: 1, metrics: ['median'] } as const;
 const proxied = {
   ...saturated,
   group: 'proxy',
   request: 'GET',
-  figures: ['CPU', 'proxy CPU', 'total CPU', 'throughput'],
+  metrics: ['CPU', 'proxy CPU', 'total CPU', 'throughput'],
 } as const;
 
 /** Consecutive rows that need the same servers share them. */
@@ -103,7 +103,7 @@ export const rows: readonly Row[] = [
     inFlight: 16_384,
     perSecond: 4_000,
     keys: 20_000,
-    figures: ['CPU', 'median', 'p99'],
+    metrics: ['CPU', 'median', 'p99'],
   },
   { ...lone, name: 'get-1', title: 'lone `GET`' },
   { ...failover, name: 'failover', title: 'failover' },
@@ -119,14 +119,14 @@ export const rows: readonly Row[] = [
   { ...proxied, name: 'proxy-get', title: '`GET`, 64 connections' },
   { ...proxied, name: 'proxy-pipelined', title: '`GET`, pipelines of 16', pipeline: 16 },
   { ...lone, name: 'proxy-get-1', group: 'proxy', title: 'lone `GET`' },
-  { ...proxied, name: 'proxy-1000', title: '`GET`, 1,000 connections', connections: 1_000, figures: ['proxy memory'] },
+  { ...proxied, name: 'proxy-1000', title: '`GET`, 1,000 connections', connections: 1_000, metrics: ['proxy memory'] },
   {
     ...proxied,
     name: 'proxy-connect',
     title: 'connect, `AUTH`, `GET`',
     connections: 16,
     reconnects: true,
-    figures: ['throughput'],
+    metrics: ['throughput'],
   },
   {
     ...proxied,
@@ -136,7 +136,7 @@ export const rows: readonly Row[] = [
     perSecond: 1_500,
     keys: 100_000,
     isSustained: true,
-    figures: ['CPU', 'proxy CPU', 'total CPU', 'median', 'p99', 'p99.9', 'proxy memory'],
+    metrics: ['CPU', 'proxy CPU', 'total CPU', 'median', 'p99', 'p99.9', 'proxy memory'],
   },
 ];
 

@@ -3,10 +3,10 @@
 import { markdownTable } from '../../../e2e/src/markdown-table.ts';
 import type { Measurement, SystemName } from '../model.ts';
 import { rounded } from '../report.ts';
-import { type Figure, type Row, trafficSystems } from './rows.ts';
+import { type Metric, type Row, trafficSystems } from './rows.ts';
 
 const titles: Partial<Record<SystemName, string>> = { holdfast: 'Holdfast', proxy: 'through a proxy', redis: 'Redis' };
-const units: Record<Figure, string> = {
+const units: Record<Metric, string> = {
   'round trips': 'median, round trips',
   median: 'median, ms',
   p99: 'p99, ms',
@@ -18,8 +18,8 @@ const units: Record<Figure, string> = {
   'proxy memory': 'memory of the proxy, MB',
 };
 
-function figureOf(figure: Figure, measurement: Measurement, row: Row): number {
-  switch (figure) {
+function metricOf(metric: Metric, measurement: Measurement, row: Row): number {
+  switch (metric) {
     case 'round trips':
       return measurement.p50Ms / (row.roundTripMs ?? Number.NaN);
     case 'median':
@@ -50,16 +50,16 @@ export function trafficTable(rows: readonly Row[], measurements: readonly Measur
   const bases = systems.includes(subject) ? systems.filter((name) => name === 'other' || name === 'redis') : [];
   const titleOf = (system: SystemName): string => titles[system] ?? system;
   const lines = rows.flatMap((row) =>
-    row.figures.map((wanted, index) => {
-      const figure = wanted === 'round trips' && !row.roundTripMs ? 'median' : wanted;
+    row.metrics.map((wanted, index) => {
+      const metric = wanted === 'round trips' && !row.roundTripMs ? 'median' : wanted;
       const find = (name: SystemName) => ours.find(({ system, workload }) => system === name && workload === row.name);
       const resultOf = (name: SystemName): number => {
         const measurement = find(name);
-        return measurement === undefined || measurement.errors > 0 ? Number.NaN : figureOf(figure, measurement, row);
+        return measurement === undefined || measurement.errors > 0 ? Number.NaN : metricOf(metric, measurement, row);
       };
       return [
         index === 0 ? row.title : '',
-        units[figure],
+        units[metric],
         ...systems.map((name) => ((find(name)?.errors ?? 0) > 0 ? 'errors' : rounded(resultOf(name)))),
         ...bases.map((name) => rounded(resultOf(subject) / resultOf(name))),
       ];

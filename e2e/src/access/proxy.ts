@@ -40,7 +40,7 @@ export async function checkProxy(cluster: SecuredCluster): Promise<string> {
     }
     const wire = new Wire(redis);
     assert.match(
-      await wire.ask(`GET private\r\nAUTH ${token}\r\nEXISTS private\r\nQUIT\r\n`, '\0'),
+      await wire.send(`GET private\r\nAUTH ${token}\r\nEXISTS private\r\nQUIT\r\n`, '\0'),
       /^-NOAUTH.*\s+\+OK\s+:1/,
     );
     const joined = await holdfast([

@@ -6,7 +6,7 @@ import type { SecuredCluster } from './secured-cluster.ts';
 
 async function subscribe(port: number, token: string): Promise<Wire> {
   const wire = new Wire(port);
-  assert.match(await wire.ask(`AUTH ${token}\r\nSUBSCRIBE news\r\n`, ':1\r\n'), /subscribe/);
+  assert.match(await wire.send(`AUTH ${token}\r\nSUBSCRIBE news\r\n`, ':1\r\n'), /subscribe/);
   return wire;
 }
 

@@ -6,7 +6,7 @@ import { fileURLToPath } from 'node:url';
 import { run } from './run.ts';
 
 const root = fileURLToPath(new URL('../../../', import.meta.url));
-interface Way {
+interface InstallMethod {
   readonly name: string;
   /** Installs what is named after it. */
   readonly add: readonly string[];
@@ -14,7 +14,7 @@ interface Way {
   readonly source: (packed: string) => string;
 }
 
-export const ways: readonly Way[] = [
+export const installMethods: readonly InstallMethod[] = [
   { name: 'npm, file', add: ['npm', 'install'], source: (packed) => packed },
   { name: 'npm, git', add: ['npm', 'install', '--allow-git=root'], source: () => `git+file://${root}` },
   { name: 'pnpm, file', add: ['npx', '--yes', 'pnpm@12.21.0', 'add'], source: (packed) => packed },
@@ -44,7 +44,7 @@ interface Installed {
 }
 
 /** Installs Holdfast and Express in an empty folder, which is what is measured, and then what TypeScript needs. */
-export async function install({ add, source }: Way, packed: string, folder: string): Promise<Installed> {
+export async function install({ add, source }: InstallMethod, packed: string, folder: string): Promise<Installed> {
   await mkdir(folder);
   await writeFile(join(folder, 'package.json'), '{ "name": "adopts-holdfast", "version": "1.0.0", "private": true }\n');
   const startedAtMs = performance.now();

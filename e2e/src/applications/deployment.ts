@@ -58,10 +58,11 @@ export abstract class Deployment implements AsyncDisposable {
   }
 
   master(): Promise<Host> {
-    const ask = ({ address }: Host) => this.call(`${address}:26379`, 'SENTINEL', 'get-master-addr-by-name', 'mymaster');
+    const query = ({ address }: Host) =>
+      this.call(`${address}:26379`, 'SENTINEL', 'get-master-addr-by-name', 'mymaster');
     return until('the Sentinels agree', async () => {
-      const answers = await Promise.all(this.hosts.map(ask));
-      return this.hosts.find(({ address }) => answers.every((answer) => answer === `${address},6379`));
+      const replies = await Promise.all(this.hosts.map(query));
+      return this.hosts.find(({ address }) => replies.every((reply) => reply === `${address},6379`));
     });
   }
 

@@ -140,7 +140,7 @@ async function detectsPlantedFaults(deployment: HoldfastDeployment): Promise<boo
   const contenders = await Promise.all(cells.filter(({ stack }) => stack.hasLock).map((cell) => cell.holdLock()));
   await deployment.run('restore', backup, '--replace', '--yes', '--include-deleted');
   await Promise.all([
-    ...[...changing, ...arriving].map((one) => one.look()),
+    ...[...changing, ...arriving].map((one) => one.checkLogin()),
     ...leaving.map((one) => one.checkLogouts()),
     ...counters.map((counter) => counter.count('repeat')),
     ...contenders.map((contend) => contend()),

@@ -34,8 +34,8 @@ export class Findings {
   /** Repeats a request until it succeeds. */
   async repeat<T>(request: () => Promise<T>): Promise<T> {
     for (const untilMs = performance.now() + servedWithinMs; performance.now() < untilMs; await sleep(500)) {
-      const answer = await this.attempt(request);
-      if (answer !== undefined) return answer.result;
+      const reply = await this.attempt(request);
+      if (reply !== undefined) return reply.result;
     }
     throw new Error('never recovers');
   }
@@ -67,13 +67,13 @@ export class Visitor {
     while (!signal.aborted) {
       await this.change();
       await sleep(pauseMs * (0.5 + Math.random()));
-      const isLoggedIn = await this.look();
+      const isLoggedIn = await this.checkLogin();
       // The first session ends at once, so that even a short visit has a logout.
       if (isLoggedIn && this.#left.length > 0 && Math.random() * changesPerSession >= 1) continue;
       if (isLoggedIn) await this.logOut();
       await this.logIn();
     }
-    await this.look();
+    await this.checkLogin();
     await this.checkLogouts();
   }
 
@@ -96,7 +96,7 @@ export class Visitor {
   }
 
   /** Checks the session, and returns whether it still exists. */
-  async look(): Promise<boolean> {
+  async checkLogin(): Promise<boolean> {
     const { user, values = [] } = await this.#findings.repeat(() => this.#site.read(this.#jar));
     if (!user && performance.now() < this.#expiresAtMs) this.#findings.faults.push('logged out');
     if (user && !values.every((value) => this.#possible.has(value))) this.#findings.faults.push('change lost');

@@ -59,8 +59,8 @@ export function libraries(context: ScenarioContext, load: Load): Record<string, 
     'Symfony Lock': exclusion(
       1,
       three(() => {
-        const ask = startProgram(context, 'php', 'symfony_lock.php');
-        return (name) => ({ tryAcquire: () => ask(`acquire ${name}`), release: () => ask(`release ${name}`) });
+        const query = startProgram(context, 'php', 'symfony_lock.php');
+        return (name) => ({ tryAcquire: () => query(`acquire ${name}`), release: () => query(`release ${name}`) });
       }),
     ),
     'Python limits': rateLimit(three(() => startProgram(context, python, 'moving_window.py'))),

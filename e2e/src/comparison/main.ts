@@ -16,7 +16,7 @@ import { print } from '../proofs/telling.ts';
 import { tracedDisks } from '../slow-nodes/faults.ts';
 import { type Route, ScheduledLoad } from '../slow-nodes/scheduled-load.ts';
 import { inParallel, sleep } from '../waiting.ts';
-import { measureSpeed, speedFigures } from './speed.ts';
+import { measureSpeed, speedMetrics } from './speed.ts';
 import { type Store, startEtcd, startHoldfast, startValkey } from './stores.ts';
 
 const { rounds, seconds, only, stores } = integerOptions({ rounds: 5, seconds: 4 }, ['only', 'stores']);
@@ -109,14 +109,14 @@ async function slowDiskWriteMs(store: Store): Promise<number> {
   return load.between(faultMs + 10_000).writeMedianMs;
 }
 
-const faultFigures = [
+const faultMetrics = [
   'writes lost in all partitions',
   'median pause in a freeze, ms',
   'median write beside a slow disk, ms',
 ];
 
-function printTable(figures: readonly string[], columns: ReadonlyMap<string, readonly string[]>): void {
-  const rows = figures.map((figure, row) => [figure, ...[...columns.values()].map((column) => column[row] ?? '')]);
+function printTable(metrics: readonly string[], columns: ReadonlyMap<string, readonly string[]>): void {
+  const rows = metrics.map((metric, row) => [metric, ...[...columns.values()].map((column) => column[row] ?? '')]);
   if (columns.size > 0)
     print(`\n${markdownTable([[`Node.js ${process.versions.node}`, ...columns.keys()], ...rows], 1)}`);
 }
@@ -131,27 +131,27 @@ const starts = chosen<(site: Site) => Promise<Store>>('stores', stores, {
 requires(etcdProgram !== undefined, 'etcd from .ci/install-programs');
 if (!existsSync(join(valkeyBin, 'valkey-server'))) await install();
 await buildEtcdClient();
-await isolated(undefined, async (place) => {
+await isolated(undefined, async (sandbox) => {
   const [speeds, faults] = [new Map<string, string[]>(), new Map<string, string[]>()];
   for (const [name, start] of starts) {
     print(name);
-    await using site = await Site.create(place, { size: 3 });
+    await using site = await Site.create(sandbox, { size: 3 });
     await using store = await start(site);
     for (const [title, open] of parts.has('speed') ? Object.entries(store.speedClients(await store.leader())) : []) {
       await using client = await open();
-      const figures = await measureSpeed(client, seconds);
-      print(`  ${title}: ${figures.join(' ')}`);
-      speeds.set(title, figures);
+      const metrics = await measureSpeed(client, seconds);
+      print(`  ${title}: ${metrics.join(' ')}`);
+      speeds.set(title, metrics);
     }
     if (!parts.has('faults')) continue;
-    const figures = [await lostWrites(store, site), await pauseInFreezeMs(store), await slowDiskWriteMs(store)];
+    const metrics = [await lostWrites(store, site), await pauseInFreezeMs(store), await slowDiskWriteMs(store)];
     faults.set(
       name,
-      figures.map((figure) => figure.toFixed(0)),
+      metrics.map((metric) => metric.toFixed(0)),
     );
   }
-  printTable(speedFigures, speeds);
-  printTable(faultFigures, faults);
+  printTable(speedMetrics, speeds);
+  printTable(faultMetrics, faults);
   if (faults.has('holdfast')) assert.equal(faults.get('holdfast')?.[0], '0', 'Holdfast has lost writes');
   assert.notEqual(faults.get('valkey')?.[0], '0', 'the test did not notice that Valkey loses writes');
 });

@@ -20,7 +20,7 @@ export interface SpeedClient extends AsyncDisposable {
   latenciesMs(seconds: number): Promise<number[]>;
 }
 
-export const speedFigures = [
+export const speedMetrics = [
   'writes a second',
   'reads a second',
   'median at 1,500 requests a second, ms',

@@ -69,7 +69,7 @@ export class Engine implements AsyncDisposable {
   }
 
   /** Asks the HTTP port of a container from the machine that it runs on, by its address. */
-  askFromOutside(host: string, path: string): Promise<CommandResult> {
+  requestFromOutside(host: string, path: string): Promise<CommandResult> {
     const address = `${this.network.addressOf(host)}:8400`;
     return this.runOutside([join(clone, 'deploy', 'health.mjs'), path.slice(1)], { HOLDFAST_HTTP: address });
   }

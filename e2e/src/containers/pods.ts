@@ -61,9 +61,9 @@ export class Pod {
   }
 
   /** As the probes of that name ask, from outside. */
-  async answers(probe: 'livenessProbe' | 'readinessProbe'): Promise<boolean> {
+  async passes(probe: 'livenessProbe' | 'readinessProbe'): Promise<boolean> {
     const { path } = this.#spec[probe].httpGet;
-    return (await this.#engine.askFromOutside(this.#host, path)).code === 0;
+    return (await this.#engine.requestFromOutside(this.#host, path)).code === 0;
   }
 
   preStop(): Promise<CommandResult> {

@@ -51,11 +51,11 @@ export function httpApi(origins: readonly string[], random: Random): SessionApi 
     const query = method === 'GET' ? '' : `?requestId=${caller}:${++sequence}`;
     const request = { method, ...(body !== undefined && { body: JSON.stringify(body) }) };
     for (const untilMs = performance.now() + TIMEOUT_MS; performance.now() < untilMs; await sleep(50)) {
-      const answer = await fetchJson(new URL(`/v1/${path}${query}`, random.pick(origins)), request);
-      if (answer === undefined || answer.error?.retryable === true) continue;
-      if (answer.error === undefined) return answer as T;
-      if (answer.error.code === 'NOT_FOUND') return undefined;
-      throw new Error(`${method} ${path.slice(-40)}: ${answer.error.code}: ${answer.error.message.slice(0, 300)}`);
+      const reply = await fetchJson(new URL(`/v1/${path}${query}`, random.pick(origins)), request);
+      if (reply === undefined || reply.error?.retryable === true) continue;
+      if (reply.error === undefined) return reply as T;
+      if (reply.error.code === 'NOT_FOUND') return undefined;
+      throw new Error(`${method} ${path.slice(-40)}: ${reply.error.code}: ${reply.error.message.slice(0, 300)}`);
     }
     throw new Error(`${method} ${path.slice(-40)} did not succeed within ${TIMEOUT_MS} ms`);
   }
@@ -74,14 +74,14 @@ export function httpApi(origins: readonly string[], random: Random): SessionApi 
   };
 }
 
-interface Answer {
+interface ApiResponse {
   readonly error?: { readonly code: string; readonly message: string; readonly retryable: boolean };
 }
 
 /** Undefined if the node is down. */
-async function fetchJson(url: URL, request: RequestInit): Promise<Answer | undefined> {
+async function fetchJson(url: URL, request: RequestInit): Promise<ApiResponse | undefined> {
   try {
-    return (await (await fetch(url, request)).json()) as Answer;
+    return (await (await fetch(url, request)).json()) as ApiResponse;
   } catch {
     return undefined;
   }

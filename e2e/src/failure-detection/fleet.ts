@@ -75,11 +75,11 @@ async function reportsOf(fleet: Fleet): Promise<ProxyReport[]> {
 /** Resolves once every proxy has served this many more pairs of requests. The second write dials the leader. */
 async function afterServing(fleet: Fleet, count: number): Promise<ProxyReport[]> {
   const before = await reportsOf(fleet);
-  const look = async (): Promise<ProxyReport[] | false> => {
+  const poll = async (): Promise<ProxyReport[] | false> => {
     const reports = await reportsOf(fleet);
     return reports.every(({ served }, at) => served >= (before[at]?.served ?? 0) + count) && reports;
   };
-  return until('every proxy serves', look, undefined, 500);
+  return until('every proxy serves', poll, undefined, 500);
 }
 
 function countReaders(reports: readonly ProxyReport[], nodes: readonly NodeProcess[]): number[] {

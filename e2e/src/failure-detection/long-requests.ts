@@ -62,14 +62,14 @@ export async function runLongRequests(
     await admin.execute({ type: 'slowlog', limit: 1, token: null, reset: true });
     let isOver = false;
     // Small requests on the same proxy make it probe the blocked node.
-    const askMeanwhile = async (): Promise<void> => {
+    const queryMeanwhile = async (): Promise<void> => {
       for (; !isOver; await sleep(20)) assert.deepEqual(await neighbor.send([['GET', 'absent']]), ['null $']);
     };
     const startMs = performance.now();
     const sent = redis.send(commands(`${name}:${role}`)).finally(() => {
       isOver = true;
     });
-    const reply = (await Promise.all([sent, askMeanwhile()]))[0].at(-1);
+    const reply = (await Promise.all([sent, queryMeanwhile()]))[0].at(-1);
     const tookMs = performance.now() - startMs;
     // A second copy would still be running.
     await sleep(isSmoke ? 0 : 2_500);

@@ -8,14 +8,14 @@ import { RespClient } from '../../../packages/redis/test/resp-client.ts';
 import { ClusterProcess, type NodeProcess } from '../cluster-process.ts';
 import { quantile, timed } from '../costs/timing.ts';
 import { markdownTable } from '../markdown-table.ts';
-import { cut, type Place } from '../mixed-history/network.ts';
+import { cut, type NodeHost } from '../mixed-history/network.ts';
 import { assertSpeed } from '../proofs/criteria.ts';
 import { print } from '../proofs/telling.ts';
 import { ProxyProcess } from '../proxy-process.ts';
 import { sleep } from '../waiting.ts';
 import { settled } from './settled.ts';
 
-type Host = Pick<Place, 'namespace' | 'address'>;
+type Host = Pick<NodeHost, 'namespace' | 'address'>;
 type Fault = (node: NodeProcess) => Promise<AsyncDisposable>;
 
 /** The fault outlasts any wait that passes, so its end cannot be what helps. */

@@ -41,7 +41,7 @@ export const engineBit: Fault = {
       await truncate(join(directory, manifest), size - 1 - random.below(40));
     } else if (damage === 'a table gone') {
       await rm(random.pick(await tables()));
-    } else await damageTables(victim, random, placesOf[damage]);
+    } else await damageTables(victim, random, offsetPickers[damage]);
     await load.acknowledge(50);
     if (damage !== 'values while it runs') await startAgain();
     return damage === 'MANIFEST cut' || damage === 'a table gone' ? damage : `bits flipped: ${damage}`;
@@ -77,8 +77,8 @@ async function tablesOf({ dataDirectory }: NodeProcess): Promise<string[]> {
   return (await readdir(directory)).filter((name) => name.endsWith('.ldb')).map((name) => join(directory, name));
 }
 
-export async function damageTables(node: NodeProcess, random: Random, placeIn: PlaceIn = anywhere): Promise<void> {
-  for (const table of await tablesOf(node)) await flipBits(table, placeIn, random).catch(ignoreGone);
+export async function damageTables(node: NodeProcess, random: Random, offsetIn: OffsetIn = anywhere): Promise<void> {
+  for (const table of await tablesOf(node)) await flipBits(table, offsetIn, random).catch(ignoreGone);
 }
 
 /** A node that runs may have put another table in its place. */
@@ -87,18 +87,23 @@ function ignoreGone(error: NodeJS.ErrnoException): void {
 }
 
 /** Picks an offset in a table file from a fraction below 1; -1 if there is none. */
-type PlaceIn = (content: Buffer, share: number) => number;
+type OffsetIn = (content: Buffer, share: number) => number;
 
-const anywhere: PlaceIn = (content, share) => Math.floor(share * content.length);
-const inValue: PlaceIn = (content, share) => content.indexOf('session-', anywhere(content, share));
-const inIndex: PlaceIn = (content, share) => anywhere(content, 1 - INDEX_SHARE * (1 - share));
+const anywhere: OffsetIn = (content, share) => Math.floor(share * content.length);
+const inValue: OffsetIn = (content, share) => content.indexOf('session-', anywhere(content, share));
+const inIndex: OffsetIn = (content, share) => anywhere(content, 1 - INDEX_SHARE * (1 - share));
 
-const placesOf = { values: inValue, anywhere, 'values while it runs': inValue, 'index and filter': inIndex } as const;
+const offsetPickers = {
+  values: inValue,
+  anywhere,
+  'values while it runs': inValue,
+  'index and filter': inIndex,
+} as const;
 
-async function flipBits(path: string, placeIn: PlaceIn, random: Random): Promise<void> {
+async function flipBits(path: string, offsetIn: OffsetIn, random: Random): Promise<void> {
   const content = await readFile(path);
   for (let flips = 0; flips < FLIPS; flips += 1) {
-    const at = placeIn(content, random.next());
+    const at = offsetIn(content, random.next());
     if (at >= 0) await flipBit(path, at, random.below(8));
   }
 }

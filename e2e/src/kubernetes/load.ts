@@ -59,7 +59,7 @@ export class Load implements AsyncDisposable {
   readonly #writers: Promise<void>[];
   readonly #quorumWatch: NodeJS.Timeout;
   #next = 0;
-  #answered = 0;
+  #completed = 0;
   #longestMs = 0;
   #isOver = false;
 
@@ -80,8 +80,8 @@ export class Load implements AsyncDisposable {
 
   /** Resolves once a few more requests have succeeded. */
   async progress(): Promise<void> {
-    const target = this.#answered + 20;
-    await until('the load makes progress', async () => this.#answered >= target, 60_000);
+    const target = this.#completed + 20;
+    await until('the load makes progress', async () => this.#completed >= target, 60_000);
   }
 
   /** Reads back everything that was ever acknowledged. @returns a summary of the time since the last check */
@@ -96,8 +96,8 @@ export class Load implements AsyncDisposable {
     });
     assert.deepEqual(this.#wrong, []);
     const failures = this.failures.splice(0);
-    const summary = `${this.#answered} requests, ${failures.length} failed, longest ${seconds(this.#longestMs)}`;
-    this.#answered = 0;
+    const summary = `${this.#completed} requests, ${failures.length} failed, longest ${seconds(this.#longestMs)}`;
+    this.#completed = 0;
     this.#longestMs = 0;
     const result = `${summary}; ${expected.length} keys intact`;
     if (!mayFail && failures.length > 0) throw new RequestsFailed([result, ...failures.slice(0, 5)].join('\n'));
@@ -137,7 +137,7 @@ export class Load implements AsyncDisposable {
     const result = await request.finally(() => {
       this.#longestMs = Math.max(this.#longestMs, performance.now() - startMs);
     });
-    this.#answered += 1;
+    this.#completed += 1;
     return result;
   }
 }

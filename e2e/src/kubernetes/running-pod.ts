@@ -21,7 +21,7 @@ export class RunningPod {
   readonly pod: Stored<Pod>;
   supervisors: Supervisor[] = [];
   readonly #ports: PodPorts;
-  readonly #life: Promise<void>;
+  readonly #lifecycle: Promise<void>;
   readonly #conditions = new Map<string, PodCondition>();
   #volumes: Map<string, string> | undefined;
   #reports: Promise<unknown> = Promise.resolve();
@@ -32,7 +32,7 @@ export class RunningPod {
   constructor(pod: Stored<Pod>, ports: PodPorts) {
     this.pod = pod;
     this.#ports = ports;
-    this.#life = this.#run();
+    this.#lifecycle = this.#run();
   }
 
   /** Stops the containers, and then confirms the deletion. A later call can shorten the grace period. */
@@ -41,7 +41,7 @@ export class RunningPod {
     this.#graceMs = graceMs;
     await Promise.all(this.#main.map((one) => one.stop(graceMs)));
     await Promise.all(this.supervisors.filter((one) => !this.#main.includes(one)).map((one) => one.stop(graceMs)));
-    await this.#life;
+    await this.#lifecycle;
     const options = { gracePeriodSeconds: 0, preconditions: { uid: this.pod.metadata.uid } };
     await this.#ports.api.send('DELETE', pathOf('pods', this.pod.metadata), options).catch(unlessGone);
   }

@@ -120,11 +120,11 @@ export class Workspace {
   }
 
   async untilReady(count = 3, selector?: string): Promise<Stored<Pod>[]> {
-    const look = async () => {
+    const poll = async () => {
       const pods = await this.pods(selector);
       return pods.length === count && pods.every(isReady) && pods;
     };
-    return until(`${count} pods are ready`, look, 180_000, 500);
+    return until(`${count} pods are ready`, poll, 180_000, 500);
   }
 
   /** The names of the members, with a mark on each that is not a voter. */

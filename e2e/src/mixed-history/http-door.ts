@@ -1,5 +1,5 @@
 import type { Output } from '../../../packages/linearizability/src/index.ts';
-import { countedField, type Door, type Question, timeoutMs, token, Unanswered } from './door.ts';
+import { countedField, type Endpoint, type KeyRequest, timeoutMs, token, Unanswered } from './door.ts';
 
 interface Body {
   readonly data?: unknown;
@@ -11,7 +11,7 @@ interface Body {
 }
 
 /** A program that asks one node over HTTP. */
-export class HttpDoor implements Door {
+export class HttpEndpoint implements Endpoint {
   readonly node: string;
   readonly countsIn = 'field';
   readonly #sessions: string;
@@ -21,19 +21,19 @@ export class HttpDoor implements Door {
     this.#sessions = `${origin}/v1/sessions`;
   }
 
-  async ask(question: Question): Promise<Output> {
-    const { key } = question;
-    switch (question.type) {
+  async execute(request: KeyRequest): Promise<Output> {
+    const { key } = request;
+    switch (request.type) {
       case 'store':
       case 'create': {
-        const condition = question.type === 'create' ? '?ifAbsent=true' : '';
-        const { error, revision } = await this.#send('PUT', `${key}${condition}`, question.value);
+        const condition = request.type === 'create' ? '?ifAbsent=true' : '';
+        const { error, revision } = await this.#send('PUT', `${key}${condition}`, request.value);
         return error === undefined ? { ok: true, ...(revision !== undefined && { rev: revision }) } : { ok: false };
       }
       case 'read': {
         const { data, metadata } = await this.#send('GET', key);
         if (metadata === undefined) return { ok: false };
-        const value = question.field === undefined ? data : (data as Readonly<Record<string, unknown>>)[question.field];
+        const value = request.field === undefined ? data : (data as Readonly<Record<string, unknown>>)[request.field];
         return { ok: true, value: String(value), rev: metadata.revision };
       }
       case 'delete':
@@ -53,7 +53,7 @@ export class HttpDoor implements Door {
 
   /** Conflicts, and sessions that are not there, are answers. */
   async #send(method: string, path: string, body?: unknown): Promise<Body> {
-    let answer: Body;
+    let reply: Body;
     try {
       const response = await fetch(`${this.#sessions}/${path}`, {
         method,
@@ -61,12 +61,12 @@ export class HttpDoor implements Door {
         signal: AbortSignal.timeout(timeoutMs),
         ...(body !== undefined && { body: JSON.stringify(body) }),
       });
-      answer = (await response.json()) as Body;
+      reply = (await response.json()) as Body;
     } catch {
       throw new Unanswered('info');
     }
-    const { error } = answer;
-    if (error === undefined || error.code === 'CONFLICT' || error.code === 'NOT_FOUND') return answer;
+    const { error } = reply;
+    if (error === undefined || error.code === 'CONFLICT' || error.code === 'NOT_FOUND') return reply;
     if (['VALIDATION', 'INTERNAL', 'NOT_AUTHORISED'].includes(error.code)) throw new Error(error.message);
     throw new Unanswered(error.code === 'OUTCOME_UNKNOWN' ? 'info' : 'fail');
   }

@@ -6,13 +6,13 @@ import { print } from '../proofs/telling.ts';
 import { isThroughProxy } from '../redis-route.ts';
 import { lies } from './lies.ts';
 import { MixedHistory } from './mixed-history.ts';
-import { type Partition, type Place, partitions } from './network.ts';
+import { type NodeHost, type Partition, partitions } from './network.ts';
 
 /** A round with fewer shows nothing. */
 const acknowledgedMin = 50;
 
-const [name, rounds, places = ''] = process.argv.slice(2);
-await using mixed = await MixedHistory.start(new Random(Date.now()).next, JSON.parse(places) as Place[]);
+const [name, rounds, hosts = ''] = process.argv.slice(2);
+await using mixed = await MixedHistory.start(new Random(Date.now()).next, JSON.parse(hosts) as NodeHost[]);
 const faults = [...partitions, undefined];
 for (let round = 0; round < Number(rounds); round += 1) {
   const partition = faults[round % faults.length];

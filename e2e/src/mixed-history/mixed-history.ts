@@ -14,13 +14,13 @@ import { freePort } from '../free-port.ts';
 import { isThroughProxy, type Proxies, startProxies } from '../redis-route.ts';
 import { sleep, until } from '../waiting.ts';
 import { writesOf } from './counting.ts';
-import { type Door, token } from './door.ts';
-import { HttpDoor } from './http-door.ts';
+import { type Endpoint, token } from './door.ts';
+import { HttpEndpoint } from './http-door.ts';
 import type { Lie } from './lies.ts';
-import { NativeDoor } from './native-door.ts';
-import { cut, type Partition, type Place } from './network.ts';
+import { NativeEndpoint } from './native-door.ts';
+import { cut, type NodeHost, type Partition } from './network.ts';
 import { type Keys, RecordingClient } from './recording-client.ts';
-import { RedisDoor } from './redis-door.ts';
+import { RedisEndpoint } from './redis-door.ts';
 import { recordTransactions } from './redis-transactions.ts';
 
 const NODES = 3;
@@ -42,8 +42,8 @@ export interface Round {
 /** A cluster with every listener of every node open. */
 export class MixedHistory implements AsyncDisposable {
   readonly #cluster: ClusterProcess;
-  readonly #doors: readonly Door[];
-  readonly #places: readonly Place[];
+  readonly #endpoints: readonly Endpoint[];
+  readonly #hosts: readonly NodeHost[];
   readonly #random: () => number;
   readonly #nodes: readonly Ports[];
   readonly #proxies: Proxies;
@@ -51,8 +51,8 @@ export class MixedHistory implements AsyncDisposable {
 
   private constructor(
     cluster: ClusterProcess,
-    doors: readonly Door[],
-    places: readonly Place[],
+    endpoints: readonly Endpoint[],
+    hosts: readonly NodeHost[],
     random: () => number,
     nodes: readonly Ports[],
     proxies: Proxies,
@@ -60,15 +60,15 @@ export class MixedHistory implements AsyncDisposable {
     this.#proxies = proxies;
     this.#nodes = nodes;
     this.#cluster = cluster;
-    this.#doors = doors;
-    this.#places = places;
+    this.#endpoints = endpoints;
+    this.#hosts = hosts;
     this.#random = random;
   }
 
-  /** @param places one for each node; none: all are on loopback, where there are no partitions */
+  /** @param hosts one for each node; none: all are on loopback, where there are no partitions */
   static async start(
     random: () => number,
-    places: readonly Place[] = [],
+    hosts: readonly NodeHost[] = [],
     hasProxies = isThroughProxy,
   ): Promise<MixedHistory> {
     const cluster = await ClusterProcess.start(0);
@@ -76,7 +76,7 @@ export class MixedHistory implements AsyncDisposable {
       const tokenFile = join(cluster.directory, 'token');
       await writeFile(tokenFile, token, { mode: 0o600 });
       const nodes: Ports[] = [];
-      for (let i = 0; i < NODES; i += 1) nodes.push(await addNode(cluster, tokenFile, places[i]));
+      for (let i = 0; i < NODES; i += 1) nodes.push(await addNode(cluster, tokenFile, hosts[i]));
       const { addresses } = cluster;
       const proxies = await startProxies(addresses, hasProxies);
       const routes = nodes.map((node, i) => ({
@@ -85,11 +85,11 @@ export class MixedHistory implements AsyncDisposable {
       }));
       const open = () =>
         routes.flatMap(({ name, host, redis, origin }, i) => [
-          new RedisDoor(name, host, redis),
-          new NativeDoor(name, rotations(addresses)[i] ?? []),
-          new HttpDoor(name, origin),
+          new RedisEndpoint(name, host, redis),
+          new NativeEndpoint(name, rotations(addresses)[i] ?? []),
+          new HttpEndpoint(name, origin),
         ]);
-      return new MixedHistory(cluster, [...open(), ...open()], places, random, routes, proxies);
+      return new MixedHistory(cluster, [...open(), ...open()], hosts, random, routes, proxies);
     } catch (error) {
       await cluster[Symbol.asyncDispose]();
       throw error;
@@ -98,7 +98,7 @@ export class MixedHistory implements AsyncDisposable {
 
   /** The network is parted for a while, or else the leader is frozen. Then whoever leads is killed and started again. */
   underFaults(partition?: Partition): Promise<Round> {
-    return this.#record(this.#doors, async (clients) => {
+    return this.#record(this.#endpoints, async (clients) => {
       // A client that never gets in would see nothing wrong.
       const isServed = ({ operations }: RecordingClient) => operations.some(({ status }) => status === 'ok');
       await until('an answer for every client', async () => clients.every(isServed));
@@ -125,14 +125,14 @@ export class MixedHistory implements AsyncDisposable {
 
   /** Nothing fails, but clients are told lies. */
   withLies(lie: Lie): Promise<Round> {
-    return this.#record(this.#doors.map(lie), async (clients) => {
-      const asked = () => clients.reduce((sum, { operations }) => sum + operations.length, 0);
-      await until('enough lies', async () => asked() >= LIED_TO * clients.length);
+    return this.#record(this.#endpoints.map(lie), async (clients) => {
+      const requestCount = () => clients.reduce((sum, { operations }) => sum + operations.length, 0);
+      await until('enough lies', async () => requestCount() >= LIED_TO * clients.length);
     });
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    await Promise.all(this.#doors.map((each) => each.close()));
+    await Promise.all(this.#endpoints.map((each) => each.close()));
     await this.#proxies[Symbol.asyncDispose]();
     await this.#cluster[Symbol.asyncDispose]();
   }
@@ -145,18 +145,18 @@ export class MixedHistory implements AsyncDisposable {
     });
   }
 
-  async #part({ ways, deposes }: Partition): Promise<void> {
+  async #part({ directions, deposes }: Partition): Promise<void> {
     const before = await this.#leader();
     const at = this.#cluster.nodes.indexOf(before);
-    const [leader, first, second] = [...this.#places.slice(at), ...this.#places.slice(0, at)];
+    const [leader, first, second] = [...this.#hosts.slice(at), ...this.#hosts.slice(0, at)];
     if (!leader || !first || !second) throw new Error('a partition needs a place for each node');
-    await using _cut = await cut(ways(leader, first, second));
+    await using _cut = await cut(directions(leader, first, second));
     await sleep(PARTED_MS);
     if (deposes) await until('another leader', async () => (await this.#leader()) !== before);
   }
 
   async #record(
-    doors: readonly Door[],
+    endpoints: readonly Endpoint[],
     happen: (clients: readonly RecordingClient[]) => Promise<void>,
   ): Promise<Round> {
     this.#rounds += 1;
@@ -165,7 +165,7 @@ export class MixedHistory implements AsyncDisposable {
       words: Array.from({ length: WORDS }, (_, i) => `${prefix}-word-${i}`),
       counters: { text: `${prefix}-text`, field: `${prefix}-field` },
     };
-    const clients = doors.map((door, number) => new RecordingClient(number, door, this.#random));
+    const clients = endpoints.map((endpoint, number) => new RecordingClient(number, endpoint, this.#random));
     const stop = new AbortController();
     // Half of them only read. The others soon wait for a write at a node that is cut off, and would see no old value.
     const load = Promise.all(clients.map((client, i) => client.work(keys, stop.signal, i >= clients.length / 2)));
@@ -194,14 +194,14 @@ interface Ports {
   readonly origin: string;
 }
 
-async function addNode(cluster: ClusterProcess, tokenFile: string, place: Place | undefined): Promise<Ports> {
-  const host = place?.address ?? '127.0.0.1';
-  const [redis, http] = place === undefined ? [await freePort(), await freePort()] : [6379, 8400];
+async function addNode(cluster: ClusterProcess, tokenFile: string, nodeHost: NodeHost | undefined): Promise<Ports> {
+  const host = nodeHost?.address ?? '127.0.0.1';
+  const [redis, http] = nodeHost === undefined ? [await freePort(), await freePort()] : [6379, 8400];
   const flags = ['--redis', `${host}:${redis}`, '--http', `${host}:${http}`, '--token-file', tokenFile];
-  if (place === undefined)
+  if (nodeHost === undefined)
     return { name: (await cluster.add(flags)).name, host, redis, origin: `http://${host}:${http}` };
-  flags.push('--listen', `${host}:7400`, '--http-cert', place.certificateFile, '--http-key', place.keyFile);
-  const { name } = await cluster.add(flags, ['ip', 'netns', 'exec', place.namespace]);
+  flags.push('--listen', `${host}:7400`, '--http-cert', nodeHost.certificateFile, '--http-key', nodeHost.keyFile);
+  const { name } = await cluster.add(flags, ['ip', 'netns', 'exec', nodeHost.namespace]);
   return { name, host, redis, origin: `https://${host}:${http}` };
 }
 

@@ -1,9 +1,9 @@
 import { Client, type LoadedSession, RequestError } from '@holdfast/client';
 import type { Output } from '../../../packages/linearizability/src/index.ts';
-import { countedField, type Door, type Question, timeoutMs, token, Unanswered } from './door.ts';
+import { countedField, type Endpoint, type KeyRequest, timeoutMs, token, Unanswered } from './door.ts';
 
 /** A client of Holdfast that begins at one node, and goes on with the others. */
-export class NativeDoor implements Door {
+export class NativeEndpoint implements Endpoint {
   readonly node: string;
   readonly countsIn = 'field';
   readonly #client: Client;
@@ -13,9 +13,9 @@ export class NativeDoor implements Door {
     this.#client = new Client({ nodes: addresses, timeoutMs, token });
   }
 
-  async ask(question: Question): Promise<Output> {
+  async execute(request: KeyRequest): Promise<Output> {
     try {
-      return await this.#send(question);
+      return await this.#send(request);
     } catch (error) {
       if (!(error instanceof RequestError)) throw error;
       if (error.code === 'CONFLICT') return { ok: false };
@@ -27,16 +27,16 @@ export class NativeDoor implements Door {
     return this.#client.close();
   }
 
-  async #send(question: Question): Promise<Output> {
-    const { key } = question;
-    switch (question.type) {
+  async #send(request: KeyRequest): Promise<Output> {
+    const { key } = request;
+    switch (request.type) {
       case 'store':
       case 'create': {
-        const { revision } = await this.#client.store(key, question.value, { ifAbsent: question.type === 'create' });
+        const { revision } = await this.#client.store(key, request.value, { ifAbsent: request.type === 'create' });
         return { ok: true, rev: revision };
       }
       case 'read':
-        return outputOf(await this.#client.get(key), question.field);
+        return outputOf(await this.#client.get(key), request.field);
       case 'delete':
         return { ok: true, deleted: await this.#client.delete(key) };
       case 'take': {

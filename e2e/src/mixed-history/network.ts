@@ -5,7 +5,7 @@ import { promisify } from 'node:util';
 const run = promisify(execFile);
 
 /** Where one node runs. */
-export interface Place {
+export interface NodeHost {
   readonly namespace: string;
   readonly address: string;
   readonly certificateFile: string;
@@ -13,16 +13,16 @@ export interface Place {
 }
 
 /** Packets that take this way are lost. */
-type Way = readonly [from: Pick<Place, 'address'>, to: Pick<Place, 'namespace'>];
+type Direction = readonly [from: Pick<NodeHost, 'address'>, to: Pick<NodeHost, 'namespace'>];
 
 export interface Partition {
   readonly name: string;
   /** The others must elect a new leader while it lasts, which shows that it is one. */
   readonly deposes: boolean;
-  readonly ways: (leader: Place, first: Place, second: Place) => readonly Way[];
+  readonly directions: (leader: NodeHost, first: NodeHost, second: NodeHost) => readonly Direction[];
 }
 
-function between(one: Place, other: Place): readonly Way[] {
+function between(one: NodeHost, other: NodeHost): readonly Direction[] {
   return [
     [one, other],
     [other, one],
@@ -33,31 +33,31 @@ export const partitions: readonly Partition[] = [
   {
     name: 'the leader is alone',
     deposes: true,
-    ways: (leader, ...others) => others.flatMap((other) => between(leader, other)),
+    directions: (leader, ...others) => others.flatMap((other) => between(leader, other)),
   },
   {
     name: 'a follower is alone',
     deposes: false,
-    ways: (leader, first, second) => [...between(first, leader), ...between(first, second)],
+    directions: (leader, first, second) => [...between(first, leader), ...between(first, second)],
   },
   {
     name: 'the leader hears nobody',
     deposes: true,
-    ways: (leader, ...others) => others.map((other) => [other, leader]),
+    directions: (leader, ...others) => others.map((other) => [other, leader]),
   },
-  { name: 'one link of the leader is cut', deposes: false, ways: between },
+  { name: 'one link of the leader is cut', deposes: false, directions: between },
 ];
 
 /** Packets are dropped where they arrive, so that the sender is told nothing, until the result is disposed of. */
-export async function cut(ways: readonly Way[]): Promise<AsyncDisposable> {
-  const nft = ({ namespace }: Way[1], rules: string) => run('ip', ['netns', 'exec', namespace, 'nft', rules]);
+export async function cut(directions: readonly Direction[]): Promise<AsyncDisposable> {
+  const nft = ({ namespace }: Direction[1], rules: string) => run('ip', ['netns', 'exec', namespace, 'nft', rules]);
   const chain = 'add table ip cut; add chain ip cut arriving { type filter hook input priority 0; }';
   await Promise.all(
-    ways.map(([from, to]) => nft(to, `${chain}; add rule ip cut arriving ip saddr ${from.address} drop`)),
+    directions.map(([from, to]) => nft(to, `${chain}; add rule ip cut arriving ip saddr ${from.address} drop`)),
   );
   return {
     async [Symbol.asyncDispose]() {
-      await Promise.all(ways.map(([, to]) => nft(to, 'flush table ip cut')));
+      await Promise.all(directions.map(([, to]) => nft(to, 'flush table ip cut')));
     },
   };
 }

@@ -1,7 +1,7 @@
 import type { Operation, Output } from '../../../packages/linearizability/src/index.ts';
 import { sleep } from '../waiting.ts';
 import type { Increment } from './counting.ts';
-import { countedField, type Door, type Question, Unanswered } from './door.ts';
+import { countedField, type Endpoint, type KeyRequest, Unanswered } from './door.ts';
 
 const PAUSE_MS = 4;
 /** After no answer: who asks a dead node all the time adds nothing. */
@@ -13,7 +13,7 @@ export interface Keys {
   /** Written and deleted by everybody. */
   readonly words: readonly string[];
   /** A number that clients of one kind count up, and all read. */
-  readonly counters: Readonly<Record<Door['countsIn'], string>>;
+  readonly counters: Readonly<Record<Endpoint['countsIn'], string>>;
 }
 
 /** Sends requests one at a time through one endpoint, and records their times and responses. */
@@ -21,28 +21,28 @@ export class RecordingClient {
   readonly operations: Operation[] = [];
   readonly increments: Increment[] = [];
   readonly #number: number;
-  readonly #door: Door;
+  readonly #endpoint: Endpoint;
   readonly #random: () => number;
   #written = 0;
 
-  constructor(number: number, door: Door, random: () => number) {
+  constructor(number: number, endpoint: Endpoint, random: () => number) {
     this.#number = number;
-    this.#door = door;
+    this.#endpoint = endpoint;
     this.#random = random;
   }
 
   async work(keys: Keys, stop: AbortSignal, onlyReads: boolean): Promise<void> {
     while (!stop.aborted) {
-      const question = this.#choose(keys);
-      if (onlyReads && question.type !== 'read') continue;
-      const isAnswered = await this.#ask(question);
-      await sleep(isAnswered ? PAUSE_MS : PAUSE_UNANSWERED_MS);
+      const request = this.#choose(keys);
+      if (onlyReads && request.type !== 'read') continue;
+      const hasResponse = await this.#execute(request);
+      await sleep(hasResponse ? PAUSE_MS : PAUSE_UNANSWERED_MS);
     }
   }
 
-  #choose({ words, counters }: Keys): Question {
+  #choose({ words, counters }: Keys): KeyRequest {
     const choice = this.#random();
-    const { countsIn } = this.#door;
+    const { countsIn } = this.#endpoint;
     if (choice < 0.1) return { type: 'increment', key: counters[countsIn] };
     if (choice < 0.15) return { type: 'read', key: counters.text };
     if (choice < 0.2) return { type: 'read', key: counters.field, field: countedField };
@@ -54,22 +54,22 @@ export class RecordingClient {
   }
 
   /** False: there was no answer. */
-  async #ask(question: Question): Promise<boolean> {
+  async #execute(request: KeyRequest): Promise<boolean> {
     const callNs = nowNs();
     let status: Operation['status'] = 'ok';
     let output: Output | undefined;
     try {
-      output = await this.#door.ask(question);
+      output = await this.#endpoint.execute(request);
     } catch (error) {
       if (!(error instanceof Unanswered)) throw error;
       status = error.status;
     }
-    const { key } = question;
-    const when = { client: this.#number, node: this.#door.node, key, callNs, returnNs: nowNs(), status };
+    const { key } = request;
+    const when = { client: this.#number, node: this.#endpoint.node, key, callNs, returnNs: nowNs(), status };
     const call = output === undefined ? when : { ...when, output };
-    if (question.type === 'increment') this.#noteIncrement(when, output);
-    else if ('value' in question) this.operations.push({ ...call, op: question.type, value: question.value });
-    else this.operations.push({ ...call, op: question.type === 'read' ? 'get' : 'delete' });
+    if (request.type === 'increment') this.#noteIncrement(when, output);
+    else if ('value' in request) this.operations.push({ ...call, op: request.type, value: request.value });
+    else this.operations.push({ ...call, op: request.type === 'read' ? 'get' : 'delete' });
     return status === 'ok';
   }
 

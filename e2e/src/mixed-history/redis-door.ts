@@ -1,9 +1,9 @@
 import { Redis } from 'ioredis';
 import type { Output } from '../../../packages/linearizability/src/index.ts';
-import { type Door, type Question, timeoutMs, token, Unanswered } from './door.ts';
+import { type Endpoint, type KeyRequest, timeoutMs, token, Unanswered } from './door.ts';
 
 /** A client of Redis at one node. It repeats nothing by itself. */
-export class RedisDoor implements Door {
+export class RedisEndpoint implements Endpoint {
   readonly node: string;
   readonly countsIn = 'text';
   readonly #redis: Redis;
@@ -25,11 +25,11 @@ export class RedisDoor implements Door {
     this.#redis.on('error', () => {});
   }
 
-  async ask(question: Question): Promise<Output> {
+  async execute(request: KeyRequest): Promise<Output> {
     // Nothing was sent.
     if (this.#redis.status !== 'ready') throw new Unanswered('fail');
     try {
-      return await this.#send(question);
+      return await this.#send(request);
     } catch (error) {
       if (!(error instanceof Error) || error.name !== 'ReplyError') throw new Unanswered('info');
       if (/^LOADING |nothing was written/.test(error.message)) throw new Unanswered('fail');
@@ -42,15 +42,15 @@ export class RedisDoor implements Door {
     this.#redis.disconnect();
   }
 
-  async #send(question: Question): Promise<Output> {
-    const { key } = question;
-    switch (question.type) {
+  async #send(request: KeyRequest): Promise<Output> {
+    const { key } = request;
+    switch (request.type) {
       case 'store':
-        return { ok: (await this.#redis.set(key, question.value)) === 'OK' };
+        return { ok: (await this.#redis.set(key, request.value)) === 'OK' };
       case 'create':
-        return { ok: (await this.#redis.set(key, question.value, 'NX')) === 'OK' };
+        return { ok: (await this.#redis.set(key, request.value, 'NX')) === 'OK' };
       case 'read':
-        return outputOf(await (question.field ? this.#redis.hget(key, question.field) : this.#redis.get(key)));
+        return outputOf(await (request.field ? this.#redis.hget(key, request.field) : this.#redis.get(key)));
       case 'delete':
         return { ok: true, deleted: await this.#redis.del(key) };
       case 'take': {

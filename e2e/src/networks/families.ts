@@ -9,10 +9,10 @@ import { type Family, run, Site } from './site.ts';
 const PATIENCE_MS = 90_000;
 
 /** The listen addresses of the deployment files work on hosts with IPv6 only, with IPv4 only, and with both. */
-export async function proveFamilies(place: Isolated): Promise<void> {
-  const listeners = await shippedListeners(place.clone);
+export async function proveFamilies(sandbox: Isolated): Promise<void> {
+  const listeners = await shippedListeners(sandbox.clone);
   for (const families of [[6], [4], [4, 6]] satisfies Family[][]) {
-    await using site = await Site.create(place, { size: 3, families, listeners });
+    await using site = await Site.create(sandbox, { size: 3, families, listeners });
     const timeout = sleep(PATIENCE_MS).then(() => assert.fail(`no cluster formed:\n${site.host('n1').node.stderr}`));
     await Promise.race([site.start(), timeout]);
     for (const { ip, inside } of site.hosts) {
@@ -24,7 +24,7 @@ export async function proveFamilies(place: Isolated): Promise<void> {
         using sentinel = new RedisSocket(address, 26379, site.token);
         assert.equal(await sentinel.send('PING'), '+PONG');
       }
-      const probe = [process.execPath, `${place.clone}/deploy/health.mjs`, 'livez'];
+      const probe = [process.execPath, `${sandbox.clone}/deploy/health.mjs`, 'livez'];
       await run([...inside, 'env', `HOLDFAST_HTTP=${listeners.HOLDFAST_HTTP}`, ...probe]);
     }
     for (const address of ['n1', ...families.map((family) => site.host('n1').ip[family])]) {
@@ -44,7 +44,7 @@ export async function proveFamilies(place: Isolated): Promise<void> {
     print(`IPv${families.join(' and IPv')}: the cluster formed, and every listener answered`);
   }
 
-  await using site = await Site.create(place, { size: 2, families: [6] });
+  await using site = await Site.create(sandbox, { size: 2, families: [6] });
   site.start().catch(() => {});
   const { node } = site.host('n1');
   for (const pattern of [/--listen 0\.0\.0\.0:7400 accepts only IPv4.*/, /waiting.*connection refused \(IPv6\).*/]) {

@@ -9,8 +9,8 @@ import { run, Site } from './site.ts';
 const FORGET_AFTER_S = 40;
 
 /** A stateful firewall forgets idle connections, and then drops their packets. */
-export async function proveIdleFirewall(place: Isolated): Promise<void> {
-  await using site = await Site.create(place, { size: 1 });
+export async function proveIdleFirewall(sandbox: Isolated): Promise<void> {
+  await using site = await Site.create(sandbox, { size: 1 });
   const host = site.host('n1');
   const { ip, inside } = host;
   await site.filter([host], 'ct state invalid drop');

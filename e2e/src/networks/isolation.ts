@@ -18,7 +18,7 @@ export interface Isolated {
 }
 
 /** Starts this program again inside the namespaces, and calls `prove` there. */
-export async function isolated(clone: string | undefined, prove: (place: Isolated) => Promise<void>): Promise<never> {
+export async function isolated(clone: string | undefined, prove: (sandbox: Isolated) => Promise<void>): Promise<never> {
   const directory = process.env.TEST_ISOLATED_DIRECTORY;
   if (directory === undefined || process.pid !== 1) return process.exit(runIsolated());
   // The first process of a namespace ignores a signal that it does not handle.

@@ -10,8 +10,8 @@ const PATIENCE_MS = 60_000;
 const HOLD_MS = 15_000;
 
 /** Packets over 1,450 bytes are dropped between one follower and its peers, and then between all nodes. */
-export async function proveLargePackets(place: Isolated): Promise<void> {
-  await using site = await Site.create(place, { size: 3 });
+export async function proveLargePackets(sandbox: Isolated): Promise<void> {
+  await using site = await Site.create(sandbox, { size: 3 });
   await site.start();
   const { hosts } = site;
   await using client = site.client(hosts, PATIENCE_MS);

@@ -74,11 +74,11 @@ const cases: Readonly<Record<string, Case>> = {
   'the name does not exist': { servers: [{ zone: {} }], error: 'ENOTFOUND' },
 };
 
-export async function proveLookups(place: Isolated): Promise<void> {
+export async function proveLookups(sandbox: Isolated): Promise<void> {
   await run(['ip', 'link', 'set', 'lo', 'up']);
   const comparisons = Object.entries(cases).map(async ([title, each], index) => {
     await sleep(index * START_INTERVAL_MS);
-    const { own, system } = await lookUpBothWays(place, each, index);
+    const { own, system } = await lookUpBothWays(sandbox, each, index);
     print(`${title}: ${own}; getent: ${system || 'nothing'}`);
     const address = each.error ? '' : right[0]?.join('.');
     return system === address && own === (each.error ?? address) ? [] : [title];

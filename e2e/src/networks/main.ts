@@ -13,9 +13,9 @@ const scenarios = chosen('only', only, {
   families: proveFamilies,
 });
 
-await isolated(clone, async (place) => {
+await isolated(clone, async (sandbox) => {
   for (const [name, prove] of scenarios) {
     print(`${name}:`);
-    await prove(place);
+    await prove(sandbox);
   }
 });

@@ -50,13 +50,13 @@ export class NameServer implements Disposable {
     const addresses = domain.join('.') === 'test' ? this.records.get(host) : undefined;
     const response = this.#override?.(labels.join('.')) ?? addresses ?? 'NXDOMAIN';
     if (response === 'silent' || this.silent.has(host)) return undefined;
-    const answers = (typeof response === 'string' ? [] : response)
+    const replies = (typeof response === 'string' ? [] : response)
       .filter(({ length }) => type === (length === 4 ? A : AAAA))
       // A pointer to the queried name, the type, the class IN, a TTL of 0 and the address.
       .map((address) => Buffer.from([0xc0, HEADER_BYTES, 0, type, 0, 1, 0, 0, 0, 0, 0, address.length, ...address]));
     const flags = [0x85, 0x80 | (typeof response === 'string' ? errorCodes[response] : 0)];
-    const header = Buffer.from([...query.subarray(0, 2), ...flags, 0, 1, 0, answers.length, 0, 0, 0, 0]);
-    return Buffer.concat([header, query.subarray(HEADER_BYTES, at + 5), ...answers]);
+    const header = Buffer.from([...query.subarray(0, 2), ...flags, 0, 1, 0, replies.length, 0, 0, 0, 0]);
+    return Buffer.concat([header, query.subarray(HEADER_BYTES, at + 5), ...replies]);
   }
 
   [Symbol.dispose](): void {

@@ -14,13 +14,13 @@ const GIVE_UP_MS = 40_000;
 const { only, clone } = integerOptions({}, ['only', 'clone']);
 const scenarios = chosen('only', only, { lookups: proveLookups, restart: proveRestart });
 
-await isolated(clone, async (place) => {
-  for (const [, prove] of scenarios) await prove(place);
+await isolated(clone, async (sandbox) => {
+  for (const [, prove] of scenarios) await prove(sandbox);
 });
 
 /** Restarted nodes have no last known addresses to fall back on. */
-async function proveRestart(place: Isolated): Promise<void> {
-  await using site = await Site.create(place, { size: 3 });
+async function proveRestart(sandbox: Isolated): Promise<void> {
+  await using site = await Site.create(sandbox, { size: 3 });
   await site.start();
   {
     await using client = site.client(site.hosts, GIVE_UP_MS);
@@ -31,7 +31,7 @@ async function proveRestart(place: Isolated): Promise<void> {
   await run(['ip', 'address', 'add', `${FAILING_SERVER}/24`, 'dev', 'switch']);
   using _failing = await new NameServer(() => 'SERVFAIL', 400).start(FAILING_SERVER);
   const config = `nameserver ${FAILING_SERVER}\nnameserver ${OWN_ADDRESSES[4]}\nsearch other.test test\n`;
-  await writeFile(join(place.directory, 'resolv.conf'), config);
+  await writeFile(join(sandbox.directory, 'resolv.conf'), config);
   const startedAtMs = performance.now();
   const writeThroughEach = async (): Promise<void> => {
     for (const [index, host] of site.hosts.entries()) {

@@ -12,9 +12,9 @@ const PARTITIONS_MS = [8_000, 1_000, 3_100, 4_200, 2_900];
 const WRITERS_PER_NODE = 4;
 const options = integerOptions({ partitions: 100 }, ['clone']);
 
-await isolated(options.clone, async (place) => {
+await isolated(options.clone, async (sandbox) => {
   const core = /Cpus_allowed_list:\s*(\d+)/.exec(readFileSync('/proc/self/status', 'utf8'))?.[1] ?? '0';
-  await using site = await Site.create(place, { size: 5, through: ['taskset', '-c', core] });
+  await using site = await Site.create(sandbox, { size: 5, through: ['taskset', '-c', core] });
   await site.start();
   const { hosts } = site;
   const peers = `${from(hosts)} iifname eth0`;

@@ -22,8 +22,8 @@ export class RedisSocket implements Disposable {
 
   /** The next reply or message after the reply to `AUTH`. */
   async next(timeoutMs = 20_000): Promise<string> {
-    const look = async (): Promise<string | undefined> => /^[^\n]*\n(.+)\r\n$/s.exec(this.#received)?.[1];
-    const reply = await until('the node sends something', look, timeoutMs, 10);
+    const poll = async (): Promise<string | undefined> => /^[^\n]*\n(.+)\r\n$/s.exec(this.#received)?.[1];
+    const reply = await until('the node sends something', poll, timeoutMs, 10);
     this.#received = '\n';
     return reply;
   }

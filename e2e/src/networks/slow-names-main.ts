@@ -15,15 +15,15 @@ const GIVE_UP_MS = 30_000;
 const options = integerOptions({ seconds: 60, faults: 3 }, ['clone']);
 const silentNames = ['n3', 'gone1', 'gone2'];
 
-await isolated(options.clone, async (place) => {
-  await using site = await Site.create(place, { size: 3 });
+await isolated(options.clone, async (sandbox) => {
+  await using site = await Site.create(sandbox, { size: 3 });
   await site.start();
   const survivors = [site.host('n1'), site.host('n2')];
   await site.host('n3').node.kill();
   for (const name of silentNames) site.names.silent.add(name);
   await sleep(options.seconds * 1_000);
 
-  const timesMs = [...(await timeClient(site, place.clone)), await timeCommand(site)];
+  const timesMs = [...(await timeClient(site, sandbox.clone)), await timeCommand(site)];
   for (let fault = 1; fault <= options.faults; fault++) {
     // In the last of several faults, the survivors have only each other's last known addresses.
     const isDnsDown = fault > 1 && fault === options.faults;

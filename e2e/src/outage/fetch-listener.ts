@@ -4,8 +4,8 @@ import type { RequestListener } from 'node:http';
 export function listenerOf(fetch: (request: Request) => Response | Promise<Response>): RequestListener {
   return async (request, response) => {
     const { cookie = '' } = request.headers;
-    const answer = await fetch(new Request(new URL(request.url ?? '/', 'http://localhost'), { headers: { cookie } }));
-    response.writeHead(answer.status, { 'set-cookie': answer.headers.getSetCookie() });
-    response.end(await answer.text());
+    const reply = await fetch(new Request(new URL(request.url ?? '/', 'http://localhost'), { headers: { cookie } }));
+    response.writeHead(reply.status, { 'set-cookie': reply.headers.getSetCookie() });
+    response.end(await reply.text());
   };
 }

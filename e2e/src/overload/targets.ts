@@ -64,7 +64,7 @@ export class RedisConnection {
   line = '';
   readonly #socket: Socket;
   #waiting: Done[] = [];
-  #answered = 0;
+  #completed = 0;
   #unsent = '';
   #partialLine = '';
 
@@ -73,7 +73,7 @@ export class RedisConnection {
     socket.setEncoding('latin1').on('data', (text: string) => this.#receive(text));
     socket.on('error', () => socket.destroy());
     socket.on('close', () => {
-      for (const done of this.#waiting.splice(this.#answered)) done('unknown');
+      for (const done of this.#waiting.splice(this.#completed)) done('unknown');
     });
   }
 
@@ -112,11 +112,11 @@ export class RedisConnection {
         printedErrors.add(line);
         print(`  first such reply: ${line}`);
       }
-      this.#waiting[this.#answered++]?.(line[0] !== '-' ? 'ok' : line.startsWith('-LOADING') ? 'refused' : 'unknown');
+      this.#waiting[this.#completed++]?.(line[0] !== '-' ? 'ok' : line.startsWith('-LOADING') ? 'refused' : 'unknown');
     }
-    if (2 * this.#answered < this.#waiting.length) return;
-    this.#waiting = this.#waiting.slice(this.#answered);
-    this.#answered = 0;
+    if (2 * this.#completed < this.#waiting.length) return;
+    this.#waiting = this.#waiting.slice(this.#completed);
+    this.#completed = 0;
   }
 }
 

@@ -57,7 +57,7 @@ export async function addApi(offer: Offer, origin: string): Promise<void> {
     for (const [method, { parameters = [], requestBody, responses }] of Object.entries<Json>(methods)) {
       const route = `http node ${method.toUpperCase()} ${path}`;
       offer.add(route);
-      for (const { in: place, name } of parameters.map(resolved)) offer.add(`${route} ${place} ${name}`);
+      for (const { in: location, name } of parameters.map(resolved)) offer.add(`${route} ${location} ${name}`);
       addBody(`${route} request`, requestBody);
       for (const [status, response] of Object.entries(responses)) {
         offer.add(`${route} ${status}`);

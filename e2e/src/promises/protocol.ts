@@ -15,10 +15,10 @@ export async function addProtocol(offer: Offer, clone: string): Promise<void> {
   const frames = await importFrom<{ frameKinds: Record<string, number> }>(clone, 'protocol', 'frames/frames.js');
   for (const [kind, code] of Object.entries(frames.frameKinds)) offer.add(`protocol frame ${kind} code ${code}`);
   const table = await importFrom<Record<'writes' | 'queries', Definition[]>>(clone, 'protocol', 'operations/table.js');
-  for (const { type, code, request, answer } of [...table.writes, ...table.queries]) {
+  for (const { type, code, request, answer: reply } of [...table.writes, ...table.queries]) {
     offer.add(`protocol ${type} code ${code}`);
     addLayout(offer, `protocol ${type} request`, request);
-    addLayout(offer, `protocol ${type} response`, answer);
+    addLayout(offer, `protocol ${type} response`, reply);
   }
 }
 

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { temporaryDirectory } from '../../../packages/base/test/temporary-directory.ts';
 import { commonJs, express, jest, typeScript } from '../adoption/programs.ts';
 import { plainEnvironment, run } from '../adoption/run.ts';
-import { install, isComplete, pack, ways } from '../adoption/ways.ts';
+import { install, installMethods, isComplete, pack } from '../adoption/ways.ts';
 import { Program } from '../program.ts';
 import { mebibytes, print, seconds } from './telling.ts';
 
@@ -21,10 +21,12 @@ const settings = [
 export async function proveAdoption(sessions: number): Promise<void> {
   await using directory = await temporaryDirectory();
   const packed = await pack(directory.path);
-  for (const way of ways) {
-    const folder = join(directory.path, way.name.replace(', ', '-'));
-    const { packages, sizeBytes, tookMs, warnings } = await install(way, packed, folder);
-    print(`${way.name}: ${packages} packages, ${mebibytes(sizeBytes)} with Express, installed in ${seconds(tookMs)}`);
+  for (const method of installMethods) {
+    const folder = join(directory.path, method.name.replace(', ', '-'));
+    const { packages, sizeBytes, tookMs, warnings } = await install(method, packed, folder);
+    print(
+      `${method.name}: ${packages} packages, ${mebibytes(sizeBytes)} with Express, installed in ${seconds(tookMs)}`,
+    );
     for (const warning of warnings) print(`  ${warning}`);
     assert.ok(await isComplete(folder), 'npm ls finds something missing');
     await use(folder, sessions);

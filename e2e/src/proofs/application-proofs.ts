@@ -1,7 +1,7 @@
 /** The stress tests that run real applications and their libraries. */
-import type { ProgramProof } from './proof.ts';
+import type { ProgramStressTest } from './proof.ts';
 
-export const applicationProofs: Readonly<Record<string, ProgramProof>> = {
+export const applicationTests: Readonly<Record<string, ProgramStressTest>> = {
   applications: {
     does: 'Runs the recipes of six languages through the proxy, HAProxy and Sentinel, under every event. Needs root, and installs its programs. Options: --only, --routes, --events, --store, --size.',
     passesIf:

@@ -20,7 +20,7 @@ const loadMs = isSmoke ? 500 : 2_000;
 /** Between two writes of each writer. */
 const writePauseMs = isSmoke ? 30 : 0;
 
-interface Link {
+interface BackupPart {
   readonly kind: string;
   readonly revision: number;
   readonly time: string;
@@ -49,7 +49,10 @@ export async function proveBackup(sessions: number): Promise<void> {
   print(`${recorder.count} changes recorded by an independent client; all ${flips} flipped bytes were refused`);
 }
 
-async function takeChain(backup: string, sessions: number): Promise<{ links: Link[]; recorder: SessionRecorder }> {
+async function takeChain(
+  backup: string,
+  sessions: number,
+): Promise<{ links: BackupPart[]; recorder: SessionRecorder }> {
   await using source = await ClusterProcess.start(3);
   const { addresses } = source;
   await using watcher = new Client({ nodes: [...addresses].reverse(), timeoutMs });
@@ -75,7 +78,7 @@ async function takeChain(backup: string, sessions: number): Promise<{ links: Lin
     stop.abort();
   }
   await load;
-  const { links } = await commandJson<{ links: Link[] }>(['backup', 'inspect', backup]);
+  const { links } = await commandJson<{ links: BackupPart[] }>(['backup', 'inspect', backup]);
   await commandJson(['backup', 'verify', backup]);
   // One more change behind all, so that the watch has an end to come to.
   const { revision } = await client.store('the end', {});
@@ -86,7 +89,7 @@ async function takeChain(backup: string, sessions: number): Promise<{ links: Lin
 }
 
 /** What to restore, and what the sessions were then: each part, and two moments between. */
-function momentsOf(links: readonly Link[], recorder: SessionRecorder) {
+function momentsOf(links: readonly BackupPart[], recorder: SessionRecorder) {
   const at = (flags: string[], revisionMax: number) => ({
     flags,
     sessions: recorder.sessionsAfter(({ revision }) => revision <= revisionMax),

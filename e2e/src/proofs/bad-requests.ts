@@ -32,16 +32,16 @@ export async function proveBadRequests(count: number): Promise<void> {
 async function siege(cluster: ClusterProcess, { listener, port, count }: Burst): Promise<void> {
   const pid = cluster.nodes[0]?.pid ?? 0;
   const main = new URL('../strangers/stranger-main.ts', import.meta.url);
-  await using stranger = await ForkedModule.start<Burst, 'sent'>(main, []);
+  await using sender = await ForkedModule.start<Burst, 'sent'>(main, []);
   const silent = Array.from({ length: SILENT }, () => createConnection({ port, host: '127.0.0.1' }));
   for (const socket of silent) socket.on('error', () => {}).resume();
   const silence = sleep(SILENCE_MS);
-  await stranger.request({ listener, port, count: Math.ceil(count * WARM_UP_SHARE) });
+  await sender.request({ listener, port, count: Math.ceil(count * WARM_UP_SHARE) });
   const before = memoryOf(pid);
   await using writer = new AcknowledgedWriter(cluster.addresses, listener).start();
   const beganMs = performance.now();
   const left = Math.floor(count * (1 - WARM_UP_SHARE));
-  await stranger.request({ listener, port, count: left });
+  await sender.request({ listener, port, count: left });
   const perSecond = (1_000 * left) / (performance.now() - beganMs);
   await writer.acknowledge(1);
   await writer.stop();

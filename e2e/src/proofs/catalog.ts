@@ -1,10 +1,10 @@
 /** The stress tests that `npm run prove` runs: scenarios too long for `npm test`. */
-import { applicationProofs } from './application-proofs.ts';
-import type { ProgramProof, SizedProof } from './proof.ts';
-import { releaseProofs } from './release-proofs.ts';
-import { slowNodeProofs } from './slow-node-proofs.ts';
+import { applicationTests } from './application-proofs.ts';
+import type { ProgramStressTest, SizedStressTest } from './proof.ts';
+import { releaseTests } from './release-proofs.ts';
+import { slowNodeTests } from './slow-node-proofs.ts';
 
-export const catalog: Readonly<Record<string, SizedProof | ProgramProof>> = {
+export const catalog: Readonly<Record<string, SizedStressTest | ProgramStressTest>> = {
   failover: {
     does: 'Kills the leader SIZE times under one writer.',
     passesIf: 'no acknowledged write is lost; write outage median <= 500 ms, maximum <= 2 s',
@@ -53,7 +53,7 @@ export const catalog: Readonly<Record<string, SizedProof | ProgramProof>> = {
     smoke: '--seconds 1',
     program: 'e2e/src/failure-detection/elections-main.ts',
   },
-  ...slowNodeProofs,
+  ...slowNodeTests,
   'wrong-clocks': {
     does: 'Gives each of one and three nodes its own wrong clock or uptime, restarts them, and corrects the clocks while they run. An argument selects cases by name.',
     passesIf: 'no session or token is lost, absolute times are right within a minute, and real downtime still counts',
@@ -115,7 +115,7 @@ export const catalog: Readonly<Record<string, SizedProof | ProgramProof>> = {
     size: 1_000_000,
     load: async () => (await import('./short-lived-clients.ts')).proveShortLivedClients,
   },
-  ...applicationProofs,
+  ...applicationTests,
   'library-overload': {
     does: 'Sends three times the capacity from redis-py, go-redis and Lettuce, and then to Valkey. Needs root, and installs its programs.',
     passesIf: 'counters are exact with long timeouts; HAProxy marks no node down, and logouts take at most 1 s',
@@ -171,7 +171,7 @@ export const catalog: Readonly<Record<string, SizedProof | ProgramProof>> = {
     size: 1,
     load: async () => (await import('./copies.ts')).proveCopies,
   },
-  ...releaseProofs,
+  ...releaseTests,
   snapshot: {
     does: 'Adds a node from a snapshot of SIZE sessions, under load.',
     passesIf: 'all nodes have equal hashes, the leader does not change and no request takes 500 ms',

@@ -10,7 +10,7 @@ import { inParallel, sleep } from '../waiting.ts';
 import { isSmoke } from './criteria.ts';
 
 const TIMEOUT_MS = 60_000;
-const LINKS = 3;
+const PARTS = 3;
 const CALLERS = 8;
 const PAUSE_MS = 20;
 /** More sessions than the index of a user lists. */
@@ -75,7 +75,7 @@ export async function proveMerge(size: number): Promise<void> {
   const isExpected = (id: string): boolean => !load.ended.has(id) && !load.endedEarly.has(id);
   const lost = [...backedUp, ...load.logins, 'existing'].filter((id) => isExpected(id) && !found.has(id));
   console.log(
-    `${backedUp.length} sessions in ${LINKS} links; ${load.requests} requests, of which ${load.earlyRequests} preceded ` +
+    `${backedUp.length} sessions in ${PARTS} links; ${load.requests} requests, of which ${load.earlyRequests} preceded ` +
       `the registration; the slowest took ${Math.round(load.slowestMs)} ms\n` +
       `${load.ended.size} sessions logged out, ${undone.length} undone; ${load.logins.size} logins; ` +
       `${lost.length} other sessions lost; ${load.failures.length} requests failed`,
@@ -93,13 +93,13 @@ async function takeChain(directory: string, users: number): Promise<string[]> {
   ];
   await using source = await ClusterProcess.start(1);
   await using writer = new Client({ nodes: source.addresses, timeoutMs: TIMEOUT_MS });
-  for (let link = 0; link < LINKS; link++) {
-    const part = sessions.filter((_, i) => i % LINKS === link);
+  for (let backupPart = 0; backupPart < PARTS; backupPart++) {
+    const part = sessions.filter((_, i) => i % PARTS === backupPart);
     await inParallel(part.length, 512, (i) => {
       const { id, user } = part[i] ?? assert.fail();
       return writer.store(id, randomBytes(200), { user });
     });
-    await source.run('backup', 'create', directory, ...(link === 0 ? [] : ['--incremental']));
+    await source.run('backup', 'create', directory, ...(backupPart === 0 ? [] : ['--incremental']));
   }
   return sessions.map(({ id }) => id);
 }

@@ -22,12 +22,12 @@ export async function proveInNamespaces(test: 'mixed-history' | 'redis-order', r
   const request = ['req', '-x509', '-newkey', 'rsa:2048', '-nodes', '-subj', '/CN=nodes', '-addext', addresses];
   execFileSync('openssl', [...request, '-out', pem.certificateFile, '-keyout', pem.keyFile], { stdio: 'pipe' });
   const env = { ...process.env, NODE_EXTRA_CA_CERTS: pem.certificateFile };
-  const places = names.map((name) => ({
+  const hosts = names.map((name) => ({
     namespace: network.namespaceOf(name),
     address: network.addressOf(name),
     ...pem,
   }));
-  const clients = [process.execPath, ...process.execArgv, main, test, String(rounds), JSON.stringify(places)];
+  const clients = [process.execPath, ...process.execArgv, main, test, String(rounds), JSON.stringify(hosts)];
   const child = spawn('ip', ['netns', 'exec', network.machine, ...clients], { stdio: 'inherit', env });
   assert.deepEqual(await once(child, 'exit'), [0, null]);
 }

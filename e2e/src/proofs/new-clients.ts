@@ -1,6 +1,6 @@
 /** What a new client costs, and what becomes of a cluster when hundreds come at once. */
 import { Client } from '@holdfast/client';
-import type { Done, Link, Task } from '../client-crowd-main.ts';
+import type { Done, Task, Transport } from '../client-crowd-main.ts';
 import { ClusterProcess, rotations } from '../cluster-process.ts';
 import { cpuUsOf } from '../cpu.ts';
 import { ForkedModule } from '../program.ts';
@@ -23,17 +23,17 @@ export async function proveNewClients(clients: number): Promise<void> {
 }
 
 /** Processor time of one node and of the clients' process for each of `count` new clients that read once. */
-async function costOfClients(count: number, link: Link): Promise<{ nodeMs: number; clientMs: number }> {
+async function costOfClients(count: number, transport: Transport): Promise<{ nodeMs: number; clientMs: number }> {
   await using cluster = await ClusterProcess.start(1);
   await using crowd = await startCrowd(cluster.addresses);
   const nodeCpuMs = () => (cpuUsOf(cluster.nodes.map(({ pid }) => pid ?? 0)) ?? Number.NaN) / 1_000;
   // These come before those that are measured: both ends compile their code then.
-  await crowd.request({ what: 'open', count: Math.ceil(count / 3), atOnce: 5, link });
+  await crowd.request({ what: 'open', count: Math.ceil(count / 3), atOnce: 5, transport });
   await sleep(500);
   const before = nodeCpuMs();
-  const { cpuMs } = await crowd.request({ what: 'open', count, atOnce: 5, link });
+  const { cpuMs } = await crowd.request({ what: 'open', count, atOnce: 5, transport });
   const [nodeMs, clientMs] = [(nodeCpuMs() - before) / count, cpuMs / count];
-  print(`CPU time for each new client, ${link}: node ${nodeMs.toFixed(1)} ms, client ${clientMs.toFixed(1)} ms`);
+  print(`CPU time for each new client, ${transport}: node ${nodeMs.toFixed(1)} ms, client ${clientMs.toFixed(1)} ms`);
   return { nodeMs, clientMs };
 }
 
@@ -46,7 +46,7 @@ async function stormOfClients(count: number): Promise<void> {
     Math.max(...(await Promise.all(crowds.map((crowd) => crowd.request(task)))).map(({ tookMs }) => tookMs));
   try {
     const each = Math.ceil(count / crowds.length);
-    const openedMs = await slowestMs({ what: 'open', count: each, atOnce: each, link: 'direct' });
+    const openedMs = await slowestMs({ what: 'open', count: each, atOnce: each, transport: 'direct' });
     print(`${count} clients at once: all served after ${seconds(openedMs)}`);
     assertSpeed(openedMs <= 5_000, 'that is too slow');
     for (const killed of ['a follower', 'the leader'] as const) {

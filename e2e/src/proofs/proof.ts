@@ -12,14 +12,14 @@ interface Description {
 }
 
 /** Takes one number: kills, rounds, sessions, seconds or requests. */
-export interface SizedProof extends Description {
+export interface SizedStressTest extends Description {
   readonly size: number;
   /** The function throws if the test fails. */
   readonly load: () => Promise<(size: number) => Promise<void>>;
 }
 
 /** Parses its own arguments, and exits with 0 if it passes. */
-export interface ProgramProof extends Description {
+export interface ProgramStressTest extends Description {
   /** Relative to the repository. */
   readonly program: string;
   /** Arguments without a default. `--all` skips such a program. */

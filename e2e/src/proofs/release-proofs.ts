@@ -1,7 +1,7 @@
 /** The stress tests of installing and upgrading. Those that require DIR need a built clone of an earlier release. */
-import type { ProgramProof } from './proof.ts';
+import type { ProgramStressTest } from './proof.ts';
 
-export const releaseProofs: Readonly<Record<string, ProgramProof>> = {
+export const releaseTests: Readonly<Record<string, ProgramStressTest>> = {
   'debian-package': {
     does: 'Runs the archive and the package in a Debian root without Node.js, and under load upgrades it, rotates its secrets, restarts all hosts at once ten times, and purges it. Needs root.',
     passesIf:

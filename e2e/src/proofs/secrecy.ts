@@ -53,8 +53,8 @@ export async function proveSecrecy(filling: number): Promise<void> {
   const { directory } = cluster;
   const keyFile = join(directory, 'keys');
   const oldId = await makeKey('create', keyFile);
-  const sealed = ['--encryption-key-file', keyFile];
-  const flags = ['--log-keep-size', '1M', ...sealed];
+  const encrypted = ['--encryption-key-file', keyFile];
+  const flags = ['--log-keep-size', '1M', ...encrypted];
   const first = await addNode(cluster, flags);
   await storeCollections(first, known);
   for (const backend of ['memory', external]) await cluster.add([...flags, '--backend', backend]);
@@ -69,9 +69,9 @@ export async function proveSecrecy(filling: number): Promise<void> {
   // The log is trimmed by now: only a state can fill this one.
   await cluster.add(flags);
   const backup = join(directory, 'backup');
-  await cluster.run('backup', 'create', backup, ...sealed);
+  await cluster.run('backup', 'create', backup, ...encrypted);
   // What is restored lies in places of its own for a while.
-  await cluster.run('restore', backup, '--merge', '--yes', ...sealed);
+  await cluster.run('restore', backup, '--merge', '--yes', ...encrypted);
   await search('nodes that run', ...directories());
   await search('a snapshot', join(directory, 'n2', 'snapshots'));
   await search('a backup', backup);
@@ -107,8 +107,8 @@ export async function proveSecrecy(filling: number): Promise<void> {
   await writeFile(oldKeyFile, oldKeys, { mode: 0o600 });
   const start = ['start', '--listen', '127.0.0.1:0', '--data'];
   for (const [what, args, keyId] of [
-    ['an old directory by the new key', [...start, oldCopy, ...sealed], oldId],
-    ['an old backup by the new key', ['backup', 'verify', backup, ...sealed], oldId],
+    ['an old directory by the new key', [...start, oldCopy, ...encrypted], oldId],
+    ['an old backup by the new key', ['backup', 'verify', backup, ...encrypted], oldId],
     ['a new directory by the old key', [...start, first.dataDirectory, '--encryption-key-file', oldKeyFile], newId],
   ] as const) {
     const { code, stderr } = await holdfast(args);

@@ -1,7 +1,7 @@
 /** The stress tests in which nodes are slow without failing. */
-import type { ProgramProof } from './proof.ts';
+import type { ProgramStressTest } from './proof.ts';
 
-export const slowNodeProofs: Readonly<Record<string, ProgramProof>> = {
+export const slowNodeTests: Readonly<Record<string, ProgramStressTest>> = {
   'slow-nodes': {
     does: 'Slows the disk, CPU or network of the node that a proxy and a native client use for 200 requests a second. Options: --only, --seconds, and --beside DIR for another built clone and etcd. --sweep all, or a list of points, varies the severity instead, --rounds times. Needs root.',
     passesIf:

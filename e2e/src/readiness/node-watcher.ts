@@ -8,7 +8,7 @@ const EVERY_MS = 50;
 /** Probes within a second share one readiness check, and a request that takes no longer counts as served. */
 const ALLOWED_MS = 1_000;
 
-interface Answer {
+interface ProbeResult {
   readonly atMs: number;
   readonly isReady: boolean;
   readonly body: string;
@@ -26,7 +26,7 @@ export class NodeWatcher {
   readonly #url: string;
   readonly #client: Client;
   readonly #host: Host;
-  readonly #answers: Answer[] = [];
+  readonly #results: ProbeResult[] = [];
   readonly #writtenMs: number[] = [];
   #running: Promise<unknown> = Promise.resolve();
   #isStopped = false;
@@ -50,7 +50,7 @@ export class NodeWatcher {
     });
     const client = new Client({ nodes: address, host: only, leaderWrites: false, timeoutMs: ALLOWED_MS });
     const watcher = new NodeWatcher(name, `${await node.httpOrigin()}/readyz`, host, client);
-    watcher.#running = Promise.all([watcher.#ask(), watcher.#write()]);
+    watcher.#running = Promise.all([watcher.#probe(), watcher.#write()]);
     return watcher;
   }
 
@@ -62,16 +62,16 @@ export class NodeWatcher {
   }
 
   get isReady(): boolean {
-    return this.#answers.at(-1)?.isReady === true;
+    return this.#results.at(-1)?.isReady === true;
   }
 
   /** Describes what it said and did after something happened. */
   since(fromMs: number): string {
-    const answers = this.#answers.filter(({ atMs }) => atMs >= fromMs);
-    const no = answers.find(({ isReady }) => !isReady);
-    const yes = no && answers.find(({ atMs, isReady }) => isReady && atMs > no.atMs);
+    const replies = this.#results.filter(({ atMs }) => atMs >= fromMs);
+    const no = replies.find(({ isReady }) => !isReady);
+    const yes = no && replies.find(({ atMs, isReady }) => isReady && atMs > no.atMs);
     const gaps = this.#gaps().filter(({ toMs }) => toMs >= fromMs);
-    const when = (answer?: Answer) => (answer === undefined ? 'never' : `after ${seconds(answer.atMs - fromMs)}`);
+    const when = (reply?: ProbeResult) => (reply === undefined ? 'never' : `after ${seconds(reply.atMs - fromMs)}`);
     const again = no === undefined ? '' : `, yes again ${when(yes)} (${no.body})`;
     const longestGapMs = Math.max(0, ...gaps.map((gap) => gap.toMs - gap.fromMs));
     return `${this.name} says no ${when(no)}${again}; longest time without a write ${seconds(longestGapMs)}`;
@@ -80,14 +80,14 @@ export class NodeWatcher {
   /** Times at which it said yes, though nothing was written for a second before, nor within a second after. */
   get wrong(): readonly number[] {
     const gaps = this.#gaps();
-    return this.#answers.flatMap(({ atMs, isReady }) => {
+    return this.#results.flatMap(({ atMs, isReady }) => {
       const isWrong = gaps.some(({ fromMs, toMs }) => atMs - fromMs > ALLOWED_MS && toMs - atMs > ALLOWED_MS);
       return isReady && isWrong ? [atMs] : [];
     });
   }
 
   get yeses(): number {
-    return this.#answers.filter(({ isReady }) => isReady).length;
+    return this.#results.filter(({ isReady }) => isReady).length;
   }
 
   #gaps(): readonly Gap[] {
@@ -95,14 +95,14 @@ export class NodeWatcher {
     return ends.slice(1).map((toMs, i) => ({ fromMs: ends[i] ?? 0, toMs }));
   }
 
-  async #ask(): Promise<void> {
+  async #probe(): Promise<void> {
     while (!this.#isStopped) {
       try {
         const response = await fetch(this.#url);
         const body = (await response.text()).trim();
-        this.#answers.push({ atMs: performance.now(), isReady: response.ok, body });
+        this.#results.push({ atMs: performance.now(), isReady: response.ok, body });
       } catch {
-        this.#answers.push({ atMs: performance.now(), isReady: false, body: 'no connection' });
+        this.#results.push({ atMs: performance.now(), isReady: false, body: 'no connection' });
       }
       await sleep(EVERY_MS);
     }

@@ -15,8 +15,8 @@ import { valkey } from './valkey.ts';
 
 const suites = [connectRedis, ioredis, redisPy, valkey, bullmq];
 const [directory, ...names] = process.argv.slice(2);
-const asked = names.length === 0 ? suites : suites.filter(({ name }) => names.includes(name));
-if (directory === undefined || asked.length < names.length) {
+const selected = names.length === 0 ? suites : suites.filter(({ name }) => names.includes(name));
+if (directory === undefined || selected.length < names.length) {
   console.error(`usage: npm run prove -- redis-suites DIR [SUITE...] [--proxy]
   DIR    has the repositories of the suites, with what they need installed
   SUITE  one of ${suites.map(({ name }) => name).join(', ')}`);
@@ -24,7 +24,7 @@ if (directory === undefined || asked.length < names.length) {
 } else {
   let passed = 0;
   let failed = 0;
-  for (const suite of asked) {
+  for (const suite of selected) {
     const run = await runOn(suite, join(resolve(directory), suite.name));
     if (run === undefined) continue;
     passed += run.passed;

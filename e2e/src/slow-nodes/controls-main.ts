@@ -98,15 +98,15 @@ async function underLoad({ site, voters }: Scene, control: Control, work: Promis
 }
 
 /** @returns the hand-overs, the terms spent, how often a node found itself slow, and the requests served */
-async function count(place: Isolated, disks: SlowDisks, control: Control): Promise<number[]> {
+async function count(sandbox: Isolated, disks: SlowDisks, control: Control): Promise<number[]> {
   const through = [...disks.through, 'env', 'HOLDFAST_EXPECT=3', 'HOLDFAST_JOIN=n1:7400,n2:7400,n3:7400'];
-  await using site = await Site.create(place, { size: 4, through });
+  await using site = await Site.create(sandbox, { size: 4, through });
   const voters = site.hosts.slice(0, 3);
-  using relays = control.distant && (await startBehindRelays(place.clone, voters, site.host('n1'), 50));
+  using relays = control.distant && (await startBehindRelays(sandbox.clone, voters, site.host('n1'), 50));
   if (relays === undefined) await Promise.all(voters.map(({ node }) => node.restart()));
   else await succeed(site, site.host('n1'), 'step-down', '--to', control.distant === 'leader' ? 'n1' : 'n2');
   const before = await overviewOf(site);
-  const scene = { site, voters, disks, directory: place.directory };
+  const scene = { site, voters, disks, directory: sandbox.directory };
   const served = await underLoad(scene, control, control.run(scene));
   assert.ok(served > 0);
   const { term, nodes } = await overviewOf(site);
@@ -121,12 +121,12 @@ async function count(place: Isolated, disks: SlowDisks, control: Control): Promi
 
 const selected = chosen('only', options.only, controls);
 requires(hasCompiler(), 'a C compiler');
-await isolated(undefined, async (place) => {
-  const disks = await preloadedDisks(place.directory);
+await isolated(undefined, async (sandbox) => {
+  const disks = await preloadedDisks(sandbox.directory);
   const rows = [['control', 'hand-overs', 'terms', 'found slow', 'requests']];
   const missed: string[] = [];
   for (const [name, control] of selected) {
-    const counts = await count(place, disks, control);
+    const counts = await count(sandbox, disks, control);
     rows.push([name, ...counts.map(String)]);
     print(`${name}: ${counts.join(' ')}`);
     assertSpeed(control.handOversMax === undefined || counts[0] !== 0, `${name}: no leader has handed over`);

@@ -120,16 +120,16 @@ async function assertReported(site: Site, host: SiteHost, cause: SlowCause): Pro
   assert.ok(metrics.includes(`holdfast_node_slow{cause="${cause}"} 1`));
 }
 
-async function measureHoldfast(place: Isolated, disks: SlowDisks, given: Case, isOwn: boolean): Promise<Result[]> {
+async function measureHoldfast(sandbox: Isolated, disks: SlowDisks, given: Case, isOwn: boolean): Promise<Result[]> {
   const through = [...disks.through, 'env', `HOLDFAST_LEASE_READS=${given.hasLease === true}`];
-  await using site = await Site.create(place, { size: given.voters ?? 3, through });
+  await using site = await Site.create(sandbox, { size: given.voters ?? 3, through });
   await site.start();
   const leader = await leaderOf(site);
   const host = site.hosts.find((other) => (other === leader) === (given.role === 'leader')) ?? assert.fail();
   const created = await site.holdfast('token', 'create', 'web', '--role', 'app', '--node', addressOf(leader));
   const token = created.stdout.trim();
-  await using proxied = new ScheduledLoad(await proxyRoute(place.clone, addressOf(host), token), PER_SECOND);
-  await using native = new ScheduledLoad(await nativeRoute(place.clone, addressOf(host), token), PER_SECOND);
+  await using proxied = new ScheduledLoad(await proxyRoute(sandbox.clone, addressOf(host), token), PER_SECOND);
+  await using native = new ScheduledLoad(await nativeRoute(sandbox.clone, addressOf(host), token), PER_SECOND);
   const inject = async (): Promise<AsyncDisposable> => {
     const { nodes, leader: leaderName } = await overviewOf(site);
     const readsPerSecond = nodes.find(({ name }) => name === host.name)?.readsPerSecond ?? 0;
@@ -140,8 +140,8 @@ async function measureHoldfast(place: Isolated, disks: SlowDisks, given: Case, i
   return await measure([proxied, native], inject, isOwn ? () => assertReported(site, host, given.cause) : undefined);
 }
 
-async function measureEtcd(place: Isolated, program: string, { inject }: Fault): Promise<Result[]> {
-  await using site = await Site.create(place, { size: 3 });
+async function measureEtcd(sandbox: Isolated, program: string, { inject }: Fault): Promise<Result[]> {
+  await using site = await Site.create(sandbox, { size: 3 });
   await using etcd = await startEtcd(program, site);
   const leader = await etcd.leader();
   await using load = new ScheduledLoad(etcd.connect(leader, 5_000), 2 * PER_SECOND);
@@ -152,8 +152,8 @@ function record(name: string, system: string, results: readonly Result[]): void 
   const medians = ({ writeMedianMs, readMedianMs }: Latencies) =>
     `${writeMedianMs.toFixed(1)}, ${readMedianMs.toFixed(1)}`;
   for (const { route, healthy, after, longestMs, failures } of results) {
-    const figures = [after.p99Ms, longestMs, failures.length].map((figure) => figure.toFixed(0));
-    const row = [name, system, route, medians(healthy), medians(after), ...figures];
+    const metrics = [after.p99Ms, longestMs, failures.length].map((metric) => metric.toFixed(0));
+    const row = [name, system, route, medians(healthy), medians(after), ...metrics];
     rows.push(row);
     print(row.join(' | '));
   }
@@ -174,18 +174,18 @@ requires(hasCompiler(), 'a C compiler');
 const etcd = findEtcd();
 // The namespaces have no network from which to fetch its modules.
 if (etcd !== undefined && beside !== undefined && options.sweep === undefined) await buildEtcdClient();
-await isolated(undefined, async (place) => {
-  const disks = await preloadedDisks(place.directory);
-  if (options.sweep !== undefined) return sweep(place, disks, { ...options, points, beside });
+await isolated(undefined, async (sandbox) => {
+  const disks = await preloadedDisks(sandbox.directory);
+  if (options.sweep !== undefined) return sweep(sandbox, disks, { ...options, points, beside });
   for (const [name, given] of selected) {
-    const results = await measureHoldfast(place, disks, given, true);
+    const results = await measureHoldfast(sandbox, disks, given, true);
     record(name, 'this build', results);
     for (const result of results)
       misses.push(...missesOf(given, result).map((miss) => `${name}, ${result.route}: ${miss}`));
     if (beside === undefined || !name.startsWith('leader-')) continue;
-    record(name, beside, await measureHoldfast({ ...place, clone: beside }, disks, given, false));
+    record(name, beside, await measureHoldfast({ ...sandbox, clone: beside }, disks, given, false));
     if (etcd === undefined) print('etcd is not installed, so its row is missing: run .ci/install-programs');
-    else record(name, 'etcd', await measureEtcd(place, etcd, given));
+    else record(name, 'etcd', await measureEtcd(sandbox, etcd, given));
   }
   print(
     'Milliseconds. Medians are of writes, then reads; the median and the p99 count from 10 s after the fault began.',

@@ -51,10 +51,10 @@ const PER_SECOND = 100;
 /** To each healthy node. */
 const DIRECT_PER_SECOND = 10;
 
-async function measure(place: Isolated, disks: SlowDisks, point: Point, seconds: number) {
-  await using site = await Site.create(place, { size: 3, through: disks.through });
+async function measure(sandbox: Isolated, disks: SlowDisks, point: Point, seconds: number) {
+  await using site = await Site.create(sandbox, { size: 3, through: disks.through });
   const victim = site.host('n1');
-  using relays = 'roundTripMs' in point ? await startBehindRelays(place.clone, site.hosts, victim, 0) : undefined;
+  using relays = 'roundTripMs' in point ? await startBehindRelays(sandbox.clone, site.hosts, victim, 0) : undefined;
   if (relays === undefined) await site.start();
   const leader = point.role === 'leader' ? 'n1' : 'n2';
   await until(`${leader} leads`, async () => {
@@ -66,8 +66,8 @@ async function measure(place: Isolated, disks: SlowDisks, point: Point, seconds:
   const address = relays?.address ?? addressOf(victim);
   const directLoad = async (name: string) =>
     new ScheduledLoad(await redisRoute(name, site.host(name).ip[4], 6379, token), DIRECT_PER_SECOND);
-  await using native = new ScheduledLoad(await nativeRoute(place.clone, address, token), PER_SECOND);
-  await using proxied = new ScheduledLoad(await proxyRoute(place.clone, address, token), PER_SECOND);
+  await using native = new ScheduledLoad(await nativeRoute(sandbox.clone, address, token), PER_SECOND);
+  await using proxied = new ScheduledLoad(await proxyRoute(sandbox.clone, address, token), PER_SECOND);
   await using second = await directLoad('n2');
   await using third = await directLoad('n3');
   await sleep(WARM_UP_MS);
@@ -93,16 +93,16 @@ function cellOf({ longestMs, failures }: Result): string {
 }
 
 /** Each run has a fresh cluster. */
-export async function sweep(place: Isolated, disks: SlowDisks, options: SweepOptions): Promise<void> {
+export async function sweep(sandbox: Isolated, disks: SlowDisks, options: SweepOptions): Promise<void> {
   const { points, seconds, rounds, beside } = options;
   const routes = ['proxy', 'native', 'direct'];
   const rows = [['point', ...routes, ...(beside === undefined ? [] : routes.map((route) => `${route}, beside`))]];
   const misses: string[] = [];
   for (const [name, point] of points) {
     for (let round = 0; round < rounds; round++) {
-      const own = await measure(place, disks, point, seconds);
+      const own = await measure(sandbox, disks, point, seconds);
       const other =
-        beside === undefined ? undefined : await measure({ ...place, clone: beside }, disks, point, seconds);
+        beside === undefined ? undefined : await measure({ ...sandbox, clone: beside }, disks, point, seconds);
       const row = [name, ...[own, other].flatMap((results) => (results ? Object.values(results).map(cellOf) : []))];
       rows.push(row);
       print(row.join(' | '));

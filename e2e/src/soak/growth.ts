@@ -13,7 +13,7 @@ export const periods = { middle: [1 / 3, 1 / 2], end: [5 / 6, 1] } as const;
 type Reading = (sample: Sample) => Readonly<Record<string, number>>;
 
 export interface Growth {
-  readonly figure: string;
+  readonly metric: string;
   readonly name: string;
   /** The peak of each period. For the disk it is the low, because a compaction briefly needs space for two copies. */
   readonly middle: number;
@@ -33,7 +33,7 @@ function inMebibytes(bytes: Readonly<Record<string, number>>, less = 0): Record<
 }
 
 /** The metrics that must not grow. @param tombstoneBytes what each logout adds to a node's disk */
-function steadyFigures(tombstoneBytes: number): Record<string, Reading> {
+function steadyMetrics(tombstoneBytes: number): Record<string, Reading> {
   return {
     [MEMORY]: ({ memoryBytes }) => inMebibytes(memoryBytes),
     descriptors: ({ descriptors }) => descriptors,
@@ -51,26 +51,26 @@ function linesOf<T>(
 }
 
 export function growthOf(samples: readonly Sample[], tombstoneBytes: number): Growth[] {
-  return Object.entries(steadyFigures(tombstoneBytes)).flatMap(([figure, read]) => {
+  return Object.entries(steadyMetrics(tombstoneBytes)).flatMap(([metric, read]) => {
     const atEnd = linesOf(samplesIn(samples, periods.end), read);
     return Object.entries(linesOf(samplesIn(samples, periods.middle), read)).map(([name, values]) => {
-      const levelOf = figure === DISK ? Math.min : Math.max;
+      const levelOf = metric === DISK ? Math.min : Math.max;
       const [middle, end] = [levelOf(...values), levelOf(...(atEnd[name] ?? [Number.NaN]))];
       // V8 resizes the proxy's young generation at any time, by more than the rest of its memory. `leaking` judges it.
-      const isExempt = figure === MEMORY && name === 'proxy';
-      return { figure, name, middle, end, isSteady: isExempt || end <= GROWTH_MAX * middle };
+      const isExempt = metric === MEMORY && name === 'proxy';
+      return { metric, name, middle, end, isSteady: isExempt || end <= GROWTH_MAX * middle };
     });
   });
 }
 
 export function chartsOf(samples: readonly Sample[], tombstoneBytes: number): Chart[] {
-  const figures: Record<string, (sample: Sample) => Readonly<Record<string, number | null>>> = {
+  const metrics: Record<string, (sample: Sample) => Readonly<Record<string, number | null>>> = {
     'p99 latency, ms': ({ p99Ms }) => p99Ms,
-    ...steadyFigures(tombstoneBytes),
+    ...steadyMetrics(tombstoneBytes),
     'tombstones on disk, MiB': ({ counts }) => inMebibytes({ 'each node': counts.logouts * tombstoneBytes }),
     'write-ahead log, MiB': ({ logBytes }) => inMebibytes(logBytes),
     'backups, MiB': ({ backupBytes }) => inMebibytes({ 'all chains': backupBytes }),
     'logouts, thousands': ({ counts }) => ({ total: counts.logouts / 1_000 }),
   };
-  return Object.entries(figures).map(([title, read]) => ({ title, lines: linesOf(samples, read) }));
+  return Object.entries(metrics).map(([title, read]) => ({ title, lines: linesOf(samples, read) }));
 }

@@ -56,7 +56,7 @@ export async function liveMemoryOf(pid: number, directory: string, snapshotPath 
   };
 }
 
-const figures: Readonly<Record<string, (memory: LiveMemory) => number>> = {
+const metrics: Readonly<Record<string, (memory: LiveMemory) => number>> = {
   heap: ({ heapBytes }) => heapBytes,
   buffers: ({ bufferBytes }) => bufferBytes,
   'other native': ({ allocatedBytes, bufferBytes }) => allocatedBytes - bufferBytes,
@@ -88,9 +88,9 @@ export function liveGrowthOf(collections: readonly Collection[], warmUpMs: numbe
     const before = first.memory[name] as LiveMemory;
     return [
       name,
-      ...Object.values(figures).map((read) => `${inMebibytes(read(before))} → ${inMebibytes(read(after))}`),
+      ...Object.values(metrics).map((read) => `${inMebibytes(read(before))} → ${inMebibytes(read(after))}`),
       inMebibytes(name === 'proxy' ? 0 : (last.logouts - first.logouts) * tombstoneBytes),
     ];
   });
-  return [[`MiB after a collection, minutes ${minutes}`, ...Object.keys(figures), 'new tombstones'], ...rows];
+  return [[`MiB after a collection, minutes ${minutes}`, ...Object.keys(metrics), 'new tombstones'], ...rows];
 }

@@ -141,8 +141,8 @@ async function soak(site: Site, rate: number): Promise<string[]> {
   print(`wrote soak.svg, soak.json and soak.log to ${out}\n`);
 
   const growth = growthOf(samples, tombstoneBytes);
-  const rows = growth.map(({ figure, name, middle, end }) => [
-    ...[figure, name, middle.toFixed(0), end.toFixed(0)],
+  const rows = growth.map(({ metric, name, middle, end }) => [
+    ...[metric, name, middle.toFixed(0), end.toFixed(0)],
     `${(100 * (end / middle - 1)).toFixed(1)}%`,
   ]);
   print(`${markdownTable([['figure', 'process', 'middle', 'end', 'growth'], ...rows], 2)}\n`);
@@ -185,9 +185,9 @@ async function soak(site: Site, rate: number): Promise<string[]> {
       traffic.received[kind] > (before?.[kind] ?? 0),
       `the subscriber received no ${kind} at the end`,
     ]),
-    ...growth.map(({ figure, name, isSteady }): [boolean, string] => [
+    ...growth.map(({ metric, name, isSteady }): [boolean, string] => [
       isSteady || isSmoke,
-      `${name} grew by more than 10% in ${figure}`,
+      `${name} grew by more than 10% in ${metric}`,
     ]),
     ...leaking(collections, warmUpMs, manual.tombstoneMemoryBytes).map((name): [boolean, string] => [
       isSmoke,

@@ -3,7 +3,7 @@ import { createConnection, type Socket } from 'node:net';
 import { connect as connectTls } from 'node:tls';
 
 /** A port that says nothing to a bad request for so long leaves it to its time limit. */
-const ANSWER_WITHIN_MS = 50;
+const RESPONSE_WITHIN_MS = 50;
 const host = '127.0.0.1';
 
 type Random = () => number;
@@ -76,7 +76,7 @@ function throughTls(port: number, random: Random): Promise<void> {
 async function finish(socket: Socket, bytes: Buffer): Promise<void> {
   socket.on('error', () => {}).resume();
   socket.write(bytes);
-  const timer = setTimeout(() => socket.destroy(), ANSWER_WITHIN_MS);
+  const timer = setTimeout(() => socket.destroy(), RESPONSE_WITHIN_MS);
   await new Promise((resolve) => socket.once('close', resolve));
   clearTimeout(timer);
 }

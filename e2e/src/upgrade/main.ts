@@ -41,10 +41,10 @@ async function bootstrapsBesideRelease(): Promise<void> {
     const addresses: string[] = [];
     while (addresses.length < 3) addresses.push(`127.0.0.1:${await freePort()}`);
     const flags = (i: number) => ['--listen', addresses[i] ?? '', '--http', 'none'];
-    const founding = ['--expect', '3', '--join', addresses.join(',')];
+    const bootstrap = ['--expect', '3', '--join', addresses.join(',')];
     mixed.nodes.push(...addresses.map((_, i) => new NodeProcess(`n${i}`, join(mixed.directory, `n${i}`), [])));
     await Promise.all(
-      mixed.nodes.map((node, i) => node.start([...flags(i), ...founding], i < oldNodes ? released : undefined)),
+      mixed.nodes.map((node, i) => node.start([...flags(i), ...bootstrap], i < oldNodes ? released : undefined)),
     );
     await using client = new Client({ nodes: addresses.slice(2), leaderWrites: false, timeoutMs: TIMEOUT_MS });
     await client.store('a', 1);

@@ -6,7 +6,7 @@ import { randomBytes } from 'node:crypto';
 import { Redis } from 'ioredis';
 import type { Logger } from '../../../packages/base/src/index.ts';
 import { Client } from '../../../packages/client/src/index.ts';
-import { ask } from '../../../packages/http/test/http-node.ts';
+import { send } from '../../../packages/http/test/http-node.ts';
 import { formatToken, type RequestOf, verifierOf } from '../../../packages/protocol/src/index.ts';
 import { type RunningProxy, startProxy } from '../../../packages/proxy/src/index.ts';
 import { type RedisNode, startRedisNode } from '../../../packages/redis/test/redis-node.ts';
@@ -18,7 +18,7 @@ export interface TokenHolder {
   readonly native: Client;
   readonly redis: Redis;
   /** @param what such as `GET /v1/count` */
-  http(what: string, body?: unknown): ReturnType<typeof ask>;
+  http(what: string, body?: unknown): ReturnType<typeof send>;
   /** The status alone, without waiting for the end of a stream. */
   httpStatus(method: string, path: string): Promise<number>;
   connectRedis(nodeIndex?: number): Redis;
@@ -89,7 +89,7 @@ export class EmbeddedCluster {
       native,
       redis: connectRedis(),
       connectRedis,
-      http: (what, body) => ask(http, what, body, headers),
+      http: (what, body) => send(http, what, body, headers),
       async httpStatus(method, path) {
         const response = await fetch(`http://${http}${path}`, { method, headers });
         await response.body?.cancel();

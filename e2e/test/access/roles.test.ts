@@ -146,7 +146,7 @@ describe('roles', function () {
     const request = `auth ${options.password}\r\n${line}\r\n`;
     // A blocked client that closes its half gets no reply.
     const isBlocking = /^b(z|l|r)(pop|mpop|move)/.test(line);
-    const replies = await (isBlocking ? wire.ask(`${request}quit\r\n`, '\r\n+OK\r\n') : wire.end(request));
+    const replies = await (isBlocking ? wire.send(`${request}quit\r\n`, '\r\n+OK\r\n') : wire.end(request));
     assert.match(replies, /^\+OK\r\n./, line);
     return replies.slice('+OK\r\n'.length);
   }

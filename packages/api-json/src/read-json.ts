@@ -29,8 +29,8 @@ export function readJson(
   const lost = findLostNumber(text);
   if (lost === undefined) return value;
   throw invalid(
-    `${source} contains the number ${start(lost.literal)} at ${start(lost.path)}, which would be stored as ${lost.stored}`,
-    `store it as a string: "${start(lost.literal)}"`,
+    `${source} contains the number ${truncate(lost.literal)} at ${truncate(lost.path)}, which would be stored as ${lost.stored}`,
+    `store it as a string: "${truncate(lost.literal)}"`,
   );
 }
 
@@ -92,6 +92,6 @@ function checkStorable(value: unknown, source: string, depth: number): void {
 }
 
 /** Truncates text for an error message. */
-function start(text: string): string {
+function truncate(text: string): string {
   return text.length <= 80 ? text : `${text.slice(0, 79)}…`;
 }

@@ -9,16 +9,16 @@ export type JsonObject = Readonly<Record<string, unknown>>;
  * @param location names the object in errors
  * @throws {RequestError} VALIDATION for a field that is missing, unknown or of the wrong type
  */
-export function checkShape(object: JsonObject, shape: Shape, place: string): void {
+export function checkShape(object: JsonObject, shape: Shape, location: string): void {
   const names = Object.keys(shape).map((name) => name.replace('?', ''));
-  checkNames(object, names, place);
+  checkNames(object, names, location);
   for (const [key, kind] of Object.entries(shape)) {
     const name = key.replace('?', '');
     const value = object[name];
     if (value === undefined) {
-      if (!key.endsWith('?')) throw invalid(`${place} is missing "${name}"`, `add the required field "${name}"`);
+      if (!key.endsWith('?')) throw invalid(`${location} is missing "${name}"`, `add the required field "${name}"`);
     } else if (!kinds[kind].accepts(value)) {
-      throw invalid(`"${name}" of ${place} is not ${kinds[kind].name}`, `use ${kinds[kind].name}`);
+      throw invalid(`"${name}" of ${location} is not ${kinds[kind].name}`, `use ${kinds[kind].name}`);
     }
   }
 }
@@ -44,15 +44,15 @@ function isObject(value: unknown): value is JsonObject {
 }
 
 /** @throws {RequestError} VALIDATION */
-export function asObject(value: unknown, place: string, hint: string): JsonObject {
+export function asObject(value: unknown, location: string, hint: string): JsonObject {
   if (isObject(value)) return value;
-  throw invalid(`${place} is not a JSON object`, hint);
+  throw invalid(`${location} is not a JSON object`, hint);
 }
 
 /** Rejects unknown fields, so that a typo is not silently ignored. @throws {RequestError} VALIDATION */
-export function checkNames(object: JsonObject, known: readonly string[], place: string): void {
+export function checkNames(object: JsonObject, known: readonly string[], location: string): void {
   const unknown = Object.keys(object).find((name) => !known.includes(name));
   if (unknown === undefined) return;
   const hint = known.length === 0 ? 'remove the field' : `the valid fields are ${known.join(', ')}`;
-  throw invalid(`${place} has an unknown field ${excerpt(unknown)}`, hint);
+  throw invalid(`${location} has an unknown field ${excerpt(unknown)}`, hint);
 }

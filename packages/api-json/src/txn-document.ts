@@ -27,14 +27,14 @@ function readList(parts: JsonObject, name: string, shapes: Readonly<Record<strin
   const list = parts[name] ?? [];
   if (!Array.isArray(list)) throw invalid(`"${name}" is not an array`, 'write it as […]');
   return list.map((item: unknown, i) => {
-    const place = `item ${i + 1} of "${name}"`;
-    const object = asObject(item, place, 'write it as {"type": …}');
+    const location = `item ${i + 1} of "${name}"`;
+    const object = asObject(item, location, 'write it as {"type": …}');
     const { type } = object;
     const shape = typeof type === 'string' && Object.hasOwn(shapes, type) ? shapes[type] : undefined;
     if (shape === undefined) {
-      throw invalid(`${place} has an unknown type`, `use one of ${Object.keys(shapes).join(', ')}`);
+      throw invalid(`${location} has an unknown type`, `use one of ${Object.keys(shapes).join(', ')}`);
     }
-    checkShape(object, { type: 'text', ...shape }, place);
+    checkShape(object, { type: 'text', ...shape }, location);
     return object;
   });
 }

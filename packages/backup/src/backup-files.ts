@@ -7,7 +7,7 @@ import { corrupt, invalid } from '@holdfast/protocol';
 import {
   acquireLock,
   BackupDirectory,
-  type BackupLink,
+  type BackupPart,
   Keyring,
   makeBackupDirectory,
   NodeDisk,
@@ -16,7 +16,7 @@ import {
 import { isBackupName } from './series-names.ts';
 
 /** The parts of a backup chain: the full backup, followed by its incremental backups. */
-export type BackupLinks = readonly [BackupLink, ...BackupLink[]];
+export type BackupLinks = readonly [BackupPart, ...BackupPart[]];
 
 export interface KeyOptions {
   readonly encryptionKeyFile?: string | undefined;
@@ -89,6 +89,6 @@ export function linksOf(backup: BackupDirectory, directory: string): BackupLinks
 }
 
 /** Returns the total size of the data files in bytes. */
-export function bytesOf(links: readonly BackupLink[]): number {
-  return links.reduce((sum, { bytes }) => sum + bytes, 0);
+export function bytesOf(parts: readonly BackupPart[]): number {
+  return parts.reduce((sum, { bytes }) => sum + bytes, 0);
 }

@@ -7,12 +7,12 @@ import { graceMs, isBackupDue, isNotAhead } from './backup-duty.ts';
 import type { BackupSeries, TakenInSeries } from './backup-series.ts';
 import type { BackedUpNode, BackupClient, BackupLog } from './ports.ts';
 
-const lookMsMin = 200;
-const lookMsMax = 5_000;
+const POLL_MS_MIN = 200;
+const POLL_MS_MAX = 5_000;
 /** An aborted backup ends within this time, unless its disk hangs. */
 const stopMsMax = 1_000;
 /** The minimum interval between progress reports to the node. */
-const tellEveryMs = 10_000;
+const REPORT_EVERY_MS = 10_000;
 
 export interface BackupSchedulePorts {
   readonly series: BackupSeries;
@@ -54,15 +54,15 @@ export class BackupSchedule {
   async #run(): Promise<void> {
     const { series, everyMs, log } = this.#ports;
     try {
-      this.#tell({ timeMs: await series.newestMs() });
+      this.#updateStatus({ timeMs: await series.newestMs() });
     } catch (error) {
       // Report a wrong setting now, because this node may never get a turn. Other errors may be temporary.
       const problem = isRequestError(error) && error.code === 'VALIDATION' ? problemOf(error) : null;
       if (problem !== null) log('error', 'backup failed', { problem });
-      this.#tell({ problem });
+      this.#updateStatus({ problem });
     }
-    const lookMs = Math.min(Math.max(everyMs / 10, lookMsMin), lookMsMax);
-    while (await setTimeout(lookMs, true, { signal: this.#stopping.signal }).catch(() => false)) {
+    const pollMs = Math.min(Math.max(everyMs / 10, POLL_MS_MIN), POLL_MS_MAX);
+    while (await setTimeout(pollMs, true, { signal: this.#stopping.signal }).catch(() => false)) {
       if (await this.#isDue()) await this.#take();
     }
   }
@@ -84,31 +84,31 @@ export class BackupSchedule {
   async #take(): Promise<void> {
     const { series, client, everyMs, nowMs, log } = this.#ports;
     const timeMs = nowMs();
-    this.#tell({ runningMs: timeMs });
+    this.#updateStatus({ runningMs: timeMs });
     const watchdog = setInterval(() => this.#warnOfStall(), stalledMs).unref();
     try {
-      this.#report(await series.take(client, () => this.#comesOn()));
-      this.#tell({ timeMs, runningMs: null, problem: null, warning: await series.warning() });
+      this.#report(await series.take(client, () => this.#onProgress()));
+      this.#updateStatus({ timeMs, runningMs: null, problem: null, warning: await series.warning() });
     } catch (error) {
       this.#notBeforeMs = nowMs() + graceMs(everyMs);
       // Another node is writing a backup to the same directory.
       const isTaken = error instanceof StorageError && error.code === 'DIRECTORY_LOCKED';
       if (isTaken || this.#stopping.signal.aborted) {
-        this.#tell({ runningMs: null });
+        this.#updateStatus({ runningMs: null });
         return;
       }
       const problem = problemOf(error);
       log('error', 'backup failed', { problem });
-      this.#tell({ runningMs: null, problem, warning: await series.warning() });
+      this.#updateStatus({ runningMs: null, problem, warning: await series.warning() });
     } finally {
       clearInterval(watchdog);
     }
   }
 
-  #comesOn(): void {
+  #onProgress(): void {
     this.#stopping.signal.throwIfAborted();
     const nowMs = this.#ports.nowMs();
-    if (Math.abs(nowMs - (this.#status.runningMs ?? 0)) >= tellEveryMs) this.#tell({ runningMs: nowMs });
+    if (Math.abs(nowMs - (this.#status.runningMs ?? 0)) >= REPORT_EVERY_MS) this.#updateStatus({ runningMs: nowMs });
   }
 
   #warnOfStall(): void {
@@ -117,15 +117,15 @@ export class BackupSchedule {
     this.#ports.log('error', 'backup stalled; another node will take the next one', { since });
   }
 
-  #report({ path, link, holdProblem }: TakenInSeries): void {
+  #report({ path, link: part, holdProblem }: TakenInSeries): void {
     const { log } = this.#ports;
-    const { number, kind, revision, sessions, bytes } = link;
+    const { number, kind, revision, sessions, bytes } = part;
     log('info', 'backup completed', { path, number, kind, revision, sessions, bytes });
     if (holdProblem === undefined) return;
     log('warn', 'the log for the next incremental backup might not be retained', { problem: holdProblem });
   }
 
-  #tell(changed: Partial<BackupStatus>): void {
+  #updateStatus(changed: Partial<BackupStatus>): void {
     this.#status = { ...this.#status, ...changed };
     this.#ports.node.tellBackup(this.#status);
   }

@@ -2,7 +2,7 @@
 import { access } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { problemOf, RequestError, stalledMs } from '@holdfast/protocol';
-import { type BackupLink, describeStorageFailure, StorageError, wallTimeOf } from '@holdfast/storage';
+import { type BackupPart, describeStorageFailure, StorageError, wallTimeOf } from '@holdfast/storage';
 import { isNotAhead } from './backup-duty.ts';
 import { bytesOf, checkPath, type KeyOptions, lockBackup, openBackup } from './backup-files.ts';
 import { ChainCheck } from './chain-check.ts';
@@ -11,12 +11,12 @@ import type { BackupClient, BackupLog } from './ports.ts';
 import { removeOldBackups } from './remove-old-backups.ts';
 import { requireQuorum } from './require-quorum.ts';
 import { backupsBelow, nameOf } from './series-names.ts';
-import { releaseHold, type TakenLink, takeLink } from './take-link.ts';
+import { releaseHold, type TakenPart, takePart } from './take-link.ts';
 
 /** A restore reads a whole chain, so a new chain starts when the incremental parts outgrow both this and the full part. */
 const followingBytesMin = 16 * 1_048_576;
 /** A new chain also starts after this many parts. */
-const linksMax = 1_000;
+const PARTS_MAX = 1_000;
 
 export interface BackupSeriesOptions extends KeyOptions {
   /** Created if it does not exist. */
@@ -28,7 +28,7 @@ export interface BackupSeriesOptions extends KeyOptions {
 }
 
 /** A new part, and the directory of its chain. */
-export interface TakenInSeries extends TakenLink {
+export interface TakenInSeries extends TakenPart {
   readonly path: string;
 }
 
@@ -56,14 +56,14 @@ export class BackupSeries {
   async newestMs(): Promise<number | null> {
     const newest = await this.#newest();
     if (newest === undefined) return null;
-    const { links } = await openBackup(newest, this.#options);
-    const last = links.at(-1);
+    const { links: parts } = await openBackup(newest, this.#options);
+    const last = parts.at(-1);
     return last === undefined ? null : wallTimeOf(last);
   }
 
   /** Returns a problem that needs an operator's attention, or null. */
   async warning(): Promise<string | null> {
-    if (this.#damaged !== undefined && !(await isThere(this.#damaged.path))) this.#damaged = undefined;
+    if (this.#damaged !== undefined && !(await exists(this.#damaged.path))) this.#damaged = undefined;
     if (this.#damaged !== undefined) {
       const { path, problem } = this.#damaged;
       return `${problem}; a new full backup was started: move ${path} elsewhere`;
@@ -78,12 +78,12 @@ export class BackupSeries {
    */
   async take(client: BackupClient, onProgress: () => void): Promise<TakenInSeries> {
     await requireQuorum(client);
-    const taken = await acrossNodeChanges(() => this.#takeLink(client, onProgress), this.#options.warn);
+    const taken = await acrossNodeChanges(() => this.#takePart(client, onProgress), this.#options.warn);
     await this.#removeOld(client, onProgress);
     return taken;
   }
 
-  async #takeLink(client: BackupClient, onProgress: () => void): Promise<TakenInSeries> {
+  async #takePart(client: BackupClient, onProgress: () => void): Promise<TakenInSeries> {
     const newest = await this.#newest();
     const added = newest === undefined ? undefined : await this.#takeNext(newest, client, onProgress);
     if (added !== undefined) return added;
@@ -95,9 +95,9 @@ export class BackupSeries {
     const { log, nowMs } = this.#options;
     try {
       const backup = await openBackup(path, this.#options);
-      const { links } = backup;
-      this.#chainId = links[0]?.chainId ?? this.#chainId;
-      if (isGrown(links)) return undefined;
+      const { links: parts } = backup;
+      this.#chainId = parts[0]?.chainId ?? this.#chainId;
+      if (isTooLong(parts)) return undefined;
       await this.#check.check(path, backup, nowMs(), onProgress);
       const taken = await this.#takeInto(path, client, onProgress);
       this.#locked = undefined;
@@ -106,7 +106,7 @@ export class BackupSeries {
       const problem = problemOf(error);
       if (error instanceof StorageError && error.code === 'DIRECTORY_LOCKED') {
         if (!this.#isLockedForLong(path)) throw error;
-      } else if (!cannotGoOn(error)) throw error;
+      } else if (!needsNewChain(error)) throw error;
       if (error instanceof StorageError && error.code === 'BACKUP_DAMAGED') {
         this.#damaged = { path, problem: describeStorageFailure(error.failure) };
         log('error', 'backup is damaged; starting a new full backup', { path, problem });
@@ -119,7 +119,7 @@ export class BackupSeries {
     const unlock = await lockBackup(path);
     try {
       const backup = await openBackup(path, this.#options);
-      const taken = await takeLink(client, backup, () => ({ at: onProgress, end: () => {} }));
+      const taken = await takePart(client, backup, () => ({ at: onProgress, end: () => {} }));
       const { number, chainId } = taken.link;
       if (number === 1) this.#check.passed(path, this.#options.nowMs());
       const before = this.#chainId;
@@ -162,24 +162,24 @@ export class BackupSeries {
   }
 }
 
-function isThere(path: string): Promise<boolean> {
+function exists(path: string): Promise<boolean> {
   return access(path).then(
     () => true,
     () => false,
   );
 }
 
-function isGrown(links: readonly BackupLink[]): boolean {
-  const [full, ...following] = links;
+function isTooLong(parts: readonly BackupPart[]): boolean {
+  const [full, ...following] = parts;
   if (full === undefined) return false;
-  return links.length >= linksMax || bytesOf(following) >= Math.max(full.bytes, followingBytesMin);
+  return parts.length >= PARTS_MAX || bytesOf(following) >= Math.max(full.bytes, followingBytesMin);
 }
 
 /**
  * Whether a new chain is needed: the log is gone, or the chain is another cluster's, damaged, from a newer release,
  * encrypted with a missing key, or unencrypted.
  */
-function cannotGoOn(error: unknown): boolean {
+function needsNewChain(error: unknown): boolean {
   if (error instanceof RequestError) return error.code === 'BACKUP_GAP' || error.code === 'WRONG_CLUSTER';
   return (
     error instanceof StorageError &&

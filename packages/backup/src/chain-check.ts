@@ -25,12 +25,12 @@ export class ChainCheck {
     await backup.checkSizes();
     const { path: readPath, atMs = 0 } = this.#read ?? {};
     if (readPath === path && Math.abs(nowMs - atMs) < bytesEveryMs) return;
-    for (const link of backup.links) await backup.checkBytes(link, held(onProgress));
+    for (const part of backup.links) await backup.checkBytes(part, throttled(onProgress));
     this.passed(path, nowMs);
   }
 }
 
-function held(onProgress: () => void): (sizeBytes: number) => Promise<void> {
+function throttled(onProgress: () => void): (sizeBytes: number) => Promise<void> {
   let nextMs = performance.now();
   return async (sizeBytes) => {
     onProgress();

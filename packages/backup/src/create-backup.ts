@@ -4,7 +4,7 @@ import { type BackupLinks, type KeyOptions, linksOf, lockBackup, openBackup } fr
 import { acrossNodeChanges } from './node-changes.ts';
 import { type BackupClient, noProgress, type ProgressSink } from './ports.ts';
 import { requireQuorum } from './require-quorum.ts';
-import { takeLink } from './take-link.ts';
+import { takePart } from './take-link.ts';
 
 export interface CreateBackupOptions extends KeyOptions {
   /**
@@ -43,7 +43,7 @@ export async function createBackup(
       );
     }
     await requireQuorum(client);
-    const take = () => takeLink(client, backup, options.progressOf ?? (() => noProgress));
+    const take = () => takePart(client, backup, options.progressOf ?? (() => noProgress));
     const { holdProblem } = await acrossNodeChanges(take, options.warn);
     return { backup, links: linksOf(backup, directory), holdProblem };
   } finally {

@@ -5,7 +5,7 @@ import type { SessionMachine } from '@holdfast/sessions';
 import type { BackupDirectory } from '@holdfast/storage';
 import { type KeyOptions, lockBackup, openBackup } from './backup-files.ts';
 import type { ProgressSink } from './ports.ts';
-import { writeLink } from './take-link.ts';
+import { writePart } from './take-link.ts';
 
 interface OfflineBackupOptions extends KeyOptions {
   readonly clusterId: string;
@@ -25,9 +25,9 @@ export async function backUpMachine(
     const backup = await openBackup(directory, options);
     if (backup.links.length > 0) throw invalid(`${directory} already contains a backup`, 'specify another directory');
     const { meta, about, chunks, release } = await machine.snapshotChunks({ withoutMembers: true });
-    const facts = { ...meta, ...about, clusterId, machineVersion: about.version };
+    const info = { ...meta, ...about, clusterId, machineVersion: about.version };
     const chainId = randomBytes(16).toString('hex');
-    await writeLink(chunks, backup, facts, { chainId, before: undefined, progress }).finally(release);
+    await writePart(chunks, backup, info, { chainId, before: undefined, progress }).finally(release);
     return backup;
   } finally {
     progress.end();

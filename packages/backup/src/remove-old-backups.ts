@@ -35,11 +35,11 @@ export async function removeOldBackups(options: RemovalOptions, progress: Progre
   const [newestPath] = paths;
   if (newestPath === undefined || paths.length <= keep) return;
   const newest = await openBackup(newestPath, options);
-  const links = linksOf(newest, newestPath);
-  const { clusterId } = links[0];
+  const parts = linksOf(newest, newestPath);
+  const { clusterId } = parts[0];
   const old: string[] = [];
   let whole = 0;
-  let keptRevision = links[0].revision;
+  let keptRevision = parts[0].revision;
   for (const path of paths) {
     const backup = await ofCluster(path, clusterId, options);
     if (backup === undefined) continue;
@@ -54,7 +54,7 @@ export async function removeOldBackups(options: RemovalOptions, progress: Progre
     }
   }
   if (old.length === 0) return;
-  await verifyBackup(newest, links, progress);
+  await verifyBackup(newest, parts, progress);
   for (const path of old) {
     await removeBackup(path);
     log('info', 'an old backup was removed', { path });

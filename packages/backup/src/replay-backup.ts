@@ -8,13 +8,13 @@ import {
   readCheckpoint,
   type Salvage,
   type SessionMachine,
-  type StateFacts,
+  type StateInfo,
   salvageCheckpoint,
   salvageSnapshot,
-  snapshotFacts,
+  snapshotInfo,
   writesOf,
 } from '@holdfast/sessions';
-import { type BackupLink, checksum, StorageError } from '@holdfast/storage';
+import { type BackupPart, checksum, StorageError } from '@holdfast/storage';
 import type { ProgressSink, ReplaySource } from './ports.ts';
 import { entriesUpTo, type Replay, replayChain } from './replay-chain.ts';
 import type { RestorePoint } from './restore-point.ts';
@@ -31,7 +31,7 @@ export interface BackupLoss {
 }
 
 export interface StateAtPoint
-  extends Pick<StateFacts, 'revision' | 'logTimeMs' | 'wallOffsetMs' | 'sessions' | 'sizeBytes'> {
+  extends Pick<StateInfo, 'revision' | 'logTimeMs' | 'wallOffsetMs' | 'sessions' | 'sizeBytes'> {
   /** The last log entry that is fully included. */
   readonly index: number;
   /** The chunks count as verified only once the iteration ends. @param skipsPlain passed to `checkedRestoreChunks` */
@@ -58,30 +58,30 @@ export async function stateAt(
   const { machine, close } = replay;
   try {
     const problems = problemsOf(replay);
-    const facts = { ...machine.facts, index: machine.appliedIndex - (Number.isFinite(point.revisionMax) ? 1 : 0) };
+    const info = { ...machine.info, index: machine.appliedIndex - (Number.isFinite(point.revisionMax) ? 1 : 0) };
     if (salvage) {
       await machine.flush();
       const checkpoint = readCheckpoint(replay.engine, checksum);
       if (checkpoint === undefined) throw new Error('a flush leaves a checkpoint');
       const loss = { problems, lostWrites: await lostWrites(backup, point, replay) };
-      return salvaged(host, facts, await salvageCheckpoint(checkpoint, checksum), loss, close);
+      return salvaged(host, info, await salvageCheckpoint(checkpoint, checksum), loss, close);
     }
     for (const problem of problems) throw needsSalvage(problem);
-    return { ...facts, chunks: chunksOf(host, () => snapshotOf(machine)), close };
+    return { ...info, chunks: chunksOf(host, () => snapshotOf(machine)), close };
   } catch (error) {
     await close();
     throw error;
   }
 }
 
-async function stateOfFull({ backup, host }: ReplaySource, full: BackupLink, salvage: boolean): Promise<StateAtPoint> {
+async function stateOfFull({ backup, host }: ReplaySource, full: BackupPart, salvage: boolean): Promise<StateAtPoint> {
   const read = () => backup.read(full);
   const close = () => Promise.resolve();
   const { revision, index, logTimeMs, sessions } = full;
-  const { sizeBytes, wallOffsetMs } = await snapshotFacts(read(), checksum);
-  const facts = { revision, index, logTimeMs, wallOffsetMs, sessions, sizeBytes };
+  const { sizeBytes, wallOffsetMs } = await snapshotInfo(read(), checksum);
+  const info = { revision, index, logTimeMs, wallOffsetMs, sessions, sizeBytes };
   if (salvage)
-    return salvaged(host, facts, await salvageSnapshot(read, checksum), { problems: [], lostWrites: [] }, close);
+    return salvaged(host, info, await salvageSnapshot(read, checksum), { problems: [], lostWrites: [] }, close);
   async function* chunks(skipsPlain?: boolean): AsyncGenerator<RestoreChunk> {
     let found = 0;
     for await (const chunk of chunksOf(host, read)(skipsPlain)) {
@@ -90,7 +90,7 @@ async function stateOfFull({ backup, host }: ReplaySource, full: BackupLink, sal
     }
     if (found !== sessions) throw wrongCount(full, found, sessions);
   }
-  return { ...facts, chunks, close };
+  return { ...info, chunks, close };
 }
 
 function chunksOf(
@@ -102,15 +102,15 @@ function chunksOf(
 
 function salvaged(
   host: ReplaySource['host'],
-  facts: Omit<StateAtPoint, 'chunks' | 'close'>,
+  info: Omit<StateAtPoint, 'chunks' | 'close'>,
   { dropped, unidentified, chunks }: Salvage,
   { problems, lostWrites }: Omit<BackupLoss, 'dropped'>,
   close: () => Promise<void>,
 ): StateAtPoint {
   const missing = unidentified > 0 ? [`${unidentified} sessions are missing, and their IDs are unknown`] : [];
   return {
-    ...facts,
-    sessions: facts.sessions - dropped.length - unidentified,
+    ...info,
+    sessions: info.sessions - dropped.length - unidentified,
     chunks: chunksOf(host, chunks),
     loss: { dropped, problems: [...problems, ...missing], lostWrites },
     close,

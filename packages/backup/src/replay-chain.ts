@@ -2,7 +2,7 @@
 import { formatBytes } from '@holdfast/base';
 import { decodeBatchHeader, isRequestError, problemOf, sinceVersion } from '@holdfast/protocol';
 import { builtInVersions, type LogEntry, readLogRange, SessionMachine } from '@holdfast/sessions';
-import { type BackupLink, checksum, type Engine, StorageError } from '@holdfast/storage';
+import { type BackupPart, checksum, type Engine, StorageError } from '@holdfast/storage';
 import type { ProgressSink, ReplaySource } from './ports.ts';
 import type { RestorePoint } from './restore-point.ts';
 
@@ -62,14 +62,14 @@ export async function replayChain(source: ReplaySource, point: RestorePoint, pro
 export async function* entriesUpTo(
   backup: ReplaySource['backup'],
   point: RestorePoint,
-): AsyncGenerator<readonly [LogEntry, BackupLink]> {
+): AsyncGenerator<readonly [LogEntry, BackupPart]> {
   let after = point.full.index;
-  for (const link of point.replayed) {
-    for await (const entry of readLogRange(backup.read(link), after, checksum)) {
+  for (const part of point.replayed) {
+    for await (const entry of readLogRange(backup.read(part), after, checksum)) {
       if (entry.payload.length > 0 && decodeBatchHeader(entry.payload).timeMs > point.timeMsMax) return;
-      yield [entry, link];
+      yield [entry, part];
     }
-    after = link.index;
+    after = part.index;
   }
 }
 
@@ -96,7 +96,7 @@ async function attempt(
     });
     opened.push(() => machine.close());
     const replay: Attempt = { machine, engine, close, hasByteOrderMark: false, ...(failure && { failure }) };
-    await applyLinks(replay, backup, point, progress);
+    await applyParts(replay, backup, point, progress);
     return replay;
   } catch (error) {
     await close();
@@ -106,7 +106,7 @@ async function attempt(
   }
 }
 
-async function applyLinks(
+async function applyParts(
   replay: Attempt,
   backup: ReplaySource['backup'],
   point: RestorePoint,
@@ -115,7 +115,7 @@ async function applyLinks(
   const { machine } = replay;
   compare(replay, point.full);
   let bytes = 0;
-  for await (const [entry, link] of entriesUpTo(backup, point)) {
+  for await (const [entry, part] of entriesUpTo(backup, point)) {
     const { index, payload } = entry;
     if (machine.revision >= point.revisionMax || index === replay.failure?.index) return;
     replay.hasByteOrderMark ||= Buffer.from(payload.buffer, payload.byteOffset, payload.length).includes(byteOrderMark);
@@ -132,18 +132,18 @@ async function applyLinks(
     if (machine.restores.isMoving) await machine.restores.finish(() => false);
     if (machine.dirtyBytes >= flushBytes) await machine.flush();
     bytes += payload.length;
-    progress.at(index - point.full.index, `${formatBytes(bytes)}  link ${link.number}`);
-    if (index === link.index && machine.revision < point.revisionMax) compare(replay, link);
+    progress.at(index - point.full.index, `${formatBytes(bytes)}  link ${part.number}`);
+    if (index === part.index && machine.revision < point.revisionMax) compare(replay, part);
   }
 }
 
 /** Records a mismatch if the replayed state differs from the part's manifest. */
-function compare(replay: Replay, link: BackupLink): void {
-  const { facts } = replay.machine;
+function compare(replay: Replay, part: BackupPart): void {
+  const { info } = replay.machine;
   const names = ['revision', 'logTimeMs', 'sessions', 'shardsDigest'] as const;
-  const wrong = names.find((name) => facts[name] !== link[name]);
+  const wrong = names.find((name) => info[name] !== part[name]);
   if (wrong === undefined) return;
   replay.mismatch ??=
-    `replaying link ${link.number} of the backup does not match its manifest: ${wrong} is ${facts[wrong]} instead ` +
-    `of ${link[wrong]}`;
+    `replaying link ${part.number} of the backup does not match its manifest: ${wrong} is ${info[wrong]} instead ` +
+    `of ${part[wrong]}`;
 }

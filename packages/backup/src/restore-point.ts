@@ -2,13 +2,13 @@
 
 import { formatTime } from '@holdfast/base';
 import { invalid } from '@holdfast/protocol';
-import { type BackupLink, wallTimeOf } from '@holdfast/storage';
+import { type BackupPart, wallTimeOf } from '@holdfast/storage';
 import type { BackupLinks } from './backup-files.ts';
 
 export interface RestorePoint {
-  readonly full: BackupLink;
+  readonly full: BackupPart;
   /** The incremental parts to replay on the full backup, in order. */
-  readonly replayed: readonly BackupLink[];
+  readonly replayed: readonly BackupPart[];
   /** Entries after this log time are excluded. Infinity means no limit. */
   readonly timeMsMax: number;
   /** Changes after this revision are excluded. Infinity means no limit. */
@@ -30,17 +30,17 @@ const steppedWarning =
  * The end of a backup, or a moment within it.
  * @throws {RequestError} VALIDATION for a moment that the backup does not reach
  */
-export function restorePoint(links: BackupLinks, { at, toRevision, warn }: PointOptions): RestorePoint {
+export function restorePoint(parts: BackupLinks, { at, toRevision, warn }: PointOptions): RestorePoint {
   if (at !== undefined && toRevision !== undefined) {
     throw invalid('--at and --to-revision are mutually exclusive', 'specify only one of them');
   }
-  const [full, ...incremental] = links;
+  const [full, ...incremental] = parts;
   const last = incremental.at(-1) ?? full;
   const endless = { full, timeMsMax: Number.POSITIVE_INFINITY, revisionMax: Number.POSITIVE_INFINITY };
   if (at !== undefined) {
     refuseOutside('--at', at, wallTimeOf(full, last), wallTimeOf(last), formatTime);
     const { wallOffsetMs = 0 } = last;
-    if (links.some((link) => (link.wallOffsetMs ?? 0) !== wallOffsetMs)) warn?.(steppedWarning);
+    if (parts.some((part) => (part.wallOffsetMs ?? 0) !== wallOffsetMs)) warn?.(steppedWarning);
     const timeMsMax = at - wallOffsetMs;
     // The comparison is strict, because the next part may begin with entries of the same time.
     return { ...endless, replayed: upTo(incremental, ({ logTimeMs }) => logTimeMs > timeMsMax), timeMsMax };
@@ -54,9 +54,9 @@ export function restorePoint(links: BackupLinks, { at, toRevision, warn }: Point
 }
 
 /** Returns the parts up to and including the first that satisfies `reaches`. */
-function upTo(links: readonly BackupLink[], reaches: (link: BackupLink) => boolean): readonly BackupLink[] {
-  const end = links.findIndex(reaches);
-  return end === -1 ? links : links.slice(0, end + 1);
+function upTo(parts: readonly BackupPart[], reaches: (part: BackupPart) => boolean): readonly BackupPart[] {
+  const end = parts.findIndex(reaches);
+  return end === -1 ? parts : parts.slice(0, end + 1);
 }
 
 function refuseOutside(flag: string, value: number, min: number, max: number, format: (value: number) => string): void {

@@ -10,7 +10,7 @@
 import { formatTime, Threshold } from '@holdfast/base';
 import { invalid, isRequestError, type RestoreOutcome } from '@holdfast/protocol';
 import { latestExpiryIn, type RestoreChunk, revisionOfOtherCluster, tombstoneKeptMs } from '@holdfast/sessions';
-import { type BackupDirectory, type BackupLink, wallTimeOf } from '@holdfast/storage';
+import { type BackupDirectory, type BackupPart, wallTimeOf } from '@holdfast/storage';
 import { type BackupLinks, bytesOf } from './backup-files.ts';
 import { type BackupClient, noProgress, type ProgressSink, type RestoreHost } from './ports.ts';
 import { type BackupLoss, type StateAtPoint, stateAt } from './replay-backup.ts';
@@ -20,7 +20,7 @@ import { type PointOptions, type RestorePoint, restorePoint } from './restore-po
 import { Registration } from './restore-registration.ts';
 import { restoreSessions, sweep } from './restore-sessions.ts';
 import { shiftBetween, shifted, timeOf } from './time-shift.ts';
-import { verifyLinks } from './verify-links.ts';
+import { verifyParts } from './verify-links.ts';
 
 /** The approximate cost of a merge, per session and per byte of data. */
 const mergeSessionsPerSecond = 35_000;
@@ -97,11 +97,11 @@ interface Run extends RestorePorts {
 /** @throws {RequestError | StorageError} no session was changed, unless the code is OUTCOME_UNKNOWN */
 export async function runRestore(
   ports: RestorePorts,
-  links: BackupLinks,
+  parts: BackupLinks,
   options: RestoreOptions = {},
 ): Promise<RestoredBackup> {
   const { client, host } = ports;
-  const point = restorePoint(links, options);
+  const point = restorePoint(parts, options);
   await requireQuorum(client);
   if (options.mode === undefined) await refuseOverwrite(client);
   // Remove expired sessions first. One that expired early would count as existing, or its removal as a later deletion.
@@ -114,21 +114,21 @@ export async function runRestore(
   // Any completed restore ends the recording of logouts for the salvage. No chain continues across a salvage.
   if (pendingSalvage && (isOtherCluster || point.full.revision >= pendingSalvage.revision)) {
     if (options.mode !== 'replace' && options.abandonDropped !== true) {
-      const last = lastLinkOf(point);
+      const last = lastPartOf(point);
       const source = { backupRevision: last.revision, backupTimeMs: wallTimeOf(last), isOtherCluster };
       return { ...declined(last.sessions), ...source, pendingSalvage };
     }
     options.warn?.('this restore gives up the sessions that the salvage dropped: earlier backups will be in doubt');
   }
   // Only the replay finds the exact revision of a point in time, so the registration names the highest possible one.
-  const revision = Math.min(point.revisionMax, lastLinkOf(point).revision);
+  const revision = Math.min(point.revisionMax, lastPartOf(point).revision);
   const deletedAfter = deletedAfterOf(revision, isOtherCluster, options);
   const registration = new Registration(client, host, { mode: options.mode ?? 'merge', deletedAfter });
   const run = { ...ports, options, registration, isOtherCluster, pendingSalvage, signal: options.cancellation?.() };
   await registration.begin();
   try {
     options.onRegistered?.();
-    const state = await registration.renewDuring(() => verifyAndReplay(run, links, point));
+    const state = await registration.renewDuring(() => verifyAndReplay(run, parts, point));
     const outcome = await upload(run, state).finally(state.close);
     if (options.resumeTtls && mayFollowWrongStart(point, outcome)) options.warn?.(wrongStartWarning(outcome));
     return outcome;
@@ -146,10 +146,10 @@ function declined(sessions: number): RestoreOutcome {
 /** Whether the restore point may lie after a restart with wrong clocks. Every restart begins a new Raft term. */
 function mayFollowWrongStart(point: RestorePoint, outcome: RestoredBackup): boolean {
   if (outcome.isInDoubt) return false;
-  return outcome.restored === 0 || (!Number.isFinite(point.revisionMax) && lastLinkOf(point).term > point.full.term);
+  return outcome.restored === 0 || (!Number.isFinite(point.revisionMax) && lastPartOf(point).term > point.full.term);
 }
 
-function lastLinkOf({ full, replayed }: RestorePoint): BackupLink {
+function lastPartOf({ full, replayed }: RestorePoint): BackupPart {
   return replayed.at(-1) ?? full;
 }
 
@@ -158,19 +158,19 @@ function deletedAfterOf(revision: number, isOtherCluster: boolean, options: Rest
   return isOtherCluster ? revisionOfOtherCluster : revision;
 }
 
-async function verifyAndReplay(run: Run, links: BackupLinks, point: RestorePoint): Promise<StateAtPoint> {
+async function verifyAndReplay(run: Run, parts: BackupLinks, point: RestorePoint): Promise<StateAtPoint> {
   const { host, signal } = run;
   const { progressOf = () => noProgress, salvage } = run.options;
-  async function* read(link: BackupLink): AsyncGenerator<Uint8Array> {
-    for await (const bytes of run.backup.read(link)) {
+  async function* read(part: BackupPart): AsyncGenerator<Uint8Array> {
+    for await (const bytes of run.backup.read(part)) {
       signal?.throwIfAborted();
       yield bytes;
     }
   }
   await run.backup.checkSizes();
   // The full backup is verified while it is staged or replayed, which is still before the commit.
-  await verifyLinks({ read }, links, progressOf('verify', bytesOf(links.slice(1))));
-  const entries = lastLinkOf(point).index - point.full.index;
+  await verifyParts({ read }, parts, progressOf('verify', bytesOf(parts.slice(1))));
+  const entries = lastPartOf(point).index - point.full.index;
   return stateAt({ backup: { read }, host }, point, progressOf('replay', entries), salvage);
 }
 

@@ -1,15 +1,15 @@
 import { formatBytes } from '@holdfast/base';
 import { type BackupBegun, invalid, limits, RequestError, sinceVersion } from '@holdfast/protocol';
 import { countSessions, readLogRange, sessionBatches } from '@holdfast/sessions';
-import { awaitedLater, type BackupDirectory, type BackupLink, checksum } from '@holdfast/storage';
+import { awaitedLater, type BackupDirectory, type BackupPart, checksum } from '@holdfast/storage';
 import type { BackupClient, ProgressSink } from './ports.ts';
 
 /** The timeout is long because the node first flushes its in-memory changes. */
 const timeout = { timeoutMs: 120_000 };
 const holdTimeout = { timeoutMs: 10_000 };
 
-export interface TakenLink {
-  readonly link: BackupLink;
+export interface TakenPart {
+  readonly link: BackupPart;
   /** Why the cluster might not retain its log for the next part; undefined if it will. */
   readonly holdProblem: string | undefined;
 }
@@ -20,15 +20,15 @@ export interface TakenLink {
  * @param progressOf `total` is in bytes for the first part, and in log entries for the others
  * @throws {RequestError | StorageError} a failure leaves nothing that could pass for a complete part
  */
-export async function takeLink(
+export async function takePart(
   client: BackupClient,
   backup: BackupDirectory,
   progressOf: (total: number) => ProgressSink,
-): Promise<TakenLink> {
+): Promise<TakenPart> {
   const before = backup.links.at(-1);
   // Check the cluster ID first, or the wrong cluster would be reported as a mismatch or gap in the log.
   if (before !== undefined) refuseCluster(before, await client.execute<'status'>({ type: 'status' }));
-  const since = before === undefined ? null : placeOf(before);
+  const since = before === undefined ? null : positionOf(before);
   const begun = await client.execute<'backup-begin'>({ type: 'backup-begin', since }, timeout);
   const { backupId } = begun;
   const chainId = before?.chainId ?? backupId;
@@ -38,8 +38,8 @@ export async function takeLink(
     if (before === undefined) await hold(client, chainId, begun.index);
     const progress = progressOf(before === undefined ? begun.sizeBytes : begun.index - before.index);
     try {
-      const link = await writeLink(download(client, begun), backup, begun, { chainId, before, progress });
-      return { link, holdProblem: await hold(client, chainId, link.index) };
+      const part = await writePart(download(client, begun), backup, begun, { chainId, before, progress });
+      return { link: part, holdProblem: await hold(client, chainId, part.index) };
     } catch (error) {
       if (before === undefined) await releaseHold(client, chainId);
       throw error;
@@ -51,16 +51,16 @@ export async function takeLink(
   }
 }
 
-function placeOf({ index, term, machineVersion }: BackupLink) {
+function positionOf({ index, term, machineVersion }: BackupPart) {
   return { index, term, machineVersion };
 }
 
-function refuseCluster(before: BackupLink, { clusterId }: { readonly clusterId: string }): void {
+function refuseCluster(before: BackupPart, { clusterId }: { readonly clusterId: string }): void {
   if (before.clusterId === clusterId) return;
   throw new RequestError({ code: 'WRONG_CLUSTER', expected: before.clusterId, actual: clusterId });
 }
 
-function refuseWrong(begun: BackupBegun, backup: BackupDirectory, before: BackupLink | undefined): void {
+function refuseWrong(begun: BackupBegun, backup: BackupDirectory, before: BackupPart | undefined): void {
   // Check again, because the client may have switched nodes since the status query.
   if (before !== undefined) refuseCluster(before, begun);
   if (begun.isSealed && !backup.isSealing) {
@@ -73,20 +73,20 @@ function refuseWrong(begun: BackupBegun, backup: BackupDirectory, before: Backup
 
 interface WriteOptions {
   readonly chainId: string;
-  readonly before: BackupLink | undefined;
+  readonly before: BackupPart | undefined;
   readonly progress: ProgressSink;
 }
 
 /** Adds `source` to the backup, and verifies that it is complete. */
-export async function writeLink(
+export async function writePart(
   source: AsyncIterable<Uint8Array>,
   backup: BackupDirectory,
   begun: Omit<BackupBegun, 'backupId' | 'isSealed'>,
   { chainId, before, progress }: WriteOptions,
-): Promise<BackupLink> {
+): Promise<BackupPart> {
   const { clusterId, revision, logTimeMs, wallOffsetMs, index, term, machineVersion, sessions, shardsDigest } = begun;
-  const facts = { revision, logTimeMs, index, term, machineVersion, sessions, shardsDigest };
-  const writer = await backup.begin({ clusterId, chainId, ...facts, ...(wallOffsetMs && { wallOffsetMs }) });
+  const info = { revision, logTimeMs, index, term, machineVersion, sessions, shardsDigest };
+  const writer = await backup.begin({ clusterId, chainId, ...info, ...(wallOffsetMs && { wallOffsetMs }) });
   let bytes = 0;
   /** Writes each chunk before it reads the next. */
   async function* kept(): AsyncGenerator<Uint8Array> {

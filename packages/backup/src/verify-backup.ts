@@ -4,15 +4,15 @@ import { localHost } from './local-host.ts';
 import type { ProgressSink } from './ports.ts';
 import { stateAt } from './replay-backup.ts';
 import { restorePoint } from './restore-point.ts';
-import { verifyLinks } from './verify-links.ts';
+import { verifyParts } from './verify-links.ts';
 
 /**
  * Performs every step of restoring the backup's latest state, except for the upload.
  * @param progress receives the progress in bytes
  * @throws {RequestError | StorageError} CORRUPT or `BACKUP_DAMAGED`
  */
-export async function verifyBackup(backup: BackupDirectory, links: BackupLinks, progress: ProgressSink): Promise<void> {
-  const [full, ...incremental] = links;
+export async function verifyBackup(backup: BackupDirectory, parts: BackupLinks, progress: ProgressSink): Promise<void> {
+  const [full, ...incremental] = parts;
   const logBytes = bytesOf(incremental);
   const entries = (incremental.at(-1) ?? full).index - full.index;
   /** Maps a step of `total` units to a range of bytes. */
@@ -21,10 +21,10 @@ export async function verifyBackup(backup: BackupDirectory, links: BackupLinks, 
     end: () => {},
   });
   try {
-    await verifyLinks(backup, links, step(0, logBytes / 4, logBytes));
+    await verifyParts(backup, parts, step(0, logBytes / 4, logBytes));
     const state = await stateAt(
       { backup, host: localHost },
-      restorePoint(links, {}),
+      restorePoint(parts, {}),
       step(logBytes / 4, (3 * logBytes) / 4, entries),
     );
     try {

@@ -1,7 +1,7 @@
 import { formatBytes } from '@holdfast/base';
 import { corrupt, type RequestError } from '@holdfast/protocol';
 import { readLogRange } from '@holdfast/sessions';
-import { type BackupDirectory, type BackupLink, checksum } from '@holdfast/storage';
+import { type BackupDirectory, type BackupPart, checksum } from '@holdfast/storage';
 import type { BackupLinks } from './backup-files.ts';
 import type { ProgressSink } from './ports.ts';
 
@@ -9,33 +9,33 @@ import type { ProgressSink } from './ports.ts';
  * Reads the incremental backups of a chain and verifies their checksums.
  * @throws {RequestError | StorageError} CORRUPT or `BACKUP_DAMAGED`
  */
-export async function verifyLinks(
+export async function verifyParts(
   backup: Pick<BackupDirectory, 'read'>,
-  links: BackupLinks,
+  parts: BackupLinks,
   progress: ProgressSink,
 ): Promise<void> {
   let bytes = 0;
-  let [before] = links;
+  let [before] = parts;
   try {
-    for (const link of links.slice(1)) {
-      const report = (done: number) => progress.at(done, `${formatBytes(done)}  link ${link.number}`);
-      const expected = link.index - before.index;
+    for (const part of parts.slice(1)) {
+      const report = (done: number) => progress.at(done, `${formatBytes(done)}  link ${part.number}`);
+      const expected = part.index - before.index;
       let found = 0;
-      for await (const _entry of readLogRange(backup.read(link), before.index, checksum)) {
+      for await (const _entry of readLogRange(backup.read(part), before.index, checksum)) {
         found += 1;
-        report(bytes + Math.floor((link.bytes * found) / Math.max(1, expected)));
+        report(bytes + Math.floor((part.bytes * found) / Math.max(1, expected)));
       }
-      if (found !== expected) throw wrongCount(link, found, expected);
-      bytes += link.bytes;
+      if (found !== expected) throw wrongCount(part, found, expected);
+      bytes += part.bytes;
       report(bytes);
-      before = link;
+      before = part;
     }
   } finally {
     progress.end();
   }
 }
 
-export function wrongCount({ number, kind }: BackupLink, found: number, expected: number): RequestError {
+export function wrongCount({ number, kind }: BackupPart, found: number, expected: number): RequestError {
   const what = kind === 'full' ? 'sessions' : 'log entries';
   return corrupt(
     `link ${number} of the backup contains ${found} ${what}; expected ${expected}`,

@@ -26,15 +26,15 @@ describe('a backup whose client moves to another node', () => {
   }
 
   it('begins again there', async () => {
-    const { backup, links } = await createBackup(await movingClient(2), directory);
-    await verifyBackup(backup, links, noProgress);
-    assert.deepEqual([links.length, links[0].sessions], [1, 2]);
+    const { backup, links: parts } = await createBackup(await movingClient(2), directory);
+    await verifyBackup(backup, parts, noProgress);
+    assert.deepEqual([parts.length, parts[0].sessions], [1, 2]);
   });
 
   it('begins again in the same chain of a series', async () => {
     const series = new BackupSeries({ directory, log: () => {}, nowMs: Date.now });
-    const { path, link } = await series.take(await movingClient(2), () => {});
-    assert.deepEqual([await readdir(directory), link.number, link.sessions], [[basename(path)], 1, 2]);
+    const { path, link: part } = await series.take(await movingClient(2), () => {});
+    assert.deepEqual([await readdir(directory), part.number, part.sessions], [[basename(path)], 1, 2]);
   });
 
   it('fails if that happens every time', async () => {

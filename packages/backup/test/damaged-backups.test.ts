@@ -12,7 +12,7 @@ import { localHost } from '../src/local-host.ts';
 import { noProgress } from '../src/ports.ts';
 import { stateAt } from '../src/replay-backup.ts';
 import { restorePoint } from '../src/restore-point.ts';
-import { takeLink } from '../src/take-link.ts';
+import { takePart } from '../src/take-link.ts';
 import { FakeCluster } from './fake-cluster.ts';
 
 const key = 'k'.repeat(62);
@@ -35,7 +35,7 @@ describe('backups of state machine version 3', () => {
     cluster.store(1, 'unrelated');
   });
 
-  const takeBackup = () => takeLink(cluster.client, backup, () => noProgress);
+  const takeBackup = () => takePart(cluster.client, backup, () => noProgress);
   const verify = () => verifyBackup(backup, linksOf(backup, directory), noProgress);
 
   async function restored(salvage = false, point: PointOptions = {}) {
@@ -95,7 +95,7 @@ describe('backups of state machine version 3', () => {
 
   it('restore a session with a field name of 64 KiB, also in a chain and by a salvage', async () => {
     replaceFields([`${'é'.repeat(32_768)}k`], 2);
-    for (const _link of ['full', 'incremental']) {
+    for (const _part of ['full', 'incremental']) {
       cluster.store(3, 'unrelated');
       await takeBackup();
       await verify();

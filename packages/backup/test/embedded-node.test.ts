@@ -57,8 +57,8 @@ describe('backups of an embedded node', () => {
     const client = node.client();
     const backup = join(directory, 'monday');
     await client.store('a', 1);
-    const { links } = await createBackup(client, backup);
-    assert.deepEqual([links.length, links[0].sessions], [1, 1]);
+    const { links: parts } = await createBackup(client, backup);
+    assert.deepEqual([parts.length, parts[0].sessions], [1, 1]);
     await assert.rejects(createBackup(client, backup), /already contains a backup/);
 
     const { revision } = await client.store('a', 2);

@@ -18,7 +18,7 @@ export class FakeCluster {
   readonly machine: SessionMachine;
   readonly entries: LogEntry[] = [];
   /** The requests received, except for chunk reads. */
-  readonly asked: string[] = [];
+  readonly requests: string[] = [];
   clusterId = 'c';
   isSealed = false;
   /** The size of the sessions that `store` writes. */
@@ -52,7 +52,7 @@ export class FakeCluster {
 
   get client(): BackupClient {
     return {
-      execute: (request: { readonly type: string }) => this.#answer(request),
+      execute: (request: { readonly type: string }) => this.#respond(request),
       close: () => Promise.resolve(),
     } as unknown as BackupClient;
   }
@@ -73,7 +73,7 @@ export class FakeCluster {
     return replies;
   }
 
-  async #answer(request: {
+  async #respond(request: {
     readonly type: string;
     readonly since?: { index: number } | null;
     readonly number?: number;
@@ -86,7 +86,7 @@ export class FakeCluster {
       return { chunk: this.#chunks[number] ?? null };
     }
     if (request.type === 'status') return { clusterId: this.clusterId, nodes: [{ ...leader, backup: this.backup }] };
-    this.asked.push(request.type);
+    this.requests.push(request.type);
     if (request.type === 'backup-release') this.released.push(request.chainId ?? '');
     if (request.type === 'backup-hold' && this.failsToHold) {
       throw new RequestError({ code: 'NO_SPACE', problem: 'no room' });
@@ -98,16 +98,16 @@ export class FakeCluster {
     if (request.type !== 'backup-begin') return {};
     const { since = null } = request;
     if (since !== null && this.hasGap) throw new RequestError({ code: 'BACKUP_GAP', problem: 'the log is gone' });
-    const { version: machineVersion, ...facts } = machine.facts;
-    facts.revision += this.revisionOffset;
+    const { version: machineVersion, ...info } = machine.info;
+    info.revision += this.revisionOffset;
     this.#chunks = [];
     for await (const chunk of since === null ? await this.#state() : this.#logSince(since.index)) {
       this.#chunks.push(chunk);
     }
-    const { clusterId, isSealed, shardsDigest = facts.shardsDigest } = this;
-    const place = { index: machine.appliedIndex, term: machine.appliedTerm };
+    const { clusterId, isSealed, shardsDigest = info.shardsDigest } = this;
+    const position = { index: machine.appliedIndex, term: machine.appliedTerm };
     this.#begun += 1;
-    return { backupId: `b${this.#begun}`, clusterId, ...place, machineVersion, ...facts, shardsDigest, isSealed };
+    return { backupId: `b${this.#begun}`, clusterId, ...position, machineVersion, ...info, shardsDigest, isSealed };
   }
 
   async #state(): Promise<AsyncIterable<Uint8Array>> {

@@ -11,7 +11,7 @@ import {
   type RestoreHost,
   type RestoreOptions,
   runRestore,
-  takeLink,
+  takePart,
 } from '../src/core.ts';
 import { localHost } from '../src/local-host.ts';
 import { FakeCluster, storeOf } from './fake-cluster.ts';
@@ -33,7 +33,7 @@ describe('the steps of a restore', () => {
     for (const [i, id] of ['a', 'b', 'c'].entries()) {
       source.store(1_000 * (i + 1), id);
       if (id === 'c') source.store(4_000, 'd');
-      await takeLink(source.client, backup, () => noProgress);
+      await takePart(source.client, backup, () => noProgress);
     }
     nowMs = 10_000;
     sleepers = [];
@@ -131,7 +131,7 @@ describe('the steps of a restore', () => {
     source.apply(1_000, expiring('a', 9_000), expiring('b', 9_000), expiring('c', 1_000));
     source.store(4_000, 'd');
     backup = await openBackup(`${directory}/expiring`, {});
-    await takeLink(source.client, backup, () => noProgress);
+    await takePart(source.client, backup, () => noProgress);
     await startAt(6);
     nowMs = 100_000;
     assert.deepEqual(await merge(() => {}), ['d', 'kept']);
@@ -148,9 +148,9 @@ describe('the steps of a restore', () => {
     const source = await FakeCluster.start();
     source.apply(1_000, { ...storeOf('a', new Uint8Array(1)), ttlMs: 1_000 });
     backup = await openBackup(`${directory}/past`, {});
-    await takeLink(source.client, backup, () => noProgress);
+    await takePart(source.client, backup, () => noProgress);
     source.store(9_000, 'kept');
-    await takeLink(source.client, backup, () => noProgress);
+    await takePart(source.client, backup, () => noProgress);
     await startAt(6);
     assert.deepEqual(await mergeWith({ resumeTtls: true }), ['kept']);
     assert.match(warnings.splice(0).join(), /nothing was restored.*--to-revision/);

@@ -115,8 +115,8 @@ describe('backups that are taken again and again', () => {
     const backups = await names();
     return Promise.all(
       backups.map(async (name) => {
-        const { links } = await openBackup(join(directory, 'backups', name), {});
-        return links.map(({ kind }) => kind);
+        const { links: parts } = await openBackup(join(directory, 'backups', name), {});
+        return parts.map(({ kind }) => kind);
       }),
     );
   }
@@ -127,8 +127,8 @@ describe('backups that are taken again and again', () => {
     assert.deepEqual(await names(), ['20261123T190507Z']);
     cluster.store(2_000, 'b');
     nowMs += HOUR_MS;
-    const { path, link } = await take();
-    assert.deepEqual([path, link.number], [join(directory, 'backups', '20261123T190507Z'), 2]);
+    const { path, link: part } = await take();
+    assert.deepEqual([path, part.number], [join(directory, 'backups', '20261123T190507Z'), 2]);
     assert.deepEqual(await kinds(), [['full', 'incremental']]);
     assert.equal(await series().newestMs(), 2_000);
     assert.deepEqual(told, []);
@@ -277,14 +277,14 @@ describe('backups that are taken again and again', () => {
     afterEach(() => schedule.stop());
 
     /** Five times a second is looked whether one is due; what has begun then comes to its end, however busy the machine. */
-    const look = async () => {
+    const poll = async () => {
       await setTimeout(500);
       while (states.at(-1)?.endsWith('running')) await setTimeout(10);
     };
 
     it('fail from the start if the directory is a URL, and say where earlier ones are', async () => {
       begin(cluster.client, new BackupSeries({ directory: 'gs://bucket/b', log: () => {}, nowMs: () => nowMs }));
-      await look();
+      await poll();
       assert.deepEqual([states[0], told[0]], [states.at(-1), 'error backup failed']);
       assert.match(states[0] ?? '', /^null gs:\/\/bucket\/b is not a local path.* \.\/gs:\/bucket\/b /);
     });
@@ -292,21 +292,21 @@ describe('backups that are taken again and again', () => {
     it('are told, with why one failed, and tried again later', async () => {
       cluster.failsAtChunk = 0;
       begin();
-      await look();
+      await poll();
       assert.deepEqual(states, ['null well', 'null running', 'null no answer within 1 ms']);
       assert.deepEqual(told, ['error backup failed']);
       cluster.failsAtChunk = Number.POSITIVE_INFINITY;
-      await look();
+      await poll();
       assert.equal(states.length, 3, 'not at once');
       nowMs += 3_000;
       cluster.store(nowMs, 'b');
-      await look();
+      await poll();
       assert.deepEqual(states.slice(3), ['null running', 'now well']);
-      await look();
+      await poll();
       assert.equal(states.length, 5, 'once in its time');
       await schedule.stop();
       begin();
-      await look();
+      await poll();
       assert.deepEqual(states, ['now well'], 'also over a restart');
     });
 
@@ -316,7 +316,7 @@ describe('backups that are taken again and again', () => {
       nowMs += HOUR_MS;
       cluster.store(nowMs, 'b');
       begin();
-      await look();
+      await poll();
       assert.equal(states.at(-1), 'now well');
       assert.match(cluster.backup?.warning ?? '', /is damaged: .*0001\.data/);
     });
@@ -325,45 +325,45 @@ describe('backups that are taken again and again', () => {
       const { path } = await take();
       const unlock = await lockBackup(path);
       begin();
-      await look();
+      await poll();
       assert.deepEqual(states, ['1000 well', '1000 running', '1000 well']);
       assert.deepEqual(told, []);
       await unlock();
     });
 
     it('end with it, also in the middle of one', async () => {
-      let isAsked = () => {};
-      const asked = new Promise<void>((resolve) => {
-        isAsked = resolve;
+      let onRequested = () => {};
+      const requested = new Promise<void>((resolve) => {
+        onRequested = resolve;
       });
       let close = () => {};
       const { client } = cluster;
       const execute = (request: { readonly type: string }) => {
         if (request.type !== 'backup-read') return client.execute(request as never);
-        isAsked();
+        onRequested();
         return new Promise<never>((_, reject) => {
           close = () => reject(new Error('the client is closed'));
         });
       };
       begin({ ...client, execute: execute as BackupClient['execute'], close: async () => close() });
-      await asked;
+      await requested;
       await schedule.stop();
       assert.equal(states.at(-1), 'null well');
       assert.deepEqual(await kinds(), [[]]);
     });
 
     it('do not hold up its end, though their disk hangs', async () => {
-      let isAsked = () => {};
-      const asked = new Promise<void>((resolve) => {
-        isAsked = resolve;
+      let onRequested = () => {};
+      const requested = new Promise<void>((resolve) => {
+        onRequested = resolve;
       });
       const hanging = series();
       hanging.take = () => {
-        isAsked();
+        onRequested();
         return new Promise(() => {});
       };
       begin(cluster.client, hanging);
-      await asked;
+      await requested;
       await schedule.stop();
       assert.equal(states.at(-1), 'null running');
     });

@@ -113,8 +113,8 @@ describe('a backup that release 0.2.0 cannot restore, or restores wrongly', () =
       const [keys, path] = [keysOf(name, directory), join(directory, name)];
       const client = (await start('n1')).client();
       const backup = await openBackup(path, keys);
-      const links = linksOf(backup, path);
-      for (const run of [() => verifyBackup(backup, links, noProgress), () => restoreBackup(client, path, keys)]) {
+      const parts = linksOf(backup, path);
+      for (const run of [() => verifyBackup(backup, parts, noProgress), () => restoreBackup(client, path, keys)]) {
         if (loses === undefined) await run();
         else await assert.rejects(run(), ({ failure }: RequestError) => /restore --salvage/.test(hintFor(failure)));
       }
@@ -125,7 +125,7 @@ describe('a backup that release 0.2.0 cannot restore, or restores wrongly', () =
         const reported = new Set([...dropped.map(({ id }) => id), ...lostWrites.flatMap(({ ids }) => ids)]);
         assert.deepEqual([...reported].sort(), loses);
       }
-      assert.equal(await client.count({ prefix: 'unrelated:' }), 20 * links.length);
+      assert.equal(await client.count({ prefix: 'unrelated:' }), 20 * parts.length);
       for (const [id, data] of Object.entries(holds)) assert.deepEqual((await client.get(id))?.data, data);
     });
   }

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import type { BackupLink } from '@holdfast/storage';
+import type { BackupPart } from '@holdfast/storage';
 import { restorePoint } from '../src/restore-point.ts';
 import { shiftBetween } from '../src/time-shift.ts';
 
@@ -20,8 +20,8 @@ describe('the times in a backup', () => {
   });
 
   it('are found by the corrected clocks, with a warning', () => {
-    const full = { logTimeMs: nowMs + HOUR_MS } as BackupLink;
-    const next = { logTimeMs: full.logTimeMs + 9_000, wallOffsetMs: -HOUR_MS } as BackupLink;
+    const full = { logTimeMs: nowMs + HOUR_MS } as BackupPart;
+    const next = { logTimeMs: full.logTimeMs + 9_000, wallOffsetMs: -HOUR_MS } as BackupPart;
     const warnings: string[] = [];
     const point = restorePoint([full, next], { at: nowMs + 5, warn: (text) => warnings.push(text) });
     assert.deepEqual([point.timeMsMax, point.replayed, warnings.length], [full.logTimeMs + 5, [next], 1]);

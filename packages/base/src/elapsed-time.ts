@@ -9,7 +9,7 @@ export interface MachineTime {
 }
 
 /** The uptime is read this often, to detect sleeps that the wall clock does not show. */
-const LOOK_EVERY_MS = 1_000;
+const POLL_INTERVAL_MS = 1_000;
 /** A wall clock jump of this size suggests that the machine has slept. */
 const JUMP_MS = 500;
 /** The shortest sleep that counts. It must exceed the uptime's resolution: 10 ms on Linux, a second on some systems. */
@@ -26,7 +26,7 @@ export class ElapsedTime {
   #asleepMs = 0;
   #unconfirmedSleepMs = 0;
   /** The awake time just before the uptime was last read. */
-  #lookedAtMs: number;
+  #polledAtMs: number;
   #uptimeMs: number;
   /** Every uptime so far was a whole number of seconds. */
   #isCoarse = true;
@@ -34,9 +34,9 @@ export class ElapsedTime {
 
   constructor(time: MachineTime) {
     this.#time = time;
-    this.#lookedAtMs = time.awakeMs();
+    this.#polledAtMs = time.awakeMs();
     this.#uptimeMs = time.uptimeMs();
-    this.#wallOffsetMs = time.wallMs() - this.#lookedAtMs;
+    this.#wallOffsetMs = time.wallMs() - this.#polledAtMs;
   }
 
   /** The sleep that `nowMs` has counted. */
@@ -54,17 +54,17 @@ export class ElapsedTime {
     const awakeMs = this.#time.awakeMs();
     const wallOffsetMs = this.#time.wallMs() - awakeMs;
     const hasJumped = Math.abs(wallOffsetMs - this.#wallOffsetMs) >= JUMP_MS;
-    if (!hasJumped && awakeMs - this.#lookedAtMs < LOOK_EVERY_MS) return awakeMs + this.#asleepMs;
-    const nowMs = this.#look(awakeMs) + this.#asleepMs;
+    if (!hasJumped && awakeMs - this.#polledAtMs < POLL_INTERVAL_MS) return awakeMs + this.#asleepMs;
+    const nowMs = this.#poll(awakeMs) + this.#asleepMs;
     this.#wallOffsetMs = wallOffsetMs;
     return nowMs;
   }
 
   /** Reads the awake time again after the uptime, so that a process pause between the reads does not count as sleep. */
-  #look(beforeMs: number): number {
+  #poll(beforeMs: number): number {
     const uptimeMs = this.#time.uptimeMs();
     const awakeMs = this.#time.awakeMs();
-    const asleepMs = uptimeMs - this.#uptimeMs - (awakeMs - this.#lookedAtMs);
+    const asleepMs = uptimeMs - this.#uptimeMs - (awakeMs - this.#polledAtMs);
     this.#isCoarse &&= uptimeMs % 1_000 === 0;
     if (asleepMs >= (this.#isCoarse ? COARSE_SLEEP_MIN_MS : SLEEP_MIN_MS)) {
       const confirmedMs = Math.min(asleepMs, Math.max(0, this.#time.wallMs() - awakeMs - this.#wallOffsetMs));
@@ -72,7 +72,7 @@ export class ElapsedTime {
       this.#unconfirmedSleepMs += asleepMs - confirmedMs;
     }
     this.#uptimeMs = uptimeMs;
-    this.#lookedAtMs = beforeMs;
+    this.#polledAtMs = beforeMs;
     return awakeMs;
   }
 }

@@ -5,7 +5,7 @@ const setsPerMapMin = 256;
  * which keep their entries alive until a full GC. This class replaces its `Map` periodically to stay in the young
  * generation.
  */
-export class PassingMap<Key, Value> {
+export class TransientMap<Key, Value> {
   #map = new Map<Key, Value>();
   #sets = 0;
 

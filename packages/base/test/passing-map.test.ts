@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
-import { PassingMap } from '../src/index.ts';
+import { TransientMap } from '../src/index.ts';
 
 describe('a map for what passes', () => {
   it('holds what a Map holds, in the same order, however often it moves', () => {
-    const [ours, plain] = [new PassingMap<number, number>(), new Map<number, number>()];
+    const [ours, plain] = [new TransientMap<number, number>(), new Map<number, number>()];
     for (let step = 0; step < 2_000; step += 1) {
       for (const map of [ours, plain]) map.set(step % 31, step);
       assert.equal(ours.delete(step % 17), plain.delete(step % 17));

@@ -125,7 +125,7 @@ export function sendWrite<O extends ClientCommand['type']>(
   io: Io,
   options: WriteOptions,
   command: Extract<Request, { type: O }> & ClientCommand,
-  print: (output: Output, answer: Answers[O], client: SessionClient) => void,
+  print: (output: Output, response: Answers[O], client: SessionClient) => void,
 ): Promise<void> {
   checkCommand(command);
   return withClient(io, options, async (client, output) => {

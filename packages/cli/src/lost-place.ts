@@ -10,7 +10,7 @@ const AGAIN_MS = 1_000;
  * names are unique, as for the pods of a StatefulSet, because the old voter cannot return. Resolves when nothing is
  * left to do, or `signal` aborts.
  */
-export async function takeLostPlace(
+export async function replaceLostVoter(
   io: Io,
   node: StartedNode,
   { log, token }: OwnClientSettings,

@@ -9,7 +9,7 @@ const { settingsFile, ...settings } = workerData as ThreadSettings;
 const starting = new AbortController();
 let backup: BackupStatus | null = null;
 let reloadSecrets: ((reload: SecretsReload) => void) | undefined;
-const tell = (message: FromThread) => parentPort?.postMessage(message);
+const send = (message: FromThread) => parentPort?.postMessage(message);
 
 const running = startNode({
   memoryBytesMax: 'auto',
@@ -20,7 +20,7 @@ const running = startNode({
   watchRootSecrets: (onReload) => {
     reloadSecrets = onReload;
   },
-  log: (...entry) => tell({ type: 'log', entry }),
+  log: (...entry) => send({ type: 'log', entry }),
 });
 
 parentPort?.on('message', (message: ToThread) => {
@@ -33,11 +33,11 @@ parentPort?.on('message', (message: ToThread) => {
 running.then(
   ({ name, peerId, address, advertised, clusterId, http, redis, failed }) => {
     const ports = { ...(http !== undefined && { http }), ...(redis !== undefined && { redis }) };
-    tell({ type: 'ready', node: { name, peerId, address, advertised, clusterId, ...ports } });
-    void failed.then((error) => tell({ type: 'failed', error: describe(error) }));
+    send({ type: 'ready', node: { name, peerId, address, advertised, clusterId, ...ports } });
+    void failed.then((error) => send({ type: 'failed', error: describe(error) }));
   },
   (error) => {
-    tell({ type: 'failed', error: describe(error) });
+    send({ type: 'failed', error: describe(error) });
     // Closing the message port lets the thread exit.
     parentPort?.close();
   },
@@ -46,9 +46,9 @@ running.then(
 async function stop(): Promise<void> {
   try {
     await (await running).stop();
-    tell({ type: 'stopped', error: undefined });
+    send({ type: 'stopped', error: undefined });
   } catch (error) {
-    tell({ type: 'stopped', error: describe(error) });
+    send({ type: 'stopped', error: describe(error) });
   }
 }
 

@@ -14,12 +14,12 @@ export type ToThread =
   | { readonly type: 'secrets'; readonly reload: SecretsReload }
   | { readonly type: 'backup'; readonly status: BackupStatus };
 export type FromThread =
-  | { readonly type: 'ready'; readonly node: NodeFacts }
+  | { readonly type: 'ready'; readonly node: NodeInfo }
   | { readonly type: 'failed'; readonly error: ThreadError }
   | { readonly type: 'stopped'; readonly error: ThreadError | undefined }
   | { readonly type: 'log'; readonly entry: Parameters<NodeSettings['log']> };
 
-type NodeFacts = Pick<StartedNode, 'name' | 'peerId' | 'address' | 'advertised' | 'clusterId' | 'http' | 'redis'>;
+type NodeInfo = Pick<StartedNode, 'name' | 'peerId' | 'address' | 'advertised' | 'clusterId' | 'http' | 'redis'>;
 
 export interface ThreadError {
   readonly message: string;
@@ -38,9 +38,9 @@ export function startNodeThread({ log, signal, watchRootSecrets, ...settings }: 
     workerData: settings satisfies ThreadSettings,
     resourceLimits: { maxYoungGenerationSizeMb: YOUNG_GENERATION_MB },
   });
-  const tell = (message: ToThread) => worker.postMessage(message);
-  signal?.addEventListener('abort', () => tell({ type: 'abort' }));
-  watchRootSecrets?.((reload) => tell({ type: 'secrets', reload }));
+  const send = (message: ToThread) => worker.postMessage(message);
+  signal?.addEventListener('abort', () => send({ type: 'abort' }));
+  watchRootSecrets?.((reload) => send({ type: 'secrets', reload }));
 
   let fail: (error: Error) => void = () => {};
   const failed = new Promise<Error>((resolve) => {
@@ -61,8 +61,8 @@ export function startNodeThread({ log, signal, watchRootSecrets, ...settings }: 
     worker.on('message', (message: FromThread) => {
       if (message.type === 'log') log(...message.entry);
       else if (message.type === 'ready') {
-        const tellBackup = (status: BackupStatus) => tell({ type: 'backup', status });
-        resolve({ ...message.node, failed, stop: () => stop(worker, tell, ended), tellBackup });
+        const tellBackup = (status: BackupStatus) => send({ type: 'backup', status });
+        resolve({ ...message.node, failed, stop: () => stop(worker, send, ended), tellBackup });
       } else if (message.type === 'failed') {
         const error = asError(message.error);
         reject(error);
@@ -72,14 +72,14 @@ export function startNodeThread({ log, signal, watchRootSecrets, ...settings }: 
   });
 }
 
-async function stop(worker: Worker, tell: (message: ToThread) => void, ended: Promise<unknown>): Promise<void> {
+async function stop(worker: Worker, send: (message: ToThread) => void, ended: Promise<unknown>): Promise<void> {
   const stopped = new Promise<ThreadError | undefined>((resolve) => {
     worker.on('message', (message: FromThread) => {
       if (message.type === 'stopped') resolve(message.error);
     });
     void ended.then(() => resolve(undefined));
   });
-  tell({ type: 'stop' });
+  send({ type: 'stop' });
   const error = await stopped;
   await worker.terminate();
   if (error !== undefined) throw asError(error);

@@ -11,7 +11,7 @@ const shell = /^(\S*\/)?(sh|dash|bash|ash|zsh) -c /;
 /** Matches the background operator `&`, but not `&&`, `>&` or `&>`. Background jobs may outlive the runner. */
 const leavesRunning = /(^|[^&>])&($|[^&>])/;
 
-interface ProcessFacts {
+interface ProcessInfo {
   readonly parent: number;
   readonly commandLine: string;
 }
@@ -19,7 +19,7 @@ interface ProcessFacts {
 /** Calls `listener` once when the package runner that runs this process has ended. Without one it does nothing. */
 export function onRunnerEnd(listener: () => void): void {
   const parent = process.ppid;
-  const between = runnerBetween(parent, factsOf);
+  const between = runnerBetween(parent, processInfoOf);
   if (between === undefined) return;
   let endedBefore = false;
   const timer = setInterval(() => {
@@ -35,12 +35,12 @@ export function onRunnerEnd(listener: () => void): void {
 }
 
 /** Returns the package runner's process ID, if it is the parent or grandparent. */
-export function runnerBetween(parent: number, lookUp: (pid: number) => ProcessFacts | undefined): number | undefined {
-  const facts = lookUp(parent);
-  if (facts === undefined) return undefined;
-  if (runner.test(facts.commandLine)) return parent;
-  if (!shell.test(facts.commandLine) || leavesRunning.test(facts.commandLine)) return undefined;
-  return runner.test(lookUp(facts.parent)?.commandLine ?? '') ? facts.parent : undefined;
+export function runnerBetween(parent: number, lookUp: (pid: number) => ProcessInfo | undefined): number | undefined {
+  const info = lookUp(parent);
+  if (info === undefined) return undefined;
+  if (runner.test(info.commandLine)) return parent;
+  if (!shell.test(info.commandLine) || leavesRunning.test(info.commandLine)) return undefined;
+  return runner.test(lookUp(info.parent)?.commandLine ?? '') ? info.parent : undefined;
 }
 
 function isAlive(pid: number): boolean {
@@ -51,7 +51,7 @@ function isAlive(pid: number): boolean {
   }
 }
 
-function factsOf(pid: number): ProcessFacts | undefined {
+function processInfoOf(pid: number): ProcessInfo | undefined {
   if (process.platform === 'win32') return undefined;
   try {
     if (process.platform !== 'linux') {

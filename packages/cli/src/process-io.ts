@@ -42,9 +42,9 @@ export function processIo(): ProcessIo {
     onUserSignal: (listener) => void process.on('SIGUSR2', listener),
     end: async (exitCode) => {
       // A node that has failed must exit too, so that its supervisor can restart it.
-      const givenUp = (hasNode ? Promise.resolve() : signals.asked).then(() => sleep(readerGraceMs, undefined));
+      const givenUp = (hasNode ? Promise.resolve() : signals.requested).then(() => sleep(readerGraceMs, undefined));
       const problem = await Promise.race([stdout.end(), givenUp]);
-      const isLost = problem !== undefined && exitCode === exitCodes.ok && !signals.isAsked;
+      const isLost = problem !== undefined && exitCode === exitCodes.ok && !signals.isRequested;
       if (isLost) stderr.write(`error: the result could not be written: ${problem}\n`);
       await Promise.race([stderr.end(), givenUp]);
       return isLost ? exitCodes.unexpected : exitCode;

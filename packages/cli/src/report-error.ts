@@ -19,7 +19,7 @@ interface Report {
   readonly requestId?: string;
 }
 
-interface Asked {
+interface Invocation {
   readonly json: boolean;
   readonly command: string | undefined;
   /** Whether the command takes positional arguments, such as IDs. */
@@ -27,9 +27,9 @@ interface Asked {
 }
 
 /** @returns the exit code */
-export function reportError(io: Io, error: unknown, asked: Asked): number {
-  const { exitCode, ...report } = reportOf(error, asked);
-  if (asked.json) {
+export function reportError(io: Io, error: unknown, invocation: Invocation): number {
+  const { exitCode, ...report } = reportOf(error, invocation);
+  if (invocation.json) {
     io.stderr.write(`${JSON.stringify({ error: report })}\n`);
   } else {
     const hint = report.hint === '' ? '' : `  hint: ${printable(asTyped(report.hint, io.env))}\n`;
@@ -38,9 +38,9 @@ export function reportError(io: Io, error: unknown, asked: Asked): number {
   return exitCode;
 }
 
-function reportOf(error: unknown, asked: Asked): Report {
-  if (isRequestError(error)) return ofFailure(error.failure, asked.command);
-  if (error instanceof CommanderError) return ofUsage(error, asked);
+function reportOf(error: unknown, invocation: Invocation): Report {
+  if (isRequestError(error)) return ofFailure(error.failure, invocation.command);
+  if (error instanceof CommanderError) return ofUsage(error, invocation);
   const report = ofOther(error);
   // A backup is replayed in a temporary storage engine, whose own hints are written for a node.
   const isScratch = /^ENGINE_(FULL|FAILED)$/.test(report.code) && report.message.includes('holdfast-restore-');
@@ -89,19 +89,19 @@ function hintOf(failure: Failure, command: string | undefined): string {
 }
 
 /** Commander's messages are `error: …`, sometimes with a suggestion in brackets on a second line. */
-function ofUsage(error: CommanderError, asked: Asked): Report {
+function ofUsage(error: CommanderError, invocation: Invocation): Report {
   const [first = '', ...rest] = error.message.replace(/^error: /, '').split('\n');
   const suggestion = rest.join(' ').replace(/^\((.*)\)$/, '$1');
   return {
     code: 'VALIDATION',
     message: first,
-    hint: usageHint(error.code, /'(.*)'/.exec(first)?.[1] ?? '', suggestion, asked),
+    hint: usageHint(error.code, /'(.*)'/.exec(first)?.[1] ?? '', suggestion, invocation),
     retryable: false,
     exitCode: exitCodes.usage,
   };
 }
 
-function usageHint(code: string, word: string, suggestion: string, { command, takesWords }: Asked): string {
+function usageHint(code: string, word: string, suggestion: string, { command, takesWords }: Invocation): string {
   const isVerb = commandTable.some(({ name }) => name === command);
   if (code === 'commander.unknownCommand' && !isVerb) {
     const meant = commandLike(word);

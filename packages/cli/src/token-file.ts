@@ -1,7 +1,7 @@
 /** Secrets come from files that only their owner can change, never from the command line. */
 import { open, stat } from 'node:fs/promises';
 import { decodeText } from '@holdfast/api-json';
-import { isSameProof, RequestError, tokenNameOf } from '@holdfast/protocol';
+import { isSameAuthCode, RequestError, tokenNameOf } from '@holdfast/protocol';
 import { reasonOf } from '@holdfast/storage';
 import { checkSecretFile } from '@holdfast/storage/key-file';
 import { usageError } from './parse.ts';
@@ -56,7 +56,7 @@ export async function readSecrets(
     return undefined;
   });
   const current = await readToken(path, warn, hint);
-  return next === undefined || isSameProof(current, next) ? [current] : [current, next];
+  return next === undefined || isSameAuthCode(current, next) ? [current] : [current, next];
 }
 
 /** @throws {RequestError} VALIDATION, also for a token: its holder would gain all rights */

@@ -10,7 +10,7 @@ describe('backup report', () => {
   ] as const) {
     it(`sends ${flags}`, async () => {
       const io = new FakeIo();
-      io.answer = () => ({});
+      io.respond = () => ({});
       assert.equal((await io.run(`backup report ${flags}`)).exitCode, 0);
       assert.deepEqual(io.requests[0]?.request, { type: 'backup-report', copyAgeMs, problem, staleAfterMs });
     });
@@ -24,7 +24,7 @@ describe('backup report', () => {
   it('is shown by status', async () => {
     const io = new FakeIo();
     const offsiteBackup = { copiedAtMs: 1_000, problem: null, staleAfterMs: 1 };
-    io.answer = () => ({ nodes: [] });
+    io.respond = () => ({ nodes: [] });
     io.overview = () => overviewOf({ offsiteBackup });
     assert.deepEqual(JSON.parse((await io.run('status --json')).stdout).offsiteBackup, offsiteBackup);
     assert.match((await io.run('status')).stderr, /^last off-site copy: 1970-01-01T00:00:01.000Z \(.+ ago\)$/m);

@@ -3,17 +3,17 @@ import assert from 'node:assert/strict';
 import { mkdtemp, readdir, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { BackupDirectory, type BackupLink, Keyring, MasterKey, MemoryDisk } from '@holdfast/storage';
+import { BackupDirectory, type BackupPart, Keyring, MasterKey, MemoryDisk } from '@holdfast/storage';
 import type { BackupLinks } from '../../backup/src/backup-files.ts';
 import { localHost } from '../../backup/src/local-host.ts';
 import { stateAt } from '../../backup/src/replay-backup.ts';
 import { restorePoint } from '../../backup/src/restore-point.ts';
-import { takeLink } from '../../backup/src/take-link.ts';
+import { takePart } from '../../backup/src/take-link.ts';
 import { FakeCluster } from '../../backup/test/fake-cluster.ts';
-import { Progress } from '../src/backup/progress.ts';
+import { ProgressBar } from '../src/backup/progress.ts';
 import { FakeIo } from './fake-io.ts';
 
-const progress = () => new Progress(new FakeIo(), 'test', 1, false);
+const progress = () => new ProgressBar(new FakeIo(), 'test', 1, false);
 
 function openBackup(disk: MemoryDisk, keyring?: Keyring): Promise<BackupDirectory> {
   const randomBytes = (count: number) => new Uint8Array(count).fill(3);
@@ -30,15 +30,15 @@ describe('a part of a backup', () => {
     cluster.store(1_000, 'a', 'b');
   });
 
-  const take = async (keyring?: Keyring) => takeLink(cluster.client, await openBackup(disk, keyring), progress);
+  const take = async (keyring?: Keyring) => takePart(cluster.client, await openBackup(disk, keyring), progress);
 
   it('is held before a whole state is read, and again when it is finished', async () => {
     assert.equal((await take()).holdProblem, undefined);
-    assert.deepEqual(cluster.asked.splice(0), ['backup-begin', 'backup-hold', 'backup-hold', 'backup-end']);
+    assert.deepEqual(cluster.requests.splice(0), ['backup-begin', 'backup-hold', 'backup-hold', 'backup-end']);
     cluster.store(2_000, 'c');
-    const { link } = await take();
-    assert.deepEqual([link.kind, link.number, link.chainId, link.sessions], ['incremental', 2, 'b1', 3]);
-    assert.deepEqual(cluster.asked, ['backup-begin', 'backup-hold', 'backup-end']);
+    const { link: part } = await take();
+    assert.deepEqual([part.kind, part.number, part.chainId, part.sessions], ['incremental', 2, 'b1', 3]);
+    assert.deepEqual(cluster.requests, ['backup-begin', 'backup-hold', 'backup-end']);
   });
 
   it('is finished though the cluster cannot hold its log, and that is told', async () => {
@@ -50,14 +50,14 @@ describe('a part of a backup', () => {
   it('is ignored if interrupted, and replaced by the next one', async () => {
     cluster.failsAtChunk = 0;
     await assert.rejects(take(), { code: 'TIMEOUT' });
-    assert.ok(cluster.asked.includes('backup-release'), 'nothing will go on from it');
+    assert.ok(cluster.requests.includes('backup-release'), 'nothing will go on from it');
     assert.deepEqual((await openBackup(disk)).links, []);
     cluster.failsAtChunk = Number.POSITIVE_INFINITY;
     await take();
     cluster.failsAtChunk = 0;
-    cluster.asked.splice(0);
+    cluster.requests.splice(0);
     await assert.rejects(take(), { code: 'TIMEOUT' });
-    assert.deepEqual(cluster.asked, ['backup-begin', 'backup-end'], 'the hold of the link before stays');
+    assert.deepEqual(cluster.requests, ['backup-begin', 'backup-end'], 'the hold of the link before stays');
     assert.equal((await openBackup(disk)).links.length, 1);
   });
 
@@ -65,8 +65,8 @@ describe('a part of a backup', () => {
     cluster.isSealed = true;
     await assert.rejects(take(), { code: 'VALIDATION' });
     assert.deepEqual((await openBackup(disk)).remaining.unfinished, []);
-    const { link } = await take(new Keyring([new MasterKey(new Uint8Array(32))]));
-    assert.notEqual(link.keyId, null);
+    const { link: part } = await take(new Keyring([new MasterKey(new Uint8Array(32))]));
+    assert.notEqual(part.keyId, null);
   });
 
   it('of another cluster is not added', async () => {
@@ -100,7 +100,7 @@ describe('the state of a backup at a moment', () => {
     const backup = await openBackup(new MemoryDisk());
     for (const [i, ids] of [['a', 'b'], ['a', 'c'], ['d']].entries()) {
       cluster.store((i + 1) * 1_000, ...ids);
-      await takeLink(cluster.client, backup, progress);
+      await takePart(cluster.client, backup, progress);
     }
     return backup;
   }
@@ -139,11 +139,11 @@ describe('the state of a backup at a moment', () => {
   });
 
   it('is read from no more parts than it takes, and from all that have its time', () => {
-    const link = (number: number, revision: number, logTimeMs: number) =>
-      ({ number, revision, logTimeMs }) as unknown as BackupLink;
-    const links: BackupLinks = [link(1, 10, 1_000), link(2, 20, 2_000), link(3, 20, 2_000), link(4, 30, 3_000)];
+    const part = (number: number, revision: number, logTimeMs: number) =>
+      ({ number, revision, logTimeMs }) as unknown as BackupPart;
+    const parts: BackupLinks = [part(1, 10, 1_000), part(2, 20, 2_000), part(3, 20, 2_000), part(4, 30, 3_000)];
     const read = (options: Parameters<typeof restorePoint>[1]) =>
-      restorePoint(links, options).replayed.map(({ number }) => number);
+      restorePoint(parts, options).replayed.map(({ number }) => number);
     assert.deepEqual(read({}), [2, 3, 4]);
     assert.deepEqual(read({ toRevision: 10 }), []);
     assert.deepEqual(read({ toRevision: 20 }), [2]);
@@ -157,7 +157,7 @@ describe('the state of a backup at a moment', () => {
       { at: 3_001 },
       { at: 1_000, toRevision: 10 },
     ]) {
-      assert.throws(() => restorePoint(links, outside), { code: 'VALIDATION' });
+      assert.throws(() => restorePoint(parts, outside), { code: 'VALIDATION' });
     }
   });
 });

@@ -40,7 +40,7 @@ const status: ClusterStatus = {
 describe('status', () => {
   it('prints exactly the documented fields as JSON', async () => {
     const io = new FakeIo();
-    io.answer = () => ({ ...status, internal: 1, nodes: status.nodes.map((node) => ({ ...node, extra: true })) });
+    io.respond = () => ({ ...status, internal: 1, nodes: status.nodes.map((node) => ({ ...node, extra: true })) });
     const { verdict, ...told } = JSON.parse((await io.run('status --json')).stdout);
     assert.deepEqual([verdict.level, Object.keys(verdict)], ['bad', ['level', 'title', 'findings']]);
     assert.deepEqual(told, {
@@ -61,7 +61,7 @@ describe('status', () => {
   it('prints a table and what may still fail on a terminal', async () => {
     const io = new FakeIo();
     io.tty = true;
-    io.answer = () => status;
+    io.respond = () => status;
     const { stdout } = await io.run('status');
     assert.match(stdout, /cluster c1 {2}2 nodes {2}leader n1 {2}term 4 {2}commit 90/);
     assert.match(stdout, /1 of 2 voters up: no quorum/);
@@ -71,7 +71,7 @@ describe('status', () => {
   it('tells why the last backup of a node failed', async () => {
     const io = new FakeIo();
     const backup = { timeMs: 2_000, runningMs: null, problem: 'mkdir failed with EACCES: /backups', warning: null };
-    io.answer = () => ({ ...status, nodes: status.nodes.map((node) => ({ ...node, backup })) });
+    io.respond = () => ({ ...status, nodes: status.nodes.map((node) => ({ ...node, backup })) });
     const { stdout, stderr } = await io.run('status');
     assert.match(stdout, /^n1\t.*\tfailed$/m);
     assert.match(stderr, /The last backup on n1 failed: mkdir failed with EACCES/);
@@ -82,7 +82,7 @@ describe('status', () => {
     const [first, second] = status.nodes;
     const stalled = { timeMs: 2_000, runningMs: io.nowMs() - 300_000, problem: null, warning: null };
     const warned = { timeMs: 2_000, runningMs: null, problem: null, warning: 'the backup is damaged: 0001.data' };
-    io.answer = () => ({
+    io.respond = () => ({
       ...status,
       nodes: [
         { ...first, backup: stalled },
@@ -98,7 +98,7 @@ describe('status', () => {
 
   it('prints one tab-separated line for each node in a pipe', async () => {
     const io = new FakeIo();
-    io.answer = () => status;
+    io.respond = () => status;
     const lines = (await io.run('status')).stdout.trimEnd().split('\n');
     assert.deepEqual(lines, [
       'n1\t127.0.0.1:7400\tleader\tup\t90\t0\t5\tlow\t0.1.0\tp1\t1970-01-01T00:00:02.000Z',
@@ -111,7 +111,7 @@ describe('members and stats', () => {
   it('members prints the agreed list', async () => {
     const io = new FakeIo();
     const items = [{ nodeId: 1, name: 'n1', peerId: 'p1', address: 'a:1', role: 'voter' }];
-    io.answer = () => ({ items });
+    io.respond = () => ({ items });
     assert.deepEqual(JSON.parse((await io.run('members --json')).stdout), { items });
   });
 
@@ -124,10 +124,10 @@ describe('members and stats', () => {
       shardDistribution: { 0: 3, 1: 0 },
       backendStats: { backend: 'disk' },
     };
-    io.answer = () => stats;
+    io.respond = () => stats;
     assert.deepEqual(JSON.parse((await io.run('stats --json')).stdout), stats);
     const lines = new FakeIo();
-    lines.answer = () => stats;
+    lines.respond = () => stats;
     assert.match((await lines.run('stats')).stdout, /^conflictsTotal\t2\nshardDistribution\.0\t3$/m);
     assert.match((await lines.run('stats')).stdout, /^shardDistribution\.1\t0$/m);
   });
@@ -145,7 +145,7 @@ describe('check', () => {
 
   it('is exit code 0 when all nodes hold the same', async () => {
     const io = new FakeIo();
-    io.answer = () => report('bb');
+    io.respond = () => report('bb');
     const { exitCode, stdout } = await io.run('check --json');
     assert.equal(exitCode, 0);
     assert.deepEqual(JSON.parse(stdout), report('bb'));
@@ -153,7 +153,7 @@ describe('check', () => {
 
   it('is exit code 9 when they differ, and names the shards', async () => {
     const io = new FakeIo();
-    io.answer = () => report('xx');
+    io.respond = () => report('xx');
     const { exitCode, stdout } = await io.run('check');
     assert.equal(exitCode, 9);
     assert.match(stdout, /^n2\t2\tdiffers in 1$/m);
@@ -166,9 +166,9 @@ describe('step-down, promote, remove and replace', () => {
     { nodeId: 3, name: 'n3', peerId: 'p3', address: 'a:3', role: 'voter' },
     { nodeId: 4, name: 'n3', peerId: 'p4', address: 'a:4', role: 'learner' },
   ];
-  const asked = () => {
+  const requested = () => {
     const io = new FakeIo();
-    io.answer = ({ type }) => (type === 'step-down' ? { leader: 'n2' } : { items });
+    io.respond = ({ type }) => (type === 'step-down' ? { leader: 'n2' } : { items });
     return io;
   };
 
@@ -185,16 +185,16 @@ describe('step-down, promote, remove and replace', () => {
         'n3 (id 4) replaced n3 (id 3) as a voter; 2 voters',
       ],
     ] as const) {
-      const io = asked();
+      const io = requested();
       assert.equal((await io.run(line)).stdout, `${said}\n`);
       assert.deepEqual(io.requests.at(-1)?.request, request);
     }
   });
 
   it('print what was done as JSON', async () => {
-    assert.deepEqual(JSON.parse((await asked().run('step-down --json')).stdout), { leader: 'n2' });
+    assert.deepEqual(JSON.parse((await requested().run('step-down --json')).stdout), { leader: 'n2' });
     const removed = { nodeId: 1, name: 'n1' };
-    assert.deepEqual(JSON.parse((await asked().run('remove n1 --json')).stdout), { removed, items });
+    assert.deepEqual(JSON.parse((await requested().run('remove n1 --json')).stdout), { removed, items });
   });
 
   for (const [why, line, message] of [
@@ -203,7 +203,7 @@ describe('step-down, promote, remove and replace', () => {
     ['twice the same node', 'replace 3 3', /cannot replace itself/],
   ] as const) {
     it(`are refused with ${why}, and change nothing`, async () => {
-      const io = asked();
+      const io = requested();
       const { exitCode, stderr } = await io.run(line);
       assert.equal(exitCode, 2);
       assert.match(stderr, message);
@@ -216,7 +216,7 @@ describe('drain', () => {
   const node = (name: string, role: string, state = 'up') => ({ ...status.nodes[0], name, peerId: name, role, state });
   const cluster = (...nodes: readonly object[]) => {
     const io = new FakeIo();
-    io.answer = ({ type }) => {
+    io.respond = ({ type }) => {
       if (type === 'step-down') return { leader: 'n2' };
       if (type === 'members') return { items: nodes.map((one, index) => ({ ...one, nodeId: 7 + index })) };
       return type === 'drain' ? drained() : { ...status, nodes };
@@ -240,14 +240,14 @@ describe('drain', () => {
 
   it('has the node refuse new requests for a while, or takes it back', async () => {
     const nodes = [node('n1', 'leader'), node('n2', 'follower'), node('n3', 'follower')];
-    const asked = async (line: string) => {
+    const requested = async (line: string) => {
       const io = cluster(...nodes);
       const { stdout } = await io.run(line);
       return [stdout, io.requests.map(({ request }) => request).find(({ type }) => type === 'drain')];
     };
     const drain = (forMs: number) => ({ type: 'drain', nodeId: 7, forMs });
-    assert.deepEqual(await asked('drain n1'), ['n1 may be stopped; 2 of 3 voters stay up\n', drain(600_000)]);
-    assert.deepEqual(await asked('drain n1 --for 0'), ['n1 is no longer draining\n', drain(0)]);
+    assert.deepEqual(await requested('drain n1'), ['n1 may be stopped; 2 of 3 voters stay up\n', drain(600_000)]);
+    assert.deepEqual(await requested('drain n1 --for 0'), ['n1 is no longer draining\n', drain(0)]);
   });
 
   it('works with nodes of the first release, which nobody can tell that they are about to stop', async () => {
@@ -301,7 +301,7 @@ describe('drain', () => {
 describe('cluster commands with failed nodes, slow clocks and unknown names', () => {
   it('two of three nodes are down: status --check fails, and prints who', async () => {
     const io = new FakeIo();
-    io.answer = ({ type }) => {
+    io.respond = ({ type }) => {
       if (type === 'status') return status;
       throw new RequestError({ code: 'NO_QUORUM', problem: 'no leader' });
     };
@@ -315,7 +315,7 @@ describe('cluster commands with failed nodes, slow clocks and unknown names', ()
 
   it('a majority serves: status --check is a success', async () => {
     const io = new FakeIo();
-    io.answer = (request) => {
+    io.respond = (request) => {
       if (request.type === 'status') return status;
       throw new RequestError({ code: 'NOT_FOUND', id: 'any' });
     };
@@ -327,7 +327,7 @@ describe('cluster commands with failed nodes, slow clocks and unknown names', ()
     const io = new FakeIo();
     io.tty = true;
     io.clockDifferenceMs = 3_600_000;
-    io.answer = ({ type }) => {
+    io.respond = ({ type }) => {
       if (type === 'status') return status;
       return { items: [{ id: 's1', data: null, metadata: { ...metadata, expiresAt: 3_903_000 } }], cursor: null };
     };
@@ -340,7 +340,7 @@ describe('cluster commands with failed nodes, slow clocks and unknown names', ()
   it('a name that no member has: told with those there are', async () => {
     for (const command of ['drain', 'remove']) {
       const io = new FakeIo();
-      io.answer = ({ type }) =>
+      io.respond = ({ type }) =>
         type === 'status'
           ? status
           : {

@@ -16,8 +16,8 @@ describe('completion', () => {
     const script = await scriptOf('bash');
     const offered = (...words: readonly string[]) => {
       const typed = words.map((word) => `'${word}'`).join(' ');
-      const asking = `COMP_WORDS=(holdfast ${typed}); COMP_CWORD=${words.length}; _holdfast; echo "\${COMPREPLY[*]}"`;
-      const { status, stdout, stderr } = spawnSync('bash', ['-c', `${script}${asking}`], { encoding: 'utf8' });
+      const invocation = `COMP_WORDS=(holdfast ${typed}); COMP_CWORD=${words.length}; _holdfast; echo "\${COMPREPLY[*]}"`;
+      const { status, stdout, stderr } = spawnSync('bash', ['-c', `${script}${invocation}`], { encoding: 'utf8' });
       assert.equal(status, 0, stderr);
       return stdout.trim().split(' ');
     };

@@ -10,7 +10,7 @@ describe('dev', () => {
   function clusterIo(): FakeIo {
     const io = new FakeIo();
     let stored: Uint8Array = new Uint8Array();
-    io.answer = (request) => {
+    io.respond = (request) => {
       if (request.type === 'status') return { nodes: ['leader', 'follower', 'follower'].map((role) => ({ role })) };
       if (request.type === 'store') stored = request.data;
       return request.type === 'get' ? { id: request.id, data: stored, metadata } : metadata;

@@ -6,7 +6,7 @@ import { FakeIo } from './fake-io.ts';
 
 function ioFor(cluster: JudgedCluster): FakeIo {
   const io = new FakeIo();
-  io.answer = () => ({ clusterId: 'c1', term: 1, commitIndex: 1, leader: cluster.leader, nodes: cluster.nodes });
+  io.respond = () => ({ clusterId: 'c1', term: 1, commitIndex: 1, leader: cluster.leader, nodes: cluster.nodes });
   io.overview = () => overviewOf(judge(cluster));
   return io;
 }
@@ -15,7 +15,7 @@ describe('doctor', () => {
   it('exits by severity; notices fail only with --strict', async () => {
     const cases = [
       [clusterOf([{ backup }]), 0, 0],
-      [clusterOf([{ backup, facts: { ...node('n1').facts, unsupportedCommands: ['XADD'] } }]), 0, 0],
+      [clusterOf([{ backup, info: { ...node('n1').info, unsupportedCommands: ['XADD'] } }]), 0, 0],
       [clusterOf([]), 0, 10],
       [clusterOf([{}, down(9_000)]), 10, 10],
       [clusterOf([{}, down(9_000), down(9_000)], null), 6, 6],
@@ -53,7 +53,7 @@ describe('doctor', () => {
   });
 
   it('runs the rules itself without an overview', async () => {
-    const io = ioFor(clusterOf([{ facts: null }, down(9_000), down(9_000)], null));
+    const io = ioFor(clusterOf([{ info: null }, down(9_000), down(9_000)], null));
     io.overview = undefined;
     const { exitCode, stdout } = await io.run('doctor --json');
     const { verdict, checks }: Health = JSON.parse(stdout);

@@ -72,12 +72,12 @@ class Cluster {
     const execute = async (request: Request): Promise<unknown> => {
       this.#seed = (this.#seed * 48_271) % 2_147_483_647;
       await this.sleep(this.#seed % 700);
-      return this.#answer(this.voter(name), request);
+      return this.#respond(this.voter(name), request);
     };
     return { execute, close: async () => {} } as SessionClient;
   }
 
-  #answer(self: Voter, request: Request): unknown {
+  #respond(self: Voter, request: Request): unknown {
     if (!self.isUp || !self.isReachable)
       throw new RequestError({ code: 'UNREACHABLE', addresses: [], problem: 'down' });
     if (request.type === 'drain') self.markedAtMs = request.forMs > 0 ? this.nowMs : Number.POSITIVE_INFINITY;

@@ -22,7 +22,7 @@ describe('failures', () => {
   for (const [failure, exitCode] of failures) {
     it(`${failure.code} ends in exit code ${exitCode}, as JSON too`, async () => {
       const io = new FakeIo();
-      io.answer = () => {
+      io.respond = () => {
         throw new RequestError(failure);
       };
       const result = await io.run('touch s1 --json');
@@ -40,7 +40,7 @@ describe('failures', () => {
 
   it('an unknown outcome names the request id to repeat with', async () => {
     const io = new FakeIo();
-    io.answer = () => {
+    io.respond = () => {
       throw new RequestError({ code: 'OUTCOME_UNKNOWN', requestId: 'ab:1:2' });
     };
     const { stderr } = await io.run('store s1 1');
@@ -53,7 +53,7 @@ describe('failures', () => {
   ] as const) {
     it(`${failure.code} may go on for long: the hint says where the reason is`, async () => {
       const io = new FakeIo();
-      io.answer = () => {
+      io.respond = () => {
         throw new RequestError(failure);
       };
       assert.match((await io.run('get s1')).stderr, next);
@@ -72,7 +72,7 @@ describe('failures', () => {
 
   it('an error without a code is unexpected: exit code 1', async () => {
     const io = new FakeIo();
-    io.answer = () => {
+    io.respond = () => {
       throw new TypeError('boom');
     };
     const { exitCode, stderr } = await io.run('count');

@@ -60,14 +60,14 @@ export class FakeIo implements Io {
   gone = false;
   readonly watches: WatchOptions[] = [];
   /** The events that watchers receive. */
-  happen: () => AsyncGenerator<WatchEvent<unknown>> = async function* () {};
+  watchEvents: () => AsyncGenerator<WatchEvent<unknown>> = async function* () {};
   stdinText: string | undefined;
   /** The answer to a prompt. */
   typedLine = '';
   /** Standard input ends when this resolves. */
   stdinEnds: Promise<void> = Promise.resolve();
   /** Returns the response to each request; may throw. */
-  answer: (request: Request) => unknown = () => metadata;
+  respond: (request: Request) => unknown = () => metadata;
   /** Undefined imitates the first release, which has no overview. */
   overview: (() => Overview) | undefined;
   node: () => Promise<StartedNode> = async () => {
@@ -119,18 +119,18 @@ export class FakeIo implements Io {
       ): Promise<Answers[O]> => {
         this.requests.push({ request, options: requestOptions });
         if (request.type === 'overview') return this.#overviewNow() as Answers[O];
-        return this.answer(request) as Answers[O];
+        return this.respond(request) as Answers[O];
       },
       delete: async (ids: readonly string[], requestOptions?: RequestOptions) => {
         this.requests.push({ request: { type: 'delete', ids }, options: requestOptions });
-        return (this.answer({ type: 'delete', ids }) as Answers['delete']).deleted;
+        return (this.respond({ type: 'delete', ids }) as Answers['delete']).deleted;
       },
       deleteByUser: async (user: string, options?: DeleteManyOptions) => this.#deleteMany({ user }, options),
       deleteMatching: async (filter: ListFilter, options?: DeleteManyOptions) => this.#deleteMany(filter, options),
       watch: (watchOptions: WatchOptions) => {
         this.watches.push(watchOptions);
         const begin = async () => watchOptions.fromRevision ?? 8;
-        return Object.assign(this.happen(), { begin, position: '9.1' });
+        return Object.assign(this.watchEvents(), { begin, position: '9.1' });
       },
       // Bytes and JSON values stay apart, as msgpack keeps them.
       encodeValue: (value: unknown) =>

@@ -5,7 +5,7 @@ import { FakeIo } from './fake-io.ts';
 describe('commands that outlast the default timeout', () => {
   it('cleanup waits, unless --timeout is given', async () => {
     const io = new FakeIo();
-    io.answer = () => ({ removed: 1, removedSinceLastCleanup: 1 });
+    io.respond = () => ({ removed: 1, removedSinceLastCleanup: 1 });
     await io.run('cleanup');
     await io.run('cleanup --timeout 2s');
     assert.deepEqual(
@@ -16,7 +16,7 @@ describe('commands that outlast the default timeout', () => {
 
   it('cleanup stops waiting when the cluster stops answering', async () => {
     const io = new FakeIo();
-    io.answer = ({ type }) => {
+    io.respond = ({ type }) => {
       if (type === 'cleanup') return new Promise(() => {});
       throw new RequestError({ code: 'NO_QUORUM', problem: 'no leader' });
     };
@@ -26,7 +26,7 @@ describe('commands that outlast the default timeout', () => {
   it('key rotate outlasts a progress query that times out', async () => {
     const io = new FakeIo();
     const phases = ['log', undefined, 'done'];
-    io.answer = ({ type }) => {
+    io.respond = ({ type }) => {
       if (type === 'status') return { nodes: [{ name: 'n1', address: 'a:1' }] };
       const phase = phases.shift();
       if (phase === undefined) throw new RequestError({ code: 'TIMEOUT', timeoutMs: 5_000 });

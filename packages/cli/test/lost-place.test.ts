@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import type { Request } from '@holdfast/protocol';
 import type { OwnClientSettings, StartedNode } from '../src/io.ts';
-import { takeLostPlace } from '../src/lost-place.ts';
+import { replaceLostVoter } from '../src/lost-place.ts';
 import { FakeIo } from './fake-io.ts';
 
 describe('a node that came without data, with --replace-lost', () => {
@@ -11,18 +11,18 @@ describe('a node that came without data, with --replace-lost', () => {
   const comesBack = [...others, member(2, 'n2', 'old'), member(4, 'n2', 'new', 'learner')];
 
   /** Requests that changed something, when the cluster has these members and tells these states of the lost one. */
-  async function changes(items: readonly object[], states: readonly string[], answer: () => unknown = () => ({})) {
+  async function changes(items: readonly object[], states: readonly string[], response: () => unknown = () => ({})) {
     const io = new FakeIo();
     const left = [...states];
     const made: Request[] = [];
-    io.answer = (request) => {
+    io.respond = (request) => {
       if (request.type === 'members') return { items };
       if (request.type === 'status') return { nodes: [{ peerId: 'old', state: left.shift() }] };
       made.push(request);
-      return answer();
+      return response();
     };
     const settings: OwnClientSettings = { token: undefined, log: () => {} };
-    await takeLostPlace(io, node, settings, AbortSignal.timeout(5_000));
+    await replaceLostVoter(io, node, settings, AbortSignal.timeout(5_000));
     assert.ok(io.closed > 0, 'the client is closed');
     return made;
   }
@@ -31,10 +31,10 @@ describe('a node that came without data, with --replace-lost', () => {
     const replacement = { type: 'replace-member', oldId: 2, newId: 4 };
     assert.deepEqual(await changes(comesBack, ['up', 'down']), [replacement]);
     let refusals = 1;
-    const answer = () => {
+    const response = () => {
       if (refusals-- > 0) throw new Error('it has not caught up yet');
     };
-    assert.deepEqual(await changes(comesBack, ['down', 'down'], answer), [replacement, replacement]);
+    assert.deepEqual(await changes(comesBack, ['down', 'down'], response), [replacement, replacement]);
   });
 
   it('leaves the members alone when nobody of its name is there, or it votes', async () => {

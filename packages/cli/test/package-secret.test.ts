@@ -18,7 +18,7 @@ describe("the package's secret", () => {
     const io = new FakeIo();
     io.packageDirectory = directory;
     io.env = env;
-    io.answer = () => {
+    io.respond = () => {
       if (!demandsToken || io.connections.at(-1)?.token !== undefined) return metadata;
       throw new RequestError({ code: 'NOT_AUTHORISED', problem: 'a token is required', hint: '' });
     };

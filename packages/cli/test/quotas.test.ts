@@ -9,7 +9,7 @@ const quota = { ...limits, sessions: 3, sizeBytes: 900, isCounted: true, evicted
 /** @param knowsQuotas false: it answers as release 0.2.0 does */
 async function run(line: string, knowsQuotas = true) {
   const io = new FakeIo();
-  io.answer = ({ type }: Request) => {
+  io.respond = ({ type }: Request) => {
     if (!knowsQuotas && type.includes('quota'))
       throw new RequestError({ code: 'NOT_SUPPORTED', problem: 'the operation is not available to clients' });
     if (type === 'list-tokens' || type === 'list-quotas') return { items: [type === 'list-tokens' ? token : quota] };

@@ -5,11 +5,11 @@ import { rm } from 'node:fs/promises';
 import { storeCommand } from '@holdfast/protocol';
 import { StorageError } from '@holdfast/storage';
 import { openBackup } from '../../backup/src/backup-files.ts';
-import { takeLink } from '../../backup/src/take-link.ts';
+import { takePart } from '../../backup/src/take-link.ts';
 import { FakeCluster } from '../../backup/test/fake-cluster.ts';
 import { useTemporaryDirectory } from '../../base/test/temporary-directory.ts';
 import { revisionOfOtherCluster } from '../../sessions/src/index.ts';
-import { Progress } from '../src/backup/progress.ts';
+import { ProgressBar } from '../src/backup/progress.ts';
 import { FakeIo } from './fake-io.ts';
 
 describe('restoring a backup', () => {
@@ -18,7 +18,11 @@ describe('restoring a backup', () => {
   beforeEach(async () => {
     const cluster = await FakeCluster.start();
     cluster.store(1_000, 'a', 'b');
-    await takeLink(cluster.client, await openBackup(directory, {}), () => new Progress(new FakeIo(), 'test', 1, false));
+    await takePart(
+      cluster.client,
+      await openBackup(directory, {}),
+      () => new ProgressBar(new FakeIo(), 'test', 1, false),
+    );
   });
 
   async function restored(
@@ -29,13 +33,13 @@ describe('restoring a backup', () => {
   ): Promise<string> {
     const io = new FakeIo();
     const outcome = { state: 'done', restored: 1, skipped, skippedDeleted, revision };
-    const answers: Record<string, unknown> = {
+    const responses: Record<string, unknown> = {
       status: { clusterId },
       stats: { totalSessions: 0 },
       'restore-status': outcome,
       'restore-copy': { isDone: true },
     };
-    io.answer = ({ type }) => answers[type] ?? {};
+    io.respond = ({ type }) => responses[type] ?? {};
     const { exitCode, stderr } = await io.run(['restore', directory, mode, '--yes']);
     assert.equal(exitCode, 0, stderr);
     return stderr;
@@ -43,7 +47,7 @@ describe('restoring a backup', () => {
 
   it('warns if there was nothing to restore', async () => {
     const io = new FakeIo();
-    io.answer = () => ({
+    io.respond = () => ({
       clusterId: 'c',
       nodes: [],
       state: 'done',
@@ -57,7 +61,7 @@ describe('restoring a backup', () => {
 
   it('names TMPDIR if its temporary engine is full', async () => {
     const io = new FakeIo();
-    io.answer = () => {
+    io.respond = () => {
       throw new StorageError({
         code: 'ENGINE_FULL',
         directory: '/tmp/holdfast-restore-a/engine',
@@ -77,7 +81,7 @@ describe('restoring a backup', () => {
   ] as const) {
     it(`${exitCode === 0 ? 'finishes' : 'drops the upload'} after ${signal} during ${during}`, async () => {
       const io = new FakeIo();
-      io.answer = ({ type }) => {
+      io.respond = ({ type }) => {
         if (type === during) io.stop(signal);
         return { clusterId: 'c', nodes: [], state: 'done', restored: 2, skipped: 0, skippedDeleted: 0, revision: 9 };
       };
@@ -111,7 +115,7 @@ describe('restoring a backup', () => {
       const io = new FakeIo();
       const outcome = { state: 'done', restored: 2, skipped: 0, skippedDeleted: 0, revision: 9 };
       const status = (request: object) => ({ ...outcome, isInDoubt: 'backup' in request });
-      io.answer = (request) => (request.type === 'restore-status' ? status(request) : { clusterId: 'c', nodes: [] });
+      io.respond = (request) => (request.type === 'restore-status' ? status(request) : { clusterId: 'c', nodes: [] });
       const result = await io.run(['restore', directory, '--merge', ...flags]);
       return { ...result, last: io.requests.at(-1)?.request.type };
     };
@@ -132,7 +136,11 @@ describe('restoring a backup', () => {
     const cluster = await FakeCluster.start();
     cluster.apply(1_000, storeCommand('a', Uint8Array.of(1), { ttlMs: 60_000 }));
     await rm(directory, { recursive: true });
-    await takeLink(cluster.client, await openBackup(directory, {}), () => new Progress(new FakeIo(), 'test', 1, false));
+    await takePart(
+      cluster.client,
+      await openBackup(directory, {}),
+      () => new ProgressBar(new FakeIo(), 'test', 1, false),
+    );
     assert.match(await restored(1, 0, '--merge'), warning);
   });
 
@@ -143,7 +151,7 @@ describe('restoring a backup', () => {
 
   it("applies this cluster's deletions to another cluster's backup", async () => {
     const io = new FakeIo();
-    io.answer = () => ({
+    io.respond = () => ({
       clusterId: 'new',
       nodes: [],
       state: 'done',
@@ -164,7 +172,11 @@ describe('restoring a backup', () => {
     cluster.dataBytes = 1_000_000;
     for (let i = 0; i < 24; i++) cluster.store(1_000, `s${i}`);
     await rm(directory, { recursive: true });
-    await takeLink(cluster.client, await openBackup(directory, {}), () => new Progress(new FakeIo(), 'test', 1, false));
+    await takePart(
+      cluster.client,
+      await openBackup(directory, {}),
+      () => new ProgressBar(new FakeIo(), 'test', 1, false),
+    );
     assert.doesNotMatch(await restored(0, 0, '--merge', { revision: 0 }), /no requests/);
   });
 });

@@ -77,7 +77,7 @@ describe('store', () => {
     const { request } = io.requests[0] ?? {};
     assert.ok(request?.type === 'store');
     const back = new FakeIo();
-    back.answer = () => ({ id: 's1', data: request.data, metadata });
+    back.respond = () => ({ id: 's1', data: request.data, metadata });
     assert.deepEqual((await back.run('get s1 --raw')).bytes, Buffer.from('no json \u0001'));
   });
 
@@ -165,13 +165,13 @@ describe('store', () => {
 describe('get and meta', () => {
   it('print the documented JSON', async () => {
     const io = new FakeIo();
-    io.answer = ({ type }) =>
+    io.respond = ({ type }) =>
       type === 'get' ? { id: 's1', data: Buffer.from('{"cart":[1]}'), metadata } : { ...metadata, expiresAt: null };
     const { stdout } = await io.run('get s1 --json --stale');
     assert.deepEqual(JSON.parse(stdout), { id: 's1', data: { cart: [1] }, metadata: metadataJson });
     assert.deepEqual(io.requests[0]?.request, { type: 'get', id: 's1', stale: true });
     const other = new FakeIo();
-    other.answer = () => ({ ...metadata, expiresAt: null, ttlMs: null, user: null, tags: [] });
+    other.respond = () => ({ ...metadata, expiresAt: null, ttlMs: null, user: null, tags: [] });
     assert.deepEqual(JSON.parse((await other.run('meta s1 --json')).stdout), {
       id: 's1',
       metadata: { ...metadataJson, expiresAt: null, ttlMs: null, user: null, tags: [] },
@@ -185,7 +185,7 @@ describe('get and meta', () => {
     ] as const) {
       const io = new FakeIo();
       io.tty = tty;
-      io.answer = () => ({ id: 's1', data: Buffer.from('{"cart":[1]}'), metadata });
+      io.respond = () => ({ id: 's1', data: Buffer.from('{"cart":[1]}'), metadata });
       assert.equal((await io.run('get s1')).stdout, expected);
     }
   });
@@ -201,7 +201,7 @@ describe('get and meta', () => {
 
   it('keep control characters out of the terminal', async () => {
     const io = new FakeIo();
-    io.answer = () => ({ ...metadata, user: 'a\u001b[2Jb\tc' });
+    io.respond = () => ({ ...metadata, user: 'a\u001b[2Jb\tc' });
     assert.match((await io.run('meta s1')).stdout, /\nuser\ta\\u001b\[2Jb\\tc\n/);
   });
 });
@@ -209,7 +209,7 @@ describe('get and meta', () => {
 describe('delete, touch, count, cleanup', () => {
   it('delete prints how many were there, and is no error for none', async () => {
     const io = new FakeIo();
-    io.answer = () => ({ deleted: 0 });
+    io.respond = () => ({ deleted: 0 });
     const { exitCode, stdout } = await io.run('delete a b --json');
     assert.equal(exitCode, 0);
     assert.deepEqual(JSON.parse(stdout), { deleted: 0 });
@@ -225,7 +225,7 @@ describe('delete, touch, count, cleanup', () => {
 
   it('count takes the filters of list', async () => {
     const io = new FakeIo();
-    io.answer = () => ({ count: 3 });
+    io.respond = () => ({ count: 3 });
     const { stdout } = await io.run('count --user ann --json');
     assert.deepEqual(io.requests[0]?.request, { type: 'count', filter: { user: 'ann' } });
     assert.deepEqual(JSON.parse(stdout), { count: 3 });
@@ -233,7 +233,7 @@ describe('delete, touch, count, cleanup', () => {
 
   it('cleanup tells the exact counts', async () => {
     const io = new FakeIo();
-    io.answer = () => ({ removed: 2, removedSinceLastCleanup: 5 });
+    io.respond = () => ({ removed: 2, removedSinceLastCleanup: 5 });
     assert.deepEqual(JSON.parse((await io.run('cleanup --json')).stdout), { removed: 2, removedSinceLastCleanup: 5 });
   });
 });
@@ -241,7 +241,7 @@ describe('delete, touch, count, cleanup', () => {
 describe('list', () => {
   it('turns every filter into the query', async () => {
     const io = new FakeIo();
-    io.answer = () => ({ items: [], cursor: null });
+    io.respond = () => ({ items: [], cursor: null });
     await io.run(
       'list --prefix a --user u --tag t --shard 3 --min-size 1k --max-size 2M --created-after 2026-01-02 --created-before 2026-01-03T04:05:06Z --accessed-before 1000 --idle-for 2s --expiring-in 5m --limit 7 --cursor c',
     );
@@ -268,7 +268,7 @@ describe('list', () => {
 
   it('takes times without a zone as UTC', async () => {
     const io = new FakeIo();
-    io.answer = () => ({ items: [], cursor: null });
+    io.respond = () => ({ items: [], cursor: null });
     await io.run('list --created-after 2026-01-02T03:04');
     const { request } = io.requests.at(-1) ?? {};
     assert.ok(request?.type === 'list');
@@ -277,12 +277,12 @@ describe('list', () => {
 
   it('prints items and cursor as JSON, rows in a pipe, the cursor as a hint', async () => {
     const io = new FakeIo();
-    io.answer = () => ({ items: [{ id: 's1', data: null, metadata }], cursor: 'next' });
+    io.respond = () => ({ items: [{ id: 's1', data: null, metadata }], cursor: 'next' });
     const { stdout, stderr } = await io.run('list');
     assert.equal(stdout, 's1\t7\t12\tann\tweb,beta\t1970-01-01T00:00:02.000Z\t1970-01-01T00:30:03.000Z\n');
     assert.match(stderr, /--cursor next/);
     const json = new FakeIo();
-    json.answer = io.answer;
+    json.respond = io.respond;
     assert.deepEqual(JSON.parse((await json.run('list --json')).stdout), {
       items: [{ id: 's1', metadata: metadataJson }],
       cursor: 'next',
@@ -291,12 +291,12 @@ describe('list', () => {
 
   it('prints the data too when that is asked for', async () => {
     const io = new FakeIo();
-    io.answer = () => ({ items: [{ id: 's1', data: encodeValue({ cart: [1] }), metadata }], cursor: null });
+    io.respond = () => ({ items: [{ id: 's1', data: encodeValue({ cart: [1] }), metadata }], cursor: null });
     assert.match((await io.run('list --data')).stdout, /^s1\t.*\t{"cart":\[1\]}\n$/);
     const { request } = io.requests[0] ?? {};
     assert.ok(request?.type === 'list' && request.withData === true);
     const json = new FakeIo();
-    json.answer = io.answer;
+    json.respond = io.respond;
     assert.deepEqual(JSON.parse((await json.run('list --data --json')).stdout), {
       items: [{ id: 's1', data: { cart: [1] }, metadata: metadataJson }],
       cursor: null,
@@ -310,7 +310,7 @@ describe('list', () => {
       data,
       metadata,
     }));
-    io.answer = () => ({ items, cursor: null });
+    io.respond = () => ({ items, cursor: null });
     const { stdout } = await io.run('list --data --json');
     const listed = JSON.parse(stdout) as { readonly items: readonly { readonly data: unknown }[] };
     assert.deepEqual(

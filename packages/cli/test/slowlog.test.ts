@@ -7,7 +7,7 @@ describe('slowlog', () => {
 
   it('prints where the time went and what is missing, and escapes control characters', async () => {
     const io = new FakeIo();
-    io.answer = () => ({ page });
+    io.respond = () => ({ page });
     const { stdout, stderr } = await io.run('slowlog');
     assert.match(stdout, /^size\t.*\t120\tbusy 90 ms, quorum 30 ms\t.*\\u001b\[2J… \(db 3\)\t634880\t/);
     assert.ok(!stdout.includes('\x1b'));
@@ -16,7 +16,7 @@ describe('slowlog', () => {
 
   it('passes its options on, and prints the page as JSON', async () => {
     const io = new FakeIo();
-    io.answer = (request) => {
+    io.respond = (request) => {
       assert.deepEqual(request, { type: 'slowlog', limit: 3, token: 'web', reset: true });
       return { page };
     };

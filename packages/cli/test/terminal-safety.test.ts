@@ -8,7 +8,7 @@ const hostile = 'a\u009b2J\u202e\u200f\u007f\u001b[2J';
 async function printed(command: string, data: string, tty = true): Promise<string> {
   const io = new FakeIo();
   io.tty = tty;
-  io.answer = () => ({ id: hostile, data: Buffer.from(data), metadata: { ...metadata, user: hostile } });
+  io.respond = () => ({ id: hostile, data: Buffer.from(data), metadata: { ...metadata, user: hostile } });
   return (await io.run(command)).stdout;
 }
 

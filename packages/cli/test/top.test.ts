@@ -98,10 +98,10 @@ describe('top', () => {
 
   it('goes on showing what it knows when no node answers, and says so', async () => {
     const io = ioWith(100);
-    let asked = 0;
+    let polls = 0;
     io.overview = () => {
-      asked += 1;
-      if (asked === 1) return overview;
+      polls += 1;
+      if (polls === 1) return overview;
       throw new RequestError({ code: 'TIMEOUT', timeoutMs: 5_000 });
     };
     await io.run('top --count 2');
@@ -110,19 +110,19 @@ describe('top', () => {
 
   it('ends by Ctrl-C at once, also while no node answers', async () => {
     const io = ioWith(100);
-    let asked = 0;
-    const answer = io.connect.bind(io);
+    let polls = 0;
+    const response = io.connect.bind(io);
     io.connect = async (options) => {
-      const client = await answer(options);
+      const client = await response(options);
       const { execute } = client;
       client.execute = (request) => {
-        asked += 1;
-        return asked === 1 ? execute(request) : new Promise(() => {});
+        polls += 1;
+        return polls === 1 ? execute(request) : new Promise(() => {});
       };
       return client;
     };
     const running = io.run('top');
-    await until(() => asked === 2);
+    await until(() => polls === 2);
     io.press('\x03');
     assert.deepEqual([(await running).exitCode, io.screen.isOpen], [0, false]);
   });

@@ -4,10 +4,10 @@ import assert from 'node:assert/strict';
 import { copyFile, mkdir, readdir, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { lockBackup, openBackup } from '../../backup/src/backup-files.ts';
-import { takeLink } from '../../backup/src/take-link.ts';
+import { takePart } from '../../backup/src/take-link.ts';
 import { FakeCluster } from '../../backup/test/fake-cluster.ts';
 import { useTemporaryDirectory } from '../../base/test/temporary-directory.ts';
-import { Progress } from '../src/backup/progress.ts';
+import { ProgressBar } from '../src/backup/progress.ts';
 import { FakeIo } from './fake-io.ts';
 
 describe('verifying a backup', () => {
@@ -18,7 +18,7 @@ describe('verifying a backup', () => {
     const backup = await openBackup(directory, {});
     for (const timeMs of [1_000, 2_000]) {
       cluster.store(timeMs, 'a');
-      await takeLink(cluster.client, backup, () => new Progress(new FakeIo(), 'test', 1, false));
+      await takePart(cluster.client, backup, () => new ProgressBar(new FakeIo(), 'test', 1, false));
     }
   });
 

@@ -16,7 +16,7 @@ const expired = {
 describe('watch', () => {
   it('prints one JSON object a line, data as JSON has it', async () => {
     const io = new FakeIo();
-    io.happen = async function* () {
+    io.watchEvents = async function* () {
       yield created;
       yield expired;
     };
@@ -28,17 +28,17 @@ describe('watch', () => {
     assert.equal(shown.revision, 7);
     assert.deepEqual(JSON.parse(second ?? '').data, { cart: ['1970-01-01T00:00:00.000Z'] });
     assert.match(stderr, /watching from revision 5/);
-    const { signal, onInterruption, ...asked } = io.watches[0] ?? {};
-    assert.deepEqual(asked, { prefix: 'p', user: 'u', id: 'a', touches: true, fromRevision: 5, timeoutMs: 5_000 });
+    const { signal, onInterruption, ...requested } = io.watches[0] ?? {};
+    assert.deepEqual(requested, { prefix: 'p', user: 'u', id: 'a', touches: true, fromRevision: 5, timeoutMs: 5_000 });
     assert.ok(signal !== undefined && onInterruption !== undefined);
     assert.equal(io.closed, 1);
   });
 
   it("follows a step of the members' clocks on the same connection", async () => {
     const io = new FakeIo();
-    io.happen = async function* () {
+    io.watchEvents = async function* () {
       yield created;
-      io.answer = () => ({ logTimeMs: 2_000, wallOffsetMs: 7_200_000 });
+      io.respond = () => ({ logTimeMs: 2_000, wallOffsetMs: 7_200_000 });
       io.nowMs = () => 10_000;
       yield expired;
     };
@@ -52,7 +52,7 @@ describe('watch', () => {
   ] as const) {
     it(`ends with exit code ${code} at ${reason}`, async () => {
       const io = new FakeIo();
-      io.happen = async function* () {
+      io.watchEvents = async function* () {
         yield created;
         io.stop(reason);
         io.watches[0]?.signal?.throwIfAborted();
@@ -66,7 +66,7 @@ describe('watch', () => {
 
   it('goes on behind an event, and says where the next watch may', async () => {
     const io = new FakeIo();
-    io.happen = async function* () {
+    io.watchEvents = async function* () {
       yield expired;
     };
     const { stderr } = await io.run('watch --from 8.1');
@@ -77,7 +77,7 @@ describe('watch', () => {
   it('ends when nobody reads any more', async () => {
     const io = new FakeIo();
     io.gone = true;
-    io.happen = async function* () {
+    io.watchEvents = async function* () {
       yield created;
       assert.fail('it asked for more');
     };
@@ -87,7 +87,7 @@ describe('watch', () => {
   it('says which events are gone, and what to do', async () => {
     const io = new FakeIo();
     // biome-ignore lint/correctness/useYield: it fails before the first event
-    io.happen = async function* () {
+    io.watchEvents = async function* () {
       throw new RequestError({ code: 'COMPACTED', revision: 12 });
     };
     const { exitCode, stderr } = await io.run('watch --from-revision 3');

@@ -36,7 +36,7 @@ describe('command-line arguments', () => {
   it('delete a -V5nanoid: nothing is deleted without a word', async () => {
     const io = new FakeIo();
     assert.equal((await io.run('delete a -V5nanoid')).exitCode, 2);
-    io.answer = () => ({ deleted: 2 });
+    io.respond = () => ({ deleted: 2 });
     assert.equal((await io.run('delete -- a -V5nanoid')).exitCode, 0);
     assert.deepEqual(io.requests[0]?.request, { type: 'delete', ids: ['a', '-V5nanoid'] });
   });

@@ -11,9 +11,9 @@ function shown(request: Request | undefined): unknown {
   return { ...request, set: request.set.map(({ field, value }) => ({ field, value: decodeValue(value) })) };
 }
 
-async function sent(line: string | readonly string[], answer: unknown = metadata) {
+async function sent(line: string | readonly string[], response: unknown = metadata) {
   const io = new FakeIo();
-  io.answer = () => answer;
+  io.respond = () => response;
   const result = await io.run(line);
   return { ...result, io, request: shown(io.requests[0]?.request) };
 }
@@ -210,10 +210,10 @@ describe('txn', () => {
     ],
   };
 
-  async function piped(document: unknown, answer: unknown = { succeeded: true, results: [] }) {
+  async function piped(document: unknown, response: unknown = { succeeded: true, results: [] }) {
     const io = new FakeIo();
     io.stdinText = JSON.stringify(document);
-    io.answer = () => answer;
+    io.respond = () => response;
     return { ...(await io.run('txn -f -')), io };
   }
 

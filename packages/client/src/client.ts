@@ -1,4 +1,5 @@
 import {
+  cachedBytesMaxOf,
   checkCommand,
   checkQuery,
   encodeCommandBody,
@@ -6,7 +7,6 @@ import {
   idsOf,
   invalid,
   isWrite,
-  keptBytesMaxOf,
   type Query,
   type Request,
   RequestError,
@@ -18,7 +18,7 @@ import { createDialler } from '@holdfast/transport/dialler';
 import { Dispatcher } from './dispatcher.ts';
 import { EarlierClients } from './earlier-clients.ts';
 import { EarlierIdentity, parseRequestId } from './identity.ts';
-import { OpenRequest, type ReadAnswer } from './open-request.ts';
+import { OpenRequest, type ResponseDecoder } from './open-request.ts';
 import { Operations } from './operations.ts';
 import { type ClientOptions, checkOptions, type RequestOptions, type Settings, settingsOf } from './options.ts';
 
@@ -90,7 +90,7 @@ export class Client extends Operations implements AsyncDisposable {
   protected submit(
     request: Request,
     options: RequestOptions,
-    read: ReadAnswer,
+    read: ResponseDecoder,
     absentAsUndefined: boolean,
   ): Promise<unknown> {
     let open: OpenRequest;
@@ -106,15 +106,15 @@ export class Client extends Operations implements AsyncDisposable {
     return this.#dispatcher.submit(open, options.signal);
   }
 
-  #prepare(request: Request, options: RequestOptions, read: ReadAnswer, absentAsUndefined: boolean): OpenRequest {
+  #prepare(request: Request, options: RequestOptions, read: ResponseDecoder, absentAsUndefined: boolean): OpenRequest {
     const { timeoutMs = this.defaultTimeoutMs } = options;
     checkOptions(options);
     if (isWrite(request)) {
       checkCommand(request);
       const body = encodeCommandBody(request);
-      const keptBytesMax = keptBytesMaxOf(request);
+      const cachedBytesMax = cachedBytesMaxOf(request);
       const ids = this.#settings.proxy === undefined ? idsOf(request) : [];
-      return new OpenRequest(request.type, body, ids, timeoutMs, read, absentAsUndefined, keptBytesMax);
+      return new OpenRequest(request.type, body, ids, timeoutMs, read, absentAsUndefined, cachedBytesMax);
     }
     checkQuery(request);
     return new OpenRequest(request.type, encodeQuery(request), readIds(request), timeoutMs, read, absentAsUndefined, 0);
@@ -130,7 +130,7 @@ export class Client extends Operations implements AsyncDisposable {
     const id = parseRequestId(requestId);
     // Otherwise the retry would create a dispatcher that is never closed.
     if (this.#closing.signal.aborted) throw this.#closing.signal.reason;
-    if (this.#dispatcher.speaksFor(id.clientId)) return this.#dispatcher.repeat(request, id.sequence, signal);
+    if (this.#dispatcher.hasClientId(id.clientId)) return this.#dispatcher.repeat(request, id.sequence, signal);
     return this.#earlier.repeat(request, id, signal);
   }
 

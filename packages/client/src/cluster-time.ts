@@ -5,7 +5,7 @@ import type { Operation, SessionMetadata } from '@holdfast/protocol';
 /** The minimum interval between samples, since the offset changes little. */
 const learnEveryMs = 1_000;
 /** Operations whose `lastAccessedAt` is the time at which they were served. */
-const tellingTime: readonly Operation[] = ['get', 'store', 'touch', 'patch'];
+const reportingTime: readonly Operation[] = ['get', 'store', 'touch', 'patch'];
 
 export class ClusterTime {
   /** The members' wall clock time minus the cluster's time, as of the latest connection. */
@@ -27,31 +27,31 @@ export class ClusterTime {
   }
 
   /** Uses a handshake's time only until a response has been sampled: a node that has just started may be behind. */
-  hearWelcome(toldMs: number, waitedMs: number): void {
-    if (this.#learnedAtMs < 0) this.hear(toldMs, waitedMs);
+  onWelcome(reportedMs: number, waitedMs: number): void {
+    if (this.#learnedAtMs < 0) this.sample(reportedMs, waitedMs);
   }
 
   /**
    * Records a time that a node reported within the last `waitedMs`. The estimate moves only as far as needed to be
    * consistent with that interval.
    */
-  hear(toldMs: number, waitedMs: number): void {
-    const leastMs = toldMs - this.#steadyMs();
+  sample(reportedMs: number, waitedMs: number): void {
+    const leastMs = reportedMs - this.#steadyMs();
     this.#offsetMs = Math.min(Math.max(this.#offsetMs ?? leastMs, leastMs), leastMs + waitedMs);
   }
 
   /** @param atMs on the monotonic clock */
-  wantsAnswer(atMs: number): boolean {
+  wantsSample(atMs: number): boolean {
     return atMs - this.#learnedAtMs >= learnEveryMs;
   }
 
   /** Samples a response, if its operation reports the time. */
-  hearAnswer(operation: Operation, answer: unknown, waitedMs: number, atMs: number): void {
-    if (!tellingTime.includes(operation)) return;
-    const { lastAccessedAt, metadata } = answer as Partial<SessionMetadata> & { metadata?: SessionMetadata };
-    const toldMs = lastAccessedAt ?? metadata?.lastAccessedAt;
-    if (toldMs === undefined) return;
+  onResponse(operation: Operation, response: unknown, waitedMs: number, atMs: number): void {
+    if (!reportingTime.includes(operation)) return;
+    const { lastAccessedAt, metadata } = response as Partial<SessionMetadata> & { metadata?: SessionMetadata };
+    const reportedMs = lastAccessedAt ?? metadata?.lastAccessedAt;
+    if (reportedMs === undefined) return;
     this.#learnedAtMs = atMs;
-    this.hear(toldMs, waitedMs);
+    this.sample(reportedMs, waitedMs);
   }
 }

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { PassingMap } from '@holdfast/base';
+import { TransientMap } from '@holdfast/base';
 import {
   decodeAdvice,
   decodeErrorFrame,
@@ -37,7 +37,7 @@ const frameBytes = 1_048_576;
 /** While this much is queued on the channel, further requests wait in the client. */
 const queuedBytesMax = 2 * 1_048_576;
 /** The limit for request bytes in flight. A node refuses more than 16 MiB from one client. */
-const underWayBytesMax = 12 * 1_048_576;
+const IN_FLIGHT_BYTES_MAX = 12 * 1_048_576;
 
 export interface ConnectionEvents {
   onReply(connection: Connection, request: OpenRequest, reply: WireReply): void;
@@ -108,12 +108,12 @@ export class Connection {
   hasBroken = false;
   /** Consecutive failures that another node might not have returned. */
   refusals = 0;
-  writesUnderWay = 0;
+  writesInFlight = 0;
   readonly #channel: Channel;
   readonly #clock: ClientClock;
   readonly #events: ConnectionEvents;
-  readonly #underWay = new PassingMap<number, OpenRequest>();
-  #underWayBytes = 0;
+  readonly #inFlight = new TransientMap<number, OpenRequest>();
+  #inFlightBytes = 0;
   #lastNumber = 0;
   #probe: Probe | undefined;
 
@@ -131,7 +131,7 @@ export class Connection {
         environment,
         address,
         clientId: identity.clientId,
-        bornMs: identity.bornMs ?? null,
+        createdMs: identity.createdMs ?? null,
         clusterId,
         clientPeerId: channel.selfId ?? dialler.peerId ?? '',
         credentials,
@@ -206,16 +206,16 @@ export class Connection {
     return Math.max(1, this.electionMs / timeouts.electionMs);
   }
 
-  get underWay(): number {
-    return this.#underWay.size;
+  get inFlight(): number {
+    return this.#inFlight.size;
   }
 
-  get underWayBytes(): number {
-    return this.#underWayBytes;
+  get inFlightBytes(): number {
+    return this.#inFlightBytes;
   }
 
   get requests(): Iterable<OpenRequest> {
-    return this.#underWay.values();
+    return this.#inFlight.values();
   }
 
   /** Whether more requests may be sent now. */
@@ -224,8 +224,8 @@ export class Connection {
   }
 
   /** Request bytes that may be sent now. The last request may exceed this. */
-  get roomBytes(): number {
-    return underWayBytesMax - this.#underWayBytes;
+  get freeBytes(): number {
+    return IN_FLIGHT_BYTES_MAX - this.#inFlightBytes;
   }
 
   /** Sends requests in as few frames as their size allows. Writes must already have request IDs. */
@@ -248,13 +248,13 @@ export class Connection {
       request.sentAtMs = nowMs;
       request.number = this.#nextNumber();
       request.attempts++;
-      this.#underWay.set(request.number, request);
-      this.#underWayBytes += request.body.length;
+      this.#inFlight.set(request.number, request);
+      this.#inFlightBytes += request.body.length;
       bytes += size;
       if (request.isWrite) {
         assert(request.identity === this.identity && request.sequence > 0, 'a write is sent under its request ID');
         request.lowestUnanswered = this.identity.lowestUnanswered(request.sequence);
-        this.writesUnderWay++;
+        this.writesInFlight++;
       }
       wire.push({
         number: request.number,
@@ -274,7 +274,7 @@ export class Connection {
 
   /** Resolves to whether the node can serve a linearizable read. Callers share a probe that is in flight. */
   probe(): Promise<boolean> {
-    if (this.hasEnded || (this.draining && this.#underWay.size === 0)) return Promise.resolve(false);
+    if (this.hasEnded || (this.draining && this.#inFlight.size === 0)) return Promise.resolve(false);
     if (this.#probe !== undefined) return this.#probe.result;
     let resolve: Probe['resolve'] = () => {};
     const result = new Promise<boolean>((given) => {
@@ -288,10 +288,10 @@ export class Connection {
   /** Sends later writes under this identity. False if that takes a new connection. */
   identify(identity: Identity): boolean {
     if (identity === this.identity) return true;
-    const { clientId, bornMs } = identity;
-    if (bornMs === undefined || this.welcome.extensions?.identifyFrames !== true) return false;
+    const { clientId, createdMs } = identity;
+    if (createdMs === undefined || this.welcome.extensions?.identifyFrames !== true) return false;
     this.identity = identity;
-    this.#channel.send(encodeIdentify({ clientId, bornMs }));
+    this.#channel.send(encodeIdentify({ clientId, createdMs }));
     return true;
   }
 
@@ -303,7 +303,7 @@ export class Connection {
   /** The caller no longer waits for this request; its reply, if any, is dropped. */
   forget(request: OpenRequest): void {
     this.cancel(request);
-    this.#land(request);
+    this.#untrack(request);
     this.#closeIfDrained();
   }
 
@@ -339,7 +339,7 @@ export class Connection {
   #nextNumber(): number {
     do {
       this.#lastNumber = (this.#lastNumber + 1) >>> 0;
-    } while (this.#lastNumber === probeNumber || this.#underWay.has(this.#lastNumber));
+    } while (this.#lastNumber === probeNumber || this.#inFlight.has(this.#lastNumber));
     return this.#lastNumber;
   }
 
@@ -376,10 +376,10 @@ export class Connection {
           this.#probe = undefined;
           continue;
         }
-        const request = this.#underWay.get(reply.number);
+        const request = this.#inFlight.get(reply.number);
         liveness.onReply(request, failure);
         if (request === undefined) continue;
-        this.#land(request, reply.ok);
+        this.#untrack(request, reply.ok);
         this.#events.onReply(this, request, reply);
       }
     } catch (error) {
@@ -389,17 +389,17 @@ export class Connection {
     this.#closeIfDrained();
   }
 
-  #land(request: OpenRequest, hasSucceeded = false): void {
-    if (!this.#underWay.delete(request.number)) return;
-    this.#underWayBytes -= request.body.length;
-    if (request.isWrite) this.writesUnderWay--;
+  #untrack(request: OpenRequest, hasSucceeded = false): void {
+    if (!this.#inFlight.delete(request.number)) return;
+    this.#inFlightBytes -= request.body.length;
+    if (request.isWrite) this.writesInFlight--;
     request.connection = undefined;
     if (this.backups === 0) return;
     if (request.operation === 'backup-end' || (request.operation === 'backup-begin' && !hasSucceeded)) this.backups--;
   }
 
   #closeIfDrained(): void {
-    if (this.draining && this.#underWay.size === 0 && this.backups === 0) void this.#channel.close();
+    if (this.draining && this.#inFlight.size === 0 && this.backups === 0) void this.#channel.close();
   }
 
   #lose(failure: Failure | undefined): void {
@@ -408,8 +408,8 @@ export class Connection {
     this.hasBroken = !this.draining && failure === undefined;
     this.draining = true;
     this.#probe?.resolve(false);
-    const requests = [...this.#underWay.values()];
-    for (const request of requests) this.#land(request);
+    const requests = [...this.#inFlight.values()];
+    for (const request of requests) this.#untrack(request);
     this.#events.onLost(this, requests, failure);
   }
 }

@@ -60,10 +60,10 @@ export class Deadlines {
     const nowMs = clock.monotonicMs();
     // A paused or starved process could not read replies, so overdue requests get one extension.
     const lateMs = nowMs - this.#nextCheckMs;
-    const stoodStill = lateMs > lateMsMin;
+    const wasPaused = lateMs > lateMsMin;
     let nextMs = nowMs + checkMs;
     for (const request of open.values()) {
-      if (stoodStill && request.graceMs === 0 && request.deadlineMs <= nowMs) {
+      if (wasPaused && request.graceMs === 0 && request.deadlineMs <= nowMs) {
         request.graceMs = nowMs + Math.min(timeouts.client.graceMsMax, lateMs, request.timeoutMs) - request.deadlineMs;
         request.deadlineMs += request.graceMs;
       }

@@ -41,11 +41,11 @@ export async function deleteIds(client: Executor, ids: readonly string[], option
   const { requestId, ...each } = options;
   let { deleted, left } = await client.execute<'delete'>({ type: 'delete', ids }, options);
   while (left > 0) {
-    const answer = await client
+    const response = await client
       .execute<'delete'>({ type: 'delete', ids: ids.slice(-left) }, each)
       .catch(failAfter(deleted));
-    deleted += answer.deleted;
-    left = answer.left;
+    deleted += response.deleted;
+    left = response.left;
   }
   return deleted;
 }
@@ -131,11 +131,11 @@ async function deleteInSteps(
       const items = page.items.filter(({ id }) => !except?.(id));
       const sessions = items.map(({ id, metadata }) => ({ id, revision: metadata.revision }));
       for (let left = sessions.length; left > 0; ) {
-        const answer = await counted(deleteListed(client, sessions.slice(-left), isGuarded, each), 0);
+        const response = await counted(deleteListed(client, sessions.slice(-left), isGuarded, each), 0);
         // A missing session may have been regenerated under another ID.
-        if (answer.deleted < left - answer.left) missed = sessions[0]?.id;
-        left = answer.left;
-        count(answer.deleted);
+        if (response.deleted < left - response.left) missed = sessions[0]?.id;
+        left = response.left;
+        count(response.deleted);
       }
     } while (cursor !== null);
     if (missed === undefined) return;

@@ -13,10 +13,10 @@
  * - A write in doubt keeps its request ID, and the client never rejects it as not executed.
  */
 import assert from 'node:assert/strict';
-import { PassingMap } from '@holdfast/base';
+import { TransientMap } from '@holdfast/base';
 import {
-  bornTooLateMs,
   clientIdBytes,
+  createdInFutureMs,
   type Failure,
   mayBeApplied,
   needsAnotherNode,
@@ -35,19 +35,19 @@ import { ClientIdentity, type Identity } from './identity.ts';
 import { IdentityRenewal } from './identity-renewal.ts';
 import { LeaderRoute } from './leader-route.ts';
 import type { LeaveReason } from './leaving.ts';
-import { isFinal, Link, type LinkEvents } from './link.ts';
+import { Connector, type ConnectorEvents, isFinal } from './link.ts';
 import { isBackupStep } from './liveness.ts';
 import { NodeChoice } from './node-choice.ts';
 import type { OpenRequest } from './open-request.ts';
 import type { Settings } from './options.ts';
 import {
+  type Connectivity,
   changesState,
   mayHappen,
   outcomeAtDeadline,
   outcomeUnknown,
   unlessUnknown,
   unreachable,
-  type Way,
 } from './outcome.ts';
 import { ReadyQueue } from './ready-queue.ts';
 import { Retries } from './retries.ts';
@@ -58,9 +58,9 @@ import { GracefulAbort, SignalWatch } from './signal-watch.ts';
 const clockBehind: Failure = { code: 'NOT_READY', problem: "the node has not caught up with the cluster's time" };
 
 /** Requests of one turn of the event loop share a frame, and one timer serves all deadlines. */
-export class Dispatcher implements LinkEvents {
+export class Dispatcher implements ConnectorEvents {
   readonly #settings: Settings;
-  readonly #link: Link;
+  readonly #connector: Connector;
   readonly #leader: LeaderRoute;
   readonly #choice: NodeChoice;
   readonly #detector: FailureDetector;
@@ -71,7 +71,7 @@ export class Dispatcher implements LinkEvents {
   #identity: Identity;
   /** Undefined if this dispatcher only retries the writes of an earlier client. */
   readonly #renewal: IdentityRenewal | undefined;
-  readonly #open = new PassingMap<OpenRequest, OpenRequest>();
+  readonly #open = new TransientMap<OpenRequest, OpenRequest>();
   readonly #deadlines: Deadlines;
   #openBytes = 0;
   readonly #readyWrites: ReadyQueue;
@@ -96,10 +96,10 @@ export class Dispatcher implements LinkEvents {
     this.#deadlines = new Deadlines({
       clock,
       open: this.#open,
-      onOverdue: (request) => this.#fail(request, outcomeAtDeadline(request, this.#way)),
+      onOverdue: (request) => this.#fail(request, outcomeAtDeadline(request, this.#connectivity)),
       onCheck: () => this.#dropSettled(),
     });
-    this.#link = new Link({
+    this.#connector = new Connector({
       ...settings,
       clusterId,
       dialler,
@@ -107,9 +107,9 @@ export class Dispatcher implements LinkEvents {
       time: this.time,
       events: this,
     });
-    this.#choice = new NodeChoice(environment, this.#link);
-    this.#detector = new FailureDetector(clock, this.#link, this.#choice);
-    this.#leader = new LeaderRoute(environment, this.#link, () => this.#scheduleFlush());
+    this.#choice = new NodeChoice(environment, this.#connector);
+    this.#detector = new FailureDetector(clock, this.#connector, this.#choice);
+    this.#leader = new LeaderRoute(environment, this.#connector, () => this.#scheduleFlush());
   }
 
   get isIdle(): boolean {
@@ -122,16 +122,16 @@ export class Dispatcher implements LinkEvents {
 
   /** The connection that would serve a read of a session now. */
   get readConnection(): Connection | undefined {
-    return (this.#leader.servesReads ? this.#leader.connection : undefined) ?? this.#link.connection;
+    return (this.#leader.servesReads ? this.#leader.connection : undefined) ?? this.#connector.connection;
   }
 
   /** All known node addresses, and the cluster ID once it is known. */
   get known(): { readonly nodes: readonly string[]; readonly clusterId: string | undefined } {
-    return { nodes: this.#link.addresses, clusterId: this.#link.clusterId };
+    return { nodes: this.#connector.addresses, clusterId: this.#connector.clusterId };
   }
 
   /** Whether writes are currently sent under this client ID. */
-  speaksFor(clientId: Uint8Array): boolean {
+  hasClientId(clientId: Uint8Array): boolean {
     return Buffer.from(clientId).equals(this.#identity.clientId);
   }
 
@@ -152,7 +152,7 @@ export class Dispatcher implements LinkEvents {
   }
 
   #admit(request: OpenRequest, signal: AbortSignal | undefined): void {
-    const refusal = this.#whyNot(request, signal);
+    const refusal = this.#refusalOf(request, signal);
     if (refusal !== undefined) {
       request.reject(refusal);
       return;
@@ -166,15 +166,15 @@ export class Dispatcher implements LinkEvents {
   }
 
   /** The error with which a new request must be rejected, if any. */
-  #whyNot(request: OpenRequest, signal: AbortSignal | undefined): unknown {
+  #refusalOf(request: OpenRequest, signal: AbortSignal | undefined): unknown {
     const { inFlightMax, waitingMax, openBytesMax } = this.#settings;
-    if (this.#closed) return new RequestError(unreachable(this.#way, 'the client is closed'));
+    if (this.#closed) return new RequestError(unreachable(this.#connectivity, 'the client is closed'));
     if (signal?.aborted === true) return signal.reason;
     const { size } = this.#open;
     if (size < inFlightMax + waitingMax && this.#openBytes + request.body.length <= openBytesMax) return undefined;
     this.#queueOf(request).overflowed(request);
     const problem = `this client already has ${size} pending requests (${this.#openBytes} bytes)`;
-    return new RequestError(unlessUnknown({ code: 'OVERLOADED', problem }, request, this.#way));
+    return new RequestError(unlessUnknown({ code: 'OVERLOADED', problem }, request, this.#connectivity));
   }
 
   #makeReady(request: OpenRequest): void {
@@ -204,26 +204,26 @@ export class Dispatcher implements LinkEvents {
     this.#renewIfQuiet();
     this.#announceIdentity('voluntary');
     const { inFlightMax, leaderWrites } = this.#settings;
-    const main = this.#link.connection;
+    const main = this.#connector.connection;
     const forWrites = this.#leader.connection ?? main;
     if (main !== undefined) this.#detector.watch(main);
     if (forWrites !== undefined) this.#detector.watch(forWrites);
-    const { backupConnection } = this.#link;
+    const { backupConnection } = this.#connector;
     if (backupConnection !== undefined) {
       this.#detector.watch(backupConnection);
       this.#readyReads.sendTo(backupConnection, inFlightMax, isBackupStep);
     }
     if (main === undefined) {
-      if (this.#open.size > 0) this.#link.want();
+      if (this.#open.size > 0) this.#connector.ensureConnected();
     } else this.#readyReads.sendTo(main, inFlightMax, (read) => backupConnection === undefined || !isBackupStep(read));
     if (forWrites === undefined || (this.#readyWrites.isEmpty && this.#readyLeaderReads.isEmpty)) return;
-    if (leaderWrites) this.#leader.want();
+    if (leaderWrites) this.#leader.ensureConnected();
     this.#readyLeaderReads.sendTo(forWrites, inFlightMax, () => true);
     let isFull = false;
     this.#readyWrites.sendTo(forWrites, inFlightMax, (request) => {
       // Once a write has to wait for space in the cluster's response cache, later writes that need space wait too.
       // Otherwise many small responses could starve a large one.
-      if (isFull && request.identity === undefined && request.keptBytesMax !== 0) return false;
+      if (isFull && request.identity === undefined && request.cachedBytesMax !== 0) return false;
       if (request.identity !== forWrites.identity && !this.#abandoned.fence(request, forWrites.identity)) return false;
       const isIdentified = this.#identify(request, forWrites);
       isFull ||= !isIdentified && !request.settled;
@@ -239,18 +239,18 @@ export class Dispatcher implements LinkEvents {
   #identify(request: OpenRequest, connection: Connection): boolean {
     if (request.body.length > connection.commandBytesMax) {
       const refusal = tooLarge('the command', request.body.length, connection.commandBytesMax);
-      this.#fail(request, unlessUnknown(refusal.failure, request, this.#way));
+      this.#fail(request, unlessUnknown(refusal.failure, request, this.#connectivity));
       return false;
     }
     if (request.identity === connection.identity) return true;
     if (request.inDoubt || request.isRepeat) {
       // The write's client ID has been replaced, so its outcome can no longer be determined.
-      this.#fail(request, outcomeUnknown(request, this.#way));
+      this.#fail(request, outcomeUnknown(request, this.#connectivity));
       return false;
     }
     // The write has no request ID yet, or was only ever refused under a client ID that has since been replaced.
     dropIdentity(request);
-    const sequence = connection.identity.begin(request.keptBytesMax);
+    const sequence = connection.identity.begin(request.cachedBytesMax);
     if (sequence === undefined) return false;
     request.identity = connection.identity;
     request.sequence = sequence;
@@ -267,15 +267,15 @@ export class Dispatcher implements LinkEvents {
     connection.refusals = 0;
     if (request.isWrite && !request.isRepeat) this.#renewal?.onUsed();
     // If the cached size was not known in advance, the body's length is a close upper bound.
-    this.#settle(request, { keptBytes: request.keptBytesMax ?? reply.body.length });
+    this.#settle(request, { keptBytes: request.cachedBytesMax ?? reply.body.length });
     try {
-      const answer = request.readAnswer(request.operation, reply.body);
+      const response = request.decode(request.operation, reply.body);
       // A repeated write may get an old cached response, whose time is outdated.
       const { heardAtMs } = connection.liveness;
-      if (!request.isRepeat && this.time.wantsAnswer(heardAtMs)) {
-        this.time.hearAnswer(request.operation, answer, request.ageMs(heardAtMs), heardAtMs);
+      if (!request.isRepeat && this.time.wantsSample(heardAtMs)) {
+        this.time.onResponse(request.operation, response, request.ageMs(heardAtMs), heardAtMs);
       }
-      request.resolve(answer);
+      request.resolve(response);
     } catch (error) {
       request.reject(error);
     }
@@ -287,11 +287,11 @@ export class Dispatcher implements LinkEvents {
     const step = nextStep(failure, request.isWrite ? request : undefined);
     if ((step === 'retry' || step === 'renew') && request.signal?.aborted === true) this.#giveUp(request);
     else if (step === 'retry') this.#retry(connection, request, failure);
-    else if (step === 'renew') this.#renew(request, bornTooLateMs(failure));
-    else if (step === 'unknown') this.#fail(request, outcomeUnknown(request, this.#way));
+    else if (step === 'renew') this.#renew(request, createdInFutureMs(failure));
+    else if (step === 'unknown') this.#fail(request, outcomeUnknown(request, this.#connectivity));
     // After a definite refusal, the proxy or its client would publish the messages again.
     else if (request.operation === 'redis-publish-batch')
-      this.#fail(request, unlessUnknown(failure, request, this.#way));
+      this.#fail(request, unlessUnknown(failure, request, this.#connectivity));
     else if (failure.code === 'NOT_FOUND' && request.absentAsUndefined) {
       this.#settle(request);
       request.resolve(undefined);
@@ -303,8 +303,8 @@ export class Dispatcher implements LinkEvents {
     if (needsAnotherNode(failure)) {
       // During an election no node has a quorum. A node that says so twice may be cut off.
       const isUnavailable = failure.code === 'NOT_READY' || ++connection.refusals > 1;
-      const mustLeave = connection === this.#leader.connection || (isUnavailable && this.#link.hasAlternatives);
-      if (mustLeave) this.#link.leave(connection, 'refusing');
+      const mustLeave = connection === this.#leader.connection || (isUnavailable && this.#connector.hasAlternatives);
+      if (mustLeave) this.#connector.leave(connection, 'refusing');
     }
     this.#retries.add(request);
   }
@@ -312,7 +312,7 @@ export class Dispatcher implements LinkEvents {
   /** Continues as a new client. @param aheadMs how far the old ID was ahead of the cluster's time, if that was the reason */
   #renew(request: OpenRequest, aheadMs: number | undefined): void {
     if (request.identity === this.#identity) {
-      this.#identity = this.#newIdentity(aheadMs === undefined ? undefined : (this.#identity.bornMs ?? 0) - aheadMs);
+      this.#identity = this.#newIdentity(aheadMs === undefined ? undefined : (this.#identity.createdMs ?? 0) - aheadMs);
     }
     dropIdentity(request);
     const isAgain = request.renewals++ > 0;
@@ -324,32 +324,32 @@ export class Dispatcher implements LinkEvents {
 
   #renewIfQuiet(): void {
     if (this.#readyWrites.isEmpty || this.#renewal?.isDue(this.#open) !== true) return;
-    if (this.#identity.bornMs === undefined) this.#renewal.onUsed();
+    if (this.#identity.createdMs === undefined) this.#renewal.onUsed();
     else this.#identity = this.#newIdentity(this.time.nowMs());
   }
 
   /** Connections stay open if they can, because subscriptions belong to them. */
   #announceIdentity(reason: LeaveReason): void {
-    const main = this.#link.connection;
-    if (main?.identify(this.#identity) === false) this.#link.leave(main, reason);
+    const main = this.#connector.connection;
+    if (main?.identify(this.#identity) === false) this.#connector.leave(main, reason);
     if (this.#leader.connection?.identify(this.#identity) === false) this.#leader.drop();
   }
 
-  /** @param bornMs undefined: the time in the next welcome */
-  #newIdentity(bornMs: number | undefined): Identity {
+  /** @param createdMs undefined: the time in the next welcome */
+  #newIdentity(createdMs: number | undefined): Identity {
     this.#renewal?.onUsed();
-    return new ClientIdentity(this.#settings.environment.randomBytes(clientIdBytes), bornMs);
+    return new ClientIdentity(this.#settings.environment.randomBytes(clientIdBytes), createdMs);
   }
 
   onReady(connection: Connection): void {
     this.#choice.restart();
     this.#deadlines.onWelcome(connection.electionMs);
-    this.#leader.hear(connection, connection);
+    this.#leader.onLeader(connection, connection);
     this.#scheduleFlush();
   }
 
   onLeader(connection: Connection): void {
-    this.#leader.hear(connection, this.#link.connection);
+    this.#leader.onLeader(connection, this.#connector.connection);
   }
 
   onAdvice(connection: Connection): void {
@@ -366,10 +366,10 @@ export class Dispatcher implements LinkEvents {
     for (const request of requests) {
       request.inDoubt ||= changesState(request);
       if (failure !== undefined) request.lastFailure = failure;
-      if (final) this.#fail(request, unlessUnknown(failure, request, this.#way));
+      if (final) this.#fail(request, unlessUnknown(failure, request, this.#connectivity));
       else if (request.signal?.aborted === true) this.#giveUp(request);
       // A message has no request ID, and must not be delivered twice.
-      else if (request.operation === 'redis-publish') this.#fail(request, outcomeUnknown(request, this.#way));
+      else if (request.operation === 'redis-publish') this.#fail(request, outcomeUnknown(request, this.#connectivity));
     }
     this.#leader.lost(connection);
     // Requests that were in flight go ahead of unsent ones.
@@ -383,14 +383,15 @@ export class Dispatcher implements LinkEvents {
     // A proxy must tell a caller that its password is wrong, also while some node is down.
     const isWrongPassword = this.#settings.proxy !== undefined && failure.code === 'NOT_AUTHORISED';
     if (!final && !isWrongPassword) return;
-    for (const request of [...this.#open.values()]) this.#fail(request, unlessUnknown(failure, request, this.#way));
+    for (const request of [...this.#open.values()])
+      this.#fail(request, unlessUnknown(failure, request, this.#connectivity));
   }
 
   /** Handles an abort by the caller's signal. */
   #giveUp(request: OpenRequest): void {
     const { connection, signal } = request;
     if (connection !== undefined && signal?.reason instanceof GracefulAbort) connection.cancel(request);
-    else if (mayHappen(request)) this.#fail(request, outcomeUnknown(request, this.#way));
+    else if (mayHappen(request)) this.#fail(request, outcomeUnknown(request, this.#connectivity));
     else this.#reject(request, signal?.reason);
   }
 
@@ -406,7 +407,7 @@ export class Dispatcher implements LinkEvents {
     // A failed repeat counts as unknown, so that the caller can retry its request ID again.
     this.#settle(request, { isUnknown: request.isRepeat || failure.code === 'OUTCOME_UNKNOWN' });
     // OUTCOME_UNKNOWN carries the last failure as its cause.
-    const { lastFailure = this.#link.lastFailure } = request;
+    const { lastFailure = this.#connector.lastFailure } = request;
     const isExplained = failure.code === 'OUTCOME_UNKNOWN' && lastFailure !== undefined;
     request.reject(new RequestError(failure, isExplained ? { cause: new RequestError(lastFailure) } : undefined));
   }
@@ -424,40 +425,40 @@ export class Dispatcher implements LinkEvents {
         request.identity?.abandon(request.sequence);
         this.#abandoned.add(request);
         this.#renewal?.onAbandoned(request);
-      } else if (request.sequence > 0) request.identity?.answered(request.sequence, keptBytes);
+      } else if (request.sequence > 0) request.identity?.complete(request.sequence, keptBytes);
       // This may have freed a sequence number or cache space for a waiting write.
       if (!this.#readyWrites.isEmpty) this.#scheduleFlush();
       if (request.blockers > 0) this.#readyWrites.blocked--;
       this.#order.leave(request, this.#unblock);
     }
-    if (this.#open.size === 0) this.#link.rest();
+    if (this.#open.size === 0) this.#connector.stopRetrying();
   }
 
   #dropSettled(): void {
     for (const queue of [this.#readyWrites, this.#readyReads, this.#readyLeaderReads]) queue.dropSettled();
   }
 
-  get #way(): Way {
-    const { connection, addresses, lastFailure } = this.#link;
+  get #connectivity(): Connectivity {
+    const { connection, addresses, lastFailure } = this.#connector;
     return { identity: this.#identity, isConnected: connection !== undefined, addresses, lastFailure };
   }
 
   async close(): Promise<void> {
     this.#closed = true;
     this.#retries.stop();
-    this.onRefused(unreachable(this.#way, 'the client was closed'), true);
+    this.onRefused(unreachable(this.#connectivity, 'the client was closed'), true);
     this.#deadlines.stop();
     this.#detector.stop();
     this.#choice.restart();
     this.#leader.drop();
-    await this.#link.close();
+    await this.#connector.close();
   }
 }
 
 /** Releases the request ID of a write that certainly had no effect, so that it can be sent as a new write. */
 function dropIdentity(request: OpenRequest): void {
   assert(!mayHappen(request), 'a write in doubt keeps its request ID');
-  request.identity?.answered(request.sequence, 0);
+  request.identity?.complete(request.sequence, 0);
   request.identity = undefined;
   request.sequence = 0;
 }

@@ -3,7 +3,7 @@ import { isQuick, timeouts, transferMs } from '@holdfast/protocol';
 import type { Connection } from './connection.ts';
 import type { ClientClock } from './environment.ts';
 import { withdrawOverdue } from './leaving.ts';
-import type { Link } from './link.ts';
+import type { Connector } from './link.ts';
 import { isMovable } from './liveness.ts';
 import type { NodeChoice } from './node-choice.ts';
 import { pause } from './waits.ts';
@@ -30,15 +30,15 @@ interface Suspicion {
  */
 export class FailureDetector {
   readonly #clock: ClientClock;
-  readonly #link: Link;
+  readonly #connector: Connector;
   readonly #choice: NodeChoice;
   readonly #watched = new Map<Connection, Suspicion | undefined>();
   #timer: Timer | undefined;
   #checkedAtMs = 0;
 
-  constructor(clock: ClientClock, link: Link, choice: NodeChoice) {
+  constructor(clock: ClientClock, connector: Connector, choice: NodeChoice) {
     this.#clock = clock;
-    this.#link = link;
+    this.#connector = connector;
     this.#choice = choice;
   }
 
@@ -63,7 +63,7 @@ export class FailureDetector {
     this.#checkedAtMs = nowMs;
     for (const connection of this.#watched.keys()) {
       if (readUntilMs < nowMs) connection.liveness.onOwnPause(nowMs - readUntilMs);
-      if (connection.draining) withdrawOverdue(connection, this.#link.connection, readUntilMs);
+      if (connection.draining) withdrawOverdue(connection, this.#connector.connection, readUntilMs);
       else this.#choice.review(connection);
       this.#check(connection, readUntilMs);
     }
@@ -74,7 +74,7 @@ export class FailureDetector {
     const { liveness } = connection;
     const suspicion = this.#watched.get(connection);
     const dueAtMs = probeDueAtMs(connection);
-    if (dueAtMs === Number.POSITIVE_INFINITY || (connection.draining && connection.underWay === 0)) {
+    if (dueAtMs === Number.POSITIVE_INFINITY || (connection.draining && connection.inFlight === 0)) {
       this.#forget(connection);
     } else if (suspicion === undefined) {
       if (nowMs < dueAtMs) return;
@@ -82,7 +82,7 @@ export class FailureDetector {
       const probedAtMs = this.#clock.monotonicMs();
       this.#watched.set(connection, {
         probedAtMs,
-        transferMs: transferMs(connection.underWayBytes),
+        transferMs: transferMs(connection.inFlightBytes),
         search: undefined,
       });
       void connection.probe();
@@ -94,19 +94,19 @@ export class FailureDetector {
 
   #pursue(connection: Connection, suspicion: Suspicion, nowMs: number): void {
     const { liveness } = connection;
-    const isSole = connection === this.#link.connection && !this.#link.hasAlternatives;
+    const isSole = connection === this.#connector.connection && !this.#connector.hasAlternatives;
     const silenceMs = Math.max(connection.timeScale * client.silenceMs, isSole ? client.soleSilenceMs : 0);
     const waitedMs = nowMs - suspicion.probedAtMs;
     if (waitedMs >= silenceMs + suspicion.transferMs) {
       if (nowMs - liveness.heardAtMs >= silenceMs + suspicion.transferMs) {
-        this.#link.leave(connection, 'failed');
+        this.#connector.leave(connection, 'failed');
         return;
       }
       // An idle client does not search for ever while the cluster has no quorum.
       liveness.owedSinceMs = Number.POSITIVE_INFINITY;
     }
     if (!connection.isProbing) void connection.probe();
-    if (this.#link.awaitsElection) return;
+    if (this.#connector.awaitsElection) return;
     // A leader gets no transfer time before the search starts, because only another node can report that it was
     // deposed.
     const excusedMs = connection.isLeader ? 0 : suspicion.transferMs;
@@ -116,8 +116,8 @@ export class FailureDetector {
     suspicion.search = search;
     const isBetter = (other: Connection, signal: AbortSignal) => this.#isBetter(other, connection, suspicion, signal);
     // The suspect itself comes last, because only the connection to it may be dead.
-    const candidates = [...this.#link.alternativesTo(connection), connection.address];
-    void this.#link.move(connection, 'outrun', candidates, isBetter, search.signal).then(async () => {
+    const candidates = [...this.#connector.alternativesTo(connection), connection.address];
+    void this.#connector.move(connection, 'outrun', candidates, isBetter, search.signal).then(async () => {
       // Nodes that refuse connections are not dialled at every check.
       await pause(this.#clock, patienceMs.defaultValue, search.signal);
       suspicion.search = undefined;

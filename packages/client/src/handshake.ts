@@ -1,22 +1,22 @@
 /** The client's side of the handshake: extended where the node supports it, basic with nodes before 0.2.0. */
 import {
   type Challenge,
-  clientProof,
+  clientAuthCode,
   decodeChallenge,
   decodeErrorFrame,
   decodeWelcome,
   type Extensions,
+  encodeAuthCode,
   encodeAuthenticate,
   encodeHello,
-  encodeProof,
   frameKind,
+  type HandshakeTranscript,
   type Hello,
-  handshakeProof,
-  isSameProof,
-  nodeProof,
+  handshakeAuthCode,
+  isSameAuthCode,
+  nodeAuthCode,
   nonceBytes,
   offerExtended,
-  type ProvenHandshake,
   protocolVersion,
   RequestError,
   tokenNameOf,
@@ -26,7 +26,7 @@ import {
 import type { Channel } from '@holdfast/transport';
 import type { Environment } from './environment.ts';
 
-interface HandshakeOptions extends Pick<Hello, 'clientId' | 'bornMs' | 'clusterId'> {
+interface HandshakeOptions extends Pick<Hello, 'clientId' | 'createdMs' | 'clusterId'> {
   readonly environment: Environment;
   readonly address: string;
   readonly clientPeerId: string;
@@ -45,7 +45,7 @@ export async function handshake(
   channel: Channel,
   options: HandshakeOptions,
 ): Promise<{ welcome: Welcome; sentAtMs: number }> {
-  const { clientId, bornMs, clusterId, clientPeerId, credentials, extensions } = options;
+  const { clientId, createdMs, clusterId, clientPeerId, credentials, extensions } = options;
   const { clock, randomBytes } = options.environment;
   const nonce = offerExtended(randomBytes(nonceBytes));
   let sentAtMs = 0;
@@ -57,7 +57,7 @@ export async function handshake(
     if (frameKind(reply) === 'error') throw new RequestError(decodeErrorFrame(reply));
     return reply;
   };
-  const transcriptOf = (node: Challenge): ProvenHandshake => {
+  const transcriptOf = (node: Challenge): HandshakeTranscript => {
     if (clusterId !== null && node.clusterId !== clusterId) {
       throw new RequestError({ code: 'WRONG_CLUSTER', expected: clusterId, actual: node.clusterId });
     }
@@ -65,19 +65,22 @@ export async function handshake(
     return { clusterId: node.clusterId, clientPeerId, nodePeerId, clientNonce: nonce, nodeNonce: node.nonce };
   };
 
-  const first = await exchange(encodeHello({ protocolVersion, clientId, bornMs, clusterId, nonce }));
+  const first = await exchange(encodeHello({ protocolVersion, clientId, createdMs, clusterId, nonce }));
   if (frameKind(first) === 'welcome') {
     const welcome = decodeWelcome(first);
     const transcript = transcriptOf(welcome);
-    const secret = verifyNode(channel, welcome, credentials, (own) => handshakeProof(own, 'node', transcript));
+    const secret = verifyNode(channel, welcome, credentials, (own) => handshakeAuthCode(own, 'node', transcript));
     if (secret !== undefined && welcome.tokenRequired)
-      channel.send(encodeProof(handshakeProof(secret, 'client', transcript)));
+      channel.send(encodeAuthCode(handshakeAuthCode(secret, 'client', transcript)));
     return { welcome, sentAtMs };
   }
   const transcript = transcriptOf(decodeChallenge(first));
-  const proofs = credentials.map((own) => ({ tokenName: tokenNameOf(own), proof: clientProof(own, transcript) }));
-  const welcome = decodeWelcome(await exchange(encodeAuthenticate({ proofs, extensions })));
-  verifyNode(channel, welcome, credentials, (own) => nodeProof(verifierOf(own), transcript));
+  const authCodes = credentials.map((own) => ({
+    tokenName: tokenNameOf(own),
+    authCode: clientAuthCode(own, transcript),
+  }));
+  const welcome = decodeWelcome(await exchange(encodeAuthenticate({ authCodes, extensions })));
+  verifyNode(channel, welcome, credentials, (own) => nodeAuthCode(verifierOf(own), transcript));
   return { welcome, sentAtMs };
 }
 
@@ -88,21 +91,21 @@ export async function handshake(
  */
 function verifyNode(
   { remote }: Channel,
-  { proof, tokenRequired, extensions }: Welcome,
+  { authCode, tokenRequired, extensions }: Welcome,
   credentials: readonly Uint8Array[],
-  proofOf: (credential: Uint8Array) => Uint8Array,
+  authCodeOf: (credential: Uint8Array) => Uint8Array,
 ): Uint8Array | undefined {
   if (credentials.length === 0) {
     if (!tokenRequired) return undefined;
     throw notAuthorised('the cluster requires a token', 'provide one with --token-file or HOLDFAST_TOKEN_FILE');
   }
-  const known = credentials.find((own) => proof !== null && isSameProof(proof, proofOf(own)));
+  const known = credentials.find((own) => authCode !== null && isSameAuthCode(authCode, authCodeOf(own)));
   if (known !== undefined) return known;
   const hasToken = credentials.some((own) => tokenNameOf(own) !== null);
   if (hasToken && extensions === undefined) {
     throw notAuthorised('this node is too old to accept tokens', 'upgrade it, or connect to another node');
   }
-  if (proof !== null) throw notAuthorised('the node does not recognize this token', 'use the token of this cluster');
+  if (authCode !== null) throw notAuthorised('the node does not recognize this token', 'use the token of this cluster');
   if (hasToken || tokenRequired || !remote.loopback) {
     throw notAuthorised('the node did not prove that it knows the token', 'check the address of the node');
   }

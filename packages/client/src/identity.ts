@@ -7,44 +7,44 @@ export interface RequestId {
    * The log time at which the client ID was created. Without it, a retry is safe only while the cluster remembers the
    * ID.
    */
-  readonly bornMs: number | undefined;
+  readonly createdMs: number | undefined;
   readonly sequence: number;
 }
 
 /** @throws {RequestError} VALIDATION */
 export function parseRequestId(text: string): RequestId {
   const match = typeof text === 'string' ? /^([0-9a-f]{32})(?::(\d{1,16}))?:(\d{1,16})$/i.exec(text) : null;
-  const [, hex = '', born, digits] = match ?? [];
+  const [, hex = '', created, digits] = match ?? [];
   const sequence = Number(digits);
-  const bornMs = born === undefined ? undefined : Number(born);
-  if (match === null || !Number.isSafeInteger(sequence) || sequence < 1 || !Number.isSafeInteger(bornMs ?? 0)) {
+  const createdMs = created === undefined ? undefined : Number(created);
+  if (match === null || !Number.isSafeInteger(sequence) || sequence < 1 || !Number.isSafeInteger(createdMs ?? 0)) {
     throw invalid(
       `${excerpt(String(text), 80)} is not a request id`,
       'use the request id from the OUTCOME_UNKNOWN error: 32 hexadecimal digits and two numbers, separated by colons',
     );
   }
-  return { clientId: Uint8Array.from(Buffer.from(hex, 'hex')), bornMs, sequence };
+  return { clientId: Uint8Array.from(Buffer.from(hex, 'hex')), createdMs, sequence };
 }
 
-export function formatRequestId({ clientId, bornMs, sequence }: RequestId): string {
+export function formatRequestId({ clientId, createdMs, sequence }: RequestId): string {
   const hex = Buffer.from(clientId).toString('hex');
-  return bornMs === undefined ? `${hex}:${sequence}` : `${hex}:${bornMs}:${sequence}`;
+  return createdMs === undefined ? `${hex}:${sequence}` : `${hex}:${createdMs}:${sequence}`;
 }
 
 /** The client ID that a connection announces, and the sequence numbers of its writes. */
 export interface Identity {
   readonly clientId: Uint8Array;
   /** The log time at which the ID was created. Undefined until the first handshake reports the time. */
-  bornMs: number | undefined;
+  createdMs: number | undefined;
   /** The watermark to send with this write. The cluster may discard cached responses below it. */
   lowestUnanswered(sequence: number): number;
   /**
    * Allocates the sequence number of a new write. Undefined while the window or the response cache is full.
-   * @param keptBytesMax the most that its response will take in the cluster's cache; undefined if not known in advance
+   * @param cachedBytesMax the most that its response will take in the cluster's cache; undefined if not known in advance
    */
-  begin(keptBytesMax: number | undefined): number | undefined;
-  /** The write has its response. `keptBytes` is that response's size in the cluster's cache until it is discarded. */
-  answered(sequence: number, keptBytes: number): void;
+  begin(cachedBytesMax: number | undefined): number | undefined;
+  /** The write has its response. `cachedBytes` is that response's size in the cluster's cache until it is discarded. */
+  complete(sequence: number, cachedBytes: number): void;
   /** The caller has stopped waiting for the write, whose outcome is unknown. */
   abandon(sequence: number): void;
   /** Whether a write was abandoned, and a retry can still learn its outcome. */
@@ -70,37 +70,37 @@ const abandonedUncounted = 4;
  */
 export class ClientIdentity implements Identity {
   readonly clientId: Uint8Array;
-  bornMs: number | undefined;
+  createdMs: number | undefined;
   #next = 1;
   #lowest = 1;
   /** Indexed by sequence number modulo the window size. */
   readonly #states = new Uint8Array(limits.clientWindow);
-  readonly #keptBytes = new Uint32Array(limits.clientWindow);
+  readonly #cachedBytes = new Uint32Array(limits.clientWindow);
   /** The bytes that the cluster may have cached for the window, excluding responses of unknown size. */
-  #keptBytesSum = 0;
+  #cachedBytesSum = 0;
 
   /** @param createdMs the cluster's time; default: the time in the next handshake */
-  constructor(clientId: Uint8Array, bornMs?: number) {
+  constructor(clientId: Uint8Array, createdMs?: number) {
     this.clientId = clientId;
-    this.bornMs = bornMs;
+    this.createdMs = createdMs;
   }
 
   lowestUnanswered(sequence: number): number {
     return Math.min(this.#lowest, sequence);
   }
 
-  begin(keptBytesMax: number | undefined): number | undefined {
-    while (!this.#hasRoom(keptBytesMax ?? 0)) if (!this.#giveUpLowest()) return undefined;
+  begin(cachedBytesMax: number | undefined): number | undefined {
+    while (!this.#hasCapacity(cachedBytesMax ?? 0)) if (!this.#giveUpLowest()) return undefined;
     const sequence = this.#next++;
-    this.#states[sequence % limits.clientWindow] = keptBytesMax === undefined ? openUncounted : open;
-    this.#count(sequence, keptBytesMax ?? 0);
+    this.#states[sequence % limits.clientWindow] = cachedBytesMax === undefined ? openUncounted : open;
+    this.#count(sequence, cachedBytesMax ?? 0);
     return sequence;
   }
 
-  answered(sequence: number, keptBytes: number): void {
+  complete(sequence: number, cachedBytes: number): void {
     if (!this.#isInWindow(sequence)) return;
     this.#states[sequence % limits.clientWindow] = free;
-    this.#count(sequence, keptBytes);
+    this.#count(sequence, cachedBytes);
     while (this.#lowest < this.#next && this.#states[this.#lowest % limits.clientWindow] === free) {
       this.#count(this.#lowest, 0);
       this.#lowest++;
@@ -127,7 +127,7 @@ export class ClientIdentity implements Identity {
   refused(lowestUnanswered: number): void {
     // A whole batch is refused together, and its first refusal has already moved the window.
     if (lowestUnanswered < this.#lowest) return;
-    if (!this.#hasRoom(0) || this.#states.includes(abandonedUncounted)) this.#giveUpLowest();
+    if (!this.#hasCapacity(0) || this.#states.includes(abandonedUncounted)) this.#giveUpLowest();
   }
 
   /** A repeated write may be below the window, if it was answered or given up. */
@@ -136,21 +136,21 @@ export class ClientIdentity implements Identity {
   }
 
   /** The total must stay below the limit, because the cluster refuses writes once it is reached. */
-  #hasRoom(keptBytes: number): boolean {
+  #hasCapacity(cachedBytes: number): boolean {
     if (this.#next - this.#lowest >= limits.clientWindow) return false;
-    return this.#keptBytesSum + keptBytes < limits.clientKeptBytesMax;
+    return this.#cachedBytesSum + cachedBytes < limits.clientKeptBytesMax;
   }
 
-  #count(sequence: number, keptBytes: number): void {
+  #count(sequence: number, cachedBytes: number): void {
     const at = sequence % limits.clientWindow;
-    this.#keptBytesSum += keptBytes - (this.#keptBytes[at] ?? 0);
-    this.#keptBytes[at] = keptBytes;
+    this.#cachedBytesSum += cachedBytes - (this.#cachedBytes[at] ?? 0);
+    this.#cachedBytes[at] = cachedBytes;
   }
 
   /** Moves the window past its lowest write, whose outcome is then lost. False unless that write was abandoned. */
   #giveUpLowest(): boolean {
     if (!this.isAbandoned(this.#lowest)) return false;
-    this.answered(this.#lowest, 0);
+    this.complete(this.#lowest, 0);
     return true;
   }
 }
@@ -158,11 +158,11 @@ export class ClientIdentity implements Identity {
 /** The identity of an earlier client, used only to retry its writes by request ID. */
 export class EarlierIdentity implements Identity {
   readonly clientId: Uint8Array;
-  bornMs: number | undefined;
+  createdMs: number | undefined;
 
-  constructor({ clientId, bornMs }: RequestId) {
+  constructor({ clientId, createdMs }: RequestId) {
     this.clientId = clientId;
-    this.bornMs = bornMs;
+    this.createdMs = createdMs;
   }
 
   /** The lowest watermark that the window allows, because the client may still need any other cached response. */
@@ -172,7 +172,7 @@ export class EarlierIdentity implements Identity {
 
   begin(): undefined {}
 
-  answered(): void {}
+  complete(): void {}
 
   abandon(): void {}
 

@@ -3,7 +3,7 @@ export { type Environment, environmentOption } from './environment.ts';
 export { ClientIdentity, EarlierIdentity, formatRequestId, type Identity, parseRequestId } from './identity.ts';
 export { isOnLoopback, nodeAddresses } from './node-addresses.ts';
 export { NodeList } from './node-list.ts';
-export type { ReadAnswer } from './open-request.ts';
+export type { ResponseDecoder } from './open-request.ts';
 export { Operations } from './operations.ts';
 export { nodeListOption, proxyOption } from './options.ts';
 export { GracefulAbort } from './signal-watch.ts';

@@ -1,7 +1,7 @@
 import type { Connection } from './connection.ts';
 import type { Environment } from './environment.ts';
 import type { LeaveReason } from './leaving.ts';
-import type { Link } from './link.ts';
+import type { Connector } from './link.ts';
 import { Backoff } from './waits.ts';
 
 /** The first request goes to the main node: a program that makes only one need not dial twice. */
@@ -12,7 +12,7 @@ const requestsBefore = 1;
  * reads, reads of sessions use it too. It is only an optimization: without it, the main connection takes every request.
  */
 export class LeaderRoute {
-  readonly #link: Link;
+  readonly #connector: Connector;
   readonly #onReady: () => void;
   /** The leader's address; null if it is unknown, or the main node leads. */
   #address: string | null = null;
@@ -23,8 +23,8 @@ export class LeaderRoute {
   readonly #backoff: Backoff;
 
   /** @param onReady called when requests may go to the leader */
-  constructor(environment: Environment, link: Link, onReady: () => void) {
-    this.#link = link;
+  constructor(environment: Environment, connector: Connector, onReady: () => void) {
+    this.#connector = connector;
     this.#onReady = onReady;
     this.#backoff = new Backoff(environment);
   }
@@ -39,7 +39,7 @@ export class LeaderRoute {
   }
 
   /** Handles a node's report of the current leader. `main` is the client's main connection. */
-  hear(connection: Connection, main: Connection | undefined): void {
+  onLeader(connection: Connection, main: Connection | undefined): void {
     if (connection === this.#connection) {
       if (connection.isLeader) return;
       this.drop();
@@ -56,15 +56,15 @@ export class LeaderRoute {
   }
 
   /** Called when there are requests for the leader. Dials it, unless already connected or connecting. */
-  want(): void {
+  ensureConnected(): void {
     this.#requests += 1;
     const address = this.#address;
     if (address === null || this.#requests <= requestsBefore || this.#connection !== undefined) return;
-    if (this.#connecting !== undefined || !this.#backoff.isOver || this.#link.hasJustFailed(address)) return;
+    if (this.#connecting !== undefined || !this.#backoff.isOver || this.#connector.hasJustFailed(address)) return;
     const connecting = new AbortController();
     this.#connecting = connecting;
-    const wasAvoided = this.#link.nodes.isAvoidedSince(address, Number.MIN_SAFE_INTEGER);
-    this.#link.dial(address, connecting.signal).then(
+    const wasAvoided = this.#connector.nodes.isAvoidedSince(address, Number.MIN_SAFE_INTEGER);
+    this.#connector.dial(address, connecting.signal).then(
       (connection) => this.#dialled(connection, connecting, wasAvoided),
       () => this.#failed(connecting),
     );
@@ -76,22 +76,22 @@ export class LeaderRoute {
     this.#connecting?.abort();
     this.#connecting = undefined;
     this.#connection = undefined;
-    if (connection !== undefined) this.#link.leave(connection, reason);
+    if (connection !== undefined) this.#connector.leave(connection, reason);
   }
 
   /** A connection has ended, or the client has left it. */
   lost(connection: Connection): void {
     if (connection !== this.#connection) return;
     this.#connection = undefined;
-    this.#link.avoid(connection);
+    this.#connector.avoid(connection);
     this.#backoff.extend();
   }
 
   #dialled(connection: Connection, connecting: AbortController, wasAvoided: boolean): void {
-    const mainMs = this.#link.connection?.liveness.roundTripMs ?? Number.POSITIVE_INFINITY;
+    const mainMs = this.#connector.connection?.liveness.roundTripMs ?? Number.POSITIVE_INFINITY;
     // One slow handshake says little by itself, because a whole fleet dials a new leader at once.
     const isStillSlow = wasAvoided && connection.liveness.isOutrunBy(mainMs);
-    if (isStillSlow) this.#link.avoid(connection);
+    if (isStillSlow) this.#connector.avoid(connection);
     // The connection may have ended since its handshake, and would not report that again.
     if (connection.draining || connection.advice === 'full' || isStillSlow) this.#failed(connecting);
     if (this.#connecting !== connecting) {
@@ -101,7 +101,7 @@ export class LeaderRoute {
     this.#connecting = undefined;
     this.#connection = connection;
     if (connection.isLeader) this.#onReady();
-    else this.hear(connection, undefined);
+    else this.onLeader(connection, undefined);
   }
 
   #failed(connecting: AbortController): void {

@@ -31,7 +31,7 @@ export function withdraw(connection: Connection, reason: LeaveReason, identity: 
 /** A throttled node can look healthy and answer every probe, yet forward each write only after its proposal has expired. */
 export function withdrawOverdue(left: Connection, main: Connection | undefined, nowMs: number): void {
   if (left.hasEnded || main === undefined || main.leader === null || nowMs < left.liveness.stalledUntilMs) return;
-  const sentByMs = nowMs - left.timeScale * lagMs.value - transferMs(left.underWayBytes);
+  const sentByMs = nowMs - left.timeScale * lagMs.value - transferMs(left.inFlightBytes);
   left.drain((request) => request.sentAtMs <= sentByMs && canFollow(request, main.identity));
 }
 

@@ -22,26 +22,26 @@ const { staggerMs, roundStepMs, retryMsMax, justFailedMs } = timeouts.client;
 /** A node at its connection limit pays for a whole handshake, so its refusal counts as this many failures. */
 const FULL_FAILURES = 25;
 
-export interface LinkEvents extends ConnectionEvents {
+export interface ConnectorEvents extends ConnectionEvents {
   /** A new main connection is ready. */
   onReady(connection: Connection): void;
   /** No node accepted a connection in this round. `final` means that retrying cannot help. */
   onRefused(failure: Failure, final: boolean): void;
 }
 
-export interface LinkOptions extends Pick<Settings, 'environment' | 'nodes' | 'token' | 'proxy'> {
+export interface ConnectorOptions extends Pick<Settings, 'environment' | 'nodes' | 'token' | 'proxy'> {
   readonly clusterId: string | undefined;
   readonly dialler: Dialler;
   /** The identity to announce on the next connection. */
   readonly identity: () => Identity;
   readonly time: ClusterTime;
-  readonly events: LinkEvents;
+  readonly events: ConnectorEvents;
 }
 
 /** Maintains the client's main connection: to the first node that answers, and to another when that fails or is left. */
-export class Link {
+export class Connector {
   readonly nodes: NodeList;
-  readonly #options: LinkOptions;
+  readonly #options: ConnectorOptions;
   readonly #events: ConnectionEvents;
   /** The node in use. It is dialled first if the client needs a new connection for reasons of its own. */
   #address: string | undefined;
@@ -61,7 +61,7 @@ export class Link {
   #closed = false;
   lastFailure: Failure | undefined;
 
-  constructor(options: LinkOptions) {
+  constructor(options: ConnectorOptions) {
     this.#options = options;
     this.nodes = options.nodes;
     this.#clusterId = options.clusterId ?? null;
@@ -139,7 +139,7 @@ export class Link {
   }
 
   /** Connects, unless already connected or connecting. */
-  want(): void {
+  ensureConnected(): void {
     this.#isWanted = true;
     if (this.#closed || this.#connection !== undefined || this.#connecting !== undefined) return;
     const connecting = new AbortController();
@@ -148,14 +148,14 @@ export class Link {
       .then((connection) => {
         if (this.#connecting === connecting) this.#connecting = undefined;
         if (connection === undefined) {
-          if (this.#isWanted) this.want();
+          if (this.#isWanted) this.ensureConnected();
           return;
         }
         // The connection may have ended since its handshake, and would not report that again.
         if (connection.draining) this.#countFailures(1);
         else if (!connecting.signal.aborted && epochOf(connection) >= this.#epoch) return this.#adopt(connection);
         void connection.close();
-        if (this.#isWanted) this.want();
+        if (this.#isWanted) this.ensureConnected();
       })
       .catch((error: unknown) => {
         if (this.#connecting === connecting) this.#connecting = undefined;
@@ -169,7 +169,7 @@ export class Link {
    * Starts no further rounds of dials, because no request is waiting. An open connection stays, and the current round
    * continues: otherwise a client with short deadlines would never connect to slow nodes.
    */
-  rest(): void {
+  stopRetrying(): void {
     this.#isWanted = false;
   }
 
@@ -182,7 +182,7 @@ export class Link {
     if (reason !== 'voluntary') this.avoid(connection);
     this.#draining.add(connection);
     withdraw(connection, reason, this.#options.identity());
-    if (needsAnother) this.want();
+    if (needsAnother) this.ensureConnected();
   }
 
   /**
@@ -230,7 +230,7 @@ export class Link {
 
   async close(): Promise<void> {
     this.#closed = true;
-    this.rest();
+    this.stopRetrying();
     this.#connecting?.abort();
     this.#connecting = undefined;
     const connections = [...this.#draining, ...(this.#connection === undefined ? [] : [this.#connection])];
@@ -299,9 +299,9 @@ export class Link {
 
   #adopt(connection: Connection): void {
     const { welcome, identity, address } = connection;
-    identity.bornMs ??= welcome.logTimeMs;
+    identity.createdMs ??= welcome.logTimeMs;
     const { time, environment } = this.#options;
-    time.hearWelcome(welcome.logTimeMs, environment.clock.monotonicMs() - connection.openedAtMs);
+    time.onWelcome(welcome.logTimeMs, environment.clock.monotonicMs() - connection.openedAtMs);
     time.wallOffsetMs = Number(welcome.extensions?.wallOffsetMs ?? 0);
     this.#clusterId ??= welcome.clusterId;
     this.#epoch = epochOf(connection);

@@ -3,7 +3,7 @@ import { isLoopback, splitHostPort } from '@holdfast/base';
 import { excerpt, invalid, problemOf } from '@holdfast/protocol';
 import { parseHostPort } from '@holdfast/transport/host-port';
 
-const usualPort = 7_400;
+const DEFAULT_PORT = 7_400;
 
 /**
  * Accepts an array or a comma-separated string. Trims whitespace, and adds the default port where it is missing.
@@ -24,7 +24,7 @@ export function isOnLoopback(address: string): boolean {
   return isLoopback(/:\d+$/.test(address) ? splitHostPort(address).host : address.replace(/^\[|\]$/g, ''));
 }
 
-const example = `127.0.0.1:${usualPort}`;
+const example = `127.0.0.1:${DEFAULT_PORT}`;
 
 function nodeAddress(given: unknown): string {
   const text = typeof given === 'string' ? given.trim() : '';
@@ -40,11 +40,11 @@ function nodeAddress(given: unknown): string {
     );
   }
   const hasPort = text.startsWith('[') ? !text.endsWith(']') : text.includes(':');
-  const address = hasPort ? text : `${text}:${usualPort}`;
+  const address = hasPort ? text : `${text}:${DEFAULT_PORT}`;
   try {
     if (parseHostPort(address).port > 0) return address;
   } catch (error) {
-    throw invalid(problemOf(error), `write it as host:port, such as ${example}, or [::1]:${usualPort}`);
+    throw invalid(problemOf(error), `write it as host:port, such as ${example}, or [::1]:${DEFAULT_PORT}`);
   }
   throw invalid(what, 'specify the port that the node listens on');
 }

@@ -15,7 +15,7 @@ import { Threshold } from '@holdfast/base';
 import { timeouts } from '@holdfast/protocol';
 import type { Connection } from './connection.ts';
 import type { Environment } from './environment.ts';
-import type { Link } from './link.ts';
+import type { Connector } from './link.ts';
 import { isOnLoopback } from './node-addresses.ts';
 import { Backoff, jittered, withAttemptTimeout } from './waits.ts';
 
@@ -34,7 +34,7 @@ interface Move {
 
 export class NodeChoice {
   readonly #environment: Environment;
-  readonly #link: Link;
+  readonly #connector: Connector;
   /** Backs off searches caused by advice or lag, which find no better node while all are equally slow. */
   readonly #backoff: Backoff;
   /** Connections whose distance has been compared with that of the other nodes. */
@@ -42,9 +42,9 @@ export class NodeChoice {
   #balanceAtMs: number | undefined;
   #search: AbortController | undefined;
 
-  constructor(environment: Environment, link: Link) {
+  constructor(environment: Environment, connector: Connector) {
     this.#environment = environment;
-    this.#link = link;
+    this.#connector = connector;
     this.#backoff = new Backoff(environment);
   }
 
@@ -52,7 +52,7 @@ export class NodeChoice {
   restart(): void {
     this.#search?.abort();
     this.#search = undefined;
-    if (this.#link.connection?.advice != null) this.#backoff.reset();
+    if (this.#connector.connection?.advice != null) this.#backoff.reset();
   }
 
   /** Called regularly while a connection is in use, so an idle client needs no timer. */
@@ -77,12 +77,12 @@ export class NodeChoice {
       other.advice === null && (await move.isBetter(other)) && other.advice === null;
     const needsLoopback = current.isAnonymous && isOnLoopback(current.address);
     const candidates = move.candidates.filter((address) => !needsLoopback || isOnLoopback(address));
-    await this.#link.move(current, reason, candidates, isBetter, signal);
+    await this.#connector.move(current, reason, candidates, isBetter, signal);
   }
 
   async #moveFor(current: Connection): Promise<Move | undefined> {
     const { liveness } = current;
-    const others = this.#link.alternativesTo(current);
+    const others = this.#connector.alternativesTo(current);
     if (this.#isAdvisedToLeave(current))
       return { candidates: others, isBetter: async (other) => Number.isFinite(await this.#readMs(other, 1)) };
     if (!liveness.isLagging) return this.#spreadingMove(current, others);
@@ -96,7 +96,7 @@ export class NodeChoice {
   }
 
   async #spreadingMove(current: Connection, others: readonly string[]): Promise<Move> {
-    const { nodes } = this.#link;
+    const { nodes } = this.#connector;
     if (current.liveness.shortestMs > NEAR_MS && !this.#compared.has(current)) await this.#readMs(current, PROBES);
     const preferred = nodes.preferredTo(current.address);
     const mayBeDistant = current.liveness.shortestMs > NEAR_MS && !this.#compared.has(current);
@@ -115,11 +115,11 @@ export class NodeChoice {
 
   /** Writes pass through the leader on any route, so its advice does not concern the connection for writes. */
   #isAdvisedToLeave(connection: Connection): boolean {
-    return connection.advice !== null && connection === this.#link.connection;
+    return connection.advice !== null && connection === this.#connector.connection;
   }
 
   #isBalanceDue(connection: Connection): boolean {
-    if (!this.#link.nodes.spreads || connection !== this.#link.connection) return false;
+    if (!this.#connector.nodes.spreads || connection !== this.#connector.connection) return false;
     const nowMs = this.#environment.clock.monotonicMs();
     this.#balanceAtMs ??= nowMs + jittered(this.#environment, FIRST_REVIEW_SHARE * balanceMs.value);
     if (nowMs < this.#balanceAtMs) return false;

@@ -11,14 +11,18 @@ interface KnownNode {
   /** The address is on loopback. Always false unless clients spread over the nodes. */
   readonly isLocal: boolean;
   /** A random number when spreading. Otherwise it is 0, and nodes keep the order in which they were given. */
-  readonly lot: number;
+  readonly randomRank: number;
   /** When the node last failed or was left as unhealthy. Undefined if it has been found healthy since. */
   avoidedAtMs: number | undefined;
 }
 
 /** The order among healthy nodes. It never changes, so a fleet returns to the same distribution after every fault. */
 function byPreference(a: KnownNode, b: KnownNode): number {
-  return Number(b.isConfigured) - Number(a.isConfigured) || Number(b.isLocal) - Number(a.isLocal) || a.lot - b.lot;
+  return (
+    Number(b.isConfigured) - Number(a.isConfigured) ||
+    Number(b.isLocal) - Number(a.isLocal) ||
+    a.randomRank - b.randomRank
+  );
 }
 
 /** Healthy nodes come first, and the one that has failed most recently comes last. */
@@ -100,7 +104,7 @@ export class NodeList {
       member: address,
       isConfigured,
       isLocal,
-      lot: this.#random?.() ?? 0,
+      randomRank: this.#random?.() ?? 0,
       avoidedAtMs: undefined,
     });
     this.#nodes.sort(byPreference);

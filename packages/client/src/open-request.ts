@@ -2,7 +2,7 @@ import { type Failure, isClientCommandCode, type Operation, operationCodes } fro
 import type { Identity } from './identity.ts';
 
 /** Decodes the body of a reply into the caller's result. */
-export type ReadAnswer = (operation: Operation, body: Uint8Array) => unknown;
+export type ResponseDecoder = (operation: Operation, body: Uint8Array) => unknown;
 
 /** A request from `execute` until its promise settles. Requests are numerous, so each is one object without closures. */
 export class OpenRequest {
@@ -21,12 +21,12 @@ export class OpenRequest {
   deadlineMs = 0;
   /** How far the deadline was extended after a pause of the process, which happens at most once. */
   graceMs = 0;
-  readonly readAnswer: ReadAnswer;
+  readonly decode: ResponseDecoder;
   /** Resolve to `undefined` instead of failing with NOT_FOUND. */
   readonly absentAsUndefined: boolean;
-  /** The most that the response takes in the cluster's cache for retries: see `keptBytesMaxOf`. 0 for queries. */
-  readonly keptBytesMax: number | undefined;
-  resolve: (answer: unknown) => void = ignore;
+  /** The most that the response takes in the cluster's cache for retries: see `cachedBytesMaxOf`. 0 for queries. */
+  readonly cachedBytesMax: number | undefined;
+  resolve: (response: unknown) => void = ignore;
   reject: (error: unknown) => void = ignore;
   settled = false;
   signal: AbortSignal | undefined;
@@ -56,9 +56,9 @@ export class OpenRequest {
     body: Uint8Array,
     ids: readonly string[],
     timeoutMs: number,
-    readAnswer: ReadAnswer,
+    decode: ResponseDecoder,
     absentAsUndefined: boolean,
-    keptBytesMax: number | undefined,
+    cachedBytesMax: number | undefined,
   ) {
     this.operation = operation;
     this.operationCode = operationCodes[operation];
@@ -66,9 +66,9 @@ export class OpenRequest {
     this.isWrite = isClientCommandCode(this.operationCode);
     this.ids = ids;
     this.timeoutMs = timeoutMs;
-    this.readAnswer = readAnswer;
+    this.decode = decode;
     this.absentAsUndefined = absentAsUndefined;
-    this.keptBytesMax = keptBytesMax;
+    this.cachedBytesMax = cachedBytesMax;
   }
 
   ageMs(nowMs: number): number {

@@ -4,7 +4,7 @@ import {
   type ClusterStatus,
   checkCommand,
   checkEncoded,
-  decodeAnswer,
+  decodeResponse,
   decodeStored,
   encodeValue,
   type FieldChanges,
@@ -41,7 +41,7 @@ import {
   deleteMatching,
 } from './delete-many.ts';
 import type { ClientClock } from './environment.ts';
-import type { ReadAnswer } from './open-request.ts';
+import type { ResponseDecoder } from './open-request.ts';
 import type { RequestOptions } from './options.ts';
 import { Watch, type WatchOptions, type WatchPorts } from './watch.ts';
 
@@ -61,7 +61,7 @@ export abstract class Operations {
   protected abstract submit(
     request: Request,
     options: RequestOptions,
-    read: ReadAnswer,
+    read: ResponseDecoder,
     absentAsUndefined: boolean,
   ): Promise<unknown>;
 
@@ -89,13 +89,13 @@ export abstract class Operations {
   /** Like `get`, but returns the encoded data. */
   getRaw(id: string, options: ReadOptions = {}): Promise<Session | undefined> {
     const query = { type: 'get', id, stale: options.stale ?? false } as const;
-    return this.submit(query, options, decodeAnswer, true) as Promise<Session | undefined>;
+    return this.submit(query, options, decodeResponse, true) as Promise<Session | undefined>;
   }
 
   /** Reads a session's metadata without counting an access. */
   meta(id: string, options: ReadOptions = {}): Promise<SessionMetadata | undefined> {
     const query = { type: 'meta', id, stale: options.stale ?? false } as const;
-    return this.submit(query, options, decodeAnswer, true) as Promise<SessionMetadata | undefined>;
+    return this.submit(query, options, decodeResponse, true) as Promise<SessionMetadata | undefined>;
   }
 
   /**
@@ -105,7 +105,7 @@ export abstract class Operations {
   touch(id: string, options: TouchOptions = {}): Promise<SessionMetadata | undefined> {
     const { skipBelow = 0, requestId, ttlMs = null } = options;
     if (skipBelow !== 0 && requestId === undefined) return this.#touchIfDue(id, ttlMs, skipBelow, options);
-    return this.submit({ type: 'touch', id, ttlMs }, options, decodeAnswer, true) as Promise<
+    return this.submit({ type: 'touch', id, ttlMs }, options, decodeResponse, true) as Promise<
       SessionMetadata | undefined
     >;
   }
@@ -118,14 +118,14 @@ export abstract class Operations {
   ): Promise<SessionMetadata | undefined> {
     const untilMs = this.#clock.monotonicMs() + (options.timeoutMs ?? this.defaultTimeoutMs);
     const query = { type: 'touch-due', id, ttlMs, skipBelow } as const;
-    const answer = (await this.submit(query, options, decodeAnswer, true)) as Answers['touch-due'] | undefined;
-    if (answer?.isDue !== true) return answer?.metadata;
+    const response = (await this.submit(query, options, decodeResponse, true)) as Answers['touch-due'] | undefined;
+    if (response?.isDue !== true) return response?.metadata;
     return this.touch(id, { ...options, skipBelow: 0, timeoutMs: Math.max(1, untilMs - this.#clock.monotonicMs()) });
   }
 
   /** Removes the sliding time to live, but not the maximum lifetime. Returns undefined if the session does not exist. */
   persist(id: string, options: RequestOptions = {}): Promise<SessionMetadata | undefined> {
-    return this.submit({ type: 'persist', id }, options, decodeAnswer, true) as Promise<SessionMetadata | undefined>;
+    return this.submit({ type: 'persist', id }, options, decodeResponse, true) as Promise<SessionMetadata | undefined>;
   }
 
   /** Sets and removes top-level fields. The data must be an object. Returns undefined if the session does not exist. */
@@ -134,7 +134,7 @@ export abstract class Operations {
     changes: FieldChanges,
     options: RequestOptions & { ifRevision?: number } = {},
   ): Promise<SessionMetadata | undefined> {
-    const run = () => this.submit(patchCommand(id, changes, options.ifRevision), options, decodeAnswer, true);
+    const run = () => this.submit(patchCommand(id, changes, options.ifRevision), options, decodeResponse, true);
     return attempt(run) as Promise<SessionMetadata | undefined>;
   }
 
@@ -150,7 +150,7 @@ export abstract class Operations {
   /** Increments a numeric top-level field; a missing field counts as 0. Returns undefined if the session does not exist. */
   increment(id: string, field: string, options: IncrementOptions = {}): Promise<Answers['increment'] | undefined> {
     const command = incrementCommand(id, field, options);
-    return this.submit(command, options, decodeAnswer, true) as Promise<Answers['increment'] | undefined>;
+    return this.submit(command, options, decodeResponse, true) as Promise<Answers['increment'] | undefined>;
   }
 
   /**
@@ -159,7 +159,7 @@ export abstract class Operations {
    */
   regenerate(id: string, newId: string, options: RequestOptions = {}): Promise<SessionMetadata | undefined> {
     const command = { type: 'regenerate', id, newId } as const;
-    return this.submit(command, options, decodeAnswer, true) as Promise<SessionMetadata | undefined>;
+    return this.submit(command, options, decodeResponse, true) as Promise<SessionMetadata | undefined>;
   }
 
   /**
@@ -239,8 +239,11 @@ export abstract class Operations {
 
   /** Streams session events, starting now or at a given revision. See `Watch`. */
   watch<T = unknown>(options: WatchOptions = {}): Watch<T> {
-    const ask: WatchPorts['ask'] = (query, each) => this.execute<'watch'>(query, each);
-    return new Watch({ ask, timeoutMs: this.defaultTimeoutMs, closing: this.#closing, clock: this.#clock }, options);
+    const send: WatchPorts['ask'] = (query, each) => this.execute<'watch'>(query, each);
+    return new Watch(
+      { ask: send, timeoutMs: this.defaultTimeoutMs, closing: this.#closing, clock: this.#clock },
+      options,
+    );
   }
 
   async count(filter: ListFilter = {}, options: RequestOptions = {}): Promise<number> {
@@ -287,12 +290,12 @@ export abstract class Operations {
     request: Extract<Request, { type: O }>,
     options: RequestOptions = {},
   ): Promise<Answers[O]> {
-    return this.submit(request, options, decodeAnswer, false) as Promise<Answers[O]>;
+    return this.submit(request, options, decodeResponse, false) as Promise<Answers[O]>;
   }
 }
 
 function readLoaded(operation: Operation, body: Uint8Array): LoadedSession<unknown> {
-  const session = decodeAnswer(operation, body) as Session;
+  const session = decodeResponse(operation, body) as Session;
   return { id: session.id, data: decodeStored(session.data), metadata: session.metadata };
 }
 

@@ -4,7 +4,7 @@ import { formatRequestId, type Identity } from './identity.ts';
 import type { OpenRequest } from './open-request.ts';
 
 /** The state of the client's connection to the cluster. */
-export interface Way {
+export interface Connectivity {
   /** The client's current identity. A write that was sent has its own. */
   readonly identity: Identity;
   readonly isConnected: boolean;
@@ -25,25 +25,28 @@ export function mayHappen(request: OpenRequest): boolean {
 }
 
 /** Returns `failure`, or an unknown outcome if an attempt of the request may have been applied. */
-export function unlessUnknown(failure: Failure, request: OpenRequest, way: Way): Failure {
-  return mayHappen(request) ? outcomeUnknown(request, way) : failure;
+export function unlessUnknown(failure: Failure, request: OpenRequest, connectivity: Connectivity): Failure {
+  return mayHappen(request) ? outcomeUnknown(request, connectivity) : failure;
 }
 
-export function outcomeUnknown({ isWrite, timeoutMs, identity, sequence }: OpenRequest, way: Way): Failure {
+export function outcomeUnknown(
+  { isWrite, timeoutMs, identity, sequence }: OpenRequest,
+  connectivity: Connectivity,
+): Failure {
   if (!isWrite) return { code: 'TIMEOUT', timeoutMs };
-  const { clientId, bornMs } = identity ?? way.identity;
-  return { code: 'OUTCOME_UNKNOWN', requestId: formatRequestId({ clientId, bornMs, sequence }) };
+  const { clientId, createdMs } = identity ?? connectivity.identity;
+  return { code: 'OUTCOME_UNKNOWN', requestId: formatRequestId({ clientId, createdMs, sequence }) };
 }
 
-export function unreachable({ addresses }: Way, problem: string): Failure {
+export function unreachable({ addresses }: Connectivity, problem: string): Failure {
   return { code: 'UNREACHABLE', addresses, problem };
 }
 
-export function outcomeAtDeadline(request: OpenRequest, way: Way): Failure {
-  if (mayHappen(request)) return outcomeUnknown(request, way);
-  const failure = request.lastFailure ?? way.lastFailure;
+export function outcomeAtDeadline(request: OpenRequest, connectivity: Connectivity): Failure {
+  if (mayHappen(request)) return outcomeUnknown(request, connectivity);
+  const failure = request.lastFailure ?? connectivity.lastFailure;
   if (failure !== undefined) return failure;
   if (!request.isWrite) return { code: 'TIMEOUT', timeoutMs: request.timeoutMs };
-  if (!way.isConnected) return unreachable(way, 'the connection attempt timed out');
+  if (!connectivity.isConnected) return unreachable(connectivity, 'the connection attempt timed out');
   return notExecuted("the request timed out in the client's queue before it was sent");
 }

@@ -91,10 +91,10 @@ export class ReadyQueue {
 
   onReply(connection: Connection, request: OpenRequest, reply: WireReply): void {
     const nowMs = connection.liveness.heardAtMs;
-    const isDrained = this.isEmpty && connection.writesUnderWay === 0;
+    const isDrained = this.isEmpty && connection.writesInFlight === 0;
     if (reply.ok) this.#window = isDrained ? Number.POSITIVE_INFINITY : this.#window + WINDOW_GROWTH;
     else if (request.isWrite && isFull(reply.failure) && request.sentAtMs > this.#halvedAtMs) {
-      this.#window = Math.max(IN_FLIGHT_MIN, Math.min(this.#window, connection.writesUnderWay) / 2);
+      this.#window = Math.max(IN_FLIGHT_MIN, Math.min(this.#window, connection.writesInFlight) / 2);
       this.#halvedAtMs = nowMs;
     }
     if (!reply.ok && retryRules[reply.failure.code]?.applied !== 'no') return;
@@ -116,23 +116,23 @@ export class ReadyQueue {
     const batch: OpenRequest[] = [];
     const held: OpenRequest[] = [];
     const late: OpenRequest[] = [];
-    let room = Math.min(inFlightMax - connection.underWay, this.#roomWhileShedding(connection));
-    room = Math.min(room, this.#window - connection.writesUnderWay);
-    const ready = this.#inSendingOrder(Math.ceil(room), nowMs);
-    let roomBytes = connection.roomBytes;
+    let capacity = Math.min(inFlightMax - connection.inFlight, this.#capacityWhileShedding(connection));
+    capacity = Math.min(capacity, this.#window - connection.writesInFlight);
+    const ready = this.#inSendingOrder(Math.ceil(capacity), nowMs);
+    let freeBytes = connection.freeBytes;
     let at = 0;
-    for (; at < ready.length && room > 0 && roomBytes > 0; at++) {
+    for (; at < ready.length && capacity > 0 && freeBytes > 0; at++) {
       const request = ready[at];
       if (request === undefined || request.settled) continue;
       if (this.#isLate(request, nowMs)) late.push(request);
       else if (admit(request)) {
         batch.push(request);
-        room--;
-        roomBytes -= request.body.length;
+        capacity--;
+        freeBytes -= request.body.length;
       } else if (!request.settled) held.push(request);
     }
     if (at > 0) this.#requests = at < ready.length ? held.concat(ready.slice(at)) : held;
-    if (connection.writesUnderWay < IN_FLIGHT_MIN && this.#unqueuedWrite?.settled !== false)
+    if (connection.writesInFlight < IN_FLIGHT_MIN && this.#unqueuedWrite?.settled !== false)
       this.#unqueuedWrite = batch.find(({ isWrite }) => isWrite);
     connection.send(batch);
     for (const { timeoutMs } of late) this.#shedder.missed(timeoutMs);
@@ -144,9 +144,9 @@ export class ReadyQueue {
    * While a node pushes back and the queue still grows, the newest writes go first (adaptive LIFO), because in order all
    * would be slow. Deletions, retries and writes that have used half their timeout stay ahead, so a burst still completes.
    */
-  #inSendingOrder(room: number, nowMs: number): OpenRequest[] {
+  #inSendingOrder(capacity: number, nowMs: number): OpenRequest[] {
     const isOverloaded = Number.isFinite(this.#window) && (this.#shedder.isGrowing || this.#shedder.isShedding);
-    if (!isOverloaded || room <= 0) return this.#requests;
+    if (!isOverloaded || capacity <= 0) return this.#requests;
     const urgent: OpenRequest[] = [];
     const others: OpenRequest[] = [];
     for (const request of this.#requests) {
@@ -155,14 +155,14 @@ export class ReadyQueue {
       const { sequence, operation, deadlineMs, timeoutMs } = request;
       (sequence > 0 || deadlineMs - nowMs < timeoutMs / 2 || isDeletion(operation) ? urgent : others).push(request);
     }
-    return urgent.concat(others.splice(Math.max(0, this.#requests.length - room)), others);
+    return urgent.concat(others.splice(Math.max(0, this.#requests.length - capacity)), others);
   }
 
-  #roomWhileShedding(connection: Connection): number {
+  #capacityWhileShedding(connection: Connection): number {
     if (!this.#shedder.isShedding || this.#requests[0]?.isWrite !== true) return Number.POSITIVE_INFINITY;
     // A limit that covers less than one round trip would lower the throughput, and with it the next limit.
     const served = this.#shedder.servedPerSample * Math.max(1, this.#fastestWriteMs / sampleMs.value);
-    return Math.max(IN_FLIGHT_MIN, IN_FLIGHT_PER_WAITING * served) - connection.writesUnderWay;
+    return Math.max(IN_FLIGHT_MIN, IN_FLIGHT_PER_WAITING * served) - connection.writesInFlight;
   }
 
   /** A write that is sent too late ends with an unknown outcome. One that is not sent has a definite one. */

@@ -1,4 +1,4 @@
-import { PassingMap } from '@holdfast/base';
+import { TransientMap } from '@holdfast/base';
 import type { OpenRequest } from './open-request.ts';
 
 /**
@@ -8,7 +8,7 @@ import type { OpenRequest } from './open-request.ts';
  */
 export class SessionOrder {
   /** The open writes of each session, oldest first. A single write, the usual case, is stored without an array. */
-  readonly #writes = new PassingMap<string, OpenRequest | OpenRequest[]>();
+  readonly #writes = new TransientMap<string, OpenRequest | OpenRequest[]>();
   /** Waiting reads, keyed by the last write before them. If that write ends early, they move to its predecessor. */
   readonly #reads = new Map<OpenRequest, OpenRequest[]>();
 

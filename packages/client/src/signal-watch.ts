@@ -1,4 +1,4 @@
-import { PassingMap } from '@holdfast/base';
+import { TransientMap } from '@holdfast/base';
 import { RequestError } from '@holdfast/protocol';
 import type { OpenRequest } from './open-request.ts';
 
@@ -8,7 +8,7 @@ export class GracefulAbort extends RequestError {}
 /** Reports aborted requests. Each signal gets one listener, however many requests share it. */
 export class SignalWatch {
   readonly #onAbort: (request: OpenRequest) => void;
-  readonly #watched = new PassingMap<AbortSignal, Watched>();
+  readonly #watched = new TransientMap<AbortSignal, Watched>();
 
   constructor(onAbort: (request: OpenRequest) => void) {
     this.#onAbort = onAbort;

@@ -1,15 +1,15 @@
 import {
   type Answers,
+  cursorAfter,
   decodeStored,
+  type EventCursor,
   type EventFilter,
-  type EventPlace,
   type Failure,
-  formatPlace,
+  formatCursor,
   invalid,
   isRequestError,
   isRetryable,
-  parsePlace,
-  placeAfter,
+  parseCursor,
   type RequestOf,
   type SessionEvent,
   type SessionMetadata,
@@ -84,7 +84,7 @@ export class Watch<T> implements WatchApi<T> {
   readonly #ended = new AbortController();
   readonly #signal: AbortSignal;
   readonly #events: AsyncGenerator<WatchEvent<T>, undefined>;
-  #place: EventPlace | undefined;
+  #cursor: EventCursor | undefined;
   #begun: Promise<number> | undefined;
 
   /** @throws {RequestError} VALIDATION if `signal` is not an AbortSignal */
@@ -113,7 +113,7 @@ export class Watch<T> implements WatchApi<T> {
    * events that do not match the filter, so it can remain valid after the `next` of the last event has been compacted.
    */
   get position(): string | undefined {
-    return this.#place && formatPlace(this.#place);
+    return this.#cursor && formatCursor(this.#cursor);
   }
 
   next(): Promise<IteratorResult<WatchEvent<T>, undefined>> {
@@ -136,24 +136,24 @@ export class Watch<T> implements WatchApi<T> {
 
   async #begin(): Promise<number> {
     const { timeoutMs = this.#ports.timeoutMs } = this.#options;
-    const place = namedPlace(this.#options) ?? (await this.#ask(null, timeoutMs)).next;
-    this.#place = place;
-    return place.revision;
+    const cursor = startCursor(this.#options) ?? (await this.#poll(null, timeoutMs)).next;
+    this.#cursor = cursor;
+    return cursor.revision;
   }
 
   async *#run(): AsyncGenerator<WatchEvent<T>, undefined> {
     try {
       await this.begin();
       // Failures are retried indefinitely once a node has responded. With an explicit cursor, `begin` sent no request.
-      let hasAnswered = namedPlace(this.#options) === undefined;
+      let hasResponded = startCursor(this.#options) === undefined;
       for (;;) {
-        const page = await this.#page(hasAnswered);
-        hasAnswered = true;
+        const page = await this.#page(hasResponded);
+        hasResponded = true;
         for (const event of page.events) {
-          this.#place = placeAfter(event);
+          this.#cursor = cursorAfter(event);
           yield toEvent<T>(event);
         }
-        this.#place = page.next;
+        this.#cursor = page.next;
       }
     } catch (error) {
       if (this.#ended.signal.aborted) return undefined;
@@ -164,10 +164,10 @@ export class Watch<T> implements WatchApi<T> {
   /** Fetches the next page. With `isPersistent`, retryable failures are retried indefinitely. */
   async #page(isPersistent: boolean): Promise<Answers['watch']> {
     const { clock = systemClock } = this.#ports;
-    const place = this.#place ?? null;
+    const cursor = this.#cursor ?? null;
     for (let attempt = 0; ; attempt += 1) {
       try {
-        return await this.#ask(place, timeouts.requestMs);
+        return await this.#poll(cursor, timeouts.requestMs);
       } catch (error) {
         if (this.#signal.aborted) throw this.#signal.reason;
         if (!isPersistent || !isRequestError(error) || !isRetryable(error.failure)) throw error;
@@ -177,7 +177,7 @@ export class Watch<T> implements WatchApi<T> {
     }
   }
 
-  #ask(from: EventPlace | null, timeoutMs: number): Promise<Answers['watch']> {
+  #poll(from: EventCursor | null, timeoutMs: number): Promise<Answers['watch']> {
     const { id, prefix, user, touches } = this.#options;
     const filter = {
       ...(id !== undefined && { id }),
@@ -190,15 +190,15 @@ export class Watch<T> implements WatchApi<T> {
 }
 
 /** @throws {RequestError} VALIDATION */
-function namedPlace({ from, fromRevision }: WatchOptions): EventPlace | undefined {
+function startCursor({ from, fromRevision }: WatchOptions): EventCursor | undefined {
   if (from === undefined) return fromRevision === undefined ? undefined : { revision: fromRevision, order: 0 };
-  if (fromRevision === undefined) return parsePlace(from);
+  if (fromRevision === undefined) return parseCursor(from);
   const problem = 'fromRevision and from are mutually exclusive';
   throw invalid(problem, 'specify only one of them');
 }
 
-function toEvent<T>({ data, ...place }: SessionEvent): WatchEvent<T> {
-  const { type, id, revision, timeMs, metadata } = place;
-  const event = { type, id, revision, next: formatPlace(placeAfter(place)), timeMs, metadata };
+function toEvent<T>({ data, ...change }: SessionEvent): WatchEvent<T> {
+  const { type, id, revision, timeMs, metadata } = change;
+  const event = { type, id, revision, next: formatCursor(cursorAfter(change)), timeMs, metadata };
   return data === null ? event : { ...event, data: decodeStored(data) as T };
 }

@@ -123,17 +123,17 @@ describe('a client', () => {
       write('ab', client.delete(['a', 'b', 'a'])),
       write('b2', client.touch('b')),
     ];
-    const answerNext = async (count: number) => {
+    const respondToNext = async (count: number) => {
       await node.received(count);
       // Time for one that should have waited.
       await sleep(20);
       assert.equal(node.got.length, count);
       for (const got of node.got.splice(0)) node.answer(got);
     };
-    await answerNext(2);
-    await answerNext(1);
-    await answerNext(1);
-    await answerNext(1);
+    await respondToNext(2);
+    await respondToNext(1);
+    await respondToNext(1);
+    await respondToNext(1);
     await Promise.all(all);
     await client.close();
     await connecting;

@@ -10,15 +10,15 @@ describe('the time of the cluster', () => {
     let steadyMs = 5;
     const time = new ClusterTime(() => steadyMs);
     assert.equal(time.nowMs(), undefined);
-    time.hear(1_000, 20);
+    time.sample(1_000, 20);
     steadyMs += 100;
     assert.equal(time.nowMs(), 1_100);
     // Told at some moment of the last 50 ms: it is 1,080 to 1,130 now.
-    time.hear(1_080, 50);
+    time.sample(1_080, 50);
     assert.equal(time.nowMs(), 1_100);
-    time.hear(1_120, 50);
+    time.sample(1_120, 50);
     assert.equal(time.nowMs(), 1_120);
-    time.hear(500, 50);
+    time.sample(500, 50);
     assert.equal(time.nowMs(), 550);
   });
 

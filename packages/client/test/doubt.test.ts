@@ -54,7 +54,7 @@ describe('retries on another node', () => {
     const clusterMs = node.logTimeMs;
     node.logTimeMs += 3_600_000;
     node.decide = ({ request, hello }) => {
-      const aheadMs = (hello.bornMs ?? node.logTimeMs) - clusterMs;
+      const aheadMs = (hello.createdMs ?? node.logTimeMs) - clusterMs;
       if (request.type !== 'store' || aheadMs <= 60_000) return { answer: metadata };
       // In the words of the cluster.
       const late = `the client id was made ${aheadMs} ms after the cluster's time`;
@@ -62,16 +62,16 @@ describe('retries on another node', () => {
     };
     const client = clientOf([node]);
     await Promise.all(['a', 'b', 'c'].map((id) => client.store(id, 1)));
-    assert.equal(node.hellos.at(-1)?.bornMs, clusterMs);
+    assert.equal(node.hellos.at(-1)?.createdMs, clusterMs);
     assert.equal(node.hellos.length, 2);
   });
 
   it('a request to a node that does not speak to clients yet is asked again until it does', async () => {
     const host = await createHost({ listen: '127.0.0.1:0' });
-    const answer = clientOf([host.address ?? '']).get('a');
+    const response = clientOf([host.address ?? '']).get('a');
     await new Promise((resolve) => setTimeout(resolve, 200));
     new FakeNode(host);
-    assert.equal((await answer)?.data, 'a');
+    assert.equal((await response)?.data, 'a');
     await host.close();
   });
 });

@@ -73,7 +73,7 @@ describe('fail-over', () => {
     const of = (got: readonly Got[]) =>
       got.map(({ request, wire, hello }) => [request.type, wire.sequence, Buffer.from(hello.clientId).toString('hex')]);
     assert.deepEqual(of(two.got), of(one.got));
-    assert.equal(two.hellos[0]?.bornMs, one.logTimeMs);
+    assert.equal(two.hellos[0]?.createdMs, one.logTimeMs);
     assert.equal(two.hellos[0]?.clusterId, 'cluster-1');
   });
 
@@ -102,10 +102,10 @@ describe('fail-over', () => {
     for (const node of nodes) node.decide = () => ({ code: 'NOT_READY', problem: 'a backup is being taken over' });
     const client = clientOf(nodes);
     await assert.rejects(client.get('a', { timeoutMs: 400 }), withCode('NOT_READY'));
-    const asked = nodes.map(({ got }) => got.length);
-    assert.ok(asked.every((count) => count > 0));
+    const requested = nodes.map(({ got }) => got.length);
+    assert.ok(requested.every((count) => count > 0));
     // Pauses of at least 10, 20, 40, 80 and then 100 ms.
-    assert.ok(asked.reduce((sum, count) => sum + count, 0) <= 7, `asked ${asked} times`);
+    assert.ok(requested.reduce((sum, count) => sum + count, 0) <= 7, `asked ${requested} times`);
   });
 
   it('leaves a node that has gone silent for one that answers, within its deadline', async () => {
@@ -319,8 +319,8 @@ describe('the handshake', () => {
     await assert.rejects(clientOf([node]).get('a'), withCode('NOT_AUTHORISED'));
     node.refusal = { code: 'NOT_READY', problem: 'starting' };
     await assert.rejects(clientOf([node]).get('a', { timeoutMs: 200 }), withCode('NOT_READY'));
-    const stranger = await createHost({ listen: '127.0.0.1:0' });
-    await assert.rejects(clientOf([stranger.address ?? '']).get('a', { timeoutMs: 200 }), withCode('NOT_READY'));
-    await stranger.close();
+    const otherHost = await createHost({ listen: '127.0.0.1:0' });
+    await assert.rejects(clientOf([otherHost.address ?? '']).get('a', { timeoutMs: 200 }), withCode('NOT_READY'));
+    await otherHost.close();
   });
 });

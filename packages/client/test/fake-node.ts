@@ -6,22 +6,22 @@ import {
   type Advice,
   type Answers,
   type ClientCommand,
+  decodeAuthCode,
   decodeCommandBody,
   decodeHello,
-  decodeProof,
   decodeQuery,
   decodeRequestFrame,
   encodeAdvice,
-  encodeAnswer,
   encodeErrorFrame,
   encodeLeader,
   encodeReplyFrame,
+  encodeResponse,
   encodeWelcome,
   type Failure,
   type FailureCode,
   frameKind,
   type Hello,
-  handshakeProof,
+  handshakeAuthCode,
   isClientCommandCode,
   type Operation,
   type Request,
@@ -69,8 +69,8 @@ export class FakeNode {
   /** How long its replies take. */
   delayMs = 0;
   probeFailure: Failure | undefined;
-  /** How each request ends; default: with `answerFor`. */
-  decide: (got: Got) => Outcome = ({ request }) => ({ answer: answerFor(request) });
+  /** How each request ends; default: with `responseFor`. */
+  decide: (got: Got) => Outcome = ({ request }) => ({ answer: responseFor(request) });
 
   constructor(host: Host) {
     this.host = host;
@@ -123,7 +123,7 @@ export class FakeNode {
           ...(this.extensions && { extensions: this.extensions }),
           nonce,
           tokenRequired: token !== undefined,
-          proof: token === undefined ? null : handshakeProof(token, 'node', known),
+          authCode: token === undefined ? null : handshakeAuthCode(token, 'node', known),
         }),
       );
       let proven = token === undefined;
@@ -131,7 +131,7 @@ export class FakeNode {
       channel.onFrame = (next) => {
         if (!proven && token !== undefined) {
           assert.equal(frameKind(next), 'proof');
-          proven = Buffer.from(decodeProof(next)).equals(handshakeProof(token, 'client', known));
+          proven = Buffer.from(decodeAuthCode(next)).equals(handshakeAuthCode(token, 'client', known));
           if (!proven) channel.send(encodeErrorFrame({ code: 'NOT_AUTHORISED', problem: 'wrong proof', hint: '' }));
           return;
         }
@@ -163,7 +163,7 @@ export class FakeNode {
   }
 
   /** Responds to a request whose outcome was `silence`. */
-  answer(got: Got, outcome: Exclude<Outcome, 'silence'> = { answer: answerFor(got.request) }): void {
+  answer(got: Got, outcome: Exclude<Outcome, 'silence'> = { answer: responseFor(got.request) }): void {
     got.channel.send(...encodeReplyFrame([replyTo(got, outcome)]));
   }
 
@@ -187,11 +187,11 @@ export class FakeNode {
 function replyTo({ request, wire }: Got, outcome: Exclude<Outcome, 'silence'>): WireReply {
   const { number } = wire;
   if (!('answer' in outcome)) return { number, ok: false, failure: outcome };
-  return { number, ok: true, body: encodeAnswer(request.type, outcome.answer as Answers[Operation]) };
+  return { number, ok: true, body: encodeResponse(request.type, outcome.answer as Answers[Operation]) };
 }
 
 /** A plausible response; a session's data is its ID. */
-function answerFor(request: Request): object {
+function responseFor(request: Request): object {
   switch (request.type) {
     case 'get':
       return { id: request.id, data: Buffer.from([0xa0 + request.id.length, ...Buffer.from(request.id)]), metadata };

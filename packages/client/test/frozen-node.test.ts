@@ -44,10 +44,10 @@ describe('a client whose node is frozen', () => {
     const { client, frozen: slow, healthy } = await connectAndFreeze();
     slow.isDead = () => false;
     slow.decide = () => 'silence';
-    const answer = client.get('b', { timeoutMs: 60_000 });
+    const response = client.get('b', { timeoutMs: 60_000 });
     await advanceUntil(time, () => slow.probes >= 5);
     slow.answer(slow.got[1] ?? assert.fail());
-    assert.deepEqual([(await answer)?.data, healthy.got.length], ['b', 0]);
+    assert.deepEqual([(await response)?.data, healthy.got.length], ['b', 0]);
   });
 
   it('gives the node up after 2.5 s of silence, even if no other has a quorum', async () => {
@@ -55,10 +55,10 @@ describe('a client whose node is frozen', () => {
     const { client, healthy } = await connectAndFreeze();
     healthy.probeFailure = { code: 'NO_QUORUM', problem: 'no leader confirmed the read' };
     const startMs = monotonicMs();
-    const answer = client.get('b', { stale: true, timeoutMs: 60_000 });
+    const response = client.get('b', { stale: true, timeoutMs: 60_000 });
     await advanceUntil(time, () => healthy.got.length === 1);
     assert.ok(monotonicMs() - startMs >= 2_500);
-    assert.equal((await answer)?.data, 'b');
+    assert.equal((await response)?.data, 'b');
   });
 
   for (const request of [
@@ -110,25 +110,25 @@ describe('a client whose node is frozen', () => {
     using time = new ManualTime();
     const { client, frozen, healthy } = await connectAndFreeze();
     healthy.silentHandshake = true;
-    const answer = client.get('b', { timeoutMs: 700 });
-    answer.catch(() => {});
+    const response = client.get('b', { timeoutMs: 700 });
+    response.catch(() => {});
     await frozen.received(2);
     for (let turn = 0; turn < 2; turn++) {
       time.block(350);
       await time.advance(1);
     }
     frozen.answer(frozen.got[1] ?? assert.fail());
-    assert.equal((await answer)?.data, 'b');
+    assert.equal((await response)?.data, 'b');
   });
 
   it('fails over while the event loop is slow', async () => {
     using time = new ManualTime();
     const { client, frozen, healthy } = await connectAndFreeze();
-    const answer = client.get('b', { timeoutMs: 60_000 });
-    answer.catch(() => {});
+    const response = client.get('b', { timeoutMs: 60_000 });
+    response.catch(() => {});
     await frozen.received(2);
     await advanceUntil(time, () => healthy.got.length === 1, 600);
-    assert.equal((await answer)?.data, 'b');
+    assert.equal((await response)?.data, 'b');
   });
 
   it('gives a handshake, which takes many turns, more time while the event loop is slow', async () => {

@@ -10,18 +10,18 @@ const root = Buffer.from('the root secret');
 /** With a node that accepts everyone, and knows no secret. */
 function connect(
   credential: Uint8Array,
-  node: { extended: boolean; loopback: boolean; proof?: Uint8Array },
+  node: { extended: boolean; loopback: boolean; authCode?: Uint8Array },
 ): Promise<unknown> {
   const [near, far] = localChannel({ peerId: 'node', address: 'a:1', loopback: node.loopback });
   const challenge = { clusterId: 'c', nonce: new Uint8Array(32) };
   const about = { protocolVersion: 1, name: 'n1', logTimeMs: 1, leader: null, members: [] } as const;
-  const welcome = { ...challenge, ...about, tokenRequired: false, proof: node.proof ?? null };
+  const welcome = { ...challenge, ...about, tokenRequired: false, authCode: node.authCode ?? null };
   far.onFrame = (frame) => {
     if (!node.extended) far.send(encodeWelcome(welcome));
     else if (frameKind(frame) === 'hello') far.send(encodeChallenge(challenge));
     else far.send(encodeWelcome({ ...welcome, extensions: { unknown: 1 } }));
   };
-  const client = { clientId: new Uint8Array(16), bornMs: null, clusterId: null, clientPeerId: 'client' };
+  const client = { clientId: new Uint8Array(16), createdMs: null, clusterId: null, clientPeerId: 'client' };
   const { signal } = new AbortController();
   const environment = systemEnvironment();
   return handshake(near, { ...client, environment, address: 'a:1', credentials: [credential], extensions: {}, signal });
@@ -33,7 +33,7 @@ describe('authentication of the node by the client', () => {
       const refused = { code: 'NOT_AUTHORISED' };
       await connect(root, { extended, loopback: true });
       await assert.rejects(connect(root, { extended, loopback: false }), refused);
-      await assert.rejects(connect(root, { extended, loopback: true, proof: new Uint8Array(32) }), refused);
+      await assert.rejects(connect(root, { extended, loopback: true, authCode: new Uint8Array(32) }), refused);
       await assert.rejects(connect(token, { extended, loopback: true }), refused);
     });
   }

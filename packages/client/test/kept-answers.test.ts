@@ -9,7 +9,7 @@ import { clientOf, closeAll, type FakeNode, startNode } from './fake-node.ts';
 function transactionOf(id: string, operations: number = limits.txnOperationsMax): Transaction {
   return { thenDo: Array.from({ length: operations }, (_, i) => ({ type: 'touch' as const, id: `${id}-${i}` })) };
 }
-const txnAnswer = { succeeded: true, results: [] };
+const txnResponse = { succeeded: true, results: [] };
 
 describe('cached responses', () => {
   let node: FakeNode;
@@ -40,15 +40,15 @@ describe('cached responses', () => {
     await sleep(50);
     const sent = () => node.got.filter(({ request }) => request.type === 'txn');
     assert.equal(sent().length, 3, 'of 256 KiB each; the small one does not overtake those that wait');
-    node.decide = () => ({ answer: txnAnswer });
-    for (const got of sent()) node.answer(got, { answer: txnAnswer });
+    node.decide = () => ({ answer: txnResponse });
+    for (const got of sent()) node.answer(got, { answer: txnResponse });
     assert.equal((await all).length, 8);
-    assert.deepEqual(await small, txnAnswer);
+    assert.deepEqual(await small, txnResponse);
   });
 
   it('of abandoned writes are released when later transactions need the space', async () => {
     await giveUpStore();
-    node.decide = () => ({ answer: txnAnswer });
+    node.decide = () => ({ answer: txnResponse });
     const lowest: (number | undefined)[] = [];
     for (let i = 0; i < 5; i += 1) {
       await client.txn(transactionOf(`t${i}`));

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { ClusterTime } from '../src/cluster-time.ts';
 import { Connection } from '../src/connection.ts';
 import { systemEnvironment } from '../src/environment.ts';
-import { Link, type LinkOptions } from '../src/link.ts';
+import { Connector, type ConnectorOptions } from '../src/link.ts';
 import { NodeList } from '../src/node-list.ts';
 
 describe('the connector', () => {
@@ -27,7 +27,7 @@ describe('the connector', () => {
         time,
         events: { onReady },
       };
-      new Link(options as unknown as LinkOptions).want();
+      new Connector(options as unknown as ConnectorOptions).ensureConnected();
     });
     assert.deepEqual([adopted.draining, dials], [false, 2]);
   });

@@ -14,9 +14,9 @@ describe('the queue of an overloaded client', () => {
       const send = (batch: readonly OpenRequest[]): void => {
         for (const request of batch) sent.push(Object.assign(request, { sentAtMs: nowMs }));
       };
-      const link = { isFree: true, roomBytes: 1, send };
+      const base = { isFree: true, freeBytes: 1, send };
       const connection = () =>
-        ({ ...link, liveness: { heardAtMs: nowMs }, underWay: sent.length, writesUnderWay: sent.length }) as Connection;
+        ({ ...base, liveness: { heardAtMs: nowMs }, inFlight: sent.length, writesInFlight: sent.length }) as Connection;
       const write = { operation: 'store', isWrite: true, settled: false, timeoutMs: 5_000, body: new Uint8Array() };
       /** At 400 ms per write, the capacity is 100 per step. Returns the share that was refused. */
       const run = (steps: number, writesPerStep: number, latencyMs = 400): number => {

@@ -68,7 +68,7 @@ describe('a repeated write', () => {
     await client.store('b', 1, { requestId: `${earlier}:5:7` });
     assert.deepEqual(lastWire(), [7, 1]);
     assert.deepEqual(
-      node.hellos.slice(1).map(({ clientId, bornMs }) => [Buffer.from(clientId).toString('hex'), bornMs]),
+      node.hellos.slice(1).map(({ clientId, createdMs }) => [Buffer.from(clientId).toString('hex'), createdMs]),
       [[earlier, 5]],
     );
     await client.store('c', 1, { requestId: `${'0b'.repeat(16)}:5:1` });

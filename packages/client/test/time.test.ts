@@ -47,9 +47,9 @@ describe('deadlines under fake timers and a blocked event loop', () => {
     const node = await startNode();
     const client = clientOf([node, '127.0.0.1:1']);
     await client.count();
-    const answer = client.count({}, { timeoutMs: 400 });
+    const response = client.count({}, { timeoutMs: 400 });
     await node.received(2);
     for (const end = performance.now() + 800; performance.now() < end; );
-    assert.equal(await answer, 7);
+    assert.equal(await response, 7);
   });
 });

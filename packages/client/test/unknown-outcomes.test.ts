@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { bornTooLate, type Failure, type FailureCode, type RequestError } from '@holdfast/protocol';
+import { createdInFuture, type Failure, type FailureCode, type RequestError } from '@holdfast/protocol';
 import { metadata } from '../../protocol/test/metadata.ts';
 import { Dispatcher } from '../src/dispatcher.ts';
 import type { Client } from '../src/index.ts';
@@ -71,14 +71,14 @@ describe('a write with an unknown outcome', () => {
   }
 
   it('stays unknown whatever refuses the next copy, unless that is the result of applying it', async () => {
-    const all = [...Object.values(failures), bornTooLate(70_000)];
+    const all = [...Object.values(failures), createdInFuture(70_000)];
     const codes = await conclusive(all, (id) => client.store(id, 1, { timeoutMs: 1_000 }), true);
     assert.deepEqual(codes, ['CONFLICT', 'NOT_FOUND', 'QUOTA_EXCEEDED', 'RESULT_DROPPED', 'USER_LIMIT']);
   });
 
   it('stays unknown when its caller repeats it, unless another repeat would end alike', async () => {
     const repeat = (id: string) => client.store(id, 1, { timeoutMs: 1_000, requestId: earlierId });
-    const codes = await conclusive([...Object.values(failures), bornTooLate(70_000)], repeat, false);
+    const codes = await conclusive([...Object.values(failures), createdInFuture(70_000)], repeat, false);
     const results = ['CONFLICT', 'NOT_FOUND', 'QUOTA_EXCEEDED', 'RESULT_DROPPED', 'USER_LIMIT'];
     assert.deepEqual(codes, [...results, 'CLIENT_EXPIRED', 'FORBIDDEN', 'TOO_LARGE', 'VALIDATION'].sort());
   });

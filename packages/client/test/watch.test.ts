@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import {
+  type EventCursor,
   type EventPage,
-  type EventPlace,
   encodeValue,
   isBefore,
   type RequestOf,
@@ -26,8 +26,8 @@ class EventStore {
       const { from } = got.request as RequestOf<'watch'>;
       if (from === null) return { answer: { events: [], next: { revision: this.#revision + 1, order: 0 } } };
       if (from.revision <= this.compacted) return { code: 'COMPACTED', revision: this.compacted + 1 };
-      const answer = this.#page(from);
-      if (answer.events.length > 0) return { answer };
+      const response = this.#page(from);
+      if (response.events.length > 0) return { answer: response };
       this.#waiting.push({ node, got });
       return 'silence';
     };
@@ -52,7 +52,7 @@ class EventStore {
     return this.events.at(-1)?.revision ?? 10;
   }
 
-  #page(from: EventPlace): EventPage {
+  #page(from: EventCursor): EventPage {
     // Pages of two.
     const [first, second, next] = this.events.filter((event) => !isBefore(event, from));
     const events = [first, second].filter((event) => event !== undefined);

@@ -34,13 +34,13 @@ describe('writes of a client', () => {
     const saved: Answers['save'] = { metadata: null, conflicts: 0 };
     const counted: Answers['increment'] = { value: 3, metadata };
     const session: Answers['take'] = { id: 's', data: encodeValue({ n: 1 }), metadata };
-    const answers: { readonly [O in Request['type']]?: object } = {
+    const responses: { readonly [O in Request['type']]?: object } = {
       save: saved,
       increment: counted,
       take: session,
       txn: { succeeded: true, results: [] },
     };
-    node.decide = ({ request }) => ({ answer: answers[request.type] ?? metadata });
+    node.decide = ({ request }) => ({ answer: responses[request.type] ?? metadata });
     assert.deepEqual(
       await client.patch('s', { set: { a: 1, b: undefined }, unset: ['c'] }, { ifRevision: 2 }),
       metadata,

@@ -1,7 +1,7 @@
 /** Turns credentials into a principal for every listener, and ends the grant when they stop being valid. */
 import {
   type Failure,
-  isSameProof,
+  isSameAuthCode,
   isTokenExpired,
   RequestError,
   type TokenRecord,
@@ -233,7 +233,9 @@ function worksWithoutQuorum({ principal }: Grant): boolean {
 }
 
 function isSame(left: Verifier | undefined, right: Verifier | undefined): boolean {
-  return left !== undefined && right !== undefined && (left === right || isSameProof(left.storedKey, right.storedKey));
+  return (
+    left !== undefined && right !== undefined && (left === right || isSameAuthCode(left.storedKey, right.storedKey))
+  );
 }
 
 function principalOf({ name, role, prefix, db }: TokenRecord, address: string): Principal {

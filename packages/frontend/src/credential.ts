@@ -1,4 +1,4 @@
-import { isSameProof, storedKeyOf, tokenNameOf, type Verifier } from '@holdfast/protocol';
+import { isSameAuthCode, storedKeyOf, tokenNameOf, type Verifier } from '@holdfast/protocol';
 
 /** A caller's password, or an auth code which shows that the caller knows the password. */
 export interface Credential {
@@ -12,7 +12,7 @@ export interface Credential {
 /** A token or root secret that was sent as it is, over HTTP or the Redis protocol. */
 export function passwordCredential(password: Uint8Array): Credential {
   const given = storedKeyOf(password);
-  return { tokenName: tokenNameOf(password), password, matches: ({ storedKey }) => isSameProof(given, storedKey) };
+  return { tokenName: tokenNameOf(password), password, matches: ({ storedKey }) => isSameAuthCode(given, storedKey) };
 }
 
 /** Stands for a credential that a listener has already found invalid, so that the authenticator reports it as usual. */

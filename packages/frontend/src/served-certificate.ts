@@ -20,7 +20,7 @@ export class ServedCertificate {
   current: Certificate;
   /** Why the certificate files on disk could not be put into use. */
   reloadProblem: string | undefined;
-  #told: string | undefined;
+  #lastWarning: string | undefined;
   /** The error of the last poll. It is reported only if it repeats, since a file may have been half written. */
   #suspected: string | undefined;
 
@@ -30,7 +30,7 @@ export class ServedCertificate {
     this.current = certificate;
     this.#report = report;
     // An expired certificate only causes a warning: the member must start even if no client trusts this port.
-    this.#tell(certificate.problemAt(Date.now()));
+    this.#warnOnce(certificate.problemAt(Date.now()));
   }
 
   /**
@@ -70,18 +70,18 @@ export class ServedCertificate {
   /** Polls the files for a renewal until the server closes. */
   renewOn(server: Server, everyMs = CHECK_MS): void {
     let timer: NodeJS.Timeout | undefined;
-    const look = async () => {
-      await this.#look(server);
-      if (timer !== undefined) timer = setTimeout(look, everyMs).unref();
+    const poll = async () => {
+      await this.#reload(server);
+      if (timer !== undefined) timer = setTimeout(poll, everyMs).unref();
     };
-    timer = setTimeout(look, everyMs).unref();
+    timer = setTimeout(poll, everyMs).unref();
     server.once('close', () => {
       clearTimeout(timer);
       timer = undefined;
     });
   }
 
-  async #look(server: Server): Promise<void> {
+  async #reload(server: Server): Promise<void> {
     try {
       const found = await Certificate.read(this.#files);
       const isNew = !found.equals(this.current);
@@ -95,22 +95,22 @@ export class ServedCertificate {
         this.#report('info', `the certificate in ${this.#files.certificateFile} was renewed`);
       }
       this.#suspected = undefined;
-      this.#tell(problem);
+      this.#warnOnce(problem);
     } catch (error) {
       const problem = problemOf(error);
       if (problem === this.#suspected) {
         this.reloadProblem = problem;
-        this.#tell(problem);
+        this.#warnOnce(problem);
       }
       this.#suspected = problem;
     }
   }
 
-  #tell(problem: string | undefined): void {
-    if (problem !== undefined && problem !== this.#told) {
+  #warnOnce(problem: string | undefined): void {
+    if (problem !== undefined && problem !== this.#lastWarning) {
       const hint = 'replace the certificate files; they are reloaded automatically';
       this.#report('warn', `TLS on the ${names[this.#port]} port: ${problem}; ${hint}`);
     }
-    this.#told = problem;
+    this.#lastWarning = problem;
   }
 }

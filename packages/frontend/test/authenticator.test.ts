@@ -1,18 +1,18 @@
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import {
-  clientProof,
+  clientAuthCode,
   definitionOf,
   formatToken,
-  handshakeProof,
-  nodeProof,
+  handshakeAuthCode,
+  nodeAuthCode,
   type Operation,
   operationCodes,
   type Request,
   RequestError,
   type TokenRecord,
   verifierOf,
-  verifyClientProof,
+  verifyClientAuthCode,
 } from '@holdfast/protocol';
 import { ManualClock } from '../../replica/test/manual-clock.ts';
 import { authorize, type ClientDefinition } from '../src/authorization/authorize.ts';
@@ -221,15 +221,23 @@ describe('authenticator', () => {
       clientNonce: randomBytes(32),
       nodeNonce: randomBytes(32),
     };
-    assert.ok(verifyClientProof(verifier, clientProof(token, transcript), transcript));
-    assert.ok(!verifyClientProof(verifier, clientProof(token, { ...transcript, clientPeerId: 'relay' }), transcript));
-    const signature = handshakeProof(verifier.storedKey, 'client', transcript);
+    assert.ok(verifyClientAuthCode(verifier, clientAuthCode(token, transcript), transcript));
+    assert.ok(
+      !verifyClientAuthCode(verifier, clientAuthCode(token, { ...transcript, clientPeerId: 'relay' }), transcript),
+    );
+    const signature = handshakeAuthCode(verifier.storedKey, 'client', transcript);
     for (const key of [verifier.storedKey, verifier.serverKey]) {
       await assert.rejects(connect(key), refused);
       await assert.rejects(connect(Buffer.from(formatToken('web', key))), refused);
       const masked = key.map((byte, i) => byte ^ (signature[i] ?? 0));
-      for (const forged of [key, masked, signature, clientProof(key, transcript), nodeProof(verifier, transcript)]) {
-        assert.ok(!verifyClientProof(verifier, forged, transcript));
+      for (const forged of [
+        key,
+        masked,
+        signature,
+        clientAuthCode(key, transcript),
+        nodeAuthCode(verifier, transcript),
+      ]) {
+        assert.ok(!verifyClientAuthCode(verifier, forged, transcript));
       }
     }
   });

@@ -48,7 +48,7 @@ describe('connection limits', () => {
     it(`allow ${max} native connections, and then advise to ${remedy}`, () => {
       const limits = limitsOf(descriptorsMax, memoryLimitBytes);
       const slots = limits.nativeListener();
-      assert.ok(flood(slots, 7_000) < limits.linksMax);
+      assert.ok(flood(slots, 7_000) < limits.connectionsMax);
       assert.equal(slots.open, max);
       assert.ok(logged.endsWith(`, or ${remedy}`), logged);
     });

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import {
-  bornTooLate,
+  createdInFuture,
   type Failure,
   limits,
   type Operation,
@@ -129,9 +129,9 @@ describe('a request that the node retries', () => {
   it('takes a new client id when the old one has expired or is from the future', async () => {
     void write();
     await fail(expired);
-    await fail(bornTooLate(400));
+    await fail(createdInFuture(400));
     assert.equal(new Set(attempts.map(({ identity }) => identity.clientId)).size, 3);
-    assert.equal(attempts[2]?.identity.bornMs, 600);
+    assert.equal(attempts[2]?.identity.createdMs, 600);
   });
 
   it('does not use a client id that was created while the node was starting', async () => {
@@ -143,7 +143,7 @@ describe('a request that the node retries', () => {
     await clock.pass(200);
     void write();
     assert.deepEqual(
-      attempts.map(({ identity }) => identity.bornMs),
+      attempts.map(({ identity }) => identity.createdMs),
       [5_000_000, 5_000_000],
     );
   });

@@ -71,7 +71,7 @@ describe('the write queues of native connections', () => {
         await clock.pass(200);
         service.admission.finish(share, 4_000, 4_000);
       }
-      return Math.round(service.admission.roomOf(share));
+      return Math.round(service.admission.capacityOf(share));
     };
     assert.deepEqual([await windowBeside(1_000), await windowBeside(9_000), await windowBeside(0)], [3e3, 2e3, 4e3]);
   });

@@ -16,11 +16,11 @@ import { invalid, limits, problemOf } from '@holdfast/protocol';
 import type { HttpBackend } from './backend.ts';
 import { clusterRoutes } from './cluster/cluster-routes.ts';
 import { dashboard } from './dashboard/dashboard.ts';
-import type { Door } from './exchange/admission.ts';
+import type { AccessPolicy } from './exchange/admission.ts';
 import { Bodies, HELD_BYTES_MAX } from './exchange/body.ts';
 import { ClientBuffers } from './exchange/client-buffers.ts';
 import { exchange } from './exchange/exchange.ts';
-import { answerMalformed } from './exchange/malformed.ts';
+import { rejectMalformed } from './exchange/malformed.ts';
 import { Router } from './exchange/router.ts';
 import { metrics } from './metrics/metrics.ts';
 import { withDocument } from './openapi/document.ts';
@@ -72,7 +72,7 @@ export class HttpPort {
     const names = new Set(
       [splitHostPort(settings.listen).host, ...ownNames(), ...(settings.names ?? [])].map((name) => name.toLowerCase()),
     );
-    const door: Door = {
+    const accessPolicy: AccessPolicy = {
       authenticator: backend.authenticator,
       // Names in the certificate belong to this node, so a foreign page cannot use them for DNS rebinding.
       isOwnName: (name) => names.has(name) || certificate?.current.isFor(name) === true,
@@ -87,9 +87,9 @@ export class HttpPort {
     const router = new Router([dashboard, ...withDocument(routes)]);
     const heldBytesMax = memory.share(1 / 8, limits.frameBytesMax, HELD_BYTES_MAX);
     const bodies = new Bodies(heldBytesMax, (sizeBytes) => memory.allocated(sizeBytes));
-    const ports = { router, door, requests: backend.requests, bodies };
+    const ports = { router, accessPolicy, requests: backend.requests, bodies };
     server.on('request', (request, response) => void exchange(request, response, ports));
-    server.on('clientError', answerMalformed);
+    server.on('clientError', rejectMalformed);
     let address: string;
     try {
       address = await listenAt(server, settings.listen);
@@ -102,7 +102,7 @@ export class HttpPort {
       return undefined;
     }
     certificate?.renewOn(server as TlsServer, settings.certificateCheckMs);
-    backend.meters.facts.provide('http-certificate', () => ({
+    backend.meters.info.provide('http-certificate', () => ({
       httpCertificateNotBeforeMs: certificate?.validity.notBeforeMs,
       httpCertificateNotAfterMs: certificate?.validity.notAfterMs,
       httpCertificateIsClientCa: certificate?.validity.isClientCa,

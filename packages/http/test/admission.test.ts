@@ -1,18 +1,22 @@
 import assert from 'node:assert/strict';
 import type { IncomingMessage } from 'node:http';
 import { authenticatorOf } from '../../frontend/test/authenticators.ts';
-import { admit, type Door } from '../src/exchange/admission.ts';
+import { type AccessPolicy, admit } from '../src/exchange/admission.ts';
 import { failed } from '../src/exchange/answer.ts';
 
 /** The status that somebody gets who asks for sessions; 200: is let in. */
-async function statusFor(remoteAddress: string, headers: Record<string, string>, door: Partial<Door>): Promise<number> {
+async function statusFor(
+  remoteAddress: string,
+  headers: Record<string, string>,
+  accessPolicy: Partial<AccessPolicy>,
+): Promise<number> {
   const request = { headers, socket: { remoteAddress } } as unknown as IncomingMessage;
   try {
     await admit(request, {
       authenticator: authenticatorOf(Buffer.from('secret')),
       isOwnName: () => true,
       isEncrypted: true,
-      ...door,
+      ...accessPolicy,
     });
     return 200;
   } catch (error) {

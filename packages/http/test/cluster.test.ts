@@ -6,7 +6,7 @@ import { startingNode } from './starting-node.ts';
 
 describe('the cluster over HTTP', () => {
   let isStarting = false;
-  let looks = 0;
+  let polls = 0;
   let port: HttpPort | undefined;
   const starting = () => new RequestError({ code: 'NOT_READY', problem: 'this node is starting' });
 
@@ -14,8 +14,8 @@ describe('the cluster over HTTP', () => {
     ...startingNode,
     overview() {
       if (isStarting) throw starting();
-      looks += 1;
-      return { clusterId: 'c1', sessions: looks } as Overview;
+      polls += 1;
+      return { clusterId: 'c1', sessions: polls } as Overview;
     },
   };
 
@@ -27,16 +27,16 @@ describe('the cluster over HTTP', () => {
 
   beforeEach(() => {
     isStarting = false;
-    looks = 0;
+    polls = 0;
   });
 
-  const ask = (path: string, signal?: AbortSignal) =>
+  const send = (path: string, signal?: AbortSignal) =>
     fetch(`http://${port?.address}${path}`, signal === undefined ? {} : { signal });
 
   /** The first events of a stream. */
   async function follow(count: number): Promise<string[]> {
     const gone = new AbortController();
-    const { body, headers } = await ask('/v1/cluster/stream', gone.signal);
+    const { body, headers } = await send('/v1/cluster/stream', gone.signal);
     assert.equal(headers.get('content-type'), 'text/event-stream');
     let text = '';
     try {
@@ -51,16 +51,16 @@ describe('the cluster over HTTP', () => {
   }
 
   it('is one document', async () => {
-    const response = await ask('/v1/cluster');
+    const response = await send('/v1/cluster');
     assert.deepEqual([response.status, await response.json()], [200, { clusterId: 'c1', sessions: 1 }]);
     isStarting = true;
-    assert.equal((await ask('/v1/cluster')).status, 503);
+    assert.equal((await send('/v1/cluster')).status, 503);
   });
 
   it('is a stream of documents, made once for all who listen', async () => {
     const streams = await Promise.all([follow(2), follow(2), follow(2)]);
     // Each sees the cluster at once, and then together with the others.
-    assert.equal(looks, 4);
+    assert.equal(polls, 4);
     for (const [, second] of streams) assert.equal(second, 'data: {"clusterId":"c1","sessions":4}');
   });
 

@@ -24,21 +24,23 @@ describe('conditional HTTP requests', () => {
   ] as const;
   for (const [method, header, value, ifPresent, ifAbsent] of cases) {
     it(`${method} with ${header}: ${value} returns ${ifPresent}, and ${ifAbsent} without the session`, async () => {
-      const { etag = '' } = (await http.ask(`PUT ${path}`, {})).headers;
+      const { etag = '' } = (await http.send(`PUT ${path}`, {})).headers;
       const body = method.startsWith('P') ? { set: { n: 1 } } : undefined;
-      const send = () => http.ask(`${method} ${path}`, body, { [header]: value.replace('TAG', etag) });
+      const send = () => http.send(`${method} ${path}`, body, { [header]: value.replace('TAG', etag) });
       assert.equal((await send()).status, ifPresent);
-      const isChanged = (await http.ask(`GET ${path}`)).headers.etag !== etag;
+      const isChanged = (await http.send(`GET ${path}`)).headers.etag !== etag;
       assert.equal(isChanged, method !== 'GET' && ifPresent === 200);
-      await http.ask(`DELETE ${path}`);
+      await http.send(`DELETE ${path}`);
       assert.equal((await send()).status, ifAbsent);
     });
   }
 
   it('lets one of several concurrent writers pass a list, and all of them pass *', async () => {
-    const { etag } = (await http.ask(`PUT ${path}`, {})).headers;
+    const { etag } = (await http.send(`PUT ${path}`, {})).headers;
     const race = async (value: string) => {
-      const replies = await Promise.all([1, 2, 3, 4].map((n) => http.ask(`PUT ${path}`, { n }, { 'if-match': value })));
+      const replies = await Promise.all(
+        [1, 2, 3, 4].map((n) => http.send(`PUT ${path}`, { n }, { 'if-match': value })),
+      );
       return replies.map(({ status }) => status).sort();
     };
     assert.deepEqual(await race(`"9999", ${etag}`), [200, 412, 412, 412]);
@@ -46,12 +48,12 @@ describe('conditional HTTP requests', () => {
   });
 
   it('requires the condition in the query as well', async () => {
-    await http.ask(`PUT ${path}`, {});
-    assert.equal((await http.ask(`DELETE ${path}?ifRevision=9999`, undefined, { 'if-match': '*' })).status, 412);
+    await http.send(`PUT ${path}`, {});
+    assert.equal((await http.send(`DELETE ${path}?ifRevision=9999`, undefined, { 'if-match': '*' })).status, 412);
   });
 
   it('deletes nothing for an empty or mistaken condition', async () => {
-    await http.ask(`PUT ${path}`, {});
+    await http.send(`PUT ${path}`, {});
     for (const rest of [
       '',
       '/',
@@ -62,8 +64,8 @@ describe('conditional HTTP requests', () => {
       '?createdAfter=',
       '?createdAfter=1790000000',
     ]) {
-      assert.ok((await http.ask(`DELETE /v1/sessions${rest}`)).status >= 400, rest);
+      assert.ok((await http.send(`DELETE /v1/sessions${rest}`)).status >= 400, rest);
     }
-    assert.equal((await http.ask(`GET ${path}`)).status, 200);
+    assert.equal((await http.send(`GET ${path}`)).status, 200);
   });
 });

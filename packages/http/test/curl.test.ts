@@ -11,10 +11,10 @@ import { startingNode } from './starting-node.ts';
 
 describe('plain curl', () => {
   const http = useHttpNode();
-  const asked = new Set<string>();
+  const requested = new Set<string>();
 
   function wordsOf(request: string): string[] {
-    asked.add(request.replace(/\?.*/, '').replace(/(?<=sessions\/)\w+/, '{id}'));
+    requested.add(request.replace(/\?.*/, '').replace(/(?<=sessions\/)\w+/, '{id}'));
     const [method = '', path] = request.split(' ');
     return ['--silent', '-X', method, `http://${http.address}${path}`];
   }
@@ -61,6 +61,6 @@ describe('plain curl', () => {
 
     const { type, id } = JSON.parse(await firstLine(`GET /v1/events?fromRevision=${revision}`));
     assert.deepEqual([type, id], ['create', 's1']);
-    assert.deepEqual(asked, new Set(sessionRoutes(startingNode).map(({ method, path }) => `${method} ${path}`)));
+    assert.deepEqual(requested, new Set(sessionRoutes(startingNode).map(({ method, path }) => `${method} ${path}`)));
   });
 });

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { HttpPort } from '../src/http-port.ts';
 import { eventStream } from '../src/sessions/events.ts';
-import { ask } from './http-node.ts';
+import { send } from './http-node.ts';
 import { startingNode } from './starting-node.ts';
 
 describe('an event stream', () => {
@@ -9,7 +9,8 @@ describe('an event stream', () => {
     const port = await HttpPort.open({ listen: '127.0.0.1:0' }, startingNode);
     assert.ok(port);
     try {
-      const get = (query: string, accept: string) => ask(port.address, `GET /v1/events${query}`, undefined, { accept });
+      const get = (query: string, accept: string) =>
+        send(port.address, `GET /v1/events${query}`, undefined, { accept });
       const { status, headers, bytes } = await get('', 'text/event-stream');
       assert.deepEqual([status, headers['content-type']], [200, 'text/event-stream']);
       assert.match(String(bytes), /^retry: 1000\nevent: failed\ndata: .*NOT_READY.*\n\n$/);

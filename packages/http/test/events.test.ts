@@ -49,9 +49,9 @@ describe('events over HTTP', () => {
     // A resume cursor is sent even before the first event.
     const begun = await take(first);
     assert.equal(begun.data, undefined);
-    await http.ask('PUT /v1/sessions/e1?user=ann', { n: 1 });
-    await http.ask('PUT /v1/sessions/e2?user=bob', { n: 1 });
-    await http.ask('DELETE /v1/sessions/e1');
+    await http.send('PUT /v1/sessions/e1?user=ann', { n: 1 });
+    await http.send('PUT /v1/sessions/e2?user=bob', { n: 1 });
+    await http.send('DELETE /v1/sessions/e1');
     const created = await take(first);
     assert.deepEqual([created.data?.type, created.data?.id, created.id], ['create', 'e1', created.data?.next]);
     await first.return(undefined);
@@ -69,7 +69,7 @@ describe('events over HTTP', () => {
   it('come as a JSON object a line to those who ask for that', async () => {
     // The response begins at once, although there are no events.
     const lines = parts(await open('/v1/events?id=e3', { accept: 'application/x-ndjson' }), '\n');
-    await http.ask('PUT /v1/sessions/e3', {});
+    await http.send('PUT /v1/sessions/e3', {});
     assert.equal(JSON.parse((await lines.next()).value ?? '').id, 'e3');
     await lines.return(undefined);
   });
@@ -80,7 +80,7 @@ describe('events over HTTP', () => {
       ['fromRevision=0', 400],
       ['from=1.0&fromRevision=1', 400],
     ] as const) {
-      assert.equal((await http.ask(`GET /v1/events?${query}`)).status, status, query);
+      assert.equal((await http.send(`GET /v1/events?${query}`)).status, status, query);
     }
   });
 });

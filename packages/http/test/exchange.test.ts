@@ -11,7 +11,7 @@ import { Bodies } from '../src/exchange/body.ts';
 import { exchange } from '../src/exchange/exchange.ts';
 import type { Route } from '../src/exchange/route.ts';
 import { Router } from '../src/exchange/router.ts';
-import { ask } from './http-node.ts';
+import { send } from './http-node.ts';
 
 describe('the memory for request bodies', () => {
   let signals: AbortSignal[];
@@ -22,7 +22,7 @@ describe('the memory for request bodies', () => {
     method: 'PUT',
     path: '/',
     access: 'anyone',
-    async answer({ body, query, signal }) {
+    async handle({ body, query, signal }) {
       await body(100);
       signals.push(signal);
       if (query.has('slow')) await once(signal, 'abort');
@@ -30,12 +30,12 @@ describe('the memory for request bodies', () => {
       return text('ok');
     },
   };
-  const largest = async () => (await ask(address, 'PUT /', 'x'.repeat(100))).status;
+  const largest = async () => (await send(address, 'PUT /', 'x'.repeat(100))).status;
 
   beforeEach(async () => {
     signals = [];
-    const door = { authenticator: authenticatorOf(), isOwnName: () => true, isEncrypted: false };
-    const ports = { router: new Router([route]), door, requests: testService(), bodies: new Bodies(100) };
+    const accessPolicy = { authenticator: authenticatorOf(), isOwnName: () => true, isEncrypted: false };
+    const ports = { router: new Router([route]), accessPolicy, requests: testService(), bodies: new Bodies(100) };
     server = createServer((request, response) => void exchange(request, response, ports));
     await once(server.listen(0, '127.0.0.1'), 'listening');
     const { port } = server.address() as AddressInfo;

@@ -17,7 +17,7 @@ export interface HttpNode {
   /** `host:port` */
   readonly address: string;
   /** Sends what it is given as it stands; `GET /path`, or another method. */
-  ask(what: string, body?: unknown, headers?: Record<string, string>): Promise<Reply>;
+  send(what: string, body?: unknown, headers?: Record<string, string>): Promise<Reply>;
 }
 
 export function useHttpNode(): HttpNode {
@@ -43,14 +43,14 @@ export function useHttpNode(): HttpNode {
     get address() {
       return node?.http ?? fail('the port is open while tests run');
     },
-    ask(what, body, headers = {}) {
-      return ask(this.address, what, body, headers);
+    send(what, body, headers = {}) {
+      return send(this.address, what, body, headers);
     },
   };
 }
 
 /** Unlike `fetch` it leaves path and headers as they are. */
-export function ask(
+export function send(
   address: string,
   what: string,
   body: unknown = undefined,
@@ -62,7 +62,7 @@ export function ask(
   const sent = body === undefined || typeof body === 'string' || Buffer.isBuffer(body) ? body : JSON.stringify(body);
   return new Promise((resolve, reject) => {
     const length = { 'content-length': String(Buffer.byteLength(sent ?? '')) };
-    const asked = request(
+    const outgoing = request(
       { host, port, method, path, agent: agent ?? false, headers: { ...length, ...headers } },
       async (response) => {
         const chunks: Buffer[] = [];
@@ -79,7 +79,7 @@ export function ask(
         });
       },
     );
-    asked.once('error', reject);
-    asked.end(sent);
+    outgoing.once('error', reject);
+    outgoing.end(sent);
   });
 }

@@ -4,7 +4,7 @@ import { Agent } from 'node:http';
 import { createConnection } from 'node:net';
 import { hostname } from 'node:os';
 import { HttpPort } from '../src/http-port.ts';
-import { ask } from './http-node.ts';
+import { send } from './http-node.ts';
 import { startingNode } from './starting-node.ts';
 
 describe('the HTTP port', () => {
@@ -17,7 +17,7 @@ describe('the HTTP port', () => {
   after(() => port?.close());
 
   const get = (path: string, headers: Record<string, string> = {}) =>
-    ask(port?.address ?? '', `GET ${path}`, undefined, headers);
+    send(port?.address ?? '', `GET ${path}`, undefined, headers);
 
   it('lives, and is not ready, while the node starts', async () => {
     const [live, ready] = [await get('/livez'), await get('/readyz')];
@@ -31,7 +31,7 @@ describe('the HTTP port', () => {
     const notReady = async (_: string, needsVoter = false) => (needsVoter ? 'this node is a learner' : undefined);
     const learner = await HttpPort.open({ listen: '127.0.0.1:0', names: [] }, { ...startingNode, notReady });
     assert.ok(learner);
-    const statusOf = async (query: string) => (await ask(learner.address, `GET /readyz${query}`)).status;
+    const statusOf = async (query: string) => (await send(learner.address, `GET /readyz${query}`)).status;
     const queries = ['', '?voter=false', '?voter', '?voter=true', '?voter=no'];
     const statuses = await Promise.all(queries.map(statusOf)).finally(() => learner.close());
     assert.deepEqual(statuses, [200, 200, 503, 503, 400]);
@@ -94,9 +94,9 @@ describe('the HTTP port', () => {
     for (const sent of ['GET /livez', 'PUT /nothing', 'PUT /v1/sessions/s1', 'POST /livez', 'GET /livez']) {
       const body = sent.startsWith('GET') ? '' : 'x'.repeat(100_000);
       socket.write(`${sent} HTTP/1.1\r\nhost: ${host}\r\ncontent-length: ${body.length}\r\n\r\n${body}`);
-      const [answer] = await once(socket, 'data');
-      statuses.push(/^HTTP\/1.1 (\d+)/.exec(String(answer))?.[1]);
-      assert.doesNotMatch(String(answer), /connection: close/i);
+      const [reply] = await once(socket, 'data');
+      statuses.push(/^HTTP\/1.1 (\d+)/.exec(String(reply))?.[1]);
+      assert.doesNotMatch(String(reply), /connection: close/i);
     }
     socket.destroy();
     assert.deepEqual(statuses, ['200', '404', '503', '405', '200']);
@@ -106,7 +106,7 @@ describe('the HTTP port', () => {
     const small = await HttpPort.open({ listen: '127.0.0.1:0', connectionsMax: 10 }, startingNode);
     const agent = new Agent({ keepAlive: true });
     try {
-      const live = (agent?: Agent) => ask(small?.address ?? '', 'GET /livez', undefined, {}, agent);
+      const live = (agent?: Agent) => send(small?.address ?? '', 'GET /livez', undefined, {}, agent);
       await Promise.all(Array.from({ length: 10 }, () => live(agent)));
       // If all connections arrived at once, idle ones are closed only after a client is rejected.
       await live().catch(() => {});

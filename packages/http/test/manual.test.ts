@@ -34,8 +34,8 @@ describe('the manual of the HTTP API', () => {
       .replaceAll('127.0.0.1:8400', http.address)
       .replaceAll('curl ', 'curl --silent --show-error --fail-with-body ');
     const { stdout } = await promisify(execFile)('sh', ['-ec', here]);
-    const answers = stdout.trimEnd().split('\n');
-    assert.deepEqual(JSON.parse(answers[1] ?? '').data, { cart: ['book'] });
-    assert.equal(JSON.parse(answers.at(-1) ?? '').value, 1);
+    const replies = stdout.trimEnd().split('\n');
+    assert.deepEqual(JSON.parse(replies[1] ?? '').data, { cart: ['book'] });
+    assert.equal(JSON.parse(replies.at(-1) ?? '').value, 1);
   });
 });

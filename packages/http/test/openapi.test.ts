@@ -16,7 +16,7 @@ describe('the description of the API', function () {
   const http = useHttpNode();
   let document: Any;
   before(async () => {
-    document = (await http.ask('GET /v1/openapi.json')).json;
+    document = (await http.send('GET /v1/openapi.json')).json;
   });
 
   it('is valid OpenAPI 3.1, and names every operation and parameter', async () => {
@@ -36,27 +36,27 @@ describe('the description of the API', function () {
     const path = join(scratch.path, 'client.mts');
     await writeFile(path, files[0]?.fileContent ?? '');
     const { Api } = (await import(path)) as Any;
-    const asked = new Set<string>();
+    const requested = new Set<string>();
     const api = new Api({
       baseUrl: `http://${http.address}`,
-      customFetch: (url: string, options: RequestInit) => answerAsDescribed(url, options, asked),
+      customFetch: (url: string, options: RequestInit) => respondsAsDescribed(url, options, requested),
     });
     await doEverything(api.v1);
     const described = Object.entries(document.paths as object).flatMap(([path, methods]) =>
       Object.keys(methods).map((method) => `${method} ${path}`),
     );
-    assert.deepEqual([...asked].sort(), described.sort());
+    assert.deepEqual([...requested].sort(), described.sort());
   });
 
   /** Asks, and compares what comes with what the document says. */
-  async function answerAsDescribed(url: string, options: RequestInit, asked: Set<string>): Promise<Response> {
+  async function respondsAsDescribed(url: string, options: RequestInit, requested: Set<string>): Promise<Response> {
     const { pathname } = new URL(url);
     const path = Object.keys(document.paths).find((one) =>
       new RegExp(`^${one.replace('{id}', '[^/]+')}$`).test(pathname),
     );
     const method = (options.method ?? 'GET').toLowerCase();
     const operation = document.paths[path ?? ''][method];
-    asked.add(`${method} ${path}`);
+    requested.add(`${method} ${path}`);
     const response = await fetch(url, options);
     const [type = ''] = (response.headers.get('content-type') ?? '').split(';');
     if (type === 'text/event-stream') return response;
@@ -64,14 +64,14 @@ describe('the description of the API', function () {
     const ajv = new Ajv2020({ strict: false });
     formats.default(ajv);
     const validate = ajv.compile({ components: document.components, ...content[type].schema });
-    const answer = await response.clone().json();
-    assert.ok(validate(answer), `${method} ${path}: ${JSON.stringify(validate.errors)} in ${JSON.stringify(answer)}`);
+    const reply = await response.clone().json();
+    assert.ok(validate(reply), `${method} ${path}: ${JSON.stringify(validate.errors)} in ${JSON.stringify(reply)}`);
     return response;
   }
 });
 
 async function doEverything(api: Any): Promise<void> {
-  const metadata = async (answer: Promise<Any>) => (await answer).data.metadata;
+  const metadata = async (reply: Promise<Any>) => (await reply).data.metadata;
   const { revision } = await metadata(
     api.storeSession('s1', { visits: 1 }, { ttlMs: 60_000, user: 'ann', tag: ['web', 'beta'] }),
   );

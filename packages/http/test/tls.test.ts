@@ -53,15 +53,15 @@ describe('the HTTP port with a certificate', () => {
   }
 
   /** As a client that trusts this certificate, and asks the port under the name in it. */
-  async function ask(ca: string, path = '/livez', headers: Record<string, string> = {}): Promise<number | undefined> {
-    const asked = request(`https://${port?.address}${path}`, {
+  async function send(ca: string, path = '/livez', headers: Record<string, string> = {}): Promise<number | undefined> {
+    const outgoing = request(`https://${port?.address}${path}`, {
       ca,
       servername: name,
       headers: { host: name, ...headers },
       agent: false,
     });
-    asked.end();
-    const [response] = await once(asked, 'response');
+    outgoing.end();
+    const [response] = await once(outgoing, 'response');
     assert.equal((response.socket as TLSSocket).authorized, true);
     response.resume();
     return response.statusCode;
@@ -70,14 +70,14 @@ describe('the HTTP port with a certificate', () => {
   it('serves under the names of the certificate, and to whoever comes through a proxy only with the token', async () => {
     const ca = await write(ownCertificate(name));
     await open();
-    assert.equal(await ask(ca), 200);
-    assert.equal(await ask(ca, '/livez', { host: 'other.example' }), 403);
+    assert.equal(await send(ca), 200);
+    assert.equal(await send(ca, '/livez', { host: 'other.example' }), 403);
     const far = { 'x-forwarded-for': '10.0.0.7' };
-    assert.equal(await ask(ca, '/v1/openapi.json', far), 401);
-    assert.equal(await ask(ca, '/v1/openapi.json', { ...far, authorization: 'Bearer the secret' }), 200);
+    assert.equal(await send(ca, '/v1/openapi.json', far), 401);
+    assert.equal(await send(ca, '/v1/openapi.json', { ...far, authorization: 'Bearer the secret' }), 200);
     const login = Buffer.from('anybody:the secret').toString('base64');
-    assert.equal(await ask(ca, '/v1/openapi.json', { ...far, authorization: `Basic ${login}` }), 200);
-    assert.equal(await ask(ca, '/v1/openapi.json', { authorization: 'Bearer another' }), 401);
+    assert.equal(await send(ca, '/v1/openapi.json', { ...far, authorization: `Basic ${login}` }), 200);
+    assert.equal(await send(ca, '/v1/openapi.json', { authorization: 'Bearer another' }), 401);
   });
 
   it('takes a certificate that was renewed on disk, and keeps the old one while the new one is of no use', async () => {
@@ -87,10 +87,10 @@ describe('the HTTP port with a certificate', () => {
     await replace(certificateFile(), cert);
     while (warnings.length === 0) await new Promise((resolve) => setTimeout(resolve, 5));
     assert.match(warnings[0] ?? '', /does not match the certificate/);
-    assert.equal(await ask(old), 200);
+    assert.equal(await send(old), 200);
     const renewed = await write(ownCertificate(name));
     for (;;) {
-      const isTaken = await ask(renewed).then(
+      const isTaken = await send(renewed).then(
         () => true,
         () => false,
       );

@@ -46,7 +46,7 @@ export function explainSearch(
   const shown = needed.length <= LISTED_MAX ? needed : aroundEnd(needed, furthest);
   const lines = [`key ${key}: no order explains these results`, ...numbered(shown)];
   if (shown.length < needed.length) lines.push(`  (and ${needed.length - shown.length} others)`);
-  const nameOf = (operation: Operation) => placeOf(operation, shown);
+  const nameOf = (operation: Operation) => labelOf(operation, shown);
   const ordered = furthest.order.map(({ source }) => nameOf(source));
   const omitted = Math.max(0, ordered.length - LISTED_MAX);
   const after = `${omitted > 0 ? `${omitted} others, ` : ''}${ordered.slice(omitted).join(', ')}`;
@@ -79,7 +79,7 @@ function numbered(operations: readonly Operation[]): string[] {
 }
 
 /** The operation's number in the list, or a short description if it is not listed. */
-function placeOf(operation: Operation, shown: readonly Operation[]): string {
+function labelOf(operation: Operation, shown: readonly Operation[]): string {
   const index = shown.indexOf(operation);
   if (index >= 0) return `(${index + 1})`;
   return isWrite(operation) ? `${operation.op} ${quote(operation.value)}` : operation.op;

@@ -94,7 +94,7 @@ export function prepareKey(sources: readonly Operation[], beginNs = -Infinity): 
       written.returnNs = Math.min(written.returnNs, reader.returnNs);
     }
   }
-  linkExpectations(operations, writes, numberOf);
+  matchExpectations(operations, writes, numberOf);
   inferRevisions(operations);
   return { operations, contradiction: undefined, isPartial };
 }
@@ -151,7 +151,7 @@ function valueRead({ source, isRefused }: PreparedOperation): string | undefined
 }
 
 /** Matches each refused or unknown `cas` to the write that it expected, since it also distinguishes values. */
-function linkExpectations(
+function matchExpectations(
   operations: readonly PreparedOperation[],
   writes: ReadonlyMap<string, WriteOperation>,
   numberOf: ReadonlyMap<Operation, number>,

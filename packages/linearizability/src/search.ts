@@ -47,7 +47,7 @@ interface Front {
 export function searchOrder(key: KeyHistory, model: SessionModel, configurationsMax: number): SearchResult {
   let furthest: PartialOrder = { order: [], state: model.absent, blocked: [] };
   let configurations = 0;
-  for (const beginning of model.beginnings(key)) {
+  for (const beginning of model.initialStates(key)) {
     const result = new Search(key, model, beginning).run(configurationsMax - configurations);
     configurations += result.configurations;
     if (result.verdict !== 'violation') return { ...result, configurations };
@@ -132,7 +132,7 @@ class Search {
   #tryNext(step: Step | undefined): boolean {
     if (step === undefined) return false;
     const tried = step.moves[step.moveNumber];
-    if (tried !== undefined) this.#takeBack(tried, step);
+    if (tried !== undefined) this.#undo(tried, step);
     step.moveNumber += 1;
     const move = step.moves[step.moveNumber];
     if (move !== undefined) this.#make(move);
@@ -155,7 +155,7 @@ class Search {
     while (this.#isOrdered(this.#bounds[this.#boundsMet])) this.#boundsMet += 1;
   }
 
-  #takeBack({ operation }: Move, { before, fromNsBefore }: Step): void {
+  #undo({ operation }: Move, { before, fromNsBefore }: Step): void {
     this.#order.pop();
     this.#state = before;
     this.#fromNs = fromNsBefore;

@@ -50,7 +50,7 @@ export class SessionModel {
   }
 
   /** The states in which the history of a key can begin. */
-  beginnings({ operations, isPartial }: KeyHistory): readonly SessionState[] {
+  initialStates({ operations, isPartial }: KeyHistory): readonly SessionState[] {
     if (!isPartial) return [this.absent];
     const writers = operations.filter(({ isBefore, isReferred, source }) => isBefore && isReferred && isWrite(source));
     return [

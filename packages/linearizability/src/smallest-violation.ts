@@ -44,14 +44,14 @@ export function smallestViolation(
     smallest = { certain, assumed, key, furthest: result?.furthest };
     return true;
   };
-  const answered = operations
+  const completed = operations
     .filter(({ status }) => status === 'ok')
     .sort((left, right) => left.returnNs - right.returnNs);
-  const timeOf = (count: number) => answered[count - 1]?.returnNs ?? -Infinity;
+  const timeOf = (count: number) => completed[count - 1]?.returnNs ?? -Infinity;
 
-  const end = firstIndex(answered.length, (count) => isViolation(answered.slice(0, count), -Infinity, timeOf(count)));
+  const end = firstIndex(completed.length, (count) => isViolation(completed.slice(0, count), -Infinity, timeOf(count)));
   const endNs = timeOf(end);
-  const since = (beginNs: number) => answered.slice(0, end).filter(({ callNs }) => callNs > beginNs);
+  const since = (beginNs: number) => completed.slice(0, end).filter(({ callNs }) => callNs > beginNs);
   const begin = firstIndex(end, (count) => !isViolation(since(timeOf(count)), timeOf(count), endNs));
   const beginNs = timeOf(begin - 1);
 

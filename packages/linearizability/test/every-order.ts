@@ -77,10 +77,10 @@ function after(state: State, timed: Timed, earliestNs: number, latestNs: number,
     if (earliestNs <= state.latestAliveNs) views.push(state);
     if (latestNs >= state.earliestGoneNs) views.push(gone);
   }
-  return views.flatMap((view) => answered(view, timed, history));
+  return views.flatMap((view) => statesAfter(view, timed, history));
 }
 
-function answered(view: State, { operation, returnNs }: Timed, { skewMs, lateMs }: History): State[] {
+function statesAfter(view: State, { operation, returnNs }: Timed, { skewMs, lateMs }: History): State[] {
   const { op, output } = operation;
   const isAbsent = view.value === null;
   const gone = { ...NOTHING, highestRev: view.highestRev };

@@ -168,12 +168,12 @@ export class Generator {
   }
 
   #record(request: Request, client: number, callNs: number, returnNs: number, status: Status, output?: Output): void {
-    let told = output !== undefined && !this.settings.withRevisions ? withoutRevision(output) : output;
+    let reported = output !== undefined && !this.settings.withRevisions ? withoutRevision(output) : output;
     // Only some deletes report the deleted value.
-    if (told?.deleted === 1 && this.random.chance(0.5)) told = { ok: true, deleted: 1 };
+    if (reported?.deleted === 1 && this.random.chance(0.5)) reported = { ok: true, deleted: 1 };
     const node = NODES[client % NODES.length] ?? 'n1';
-    const answer = status === 'ok' && told !== undefined ? { output: told } : {};
-    this.#operations.push({ ...request, client, node, callNs, returnNs, status, ...answer });
+    const response = status === 'ok' && reported !== undefined ? { output: reported } : {};
+    this.#operations.push({ ...request, client, node, callNs, returnNs, status, ...response });
   }
 }
 

@@ -3,7 +3,7 @@ import type { ClientTraffic } from '@holdfast/protocol';
 import { isClientTraffic } from './traffic-report.ts';
 
 /** To add a field: list it here, supply it with `meters.info.provide`, and read it in a rule under `health/`. */
-const factTypes = {
+const fieldTypes = {
   /** Resident memory without mapped files, which the kernel can reclaim. */
   anonymousMemoryBytes: 'number',
   memoryLimitBytes: 'number',
@@ -133,39 +133,39 @@ interface Types {
   traffic: readonly ClientTraffic[];
 }
 
-type FactName = keyof typeof factTypes;
+type FieldName = keyof typeof fieldTypes;
 
 /** A field is absent when it does not apply, or when the node's version does not report it. */
-export type NodeFacts = { readonly [Name in FactName]?: Types[(typeof factTypes)[Name]] | undefined };
+export type NodeInfo = { readonly [Name in FieldName]?: Types[(typeof fieldTypes)[Name]] | undefined };
 
 /** Each reloadable file, with its problem if it has one. */
-export function reloadProblems(facts: NodeFacts): [file: string, problem: string | undefined][] {
+export function reloadProblems(info: NodeInfo): [file: string, problem: string | undefined][] {
   return [
-    ['token file', facts.tokenFileProblem],
-    ['key file', facts.keyFileProblem],
-    ['HTTP certificate', facts.httpCertificateProblem],
-    ['Redis certificate', facts.redisCertificateProblem],
+    ['token file', info.tokenFileProblem],
+    ['key file', info.keyFileProblem],
+    ['HTTP certificate', info.httpCertificateProblem],
+    ['Redis certificate', info.redisCertificateProblem],
   ];
 }
 
 /** Collects this node's `NodeInfo`. Only members can request it; clients see only derived results. */
-export class FactSources {
-  readonly #sources = new Map<string, () => NodeFacts>();
+export class InfoSources {
+  readonly #sources = new Map<string, () => NodeInfo>();
 
   /** Replaces an earlier source of the same name, as after an in-process restart. `read` must be cheap. */
-  provide(source: string, read: () => NodeFacts): void {
+  provide(source: string, read: () => NodeInfo): void {
     this.#sources.set(source, read);
   }
 
-  get current(): NodeFacts {
+  get current(): NodeInfo {
     return Object.assign({}, ...[...this.#sources.values()].map((read) => read()));
   }
 }
 
 /** Drops unknown fields and fields of the wrong type, so that any two versions interoperate. @throws {SyntaxError} */
-export function parseFacts(json: string): NodeFacts {
+export function parseNodeInfo(json: string): NodeInfo {
   const given: Record<string, unknown> = Object(JSON.parse(json));
-  const known = Object.entries(factTypes).filter(([name, type]) => hasType(given[name], type));
+  const known = Object.entries(fieldTypes).filter(([name, type]) => hasType(given[name], type));
   return Object.fromEntries(known.map(([name]) => [name, given[name]]));
 }
 

@@ -1,4 +1,4 @@
-import type { BackupStatus, DiskRoom, QuotaInfo } from '@holdfast/protocol';
+import type { BackupStatus, DiskState, QuotaInfo } from '@holdfast/protocol';
 import type { TokenLifetime } from './health/cluster.ts';
 
 /** A node's state at one moment, computed on demand. */
@@ -49,7 +49,7 @@ export interface ReplicaGauges {
   /** Writes that this node has accepted but not yet applied. */
   readonly waitingWriteBytes: number;
   readonly logBytes: number;
-  readonly disk: DiskRoom;
+  readonly disk: DiskState;
   /** Undefined if free space is not monitored. */
   readonly diskFreeBytes: number | undefined;
 }

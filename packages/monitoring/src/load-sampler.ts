@@ -1,6 +1,6 @@
 import type { Clock, Logger } from '@holdfast/base';
 import type { FailureCode } from '@holdfast/protocol';
-import type { NodeFacts } from './facts.ts';
+import type { NodeInfo } from './facts.ts';
 import type { Meters } from './meters.ts';
 import type { ListenerCounts } from './resource-meters.ts';
 import { type SlowRecord, subjectOf } from './slow-log.ts';
@@ -42,7 +42,7 @@ type Sample = Readonly<ReturnType<typeof sampleOf>>;
 
 /** Derives a node's recent load from its meters, and logs aborted scripts. */
 export class LoadSampler {
-  facts: NodeFacts = {};
+  info: NodeInfo = {};
   readonly #meters: Meters;
   readonly #clock: Clock;
   readonly #log: Logger;
@@ -77,7 +77,7 @@ export class LoadSampler {
     const costliest = costliestOf(slowLog.entries('execution'), this.#clock.wallMs() - elapsedMs);
     const isTrafficDue = now.atMs >= this.#trafficDueAtMs;
     if (isTrafficDue) this.#trafficDueAtMs = now.atMs + TRAFFIC_EVERY_MS;
-    this.facts = {
+    this.info = {
       busyShare: shareOf(elapsedMs - (now.idleMs - before.idleMs)),
       cpuShare: now.cpuMs === undefined || before.cpuMs === undefined ? undefined : shareOf(now.cpuMs - before.cpuMs),
       eventLoopDelayP99Ms: eventLoop.delays.quantile(0.99) ?? undefined,
@@ -92,10 +92,10 @@ export class LoadSampler {
       writesTimedOut: now.writesTimedOut - Math.max(before.writesTimedOut, underThisLeader.writesTimedOut),
       writesPending: Math.round(shareOf(now.writesMs - before.writesMs)),
       requestsShed: now.requestsShed - before.requestsShed,
-      traffic: isTrafficDue ? traffic.clients : this.facts.traffic,
+      traffic: isTrafficDue ? traffic.clients : this.info.traffic,
       disconnectedClients: now.disconnectedClients - minuteAgo.disconnectedClients,
       connectionsRejected: now.connectionsRejected - minuteAgo.connectionsRejected,
-      ...resourceFacts(this.#meters),
+      ...resourceInfo(this.#meters),
     };
     this.#logAborted(now);
     this.#meters.redis.sample(now.atMs);
@@ -112,7 +112,7 @@ export class LoadSampler {
   }
 }
 
-function resourceFacts({ memory, connections: { listeners, descriptorsMax } }: Meters): NodeFacts {
+function resourceInfo({ memory, connections: { listeners, descriptorsMax } }: Meters): NodeInfo {
   const shareOf = ({ open, max }: ListenerCounts): number => open / Math.max(1, max);
   const [fullest] = [...listeners].sort(([, a], [, b]) => shareOf(b) - shareOf(a));
   const { limitBytes, usedBytes, step } = memory;

@@ -1,6 +1,6 @@
 import { Durations } from './durations.ts';
 import { EventLoopMeter } from './event-loop-meter.ts';
-import { FactSources } from './facts.ts';
+import { InfoSources } from './facts.ts';
 import { OffsiteReports } from './offsite-reports.ts';
 import { RedisMeter } from './redis-meter.ts';
 import { RequestMeter } from './request-meter.ts';
@@ -13,7 +13,7 @@ import { WriteParts } from './write-parts.ts';
 /** A node's counters and histograms since its process started. `Gauges` has its current state. */
 export class Meters {
   readonly requests: RequestMeter;
-  readonly facts = new FactSources();
+  readonly info = new InfoSources();
   readonly offsite: OffsiteReports = new OffsiteReports();
   readonly redis = new RedisMeter();
   readonly memory = new MemoryMeter();

@@ -1,5 +1,5 @@
 import type { BackupReportQuery, OffsiteBackup } from '@holdfast/protocol';
-import type { NodeFacts } from './facts.ts';
+import type { NodeInfo } from './facts.ts';
 
 const PROBLEM_LENGTH_MAX = 500;
 
@@ -8,22 +8,22 @@ const PROBLEM_LENGTH_MAX = 500;
  * newer report from its peers' info. It therefore survives a rolling restart, but not a restart of all nodes at once.
  */
 export class OffsiteReports {
-  #facts: NodeFacts = {};
+  #info: NodeInfo = {};
 
-  get facts(): NodeFacts {
-    return this.#facts;
+  get info(): NodeInfo {
+    return this.#info;
   }
 
   /** Null if no job has reported, or if its reports were forgotten. */
   get current(): OffsiteBackup | null {
-    const { offsiteCopiedAtMs = null, offsiteProblem = null, offsiteStaleAfterMs } = this.#facts;
+    const { offsiteCopiedAtMs = null, offsiteProblem = null, offsiteStaleAfterMs } = this.#info;
     if (offsiteStaleAfterMs === undefined) return null;
     return { copiedAtMs: offsiteCopiedAtMs, problem: offsiteProblem, staleAfterMs: offsiteStaleAfterMs };
   }
 
   record({ copyAgeMs, problem, staleAfterMs }: BackupReportQuery, nowMs: number): void {
-    const { offsiteReportedAtMs = 0, offsiteCopiedAtMs } = this.#facts;
-    this.#facts = {
+    const { offsiteReportedAtMs = 0, offsiteCopiedAtMs } = this.#info;
+    this.#info = {
       // The report must also supersede one that was stamped by a clock which is ahead.
       offsiteReportedAtMs: Math.max(nowMs, offsiteReportedAtMs + 1),
       ...(staleAfterMs !== null && {
@@ -34,8 +34,8 @@ export class OffsiteReports {
     };
   }
 
-  adopt({ offsiteReportedAtMs = 0, offsiteCopiedAtMs, offsiteProblem, offsiteStaleAfterMs }: NodeFacts): void {
-    if (offsiteReportedAtMs <= (this.#facts.offsiteReportedAtMs ?? 0)) return;
-    this.#facts = { offsiteReportedAtMs, offsiteCopiedAtMs, offsiteProblem, offsiteStaleAfterMs };
+  adopt({ offsiteReportedAtMs = 0, offsiteCopiedAtMs, offsiteProblem, offsiteStaleAfterMs }: NodeInfo): void {
+    if (offsiteReportedAtMs <= (this.#info.offsiteReportedAtMs ?? 0)) return;
+    this.#info = { offsiteReportedAtMs, offsiteCopiedAtMs, offsiteProblem, offsiteStaleAfterMs };
   }
 }

@@ -16,11 +16,11 @@ import { UnsupportedCommands } from './unsupported-commands.ts';
 /** A code is one byte on the wire. */
 const CODES = 256;
 /** Failures that are normal results in a healthy cluster. */
-const answers: ReadonlySet<FailureCode> = new Set(['NOT_FOUND', 'CONFLICT', 'USER_LIMIT']);
+const normalFailures: ReadonlySet<FailureCode> = new Set(['NOT_FOUND', 'CONFLICT', 'USER_LIMIT']);
 
 /** Whether a request that ended this way counts as an error. */
 export function isErrorCode(failureCode: FailureCode | undefined): boolean {
-  return failureCode !== undefined && !answers.has(failureCode);
+  return failureCode !== undefined && !normalFailures.has(failureCode);
 }
 
 /** Tokens with counters of their own. Further ones share the name `(other)`. */
@@ -113,7 +113,7 @@ export class RequestMeter {
   #doneOf(kind: Durations): number {
     let done = kind.count;
     for (const [outcome, counts] of this.#failed) {
-      if (answers.has(outcome)) continue;
+      if (normalFailures.has(outcome)) continue;
       for (const [code, count] of counts.entries()) if (this.#durations[code] === kind) done -= count;
     }
     return done;

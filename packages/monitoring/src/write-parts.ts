@@ -20,12 +20,12 @@ export class WriteParts {
   roundTripMs = 0;
 
   /** All times must come from the same clock. */
-  add(askedAtMs: number, proposedAtMs: number, committedAtMs: number, answeredAtMs: number): void {
+  add(receivedAtMs: number, proposedAtMs: number, committedAtMs: number, respondedAtMs: number): void {
     const replicatingMs = Math.max(0, committedAtMs - proposedAtMs);
     const networkMs = Math.min(this.roundTripMs, replicatingMs);
-    this.waiting.add(proposedAtMs - askedAtMs);
+    this.waiting.add(proposedAtMs - receivedAtMs);
     this.network.add(networkMs);
     this.disk.add(replicatingMs - networkMs);
-    this.applying.add(answeredAtMs - committedAtMs);
+    this.applying.add(respondedAtMs - committedAtMs);
   }
 }

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import type { HealthCheck } from '@holdfast/protocol';
-import { type JudgedNode, judge, parseFacts } from '../src/index.ts';
+import { type JudgedNode, judge, parseNodeInfo } from '../src/index.ts';
 import { atMs, clusterOf, codesOf, down, node } from './clusters.ts';
 
 const DAY_MS = 86_400_000;
@@ -15,8 +15,8 @@ describe('health checks', () => {
       checkOf('quorum', {}, {}, down(9_000)).findings.map(({ command }) => command),
       [null, null],
     );
-    const facts = { authAlways: true, rootSecretFingerprints: ['a'], encryptedAtRest: true };
-    const { checks } = judge({ ...clusterOf([]), nodes: [node('n1', { facts, backupEveryMs: 1_000 })] });
+    const info = { authAlways: true, rootSecretFingerprints: ['a'], encryptedAtRest: true };
+    const { checks } = judge({ ...clusterOf([]), nodes: [node('n1', { info, backupEveryMs: 1_000 })] });
     assert.deepEqual(
       checks.flatMap(({ findings }) => findings.flatMap(({ command }) => command ?? [])),
       [
@@ -46,7 +46,7 @@ describe('health checks', () => {
   it('report invalid and expiring certificates, but not fresh short-lived ones', () => {
     const valid = (fromDay: number, toDay: number) =>
       codesOf({
-        facts: {
+        info: {
           redisCertificateNotBeforeMs: atMs + fromDay * DAY_MS,
           redisCertificateNotAfterMs: atMs + toDay * DAY_MS,
         },
@@ -56,13 +56,13 @@ describe('health checks', () => {
   });
 
   it('name the option of an expired client CA', () => {
-    const facts = { httpCertificateNotBeforeMs: 0, httpCertificateNotAfterMs: 1, httpCertificateIsClientCa: true };
-    assert.match(checkOf('certificates', { facts }).findings[0]?.text ?? '', /^A CA in --http-client-ca on n1 expired/);
+    const info = { httpCertificateNotBeforeMs: 0, httpCertificateNotAfterMs: 1, httpCertificateIsClientCa: true };
+    assert.match(checkOf('certificates', { info }).findings[0]?.text ?? '', /^A CA in --http-client-ca on n1 expired/);
   });
 
   it('report an unreachable address, unless only its owner fails to reach it', () => {
-    const fails = { facts: { unreachableAddresses: ['n1:7400'] } };
-    const succeeds = { facts: { reachableAddresses: ['n1:7400'] } };
+    const fails = { info: { unreachableAddresses: ['n1:7400'] } };
+    const succeeds = { info: { reachableAddresses: ['n1:7400'] } };
     assert.deepEqual(codesOf(fails), ['address-unreachable']);
     assert.deepEqual(codesOf(succeeds, fails), ['address-unreachable']);
     assert.deepEqual(codesOf(fails, succeeds), []);
@@ -70,12 +70,12 @@ describe('health checks', () => {
 
   it('name the node whose paths lose large packets, also when only its peers can report', () => {
     const textOf = (...nodes: readonly Partial<JudgedNode>[]) => checkOf('network', ...nodes).findings[0]?.text ?? '';
-    const peer = { facts: { largePacketsLostWith: ['n3'], outOfService: ['n3'] } };
+    const peer = { info: { largePacketsLostWith: ['n3'], outOfService: ['n3'] } };
     assert.match(
       textOf(peer, peer, down(9_000)),
       /between n3 and its peers n1 and n2,.*Out of service until this ends: n3\..*MTU/,
     );
-    const any = { facts: { largePacketsLostWith: ['n1', 'n2', 'n3'] } };
+    const any = { info: { largePacketsLostWith: ['n1', 'n2', 'n3'] } };
     assert.match(textOf(any, any, any), /among n1.*n2.*n3, .*time out\. The likely cause/);
   });
 
@@ -85,18 +85,18 @@ describe('health checks', () => {
       ['quorum', 'shared-host', { address: 'n2:7401' }],
       ['disk', 'disk-headroom', { diskFreeBytes: 2 ** 29 }],
       ['fsync', 'fsync-high', { fsyncP99Ms: 80 }],
-      ['memory', 'memory-overcommitted', { facts: { memoryLimitBytes: 100, sessionMemoryLimitBytes: 100 } }],
-      ['memory', 'memory-overcommitted', { facts: { memoryStep: 'ok', memoryBudgetBytes: 2, memoryLimitBytes: 1 } }],
+      ['memory', 'memory-overcommitted', { info: { memoryLimitBytes: 100, sessionMemoryLimitBytes: 100 } }],
+      ['memory', 'memory-overcommitted', { info: { memoryStep: 'ok', memoryBudgetBytes: 2, memoryLimitBytes: 1 } }],
       [
         'memory',
         'memory-overcommitted',
-        { facts: { memoryStep: 'ok', memoryBudgetBytes: 9, sessionMemoryLimitBytes: 7 } },
+        { info: { memoryStep: 'ok', memoryBudgetBytes: 9, sessionMemoryLimitBytes: 7 } },
       ],
       ['backups', 'backup-unscheduled'],
-      ['settings', 'lease-reads', { facts: { leaseReads: true } }],
-      ['settings', 'encryption-partial', { facts: { encryptedAtRest: true } }, { facts: { encryptedAtRest: false } }],
-      ['settings', 'disk-reserve-off', { facts: { diskReserveDisabled: true } }],
-      ['settings', 'cleanup-off', { facts: { cleanupDisabled: true } }],
+      ['settings', 'lease-reads', { info: { leaseReads: true } }],
+      ['settings', 'encryption-partial', { info: { encryptedAtRest: true } }, { info: { encryptedAtRest: false } }],
+      ['settings', 'disk-reserve-off', { info: { diskReserveDisabled: true } }],
+      ['settings', 'cleanup-off', { info: { cleanupDisabled: true } }],
     ];
     for (const [name, code, ...nodes] of cases) {
       const { level, findings } = checkOf(name, ...nodes);
@@ -105,17 +105,17 @@ describe('health checks', () => {
   });
 
   it('warn if only some nodes use lease reads', () => {
-    assert.deepEqual(codesOf({ facts: { leaseReads: true } }, { facts: { leaseReads: false } }), ['settings-differ']);
+    assert.deepEqual(codesOf({ info: { leaseReads: true } }, { info: { leaseReads: false } }), ['settings-differ']);
   });
 
   it('warn if nodes differ in their cache databases, unless one does not report them', () => {
-    const cached = { facts: { redisCaches: '1:1000:' } };
-    assert.deepEqual(codesOf(cached, { facts: { redisCaches: '' } }), ['settings-differ']);
+    const cached = { info: { redisCaches: '1:1000:' } };
+    assert.deepEqual(codesOf(cached, { info: { redisCaches: '' } }), ['settings-differ']);
     assert.deepEqual(codesOf(cached, cached, {}), []);
   });
 
   it('do not pass without data from a running node', () => {
-    const { level, summary } = checkOf('memory', {}, { facts: null });
+    const { level, summary } = checkOf('memory', {}, { info: null });
     assert.deepEqual([level, summary], ['unknown', 'up to 13% of the limit used; no data from n2']);
     for (const name of ['network', 'clocks'])
       assert.equal(checkOf(name, {}, down(9_000), down(9_000)).level, 'unknown');
@@ -123,6 +123,6 @@ describe('health checks', () => {
 
   it('ignore fields of an unknown name or type', () => {
     const json = '{"leaseReads":true,"future":1,"memoryLimitBytes":"1","reachableAddresses":[1]}';
-    assert.deepEqual([parseFacts(json), parseFacts('null')], [{ leaseReads: true }, {}]);
+    assert.deepEqual([parseNodeInfo(json), parseNodeInfo('null')], [{ leaseReads: true }, {}]);
   });
 });

@@ -24,7 +24,7 @@ export function node(name: string, more: Partial<JudgedNode> = {}): JudgedNode {
     diskFreeBytes: 2 ** 34,
     roundTripMs: 1,
     occupant: null,
-    facts: {
+    info: {
       anonymousMemoryBytes: 2 ** 27,
       memoryLimitBytes: 2 ** 30,
       busyShare: 0.1,

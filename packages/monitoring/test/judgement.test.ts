@@ -98,7 +98,7 @@ describe('the health verdict', () => {
   });
 
   it("clocks that agree with each other, but not with the cluster's time", () => {
-    const nodes = [7_200_000, 7_200_010, 7_205_010].map((clockErrorMs) => ({ facts: { clockErrorMs } }));
+    const nodes = [7_200_000, 7_200_010, 7_205_010].map((clockErrorMs) => ({ info: { clockErrorMs } }));
     const { findings } = verdictOf(clusterOf(nodes));
     assert.deepEqual(
       findings.map(({ text }) => text.split(/[,.]/)[0]),
@@ -115,7 +115,7 @@ describe('the health verdict', () => {
   });
 
   it('clocks of which no majority agrees', () => {
-    const [slow, right] = [0, 300_000].map((clockErrorMs) => ({ facts: { clockErrorMs } }));
+    const [slow, right] = [0, 300_000].map((clockErrorMs) => ({ info: { clockErrorMs } }));
     const textOf = (third: object | undefined) =>
       verdictOf(clusterOf([{ ...slow }, { ...right }, { ...third }])).findings.find(
         ({ code }) => code === 'clocks-disagree',
@@ -125,8 +125,8 @@ describe('the health verdict', () => {
   });
 
   it('repeats that a start has ended sessions, and stays healthy', () => {
-    const facts = { startDowntimeMs: 7_200_400, startEndedSessions: 100, startRevision: 104 };
-    const { verdict, checks } = judge(clusterOf([{ facts }]));
+    const info = { startDowntimeMs: 7_200_400, startEndedSessions: 100, startRevision: 104 };
+    const { verdict, checks } = judge(clusterOf([{ info }]));
     assert.equal(verdict.level, 'good');
     assert.match(JSON.stringify(checks), /revision 104, counted 2 h as downtime, which ended 100 of its sessions/);
   });

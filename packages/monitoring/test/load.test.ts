@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { operationCodes } from '@holdfast/protocol';
-import { type JudgedCluster, type JudgedNode, judge, mergeTraffic, parseFacts } from '../src/index.ts';
+import { type JudgedCluster, type JudgedNode, judge, mergeTraffic, parseNodeInfo } from '../src/index.ts';
 import { atMs, clusterOf, codesOf } from './clusters.ts';
 import { TestNode, web } from './test-node.ts';
 
@@ -20,9 +20,9 @@ describe('a node under load', () => {
 
   /** As another node would see them. */
   function findings(more: Partial<JudgedNode> = {}) {
-    const facts = parseFacts(JSON.stringify(node.sampler.facts));
+    const info = parseNodeInfo(JSON.stringify(node.sampler.info));
     const fsyncP99Ms = node.meters.logSyncs.durations.quantile(0.99);
-    const { checks } = judge(clusterOf([{ facts, fsyncP99Ms, ...more }]));
+    const { checks } = judge(clusterOf([{ info, fsyncP99Ms, ...more }]));
     return checks.filter(({ name }) => name !== 'backups').flatMap((check) => check.findings);
   }
 
@@ -175,7 +175,7 @@ describe('a node under load', () => {
   it('does not advise deleting sessions when tombstones fill the memory', () => {
     const full = { memoryStep: 'refusing-writes', memoryBudgetBytes: 1_000, memoryUsedBytes: 900, tombstones: 12 };
     const textWith = (tombstoneMemoryBytes: number) =>
-      JSON.stringify(findings({ facts: { ...full, tombstoneMemoryBytes } }));
+      JSON.stringify(findings({ info: { ...full, tombstoneMemoryBytes } }));
     assert.match(textWith(20), /Delete sessions.*Tombstones of deleted keys \(12\) take 20 B/);
     assert.match(textWith(600), /still work\. Tombstones of deleted keys \(12\) take 600 B.*Raise --max-memory/);
   });
@@ -232,7 +232,7 @@ describe('the verdict', () => {
   });
 
   it('warns if election timeouts differ', () => {
-    const [short, long] = [{ facts: { electionTimeoutMs: 500 } }, { facts: { electionTimeoutMs: 2_000 } }];
+    const [short, long] = [{ info: { electionTimeoutMs: 500 } }, { info: { electionTimeoutMs: 2_000 } }];
     assert.deepEqual([codesOf(short, long), codesOf(long, long)], [['settings-differ'], []]);
   });
 });

@@ -4,7 +4,7 @@ import { clusterOf } from './clusters.ts';
 
 /** Each argument is one node, and each letter one of its secrets. */
 function findings(...secrets: string[]): string {
-  const cluster = clusterOf(secrets.map((own) => ({ facts: { rootSecretFingerprints: [...own] } })));
+  const cluster = clusterOf(secrets.map((own) => ({ info: { rootSecretFingerprints: [...own] } })));
   return security
     .findings(cluster)
     .map(({ level, text }) => `${level}: ${text}`)
@@ -25,9 +25,9 @@ describe('security check', () => {
   });
 
   it('reports risky settings', () => {
-    const facts = { authAlways: false, rootSecretWeak: true, redisPlaintext: true };
+    const info = { authAlways: false, rootSecretWeak: true, redisPlaintext: true };
     assert.deepEqual(
-      security.findings(clusterOf([{ facts }])).map(({ code }) => code),
+      security.findings(clusterOf([{ info }])).map(({ code }) => code),
       ['auth-not-required', 'root-secret-weak', 'redis-plaintext'],
     );
   });

@@ -202,7 +202,7 @@ export function checkConfig(config: NodeConfig): void {
   }
   checkName(name);
   for (const address of [listen, config.redis?.listen]) {
-    if (address !== undefined && !isNear(address) && token === undefined) refuseOpen(address);
+    if (address !== undefined && !isLoopbackAddress(address) && token === undefined) refuseOpen(address);
   }
   for (const { database, sizeBytesMax, unusedMsMax = 1 } of config.redisCaches ?? config.redis?.caches ?? []) {
     if (!(Number.isInteger(database) && database >= 1 && database <= 15)) {
@@ -253,13 +253,13 @@ export function checkName(name: string | undefined): void {
  */
 export function checkToken({ token, log }: NodeConfig, listen: string, hadToken: boolean): void {
   if (token !== undefined) return;
-  if (!isNear(listen)) refuseOpen(listen);
+  if (!isLoopbackAddress(listen)) refuseOpen(listen);
   if (hadToken)
     log('warn', 'started without the root secret, so only local connections are accepted; specify --token-file');
 }
 
 /** Whether only processes of this machine can reach `host:port`. */
-function isNear(address: string): boolean {
+function isLoopbackAddress(address: string): boolean {
   return isLoopback(splitHostPort(address).host);
 }
 

@@ -3,19 +3,19 @@ import type { Authenticator, RequestService } from '@holdfast/frontend';
 import type { BackupStatus } from '@holdfast/protocol';
 import type { CopyGuard, ReplicaParts } from '@holdfast/replica';
 import type { Host } from '@holdfast/transport';
-import type { ClientDoor } from './clients/client-door.ts';
+import type { ClientListener } from './clients/client-door.ts';
 import type { OwnRedisPort } from './gateways/redis-peers.ts';
 import type { MemberIdentity } from './member/identity.ts';
 import type { Member } from './membership/member-directory.ts';
 import type { MemberFinderPorts } from './membership/member-finder.ts';
 import type { Instruments } from './platform.ts';
-import type { ProcessFigures } from './status/own-figures.ts';
+import type { ProcessInfo } from './status/own-figures.ts';
 
 export interface MemberParts extends Pick<ReplicaParts, 'environment' | 'stored' | 'settings'> {
   readonly identity: MemberIdentity;
   readonly host: Host;
   readonly copyGuard: Pick<CopyGuard, 'check'>;
-  readonly door: ClientDoor;
+  readonly listener: ClientListener;
   /** The member attaches itself to this service. */
   readonly requests: RequestService;
   /** The members from this node's stored record, used until the replicated state catches up. */
@@ -25,9 +25,9 @@ export interface MemberParts extends Pick<ReplicaParts, 'environment' | 'stored'
   /** Called with the members and their log index whenever the membership may have changed. */
   readonly onKnownMembers: (members: readonly Member[], configurationIndex: number) => void;
   /** Further addresses at which to search for members: from `--join`, and from earlier runs. */
-  readonly addresses: Pick<MemberFinderPorts, 'given' | 'remembered' | 'placesOf' | 'onFound'>;
+  readonly addresses: Pick<MemberFinderPorts, 'given' | 'remembered' | 'resolveAddress' | 'onFound'>;
   readonly authenticator: Authenticator;
-  readonly process: ProcessFigures;
+  readonly process: ProcessInfo;
   readonly redis?: OwnRedisPort;
   /** The status of the backups taken from this node; null if none are taken. */
   readonly backupStatus: () => BackupStatus | null;

@@ -1,7 +1,7 @@
 import type { Logger } from '@holdfast/base';
 import type { ClusterStatus, Failure } from '@holdfast/protocol';
 import { redisExecutor } from '@holdfast/redis';
-import { bestHeir, electionTimeoutMs, Replica, type Timer } from '@holdfast/replica';
+import { bestTransferTarget, electionTimeoutMs, Replica, type Timer } from '@holdfast/replica';
 import type { Channel } from '@holdfast/transport';
 import { RedisPeers } from './gateways/redis-peers.ts';
 import { SentinelGroup } from './gateways/sentinel-group.ts';
@@ -54,8 +54,8 @@ export class Member {
         info: (requester, args) => parts.redis?.info(requester, args) ?? '',
       }),
       peers: {
-        send: (messages) => this.#network.links.send(messages),
-        isReachable: (nodeId) => this.#network.isLinkUp(nodeId),
+        send: (messages) => this.#network.connections.send(messages),
+        isReachable: (nodeId) => this.#network.isPeerConnected(nodeId),
         fetchState: (wanted) => this.#network.fetchState(wanted),
         fetchEntries: (after, indexMax) => this.#network.fetchEntries(after, indexMax),
         onLeader: () => this.#leaderChanged(),
@@ -93,7 +93,7 @@ export class Member {
     });
     this.#clients = new ClientServices(context, network, this.#cluster, () => this.observation.overview());
     this.redisPeers = new RedisPeers(
-      { clock: environment.clock, queries, isLinkUp: network.isLinkUp, peers: () => network.peers() },
+      { clock: environment.clock, queries, isPeerConnected: network.isPeerConnected, peers: () => network.peers() },
       parts.redis,
       parts.environment.memory?.queueScale,
     );
@@ -103,21 +103,25 @@ export class Member {
       selfNodeId: identity.nodeId,
       queries: network.queries,
       voters: () => this.#replica.machine.conf.voters,
-      linked: () => network.connectedPeers(),
+      connectedPeers: () => network.connectedPeers(),
       own: parts.redis,
     });
     this.observation = new Observation({
       ...context,
       directory: network.directory,
       queries: network.queries,
-      isLinkUp: network.isLinkUp,
+      isPeerConnected: network.isPeerConnected,
       view: this.#cluster.view,
-      happenings: this.#cluster.happenings,
+      clusterEvents: this.#cluster.clusterEvents,
       clients: this.#clients.native,
       roundTripMs: this.#slowNode.roundTripMs,
       hasQuorum: () => this.#cluster.majority.hasQuorum,
     });
-    const views = { observation: this.observation, status: () => this.status(), isLinkUp: network.isLinkUp };
+    const views = {
+      observation: this.observation,
+      status: () => this.status(),
+      isPeerConnected: network.isPeerConnected,
+    };
     instruments?.onMember?.({ ...parts, ...context, ...views });
   }
 
@@ -142,8 +146,8 @@ export class Member {
     this.#network.directory.subscribe(() => this.#noteMembers());
     this.#membersChanged();
     this.#network.start((nodeId) => {
-      this.#cluster.descriptors.linkDown(nodeId);
-      this.redisPeers.onLinkDown(nodeId);
+      this.#cluster.descriptors.peerDown(nodeId);
+      this.redisPeers.onPeerDown(nodeId);
     });
     this.#cluster.start();
     this.observation.start();
@@ -157,7 +161,7 @@ export class Member {
       clock,
       commit: (timeoutMs: number) => commitFirst(this.#replica, identity, timeoutMs),
       isVoter: () => isVoter(this.#replica.machine.conf, identity.nodeId),
-      onLong: () => this.#cluster.majority.tellStart(),
+      onLong: () => this.#cluster.majority.reportSlowStart(),
     };
     await untilServing(ports, AbortSignal.any([this.#stopping.signal, ...(signal === undefined ? [] : [signal])]));
     await this.#replica.settleVersion();
@@ -209,7 +213,11 @@ export class Member {
   /** A stopping leader transfers leadership first, so that writes hardly pause. Gives up without a quorum. */
   async #handOver(): Promise<void> {
     const over = new AbortController();
-    const target = bestHeir(this.#replica.raft.status(), this.#network.isLinkUp, this.#slowNode.canLead);
+    const target = bestTransferTarget(
+      this.#replica.raft.status(),
+      this.#network.isPeerConnected,
+      this.#slowNode.canLead,
+    );
     let poll: Timer | undefined;
     const quorumLost = new Promise<void>((resolve) => {
       const check = (): void => {

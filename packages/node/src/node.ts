@@ -12,13 +12,13 @@ import {
 } from '@holdfast/replica';
 import { type NodeRecord, settleRecovery } from '@holdfast/storage';
 import { defaultHostLimits } from '@holdfast/transport';
-import { ClientDoor } from './clients/client-door.ts';
+import { ClientListener } from './clients/client-door.ts';
 import { checkConfig, checkToken, defaults, type NodeConfig } from './config.ts';
 import { Gateways } from './gateways/gateways.ts';
 import { KnownMembers } from './membership/known-members.ts';
 import { refuseOldNode } from './membership/old-releases.ts';
 import type { Platform } from './platform.ts';
-import type { EmbeddedNode, NodeLife } from './running-node.ts';
+import type { EmbeddedNode, NodeIncarnation } from './running-node.ts';
 import { fetchLostState } from './snapshots/lost-state.ts';
 import { warnOfFamily } from './start/address-family.ts';
 import type { StartContext } from './start/context.ts';
@@ -50,7 +50,7 @@ export function startNode(config: NodeConfig): Promise<EmbeddedNode> {
 export async function startNodeOn(platform: Platform, given: NodeConfig): Promise<EmbeddedNode> {
   const { clock } = platform;
   checkConfig(given);
-  const config = withOwnFailures(given);
+  const config = withSafeCallbacks(given);
   const gateways = new Gateways(platform, config, new Meters(() => clock.monotonicMs(), platform.process.idleMs));
   try {
     config.watchRootSecrets?.(gateways.reloadSecrets);
@@ -74,7 +74,7 @@ export async function startNodeOn(platform: Platform, given: NodeConfig): Promis
  * Wraps the application's callbacks, so that an error, as from a logger with a full disk, cannot end the node or
  * process.
  */
-function withOwnFailures(config: NodeConfig): NodeConfig {
+function withSafeCallbacks(config: NodeConfig): NodeConfig {
   const log: NodeConfig['log'] = (...entry) => {
     try {
       config.log(...entry);
@@ -93,7 +93,7 @@ function withOwnFailures(config: NodeConfig): NodeConfig {
   return { ...config, log, backupStatus };
 }
 
-async function startOnce(platform: Platform, config: NodeConfig, gateways: Gateways): Promise<NodeLife> {
+async function startOnce(platform: Platform, config: NodeConfig, gateways: Gateways): Promise<NodeIncarnation> {
   for (;;) {
     const opened: (() => Promise<void>)[] = [];
     const close = async () => {
@@ -117,7 +117,7 @@ async function start(
   config: NodeConfig,
   gateways: Gateways,
   opened: (() => Promise<void>)[],
-): Promise<NodeLife | undefined> {
+): Promise<NodeIncarnation | undefined> {
   const { clock, setEngineAside } = platform;
   const keyring = await keyringOf(config);
   const directory = await platform.openDirectory(config.dataDirectory);
@@ -144,7 +144,7 @@ async function start(
     directory: directory.path,
     config,
     clock,
-    placesOf: platform.placesOf,
+    resolveAddress: platform.resolveAddress,
   });
   const resumed = await replacement.resume();
   const known = resumed ?? (await directory.readNode());
@@ -155,14 +155,14 @@ async function start(
   await copyGuard.check(previousAddresses(known));
   const listen = config.listen ?? known?.listen ?? defaults.listen;
   checkToken(config, listen, known?.hasToken === true);
-  const { handshakesMax, linksMax } = gateways.requests.resources.connections;
+  const { handshakesMax, connectionsMax } = gateways.requests.resources.connections;
   // The stream timeout must outlast a stall that the leader has announced, and stalls grow with the election timeout.
   const slowness = Math.max(1, electionTimeoutMs(config.tickMs) / electionTimeoutMs());
   const streamTimeoutMs = Math.round(slowness * defaultHostLimits.streamTimeoutMs);
-  const limits = { pendingConnectionsMax: handshakesMax, connectionsMax: linksMax, streamTimeoutMs };
+  const limits = { pendingConnectionsMax: handshakesMax, connectionsMax, streamTimeoutMs };
   const host = await platform.createHost({ listen, privateKey, gossip: true, limits });
   opened.push(() => host.close());
-  probe.answerOn(host);
+  probe.serveOn(host);
   const chosen = chooseNameAndAddress(
     config,
     known,
@@ -171,7 +171,7 @@ async function start(
   );
   // Opened after the node's own port. If that port is taken, the HTTP port usually is too, and its error adds nothing.
   await gateways.open(listen, chosen.advertise);
-  const door = new ClientDoor(host);
+  const listener = new ClientListener(host);
   const address = addressOf(chosen.advertise, host);
   warnOfFamily(config, listen, address, platform.routableFamilies?.() ?? []);
 
@@ -181,13 +181,13 @@ async function start(
     await Promise.all(others.map((member) => refuseOldNode({ host, clock }, member)));
   }
 
-  const told = await replacement.toldLoss();
-  const isRefused = known !== undefined && told !== undefined;
-  const current = isRefused ? await replacement.replace(known, told, host, address) : known;
+  const reportedLoss = await replacement.reportedLoss();
+  const isRefused = known !== undefined && reportedLoss !== undefined;
+  const current = isRefused ? await replacement.replace(known, reportedLoss, host, address) : known;
   const rootSecrets = () => gateways.authenticator.rootSecrets;
-  const context = { platform, config, directory, copyGuard, host, address, door, chosen, rootSecrets };
+  const context = { platform, config, directory, copyGuard, host, address, listener, chosen, rootSecrets };
   const identified = await identify(context, current);
-  door.explain(undefined);
+  listener.explain(undefined);
   if (config.shards !== undefined && config.shards !== identified.shards) {
     gateways.reportIgnored(
       `--shards is ignored, and will prevent a restart: the cluster has ${identified.shards} shards`,
@@ -237,7 +237,7 @@ async function start(
   const { encryptionKeyFile: keyFile } = config;
   const keyWatch = keyFile === undefined ? undefined : new KeyFileWatch(keyFile, keysInUse, config.log);
   keyWatch?.start(clock);
-  gateways.meters.facts.provide('key-file', () => ({ keyFileProblem: keyWatch?.problem }));
+  gateways.meters.info.provide('key-file', () => ({ keyFileProblem: keyWatch?.problem }));
 
   let failure: Error | undefined;
   const failed = ended.then(async (error) => {
@@ -252,7 +252,7 @@ async function start(
     advertised: address,
     clusterId: record.clusterId,
     failed,
-    entrance: {
+    endpoint: {
       host,
       address,
       token: config.token && rootSecrets,

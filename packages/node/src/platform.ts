@@ -8,7 +8,7 @@ import type { RedisPort, SentinelPort } from '@holdfast/redis';
 import type { Environment, Replica, ReplicaSettings, StorageBootPorts, Stored } from '@holdfast/replica';
 import type { DataDirectory, Disk } from '@holdfast/storage';
 import type { Host, HostOptions } from '@holdfast/transport';
-import type { PlacesOf } from './clients/places.ts';
+import type { ResolveAddress } from './clients/places.ts';
 import type { MemberIdentity } from './member/identity.ts';
 import type { RaftTap } from './raft-transport/peer-links.ts';
 
@@ -26,7 +26,7 @@ export interface Platform extends Pick<Environment, 'clock' | 'random' | 'random
   /** @throws {Error} if the bytes are not a private key */
   readonly peerIdOf: (privateKey: Uint8Array) => string;
   readonly createHost: (options: HostOptions) => Promise<Host>;
-  readonly placesOf: PlacesOf;
+  readonly resolveAddress: ResolveAddress;
   /** Whether a TCP connection to `host:port` succeeds. */
   readonly canConnect: (address: string) => Promise<boolean>;
   /** The IP versions in which this machine has a routable address. Default: not known. */
@@ -77,7 +77,7 @@ export interface MemberInternals {
   readonly environment: Environment;
   readonly observation: { overview(): Overview; gauges(): MemberGauges };
   readonly status: () => ClusterStatus;
-  readonly isLinkUp: (nodeId: NodeId) => boolean;
+  readonly isPeerConnected: (nodeId: NodeId) => boolean;
   /** Whether startup has completed. */
   readonly isServing: () => boolean;
 }

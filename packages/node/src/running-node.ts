@@ -1,5 +1,5 @@
 import type { Client } from '@holdfast/client';
-import type { ClientEntrance, EmbeddedClientOptions } from './clients/embedded-client.ts';
+import type { EmbeddedClientOptions, LocalEndpoint } from './clients/embedded-client.ts';
 
 /** A node that is serving requests. */
 export interface RunningNode {
@@ -35,6 +35,6 @@ export interface ServingNode extends RunningNode {
 }
 
 /** One incarnation of a node, from start to stop. A node restarts in-process to rebuild a damaged engine. */
-export interface NodeLife extends RunningNode {
-  readonly entrance: ClientEntrance;
+export interface NodeIncarnation extends RunningNode {
+  readonly endpoint: LocalEndpoint;
 }

@@ -11,7 +11,7 @@ describe('what operators change', () => {
   let transferredTo: number[];
   let reachable: readonly number[];
   let happened: string[];
-  let asked: NodeId[];
+  let requested: NodeId[];
   let drainedMs: number[];
   let administration: Administration;
 
@@ -20,7 +20,7 @@ describe('what operators change', () => {
     outcome = 'done';
     transferredTo = [];
     reachable = [2, 3];
-    [happened, asked, drainedMs] = [[], [], []];
+    [happened, requested, drainedMs] = [[], [], []];
     const peer = (match: number, isLearner = false) => ({ match, isLearner, isHeard: true });
     const raft = {
       id: 1,
@@ -44,10 +44,10 @@ describe('what operators change', () => {
       } as unknown as Replica,
       isReachable: (id) => reachable.includes(id),
       members: () => ({ items: [] }),
-      happenings: { tell: (_level, _kind, text) => void happened.push(text) },
+      clusterEvents: { record: (_level, _kind, text) => void happened.push(text) },
       queries: {
-        ask: async (nodeId: NodeId) => {
-          asked.push(nodeId);
+        query: async (nodeId: NodeId) => {
+          requested.push(nodeId);
           return {} as never;
         },
       },
@@ -66,7 +66,7 @@ describe('what operators change', () => {
   it('tells a node that it is about to be stopped, itself or another one', async () => {
     assert.deepEqual(await administration.drain({ type: 'drain', nodeId: 1, forMs: 600_000 }), { node: 'n1' });
     assert.deepEqual(await administration.drain({ type: 'drain', nodeId: 3, forMs: 0 }), { node: 'n3' });
-    assert.deepEqual([drainedMs, asked], [[600_000], [3]]);
+    assert.deepEqual([drainedMs, requested], [[600_000], [3]]);
     assert.deepEqual(happened, ['n1 is drained for 10m in preparation for shutdown', 'n3 is accepting requests again']);
   });
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { Client, type ClientOptions } from '@holdfast/client';
-import { encodeProof, formatToken, handshakeProof, type TokenInfo, verifierOf } from '@holdfast/protocol';
+import { encodeAuthCode, formatToken, handshakeAuthCode, type TokenInfo, verifierOf } from '@holdfast/protocol';
 import { createDialler } from '@holdfast/transport/dialler';
 import { freePort } from '../../../e2e/src/free-port.ts';
 import { until } from '../../../e2e/src/waiting.ts';
@@ -45,7 +45,7 @@ describe('authentication on every listener', () => {
   const http = ({ node }: RedisNode, path: string, token?: string) =>
     fetch(`http://${node.http}${path}`, { headers: token === undefined ? {} : { authorization: `Bearer ${token}` } });
   const redis = (port: number, ...commands: string[]) =>
-    new Wire(port).ask(`${commands.join('\r\n')}\r\nQUIT\r\n`, '\0');
+    new Wire(port).send(`${commands.join('\r\n')}\r\nQUIT\r\n`, '\0');
 
   async function create(name: string, role: TokenInfo['role'] = 'app'): Promise<string> {
     const token = formatToken(name, randomBytes(32));
@@ -80,7 +80,7 @@ describe('authentication on every listener', () => {
       assert.deepEqual([tokenRequired, extensions], [true, undefined]);
       const peers = { clientPeerId: client.channel.selfId ?? '', nodePeerId: strict.node.peerId };
       const transcript = { clusterId, ...peers, clientNonce: bytes(32), nodeNonce: nonce };
-      if (secret !== undefined) client.channel.send(encodeProof(handshakeProof(secret, 'client', transcript)));
+      if (secret !== undefined) client.channel.send(encodeAuthCode(handshakeAuthCode(secret, 'client', transcript)));
       await client.send(status(1));
       await until('a reply or a refusal', async () => client.replies[0] ?? client.refused);
       assert.equal(client.replies.length, secret === root ? 1 : 0);
@@ -111,8 +111,8 @@ describe('authentication on every listener', () => {
 
   it('does not carry subscriptions over to another token', async () => {
     const wire = keep(new Wire(strict.port));
-    await wire.ask(`HELLO 3 AUTH default ${await create('first')}\r\nSUBSCRIBE news\r\n`, ':1\r\n');
-    await wire.ask(`AUTH ${await create('second', 'monitor')}\r\n`, '+OK\r\n');
+    await wire.send(`HELLO 3 AUTH default ${await create('first')}\r\nSUBSCRIBE news\r\n`, ':1\r\n');
+    await wire.send(`AUTH ${await create('second', 'monitor')}\r\n`, '+OK\r\n');
     assert.match(await redis(strict.port, `AUTH ${root}`, 'PUBLISH news x'), /:0/);
   });
 
@@ -128,7 +128,7 @@ describe('authentication on every listener', () => {
     }
     for (const port of [trusting.port, strict.port, sentinelPort]) {
       const wire = keep(new Wire(port));
-      assert.match(await wire.ask(`AUTH ${token}\r\nSUBSCRIBE news\r\n`, ':1\r\n'), /subscribe/);
+      assert.match(await wire.send(`AUTH ${token}\r\nSUBSCRIBE news\r\n`, ':1\r\n'), /subscribe/);
       closed.push(wire.rest());
     }
     await admin.execute({ type: 'revoke-token', name: 'leaked' });
@@ -143,7 +143,7 @@ describe('authentication on every listener', () => {
     const next = Buffer.from(randomBytes(32).toString('hex'));
     const clients = [native(strict, [root, next]), admin];
     const old = keep(new Wire(strict.port));
-    await old.ask(`AUTH ${root}\r\n`, '+OK\r\n');
+    await old.send(`AUTH ${root}\r\n`, '+OK\r\n');
     let isRotated = false;
     let count = 0;
     const increment = async (): Promise<void> => {

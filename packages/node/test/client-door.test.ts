@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict';
 import { ManualClock, settled } from '../../replica/test/manual-clock.ts';
-import { ClientDoor } from '../src/clients/client-door.ts';
+import { ClientListener } from '../src/clients/client-door.ts';
 import { TestClient } from './client-fixtures.ts';
 import { TestNetwork } from './test-network.ts';
 
 describe('the native listener', () => {
   it('tells clients that the node is starting, and passes them on once it serves', async () => {
     const network = new TestNetwork(new ManualClock());
-    const listener = new ClientDoor(network.host('node', '127.0.0.1:7401'));
+    const listener = new ClientListener(network.host('node', '127.0.0.1:7401'));
     const dial = async (name: string) =>
       new TestClient(await network.host(name).dial('127.0.0.1:7401', '/holdfast/client/1', {}));
     const early = await dial('early');

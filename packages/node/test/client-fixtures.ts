@@ -4,15 +4,15 @@ import {
   decodeErrorFrame,
   decodeReplyFrame,
   decodeWelcome,
+  encodeAuthCode,
   encodeCommandBody,
   encodeHello,
-  encodeProof,
   encodeQuery,
   encodeRequestFrame,
   type Failure,
   frameKind,
   type Hello,
-  handshakeProof,
+  handshakeAuthCode,
   operationCodes,
   type Query,
   type ReplyTarget,
@@ -92,7 +92,7 @@ export class TestClient {
     const { clusterId, nonce: nodeNonce } = client.welcome as Welcome;
     const peers = { clientPeerId: host.peerId, nodePeerId: client.channel.remote.peerId };
     const handshake = { clusterId, ...peers, clientNonce: bytes(32), nodeNonce };
-    client.channel.send(encodeProof(handshakeProof(ROOT_SECRET, 'client', handshake)));
+    client.channel.send(encodeAuthCode(handshakeAuthCode(ROOT_SECRET, 'client', handshake)));
     return client;
   }
 
@@ -100,7 +100,7 @@ export class TestClient {
     const hello: Hello = {
       protocolVersion: 1,
       clientId: bytes(16),
-      bornMs: null,
+      createdMs: null,
       clusterId: null,
       nonce: bytes(32),
       ...fields,

@@ -2,11 +2,11 @@ import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { withThresholds } from '@holdfast/base';
 import {
-  decodeAnswer,
+  decodeResponse,
   type Extensions,
+  encodeAuthCode,
   encodeAuthenticate,
-  encodeProof,
-  handshakeProof,
+  handshakeAuthCode,
   limits,
   offerExtended,
   operationCodes,
@@ -17,7 +17,7 @@ import { metadata } from '../../protocol/test/metadata.ts';
 import { settled } from '../../replica/test/manual-clock.ts';
 import { bytes } from '../../replica/test/messages.ts';
 import type { SimulatedChannel } from '../../simulation/src/host/channel.ts';
-import { ClientDoor } from '../src/clients/client-door.ts';
+import { ClientListener } from '../src/clients/client-door.ts';
 import { code, get, slowlog, status, store, TestClient } from './client-fixtures.ts';
 import {
   clients,
@@ -43,7 +43,7 @@ describe('client handler', () => {
     assert.equal(welcome?.clusterId, 'cluster');
     assert.equal(welcome?.logTimeMs, 77);
     assert.equal(welcome?.leader, '127.0.0.1:7400');
-    assert.deepEqual([welcome?.tokenRequired, welcome?.proof], [false, null]);
+    assert.deepEqual([welcome?.tokenRequired, welcome?.authCode], [false, null]);
   });
 
   it('hands writes and queries to the sink in their order', async () => {
@@ -69,7 +69,7 @@ describe('client handler', () => {
     const startedOf = async (extensions: Extensions): Promise<number> => {
       const client = await dial();
       await client.hello({ nonce: offerExtended(bytes(32)) });
-      client.channel.send(encodeAuthenticate({ proofs: [], extensions }));
+      client.channel.send(encodeAuthenticate({ authCodes: [], extensions }));
       const before = sink.submitted.length;
       await client.send(store(1), store(2), store(3), store(4));
       return sink.submitted.length - before;
@@ -86,17 +86,17 @@ describe('client handler', () => {
     const fresh = await connect();
     await fresh.send(store(1));
     const older = await dial();
-    await older.hello({ bornMs: 12, clientId: bytes(16, 5) });
+    await older.hello({ createdMs: 12, clientId: bytes(16, 5) });
     await older.send(store(8));
     assert.deepEqual(sink.submitted[0]?.identity, {
       clientId: bytes(16),
-      bornMs: 77,
+      createdMs: 77,
       sequence: 1,
       lowestUnanswered: 1,
     });
     assert.deepEqual(sink.submitted[1]?.identity, {
       clientId: bytes(16, 5),
-      bornMs: 12,
+      createdMs: 12,
       sequence: 8,
       lowestUnanswered: 1,
     });
@@ -152,7 +152,7 @@ describe('client handler', () => {
     assert.equal(code(client.replies[0]), 'NOT_FOUND');
     const [, second] = client.replies;
     assert.ok(second?.ok);
-    assert.deepEqual(decodeAnswer('store', second.body), metadata);
+    assert.deepEqual(decodeResponse('store', second.body), metadata);
   });
 
   for (const [what, request, expected] of [
@@ -229,8 +229,8 @@ describe('client handler', () => {
     assert.equal(sink.submitted.length, 100, 'nothing more is read');
     client.channel.resume();
     await settled();
-    const answered = client.replies.filter(({ ok }) => ok).length;
-    assert.ok(answered >= 15 && answered <= 19, `${answered} answers of 1 MB were kept`);
+    const responded = client.replies.filter(({ ok }) => ok).length;
+    assert.ok(responded >= 15 && responded <= 19, `${responded} answers of 1 MB were kept`);
     assert.equal(client.replies.length, 100, 'the others were refused, not lost');
     assert.equal(sink.submitted.length, 101, 'read again');
   });
@@ -264,8 +264,12 @@ describe('client handler', () => {
         clientNonce: bytes(32),
         nodeNonce: client.welcome?.nonce ?? bytes(0),
       };
-      assert.deepEqual(client.welcome?.proof, handshakeProof(token, 'node', handshake), 'the node proves itself too');
-      client.channel.send(encodeProof(handshakeProof(secret, 'client', handshake)));
+      assert.deepEqual(
+        client.welcome?.authCode,
+        handshakeAuthCode(token, 'node', handshake),
+        'the node proves itself too',
+      );
+      client.channel.send(encodeAuthCode(handshakeAuthCode(secret, 'client', handshake)));
       await settled();
       return client;
     }
@@ -324,15 +328,15 @@ describe('client handler', () => {
   it('takes long frames only from clients that it has let in', async () => {
     serve();
     const host = await createHost({ listen: '127.0.0.1:0' });
-    new ClientDoor(host).open((channel) => handler.accept(channel));
+    new ClientListener(host).open((channel) => handler.accept(channel));
     const dialler = createDialler();
     const dialHost = async () =>
       new TestClient(await dialler.dial(host.address ?? '', '/holdfast/client/1', { peerId: host.peerId }));
     try {
-      const stranger = await dialHost();
-      stranger.channel.send(bytes(5_000));
-      while (!stranger.isClosed) await sleep(2);
-      assert.equal(stranger.refused, undefined, 'it was not even read');
+      const outsider = await dialHost();
+      outsider.channel.send(bytes(5_000));
+      while (!outsider.isClosed) await sleep(2);
+      assert.equal(outsider.refused, undefined, 'it was not even read');
       const client = await dialHost();
       await client.hello();
       while (client.welcome === undefined) await sleep(2);

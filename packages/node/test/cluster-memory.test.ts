@@ -1,16 +1,16 @@
 import assert from 'node:assert/strict';
 import { ManualClock } from '../../replica/test/manual-clock.ts';
-import { ClusterMemory, type Figured } from '../src/status/cluster-memory.ts';
-import type { NodeFigures } from '../src/status/node-figures.ts';
+import { ClusterHistory, type MeasuredNode } from '../src/status/cluster-memory.ts';
+import type { NodeMetrics } from '../src/status/node-figures.ts';
 
 interface Told {
-  readonly role?: Figured['role'];
+  readonly role?: MeasuredNode['role'];
   readonly atMs?: number;
   readonly behind?: number;
-  readonly figures?: Partial<NodeFigures>;
+  readonly metrics?: Partial<NodeMetrics>;
 }
 
-function node(nodeId: number, { role = 'follower', atMs = 0, behind = 0, figures = {} }: Told = {}): Figured {
+function node(nodeId: number, { role = 'follower', atMs = 0, behind = 0, metrics = {} }: Told = {}): MeasuredNode {
   const member = { nodeId, name: `n${nodeId}`, address: `n${nodeId}:7400`, peerId: `p${nodeId}` };
   return {
     member,
@@ -18,34 +18,34 @@ function node(nodeId: number, { role = 'follower', atMs = 0, behind = 0, figures
     isFresh: true,
     isUp: true,
     role,
-    facts: null,
-    heard: { atMs, behind, figures: figures as NodeFigures },
+    info: null,
+    report: { atMs, behind, metrics: metrics as NodeMetrics },
   };
 }
 
 describe('what is remembered of a cluster', () => {
   let clock: ManualClock;
-  let memory: ClusterMemory;
+  let memory: ClusterHistory;
 
   beforeEach(() => {
     clock = new ManualClock();
-    memory = new ClusterMemory(clock);
+    memory = new ClusterHistory(clock);
   });
 
   /** Polls once a second. */
-  async function lookFor(seconds: number, nodesAt: (second: number) => readonly Figured[]): Promise<void> {
+  async function pollFor(seconds: number, nodesAt: (second: number) => readonly MeasuredNode[]): Promise<void> {
     for (let second = 0; second < seconds; second += 1) {
-      memory.look(nodesAt(second), second);
+      memory.poll(nodesAt(second), second);
       await clock.pass(1_000);
     }
   }
 
   it('keeps a sample of every five seconds for ten minutes, with a gap where the process stood still', async () => {
     const rates = { readsPerSecond: 30, writesPerSecond: 4 };
-    const nodes = [node(1, { figures: rates }), node(2, { figures: rates }), node(3)];
-    await lookFor(10, () => nodes);
+    const nodes = [node(1, { metrics: rates }), node(2, { metrics: rates }), node(3)];
+    await pollFor(10, () => nodes);
     await clock.pass(10_000);
-    await lookFor(1, () => nodes);
+    await pollFor(1, () => nodes);
     const { everyMs, sessions, readsPerSecond, writesPerSecond } = memory.history;
     assert.deepEqual([everyMs, sessions.length], [5_000, 120]);
     assert.deepEqual(sessions.slice(-6), [null, 4, 9, null, null, 0]);
@@ -56,14 +56,14 @@ describe('what is remembered of a cluster', () => {
     it(`counts a burst in full whenever it happens, from ${source}`, async () => {
       const everyS = source.includes('lost') ? 4 : 2;
       for (let burstS = 10; burstS < 20; burstS += 1) {
-        memory = new ClusterMemory(clock);
+        memory = new ClusterHistory(clock);
         const startMs = clock.monotonicMs();
         const totalAt = (second: number) => (second > burstS ? 1_500 : 0);
-        await lookFor(30, (second) => {
+        await pollFor(30, (second) => {
           const reportS = second - (second % everyS);
           const writesPerSecond = (totalAt(reportS) - totalAt(reportS - 2)) / 2;
           const writesTotal = totalAt(reportS);
-          return [node(1, { atMs: startMs + reportS * 1_000, figures: { writesPerSecond, writesTotal } })];
+          return [node(1, { atMs: startMs + reportS * 1_000, metrics: { writesPerSecond, writesTotal } })];
         });
         const total = memory.history.writesPerSecond.reduce<number>((sum, rate) => sum + 5 * (rate ?? 0), 0);
         assert.equal(total, 1_500, `burst at ${burstS} s`);
@@ -72,9 +72,9 @@ describe('what is remembered of a cluster', () => {
   }
 
   it('keeps a steady rate steady across a counter reset, and records the highest latency', async () => {
-    await lookFor(30, (second) => {
-      const figures = { startedAtMs: second < 17 ? 0 : 1, readsTotal: 100 * (second % 17), readsPerSecond: 100 };
-      return [1, 2].map((id) => node(id, { atMs: clock.monotonicMs(), figures: { ...figures, readP99Ms: 4 * id } }));
+    await pollFor(30, (second) => {
+      const metrics = { startedAtMs: second < 17 ? 0 : 1, readsTotal: 100 * (second % 17), readsPerSecond: 100 };
+      return [1, 2].map((id) => node(id, { atMs: clock.monotonicMs(), metrics: { ...metrics, readP99Ms: 4 * id } }));
     });
     assert.deepEqual(new Set(memory.history.readsPerSecond), new Set([null, 200]));
     assert.deepEqual(new Set(memory.history.readP99Ms), new Set([null, 8]));
@@ -82,7 +82,7 @@ describe('what is remembered of a cluster', () => {
 
   it('tells a node that falls further behind from one that catches up', async () => {
     const startMs = clock.wallMs();
-    await lookFor(100, (second) => [
+    await pollFor(100, (second) => [
       node(1, { behind: 2_000 + second * 100 }),
       node(2, { behind: 90_000 - second * 100 }),
     ]);
@@ -92,13 +92,13 @@ describe('what is remembered of a cluster', () => {
 
   it('knows since when a learner could vote, and a disk is slow', async () => {
     const startMs = clock.wallMs();
-    await lookFor(9, (second) => [
+    await pollFor(9, (second) => [
       node(1, { role: 'learner', behind: second < 4 ? 500 : 3 }),
-      node(2, { figures: { fsyncP99Ms: second < 6 ? 2 : 400 } }),
+      node(2, { metrics: { fsyncP99Ms: second < 6 ? 2 : 400 } }),
     ]);
     assert.equal(memory.sinceOf(1).waitsToVoteSinceMs, startMs + 4_000);
     assert.equal(memory.sinceOf(2).diskSlowSinceMs, startMs + 6_000);
-    await lookFor(1, () => [node(1), node(2)]);
+    await pollFor(1, () => [node(1), node(2)]);
     assert.deepEqual([memory.sinceOf(1).waitsToVoteSinceMs, memory.sinceOf(2).diskSlowSinceMs], [null, null]);
   });
 });

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { ManualClock } from '../../replica/test/manual-clock.ts';
 import type { SeenNode } from '../src/status/cluster-view.ts';
 import { ClusterWatch } from '../src/status/cluster-watch.ts';
-import { Happenings } from '../src/status/happenings.ts';
+import { ClusterEvents } from '../src/status/happenings.ts';
 
 describe('a member that is gone', () => {
   it('is told as replaced when another one has its name, and else as removed', () => {
@@ -13,14 +13,14 @@ describe('a member that is gone', () => {
     );
     const watch = new ClusterWatch({
       clock,
-      happenings: new Happenings(clock, (_, text) => void told.push(text)),
+      clusterEvents: new ClusterEvents(clock, (_, text) => void told.push(text)),
       raft: { lead: 1, term: 1 },
       nodes: () => nodes,
       isServing: () => true,
     });
-    watch.look();
+    watch.poll();
     nodes = nodes.filter(({ member }) => [1, 4].includes(member.nodeId));
-    watch.look();
+    watch.poll();
     assert.deepEqual(told, ['n1 became leader', 'n2 was removed', 'n3 was replaced by a node of the same name']);
   });
 });

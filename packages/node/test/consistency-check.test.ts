@@ -7,14 +7,14 @@ import { ConsistencyCheck } from '../src/membership/consistency-check.ts';
 import type { PeerQueries } from '../src/rpc/peer-query.ts';
 
 describe('the consistency check', () => {
-  let answers: Record<number, string[] | Error>;
+  let responses: Record<number, string[] | Error>;
   let treeCheck: { problem?: string; run: () => Promise<void> };
   let marks: Map<number, string[]>;
   let check: ConsistencyCheck;
 
   beforeEach(() => {
     marks = new Map([[9, ['a', 'b']]]);
-    answers = { 2: ['a', 'b'], 3: ['a', 'b'] };
+    responses = { 2: ['a', 'b'], 3: ['a', 'b'] };
     treeCheck = { run: async () => {} };
     const machine = { treeCheck, appliedIndex: 9, markAt: (index: number) => marks.get(index) };
     check = new ConsistencyCheck({
@@ -24,11 +24,11 @@ describe('the consistency check', () => {
       commands: { run: async () => ({ index: 9 }) } as unknown as SystemCommands,
       waiters: new AppliedWaiters(new ManualClock(), () => machine.appliedIndex),
       queries: {
-        async ask(nodeId: number, { index }: { index: number }) {
+        async query(nodeId: number, { index }: { index: number }) {
           assert.equal(index, 9);
-          const answer = answers[nodeId];
-          if (answer instanceof Error) throw answer;
-          return { shardHashes: answer };
+          const response = responses[nodeId];
+          if (response instanceof Error) throw response;
+          return { shardHashes: response };
         },
       } as unknown as PeerQueries,
       members: () => [1, 2, 3].map((nodeId) => ({ nodeId, name: `n${nodeId}` })),
@@ -49,12 +49,12 @@ describe('the consistency check', () => {
   });
 
   it('sees one shard that differs', async () => {
-    answers[3] = ['a', 'x'];
+    responses[3] = ['a', 'x'];
     assert.equal((await check.run()).equal, false);
   });
 
   it('shows a node that is down without hashes, and compares the others', async () => {
-    answers[2] = new Error('down');
+    responses[2] = new Error('down');
     const report = await check.run();
     assert.equal(report.nodes[1]?.shardHashes, null);
     assert.equal(report.equal, true);

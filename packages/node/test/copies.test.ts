@@ -119,15 +119,15 @@ describe('a copied data directory', function () {
 describe('the key probe', () => {
   it('distinguishes another process with this key from this process and from other keys', async () => {
     const host = await createHost({ listen: '127.0.0.1:0' });
-    const stranger = await createHost({});
+    const outsider = await createHost({});
     try {
       const own = new KeyProbe(systemPlatform, host.peerId);
-      own.answerOn(host);
-      const probes = [new KeyProbe(systemPlatform, host.peerId), own, new KeyProbe(systemPlatform, stranger.peerId)];
+      own.serveOn(host);
+      const probes = [new KeyProbe(systemPlatform, host.peerId), own, new KeyProbe(systemPlatform, outsider.peerId)];
       const results = await Promise.all(probes.map((probe) => probe.hasSameKey(host.address ?? '')));
       assert.deepEqual(results, [true, false, false]);
     } finally {
-      await Promise.all([host.close(), stranger.close()]);
+      await Promise.all([host.close(), outsider.close()]);
     }
   });
 });

@@ -23,14 +23,14 @@ function newCrowd(servedPerStep: number) {
       isFree: true,
       roomBytes: 1,
       underWay: 0,
-      writesUnderWay: 0,
+      writesInFlight: 0,
       liveness: { heardAtMs: 0 },
       send: (batch: OpenRequest[]) => batch.forEach(send),
     };
     const replies: (() => void)[] = [];
 
     function onReply(request: OpenRequest, failure?: Failure): void {
-      connection.underWay = --connection.writesUnderWay;
+      connection.underWay = --connection.writesInFlight;
       connection.liveness.heardAtMs = clock.monotonicMs();
       ready.onReply(connection as unknown as Connection, request, { ok: !failure, failure } as WireReply);
       if (failure === undefined)
@@ -40,7 +40,7 @@ function newCrowd(servedPerStep: number) {
     }
 
     function send(request: OpenRequest): void {
-      connection.underWay = ++connection.writesUnderWay;
+      connection.underWay = ++connection.writesInFlight;
       request.sequence = 1;
       request.sentAtMs = clock.monotonicMs();
       const { deadlineMs } = request;

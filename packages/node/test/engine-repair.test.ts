@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { RequestError } from '@holdfast/protocol';
 import { StorageError } from '@holdfast/storage';
 import { ManualClock, settled } from '../../replica/test/manual-clock.ts';
-import type { NodeLife, ServingNode } from '../src/running-node.ts';
+import type { NodeIncarnation, ServingNode } from '../src/running-node.ts';
 import { startRepairing } from '../src/start/engine-repair.ts';
 import { silentLog } from './silent-log.ts';
 
@@ -24,7 +24,7 @@ class Starts {
     return startRepairing((signal) => this.#start(signal), { clock: this.clock, log: silentLog });
   }
 
-  async #start(signal: AbortSignal | undefined): Promise<NodeLife> {
+  async #start(signal: AbortSignal | undefined): Promise<NodeIncarnation> {
     await this.beforeStart(signal);
     this.#count += 1;
     const number = this.#count;
@@ -39,7 +39,7 @@ class Starts {
       advertised: '127.0.0.1:1',
       clusterId: 'cluster',
       failed,
-      entrance: { host: undefined as never, address: '', token: undefined, accept: () => {} },
+      endpoint: { host: undefined as never, address: '', token: undefined, accept: () => {} },
       stop: async () => void this.events.push(`stop ${number}`),
     };
   }

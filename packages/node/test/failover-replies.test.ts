@@ -36,7 +36,7 @@ async function resultsOf(ifCut: Failure, [from, result]: Step, hasPeer = true): 
   });
   const results: object[] = [];
   const caller: ReplyTarget = {
-    reply: (_number, _operation, answer) => results.push(answer),
+    reply: (_number, _operation, response) => results.push(response),
     fail: (_number, failure) => results.push(failure.code === 'OUTCOME_UNKNOWN' ? unknown : failure),
   };
   const service = testService(undefined, { clock });

@@ -3,8 +3,8 @@ import { RequestError } from '@holdfast/protocol';
 import type { Agreement } from '@holdfast/storage';
 import type { Host } from '@holdfast/transport';
 import { ManualClock } from '../../replica/test/manual-clock.ts';
-import { findPlace } from '../src/bootstrap/find-place.ts';
-import { openFoundingDoor } from '../src/bootstrap/founding-door.ts';
+import { findCluster } from '../src/bootstrap/find-place.ts';
+import { startBootstrapServer } from '../src/bootstrap/founding-door.ts';
 import { checkExpect } from '../src/bootstrap/mistakes.ts';
 import type { Candidate } from '../src/bootstrap/rules.ts';
 import type { JoinReply } from '../src/membership/join-protocol.ts';
@@ -17,7 +17,7 @@ describe('an empty node that searches for its cluster', () => {
   let clock: ManualClock;
   let network: TestNetwork;
   /** What names stand for; others for themselves. */
-  let places: Record<string, string[]>;
+  let endpoints: Record<string, string[]>;
   const joinReply: JoinReply = {
     clusterId: 'old',
     nodeId: 7,
@@ -30,7 +30,7 @@ describe('an empty node that searches for its cluster', () => {
   beforeEach(() => {
     clock = new ManualClock();
     network = new TestNetwork(clock);
-    places = {};
+    endpoints = {};
   });
 
   /** A node that starts now. */
@@ -38,8 +38,8 @@ describe('an empty node that searches for its cluster', () => {
     readonly host: Host;
     readonly told: string[] = [];
     readonly promised: (Agreement | null)[] = [];
-    readonly asked: (readonly string[])[] = [];
-    place: Agreement | JoinReply | undefined;
+    readonly requested: (readonly string[])[] = [];
+    result: Agreement | JoinReply | undefined;
     failure: unknown;
 
     constructor(name: string, names: readonly string[], token = 'secret', more: Partial<Candidate> = {}) {
@@ -50,30 +50,30 @@ describe('an empty node that searches for its cluster', () => {
       let standing = self;
       const { host } = this;
       const ports = { host, clock, token: () => new TextEncoder().encode(token) };
-      openFoundingDoor({ ...ports, standing: () => standing });
-      findPlace({
+      startBootstrapServer({ ...ports, state: () => standing });
+      findCluster({
         ...ports,
-        placesOf: async (name) => places[name] ?? [name],
+        resolveAddress: async (name) => endpoints[name] ?? [name],
         address: 'elsewhere:1',
-        lastAt: new Map(),
+        lastPeerIds: new Map(),
         names,
         expect: names.length,
         self,
-        promise: async (agreement) => {
+        saveAgreement: async (agreement) => {
           this.promised.push(agreement);
           standing = { ...self, agreement };
         },
         propose: () => ({ clusterId: `by-${name}`, shards: 8 }),
         join: async (addresses) => {
-          this.asked.push(addresses);
-          if (this.asked.length === 1) throw new RequestError({ code: 'NO_QUORUM', problem: 'nobody leads' });
+          this.requested.push(addresses);
+          if (this.requested.length === 1) throw new RequestError({ code: 'NO_QUORUM', problem: 'nobody leads' });
           return joinReply;
         },
         log: (_, text) => this.told.push(text),
         signal: undefined,
       }).then(
-        (place) => {
-          this.place = place;
+        (result) => {
+          this.result = result;
         },
         (error) => {
           this.failure = error;
@@ -86,57 +86,57 @@ describe('an empty node that searches for its cluster', () => {
     const names = ['a:1', 'b:1', 'c:1'];
     const [a, b] = [new Starter('a', names), new Starter('b', names)];
     await clock.pass(10_000);
-    assert.deepEqual([a.promised, b.promised, a.place], [[], [], undefined]);
+    assert.deepEqual([a.promised, b.promised, a.result], [[], [], undefined]);
     assert.match(
       a.told.join('\n'),
       /^waiting for 3 empty nodes.*; discovered 2, including this one; unreachable: c:1 \(.*\)$/,
     );
     const c = new Starter('c', names);
     await clock.pass(10_000);
-    for (const { place, promised } of [a, b, c]) {
-      assert.ok(place !== undefined && 'founders' in place);
-      assert.equal(place.clusterId, 'by-a');
+    for (const { result, promised } of [a, b, c]) {
+      assert.ok(result !== undefined && 'founders' in result);
+      assert.equal(result.clusterId, 'by-a');
       assert.deepEqual(
-        place.founders.map(({ nodeId, name }) => [nodeId, name]),
+        result.founders.map(({ nodeId, name }) => [nodeId, name]),
         [
           [2, 'a'],
           [3, 'b'],
           [4, 'c'],
         ],
       );
-      assert.deepEqual(promised, [place]);
+      assert.deepEqual(promised, [result]);
     }
     assert.equal(a.told.length, 1);
   });
 
   it('counts a node with two names once, and finds itself by its key', async () => {
-    places = { 'alias:1': ['b:1'], 'me:1': ['a:1'] };
+    endpoints = { 'alias:1': ['b:1'], 'me:1': ['a:1'] };
     const a = new Starter('a', ['me:1', 'b:1', 'alias:1']);
     new Starter('b', ['a:1', 'b:1', 'alias:1']);
     await clock.pass(20_000);
-    assert.equal(a.place, undefined);
+    assert.equal(a.result, undefined);
     assert.deepEqual(a.told, [
       'waiting for 3 empty nodes to bootstrap a cluster; discovered 2, including this one; b:1 and alias:1 resolve to the same node',
     ]);
   });
 
   it('does not take a partner for gone whose name leads to another node, as one does that has just moved', async () => {
-    const founder = (name: string, nodeId: number) => {
+    const initialMember = (name: string, nodeId: number) => {
       const own = { peerId: `key-${name}`, nonce: `nonce-${name}`, name, address: `${name}:1` };
       return { ...own, nodeId, machineVersion: 1 };
     };
-    const founders = [founder('a', 2), founder('b', 3), founder('c', 4)];
-    const agreement = { clusterId: 'agreed', shards: 8, founders, isWithdrawn: false };
-    places = { 'b:1': ['c:1'] };
+    const initialMembers = [initialMember('a', 2), initialMember('b', 3), initialMember('c', 4)];
+    const agreement = { clusterId: 'agreed', shards: 8, founders: initialMembers, isWithdrawn: false };
+    endpoints = { 'b:1': ['c:1'] };
     const names = ['a:1', 'b:1', 'c:1'];
     const a = new Starter('a', names, 'secret', { agreement });
     new Starter('c', names, 'secret', { agreement });
     await clock.pass(5_000);
-    assert.deepEqual([a.promised, a.place], [[], undefined]);
-    places = {};
+    assert.deepEqual([a.promised, a.result], [[], undefined]);
+    endpoints = {};
     new Starter('b', names, 'secret', { agreement });
     await clock.pass(5_000);
-    assert.equal(a.place, agreement);
+    assert.equal(a.result, agreement);
   });
 
   it('joins a member, even one without the bootstrap protocol, and waits for its majority', async () => {
@@ -144,14 +144,14 @@ describe('an empty node that searches for its cluster', () => {
     new PeerQueries({ host: old, clock, clusterId: 'old', directory: new MemberDirectory(), log: silentLog }).start();
     const a = new Starter('a', ['a:1', 'b:1', 'old:1']);
     await clock.pass(10_000);
-    assert.deepEqual([a.place, a.asked, a.promised], [joinReply, [['old:1'], ['old:1']], []]);
+    assert.deepEqual([a.result, a.requested, a.promised], [joinReply, [['old:1'], ['old:1']], []]);
   });
 
   it('does not meet one that has another token, and says so', async () => {
     const names = ['a:1', 'b:1'];
     const [a, b] = [new Starter('a', names), new Starter('b', names, 'other')];
     await clock.pass(10_000);
-    assert.deepEqual([a.place, b.place], [undefined, undefined]);
+    assert.deepEqual([a.result, b.result], [undefined, undefined]);
     assert.match(a.told.join('\n'), /unreachable: b:1 \(.*uses a different token.*\); copy the same token file/);
   });
 
@@ -159,7 +159,7 @@ describe('an empty node that searches for its cluster', () => {
     const names = ['a:1', 'b:1'];
     new Starter('a', names, 'secret', { name: 'same' });
     const b = new Starter('b', names, 'secret', { name: 'same' });
-    places = { 'all:1': ['a:1', 'b:1'] };
+    endpoints = { 'all:1': ['a:1', 'b:1'] };
     const c = new Starter('c', ['all:1', 'c:1']);
     await clock.pass(10_000);
     assert.match(String(b.failure), /the node at a:1 is also named same/);

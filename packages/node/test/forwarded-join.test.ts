@@ -1,17 +1,17 @@
 import assert from 'node:assert/strict';
 import { type Failure, isRetryable, RequestError } from '@holdfast/protocol';
 import { removedFromCluster } from '@holdfast/replica';
-import { Admission, type AdmissionPorts } from '../src/membership/admission.ts';
+import { MemberAdmission, type MemberAdmissionPorts } from '../src/membership/admission.ts';
 
 /** What a joiner hears from a follower whose leader refuses the forwarded request. */
 async function refusalAfter(failure: Failure): Promise<Failure> {
-  const admission = new Admission({
+  const admission = new MemberAdmission({
     raft: { isLeader: false, lead: 2 },
     directory: { members: () => [], byPeerId: () => undefined },
-    queries: { handle: () => {}, ask: () => Promise.reject(new RequestError(failure)) },
-  } as unknown as AdmissionPorts);
+    queries: { handle: () => {}, query: () => Promise.reject(new RequestError(failure)) },
+  } as unknown as MemberAdmissionPorts);
   const request = { peerId: 'joiner', nonce: 'nonce', name: 'n5', address: '10.0.0.5:7400' };
-  const error = await admission.admit(request as Parameters<Admission['admit']>[0]).catch((error) => error);
+  const error = await admission.admit(request as Parameters<MemberAdmission['admit']>[0]).catch((error) => error);
   assert.ok(error instanceof RequestError);
   return error.failure;
 }

@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict';
-import { type Faults, FoundingWorld } from './founding-world.ts';
+import { BootstrapWorld, type Faults } from './founding-world.ts';
 
 const seeds = 400;
 const faults: Faults = { lost: 0.2, restarts: 8, emptied: 0, sparesMajorities: true };
 
 describe('nodes that are started alike', () => {
   /** Each seed is another order of events. The world itself refuses two clusters at once, at any moment. */
-  function* worlds(nodes: number, expect: number, faults: Faults): Generator<[seed: number, FoundingWorld]> {
-    for (let seed = 1; seed <= seeds; seed += 1) yield [seed, new FoundingWorld(seed, nodes, expect, faults)];
+  function* worlds(nodes: number, expect: number, faults: Faults): Generator<[seed: number, BootstrapWorld]> {
+    for (let seed = 1; seed <= seeds; seed += 1) yield [seed, new BootstrapWorld(seed, nodes, expect, faults)];
   }
 
   for (const [nodes, expect, emptied] of [
@@ -36,12 +36,12 @@ describe('nodes that are started alike', () => {
 
   it('never become two, whatever disks are emptied', () => {
     const cruel = { ...faults, emptied: 20, sparesMajorities: false };
-    const founded = [...worlds(3, 3, cruel)].map(([, world]) => {
+    const bootstrapped = [...worlds(3, 3, cruel)].map(([, world]) => {
       world.run();
       return world.clusters.size;
     });
     assert.ok(
-      founded.some((count) => count > 1),
+      bootstrapped.some((count) => count > 1),
       'clusters that were lost whole are followed by others',
     );
   });

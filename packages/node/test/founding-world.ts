@@ -20,23 +20,23 @@ interface Disk {
 }
 
 /** One incarnation of a process. Its actions have no effect after it exits. */
-interface Life {
+interface Incarnation {
   isOver: boolean;
   /** The write in flight, which may or may not survive the end of the process. */
   write: () => void;
 }
 
-const answerMsMax = 100;
+const RESPONSE_MS_MAX = 100;
 const writeMsMax = 40;
 const pauseMsMax = 60;
 const faultsUntilMs = 4_000;
 const endMs = 20_000;
 
-export class FoundingWorld {
+export class BootstrapWorld {
   readonly #random: () => number;
   readonly #expect: number;
   readonly #disks: Disk[] = [];
-  readonly #lives: (Life | undefined)[] = [];
+  readonly #incarnations: (Incarnation | undefined)[] = [];
   /** Every cluster ever bootstrapped, with its voters. */
   readonly clusters = new Map<string, Pick<Candidate, 'peerId' | 'nonce'>[]>();
   readonly #events: { readonly atMs: number; readonly order: number; readonly run: () => void }[] = [];
@@ -44,16 +44,16 @@ export class FoundingWorld {
   #order = 0;
   #lost: number;
 
-  constructor(seed: number, places: number, expect: number, faults: Faults) {
+  constructor(seed: number, slots: number, expect: number, faults: Faults) {
     this.#random = new Random(seed).next;
     this.#expect = expect;
     this.#lost = faults.lost;
-    for (let place = 0; place < places; place += 1) {
-      this.#disks.push(this.#newDisk(place));
+    for (let slot = 0; slot < slots; slot += 1) {
+      this.#disks.push(this.#newDisk(slot));
       // Some nodes start late.
-      this.#later(this.#random() < 0.3 ? faultsUntilMs : answerMsMax, () => this.#start(place));
+      this.#later(this.#random() < 0.3 ? faultsUntilMs : RESPONSE_MS_MAX, () => this.#start(slot));
     }
-    const anywhere = () => Math.floor(this.#random() * places);
+    const anywhere = () => Math.floor(this.#random() * slots);
     for (let count = 0; count < faults.restarts; count += 1) {
       this.#later(faultsUntilMs, () => this.#restart(anywhere(), false, faults));
     }
@@ -78,24 +78,24 @@ export class FoundingWorld {
     return this.#disks.map(({ clusterId }) => clusterId);
   }
 
-  #newDisk(place: number): Disk {
-    const name = `n${place}`;
+  #newDisk(slot: number): Disk {
+    const name = `n${slot}`;
     // With an emptied disk the key is gone, or was put back.
-    const peerId = this.#random() < 0.2 ? (this.#disks[place]?.self.peerId ?? this.#word()) : this.#word();
+    const peerId = this.#random() < 0.2 ? (this.#disks[slot]?.self.peerId ?? this.#word()) : this.#word();
     const self = { peerId, nonce: this.#word(), name, address: `${name}:7400`, machineVersion: 1 };
     return { self, agreement: null, clusterId: null };
   }
 
-  #restart(place: number, isEmptied: boolean, { sparesMajorities }: Faults): void {
-    const disk = this.#disks[place];
+  #restart(slot: number, isEmptied: boolean, { sparesMajorities }: Faults): void {
+    const disk = this.#disks[slot];
     if (isEmptied && disk !== undefined && sparesMajorities && !this.#isSpare(disk)) return;
-    const life = this.#lives[place];
-    if (life?.isOver === false) {
-      life.isOver = true;
-      if (this.#random() < 0.5) life.write();
+    const incarnation = this.#incarnations[slot];
+    if (incarnation?.isOver === false) {
+      incarnation.isOver = true;
+      if (this.#random() < 0.5) incarnation.write();
     }
-    if (isEmptied) this.#disks[place] = this.#newDisk(place);
-    this.#later(500, () => this.#start(place));
+    if (isEmptied) this.#disks[slot] = this.#newDisk(slot);
+    this.#later(500, () => this.#start(slot));
   }
 
   /** Most initial members lost their disks just before the first of them started, so the cluster has stored nothing. */
@@ -115,46 +115,47 @@ export class FoundingWorld {
     return voters.filter((voter) => this.#disks.some(({ self }) => isSame(self, voter))).length;
   }
 
-  #start(place: number): void {
-    const before = this.#lives[place];
+  #start(slot: number): void {
+    const before = this.#incarnations[slot];
     if (before?.isOver === false) return;
-    const life = { isOver: false, write: () => {} };
-    this.#lives[place] = life;
-    this.#ask(place, life);
+    const incarnation = { isOver: false, write: () => {} };
+    this.#incarnations[slot] = incarnation;
+    this.#poll(slot, incarnation);
   }
 
   /** One polling round. Each request is delayed or lost independently. */
-  #ask(place: number, life: Life): void {
-    const disk = this.#disks[place];
-    if (life.isOver || disk === undefined || disk.clusterId !== null) return;
+  #poll(slot: number, incarnation: Incarnation): void {
+    const disk = this.#disks[slot];
+    if (incarnation.isOver || disk === undefined || disk.clusterId !== null) return;
     const others: Neighbour[] = [];
-    let answers = 1;
+    let responses = 1;
     for (const other of this.#disks.keys()) {
-      if (other === place) continue;
-      this.#later(answerMsMax, () => {
-        const asked = this.#disks[other];
-        if (this.#lives[other]?.isOver !== false || asked === undefined || this.#random() < this.#lost) return;
-        answers += 1;
-        const { self, agreement, clusterId } = asked;
+      if (other === slot) continue;
+      this.#later(RESPONSE_MS_MAX, () => {
+        const requested = this.#disks[other];
+        if (this.#incarnations[other]?.isOver !== false || requested === undefined || this.#random() < this.#lost)
+          return;
+        responses += 1;
+        const { self, agreement, clusterId } = requested;
         others.push(clusterId === null ? { ...self, agreement } : { peerId: self.peerId, clusterId });
       });
     }
-    this.#at(this.#nowMs + answerMsMax, () => {
-      const isComplete = answers === this.#disks.length;
-      if (!life.isOver)
-        this.#act(place, life, disk, { self: { ...disk.self, agreement: disk.agreement }, others, isComplete });
+    this.#at(this.#nowMs + RESPONSE_MS_MAX, () => {
+      const isComplete = responses === this.#disks.length;
+      if (!incarnation.isOver)
+        this.#act(slot, incarnation, disk, { self: { ...disk.self, agreement: disk.agreement }, others, isComplete });
     });
   }
 
-  #act(place: number, life: Life, disk: Disk, round: Round): void {
+  #act(slot: number, incarnation: Incarnation, disk: Disk, round: Round): void {
     const step = decide(round, this.#expect, () => ({ clusterId: this.#word(), shards: 64 }));
     const write = (change: () => void) => {
-      life.write = change;
+      incarnation.write = change;
       this.#later(writeMsMax, () => {
-        if (life.isOver) return;
+        if (incarnation.isOver) return;
         change();
-        life.write = () => {};
-        this.#later(pauseMsMax, () => this.#ask(place, life));
+        incarnation.write = () => {};
+        this.#later(pauseMsMax, () => this.#poll(slot, incarnation));
       });
     };
     if (step.kind === 'promise') {
@@ -162,8 +163,8 @@ export class FoundingWorld {
         disk.agreement = step.agreement;
       });
     } else if (step.kind === 'found') {
-      const { clusterId, founders } = step.agreement;
-      if (!this.clusters.has(clusterId)) this.clusters.set(clusterId, [...founders]);
+      const { clusterId, founders: initialMembers } = step.agreement;
+      if (!this.clusters.has(clusterId)) this.clusters.set(clusterId, [...initialMembers]);
       write(() => this.#become(disk, clusterId));
     } else if (step.kind === 'join' && this.#hasMajority(step.clusterId)) {
       // The node votes once it runs. Voters that are gone for good are removed then.
@@ -173,7 +174,7 @@ export class FoundingWorld {
         this.#become(disk, step.clusterId);
       });
     } else {
-      this.#later(pauseMsMax, () => this.#ask(place, life));
+      this.#later(pauseMsMax, () => this.#poll(slot, incarnation));
     }
   }
 

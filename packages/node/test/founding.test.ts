@@ -9,9 +9,9 @@ describe('a node that is to found a cluster with others', () => {
   const { directory, start, stop } = useRealNodes({ listen: '127.0.0.1:0' });
 
   it('resumes from its data, even if --join lists a node of another cluster', async () => {
-    const [stranger, before] = [await start('a', {}), await start('b', {})];
+    const [outsider, before] = [await start('a', {}), await start('b', {})];
     await stop(before);
-    const after = await start('b', { listen: before.address, join: [stranger.address, before.address], expect: 9 });
+    const after = await start('b', { listen: before.address, join: [outsider.address, before.address], expect: 9 });
     assert.equal(after.clusterId, before.clusterId);
   });
 

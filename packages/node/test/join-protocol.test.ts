@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
-import { machineVersionMax, proof, RequestError } from '@holdfast/protocol';
+import { computeAuthCode, machineVersionMax, RequestError } from '@holdfast/protocol';
 import fc from 'fast-check';
 import { authenticatorOf } from '../../frontend/test/authenticators.ts';
 import { ManualClock } from '../../replica/test/manual-clock.ts';
 import { bytes } from '../../replica/test/messages.ts';
-import type { PlacesOf } from '../src/clients/places.ts';
-import { Admission, type AdmissionPorts } from '../src/membership/admission.ts';
+import type { ResolveAddress } from '../src/clients/places.ts';
+import { MemberAdmission, type MemberAdmissionPorts } from '../src/membership/admission.ts';
 import { requestJoin } from '../src/membership/join-client.ts';
 import { type JoinReply, type JoinRequest, joinAdmission, joinHandshake } from '../src/membership/join-protocol.ts';
 import { joinServer } from '../src/membership/join-server.ts';
@@ -72,7 +72,7 @@ class World {
       addresses?: string[];
       signal?: AbortSignal;
       clusterId?: string;
-      placesOf?: PlacesOf;
+      resolveAddress?: ResolveAddress;
     } = {},
   ) {
     const joined = requestJoin(this.network.host('joiner', '127.0.0.1:7402'), {
@@ -84,7 +84,7 @@ class World {
       clock: this.clock,
       randomBytes: this.randomBytes,
       signal: options.signal ?? new AbortController().signal,
-      ...(options.placesOf === undefined ? {} : { placesOf: options.placesOf }),
+      ...(options.resolveAddress === undefined ? {} : { resolveAddress: options.resolveAddress }),
       ...(options.clusterId === undefined ? {} : { clusterId: options.clusterId }),
     });
     joined.catch(() => undefined);
@@ -144,9 +144,18 @@ describe('joining', () => {
       channel.onFrame = (frame) => {
         heard.push(frame);
         const { challenge } = joinHandshake.request.decode(frame);
-        const guess = proof(token, 'holdfast join', 'joiner', 'joiner', 'thief', 'cluster', challenge, challenge);
+        const guess = computeAuthCode(
+          token,
+          'holdfast join',
+          'joiner',
+          'joiner',
+          'thief',
+          'cluster',
+          challenge,
+          challenge,
+        );
         channel.send(
-          joinHandshake.response.encode({ clusterId: 'cluster', challenge, tokenRequired: true, proof: guess }),
+          joinHandshake.response.encode({ clusterId: 'cluster', challenge, tokenRequired: true, authCode: guess }),
         );
       };
     });
@@ -156,16 +165,16 @@ describe('joining', () => {
   });
 
   it('asks again while the cluster is not ready', async () => {
-    let asked = 0;
+    let requested = 0;
     world.member({
       allocate: async () => {
-        asked += 1;
-        if (asked < 4) throw new RequestError({ code: 'NO_QUORUM', problem: 'no leader' });
+        requested += 1;
+        if (requested < 4) throw new RequestError({ code: 'NO_QUORUM', problem: 'no leader' });
         return reply;
       },
     });
     assert.deepEqual(await world.join(), reply);
-    assert.equal(asked, 4);
+    assert.equal(requested, 4);
   });
 
   it('ends with the last failure when it is given up', async () => {
@@ -223,8 +232,8 @@ describe('joining', () => {
 
   it('a name that stands for all nodes, this one first, leads to the others', async () => {
     world.member();
-    const placesOf = async () => ['127.0.0.1:7402', '127.0.0.1:1', '127.0.0.1:7401'];
-    assert.deepEqual(await world.join({ addresses: ['all:7400'], placesOf }), reply);
+    const resolveAddress = async () => ['127.0.0.1:7402', '127.0.0.1:1', '127.0.0.1:7401'];
+    assert.deepEqual(await world.join({ addresses: ['all:7400'], resolveAddress }), reply);
   });
 
   it('refuses another cluster than the one it belongs to', async () => {
@@ -266,7 +275,7 @@ describe('the version of a joining node', () => {
   function joinThrough(atFollower: number, atLeader: number, machineVersion?: number): Promise<JoinReply> {
     const handlers: ((request: JoinRequest) => Promise<JoinReply>)[] = [];
     const admissionAt = (version: number, isLeader: boolean) =>
-      new Admission({
+      new MemberAdmission({
         clock: new ManualClock(),
         raft: { isLeader, lead: 1 },
         machine: () => ({ version, members: [] }),
@@ -275,9 +284,9 @@ describe('the version of a joining node', () => {
         membership: { addLearner: async () => {} },
         queries: {
           handle: (_kind: string, handler: (typeof handlers)[0]) => handlers.push(handler),
-          ask: (_nodeId: number, request: JoinRequest) => handlers[0]?.(request),
+          query: (_nodeId: number, request: JoinRequest) => handlers[0]?.(request),
         },
-      } as unknown as AdmissionPorts);
+      } as unknown as MemberAdmissionPorts);
     admissionAt(atLeader, true);
     return admissionAt(atFollower, false).admit({ ...joiner, machineVersion });
   }

@@ -1,6 +1,6 @@
 /** Members that come back under other addresses, in virtual time. */
 import assert from 'node:assert/strict';
-import { Life } from '../../simulation/src/cluster/life.ts';
+import { Incarnation } from '../../simulation/src/cluster/life.ts';
 import { configOf, platformOf } from '../../simulation/src/cluster/platform.ts';
 import { ScriptedCluster } from '../../simulation/test/scripted-cluster.ts';
 import { startNodeOn } from '../src/node.ts';
@@ -17,7 +17,10 @@ describe('members that moved', () => {
   function start(...[number, host, ...join]: Start) {
     const node = cluster.node(number);
     const running = () => cluster.live.map(({ machine }) => machine.address);
-    node.adapt = (platform) => ({ ...platform, placesOf: async (name) => (name === 'all:7400' ? running() : [name]) });
+    node.adapt = (platform) => ({
+      ...platform,
+      resolveAddress: async (name) => (name === 'all:7400' ? running() : [name]),
+    });
     node.machine.move(`10.0.0.${host}`);
     node.start(...join.map(addressOf));
     return node;
@@ -67,7 +70,7 @@ describe('members that moved', () => {
     for (const host of [1, 2]) {
       const { machine } = cluster.node(3 + host);
       machine.move(`10.0.0.${host}`);
-      const platform = platformOf(world, machine, new Life(world.scheduler), { report: silentLog });
+      const platform = platformOf(world, machine, new Incarnation(world.scheduler), { report: silentLog });
       const config = { ...configOf(world, machine), join: host === 1 ? [] : [addressOf(1)], log: silentLog };
       otherId = (await cluster.complete(startNodeOn(platform, config))).clusterId;
     }

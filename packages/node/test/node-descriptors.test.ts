@@ -32,7 +32,7 @@ function descriptor(nodeId: number, fields: Partial<NodeDescriptor> = {}): NodeD
 describe('node descriptors', () => {
   let clock: ManualClock;
   let directory: MemberDirectory;
-  let linksUp: Set<number>;
+  let connectedPeers: Set<number>;
   let own: NodeDescriptor;
   let node: NodeDescriptors;
   let heard: number[];
@@ -41,11 +41,11 @@ describe('node descriptors', () => {
     clock = new ManualClock();
     directory = new MemberDirectory();
     directory.replace([member(1), member(2), member(3)], [], 1);
-    linksUp = new Set();
+    connectedPeers = new Set();
     own = descriptor(1, { role: 'leader' });
     heard = [];
     node = new NodeDescriptors({
-      isOtherProcess: (nodeId, bootCounter) => linksUp.has(nodeId) && bootCounter !== 1,
+      isOtherProcess: (nodeId, bootCounter) => connectedPeers.has(nodeId) && bootCounter !== 1,
       gossip: {
         setPeers: () => {},
         publish: (topic) => void (topic === TOPIC && heard.push(clock.monotonicMs())),
@@ -57,7 +57,7 @@ describe('node descriptors', () => {
       clock,
       directory,
       own: () => own,
-      isLinkUp: (nodeId) => linksUp.has(nodeId),
+      isPeerConnected: (nodeId) => connectedPeers.has(nodeId),
     });
   });
   afterEach(() => {
@@ -103,14 +103,14 @@ describe('node descriptors', () => {
     say('peer-2', descriptor(2), 1);
     await clock.pass(3_100);
     assert.equal(of(2)?.isUp, false);
-    linksUp.add(2);
+    connectedPeers.add(2);
     assert.equal(of(2)?.isUp, true);
   });
 
   it('count a node as down when its connection breaks, until it gossips again', async () => {
     node.start();
     say('peer-2', descriptor(2), 1);
-    node.linkDown(2);
+    node.peerDown(2);
     assert.equal(of(2)?.isUp, false);
     say('peer-2', descriptor(2), 2);
     assert.equal(of(2)?.isUp, true);
@@ -127,7 +127,7 @@ describe('node descriptors', () => {
 
   it('are ignored from a copy of a connected member', async () => {
     node.start();
-    linksUp.add(2);
+    connectedPeers.add(2);
     say('peer-2', descriptor(2, { address: '10.0.0.2:7400', bootCounter: 2 }), 1);
     assert.deepEqual([of(2)?.descriptor, directory.get(2)], [undefined, member(2)]);
   });

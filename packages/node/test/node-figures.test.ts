@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { decodeArray, encodeArray, type Packed, RequestError } from '@holdfast/protocol';
-import { decodeFigures, encodeFigures, type FiguresMessage } from '../src/status/node-figures.ts';
+import { decodeMetrics, encodeMetrics, type MetricsMessage } from '../src/status/node-figures.ts';
 
-const message: FiguresMessage = {
+const message: MetricsMessage = {
   bootCounter: 3,
   sequence: 9,
-  figures: {
+  metrics: {
     http: '10.0.0.1:8400',
     appliedIndex: 90,
     startedAtMs: 5,
@@ -33,19 +33,19 @@ const message: FiguresMessage = {
 
 describe('the metrics of a node', () => {
   it('arrive as they were sent', () => {
-    assert.deepEqual(decodeFigures(encodeFigures(message)), message);
+    assert.deepEqual(decodeMetrics(encodeMetrics(message)), message);
   });
 
   it('of a later version are read as far as they are known, and of an earlier one too', () => {
-    const values = decodeArray(encodeFigures(message), 'figures') as Packed[];
-    assert.deepEqual(decodeFigures(encodeArray([...values, 42, 'more'])), message);
-    const { http, appliedIndex, startedAtMs } = decodeFigures(encodeArray(values.slice(0, 5))).figures;
+    const values = decodeArray(encodeMetrics(message), 'figures') as Packed[];
+    assert.deepEqual(decodeMetrics(encodeArray([...values, 42, 'more'])), message);
+    const { http, appliedIndex, startedAtMs } = decodeMetrics(encodeArray(values.slice(0, 5))).metrics;
     assert.deepEqual([http, appliedIndex, startedAtMs], ['10.0.0.1:8400', 90, null]);
   });
 
   it('noise is refused by name', () => {
     for (const bytes of [Uint8Array.of(1, 2), encodeArray([2]), new Uint8Array(5_000)]) {
-      assert.throws(() => decodeFigures(bytes), RequestError);
+      assert.throws(() => decodeMetrics(bytes), RequestError);
     }
   });
 });

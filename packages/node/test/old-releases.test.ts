@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { decodeArray, decodeFailure, hintFor, type RequestError } from '@holdfast/protocol';
 import { ManualClock } from '../../replica/test/manual-clock.ts';
 import { VirtualCluster } from '../../simulation/src/cluster/virtual-cluster.ts';
-import { askAround } from '../src/bootstrap/ask-around.ts';
+import { pollNodes } from '../src/bootstrap/ask-around.ts';
 import { requestJoin } from '../src/membership/join-client.ts';
 import { joinHandshake } from '../src/membership/join-protocol.ts';
 import { MemberDirectory } from '../src/membership/member-directory.ts';
@@ -85,7 +85,7 @@ describe('a node beside a running node older than 0.6.0', () => {
       SlowNode.prototype.start = () => {};
       using _restore = { [Symbol.dispose]: () => void Object.assign(SlowNode.prototype, { start }) };
       assert.equal(await hasCaughtUp(), false);
-      assert.equal(old.node?.isLinkUp(leader.node.replica.raft.lead), false);
+      assert.equal(old.node?.isPeerConnected(leader.node.replica.raft.lead), false);
     }
     assert.equal(await hasCaughtUp(), true);
   });
@@ -94,9 +94,9 @@ describe('a node beside a running node older than 0.6.0', () => {
     const { ports, start } = setUp();
     start(n2, 'peer/1', 'join/1');
     start(n3, 'found/1');
-    const founder = { ...ports, token: () => undefined, address: n1.address, lastAt: new Map() };
+    const initialMember = { ...ports, token: () => undefined, address: n1.address, lastPeerIds: new Map() };
     for (const { address } of [n2, n3]) {
-      const found = askAround([address], { ...founder, placesOf: async (name) => [name] });
+      const found = pollNodes([address], { ...initialMember, resolveAddress: async (name) => [name] });
       await assert.rejects(found, isRefusal(new RegExp(address)));
     }
   });
@@ -122,10 +122,10 @@ describe('a node beside a running node older than 0.6.0', () => {
     const caller = start(n2, 'raft-control/1');
     const hello = { clusterId: 'cluster', from: 2, to: 1, epoch: 0, address: null, configurationIndex: 1 };
     for (const bootCounter of [1, 1, 2]) {
-      const answer = await withStream(caller, { id: '/holdfast/raft-control/1', dialTimeoutMs: 1 }, n1, (stream) =>
+      const response = await withStream(caller, { id: '/holdfast/raft-control/1', dialTimeoutMs: 1 }, n1, (stream) =>
         stream.call(peerHandshake, { ...hello, bootCounter, life: 1, term: 1, lastIndex: 1 }),
       );
-      assert.equal(answer, 'UPGRADE_REQUIRED');
+      assert.equal(response, 'UPGRADE_REQUIRED');
       await clock.pass(10);
     }
     assert.equal(warnings.length, 2);

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { mock } from 'node:test';
 import { localPrincipal } from '@holdfast/frontend';
 import type { Overview } from '@holdfast/protocol';
-import { Life } from '../../simulation/src/cluster/life.ts';
+import { Incarnation } from '../../simulation/src/cluster/life.ts';
 import { ScriptedCluster } from '../../simulation/test/scripted-cluster.ts';
 
 describe('the overview of a cluster', () => {
@@ -97,7 +97,10 @@ describe('the overview of a cluster', () => {
     assert.match(seenBy('m3').verdict.findings[0]?.text ?? '', /Bring back m1 .* and m2 .* with the original data/);
     const { network, scheduler } = cluster.world;
     for (const { name, ip, address } of cluster.machines.slice(0, 2)) {
-      network.createHost({ name, life: new Life(scheduler) }, { peerId: `new key of ${name}`, ip, address });
+      network.createHost(
+        { name, incarnation: new Incarnation(scheduler) },
+        { peerId: `new key of ${name}`, ip, address },
+      );
     }
     await cluster.run(7_000);
     const { findings } = seenBy('m3').verdict;
@@ -112,7 +115,7 @@ describe('the overview of a cluster', () => {
     const codes = () => seenBy('m1').verdict.findings.map(({ code }) => code);
     cluster
       .node(3)
-      .internals.environment.meters.facts.provide('test', () => ({ anonymousMemoryBytes: 95, memoryLimitBytes: 100 }));
+      .internals.environment.meters.info.provide('test', () => ({ anonymousMemoryBytes: 95, memoryLimitBytes: 100 }));
     await cluster.run(6_000);
     assert.deepEqual(codes(), ['memory-low']);
     cluster.node(3).machine.kill();

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import type { Clock } from '@holdfast/base';
 
 import { RequestError } from '@holdfast/protocol';
-import { FactSources, type NodeFacts } from '../../monitoring/src/facts.ts';
+import { InfoSources, type NodeInfo } from '../../monitoring/src/facts.ts';
 import type { Member } from '../src/membership/member-directory.ts';
 import type { PeerQueries } from '../src/rpc/peer-query.ts';
 import { PacketLoss } from '../src/status/packet-loss.ts';
@@ -15,7 +15,7 @@ class World {
   path: (from: number, to: number) => Path = () => 'fine';
   queryCount = 0;
   readonly timeouts = new Map<number, number>();
-  readonly #facts = new Map<number, FactSources>();
+  readonly #info = new Map<number, InfoSources>();
   readonly #handlers = new Map<string, Handler>();
   readonly #members = [1, 2, 3].map((nodeId) => ({ nodeId, name: `n${nodeId}` }) as Member);
   #timers: (() => void)[] = [];
@@ -26,8 +26,8 @@ class World {
     return this.#members.filter((_, index) => this.#watches[index]?.failure !== undefined).map(({ name }) => name);
   }
 
-  factsOf(nodeId: number): NodeFacts | undefined {
-    return this.#facts.get(nodeId)?.current;
+  infoOf(nodeId: number): NodeInfo | undefined {
+    return this.#info.get(nodeId)?.current;
   }
 
   /** @param failing the members on which a write times out in each of these seconds */
@@ -42,12 +42,12 @@ class World {
 
   #start(self: Member): PacketLoss {
     const { nodeId } = self;
-    const facts = new FactSources();
-    this.#facts.set(nodeId, facts);
+    const info = new InfoSources();
+    this.#info.set(nodeId, info);
     const after = (_delayMs: number, run: () => void) => ({ cancel: () => {}, number: this.#timers.push(run) });
     const queries = {
       handle: (kind: string, handler: Handler) => this.#handlers.set(`${nodeId} ${kind}`, handler),
-      askSeparately: async (to: number, query: { kind: string }) => {
+      querySeparately: async (to: number, query: { kind: string }) => {
         this.queryCount++;
         const path = this.path(nodeId, to);
         if (path === 'down') throw new RequestError({ code: 'UNREACHABLE', addresses: [], problem: 'timed out' });
@@ -59,7 +59,7 @@ class World {
     const watch = new PacketLoss({
       clock: { after, monotonicMs: () => this.#nowMs } as unknown as Clock,
       log: () => {},
-      meters: { facts, requests: { failedWrites: () => this.timeouts.get(nodeId) ?? 0 } },
+      meters: { info, requests: { failedWrites: () => this.timeouts.get(nodeId) ?? 0 } },
       self,
       directory: { members: () => this.#members },
       queries: queries as unknown as PeerQueries,
@@ -79,13 +79,13 @@ describe('a node whose writes time out', () => {
     assert.deepEqual(world.outOfService, []);
     await world.run(2);
     assert.deepEqual(world.outOfService, ['n3']);
-    assert.deepEqual(world.factsOf(1), { largePacketsLostWith: ['n3'], outOfService: ['n3'] });
-    assert.deepEqual(world.factsOf(3), { largePacketsLostWith: ['n1', 'n2'], outOfService: ['n3'] });
+    assert.deepEqual(world.infoOf(1), { largePacketsLostWith: ['n3'], outOfService: ['n3'] });
+    assert.deepEqual(world.infoOf(3), { largePacketsLostWith: ['n1', 'n2'], outOfService: ['n3'] });
     world.path = () => 'fine';
     await world.run(1);
     assert.deepEqual(world.outOfService, []);
     await world.run(12);
-    assert.deepEqual([world.factsOf(1), world.factsOf(3)], [{}, {}]);
+    assert.deepEqual([world.infoOf(1), world.infoOf(3)], [{}, {}]);
   });
 
   const staying: Readonly<Record<string, World['path']>> = {

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { decodeArray, encodeArray, type Packed, type ReplyTarget, RequestError } from '@holdfast/protocol';
 import { PeerError } from '@holdfast/replica';
-import { foundingPoll } from '../src/bootstrap/founding-protocol.ts';
+import { bootstrapPoll } from '../src/bootstrap/founding-protocol.ts';
 import { joinAdmission, joinHandshake, joinReply } from '../src/membership/join-protocol.ts';
 import { peerHandshake } from '../src/raft-transport/peer-handshake.ts';
 import {
@@ -27,7 +27,7 @@ import {
   snapshotReceived,
 } from '../src/snapshots/snapshot-frames.ts';
 import { decodeDescriptor, encodeDescriptor } from '../src/status/node-descriptors.ts';
-import { decodeFigures, encodeFigures } from '../src/status/node-figures.ts';
+import { decodeMetrics, encodeMetrics } from '../src/status/node-figures.ts';
 
 const fixtures: Record<string, string> = JSON.parse(
   readFileSync(new URL('fixtures/peer-frames-0.6.0.json', import.meta.url), 'utf8'),
@@ -40,7 +40,7 @@ const address = '10.0.0.2:7400';
 const member = { nodeId: 2, peerId: 'peer-2', address, name: 'n2' };
 const reply = { clusterId: 'cluster', nodeId: 2, shards: 64, epoch: 1, configurationIndex: 70_000, members: [member] };
 const failure = { code: 'NO_QUORUM', problem: 'no leader' } as const;
-const proof = filled(4, 3);
+const authCode = filled(4, 3);
 const body = filled(4, 6);
 const joiner = { nonce: '0404', name: 'n2', address };
 const rejoiner = { ...joiner, nonce: '0404-was-7', formerNodeId: 7, machineVersion: 4 };
@@ -84,19 +84,19 @@ describe('peer frames have the bytes of 0.6.0, and may gain fields', () => {
     clusterId: 'cluster',
     challenge: filled(32, 2),
     tokenRequired: true,
-    proof,
+    authCode,
   });
-  check('join request', joinAdmission.request, { ...joiner, proof: null, machineVersion: 4 });
-  check('join request, former member', joinAdmission.request, { ...rejoiner, proof });
+  check('join request', joinAdmission.request, { ...joiner, authCode: null, machineVersion: 4 });
+  check('join request, former member', joinAdmission.request, { ...rejoiner, authCode });
   check('join reply', joinReply, reply);
 
   const candidate = { ...joiner, machineVersion: 4 };
-  const founders = [{ nodeId: 2, peerId: 'peer-2', ...candidate }];
-  const agreement = { clusterId: 'cluster', shards: 64, isWithdrawn: false, founders };
-  check('bootstrap poll', foundingPoll.request, { proof });
-  check('bootstrap member', foundingPoll.response, { proof, clusterId: 'cluster' });
-  check('bootstrap candidate', foundingPoll.response, { proof: null, ...candidate, agreement: null });
-  check('bootstrap agreement', foundingPoll.response, { proof: null, ...candidate, agreement });
+  const initialMembers = [{ nodeId: 2, peerId: 'peer-2', ...candidate }];
+  const agreement = { clusterId: 'cluster', shards: 64, isWithdrawn: false, founders: initialMembers };
+  check('bootstrap poll', bootstrapPoll.request, { authCode });
+  check('bootstrap member', bootstrapPoll.response, { authCode, clusterId: 'cluster' });
+  check('bootstrap candidate', bootstrapPoll.response, { authCode: null, ...candidate, agreement: null });
+  check('bootstrap agreement', bootstrapPoll.response, { authCode: null, ...candidate, agreement });
 
   const claim = { bootCounter: 5, life: 2 ** 40, term: 6, lastIndex: 900, configurationIndex: 8 };
   const route = { clusterId: 'cluster', from: 2, to: 3, epoch: 1 };
@@ -131,7 +131,7 @@ describe('peer frames have the bytes of 0.6.0, and may gain fields', () => {
   checkQuery('redis-port', {}, { address: '10.0.0.2:6379', isAdvertised: true });
   checkQuery('redis-port', {}, null, 'redis-port, none');
   checkQuery('slowlog', { limit: 10, token: 'app', reset: false }, { json: '[]' });
-  checkQuery('redis-state', { body }, proof);
+  checkQuery('redis-state', { body }, authCode);
   checkQuery('echo', { padding: body }, { padding: body });
   checkQuery('packet-loss', { isOutOfService: true }, { hasWorkingPath: false });
   checkQuery('flush-messages', {}, {});
@@ -149,7 +149,7 @@ describe('peer frames have the bytes of 0.6.0, and may gain fields', () => {
   it('refusals', () => {
     assert.equal(hex(refusal.encode(new RequestError(failure))), fixtures.refusal);
     assert.equal(hex(refusal.encode(new KeyInUseError(address))), fixtures['refusal, key in use']);
-    for (const { decode } of [joinReply, foundingPoll.response, queryMethods['allocate-member'].response]) {
+    for (const { decode } of [joinReply, bootstrapPoll.response, queryMethods['allocate-member'].response]) {
       assert.throws(() => decode(recorded('refusal')), { failure });
       assert.throws(() => decode(recorded('refusal, key in use')), { address });
       assert.throws(() => decode(extended(recorded('refusal, key in use'))), { address });
@@ -164,7 +164,7 @@ describe('peer frames have the bytes of 0.6.0, and may gain fields', () => {
   });
 
   it('forwarding', () => {
-    const identity = { clientId: filled(16, 5), bornMs: 1.7e12, sequence: 4, lowestUnanswered: 3 };
+    const identity = { clientId: filled(16, 5), createdMs: 1.7e12, sequence: 4, lowestUnanswered: 3 };
     const write = { identity, operationCode: 1, body, timeoutMs: 500 };
     assert.equal(hex(encodeRequest('cluster', 9, write)), fixtures['forwarded write']);
     assert.equal(
@@ -199,11 +199,11 @@ describe('peer frames have the bytes of 0.6.0, and may gain fields', () => {
     const descriptor = { ...member, ...state, role: 'leader', version: '0.6.0', disk: 'low' } as const;
     assert.equal(hex(encodeDescriptor(descriptor, 9)), fixtures.descriptor);
     assert.deepEqual(decodeDescriptor(extended(recorded('descriptor'))), { descriptor, sequence: 9 });
-    const metrics = decodeFigures(recorded('figures'));
-    const { http, readP99Ms, redisClients } = metrics.figures;
+    const metrics = decodeMetrics(recorded('figures'));
+    const { http, readP99Ms, redisClients } = metrics.metrics;
     assert.deepEqual([http, readP99Ms, redisClients], ['10.0.0.2:8400', 1.5, 4]);
     // Release 0.6.0 ignores trailing values here, so only the beginning must match.
     const before = decodeArray(recorded('figures'), 'the fixture');
-    assert.deepEqual(decodeArray(encodeFigures(metrics), 'the metrics').slice(0, before.length), before);
+    assert.deepEqual(decodeArray(encodeMetrics(metrics), 'the metrics').slice(0, before.length), before);
   });
 });

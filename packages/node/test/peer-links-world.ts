@@ -2,7 +2,7 @@
 import type { Message } from '@holdfast/raft';
 import { ManualClock } from '../../replica/test/manual-clock.ts';
 import { type Member, MemberDirectory } from '../src/membership/member-directory.ts';
-import { PeerLinks, type PeerLinksOptions } from '../src/raft-transport/peer-links.ts';
+import { PeerConnections, type PeerConnectionsOptions } from '../src/raft-transport/peer-links.ts';
 import { silentLog } from './silent-log.ts';
 import { TestNetwork } from './test-network.ts';
 
@@ -18,7 +18,7 @@ export class World {
   start(
     nodeId: number,
     members: readonly number[],
-    options: Partial<PeerLinksOptions> & { bootCounter?: number } = {},
+    options: Partial<PeerConnectionsOptions> & { bootCounter?: number } = {},
   ) {
     const node = new TestNode(this, nodeId, members, options);
     this.nodes.set(nodeId, node);
@@ -26,13 +26,13 @@ export class World {
   }
 
   close(): void {
-    for (const node of this.nodes.values()) node.links.close();
+    for (const node of this.nodes.values()) node.connections.close();
   }
 }
 
 export class TestNode {
   readonly directory = new MemberDirectory();
-  readonly links: PeerLinks;
+  readonly connections: PeerConnections;
   readonly received: { from: number; messages: readonly Message[]; logTimeMs: number }[] = [];
   readonly events: string[] = [];
 
@@ -40,27 +40,27 @@ export class TestNode {
     world: World,
     nodeId: number,
     members: readonly number[],
-    { bootCounter = 1, ...options }: Partial<PeerLinksOptions> & { bootCounter?: number },
+    { bootCounter = 1, ...options }: Partial<PeerConnectionsOptions> & { bootCounter?: number },
   ) {
     const { peerId, address } = member(nodeId);
     this.directory.replace(members.map(member), [], 1);
-    this.links = new PeerLinks({
+    this.connections = new PeerConnections({
       host: world.network.host(peerId, address),
       clock: world.clock,
       random: () => 0.5,
       self: { clusterId: 'cluster', nodeId, bootCounter, life: bootCounter, term: 1, lastIndex: 1, epoch: 0 },
       directory: this.directory,
-      facts: () => ({ logTimeMs: 1_000 + nodeId, wallMs: world.clock.wallMs() }),
+      frameInfo: () => ({ logTimeMs: 1_000 + nodeId, wallMs: world.clock.wallMs() }),
       log: silentLog,
       ...options,
     });
-    this.links.onMessages = (from, messages, { logTimeMs }) => {
+    this.connections.onMessages = (from, messages, { logTimeMs }) => {
       if (messages.length > 0) this.received.push({ from, messages, logTimeMs });
     };
-    this.links.onLinkUp = (id) => this.events.push(`up ${id}`);
-    this.links.onLinkDown = (id) => this.events.push(`down ${id}`);
-    this.links.onUnreachable = (id) => this.events.push(`unreachable ${id}`);
-    this.links.onRefused = (id, refusal) => this.events.push(`refused by ${id}: ${refusal}`);
-    this.links.start();
+    this.connections.onPeerUp = (id) => this.events.push(`up ${id}`);
+    this.connections.onPeerDown = (id) => this.events.push(`down ${id}`);
+    this.connections.onUnreachable = (id) => this.events.push(`unreachable ${id}`);
+    this.connections.onRefused = (id, refusal) => this.events.push(`refused by ${id}: ${refusal}`);
+    this.connections.start();
   }
 }

@@ -5,7 +5,7 @@ import { settled } from '../../replica/test/manual-clock.ts';
 import { bytes } from '../../replica/test/messages.ts';
 import { MemberDirectory } from '../src/membership/member-directory.ts';
 import { peerHandshake } from '../src/raft-transport/peer-handshake.ts';
-import { PeerLinks } from '../src/raft-transport/peer-links.ts';
+import { PeerConnections } from '../src/raft-transport/peer-links.ts';
 import { member, type TestNode, World } from './peer-links-world.ts';
 import { silentLog } from './silent-log.ts';
 
@@ -32,15 +32,15 @@ describe('peer connections', () => {
     const [one, two] = await pair();
     assert.deepEqual(one.events, ['up 2']);
     assert.deepEqual(two.events, ['up 1']);
-    assert.equal(one.links.isUp(2), true);
-    assert.equal(one.links.isUp(1), false);
+    assert.equal(one.connections.isUp(2), true);
+    assert.equal(one.connections.isUp(1), false);
   });
 
   it('delivers messages of both lanes with the clocks of their sender', async () => {
     const [one, two] = await pair();
     const data = bytes(10);
     const entries = [{ term: 1, index: 2, type: 'EntryNormal' as const, data }];
-    one.links.send([
+    one.connections.send([
       message({ type: 'MsgApp', from: 1, to: 2, entries }),
       message({ type: 'MsgHeartbeat', from: 1, to: 2, commit: 4 }),
       message({ type: 'MsgApp', from: 1, to: 2, index: 2 }),
@@ -59,14 +59,17 @@ describe('peer connections', () => {
 
   it('drops what no lane can take, and tells which peer is unreachable', async () => {
     const one = world.start(1, [1, 2]);
-    one.links.send([message({ type: 'MsgHeartbeat', from: 1, to: 2 }), message({ type: 'MsgApp', from: 1, to: 2 })]);
+    one.connections.send([
+      message({ type: 'MsgHeartbeat', from: 1, to: 2 }),
+      message({ type: 'MsgApp', from: 1, to: 2 }),
+    ]);
     assert.deepEqual(one.events, ['unreachable 2']);
   });
 
   it('does not relay a proposal or a read request, which would reset the lane', async () => {
     const [one, two] = await pair();
-    one.links.send([message({ type: 'MsgProp', from: 3, to: 2 }), message({ type: 'MsgApp', from: 1, to: 2 })]);
-    one.links.send([message({ type: 'MsgReadIndex', from: 3, to: 2 })]);
+    one.connections.send([message({ type: 'MsgProp', from: 3, to: 2 }), message({ type: 'MsgApp', from: 1, to: 2 })]);
+    one.connections.send([message({ type: 'MsgReadIndex', from: 3, to: 2 })]);
     await settled();
     assert.equal(two.received.length, 1);
     assert.deepEqual(two.events, ['up 1']);
@@ -76,13 +79,13 @@ describe('peer connections', () => {
     const [one, two] = await pair();
     world.network.cut('peer-1', 'peer-2');
     const entries = [{ term: 1, index: 2, type: 'EntryNormal' as const, data: bytes(1_048_576) }];
-    for (let i = 0; i < 34; i++) one.links.send([message({ type: 'MsgApp', from: 1, to: 2, entries })]);
+    for (let i = 0; i < 34; i++) one.connections.send([message({ type: 'MsgApp', from: 1, to: 2, entries })]);
     assert.equal(
       one.events.filter((event) => event === 'unreachable 2').length,
       5,
       '29 of a MiB each fit below 30 MiB',
     );
-    one.links.send([message({ type: 'MsgHeartbeat', from: 1, to: 2 })]);
+    one.connections.send([message({ type: 'MsgHeartbeat', from: 1, to: 2 })]);
     world.network.heal();
     await settled();
     assert.equal(two.received.length, 30, 'the control lane is not behind the full one');
@@ -93,15 +96,15 @@ describe('peer connections', () => {
     world.network.kill('peer-2');
     await settled();
     assert.deepEqual(one.events, ['up 2', 'down 2']);
-    assert.equal(one.links.isUp(2), false);
+    assert.equal(one.connections.isUp(2), false);
   });
 
   it('reports a loss again if a message has arrived since the first report', async () => {
     const [one, two] = await pair();
     // The peer closes the lane on which this arrives.
-    one.links.send([message({ type: 'MsgApp', from: 3, to: 2 })]);
+    one.connections.send([message({ type: 'MsgApp', from: 3, to: 2 })]);
     await settled();
-    two.links.send([message({ type: 'MsgHeartbeat', from: 2, to: 1 })]);
+    two.connections.send([message({ type: 'MsgHeartbeat', from: 2, to: 1 })]);
     await settled();
     assert.equal(one.received.length, 1);
     world.network.kill('peer-2');
@@ -112,7 +115,7 @@ describe('peer connections', () => {
   it('finds a peer again that comes back, without waiting for its own pauses', async () => {
     const [one, two] = await pair();
     world.network.kill('peer-2');
-    two.links.close();
+    two.connections.close();
     await world.clock.pass(10_000);
     world.start(2, [1, 2], { bootCounter: 2 });
     await world.clock.pass(1);
@@ -130,18 +133,18 @@ describe('peer connections', () => {
     world.start(3, [3]);
     const directory = new MemberDirectory();
     directory.replace([member(1), member(2)], [], 1);
-    const links = new PeerLinks({
+    const connections = new PeerConnections({
       host,
       clock: world.clock,
       random: () => 0.999,
       self: { clusterId: 'cluster', nodeId: 1, bootCounter: 1, life: 1, term: 1, lastIndex: 1, epoch: 0 },
       directory,
-      facts: () => ({ logTimeMs: 0, wallMs: 0 }),
+      frameInfo: () => ({ logTimeMs: 0, wallMs: 0 }),
       log: silentLog,
     });
-    links.start();
+    connections.start();
     await world.clock.pass(5_000);
-    links.close();
+    connections.close();
     const pauses = dials.slice(1).map((atMs, i) => Math.round(atMs - (dials[i] ?? 0)));
     assert.deepEqual(pauses.slice(0, 6), [20, 40, 80, 160, 320, 500]);
     assert.ok(pauses.every((pauseMs) => pauseMs <= 500));
@@ -164,7 +167,7 @@ describe('peer connections', () => {
     await world.clock.pass(2_000);
     assert.deepEqual(one.events, ['up 2', 'down 2']);
     assert.equal(two.events.at(-1), 'refused by 1: REMOVED');
-    assert.equal(two.links.isUp(1), false);
+    assert.equal(two.connections.isUp(1), false);
   });
 
   it('tells of a lost incoming lane even while the others live', async () => {
@@ -206,15 +209,15 @@ describe('peer connections', () => {
       ['peer-2', 'peer-1'],
     ] as const)
       world.network.cut(from, to);
-    two.links.close();
+    two.connections.close();
     world.network.kill('peer-2');
     await settled();
-    assert.equal(one.links.isUp(2), true, 'nothing was seen');
+    assert.equal(one.connections.isUp(2), true, 'nothing was seen');
     world.network.heal();
     const again = world.start(2, [1, 2], { bootCounter: 2 });
     await world.clock.pass(200);
     assert.deepEqual(one.events, ['up 2', 'down 2', 'up 2']);
-    one.links.send([message({ type: 'MsgHeartbeat', from: 1, to: 2 })]);
+    one.connections.send([message({ type: 'MsgHeartbeat', from: 1, to: 2 })]);
     await settled();
     assert.equal(again.received.length, 1);
   });
@@ -226,17 +229,17 @@ describe('peer connections', () => {
   });
 
   it('lets a lagging node follow a member that another one confirms', async () => {
-    const asked: string[] = [];
+    const requested: string[] = [];
     const one = world.start(1, [1], {
       confirm: async (nodeId, peerId) => {
-        asked.push(`${nodeId} ${peerId}`);
+        requested.push(`${nodeId} ${peerId}`);
         return one.directory.addProvisional(member(nodeId), 50);
       },
     });
     const two = world.start(2, [1, 2]);
     await world.clock.pass(100);
-    assert.deepEqual(asked, ['2 peer-2'], 'asked once');
-    two.links.send([message({ type: 'MsgHeartbeat', from: 2, to: 1 })]);
+    assert.deepEqual(requested, ['2 peer-2'], 'asked once');
+    two.connections.send([message({ type: 'MsgHeartbeat', from: 2, to: 1 })]);
     await settled();
     assert.equal(one.received.length, 1);
   });
@@ -255,15 +258,15 @@ describe('peer connections', () => {
       address: null,
     };
 
-    async function answerTo(peerId: string, said: object): Promise<unknown> {
+    async function responseTo(peerId: string, said: object): Promise<unknown> {
       world.start(1, [1, 2]).directory.replace([member(1), member(2)], [5], 2);
-      const stranger = world.network.host(peerId);
-      const channel = await stranger.dial('127.0.0.1:7401', control, {});
-      const answers: Uint8Array[] = [];
-      channel.onFrame = (frame) => answers.push(frame);
+      const outsider = world.network.host(peerId);
+      const channel = await outsider.dial('127.0.0.1:7401', control, {});
+      const responses: Uint8Array[] = [];
+      channel.onFrame = (frame) => responses.push(frame);
       channel.send(peerHandshake.request.encode({ ...hello, ...said }));
       await settled();
-      return Buffer.from(answers[0] ?? new Uint8Array())
+      return Buffer.from(responses[0] ?? new Uint8Array())
         .toString('latin1')
         .match(/welcome|[A-Z_]{5,}/)?.[0];
     }
@@ -271,8 +274,8 @@ describe('peer connections', () => {
     it('a peer that is not admitted for what it says of itself, in both directions and before any message', async () => {
       const claims: object[] = [];
       const one = world.start(1, [1, 2], {
-        admit: (nodeId, { bootCounter, life, term, lastIndex }) => {
-          claims.push({ nodeId, bootCounter, life, term, lastIndex });
+        admit: (nodeId, { bootCounter, life: incarnation, term, lastIndex }) => {
+          claims.push({ nodeId, bootCounter, life: incarnation, term, lastIndex });
           return 'ROLLED_BACK';
         },
       });
@@ -282,14 +285,14 @@ describe('peer connections', () => {
       assert.ok(claims.length >= 2, 'asked by the channels that each of them opens');
       for (const claim of claims)
         assert.deepEqual(claim, { nodeId: 2, bootCounter: 3, life: 3, term: 1, lastIndex: 1 });
-      one.links.send([message({ type: 'MsgHeartbeat', from: 1, to: 2 })]);
-      two.links.send([message({ type: 'MsgVote', from: 2, to: 1 })]);
+      one.connections.send([message({ type: 'MsgHeartbeat', from: 1, to: 2 })]);
+      two.connections.send([message({ type: 'MsgVote', from: 2, to: 1 })]);
       await world.clock.pass(500);
       assert.deepEqual([one.received, two.received], [[], []]);
     });
 
     it('nobody who is a member', async () => {
-      assert.equal(await answerTo('peer-2', {}), 'welcome');
+      assert.equal(await responseTo('peer-2', {}), 'welcome');
     });
     for (const [who, peerId, said, refusal] of [
       ['a peer of another cluster', 'peer-2', { clusterId: 'other' }, 'WRONG_CLUSTER'],
@@ -301,7 +304,7 @@ describe('peer connections', () => {
       ['a removed id', 'peer-5', { from: 5 }, 'REMOVED'],
     ] as const) {
       it(who, async () => {
-        assert.equal(await answerTo(peerId, said), refusal);
+        assert.equal(await responseTo(peerId, said), refusal);
       });
     }
 
@@ -340,7 +343,7 @@ describe('peer connections', () => {
       const two = world.start(2, [1, 2]);
       await world.clock.pass(100);
       one.directory.replace([member(1), member(2)], [], 2);
-      one.links.close();
+      one.connections.close();
       confirmed(true);
       await world.clock.pass(100);
       assert.ok(!told.includes('refused a peer'), told.join());
@@ -355,7 +358,7 @@ describe('peer connections', () => {
       const old = world.start(2, [1, 2], { bootCounter: 4 });
       await world.clock.pass(500);
       assert.ok(old.events.includes('refused by 1: STALE_BOOT'));
-      assert.equal(old.links.isUp(1), false);
+      assert.equal(old.connections.isUp(1), false);
     });
 
     it('a channel that says nothing within three seconds', async () => {

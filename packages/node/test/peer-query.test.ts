@@ -27,7 +27,7 @@ describe('peer query', () => {
     const one = node(1, [1, 2]);
     const two = node(2, [1, 2]);
     two.queries.handle('hashes-at', async ({ index }, from) => ({ shardHashes: [`${from}`, `${index}`] }));
-    assert.deepEqual(await one.queries.ask(2, { kind: 'hashes-at', index: 9 }), { shardHashes: ['1', '9'] });
+    assert.deepEqual(await one.queries.query(2, { kind: 'hashes-at', index: 9 }), { shardHashes: ['1', '9'] });
   });
 
   it('forwards a join and brings back the reply whole', async () => {
@@ -41,29 +41,29 @@ describe('peer query', () => {
       configurationIndex: 12,
       members: [member(1), member(2), member(3)],
     };
-    const asked: unknown[] = [];
+    const requested: unknown[] = [];
     two.queries.handle('allocate-member', async (request) => {
-      asked.push(request);
+      requested.push(request);
       return reply;
     });
     const request = { peerId: 'peer-3', nonce: 'n', name: 'n3', address: 'a:1', formerNodeId: 1, machineVersion: 4 };
-    assert.deepEqual(await one.queries.ask(2, { kind: 'allocate-member', ...request }), reply);
-    assert.deepEqual(asked, [request]);
+    assert.deepEqual(await one.queries.query(2, { kind: 'allocate-member', ...request }), reply);
+    assert.deepEqual(requested, [request]);
   });
 
   it('passes on the failure of a handler', async () => {
     const one = node(1, [1, 2]);
     node(2, [1, 2]);
-    await assert.rejects(one.queries.ask(2, { kind: 'hashes-at', index: 1 }), { code: 'NOT_READY' });
+    await assert.rejects(one.queries.query(2, { kind: 'hashes-at', index: 1 }), { code: 'NOT_READY' });
   });
 
   it('times out while the far node thinks', async () => {
     const one = node(1, [1, 2]);
     const two = node(2, [1, 2]);
     two.queries.handle('hashes-at', () => new Promise(() => {}));
-    const asked = assert.rejects(one.queries.ask(2, { kind: 'hashes-at', index: 1 }), { code: 'TIMEOUT' });
+    const requested = assert.rejects(one.queries.query(2, { kind: 'hashes-at', index: 1 }), { code: 'TIMEOUT' });
     await clock.pass(5_100);
-    await asked;
+    await requested;
   });
 
   it('does not take the time to connect from the timeout of a separate query', async () => {
@@ -73,38 +73,38 @@ describe('peer query', () => {
       (request) => new Promise((resolve) => clock.after(1_000, () => resolve(request))),
     );
     network.latencyMs = () => 300;
-    const asked = one.queries.askSeparately(2, { kind: 'echo', padding: new Uint8Array(1) });
-    await Promise.all([asked, clock.pass(4_000)]);
+    const requested = one.queries.querySeparately(2, { kind: 'echo', padding: new Uint8Array(1) });
+    await Promise.all([requested, clock.pass(4_000)]);
   });
 
   it('fails at once when nobody is there, and in time when nothing answers', async () => {
     const one = node(1, [1, 2]);
-    await assert.rejects(one.queries.ask(2, { kind: 'hashes-at', index: 1 }), { code: 'UNREACHABLE' });
+    await assert.rejects(one.queries.query(2, { kind: 'hashes-at', index: 1 }), { code: 'UNREACHABLE' });
     node(2, [1, 2]);
     network.cut('peer-1', 'peer-2');
-    const asked = assert.rejects(one.queries.ask(2, { kind: 'hashes-at', index: 1 }), { code: 'UNREACHABLE' });
+    const requested = assert.rejects(one.queries.query(2, { kind: 'hashes-at', index: 1 }), { code: 'UNREACHABLE' });
     await clock.pass(5_100);
-    await asked;
+    await requested;
   });
 
   it('answers members of its own cluster only', async () => {
     node(2, [2]);
-    const stranger = node(1, [1, 2]);
-    await assert.rejects(stranger.queries.ask(2, { kind: 'hashes-at', index: 1 }), { code: 'NOT_AUTHORISED' });
+    const outsider = node(1, [1, 2]);
+    await assert.rejects(outsider.queries.query(2, { kind: 'hashes-at', index: 1 }), { code: 'NOT_AUTHORISED' });
     const other = node(3, [2, 3], 1, 'other');
-    await assert.rejects(other.queries.ask(2, { kind: 'hashes-at', index: 1 }), { code: 'WRONG_CLUSTER' });
+    await assert.rejects(other.queries.query(2, { kind: 'hashes-at', index: 1 }), { code: 'WRONG_CLUSTER' });
   });
 
   it('serves members while other callers occupy all their streams', async () => {
     const one = node(1, [1, 2]);
     node(2, [1, 2]);
-    const stranger = network.host('stranger');
+    const outsider = network.host('stranger');
     let closed = 0;
     for (let i = 0; i < peerQueryProtocol.streamsMax + 3; i += 1) {
-      const channel = await stranger.dial(member(2).address, peerQueryProtocol.id, {});
+      const channel = await outsider.dial(member(2).address, peerQueryProtocol.id, {});
       channel.onClose = () => (closed += 1);
     }
-    const found = await one.queries.ask(2, { kind: 'confirm-member', nodeId: 1, peerId: 'peer-1' });
+    const found = await one.queries.query(2, { kind: 'confirm-member', nodeId: 1, peerId: 'peer-1' });
     assert.deepEqual([found?.member, closed], [member(1), 3]);
   });
 

@@ -11,7 +11,7 @@ import { until } from '../../transport/test/hosts.ts';
 import { requestJoin } from '../src/membership/join-client.ts';
 import { joinServer } from '../src/membership/join-server.ts';
 import { type Member, MemberDirectory } from '../src/membership/member-directory.ts';
-import { PeerLinks } from '../src/raft-transport/peer-links.ts';
+import { PeerConnections } from '../src/raft-transport/peer-links.ts';
 import { PeerQueries } from '../src/rpc/peer-query.ts';
 import { fetchSnapshot } from '../src/snapshots/snapshot-download.ts';
 import { SnapshotServer } from '../src/snapshots/snapshot-server.ts';
@@ -22,9 +22,9 @@ const conf = { voters: [1], votersOutgoing: [], learners: [2], learnersNext: [],
 
 describe('the network half over real hosts', () => {
   const hosts: Host[] = [];
-  const links: PeerLinks[] = [];
+  const connections: PeerConnections[] = [];
   afterEach(async () => {
-    for (const link of links.splice(0)) link.close();
+    for (const connection of connections.splice(0)) connection.close();
     await Promise.all(hosts.splice(0).map((host) => host.close()));
   });
 
@@ -53,21 +53,21 @@ describe('the network half over real hosts', () => {
   function start(host: Host, nodeId: number, members: readonly Member[]) {
     const received: Message[] = [];
     const events: string[] = [];
-    const own = new PeerLinks({
+    const own = new PeerConnections({
       host,
       clock,
       random: Math.random,
       self: { clusterId: 'cluster', nodeId, bootCounter: 1, life: 1, term: 1, lastIndex: 1, epoch: 0 },
       directory: directoryOf(members),
-      facts: () => ({ logTimeMs: clock.wallMs(), wallMs: clock.wallMs() }),
+      frameInfo: () => ({ logTimeMs: clock.wallMs(), wallMs: clock.wallMs() }),
       log,
     });
     own.onMessages = (_from, messages) => received.push(...messages);
-    own.onLinkUp = (id) => events.push(`up ${id}`);
-    own.onLinkDown = (id) => events.push(`down ${id}`);
-    links.push(own);
+    own.onPeerUp = (id) => events.push(`up ${id}`);
+    own.onPeerDown = (id) => events.push(`down ${id}`);
+    connections.push(own);
     own.start();
-    return { links: own, received, events };
+    return { connections: own, received, events };
   }
 
   it('connects two members, carries messages of both lanes, and detects a closed peer', async () => {
@@ -76,7 +76,7 @@ describe('the network half over real hosts', () => {
     const two = start(pair[1], 2, members);
     await until(() => one.events.includes('up 2') && two.events.includes('up 1'));
     const entries = [{ term: 1, index: 2, type: 'EntryNormal' as const, data: bytes(2_000_000) }];
-    one.links.send([
+    one.connections.send([
       message({ type: 'MsgApp', from: 1, to: 2, entries }),
       message({ type: 'MsgHeartbeat', from: 1, to: 2, commit: 1 }),
     ]);
@@ -153,6 +153,6 @@ describe('the network half over real hosts', () => {
       return each;
     });
     queries[1]?.handle('hashes-at', ({ index }) => ({ shardHashes: [`hash at ${index}`] }));
-    assert.deepEqual(await queries[0]?.ask(2, { kind: 'hashes-at', index: 5 }), { shardHashes: ['hash at 5'] });
+    assert.deepEqual(await queries[0]?.query(2, { kind: 'hashes-at', index: 5 }), { shardHashes: ['hash at 5'] });
   });
 });

@@ -18,7 +18,7 @@ describe('a node that has lost its log while there is no quorum', () => {
     machine.loseLog();
     files = machine.disk.paths().sort();
     lost.start();
-    await cluster.until(() => machine.life === undefined, 'it gives up');
+    await cluster.until(() => machine.incarnation === undefined, 'it gives up');
   });
 
   it('refuses, naming whom it asked, leaves everything as it is, and replaces itself later', async () => {

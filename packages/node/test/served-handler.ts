@@ -4,7 +4,7 @@ import { authenticatorOf } from '../../frontend/test/authenticators.ts';
 import { testService } from '../../frontend/test/test-service.ts';
 import { ManualClock } from '../../replica/test/manual-clock.ts';
 import { bytes } from '../../replica/test/messages.ts';
-import { ClientDoor } from '../src/clients/client-door.ts';
+import { ClientListener } from '../src/clients/client-door.ts';
 import { ClientHandler } from '../src/clients/client-handler.ts';
 import { TestClient, TestSink } from './client-fixtures.ts';
 import { silentLog } from './silent-log.ts';
@@ -40,7 +40,7 @@ export function serve(
   const host = network.host('node', '127.0.0.1:7400', { loopback: options.loopback ?? true });
   handler = new ClientHandler({
     host,
-    door: new ClientDoor(host),
+    listener: new ClientListener(host),
     clock,
     soon: options.soon ?? queueMicrotask,
     clusterId: 'cluster',

@@ -101,9 +101,9 @@ describe('a node that starts', () => {
     stop.abort();
     await clock.pass(0);
     assert.ok(given.failure instanceof RequestError && given.failure.code === 'NOT_READY', `${given.failure}`);
-    const asked = attemptsMs.length;
+    const requested = attemptsMs.length;
     await clock.pass(120_000);
-    assert.equal(attemptsMs.length, asked);
+    assert.equal(attemptsMs.length, requested);
     assert.equal(clock.pending, 0);
   });
 

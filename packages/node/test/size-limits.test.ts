@@ -1,8 +1,15 @@
 import assert from 'node:assert/strict';
-import { decodeAnswer, encodeValue, legacyLimits, patchCommand, type Request, storeCommand } from '@holdfast/protocol';
+import {
+  decodeResponse,
+  encodeValue,
+  legacyLimits,
+  patchCommand,
+  type Request,
+  storeCommand,
+} from '@holdfast/protocol';
 import { metadata } from '../../protocol/test/metadata.ts';
 import { ScriptedCluster } from '../../simulation/test/scripted-cluster.ts';
-import { encodeAnswerWithin } from '../src/clients/size-limits.ts';
+import { encodeResponseWithin } from '../src/clients/size-limits.ts';
 
 const bytes = (length: number) => encodeValue(new Uint8Array(length));
 
@@ -47,11 +54,11 @@ describe('size limits', () => {
   it('let the lists and watches of an earlier client continue past a large value', () => {
     const { frameBytesMax } = legacyLimits;
     const session = { id: 'a', data: bytes(frameBytesMax), metadata };
-    assert.throws(() => encodeAnswerWithin(frameBytesMax, 'get', session), { code: 'TOO_LARGE' });
-    const list = encodeAnswerWithin(frameBytesMax, 'list', { items: [session], cursor: 'next' });
-    assert.deepEqual(decodeAnswer('list', list), { items: [{ ...session, data: null }], cursor: 'next' });
+    assert.throws(() => encodeResponseWithin(frameBytesMax, 'get', session), { code: 'TOO_LARGE' });
+    const list = encodeResponseWithin(frameBytesMax, 'list', { items: [session], cursor: 'next' });
+    assert.deepEqual(decodeResponse('list', list), { items: [{ ...session, data: null }], cursor: 'next' });
     const event = { ...session, type: 'delete', revision: 1, order: 0, timeMs: 1 };
-    const watch = encodeAnswerWithin(frameBytesMax, 'watch', { events: [event], next: { revision: 2, order: 0 } });
-    assert.deepEqual(decodeAnswer('watch', watch).events, [{ ...event, data: null }]);
+    const watch = encodeResponseWithin(frameBytesMax, 'watch', { events: [event], next: { revision: 2, order: 0 } });
+    assert.deepEqual(decodeResponse('watch', watch).events, [{ ...event, data: null }]);
   });
 });

@@ -7,21 +7,22 @@ import { ScriptedCluster, type ScriptedNode } from '../../simulation/test/script
 describe('a node with a slow disk and direct clients', () => {
   let cluster: ScriptedCluster;
   let slow: ScriptedNode;
-  const ask = (...command: string[]) => cluster.complete(connectRedis(slow.machine).send(...command));
+  const sendRequest = (...command: string[]) => cluster.complete(connectRedis(slow.machine).send(...command));
 
   beforeEach(async () => {
     cluster = await new ScriptedCluster({ redis: true }).grow(3);
     slow = cluster.followers[0] ?? assert.fail();
-    slow.machine.trouble.syncMs = () => 200;
+    slow.machine.diskHealth.syncMs = () => 200;
     // Long enough for the node to call itself slow.
-    for (let writes = 0; writes < 20; writes += 1) await ask('SET', 'key', '1').then(() => cluster.run(300));
+    for (let writes = 0; writes < 20; writes += 1) await sendRequest('SET', 'key', '1').then(() => cluster.run(300));
   });
 
   it('does not turn their reads into log entries', async () => {
-    await ask('HSET', 'hash', 'field', 'value');
+    await sendRequest('HSET', 'hash', 'field', 'value');
     const { raft } = cluster.needLeader().replica;
     const before = raft.lastIndex;
-    for (let reads = 0; reads < 50; reads += 1) assert.deepEqual(await ask('HGETALL', 'hash'), ['field', 'value']);
+    for (let reads = 0; reads < 50; reads += 1)
+      assert.deepEqual(await sendRequest('HGETALL', 'hash'), ['field', 'value']);
     assert.ok(raft.lastIndex - before < 5, `${raft.lastIndex - before} entries`);
   });
 
@@ -32,7 +33,7 @@ describe('a node with a slow disk and direct clients', () => {
     await cluster.complete(subscriber.send('HELLO', '3'));
     void subscriber.send('SUBSCRIBE', '__keyspace@0__:key');
     await cluster.run(1_000);
-    await ask('RENAME', 'key', 'other');
+    await sendRequest('RENAME', 'key', 'other');
     await cluster.run(1_000);
     assert.deepEqual(events, ['rename_from']);
   });
@@ -43,7 +44,7 @@ describe('a node with a slow disk and direct clients', () => {
     const admin = cluster.requester(cluster.needLeader().machine);
     await cluster.complete(admin.execute({ type: 'create-token', ...rights, ...verifierOf(Buffer.from(token)) }));
     // As the HTTP listener does, which makes no second attempt.
-    const { authenticator } = slow.machine.redisPort?.facts.backend ?? assert.fail();
+    const { authenticator } = slow.machine.redisPort?.context.backend ?? assert.fail();
     const grant = authenticator.authenticate({ address: 'web', isLocal: false }, [
       passwordCredential(Buffer.from(token)),
     ]);
@@ -51,14 +52,14 @@ describe('a node with a slow disk and direct clients', () => {
   });
 
   it('serves a read itself whose reply is too large for the log', async () => {
-    await ask('SET', 'large', 'x'.repeat(100_000));
-    const values = await ask('MGET', ...new Array(220).fill('large'));
+    await sendRequest('SET', 'large', 'x'.repeat(100_000));
+    const values = await sendRequest('MGET', ...new Array(220).fill('large'));
     assert.equal(Array.isArray(values) ? values.length : values, 220);
   });
 
   it('serves them while a peer is frozen', async () => {
     for (const { machine } of cluster.live.filter((node) => node !== slow)) {
-      machine.life?.pause();
+      machine.incarnation?.pause();
       const commands = [
         ['INCR', machine.name],
         ['SET', 'other', '1'],
@@ -67,7 +68,7 @@ describe('a node with a slow disk and direct clients', () => {
       ];
       const replies = commands.map((command) => connectRedis(slow.machine).send(...command));
       assert.deepEqual(await cluster.complete(Promise.all(replies)), [1, 'OK', 1, '1']);
-      machine.life?.resume();
+      machine.incarnation?.resume();
       await cluster.run(2_000);
     }
   });

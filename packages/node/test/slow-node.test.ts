@@ -31,7 +31,7 @@ describe('a slow node', function () {
   it('hands over, is reported for a minute, and returns by itself', async () => {
     const cluster = await VirtualCluster.start();
     const [slow, other] = [machineIn(cluster, 'leader'), machineIn(cluster, 'follower')];
-    slow.trouble.slowMs = 300;
+    slow.diskHealth.slowMs = 300;
     assert.ok((await writeFor(cluster, other, 12)) < 50);
     assert.notEqual(machineIn(cluster, 'leader'), slow);
     assert.match(findingAt(other), new RegExp(`^${slow.name} is much slower .* its disk.* advised to use other nodes`));
@@ -39,7 +39,7 @@ describe('a slow node', function () {
       overviewAt(other).nodes.flatMap((node) => (node.slow ? [node.name, node.slow] : [])),
       [slow.name, 'disk'],
     );
-    slow.trouble.slowMs = 0;
+    slow.diskHealth.slowMs = 0;
     await writeFor(cluster, slow, 30);
     assert.match(findingAt(other), /was much slower/);
     await cluster.run(40_000);
@@ -52,7 +52,7 @@ describe('a slow node', function () {
     cluster.operator.bootstrap();
     await cluster.settle();
     const slow = machineIn(cluster, 'leader');
-    slow.trouble.slowMs = 300;
+    slow.diskHealth.slowMs = 300;
     await writeFor(cluster, slow, 12);
     assert.equal(machineIn(cluster, 'leader'), slow);
     assert.match(findingAt(slow), /--slow-node-policy report/);
@@ -94,7 +94,7 @@ describe('a slow node', function () {
   it('is passed over when the leader steps down', async () => {
     const cluster = await VirtualCluster.start();
     const slow = machineIn(cluster, 'follower');
-    slow.trouble.slowMs = 100;
+    slow.diskHealth.slowMs = 100;
     await writeFor(cluster, slow, 12);
     for (let round = 0; round < 4; round += 1) {
       const leader = machineIn(cluster, 'leader');
@@ -110,7 +110,7 @@ describe('a slow node', function () {
     const roundTripsMs = () => overviewAt(leader).nodes.flatMap(({ roundTripMs }) => roundTripMs ?? []);
     await cluster.run(65_000);
     const { network } = cluster.world;
-    network.weather = { ...network.weather, delayMsMin: 20, delayMsMax: 20 };
+    network.conditions = { ...network.conditions, delayMsMin: 20, delayMsMax: 20 };
     for (const expectedMs of [20, 40]) {
       await cluster.run(35_000);
       assert.deepEqual(

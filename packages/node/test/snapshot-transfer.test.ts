@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import type { IncomingState } from '@holdfast/replica';
+import type { IncomingSnapshot } from '@holdfast/replica';
 import type { Host } from '@holdfast/transport';
 import { settled } from '../../replica/test/manual-clock.ts';
 import { bytes } from '../../replica/test/messages.ts';
@@ -15,7 +15,7 @@ describe('snapshots between members', () => {
   it('carries a state and what it is of', async () => {
     const world = new World();
     world.serve(1);
-    const state = await world.asker(2).fetch([1]);
+    const state = await world.requester(2).fetch([1]);
     assert.deepEqual(state.meta, meta);
     assert.equal(await world.run(taken(state)), 40);
     await settled();
@@ -26,23 +26,26 @@ describe('snapshots between members', () => {
     const world = new World();
     world.count = 0;
     world.serve(1);
-    assert.equal(await world.run(world.asker(2).fetch([1]).then(taken)), 0);
+    assert.equal(await world.run(world.requester(2).fetch([1]).then(taken)), 0);
   });
 
   it('asks one member after the other, and takes the first that serves', async () => {
     const world = new World();
     world.serve(1);
     world.serve(3, { members: [1, 3] });
-    const { from } = await world.run(world.asker(2).fetch([4, 3, 1]));
+    const { from } = await world.run(world.requester(2).fetch([4, 3, 1]));
     assert.equal(from, 1, 'nobody is at 4, and 3 does not know node 2');
   });
 
   it('says what the last one said when nobody serves', async () => {
     const world = new World();
     world.serve(1);
-    await assert.rejects(world.asker(2).fetch([1], 101), { code: 'BUSY', message: /not yet applied log entry 101/ });
+    await assert.rejects(world.requester(2).fetch([1], 101), {
+      code: 'BUSY',
+      message: /not yet applied log entry 101/,
+    });
     assert.deepEqual(world.warnings, [], 'a member that lags is no fault');
-    await assert.rejects(world.asker(3).fetch([]), { code: 'CLOSED' });
+    await assert.rejects(world.requester(3).fetch([]), { code: 'CLOSED' });
   });
 
   it('reads the state only as fast as the receiver takes it', async () => {
@@ -53,7 +56,7 @@ describe('snapshots between members', () => {
     const gate = new Promise<void>((resolve) => {
       release = resolve;
     });
-    const state = await world.asker(2).fetch([1]);
+    const state = await world.requester(2).fetch([1]);
     const all = taken(state, () => gate);
     await world.clock.pass(1_000);
     assert.ok(world.produced < 24, `${world.produced} chunks of 256 KiB were read ahead`);
@@ -65,7 +68,7 @@ describe('snapshots between members', () => {
     const world = new World();
     world.count = 100;
     world.serve(1);
-    const { host, fetch } = world.asker(2);
+    const { host, fetch } = world.requester(2);
     const frames: number[] = [];
     const channels = watched(host, (frame) => frame[0] === snapshotFrames.chunk && frames.push(frame[1] ?? -1));
     const state = await fetch([1]);
@@ -84,7 +87,7 @@ describe('snapshots between members', () => {
     const world = new World();
     world.count = 60;
     world.serve(1);
-    const { host, fetch } = world.asker(2);
+    const { host, fetch } = world.requester(2);
     const channels = watched(host, () => {});
     const state = await fetch([1]);
     const count = taken(state, async (received) => {
@@ -100,7 +103,7 @@ describe('snapshots between members', () => {
   it('gives up when the member does not come back, and lets go of the view there', async () => {
     const world = new World();
     world.serve(1);
-    const { fetch } = world.asker(2);
+    const { fetch } = world.requester(2);
     const state = await fetch([1]);
     const failed = assert.rejects(
       taken(state, async (received) => {
@@ -122,7 +125,7 @@ describe('snapshots between members', () => {
     world.beforeChunk = async (number) => {
       if (number === 5) throw new Error('disk gone');
     };
-    const { fetch } = world.asker(2);
+    const { fetch } = world.requester(2);
     await assert.rejects(world.run(fetch([1]).then(taken)), { code: 'REFUSED', message: /disk gone/ });
     assert.equal(world.released, 1);
     world.beforeChunk = async () => {};
@@ -133,7 +136,7 @@ describe('snapshots between members', () => {
     const world = new World();
     world.count = 100;
     world.serve(1);
-    const { fetch, abort } = world.asker(2);
+    const { fetch, abort } = world.requester(2);
     const state = await fetch([1]);
     const count = taken(state, async (received) => {
       if (received === 3) abort.abort();
@@ -147,7 +150,7 @@ describe('snapshots between members', () => {
     const world = new World();
     world.count = 100;
     const server = world.serve(1);
-    const state = await world.asker(2).fetch([1]);
+    const state = await world.requester(2).fetch([1]);
     let isAtTen = () => {};
     const atTen = new Promise<void>((resolve) => {
       isAtTen = resolve;
@@ -168,7 +171,7 @@ describe('snapshots between members', () => {
     const world = new World();
     world.count = 32;
     world.serve(1, { bytesPerSecond: 1_048_576 });
-    const all = [2, 3].map(async (nodeId) => taken(await world.asker(nodeId).fetch([1])));
+    const all = [2, 3].map(async (nodeId) => taken(await world.requester(nodeId).fetch([1])));
     const beganMs = world.clock.monotonicMs();
     await world.run(Promise.all(all));
     const tookMs = world.clock.monotonicMs() - beganMs;
@@ -179,13 +182,13 @@ describe('snapshots between members', () => {
     const world = new World();
     world.count = 100;
     world.serve(1);
-    const first = await world.asker(2).fetch([1]);
-    await world.asker(3).fetch([1]);
-    await assert.rejects(world.asker(4).fetch([1]), { code: 'BUSY' });
+    const first = await world.requester(2).fetch([1]);
+    await world.requester(3).fetch([1]);
+    await assert.rejects(world.requester(4).fetch([1]), { code: 'BUSY' });
     assert.deepEqual(world.warnings, [], 'whoever is refused asks again');
     await world.run(taken(first));
     await settled();
-    await world.asker(5).fetch([1]);
+    await world.requester(5).fetch([1]);
   });
 
   it('comes from another member when one breaks off, for a node that has lost its own', async () => {
@@ -199,7 +202,7 @@ describe('snapshots between members', () => {
       throw new Error('this state is damaged, too');
     };
     const counts: number[] = [];
-    const { lost } = world.asker(2);
+    const { lost } = world.requester(2);
     await world.run(lost([1, 2, 3], async (state) => void counts.push(await taken(state))));
     assert.deepEqual([failures, counts], [1, [40]]);
   });
@@ -209,13 +212,13 @@ describe('snapshots between members', () => {
     world.serve(1, { bytesPerSecond: CHUNK_BYTES });
     world.serve(3);
     world.beforeChunk = async (number) => assert.ok(number < 35 || world.produced > number);
-    await world.run(world.asker(2).lost([1, 3], async (state) => void (await taken(state))));
+    await world.run(world.requester(2).lost([1, 3], async (state) => void (await taken(state))));
     assert.equal(world.produced, 35 + 40);
   });
 
   it('is looked for in vain for half a minute, and not at all without other members', async () => {
     const world = new World();
-    const { lost } = world.asker(2);
+    const { lost } = world.requester(2);
     const beganMs = world.clock.monotonicMs();
     await assert.rejects(
       lost([2], () => assert.fail('taken')),
@@ -229,17 +232,17 @@ describe('snapshots between members', () => {
   it('is refused to those who are no members, or of another cluster', async () => {
     const world = new World();
     world.serve(1, { members: [1, 3] });
-    await assert.rejects(world.asker(2).fetch([1]), { code: 'NOT_A_MEMBER' });
+    await assert.rejects(world.requester(2).fetch([1]), { code: 'NOT_A_MEMBER' });
     const other = new World();
     other.serve(1, { clusterId: 'other' });
-    await assert.rejects(other.asker(2).fetch([1]), { code: 'REFUSED', message: /but reached cluster other/ });
+    await assert.rejects(other.requester(2).fetch([1]), { code: 'REFUSED', message: /but reached cluster other/ });
   });
 
   it('is refused in the name of another member, also to go on with its transfer', async () => {
     const world = new World();
     world.count = 100;
     world.serve(1);
-    await world.asker(2).fetch([1]);
+    await world.requester(2).fetch([1]);
     const host = world.network.host('peer-3', member(3).address);
     const options = { host, clock: world.clock, self: { clusterId: 'cluster', nodeId: 2, epoch: 0 }, log: silentLog };
     const wanted = { indexMin: 90, signal: new AbortController().signal };
@@ -258,7 +261,7 @@ describe('snapshots between members', () => {
         for (let i = 0; i < 2; i += 1) channel.send(new Uint8Array([snapshotFrames.chunk]), bytes(10));
         channel.send(snapshotFooter.encode(footer));
       });
-      const { chunks } = await world.asker(2).fetch([1]);
+      const { chunks } = await world.requester(2).fetch([1]);
       const all = async () => {
         for await (const _ of chunks);
       };
@@ -270,11 +273,11 @@ describe('snapshots between members', () => {
     const world = new World();
     world.serve(1);
     let count = 0;
-    const take = async (state: IncomingState) => {
+    const take = async (state: IncomingSnapshot) => {
       count = await taken(state);
     };
     const moved = { ...member(1), address: 'elsewhere:7400' };
-    await world.run(world.asker(2).lostBy([moved], [member(1).address], take));
+    await world.run(world.requester(2).lostBy([moved], [member(1).address], take));
     assert.equal(count, 40);
   });
 });

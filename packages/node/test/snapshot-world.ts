@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { RequestError } from '@holdfast/protocol';
 import type { SnapshotMeta } from '@holdfast/raft';
-import type { IncomingState, ServedState } from '@holdfast/replica';
+import type { IncomingSnapshot, ServedSnapshot } from '@holdfast/replica';
 import { ManualClock } from '../../replica/test/manual-clock.ts';
 import { bytes } from '../../replica/test/messages.ts';
 import { type Member, MemberDirectory } from '../src/membership/member-directory.ts';
@@ -52,15 +52,15 @@ export class World {
     return server;
   }
 
-  asker(nodeId: number) {
+  requester(nodeId: number) {
     const host = this.network.host(`peer-${nodeId}`, member(nodeId).address);
     const options = { host, clock: this.clock, self: { clusterId: 'cluster', nodeId, epoch: 0 }, log: silentLog };
     const abort = new AbortController();
     const fetch = (sources: number[], indexMin = 90) =>
       fetchSnapshot(options, sources.map(member), { indexMin, signal: abort.signal });
-    const lostBy = (members: Member[], join: string[], take: (state: IncomingState) => Promise<void>) =>
+    const lostBy = (members: Member[], join: string[], take: (state: IncomingSnapshot) => Promise<void>) =>
       fetchLostState({ ...options, join, signal: abort.signal }, { clusterId: 'cluster', nodeId, members }, 90, take);
-    const lost = (sources: number[], take: (state: IncomingState) => Promise<void>) =>
+    const lost = (sources: number[], take: (state: IncomingSnapshot) => Promise<void>) =>
       lostBy(sources.map(member), [], take);
     return { host, fetch, lost, lostBy, abort };
   }
@@ -77,7 +77,7 @@ export class World {
     return work;
   }
 
-  #state(indexMin: number): ServedState {
+  #state(indexMin: number): ServedSnapshot {
     if (indexMin > meta.index) throw new RequestError({ code: 'TIMEOUT', timeoutMs: 2_000 });
     const world = this;
     async function* chunks(): AsyncGenerator<Uint8Array> {
@@ -98,7 +98,7 @@ export class World {
 }
 
 /** Takes all chunks, and checks that each came once and in order. */
-export async function taken({ chunks }: IncomingState, onChunk: (count: number) => Promise<void> = async () => {}) {
+export async function taken({ chunks }: IncomingSnapshot, onChunk: (count: number) => Promise<void> = async () => {}) {
   let count = 0;
   for await (const chunk of chunks) {
     assert.equal(chunk[0], count & 0xff, `chunk ${count}`);

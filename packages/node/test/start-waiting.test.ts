@@ -12,22 +12,22 @@ describe('a start that takes long', () => {
     const watch = new MajorityWatch({
       clock,
       log: (_level, message) => told.push(message.split(';')[0] ?? ''),
-      happenings: { tell: () => {} },
+      clusterEvents: { record: () => {} },
       selfNodeId: 1,
       raft,
       appliedIndex: () => appliedIndex,
       voters: () => [1, 2, 3],
       directory: { get: () => undefined },
-      isLinkUp: (nodeId) => nodeId === raft.lead,
+      isPeerConnected: (nodeId) => nodeId === raft.lead,
       otherClusterAt: () => undefined,
     });
-    watch.tellStart();
+    watch.reportSlowStart();
     raft.lead = 2;
     for (; appliedIndex < raft.commitIndex; appliedIndex += 2_000) {
-      watch.tellStart();
+      watch.reportSlowStart();
       await clock.pass(1_000);
     }
-    watch.tellStart();
+    watch.reportSlowStart();
     assert.deepEqual(told, [
       'waiting for a majority of 3 voters',
       'replaying the log: 30000 entries remaining',

@@ -8,7 +8,7 @@ describe('a leader that stops', () => {
     const startMs = cluster.nowMs;
     for (const follower of cluster.followers) follower.machine.kill();
     void machine.stop();
-    await cluster.until(() => machine.life === undefined, 'the leader stops');
+    await cluster.until(() => machine.incarnation === undefined, 'the leader stops');
     assert.ok(cluster.nowMs - startMs < 500, `${cluster.nowMs - startMs} virtual ms`);
   });
 });

@@ -1,7 +1,7 @@
 /** The simulator's network without latency, on a manual clock: for components that need only a transport host. */
 import type { Timer } from '@holdfast/replica';
 import type { ManualClock } from '../../replica/test/manual-clock.ts';
-import { Life } from '../../simulation/src/cluster/life.ts';
+import { Incarnation } from '../../simulation/src/cluster/life.ts';
 import type { SimulatedHost } from '../../simulation/src/host/host.ts';
 import { Network } from '../../simulation/src/host/network.ts';
 import { newCounts } from '../../simulation/src/world/counts.ts';
@@ -33,7 +33,7 @@ class ManualScheduler extends Scheduler {
 /** Each host is on a machine that is named after its peer ID. */
 export class TestNetwork extends Network {
   override windowBytes = 0;
-  readonly #lives = new Map<string, Life>();
+  readonly #incarnations = new Map<string, Incarnation>();
 
   constructor(clock: ManualClock) {
     const scheduler = new ManualScheduler(clock);
@@ -46,9 +46,9 @@ export class TestNetwork extends Network {
   }
 
   host(peerId: string, address?: string, { loopback = true } = {}): SimulatedHost {
-    const life = new Life(this.scheduler);
-    this.#lives.set(peerId, life);
-    return this.createHost({ name: peerId, life }, { peerId, address, ip: loopback ? '127.0.0.1' : '10.0.0.1' });
+    const incarnation = new Incarnation(this.scheduler);
+    this.#incarnations.set(peerId, incarnation);
+    return this.createHost({ name: peerId, incarnation }, { peerId, address, ip: loopback ? '127.0.0.1' : '10.0.0.1' });
   }
 
   /** In one direction, until `heal`. */
@@ -57,8 +57,8 @@ export class TestNetwork extends Network {
   }
 
   kill(peerId: string): void {
-    const life = this.#lives.get(peerId);
-    life?.end();
-    if (life !== undefined) this.leave(life, false);
+    const incarnation = this.#incarnations.get(peerId);
+    incarnation?.end();
+    if (incarnation !== undefined) this.leave(incarnation, false);
   }
 }

@@ -8,7 +8,7 @@ const numbers = [1, 2, 3];
 const [previous, next] = [builtInVersions.max - 1, builtInVersions.max];
 let cluster: ScriptedCluster;
 
-const versions = () => cluster.live.map(({ internals }) => internals.environment.meters.facts.current.machineVersion);
+const versions = () => cluster.live.map(({ internals }) => internals.environment.meters.info.current.machineVersion);
 const finding = (wanted: string) =>
   cluster
     .node(1)

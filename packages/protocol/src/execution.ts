@@ -114,7 +114,7 @@ export interface ViewQuery {
   /** The caller can use a peer instead, so the query is not retried while the local replica is unavailable. */
   readonly hasFallback?: boolean;
   /** Extracts the failure, if any, that the metrics should count for a response. */
-  readonly failureIn?: (answer: object) => Failure | undefined;
+  readonly failureIn?: (response: object) => Failure | undefined;
   /** May be called several times. The last result is the response. */
   readonly read: (view: QueryView) => object;
 }

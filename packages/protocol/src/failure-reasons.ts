@@ -33,7 +33,7 @@ export function isValueTooLarge(failure: Failure): boolean {
 }
 
 /** The state machine refuses a client ID from the future, which a node with a wrong clock may issue just after its start. */
-export function bornTooLate(aheadMs: number): Failure {
+export function createdInFuture(aheadMs: number): Failure {
   return {
     code: 'VALIDATION',
     problem: `the client id was made ${aheadMs} ms after the cluster's time`,
@@ -42,7 +42,7 @@ export function bornTooLate(aheadMs: number): Failure {
 }
 
 /** How far a refused client ID was ahead of the cluster's time; undefined for any other failure. */
-export function bornTooLateMs(failure: Failure): number | undefined {
+export function createdInFutureMs(failure: Failure): number | undefined {
   const problem = failure.code === 'VALIDATION' ? failure.problem : '';
   const digits = /^the client id was made (\d+) ms after the cluster's time$/.exec(problem)?.[1];
   return digits === undefined ? undefined : Number(digits);

@@ -21,7 +21,7 @@ export interface ReplyTarget {
   readonly sinceMs?: number | undefined;
   readonly sender?: WriteSender | undefined;
   /** Completes request `number` with a value of type `Answers[operation]`, which is encoded in this event loop turn. */
-  reply(number: number, operation: Operation, answer: object): void;
+  reply(number: number, operation: Operation, response: object): void;
   fail(number: number, failure: Failure): void;
 }
 
@@ -46,10 +46,10 @@ export interface RequestSink<Q extends Query = Query> {
 }
 
 /** Submits one request, and returns a promise of its response. @throws {RequestError} */
-export function answerTo<Answer>(submit: (target: ReplyTarget) => void): Promise<Answer> {
+export function responseTo<Result>(submit: (target: ReplyTarget) => void): Promise<Result> {
   return new Promise((resolve, reject) =>
     submit({
-      reply: (_number, _operation, answer) => resolve(answer as Answer),
+      reply: (_number, _operation, response) => resolve(response as Result),
       fail: (_number, failure) => reject(new RequestError(failure)),
     }),
   );

@@ -1,7 +1,7 @@
 /** What each error says about a write, and what to do next. The native client and the HTTP and Redis listeners follow it. */
 
 import type { Failure, FailureCode } from './errors.ts';
-import { bornTooLateMs, isShed } from './failure-reasons.ts';
+import { createdInFutureMs, isShed } from './failure-reasons.ts';
 
 export interface RetryRule {
   /**
@@ -107,5 +107,5 @@ export function backoffMs(failures: number): number {
 
 /** Released nodes refuse a client ID from the future with VALIDATION, although a new ID is the remedy. */
 function ruleOf(failure: Failure): RetryRule {
-  return retryRules[bornTooLateMs(failure) === undefined ? failure.code : 'CLIENT_EXPIRED'];
+  return retryRules[createdInFutureMs(failure) === undefined ? failure.code : 'CLIENT_EXPIRED'];
 }

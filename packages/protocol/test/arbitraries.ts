@@ -257,7 +257,7 @@ export const metadata: fc.Arbitrary<SessionMetadata> = fc.record({
 const clientId = fc.uint8Array({ minLength: 16, maxLength: 16 });
 const identity: fc.Arbitrary<RequestIdentity> = fc.record({
   clientId,
-  bornMs: count,
+  createdMs: count,
   sequence: count,
   lowestUnanswered: count,
 });

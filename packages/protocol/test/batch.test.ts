@@ -62,7 +62,7 @@ describe('batches', () => {
   });
 
   it('that are cut short or too long are damage', () => {
-    const identity = { clientId: new Uint8Array(16), bornMs: 1, sequence: 1, lowestUnanswered: 1 };
+    const identity = { clientId: new Uint8Array(16), createdMs: 1, sequence: 1, lowestUnanswered: 1 };
     const payload = encodeBatch(plainHeader, [{ identity, operationCode: 1, body: Uint8Array.of(1, 2) }]);
     for (let length = 0; length < payload.length; length++) {
       assert.throws(() => decodeBatch(payload.subarray(0, length)), isCode('CORRUPT'), `${length} bytes`);

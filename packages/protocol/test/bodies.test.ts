@@ -2,16 +2,16 @@ import assert from 'node:assert/strict';
 import fc from 'fast-check';
 import {
   type Answers,
-  decodeAnswer,
   decodeArray,
   decodeCommandBody,
   decodeFailure,
   decodeQuery,
-  encodeAnswer,
+  decodeResponse,
   encodeArray,
   encodeCommandBody,
   encodeFailure,
   encodeQuery,
+  encodeResponse,
   type Failure,
   type Operation,
   operationCodes,
@@ -54,21 +54,21 @@ describe('bodies', () => {
 
   it('give session answers back as they were', () => {
     fc.assert(
-      fc.property(metadata, fc.uint8Array(), fc.string(), (answer, data, id) => {
-        assert.deepEqual(decodeAnswer('store', encodeAnswer('store', answer)), plain(answer));
-        const session = { id, data, metadata: answer };
-        assert.deepEqual(plain(decodeAnswer('get', encodeAnswer('get', session))), plain(session));
-        const items = [data, null].map((each) => ({ id, data: each, metadata: answer }));
+      fc.property(metadata, fc.uint8Array(), fc.string(), (response, data, id) => {
+        assert.deepEqual(decodeResponse('store', encodeResponse('store', response)), plain(response));
+        const session = { id, data, metadata: response };
+        assert.deepEqual(plain(decodeResponse('get', encodeResponse('get', session))), plain(session));
+        const items = [data, null].map((each) => ({ id, data: each, metadata: response }));
         const page = { items, cursor: id };
-        assert.deepEqual(plain(decodeAnswer('take', encodeAnswer('take', session))), plain(session));
-        const saved = { metadata: answer, conflicts: 2 };
-        assert.deepEqual(decodeAnswer('save', encodeAnswer('save', saved)), plain(saved));
-        assert.deepEqual(plain(decodeAnswer('list', encodeAnswer('list', page))), plain(page));
+        assert.deepEqual(plain(decodeResponse('take', encodeResponse('take', session))), plain(session));
+        const saved = { metadata: response, conflicts: 2 };
+        assert.deepEqual(decodeResponse('save', encodeResponse('save', saved)), plain(saved));
+        assert.deepEqual(plain(decodeResponse('list', encodeResponse('list', page))), plain(page));
       }),
     );
   });
 
-  const answers: { readonly [O in Operation]?: Answers[O] } = {
+  const responses: { readonly [O in Operation]?: Answers[O] } = {
     delete: { deleted: 3, left: 2 },
     count: { count: 12_345_678_901 },
     save: { metadata: null, conflicts: 0 },
@@ -197,10 +197,10 @@ describe('bodies', () => {
       ],
     },
   };
-  for (const [operation, answer] of Object.entries(answers)) {
+  for (const [operation, response] of Object.entries(responses)) {
     it(`give the answer to ${operation} back as it was`, () => {
-      const body = encodeAnswer(operation as Operation, answer as never);
-      assert.deepEqual(plain(decodeAnswer(operation as Operation, body)), plain(answer));
+      const body = encodeResponse(operation as Operation, response as never);
+      assert.deepEqual(plain(decodeResponse(operation as Operation, body)), plain(response));
     });
   }
 

@@ -18,12 +18,12 @@ describe('a call of several requests', () => {
 
   it('leaves nothing behind when it is done before', async () => {
     let signal: AbortSignal | undefined;
-    const answer = await withDeadline(20, async (options) => {
+    const response = await withDeadline(20, async (options) => {
       signal = options.signal;
       return 'done';
     });
     await sleep(40);
-    assert.equal(answer, 'done');
+    assert.equal(response, 'done');
     assert.equal(signal?.aborted, false);
   });
 });

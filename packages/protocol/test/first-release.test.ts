@@ -5,14 +5,14 @@ import {
   type Access,
   AccessRows,
   type Command,
-  decodeAnswer,
   decodeCommandBody,
   decodeFailure,
   decodeQuery,
-  encodeAnswer,
+  decodeResponse,
   encodeCommandBody,
   encodeFailure,
   encodeQuery,
+  encodeResponse,
   type Failure,
   type Operation,
   type Query,
@@ -68,12 +68,12 @@ describe('the bytes of the first release are those of this one', () => {
   });
 
   it('for every answer', () => {
-    for (const [operation, answer, bytes] of encoded.answers) {
+    for (const [operation, response, bytes] of encoded.answers) {
       check(
-        answer,
+        response,
         bytes,
-        () => encodeAnswer(operation, answer),
-        (body) => decodeAnswer(operation, body),
+        () => encodeResponse(operation, response),
+        (body) => decodeResponse(operation, body),
       );
     }
   });

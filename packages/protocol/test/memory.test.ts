@@ -3,11 +3,11 @@ import fc from 'fast-check';
 import { Packr } from 'msgpackr';
 import {
   type Answers,
-  encodeAnswer,
   encodeCommandBody,
   encodeQuery,
   encodeReplyFrame,
   encodeRequestFrame,
+  encodeResponse,
   encodeValue,
   operationCodes,
 } from '../src/index.ts';
@@ -36,7 +36,7 @@ describe('bytes that leave the process', () => {
 
   it('hold none of its memory: every one is written', () => {
     fc.assert(
-      fc.property(command, query, session, plainJson, (write, read, answer, value) => {
+      fc.property(command, query, session, plainJson, (write, read, response, value) => {
         const encode = () => {
           const body = encodeCommandBody(write);
           const request = { number: 1, operationCode: operationCodes[write.type], timeoutMs: 1, body };
@@ -52,8 +52,8 @@ describe('bytes that leave the process', () => {
               'é',
             ]),
             encodeQuery(read),
-            encodeAnswer('get', answer),
-            encodeAnswer('touch', answer.metadata),
+            encodeResponse('get', response),
+            encodeResponse('touch', response.metadata),
             ...encodeRequestFrame([{ ...request, sequence: 1, lowestUnanswered: 1 }]),
             ...encodeReplyFrame([{ number: 1, ok: true, body }]),
           ];

@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
-import { passingBytes, passingCopy } from '../src/bytes/passing-bytes.ts';
+import { pooledBytes, pooledCopy } from '../src/bytes/passing-bytes.ts';
 
 describe('passing bytes', () => {
   it('never overlap, also after somebody has asked for a size that is none', () => {
-    const before = passingCopy(Uint8Array.of(1));
-    for (const sizeBytes of [Number.NaN, -1, 0.5]) assert.throws(() => passingBytes(sizeBytes), RangeError);
+    const before = pooledCopy(Uint8Array.of(1));
+    for (const sizeBytes of [Number.NaN, -1, 0.5]) assert.throws(() => pooledBytes(sizeBytes), RangeError);
     assert.deepEqual(
-      [before, passingCopy(Uint8Array.of(2)), passingBytes(1)].map(([byte]) => byte),
+      [before, pooledCopy(Uint8Array.of(2)), pooledBytes(1)].map(([byte]) => byte),
       [1, 2, 0],
     );
   });

@@ -1,26 +1,26 @@
 import assert from 'node:assert/strict';
-import { proof, verifyProof } from '../src/index.ts';
+import { computeAuthCode, verifyAuthCode } from '../src/index.ts';
 
 const token = Uint8Array.of(1, 2, 3);
 
 describe('auth codes', () => {
   it('are good for the same token and parts only', () => {
-    const given = proof(token, 'client', 'peer', Uint8Array.of(9));
+    const given = computeAuthCode(token, 'client', 'peer', Uint8Array.of(9));
     assert.equal(given.length, 32);
-    assert.equal(verifyProof(token, given, 'client', 'peer', Uint8Array.of(9)), true);
-    assert.equal(verifyProof(Uint8Array.of(1, 2), given, 'client', 'peer', Uint8Array.of(9)), false);
-    assert.equal(verifyProof(token, given, 'node', 'peer', Uint8Array.of(9)), false);
-    assert.equal(verifyProof(token, given.subarray(1), 'client', 'peer', Uint8Array.of(9)), false);
-    assert.equal(verifyProof(token, new Uint8Array(0), 'client', 'peer', Uint8Array.of(9)), false);
+    assert.equal(verifyAuthCode(token, given, 'client', 'peer', Uint8Array.of(9)), true);
+    assert.equal(verifyAuthCode(Uint8Array.of(1, 2), given, 'client', 'peer', Uint8Array.of(9)), false);
+    assert.equal(verifyAuthCode(token, given, 'node', 'peer', Uint8Array.of(9)), false);
+    assert.equal(verifyAuthCode(token, given.subarray(1), 'client', 'peer', Uint8Array.of(9)), false);
+    assert.equal(verifyAuthCode(token, new Uint8Array(0), 'client', 'peer', Uint8Array.of(9)), false);
   });
 
   it('tell where one part ends and the next begins', () => {
-    assert.notDeepEqual(proof(token, 'ab', 'c'), proof(token, 'a', 'bc'));
-    assert.notDeepEqual(proof(token, 'ab'), proof(token, 'ab', ''));
+    assert.notDeepEqual(computeAuthCode(token, 'ab', 'c'), computeAuthCode(token, 'a', 'bc'));
+    assert.notDeepEqual(computeAuthCode(token, 'ab'), computeAuthCode(token, 'ab', ''));
   });
 
   it('never change: nodes of two versions must agree', () => {
-    const hex = Buffer.from(proof(token, 'client', 'x')).toString('hex');
+    const hex = Buffer.from(computeAuthCode(token, 'client', 'x')).toString('hex');
     assert.equal(hex, expected);
   });
 });

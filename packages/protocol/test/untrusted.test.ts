@@ -2,20 +2,19 @@ import assert from 'node:assert/strict';
 import fc from 'fast-check';
 import {
   AccessRows,
-  decodeAnswer,
   decodeArray,
+  decodeAuthCode,
   decodeBatch,
   decodeCommandBody,
   decodeErrorFrame,
   decodeFailure,
   decodeHello,
   decodeLeader,
-  decodeProof,
   decodeQuery,
   decodeReplyFrame,
   decodeRequestFrame,
+  decodeResponse,
   decodeWelcome,
-  encodeAnswer,
   encodeArray,
   encodeBatch,
   encodeCommandBody,
@@ -24,6 +23,7 @@ import {
   encodeQuery,
   encodeReplyFrame,
   encodeRequestFrame,
+  encodeResponse,
   encodeWelcome,
   operationCodes,
   RequestError,
@@ -55,8 +55,8 @@ const txn = encodeCommandBody(
   }),
 );
 const list = encodeQuery({ type: 'list', filter: { prefix: 'a', shard: 3 }, limit: 5, cursor: null });
-const metadata = encodeAnswer('store', { ...unowned, user: 'u', tags: ['t'] });
-const identity = { clientId: new Uint8Array(16), bornMs: 1, sequence: 2, lowestUnanswered: 1 };
+const metadata = encodeResponse('store', { ...unowned, user: 'u', tags: ['t'] });
+const identity = { clientId: new Uint8Array(16), createdMs: 1, sequence: 2, lowestUnanswered: 1 };
 const one = (parts: readonly Uint8Array[]) => new Uint8Array(Buffer.concat(parts));
 const welcome = encodeWelcome({
   protocolVersion: 1,
@@ -67,7 +67,7 @@ const welcome = encodeWelcome({
   members: [{ name: 'n1', address: 'a:1', peerId: 'p' }],
   nonce: new Uint8Array(32),
   tokenRequired: true,
-  proof: new Uint8Array(32),
+  authCode: new Uint8Array(32),
 });
 
 /** Every decoder with bytes it accepts. */
@@ -90,8 +90,8 @@ const decoders: readonly (readonly [string, (bytes: Uint8Array) => unknown, Uint
   ['txn', (bytes) => decodeCommandBody(operationCodes.txn, bytes), txn],
   [
     'txn answer',
-    (bytes) => decodeAnswer('txn', bytes),
-    encodeAnswer('txn', { succeeded: true, results: [{ operation: 'delete', answer: { deleted: 1, left: 0 } }] }),
+    (bytes) => decodeResponse('txn', bytes),
+    encodeResponse('txn', { succeeded: true, results: [{ operation: 'delete', answer: { deleted: 1, left: 0 } }] }),
   ],
   ['query', (bytes) => decodeQuery(operationCodes.list, bytes), list],
   [
@@ -101,15 +101,15 @@ const decoders: readonly (readonly [string, (bytes: Uint8Array) => unknown, Uint
   ],
   [
     'page of events',
-    (bytes) => decodeAnswer('watch', bytes),
+    (bytes) => decodeResponse('watch', bytes),
     encodeArray([9, 0, [['delete', 'a', 8, 0, 5, new Uint8Array(2), 1, 2, null, null, null, 3, 4, 5, 'u', ['t']]]]),
   ],
-  ['answer', (bytes) => decodeAnswer('store', bytes), metadata],
-  ['stats', (bytes) => decodeAnswer('stats', bytes), encodeArray([1, 2, 3, ['0', 1], ['kind', 'disk']])],
+  ['answer', (bytes) => decodeResponse('store', bytes), metadata],
+  ['stats', (bytes) => decodeResponse('stats', bytes), encodeArray([1, 2, 3, ['0', 1], ['kind', 'disk']])],
   ['failure', decodeFailure, encodeArray(['CONFLICT', 'id', 5])],
   ['hello', decodeHello, Uint8Array.of(1, 1, ...encodeArray([1, new Uint8Array(16), 5, null, new Uint8Array(32)]))],
   ['welcome', decodeWelcome, welcome],
-  ['proof', decodeProof, Uint8Array.of(3, 1, ...encodeArray([new Uint8Array(32)]))],
+  ['proof', decodeAuthCode, Uint8Array.of(3, 1, ...encodeArray([new Uint8Array(32)]))],
   ['leader frame', decodeLeader, encodeLeader('a:1')],
   ['error frame', decodeErrorFrame, encodeErrorFrame({ code: 'NOT_READY', problem: 'p' })],
   [
@@ -201,7 +201,7 @@ describe('bytes from outside', () => {
 
   it('names in statistics never reach a prototype', () => {
     const body = encodeArray([1, 2, [], ['__proto__', 1]]);
-    assert.throws(() => decodeAnswer('stats', body), RequestError);
+    assert.throws(() => decodeResponse('stats', body), RequestError);
   });
 
   it('the error names the field that is wrong', () => {

@@ -21,7 +21,7 @@ export async function openEndpoints(
   proxy: RedisProxy,
   gauges: () => ProcessGauges,
 ): Promise<Endpoints> {
-  proxy.meters.facts.provide('redis-listener', () => ({
+  proxy.meters.info.provide('redis-listener', () => ({
     redisCertificateNotBeforeMs: proxy.port.certificate?.validity.notBeforeMs,
     redisCertificateNotAfterMs: proxy.port.certificate?.validity.notAfterMs,
     redisCertificateProblem: proxy.port.certificate?.reloadProblem,
@@ -32,7 +32,7 @@ export async function openEndpoints(
   ]);
   /** Concurrent probes share one check. */
   let check: Promise<string | undefined> | undefined;
-  const answer = async (path: string | undefined): Promise<[status: number, text: string]> => {
+  const handle = async (path: string | undefined): Promise<[status: number, text: string]> => {
     if (path === '/livez') return [200, 'ok\n'];
     if (path === '/metrics') return [200, page.text()];
     if (path !== '/readyz') return [404, 'a proxy serves /livez, /readyz and /metrics\n'];
@@ -43,7 +43,7 @@ export async function openEndpoints(
     return problem === undefined ? [200, 'ok\n'] : [503, `${problem}\n`];
   };
   const server = createServer({ requestTimeout: 10_000, headersTimeout: 10_000 }, async ({ url }, response) => {
-    const [status, text] = await answer(url?.split('?')[0]).catch((error) => [500, `${problemOf(error)}\n`] as const);
+    const [status, text] = await handle(url?.split('?')[0]).catch((error) => [500, `${problemOf(error)}\n`] as const);
     response.writeHead(status, { 'content-type': 'text/plain; version=0.0.4; charset=utf-8' }).end(text);
   });
   server.maxConnections = CONNECTIONS_MAX;

@@ -5,7 +5,7 @@ import { Meters } from '@holdfast/monitoring';
 import { describe, problemOf, timeouts } from '@holdfast/protocol';
 import {
   limitRedisMemory,
-  type PortFacts,
+  type PortContext,
   type RedisBackend,
   type RedisPort,
   SharedState,
@@ -50,14 +50,14 @@ export class RedisProxy {
     this.#context = context;
     const meters = new Meters(() => clock.monotonicMs(), clock.idleMs?.bind(clock));
     this.meters = meters;
-    meters.facts.provide('local-token', () => ({ tokenFileProblem: settings.localTokenProblem?.() }));
+    meters.info.provide('local-token', () => ({ tokenFileProblem: settings.localTokenProblem?.() }));
     const resources = new Resources({ clock, log, meters, memoryLimit, descriptorsMax, isProxy: true });
     const proxyId = Buffer.from(randomBytes(4)).toString('hex');
     const upstreams = new Upstreams(context, settings, { proxy: platform.gauges().version, proxyId });
     this.upstreams = upstreams;
-    const facts = (): PortFacts => this.port.facts;
-    const changes = new RemoteChanges(context, upstreams, facts);
-    const messages = new RemoteMessages(context, upstreams, facts);
+    const portInfo = (): PortContext => this.port.context;
+    const changes = new RemoteChanges(context, upstreams, portInfo);
+    const messages = new RemoteMessages(context, upstreams, portInfo);
     this.#messages = messages;
     const requests = new RequestService({
       route: () => new Relay(context, upstreams, messages),

@@ -62,8 +62,8 @@ export class Relay implements RequestRoute {
   }
 }
 
-function settle(outgoing: OutgoingRequest, { type }: Request, answer: Promise<object | undefined>): void {
-  answer.then(
+function settle(outgoing: OutgoingRequest, { type }: Request, response: Promise<object | undefined>): void {
+  response.then(
     (value) => outgoing.reply(type, value),
     (error) => outgoing.fail(failureOf(error)),
   );

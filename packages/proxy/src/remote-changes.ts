@@ -1,8 +1,8 @@
 import type { Timer } from '@holdfast/base';
 import { pause } from '@holdfast/client/internal';
 import type { Principal, Requester } from '@holdfast/frontend';
-import { type ChangeCause, type EventPlace, failureOf, type KeyChange } from '@holdfast/protocol';
-import type { PortFacts } from '@holdfast/redis';
+import { type ChangeCause, type EventCursor, failureOf, type KeyChange } from '@holdfast/protocol';
+import type { PortContext } from '@holdfast/redis';
 import { type ChangeListener, type ChangeSource, changeLagMs, type Gap } from '@holdfast/redis/proxy';
 import type { ProxyContext } from './context.ts';
 import type { Upstream } from './upstream.ts';
@@ -20,7 +20,7 @@ const LINGER_MS = 5_000;
 interface Stream {
   readonly upstream: Upstream;
   /** The position of the next change. Undefined until the first poll returns. */
-  place: EventPlace | undefined;
+  cursor: EventCursor | undefined;
   /** The first poll, while it is in flight or once it has succeeded. */
   started: Promise<void> | undefined;
   /** A change that was committed `changeLagMs` ago may not have been reported. */
@@ -37,20 +37,20 @@ interface Stream {
 export class RemoteChanges implements ChangeSource {
   readonly #context: ProxyContext;
   readonly #upstreams: Upstreams;
-  readonly #port: () => PortFacts;
+  readonly #port: () => PortContext;
   readonly #listeners = new Set<ChangeListener>();
   readonly #streams = new Map<Upstream, Stream>();
   /** The causes of the changes that are being reported, by key. */
   #causes = new Map<string, ChangeCause>();
 
-  constructor(context: ProxyContext, upstreams: Upstreams, port: () => PortFacts) {
+  constructor(context: ProxyContext, upstreams: Upstreams, port: () => PortContext) {
     this.#context = context;
     this.#upstreams = upstreams;
     this.#port = port;
   }
 
   get revision(): number {
-    return Math.max(0, ...Array.from(this.#streams.values(), ({ place }) => lastRevisionBefore(place)));
+    return Math.max(0, ...Array.from(this.#streams.values(), ({ cursor }) => lastRevisionBefore(cursor)));
   }
 
   get isBehind(): boolean {
@@ -77,7 +77,7 @@ export class RemoteChanges implements ChangeSource {
     const known = this.#streams.get(upstream);
     const stream = known ?? {
       upstream,
-      place: undefined,
+      cursor: undefined,
       started: undefined,
       isBehind: true,
       deadline: undefined,
@@ -119,16 +119,16 @@ export class RemoteChanges implements ChangeSource {
 
   async #poll(stream: Stream): Promise<void> {
     const { clock } = this.#context;
-    const { upstream, place: from = null } = stream;
+    const { upstream, cursor: from = null } = stream;
     const startedAtMs = clock.monotonicMs();
     const removesExpired = [...this.#listeners].some(({ needsExpiries }) => needsExpiries === true);
     const waitMs = removesExpired ? WAIT_MS.forCaches : WAIT_MS.usual;
     const query = { type: 'redis-changes', from, waitMs, removesExpired } as const;
     const { next, isCurrent, changes } = await upstream.request(query, { timeoutMs: waitMs + upstream.timeoutMs });
-    stream.place = next;
+    stream.cursor = next;
     for (let at = 0, end = 1; at < changes.length; end += 1) {
       if (changes[end]?.revision === changes[at]?.revision) continue;
-      this.#tell(upstream, changes.slice(at, end));
+      this.#notify(upstream, changes.slice(at, end));
       at = end;
     }
     const leftMs = startedAtMs + changeLagMs.value - clock.monotonicMs();
@@ -139,12 +139,12 @@ export class RemoteChanges implements ChangeSource {
   }
 
   /** Passes the changes of one revision to listeners and keyspace subscribers. */
-  #tell(upstream: Upstream, changes: readonly KeyChange[]): void {
+  #notify(upstream: Upstream, changes: readonly KeyChange[]): void {
     const { channels, keyEvents } = this.#port();
     this.#causes = new Map(changes.flatMap(({ id, cause }) => (cause === null ? [] : [[id, cause]])));
     for (const listener of this.#listeners) listener.onChanges(changes);
     const isFor = this.#usersOf(upstream);
-    if (channels.areKeysWanted) for (const change of changes) keyEvents.tell(change, isFor);
+    if (channels.areKeysWanted) for (const change of changes) keyEvents.notify(change, isFor);
   }
 
   /** Caches are emptied, and until the stream has caught up, every read is invalidated at once. */
@@ -159,7 +159,7 @@ export class RemoteChanges implements ChangeSource {
   #onLost(stream: Stream): void {
     const { upstream } = stream;
     this.#onBehind(stream);
-    stream.place = undefined;
+    stream.cursor = undefined;
     stream.started = undefined;
     const { channels } = this.#port();
     if (!channels.areKeysWanted) return;
@@ -191,6 +191,6 @@ export class RemoteChanges implements ChangeSource {
 }
 
 /** The latest revision of which a stream at this cursor may have reported a change. */
-function lastRevisionBefore(place: EventPlace | undefined): number {
-  return place === undefined ? 0 : place.revision - Number(place.order === 0);
+function lastRevisionBefore(cursor: EventCursor | undefined): number {
+  return cursor === undefined ? 0 : cursor.revision - Number(cursor.order === 0);
 }

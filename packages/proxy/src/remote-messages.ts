@@ -5,7 +5,7 @@
 import { waitAtMost } from '@holdfast/base';
 import type { Requester } from '@holdfast/frontend';
 import { failureOf } from '@holdfast/protocol';
-import type { PortFacts, Publication } from '@holdfast/redis';
+import type { PortContext, Publication } from '@holdfast/redis';
 import type { SubscriptionKind } from '@holdfast/redis/proxy';
 import type { ProxyContext } from './context.ts';
 import { MessageFeed } from './message-feed.ts';
@@ -20,12 +20,12 @@ const FLUSH_MS = 1_000;
 export class RemoteMessages {
   readonly #context: ProxyContext;
   readonly #upstreams: Upstreams;
-  readonly #port: () => PortFacts;
+  readonly #port: () => PortContext;
   readonly #feeds = new Map<Upstream, MessageFeed>();
   readonly #publishers = new WeakMap<Upstream, MessagePublisher>();
   #warnedAtMs = Number.NEGATIVE_INFINITY;
 
-  constructor(context: ProxyContext, upstreams: Upstreams, port: () => PortFacts) {
+  constructor(context: ProxyContext, upstreams: Upstreams, port: () => PortContext) {
     this.#context = context;
     this.#upstreams = upstreams;
     this.#port = port;

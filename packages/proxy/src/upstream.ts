@@ -3,7 +3,7 @@ import { Client, type ClientOptions, type RequestOptions } from '@holdfast/clien
 import { environmentOption, type NodeList, nodeListOption, proxyOption } from '@holdfast/client/internal';
 import {
   type Answers,
-  decodeAnswer,
+  decodeResponse,
   describe,
   type Extensions,
   type Failure,
@@ -55,7 +55,7 @@ class NativeClient extends Client {
 
   /** Like `execute`, but `get` resolves to undefined for a missing key, which saves an exception. */
   send(request: Request, options: RequestOptions): Promise<unknown> {
-    return this.submit(request, options, decodeAnswer, request.type === 'get');
+    return this.submit(request, options, decodeResponse, request.type === 'get');
   }
 }
 

@@ -10,7 +10,7 @@
  *
  * A logout through another proxy does not wait, so it is safe only while this proxy runs and reaches the cluster.
  */
-import { PassingMap, Threshold, type Timer } from '@holdfast/base';
+import { Threshold, type Timer, TransientMap } from '@holdfast/base';
 import { GracefulAbort } from '@holdfast/client/internal';
 import { lateWrite, type OutgoingRequest } from '@holdfast/frontend';
 import { type Failure, RequestError } from '@holdfast/protocol';
@@ -34,7 +34,7 @@ interface Progress {
 export class WriteFence {
   readonly #context: ProxyContext;
   /** The writes in flight, oldest first. */
-  readonly #open = new PassingMap<OutgoingRequest, Progress>();
+  readonly #open = new TransientMap<OutgoingRequest, Progress>();
   /** The empty writes in progress. */
   readonly #fences = new Set<Promise<unknown>>();
   /** Empty writes that have not been sent yet, which further unknown outcomes can share. */

@@ -51,11 +51,11 @@ describe('the rights of a caller at a proxy', () => {
   it('follow a subscriber that changes its token', async () => {
     const [first, second] = [await cluster.createToken('first'), await cluster.createToken('second')];
     const wire = new Wire(proxy.port);
-    await wire.ask(`hello 3 auth default ${first}\r\nsubscribe rotated\r\n`, ':1\r\n');
-    await wire.ask(`auth ${second}\r\n`, '+OK\r\n');
+    await wire.send(`hello 3 auth default ${first}\r\nsubscribe rotated\r\n`, ':1\r\n');
+    await wire.send(`auth ${second}\r\n`, '+OK\r\n');
     await cluster.root.execute({ type: 'revoke-token', name: 'first' });
     await until('only the new token subscribes', async () => (await cluster.direct().publish('rotated', 'x')) === 1);
-    assert.match(await wire.ask('', 'x\r\n'), /rotated/);
+    assert.match(await wire.send('', 'x\r\n'), /rotated/);
     wire.close();
   });
 
@@ -236,11 +236,11 @@ describe('a node that gets the requests of a proxy', () => {
   });
 
   it('takes no write until the cluster has finished its upgrade', async () => {
-    const { facts } = (await cluster.addProxy()).proxy.port;
+    const { context: portInfo } = (await cluster.addProxy()).proxy.port;
     const commandAt = (version: number): unknown => {
-      const requests = { resources: facts.backend.requests.resources, state: { committed: () => ({ version }) } };
+      const requests = { resources: portInfo.backend.requests.resources, state: { committed: () => ({ version }) } };
       const service = new ProxyService(
-        { ...facts, backend: { ...facts.backend, requests: requests as never } },
+        { ...portInfo, backend: { ...portInfo.backend, requests: requests as never } },
         {} as never,
       );
       return service.commandOf(localPrincipal(''), { type: 'redis-expire', id: 'a', ttlMs: 1 });

@@ -79,11 +79,11 @@ describe('GETs in batches', () => {
   }
 
   it('end at a large value, at a collection, and after 512 KiB', async () => {
-    const answered = async (...ids: string[]) =>
+    const responded = async (...ids: string[]) =>
       (await cluster.root.execute<'redis-get'>({ type: 'redis-get', ids, isPipeline: true })).values.length;
-    assert.equal(await answered('missing', 'medium', 'large', 'small'), 2);
-    assert.equal(await answered('paged', 'small'), 0);
-    assert.equal(await answered(...Array(1_024).fill('medium')), 9);
+    assert.equal(await responded('missing', 'medium', 'large', 'small'), 2);
+    assert.equal(await responded('paged', 'small'), 0);
+    assert.equal(await responded(...Array(1_024).fill('medium')), 9);
   });
 
   it('need the right to read every key', async () => {

@@ -44,16 +44,16 @@ describe('commands through a proxy', () => {
 
   it('are not reported to their author with NOLOOP, although the proxy hears of them after their replies', async () => {
     const wire = new Wire(proxy.port);
-    await wire.ask('hello 3\r\nclient tracking on bcast noloop\r\n', '+OK\r\n');
+    await wire.send('hello 3\r\nclient tracking on bcast noloop\r\n', '+OK\r\n');
     // The changes of all these writes arrive only after the last reply.
     const held: (() => void)[] = [];
     proxy.network.intercept = (frame, deliver) => (frame.includes('own-') ? deliver() : held.push(deliver));
     let received = '';
-    for (let at = 0; at < 3; at += 1) received += await wire.ask(`set own-${at} 1\r\n`, '+OK\r\n');
+    for (let at = 0; at < 3; at += 1) received += await wire.send(`set own-${at} 1\r\n`, '+OK\r\n');
     proxy.network.intercept = undefined;
     for (const deliver of held) deliver();
     await direct.set('foreign', '1');
-    received += await wire.ask('', 'foreign\r\n');
+    received += await wire.send('', 'foreign\r\n');
     wire.close();
     assert.doesNotMatch(received, /own-/);
   });
@@ -106,7 +106,7 @@ describe('commands through a proxy', () => {
     assert.equal(await redis.call('evalsha_ro', sha.toUpperCase(), 1, 'n', 'get'), '1');
     await assert.rejects(redis.call('evalsha_ro', sha, 1, 'n', 'incr'), /read-only scripts/);
     assert.deepEqual(await redis.multi().evalsha(sha, 1, 'n', 'incr').exec(), [[null, 2]]);
-    assert.equal(proxy.proxy.port.facts.shared.scripts.get(sha), undefined);
+    assert.equal(proxy.proxy.port.context.shared.scripts.get(sha), undefined);
   });
 
   it('find a script that only one of the nodes has', async () => {

@@ -147,26 +147,26 @@ describe('a proxy whose connections to the nodes fail', () => {
     beforeEach(async () => {
       await direct.set('cached', 'old');
       wire = new Wire(proxy.port);
-      await wire.ask('hello 3\r\nclient tracking on\r\n', '+OK\r\n');
-      await wire.ask('get cached\r\n', 'old\r\n');
+      await wire.send('hello 3\r\nclient tracking on\r\n', '+OK\r\n');
+      await wire.send('get cached\r\n', 'old\r\n');
     });
     afterEach(() => wire.close());
 
     it('invalidates a key that changed meanwhile', async () => {
       await whileCutOff(() => direct.set('cached', 'new'));
-      assert.equal(await wire.ask('', invalidation), invalidation);
+      assert.equal(await wire.send('', invalidation), invalidation);
     });
 
     it('invalidates a key that expires', async () => {
       await direct.set('cached', 'brief', 'PX', 1_500);
-      await wire.ask('', invalidation);
-      await wire.ask('get cached\r\n', 'brief\r\n');
-      assert.equal(await wire.ask('', invalidation), invalidation);
+      await wire.send('', invalidation);
+      await wire.send('get cached\r\n', 'brief\r\n');
+      assert.equal(await wire.send('', invalidation), invalidation);
     });
 
     it('empties the cache while it cannot learn of changes, and keeps the connection', async () => {
-      await whileCutOff(async () => assert.equal(await wire.ask('', invalidation), invalidation));
-      await wire.ask('get cached\r\n', '');
+      await whileCutOff(async () => assert.equal(await wire.send('', invalidation), invalidation));
+      await wire.send('get cached\r\n', '');
       await until('the reply has come', () => wire.received.includes('old'));
     });
   });

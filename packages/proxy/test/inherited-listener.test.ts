@@ -20,7 +20,7 @@ describe('a proxy that has inherited its listener', function () {
     await once(socket, 'close');
     const other = connectClient({ password });
     await other.ping();
-    await until('the abandoned connection has ended', () => proxy.port.facts.sessions.size === 1);
+    await until('the abandoned connection has ended', () => proxy.port.context.sessions.size === 1);
     await other.set('later', '1');
     assert.equal(await other.exists('s'), 0);
   });

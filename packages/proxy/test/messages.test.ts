@@ -51,20 +51,20 @@ describe('messages through a proxy', () => {
   it('keeps the order of messages and subscriptions in one pipeline', async () => {
     const wire = new Wire(proxy.port);
     const commands = ['hello 3', 'publish own early', 'subscribe own', 'publish own late', ''];
-    assert.doesNotMatch(await wire.ask(commands.join('\r\n'), 'late\r\n'), /early/);
+    assert.doesNotMatch(await wire.send(commands.join('\r\n'), 'late\r\n'), /early/);
     wire.close();
   });
 
   it('delivers a message that follows a SUBSCRIBE whose reply nobody has awaited', async () => {
     const wire = new Wire(proxy.port);
-    await wire.ask('subscribe result-1\r\n', ':1\r\n');
+    await wire.send('subscribe result-1\r\n', ':1\r\n');
     let isRead = false;
     proxy.network.intercept = (frame, deliver) => {
       isRead ||= frame.includes('result-');
       if (frame.includes('result-')) void sleep(50).then(deliver);
       else deliver();
     };
-    const result = wire.ask('unsubscribe result-1\r\nping\r\nsubscribe result-2\r\n', 'done\r\n');
+    const result = wire.send('unsubscribe result-1\r\nping\r\nsubscribe result-2\r\n', 'done\r\n');
     await until('the proxy has read the commands', () => isRead);
     await redis.lpush('tasks', 2);
     assert.equal(await direct.publish('result-2', 'done'), 1);
@@ -129,7 +129,7 @@ describe('messages through a proxy', () => {
     await whileCutOff(async () => {
       await direct.pipeline(Array.from({ length: 20 }, () => ['publish', channel, ''])).exec();
       client.psubscribe(...patterns).catch(() => {});
-      await until('the proxy has them', () => proxy.proxy.port.facts.channels.patterns.audiences.size > 100);
+      await until('the proxy has them', () => proxy.proxy.port.context.channels.patterns.audiences.size > 100);
     });
     await until('it has resumed', () => proxy.proxy.counters.messageGaps > 0);
     client.disconnect();

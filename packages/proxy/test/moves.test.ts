@@ -56,9 +56,9 @@ describe('clients of a node that is drained', () => {
     };
     let begins = 0;
     const execute = async (request: Parameters<BackupClient['execute']>[0]): Promise<unknown> => {
-      const answer = await client.execute(request);
+      const response = await client.execute(request);
       if (request.type === 'backup-begin' && ++begins === 1) await move();
-      return answer;
+      return response;
     };
     const directory = await mkdtemp(join(tmpdir(), 'holdfast-moves-'));
     const backup = createBackup({ execute } as BackupClient, directory).finally(() => {

@@ -40,7 +40,7 @@ describe('a proxy that stops', () => {
     const [redis, stuck] = [connect(), socket()];
     stuck.write('subscribe unread\r\n');
     await once(stuck, 'readable');
-    const isBehind = (): boolean => [...proxy.port.facts.sessions.values()].some((each) => each.outputBytes > 4e6);
+    const isBehind = (): boolean => [...proxy.port.context.sessions.values()].some((each) => each.outputBytes > 4e6);
     while (!isBehind()) await redis.publish('unread', Buffer.alloc(1e6));
     await proxy.port.closeQuickly(600_000);
   });

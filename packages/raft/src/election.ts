@@ -56,7 +56,7 @@ function runCampaign(core: Core, campaign: Campaign): void {
 }
 
 /** Learners vote too, because a candidate may know of their promotion before they do (etcd#10998). */
-export function answerVote(core: Core, message: Message): void {
+export function handleVoteRequest(core: Core, message: Message): void {
   const { type, from, term, logTerm, index, commit } = message;
   if (commit > 0) {
     learnCommit(core, commit, logTerm);
@@ -66,7 +66,7 @@ export function answerVote(core: Core, message: Message): void {
   const canVote = core.vote === from || (core.vote === NONE && core.lead === NONE) || (isPreVote && term > core.term);
   const response = isPreVote ? 'MsgPreVoteResp' : 'MsgVoteResp';
   if (!canVote || !core.log.isUpToDate(logTerm, index)) {
-    core.send(response, from, { term: core.term, reject: true, ...proofOfCommit(core) });
+    core.send(response, from, { term: core.term, reject: true, ...commitHint(core) });
     return;
   }
   // Respond in the requested term, which for a pre-vote is not this node's term.
@@ -84,7 +84,7 @@ export function answerVote(core: Core, message: Message): void {
  * So a non-voter, or a node with a possibly committed change, attaches its commit index to a rejection. A candidate
  * with a higher one sends that back. Whichever node lags can then apply the change.
  */
-function proofOfCommit(core: Core): Partial<Message> {
+function commitHint(core: Core): Partial<Message> {
   const { committed } = core.log;
   if (core.tracker.isVoter(core.id) && !hasConfChange(core, committed, core.log.lastIndex())) return {};
   return { commit: committed, logTerm: core.log.term(committed) ?? 0 };
@@ -102,8 +102,8 @@ export function countVote(core: Core, { from, reject, commit, logTerm }: Message
     const index = core.log.committed;
     if (commit < index) {
       // A nonzero `commit` means that this message only announces the commit index, and requests no vote.
-      const proof = { index, logTerm: core.log.term(index) ?? 0, commit: index };
-      core.send('MsgPreVote', from, { term: core.term, ...proof });
+      const hint = { index, logTerm: core.log.term(index) ?? 0, commit: index };
+      core.send('MsgPreVote', from, { term: core.term, ...hint });
     }
   }
   core.tracker.recordVote(from, !reject);

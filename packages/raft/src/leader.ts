@@ -93,8 +93,8 @@ function onAppendRejected(core: Core, { from, index, logTerm, rejectHint }: Mess
 }
 
 function onAppendAccepted(core: Core, { from, index }: Message, progress: Progress): void {
-  const isNews = progress.maybeUpdate(index) || (progress.match === index && progress.state === 'StateProbe');
-  if (!isNews) return;
+  const hasAdvanced = progress.maybeUpdate(index) || (progress.match === index && progress.state === 'StateProbe');
+  if (!hasAdvanced) return;
   if (progress.state === 'StateProbe') {
     progress.becomeReplicate();
   } else if (progress.state === 'StateReplicate') {
@@ -111,7 +111,7 @@ function onAppendAccepted(core: Core, { from, index }: Message, progress: Progre
       // Fill the in-flight window.
     }
   }
-  if (from === core.leadTransferee && progress.match === core.log.lastIndex()) askToCampaign(core, from);
+  if (from === core.leadTransferee && progress.match === core.log.lastIndex()) sendTimeoutNow(core, from);
 }
 
 function onHeartbeatResponse(core: Core, { from, context }: Message, progress: Progress): void {
@@ -138,11 +138,11 @@ function transferLeader(core: Core, { from: target }: Message, progress: Progres
   if (target === core.id) return;
   core.electionElapsed = 0;
   core.leadTransferee = target;
-  if (progress.match === core.log.lastIndex()) askToCampaign(core, target);
+  if (progress.match === core.log.lastIndex()) sendTimeoutNow(core, target);
   else sendAppend(core, target);
 }
 
-export function askToCampaign(core: Core, target: NodeId): void {
+export function sendTimeoutNow(core: Core, target: NodeId): void {
   core.lease.revoke();
   core.send('MsgTimeoutNow', target);
 }

@@ -3,7 +3,7 @@ import { checkConfig, type RaftConfig } from './config.ts';
 import { Core, type SavedCore, type StepProblem } from './core.ts';
 import { entriesSizeBytes } from './entry-size.ts';
 import { broadcastHeartbeat } from './heartbeat.ts';
-import { askToCampaign } from './leader.ts';
+import { sendTimeoutNow } from './leader.ts';
 import { applyConfChange } from './membership.ts';
 import { createMessage, isLocal, isResponse } from './message.ts';
 import type { Progress } from './progress.ts';
@@ -181,7 +181,7 @@ export class RawNode {
    */
   stepDown(successor?: NodeId): void {
     if (!this.isLeader) return;
-    if (successor !== undefined) askToCampaign(this.#core, successor);
+    if (successor !== undefined) sendTimeoutNow(this.#core, successor);
     becomeFollower(this.#core, this.term, NONE);
   }
 

@@ -12,8 +12,8 @@ export function requestRead(core: Core, request: ReadRequest): void {
     return;
   }
   const isAlone = core.tracker.isSingleton && core.tracker.isVoter(core.id);
-  if (isAlone || isConfirmedByAsker(core, request)) {
-    answerRead(core, request, core.log.committed);
+  if (isAlone || isConfirmedByRequester(core, request)) {
+    respondToRead(core, request, core.log.committed);
     return;
   }
   const lease = core.leadTransferee === NONE ? core.lease.use() : 'none';
@@ -21,7 +21,7 @@ export function requestRead(core: Core, request: ReadRequest): void {
     openRound(core, request);
     return;
   }
-  answerRead(core, request, core.log.committed);
+  respondToRead(core, request, core.log.committed);
   if (lease === 'expiring') renewLease(core);
 }
 
@@ -31,7 +31,7 @@ export function renewLease(core: Core): void {
 }
 
 function openRound(core: Core, request: ReadRequest | undefined): void {
-  if (core.reads.open(request, core.log.committed, core.lease.nextEnd())) askForConfirmation(core);
+  if (core.reads.open(request, core.log.committed, core.lease.nextEnd())) requestConfirmation(core);
 }
 
 /**
@@ -39,7 +39,7 @@ function openRound(core: Core, request: ReadRequest | undefined): void {
  * later term now, and the requester ignores the response if it has one. So if these two form a majority, no round is
  * needed.
  */
-function isConfirmedByAsker(core: Core, { from }: ReadRequest): boolean {
+function isConfirmedByRequester(core: Core, { from }: ReadRequest): boolean {
   return core.config.askerConfirmsRead && core.tracker.quorumOf((id) => (id === core.id || id === from ? 1 : 0)) === 1;
 }
 
@@ -47,7 +47,7 @@ function isConfirmedByAsker(core: Core, { from }: ReadRequest): boolean {
  * Contacts just enough peers for a majority, choosing the last round's fastest: each heartbeat wakes two nodes, which
  * is the main cost of a linearizable read. If one is silent, the next periodic heartbeat reaches all peers.
  */
-function askForConfirmation(core: Core): void {
+function requestConfirmation(core: Core): void {
   const { tracker, reads } = core;
   const others = tracker.voterIds().filter((id) => id !== core.id);
   const needed = Math.floor(tracker.config.voters.size / 2) + (tracker.isVoter(core.id) ? 0 : 1);
@@ -71,11 +71,11 @@ export function confirmReads(core: Core, from: number, round: number): void {
   );
   for (const { request, index, leaseEnd } of core.reads.advance(confirmed)) {
     if (leaseEnd !== undefined) core.lease.extend(leaseEnd);
-    if (request !== undefined) answerRead(core, request, index);
+    if (request !== undefined) respondToRead(core, request, index);
   }
 }
 
-function answerRead(core: Core, { from, context }: ReadRequest, index: LogIndex): void {
+function respondToRead(core: Core, { from, context }: ReadRequest, index: LogIndex): void {
   if (from === core.id) core.readStates.push({ index, context });
   else core.send('MsgReadIndexResp', from, { index, context });
 }

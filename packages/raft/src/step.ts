@@ -1,6 +1,6 @@
 /** The entry point for messages and ticks. It compares terms first, then dispatches by role. */
 import type { Core, StepProblem } from './core.ts';
-import { answerVote, startCampaign } from './election.ts';
+import { handleVoteRequest, startCampaign } from './election.ts';
 import { stepCandidate, stepFollower } from './follower.ts';
 import { stepLeader } from './leader.ts';
 import { CAMPAIGN_BY_TRANSFER, createMessage } from './message.ts';
@@ -13,7 +13,7 @@ export function step(core: Core, message: Message): StepProblem | undefined {
   if (breaksPromise(core, message)) return;
   if (message.term > core.term && !enterTerm(core, message)) return;
   if (message.term !== 0 && message.term < core.term) {
-    answerOldTerm(core, message);
+    handleOldTerm(core, message);
     return;
   }
   switch (message.type) {
@@ -29,7 +29,7 @@ export function step(core: Core, message: Message): StepProblem | undefined {
       return;
     case 'MsgVote':
     case 'MsgPreVote':
-      answerVote(core, message);
+      handleVoteRequest(core, message);
       return;
   }
   switch (core.state) {
@@ -93,7 +93,7 @@ function enterTerm(core: Core, { type, term, from, reject, context }: Message): 
   return true;
 }
 
-function answerOldTerm(core: Core, { type, from, snapshot }: Message): void {
+function handleOldTerm(core: Core, { type, from, snapshot }: Message): void {
   const isFromOldLeader = type === 'MsgHeartbeat' || type === 'MsgApp';
   if (isFromOldLeader && (core.config.checkQuorum || core.config.preVote)) {
     // A rejoining node may have a higher term but be unable to win. This response makes the leader adopt that term.

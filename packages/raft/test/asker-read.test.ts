@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { bytes, type Cluster, led } from './cluster.ts';
 
 /** The contexts that are answered to `from`, whose request arrives at `to`, while nothing but reads gets through. */
-function answers(cluster: Cluster, from: number, to: number): number[] {
+function responses(cluster: Cluster, from: number, to: number): number[] {
   cluster.isDelivered = ({ type }) => type === 'MsgReadIndex' || type === 'MsgReadIndexResp';
   cluster.inject('MsgReadIndex', to, { from, context: 7 });
   cluster.settle();
@@ -12,7 +12,7 @@ function answers(cluster: Cluster, from: number, to: number): number[] {
 describe('the requester of a read', () => {
   it('counts itself, and not the voter that passes its request on', () => {
     const cluster = led({ learners: 1, askerConfirmsRead: true });
-    assert.deepEqual([answers(cluster, 3, 2), answers(cluster, 4, 2), cluster.node(2).reads], [[7], [], []]);
+    assert.deepEqual([responses(cluster, 3, 2), responses(cluster, 4, 2), cluster.node(2).reads], [[7], [], []]);
   });
 
   it('takes nothing from a leader that missed the end of its transfer, not even after a restart', () => {
@@ -24,14 +24,14 @@ describe('the requester of a read', () => {
     cluster.settle();
     assert.ok(cluster.node(1).raw.isLeader && cluster.node(3).raw.commitIndex > cluster.node(1).raw.commitIndex);
     cluster.node(2).restart();
-    assert.deepEqual([answers(cluster, 2, 1), answers(cluster, 3, 1)], [[], []]);
+    assert.deepEqual([responses(cluster, 2, 1), responses(cluster, 3, 1)], [[], []]);
   });
 
   it('waits for the first commit of a new leader', () => {
     const cluster = led({ askerConfirmsRead: true, checkQuorum: false });
     cluster.isDelivered = ({ type }) => type !== 'MsgAppResp';
     const { log } = cluster.elect(3);
-    assert.deepEqual(answers(cluster, 2, 3), []);
+    assert.deepEqual(responses(cluster, 2, 3), []);
     cluster.heal();
     cluster.tick(3);
     cluster.settle();

@@ -155,7 +155,7 @@ export function termsOf({ log }: TestNode): number[] {
 }
 
 /** Node 1 leads and has sent node 3 a snapshot at 4, which is lost. */
-export function snapshotOnItsWay(): Cluster {
+export function snapshotInFlight(): Cluster {
   const cluster = new Cluster();
   cluster.isolate(3);
   const { raw } = cluster.elect(1);

@@ -19,7 +19,7 @@ export interface Directive {
   readonly input: string;
   readonly expected: string;
   /** Where that output is in the file: its lines, counted from 0, `to` excluded. */
-  readonly answer: { readonly from: number; readonly to: number };
+  readonly outputRange: { readonly from: number; readonly to: number };
 }
 
 const SEPARATOR = '----';
@@ -41,33 +41,33 @@ export function parseTranscript(text: string): Directive[] {
     if (at === lines.length) throw new Error(`line ${line}: the directive has no ${SEPARATOR}`);
     const input = lines.slice(inputStart, at).join('\n').trim();
     at++;
-    const answerStart = at;
-    const answer = readAnswer(lines, at);
-    at = answer.next;
+    const outputStart = at;
+    const output = readOutput(lines, at);
+    at = output.next;
     const [command, ...args] = parseCommandLine(commandLine, line);
     directives.push({
       line,
       command: command!.key,
       args,
       input,
-      expected: answer.text,
-      answer: { from: answerStart, to: answer.end },
+      expected: output.text,
+      outputRange: { from: outputStart, to: output.end },
     });
   }
   return directives;
 }
 
 /** The file with other outputs, none of which has blank lines; comments and commands stay as they are. */
-export function rewriteTranscript(text: string, directives: readonly Directive[], answers: readonly string[]): string {
+export function rewriteTranscript(text: string, directives: readonly Directive[], outputs: readonly string[]): string {
   const lines = text.split('\n');
-  for (const [position, { answer }] of [...directives.entries()].reverse()) {
-    lines.splice(answer.from, answer.to - answer.from, ...(answers[position] ?? '').split('\n'));
+  for (const [position, { outputRange: output }] of [...directives.entries()].reverse()) {
+    lines.splice(output.from, output.to - output.from, ...(outputs[position] ?? '').split('\n'));
   }
   return lines.join('\n');
 }
 
 /** An output ends at the first blank line, or, when it starts with a second `----`, at two closing ones. */
-function readAnswer(lines: readonly string[], start: number): { text: string; end: number; next: number } {
+function readOutput(lines: readonly string[], start: number): { text: string; end: number; next: number } {
   let at = start;
   if (lines[at] !== SEPARATOR) {
     while (at < lines.length && lines[at]!.trim() !== '') at++;
@@ -135,8 +135,8 @@ const LOG_LINE = /^\s*(DEBUG|INFO|WARN|ERROR) /;
  * The meaning of an output: its lines without those that only log, without trailing blanks; `ok` when nothing is
  * left. Logging is a matter of taste, messages and states are not.
  */
-export function meaningOf(answer: string): string {
-  const lines = answer
+export function meaningOf(output: string): string {
+  const lines = output
     .split('\n')
     .map((line) => line.trimEnd())
     .filter((line) => line !== '' && !LOG_LINE.test(line));

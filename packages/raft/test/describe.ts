@@ -99,7 +99,7 @@ export function describeReady(ready: Ready): string {
 }
 
 /** What the text of a peer's replication progress needs; satisfied by the core's progress and by its status. */
-export interface ProgressFacts {
+export interface ProgressInfo {
   readonly match: number;
   readonly next: number;
   readonly state: string;
@@ -110,12 +110,12 @@ export interface ProgressFacts {
   readonly inflights: { readonly count: number; readonly isFull: boolean };
 }
 
-export function describeProgress(progress: ReadonlyMap<NodeId, ProgressFacts>): string {
+export function describeProgress(progress: ReadonlyMap<NodeId, ProgressInfo>): string {
   const ids = [...progress.keys()].sort((left, right) => left - right);
-  return ids.map((id) => `${id}: ${describePeer(progress.get(id) as ProgressFacts)}\n`).join('');
+  return ids.map((id) => `${id}: ${describePeer(progress.get(id) as ProgressInfo)}\n`).join('');
 }
 
-function describePeer(peer: ProgressFacts): string {
+function describePeer(peer: ProgressInfo): string {
   let text = `${peer.state} match=${peer.match} next=${peer.next}`;
   if (peer.isLearner) text += ' learner';
   if (peer.isPaused) text += ' paused';
@@ -126,7 +126,7 @@ function describePeer(peer: ProgressFacts): string {
 }
 
 /** The parts of a configuration in the tracker's form, e.g. `voters=(1 2)&&(1) learners=(3) autoleave`. */
-export interface ConfigFacts {
+export interface ConfigInfo {
   readonly voters: ReadonlySet<NodeId>;
   readonly votersOutgoing: ReadonlySet<NodeId>;
   readonly learners: ReadonlySet<NodeId>;
@@ -134,7 +134,7 @@ export interface ConfigFacts {
   readonly autoLeave: boolean;
 }
 
-export function describeConfig(config: ConfigFacts): string {
+export function describeConfig(config: ConfigInfo): string {
   const list = (ids: ReadonlySet<NodeId>) => `(${[...ids].sort((left, right) => left - right).join(' ')})`;
   let text = `voters=${list(config.voters)}`;
   if (config.votersOutgoing.size > 0) text += `&&${list(config.votersOutgoing)}`;

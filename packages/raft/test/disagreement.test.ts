@@ -86,8 +86,8 @@ describe('nodes that disagree on who votes', () => {
   });
 
   for (const type of ['ConfChangeRemoveNode', 'ConfChangeAddLearnerNode'] as const) {
-    for (const asked of ['MsgPreVote', 'MsgVote'] as const) {
-      it(`elect none that learns from a refusal to its ${asked} that it is no voter (${type})`, () => {
+    for (const requested of ['MsgPreVote', 'MsgVote'] as const) {
+      it(`elect none that learns from a refusal to its ${requested} that it is no voter (${type})`, () => {
         const cluster = new Cluster({
           ...PRODUCT,
           voters: 5,
@@ -102,7 +102,7 @@ describe('nodes that disagree on who votes', () => {
         cluster.work(2);
         raw.campaign();
         cluster.work(1);
-        const ask = (vote: 'MsgPreVote' | 'MsgVote', ids: readonly NodeId[]) => {
+        const request = (vote: 'MsgPreVote' | 'MsgVote', ids: readonly NodeId[]) => {
           for (const id of ids) {
             for (const message of cluster.take(id, { type: vote })) cluster.node(id).raw.step(message);
             cluster.work(id);
@@ -110,9 +110,9 @@ describe('nodes that disagree on who votes', () => {
             cluster.work(1);
           }
         };
-        if (asked === 'MsgVote') ask('MsgPreVote', [3, 4]);
-        assert.equal(raw.state, asked === 'MsgVote' ? 'StateCandidate' : 'StatePreCandidate');
-        ask(asked, [2, 3, 4, 5]);
+        if (requested === 'MsgVote') request('MsgPreVote', [3, 4]);
+        assert.equal(raw.state, requested === 'MsgVote' ? 'StateCandidate' : 'StatePreCandidate');
+        request(requested, [2, 3, 4, 5]);
         assert.deepEqual([raw.state, raw.isPromotable], ['StateFollower', false]);
       });
     }

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { entrySizeBytes } from '../src/entry-size.ts';
 import type { Message } from '../src/types.ts';
-import { bytes, Cluster, type ClusterOptions, snapshotOnItsWay } from './cluster.ts';
+import { bytes, Cluster, type ClusterOptions, snapshotInFlight } from './cluster.ts';
 
 function led(options: ClusterOptions): Cluster {
   const cluster = new Cluster(options);
@@ -93,7 +93,7 @@ describe('replication window', () => {
   });
 
   it('sends nothing while a snapshot is on its way, and goes on after it', () => {
-    const cluster = snapshotOnItsWay();
+    const cluster = snapshotInFlight();
     const { raw } = cluster.node(1);
     const progress = () => raw.status().progress.get(3);
     raw.propose(bytes('d'));

@@ -21,21 +21,21 @@ export function deliverMessages(environment: Environment, directive: Directive):
   const random = seed === undefined ? undefined : seededRandom(Number(seed));
   const copied = new Set(values(directive, 'dup').map(Number));
   const copies: Message[] = [];
-  let answer = '';
+  let output = '';
   for (const { key, values: dropped } of directive.args) {
     if (dropped.length === 0) {
       const messages = environment.take(Number(key), { type });
       if (copied.has(Number(key))) copies.push(...messages);
-      answer += step(environment, Number(key), random === undefined ? messages : shuffled(messages, random));
+      output += step(environment, Number(key), random === undefined ? messages : shuffled(messages, random));
     }
     if (key !== 'drop') continue;
     for (const id of dropped) {
       const lost = environment.take(Number(id), { type, forDrop: true });
-      answer += lost.map((message) => `dropped: ${describeMessage(message)}\n`).join('');
+      output += lost.map((message) => `dropped: ${describeMessage(message)}\n`).join('');
     }
   }
   environment.messages.push(...copies);
-  return answer === '' ? 'no messages' : answer;
+  return output === '' ? 'no messages' : output;
 }
 
 /** Delivers everything there is for one node. */
@@ -45,13 +45,13 @@ export function deliverAll(environment: Environment, to: NodeId): string {
 
 function step(environment: Environment, to: NodeId, messages: readonly Message[]): string {
   const { raw, isDown } = environment.node(to);
-  let answer = '';
+  let output = '';
   for (const message of messages) {
-    answer += `${isDown ? 'lost: ' : ''}${describeMessage(message)}\n`;
+    output += `${isDown ? 'lost: ' : ''}${describeMessage(message)}\n`;
     const problem = isDown ? undefined : raw.step(message);
-    if (problem !== undefined) answer += `${problem === 'peer-not-found' ? PEER_NOT_FOUND : PROPOSAL_DROPPED}\n`;
+    if (problem !== undefined) output += `${problem === 'peer-not-found' ? PEER_NOT_FOUND : PROPOSAL_DROPPED}\n`;
   }
-  return answer;
+  return output;
 }
 
 function shuffled(messages: readonly Message[], random: () => number): Message[] {

@@ -32,9 +32,9 @@ export function newInteraction(): Interpreter {
     }
     const run = COMMANDS[directive.command];
     assert(run !== undefined, `unknown command: ${directive.command}`);
-    const answer = run(environment, directive);
+    const output = run(environment, directive);
     const level = argument(directive, 'log-level') ?? (isQuiet ? 'none' : 'debug');
-    return answer === '' || (level === 'none' && !PROBLEMS.has(answer)) ? 'ok' : answer;
+    return output === '' || (level === 'none' && !PROBLEMS.has(output)) ? 'ok' : output;
   };
 }
 
@@ -149,12 +149,12 @@ function describeWork(work: Message): string {
 /** Rounds of: every node's `Ready`, every node's messages, every write, every apply; until all is quiet. */
 function stabilize(environment: Environment, ids: readonly NodeId[]): string {
   const nodes = ids.length === 0 ? environment.nodes : ids.map((id) => environment.node(id));
-  let answer = '';
+  let output = '';
   for (let round = 0; ; round++) {
     assert(round < 1_000, 'the nodes never become quiet');
-    const before = answer.length;
+    const before = output.length;
     const show = (id: NodeId, what: string, text: string) => {
-      answer += `> ${id} ${what}\n${indent(text)}`;
+      output += `> ${id} ${what}\n${indent(text)}`;
     };
     for (const { id, raw, isDown } of nodes) {
       if (!isDown && raw.hasReady()) show(id, 'handling Ready', processReady(environment, id));
@@ -173,7 +173,7 @@ function stabilize(environment: Environment, ids: readonly NodeId[]): string {
       while (applyWork.length > 0) text += processApply(environment, id);
       if (text !== '') show(id, 'processing apply thread', text);
     }
-    if (answer.length === before) return answer;
+    if (output.length === before) return output;
   }
 }
 

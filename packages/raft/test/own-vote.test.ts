@@ -33,7 +33,7 @@ describe('own vote of a candidate (Raft thesis §3.8: term, vote and log are dur
       while (raw.hasReady()) cluster.processReady(1);
       for (const append of cluster.take(2)) cluster.node(2).raw.step(append);
       cluster.work(2);
-      for (const answer of cluster.take(1)) raw.step(answer);
+      for (const response of cluster.take(1)) raw.step(response);
     }
     cluster.messages = [];
     cluster.node(1).restart();
@@ -58,7 +58,7 @@ describe('own vote of a candidate (Raft thesis §3.8: term, vote and log are dur
     for (const append of cluster.take(1)) cluster.node(1).raw.step(append);
     for (const append of cluster.take(2)) cluster.node(2).raw.step(append);
     cluster.work(2);
-    for (const answer of cluster.take(3)) leader.step(answer);
+    for (const response of cluster.take(3)) leader.step(response);
     cluster.work(3);
     assert.equal(leader.commitIndex, 3);
     cluster.messages = [];

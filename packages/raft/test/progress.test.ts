@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { bytes, Cluster, entriesOfTerms, PRODUCT, snapshotOnItsWay } from './cluster.ts';
+import { bytes, Cluster, entriesOfTerms, PRODUCT, snapshotInFlight } from './cluster.ts';
 
 describe('peer that is unreachable', () => {
   it('is probed: what was on its way is likely lost', () => {
@@ -16,7 +16,7 @@ describe('peer that is unreachable', () => {
   });
 
   it('is left alone while a snapshot is on its way to it', () => {
-    const cluster = snapshotOnItsWay();
+    const cluster = snapshotInFlight();
     cluster.node(1).raw.reportUnreachable(3);
     assert.equal(cluster.node(1).raw.status().progress.get(3)?.state, 'StateSnapshot');
   });
@@ -32,7 +32,7 @@ describe('peer that is sent a snapshot', () => {
       [4, 'StateReplicate'],
       [5, 'StateReplicate'],
     ] as const) {
-      const cluster = snapshotOnItsWay();
+      const cluster = snapshotInFlight();
       // The log begins at 5: what ends before 4 still needs a snapshot.
       cluster.inject('MsgAppResp', 1, { from: 3, term: 2, index });
       assert.deepEqual([progress(cluster)?.state, progress(cluster)?.match], [state, index]);
@@ -41,7 +41,7 @@ describe('peer that is sent a snapshot', () => {
   });
 
   it('is not moved by a refusal, which is older than the snapshot', () => {
-    const cluster = snapshotOnItsWay();
+    const cluster = snapshotInFlight();
     cluster.inject('MsgAppResp', 1, { from: 3, term: 2, index: 2, reject: true, rejectHint: 1 });
     assert.equal(progress(cluster)?.state, 'StateSnapshot');
   });
@@ -51,7 +51,7 @@ describe('peer that is sent a snapshot', () => {
       [true, 6],
       [false, 1],
     ] as const) {
-      const cluster = snapshotOnItsWay();
+      const cluster = snapshotInFlight();
       cluster.node(1).raw.reportSnapshot(3, isDelivered);
       const { state, next: probed, isPaused, pendingSnapshot } = progress(cluster)!;
       assert.deepEqual([state, isPaused, pendingSnapshot], ['StateProbe', true, 0]);
@@ -98,7 +98,7 @@ describe('peer that is sent a snapshot', () => {
     const cluster = new Cluster({ prepare: (log) => log.append(entriesOfTerms(1, 1, 1)) });
     const { raw, log } = cluster.node(1);
     const conf = log.initialState().conf;
-    for (const [index, term, committed, last, answered] of [
+    for (const [index, term, committed, last, responded] of [
       [1, 1, 1, 4, 1],
       [3, 1, 3, 4, 3],
       [2, 1, 3, 4, 3],
@@ -107,7 +107,7 @@ describe('peer that is sent a snapshot', () => {
       cluster.inject('MsgSnap', 1, { from: 2, term: 2, snapshot: { index, term, conf } });
       cluster.work(1);
       assert.deepEqual([raw.commitIndex, log.lastIndex()], [committed, last], `snapshot at ${index}`);
-      assert.equal(cluster.take(2, { type: 'MsgAppResp' }).at(-1)?.index, answered);
+      assert.equal(cluster.take(2, { type: 'MsgAppResp' }).at(-1)?.index, responded);
     }
     // The last one replaced everything: its term was another.
     assert.equal(log.firstIndex(), 5);
@@ -116,7 +116,7 @@ describe('peer that is sent a snapshot', () => {
 
 describe('peer that changes between voter and learner', () => {
   it('is known as well as before', () => {
-    const cluster = snapshotOnItsWay();
+    const cluster = snapshotInFlight();
     const { raw } = cluster.node(1);
     const knowledge = (id: number) => {
       const { isLearner, ...rest } = raw.save().core.tracker.progress.find(([peer]) => peer === id)![1];

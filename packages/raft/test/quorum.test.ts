@@ -45,9 +45,9 @@ describe('quorum', () => {
 
   it('needs both halves of a joint configuration, whichever comes first', () => {
     fc.assert(
-      fc.property(ids, ids, acked, votes, (incoming, outgoing, indexes, answers) => {
+      fc.property(ids, ids, acked, votes, (incoming, outgoing, indexes, responses) => {
         const indexOf = (id: NodeId) => indexes[id];
-        const voteOf = (id: NodeId) => answers[id];
+        const voteOf = (id: NodeId) => responses[id];
         const index = jointCommittedIndex(incoming, outgoing, indexOf);
         assert.equal(index, Math.min(naiveIndex(incoming, indexOf), naiveIndex(outgoing, indexOf)));
         assert.equal(index, jointCommittedIndex(outgoing, incoming, indexOf));

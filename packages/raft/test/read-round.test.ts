@@ -23,7 +23,7 @@ function leaderOf(voters: number, silent: readonly number[] = []): Cluster {
 }
 
 /** Who gets a heartbeat when node 1 is asked to read. */
-function asked(cluster: Cluster, context: number): number[] {
+function contacted(cluster: Cluster, context: number): number[] {
   const { raw } = cluster.node(1);
   raw.readIndex(context);
   const messages: Message[] = [];
@@ -41,37 +41,37 @@ describe('a read round', () => {
   it('contacts all peers until the fastest are known', () => {
     const cluster = new Cluster({ ...PRODUCT, voters: 5 });
     cluster.elect(1);
-    assert.deepEqual(asked(cluster, 1), [2, 3, 4, 5]);
+    assert.deepEqual(contacted(cluster, 1), [2, 3, 4, 5]);
   });
 
   it('then contacts just enough voters for a majority', () => {
-    assert.deepEqual(asked(leaderOf(3), 2), [2]);
-    assert.deepEqual(asked(leaderOf(5), 2), [2, 3]);
-    assert.deepEqual(asked(leaderOf(4), 2), [2, 3]);
+    assert.deepEqual(contacted(leaderOf(3), 2), [2]);
+    assert.deepEqual(contacted(leaderOf(5), 2), [2, 3]);
+    assert.deepEqual(contacted(leaderOf(4), 2), [2, 3]);
   });
 
   it('contacts one more if the leader is not a voter', () => {
     const cluster = led({ voters: 5, stepDownOnRemoval: false });
     cluster.node(1).raw.proposeConfChange(singleChange('ConfChangeRemoveNode', 1));
     cluster.settle();
-    assert.deepEqual(asked(cluster, 1), [2, 3, 4, 5]);
-    assert.deepEqual(asked(cluster, 2), [2, 3, 4]);
+    assert.deepEqual(contacted(cluster, 1), [2, 3, 4, 5]);
+    assert.deepEqual(contacted(cluster, 2), [2, 3, 4]);
   });
 
   it('contacts the voters that responded last time', () => {
-    assert.deepEqual(asked(leaderOf(3, [2]), 2), [3]);
-    assert.deepEqual(asked(leaderOf(5, [2, 4]), 2), [3, 5]);
+    assert.deepEqual(contacted(leaderOf(3, [2]), 2), [3]);
+    assert.deepEqual(contacted(leaderOf(5, [2, 4]), 2), [3, 5]);
   });
 
   it('is answered by others after the next beat when those are silent', () => {
     const cluster = leaderOf(3);
     cluster.isDelivered = ({ from, to }) => from !== 2 && to !== 2;
-    assert.deepEqual(asked(cluster, 2), [2]);
+    assert.deepEqual(contacted(cluster, 2), [2]);
     assert.equal(cluster.node(1).reads.length, 1);
     cluster.tick(1);
     cluster.settle();
     assert.equal(cluster.node(1).reads.length, 2);
-    assert.deepEqual(asked(cluster, 3), [3]);
+    assert.deepEqual(contacted(cluster, 3), [3]);
   });
 
   it('contacts all peers while a configuration is joint', () => {
@@ -93,7 +93,7 @@ describe('a read round', () => {
 
 describe('a read that its requester confirms', () => {
   /** How many reads of a node are answered while it reaches the leader, and no heartbeat arrives anywhere. */
-  function answered(cluster: Cluster, id: number): number {
+  function servedReads(cluster: Cluster, id: number): number {
     cluster.isDelivered = ({ type }) => type === 'MsgReadIndex' || type === 'MsgReadIndexResp';
     cluster.node(id).raw.readIndex(7);
     cluster.settle();
@@ -101,21 +101,21 @@ describe('a read that its requester confirms', () => {
   }
 
   it('needs no heartbeat where the requester and the leader are a majority', () => {
-    for (const voters of [2, 3]) assert.equal(answered(led({ voters, askerConfirmsRead: true }), 2), 1);
-    assert.equal(answered(led(), 2), 0, 'only where it is switched on');
+    for (const voters of [2, 3]) assert.equal(servedReads(led({ voters, askerConfirmsRead: true }), 2), 1);
+    assert.equal(servedReads(led(), 2), 0, 'only where it is switched on');
   });
 
   it('needs a round for the leader itself, for a learner, and among more voters', () => {
-    assert.equal(answered(led({ askerConfirmsRead: true }), 1), 0);
-    assert.equal(answered(led({ learners: 1, askerConfirmsRead: true }), 4), 0);
-    for (const voters of [4, 5]) assert.equal(answered(led({ voters, askerConfirmsRead: true }), 2), 0);
+    assert.equal(servedReads(led({ askerConfirmsRead: true }), 1), 0);
+    assert.equal(servedReads(led({ learners: 1, askerConfirmsRead: true }), 4), 0);
+    for (const voters of [4, 5]) assert.equal(servedReads(led({ voters, askerConfirmsRead: true }), 2), 0);
   });
 
   it('needs a majority of both halves of a joint configuration', () => {
     const cluster = led({ learners: 1, askerConfirmsRead: true });
     cluster.node(1).raw.proposeConfChange(fourForThree);
     cluster.settle();
-    assert.deepEqual([answered(cluster, 2), answered(cluster, 3), answered(cluster, 4)], [1, 0, 0]);
+    assert.deepEqual([servedReads(cluster, 2), servedReads(cluster, 3), servedReads(cluster, 4)], [1, 0, 0]);
   });
 
   it('is not taken from a leader that the requester has helped to replace', () => {

@@ -62,7 +62,7 @@ class Watcher {
   readonly #checkedCounts = new Map<TestNode, number>();
   /** What was committed when a read was asked for: its response must include it. */
   readonly #readFloors: LogIndex[] = [];
-  answeredReads = 0;
+  servedReads = 0;
 
   constructor(cluster: Cluster) {
     this.#cluster = cluster;
@@ -91,7 +91,7 @@ class Watcher {
       for (const entry of node.applied.slice(this.#checkedCounts.get(node) ?? 0)) this.#checkApplied(entry);
       this.#checkedCounts.set(node, node.applied.length);
       for (const { index, context } of node.reads.splice(0)) {
-        this.answeredReads++;
+        this.servedReads++;
         assert(index >= this.#readFloors[context - 1]!, `read ${context} is stale`);
       }
     }
@@ -203,8 +203,8 @@ describe('safety under a hostile network, crashes and changes of membership (Raf
         cluster.heal();
         const progress = () => Math.max(...cluster.nodes.map(({ appliedIndex }) => appliedIndex));
         const before = progress();
-        const answered = watcher.answeredReads;
-        for (let ticks = 0; ticks < 100 && !(progress() > before && watcher.answeredReads > answered); ticks++) {
+        const served = watcher.servedReads;
+        for (let ticks = 0; ticks < 100 && !(progress() > before && watcher.servedReads > served); ticks++) {
           for (const { raw } of cluster.nodes) {
             if (!raw.isLeader) continue;
             raw.propose(bytes('after'));
@@ -214,7 +214,7 @@ describe('safety under a hostile network, crashes and changes of membership (Raf
           watcher.check();
         }
         assert(progress() > before, 'something is committed again');
-        assert(watcher.answeredReads > answered, 'reads are answered again');
+        assert(watcher.servedReads > served, 'reads are answered again');
       }),
       { numRuns: 60 },
     );

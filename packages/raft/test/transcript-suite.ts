@@ -32,13 +32,13 @@ export function describeFolder({ title, path, newInterpreter, required, isRewrit
       total += directives.length;
       it(`${file}: ${directives.length} directives`, () => {
         const interpret = newInterpreter();
-        const answers = directives.map((directive) => {
-          const answer = meaningOf(answerTo(file, directive, interpret));
-          if (!isRewriting) check(file, directive, answer);
+        const outputs = directives.map((directive) => {
+          const output = meaningOf(outputOf(file, directive, interpret));
+          if (!isRewriting) check(file, directive, output);
           passed++;
-          return answer;
+          return output;
         });
-        if (isRewriting) writeFileSync(join(path, file), rewriteTranscript(text, directives, answers));
+        if (isRewriting) writeFileSync(join(path, file), rewriteTranscript(text, directives, outputs));
       });
     }
 
@@ -55,20 +55,22 @@ export function describeFolder({ title, path, newInterpreter, required, isRewrit
   });
 }
 
-function answerTo(file: string, directive: Directive, interpret: Interpreter): string {
+function outputOf(file: string, directive: Directive, interpret: Interpreter): string {
   try {
     return interpret(directive);
   } catch (error) {
-    throw new Error(`${place(file, directive)}: ${error instanceof Error ? error.message : error}`, { cause: error });
+    throw new Error(`${locationOf(file, directive)}: ${error instanceof Error ? error.message : error}`, {
+      cause: error,
+    });
   }
 }
 
-function check(file: string, directive: Directive, answer: string): void {
+function check(file: string, directive: Directive, output: string): void {
   // Both sides as lines, so that the report of a failure shows the line that differs.
-  assert.deepEqual(answer.split('\n'), meaningOf(directive.expected).split('\n'), place(file, directive));
+  assert.deepEqual(output.split('\n'), meaningOf(directive.expected).split('\n'), locationOf(file, directive));
 }
 
-function place(file: string, { line, command, args }: Directive): string {
+function locationOf(file: string, { line, command, args }: Directive): string {
   const words = args.map(({ key, values }) => (values.length === 0 ? key : `${key}=(${values.join(',')})`));
   return `${file}:${line}: ${[command, ...words].join(' ')}`;
 }

@@ -81,7 +81,7 @@ const FORMAT = [
 
 describe('transcript commands', () => {
   const directive = (command: string, ...args: Directive['args']): Directive => {
-    return { line: 1, command, args, input: '', expected: '', answer: { from: 0, to: 0 } };
+    return { line: 1, command, args, input: '', expected: '', outputRange: { from: 0, to: 0 } };
   };
 
   it('are all there', () => {

@@ -1,6 +1,6 @@
 import {
   type Answers,
-  type EventPlace,
+  type EventCursor,
   type FailureCode,
   isRequestError,
   type ListFilter,
@@ -40,7 +40,7 @@ export async function* listSessions(
 }
 
 /** The position of the cluster's next event. */
-export async function currentPosition(client: ClusterClient): Promise<EventPlace> {
+export async function currentPosition(client: ClusterClient): Promise<EventCursor> {
   return (await client.execute<'watch'>({ type: 'watch', from: null, filter: {}, waitMs: 0 }, requestOptions)).next;
 }
 

@@ -203,10 +203,10 @@ describe('import: ownership of keys', () => {
     await t.source.set('k', '1');
     let recovery: Promise<unknown> | undefined;
     const execute: ClusterClient['execute'] = async (request, options) => {
-      const answer = await t.client.execute(request, options);
-      if (request.type !== 'watch' || recovery === undefined) return answer;
+      const response = await t.client.execute(request, options);
+      if (request.type !== 'watch' || recovery === undefined) return response;
       await recovery;
-      return { ...answer, events: [], next: { revision: 2 ** 41, order: 0 } };
+      return { ...response, events: [], next: { revision: 2 ** 41, order: 0 } };
     };
     const client = { execute, clusterNowMs: () => t.client.clusterNowMs() };
     await t.follow(() => (recovery = t.target.del('k')), { client });

@@ -1,7 +1,7 @@
 import { randomBytes } from 'node:crypto';
 import type { RedisBackend } from './backend.ts';
 import { infoText } from './commands/server-info.ts';
-import type { PortFacts } from './connection/client-session.ts';
+import type { PortContext } from './connection/client-session.ts';
 import { IdleTimeout } from './connection/idle-timeout.ts';
 import type { ExecutionEnvironment } from './execution/keyspace.ts';
 import { SlowRuns } from './execution/slow-runs.ts';
@@ -12,12 +12,12 @@ import type { Statistics } from './statistics.ts';
 import { Tracking } from './tracking/tracking.ts';
 
 /** The defaults describe a node without a Redis listener, which executes scripts while it leads. */
-export function portFacts(
+export function portContext(
   backend: RedisBackend,
   statistics: Statistics,
-  sessions: PortFacts['sessions'] = new Map(),
+  sessions: PortContext['sessions'] = new Map(),
   tcpPort = (): number => 0,
-): PortFacts {
+): PortContext {
   const { shared, requests, report, cluster } = backend;
   const { channels } = shared;
   const { changes, watcher } = cluster;
@@ -41,13 +41,13 @@ export function portFacts(
 }
 
 /** The environment of commands that this process executes on its own replica. */
-export function environmentOf(facts: PortFacts): ExecutionEnvironment {
-  const { backend } = facts;
+export function environmentOf(context: PortContext): ExecutionEnvironment {
+  const { backend } = context;
   return {
     scripts: backend.shared.scripts,
     random: backend.random,
     valueBytesMax: valueBytesWithin(backend.requests.resources.memory),
     subscriberCount: (publication) => backend.shared.counts.receivers(publication),
-    info: (requester, args) => infoText(facts, requester, args),
+    info: (requester, args) => infoText(context, requester, args),
   };
 }

@@ -9,13 +9,13 @@ import { invalid, problemOf } from '@holdfast/protocol';
 import type { RedisBackend } from './backend.ts';
 import { PopWaiters } from './blocking/pop-waiters.ts';
 import { StreamWaiters } from './blocking/stream-waiters.ts';
-import type { PortFacts } from './connection/client-session.ts';
-import { Connection } from './connection/connection.ts';
+import type { PortContext } from './connection/client-session.ts';
+import { RespConnection } from './connection/connection.ts';
 import { movingPush, movingSeconds } from './connection/moving.ts';
 import { closeInPauses } from './connection/quick-close.ts';
 import { tooManyClients } from './connection/reserved-commands.ts';
-import { Dispatcher } from './execution/dispatcher.ts';
-import { environmentOf, portFacts } from './port-facts.ts';
+import { RunDispatcher } from './execution/dispatcher.ts';
+import { environmentOf, portContext } from './port-facts.ts';
 import { nullList } from './protocol/reply.ts';
 import { ReplyWriter } from './protocol/reply-writer.ts';
 import type { RedisSettings } from './settings.ts';
@@ -49,15 +49,15 @@ const bind: Listen = (server, address) =>
 export class RedisPort {
   readonly #server: Server;
   readonly #sockets: OpenSockets;
-  readonly #dispatcher: Dispatcher;
+  readonly #dispatcher: RunDispatcher;
   readonly #waiters: { readonly pops: PopWaiters; readonly streams: StreamWaiters };
-  readonly #connections = new Map<number, Connection>();
+  readonly #connections = new Map<number, RespConnection>();
   /** The connections that have been sent MOVING. */
-  readonly #moving = new WeakSet<Connection>();
+  readonly #moving = new WeakSet<RespConnection>();
   readonly #writer = new ReplyWriter();
   readonly #backend: RedisBackend;
-  readonly facts: PortFacts;
-  #flushing: Connection[] = [];
+  readonly context: PortContext;
+  #flushing: RespConnection[] = [];
   /** The base of client IDs differs by node, so that REDIRECT behind a load balancer cannot name the wrong client. */
   #idBase = 0;
   /** The bound `host:port`. */
@@ -73,8 +73,13 @@ export class RedisPort {
     backend.requests.pauses.waitFor(() => this.#hasBacklog());
     this.#backend = backend;
     const tcpPort = (): number => (server.address() as AddressInfo | null)?.port ?? 0;
-    this.facts = portFacts(backend, statistics, this.#connections, tcpPort);
-    this.#dispatcher = new Dispatcher(backend.soon, environmentOf(this.facts), backend.cluster, this.facts.slowRuns);
+    this.context = portContext(backend, statistics, this.#connections, tcpPort);
+    this.#dispatcher = new RunDispatcher(
+      backend.soon,
+      environmentOf(this.context),
+      backend.cluster,
+      this.context.slowRuns,
+    );
     this.#waiters = {
       pops: new PopWaiters(backend.requests, backend.cluster),
       streams: new StreamWaiters(backend.requests, backend.cluster, this.#dispatcher),
@@ -100,7 +105,7 @@ export class RedisPort {
     port.#idBase = randomInt(1, 1e6) * 1e9;
     server.on(certificate === undefined ? 'connection' : 'secureConnection', (socket: Socket) => port.accept(socket));
     port.address = await listen(server, settings.listen);
-    port.facts.idleTimeout.seconds = Math.ceil((settings.idleTimeoutMs ?? 0) / 1_000);
+    port.context.idleTimeout.seconds = Math.ceil((settings.idleTimeoutMs ?? 0) / 1_000);
     certificate?.renewOn(server as TlsServer, settings.certificateCheckMs);
     return port;
   }
@@ -116,7 +121,7 @@ export class RedisPort {
    */
   async sendClientsAway(graceMs?: number): Promise<void> {
     const connections = [...this.#connections.values()];
-    const open = (): Connection[] => connections.filter(({ id }) => this.#connections.has(id));
+    const open = (): RespConnection[] => connections.filter(({ id }) => this.#connections.has(id));
     if (graceMs !== undefined) {
       const isCancelled = (): boolean => this.#backend.health() === 'ready';
       await this.#pollUntil(graceMs, () => open().length === 0 || isCancelled());
@@ -132,7 +137,7 @@ export class RedisPort {
       connection.push(push, 0);
       this.#moving.add(connection);
     }
-    const restingPolls = new Map<Connection, number>();
+    const restingPolls = new Map<RespConnection, number>();
     await this.#pollUntil(movingSeconds * 1_000, (elapsedMs) => {
       for (const connection of open()) {
         // Unblock the client, which moves only once it has all replies. Clients behind a load balancer can simply
@@ -180,16 +185,16 @@ export class RedisPort {
   }
 
   accept(socket: Socket): void {
-    const { meter } = this.facts;
+    const { meter } = this.context;
     const open = this.#sockets.find(socket);
     if (open?.slot.isReserved === true) {
       meter.rejectedConnections += 1;
       open.onDisplaced = () => void socket.write(`-${tooManyClients}\r\n`);
     }
     const id = this.#idBase + ++meter.acceptedConnections;
-    const connection = new Connection(id, socket, {
+    const connection = new RespConnection(id, socket, {
       slot: open?.slot,
-      facts: this.facts,
+      context: this.context,
       dispatcher: this.#dispatcher,
       waiters: this.#waiters,
       requests: this.#backend.requests,
@@ -200,12 +205,12 @@ export class RedisPort {
       },
     });
     this.#connections.set(id, connection);
-    this.facts.idleTimeout.schedule();
+    this.context.idleTimeout.schedule();
     meter.connections = this.#connections.size;
   }
 
   /** Defers the flush to the next tick, so that the ready replies leave in one write. */
-  readonly #flushSoon = (connection: Connection): void => {
+  readonly #flushSoon = (connection: RespConnection): void => {
     if (this.#flushing.length === 0) process.nextTick(this.#flush);
     this.#flushing.push(connection);
   };

@@ -74,7 +74,7 @@ export function renderCommandPage(): string {
 /** A command, and its subcommands that need a different permission. */
 function entriesOf(command: Command): Entry[] {
   if (command.kind !== 'connection') return [[command.name, command.access]];
-  const { name, access, isForAnyone, subcommandAccess = [] } = command;
+  const { name, access, allowsUnauthenticated: isForAnyone, subcommandAccess = [] } = command;
   const subcommands = [...subcommandAccess].map(([word, permission]): Entry => [`${name} ${word}`, permission]);
   return [[name, isForAnyone ? 'none' : access], ...subcommands];
 }

@@ -14,7 +14,7 @@ describe('a command of Redis', () => {
 
   /** The replies to these lines, with spaces for the ends of lines. */
   const say = async (...lines: string[]): Promise<string> => {
-    const replies = await wire.ask([...lines, 'ECHO .', ''].join('\r\n'), '$1\r\n.\r\n');
+    const replies = await wire.send([...lines, 'ECHO .', ''].join('\r\n'), '$1\r\n.\r\n');
     return replies.split('\r\n').slice(0, -3).join(' ');
   };
   const many = Array.from({ length: 200 }, (_, i) => `many:${i}`);
@@ -89,7 +89,7 @@ describe('a command of Redis', () => {
 
   it('EVAL answers within the protocol, whatever a script returns', async () => {
     assert.equal(await say('EVAL "return {1/0, 1e30}" 0'), '*2 :-9223372036854775808 :-9223372036854775808');
-    assert.equal(await wire.ask(`EVAL "return {ok='a'..string.char(13,10)..'b'}" 0\r\n`, 'b\r\n'), '+a  b\r\n');
+    assert.equal(await wire.send(`EVAL "return {ok='a'..string.char(13,10)..'b'}" 0\r\n`, 'b\r\n'), '+a  b\r\n');
   });
 
   it('TTL rounds to the nearest second', async () => {
@@ -110,28 +110,28 @@ describe('a command of Redis', () => {
   });
 
   it('SMOVE leaves a watched set as it is when that has the member already', async () => {
-    await wire.ask('SADD from a b\r\nSADD to a\r\nWATCH to\r\n', '+OK\r\n');
+    await wire.send('SADD from a b\r\nSADD to a\r\nWATCH to\r\n', '+OK\r\n');
     const other = new Wire(server.port);
-    assert.equal(await other.ask('SMOVE from to a\r\nSMEMBERS from\r\n', 'b\r\n'), ':1\r\n*1\r\n$1\r\nb\r\n');
+    assert.equal(await other.send('SMOVE from to a\r\nSMEMBERS from\r\n', 'b\r\n'), ':1\r\n*1\r\n$1\r\nb\r\n');
     other.close();
-    assert.equal(await wire.ask('MULTI\r\nSADD to c\r\nEXEC\r\n', ':1\r\n'), '+OK\r\n+QUEUED\r\n*1\r\n:1\r\n');
+    assert.equal(await wire.send('MULTI\r\nSADD to c\r\nEXEC\r\n', ':1\r\n'), '+OK\r\n+QUEUED\r\n*1\r\n:1\r\n');
   });
 
   it('HINCRBYFLOAT refuses to add what is no finite number, whatever the field holds', async () => {
-    await wire.ask('HSET hash field text\r\n', '\r\n');
-    assert.equal(await wire.ask('HINCRBYFLOAT hash field inf\r\n', '\r\n'), '-ERR value is NaN or Infinity\r\n');
+    await wire.send('HSET hash field text\r\n', '\r\n');
+    assert.equal(await wire.send('HINCRBYFLOAT hash field inf\r\n', '\r\n'), '-ERR value is NaN or Infinity\r\n');
   });
 
   it('CONFIG SET takes what is so already, and nothing else', async () => {
-    assert.equal(await wire.ask('CONFIG SET save "" maxmemory 0\r\n', '\r\n'), '+OK\r\n');
-    assert.equal(await wire.ask('CONFIG SET list-compress-depth 1 set-max-intset-entries 1\r\n', '\r\n'), '+OK\r\n');
-    assert.match(await wire.ask('CONFIG SET save "" maxmemory 1000\r\n', '\r\n'), /^-ERR CONFIG SET failed/);
+    assert.equal(await wire.send('CONFIG SET save "" maxmemory 0\r\n', '\r\n'), '+OK\r\n');
+    assert.equal(await wire.send('CONFIG SET list-compress-depth 1 set-max-intset-entries 1\r\n', '\r\n'), '+OK\r\n');
+    assert.match(await wire.send('CONFIG SET save "" maxmemory 1000\r\n', '\r\n'), /^-ERR CONFIG SET failed/);
   });
 
   it('CLIENT KILL has ended the connection when it answers', async () => {
     const other = new Wire(server.port);
-    const id = /:(\d+)/.exec(await other.ask('CLIENT ID\r\n', '\r\n'))?.[1];
-    const list = await wire.ask(`CLIENT KILL ID ${id}\r\nCLIENT LIST\r\nECHO end\r\n`, 'end\r\n');
+    const id = /:(\d+)/.exec(await other.send('CLIENT ID\r\n', '\r\n'))?.[1];
+    const list = await wire.send(`CLIENT KILL ID ${id}\r\nCLIENT LIST\r\nECHO end\r\n`, 'end\r\n');
     assert.match(list, /^:1\r\n/);
     assert.equal(list.includes(`id=${id} `), false);
     assert.equal(await other.rest(), '');
@@ -139,8 +139,8 @@ describe('a command of Redis', () => {
 
   it('CLIENT LIST tells both ends of a connection, by which it can be killed', async () => {
     const laddr = `127.0.0.1:${server.port}`;
-    assert.match(await wire.ask('CLIENT LIST\r\nECHO end\r\n', 'end\r\n'), new RegExp(` laddr=${laddr} `));
-    assert.equal(await wire.ask(`CLIENT KILL LADDR ${laddr} SKIPME yes\r\n`, '\r\n'), ':0\r\n');
+    assert.match(await wire.send('CLIENT LIST\r\nECHO end\r\n', 'end\r\n'), new RegExp(` laddr=${laddr} `));
+    assert.equal(await wire.send(`CLIENT KILL LADDR ${laddr} SKIPME yes\r\n`, '\r\n'), ':0\r\n');
   });
 
   it('SET with IFEQ or IFNE compares the current value', async () => {

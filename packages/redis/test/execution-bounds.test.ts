@@ -66,8 +66,8 @@ describe('a run of Redis commands on the leader', () => {
     } as unknown as Call;
     const units = [{ calls: [call], watched: undefined, version: 2 as const }];
     const fromLeader = { outcome: 'applied', output: encodeOutput([{ reply: 7 }], units) };
-    const request = async (asked: Parameters<Requester['request']>[0]): Promise<object> =>
-      asked.type === 'view' ? asked.read({ nowMs: 0 } as QueryView) : fromLeader;
+    const request = async (sent: Parameters<Requester['request']>[0]): Promise<object> =>
+      sent.type === 'view' ? sent.read({ nowMs: 0 } as QueryView) : fromLeader;
     const requester = { ...caller, request } as unknown as Requester;
     const outcomes = await new Promise((done) =>
       testDispatcher(setImmediate, context.environment).submit({ requester, units, sizeBytes: 0, done }),

@@ -172,7 +172,7 @@ describe('Redis execution through followers of a leader without a Redis listener
     const lose: Requests['submitWrite'] = (_identity, _code, _body, _timeoutMs, target) =>
       queueMicrotask(() => target.fail(0, { code: 'INTERNAL', problem: 'no reply' }));
     mock.method(Requests.prototype, 'submitWrite', lose, { times: 1 });
-    const replies = await new Wire(port).ask('INCR a\r\nPING\r\nINCR b\r\n', ':1\r\n');
+    const replies = await new Wire(port).send('INCR a\r\nPING\r\nINCR b\r\n', ':1\r\n');
     assert.match(replies, /^-ERR outcome unknown[^\n]*\n$/);
     assert.equal(await other.exists('b'), 0);
   });

@@ -60,10 +60,10 @@ function unitsOf(requester: Requester, lines: readonly string[]): Unit[] {
 }
 
 describe('Redis writes that the cluster does not simply apply', () => {
-  function submit(lines: readonly string[], answer: (target: ReplyTarget) => void): Promise<readonly Outcome[]> {
+  function submit(lines: readonly string[], respond: (target: ReplyTarget) => void): Promise<readonly Outcome[]> {
     const replica = testService({
       submitQuery: () => assert.fail('no query is sent'),
-      submitWrite: (_identity, _code, _body, _timeoutMs, target) => answer(target),
+      submitWrite: (_identity, _code, _body, _timeoutMs, target) => respond(target),
     });
     const requester = new Requester(replica, localPrincipal('test'));
     const units = unitsOf(requester, lines);
@@ -73,11 +73,11 @@ describe('Redis writes that the cluster does not simply apply', () => {
   }
 
   it('are acknowledged only once deferred effects have been applied', async () => {
-    const answers = ['retry', 'retry', 'applied'];
+    const responses = ['retry', 'retry', 'applied'];
     const outcomes = await submit(['SET a 1', 'SET b 1'], (target) =>
-      target.reply(0, 'effects' as Operation, { outcome: answers.shift(), output: new Uint8Array(0) }),
+      target.reply(0, 'effects' as Operation, { outcome: responses.shift(), output: new Uint8Array(0) }),
     );
-    assert.deepEqual([outcomes, answers], [[{ reply: ok }, { reply: ok }], []]);
+    assert.deepEqual([outcomes, responses], [[{ reply: ok }, { reply: ok }], []]);
   });
 
   it('name the limit of the state machine that they exceed', async () => {

@@ -54,8 +54,8 @@ describe('subscribers of the Redis port', () => {
       const [ours, expected] = await Promise.all(
         [here, theirs].map(async ({ port }) => {
           const wire = new Wire(port);
-          await wire.ask(`HELLO ${version}\r\nPING\r\n`, '+PONG\r\n');
-          return wire.ask(lines, 'until it closes');
+          await wire.send(`HELLO ${version}\r\nPING\r\n`, '+PONG\r\n');
+          return wire.send(lines, 'until it closes');
         }),
       );
       // Redis names the subcommand that it refuses too.

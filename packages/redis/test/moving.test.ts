@@ -6,11 +6,11 @@ import { until } from '../../../e2e/src/waiting.ts';
 import { type RedisNode, startRedisNode } from './redis-node.ts';
 import { Wire } from './wire.ts';
 
-const ask = 'CLIENT MAINT_NOTIFICATIONS ON moving-endpoint-type';
+const OPT_IN = 'CLIENT MAINT_NOTIFICATIONS ON moving-endpoint-type';
 
 async function connected({ port }: RedisNode, ...lines: string[]): Promise<Wire> {
   const wire = new Wire(port);
-  await wire.ask([...lines, 'ECHO ready', ''].join('\r\n'), 'ready\r\n');
+  await wire.send([...lines, 'ECHO ready', ''].join('\r\n'), 'ready\r\n');
   return wire;
 }
 
@@ -26,11 +26,11 @@ describe('a node that is stopped', () => {
     const nodeRedis = await createClient({ url, socket: { reconnectStrategy: false } }).connect();
     const blocked = io.duplicate();
     const popping = blocked.blpop('jobs', 0);
-    const balanced = await connected(leaving, 'HELLO 3', `${ask} none`);
+    const balanced = await connected(leaving, 'HELLO 3', `${OPT_IN} none`);
     const staying = await Promise.all([
       connected(leaving, 'HELLO 3'),
       ...['HELLO 2', 'SELECT 1', 'SUBSCRIBE a', 'WATCH a', 'CLIENT MAINT_NOTIFICATIONS OFF'].map((line) =>
-        connected(leaving, 'HELLO 3', `${ask} internal-ip`, line),
+        connected(leaving, 'HELLO 3', `${OPT_IN} internal-ip`, line),
       ),
     ]);
     let isStopped = false;
@@ -45,7 +45,7 @@ describe('a node that is stopped', () => {
       await until('both count', async () => counts.every((count) => count > 0));
       await until('one is blocked', async () => (await io.info('clients')).includes('blocked_clients:1'));
       const stopped = leaving.node.stop();
-      assert.match(await balanced.ask('', '_\r\n'), /^>4\r\n\$6\r\nMOVING\r\n:\d+\r\n:2\r\n_\r\n$/);
+      assert.match(await balanced.send('', '_\r\n'), /^>4\r\n\$6\r\nMOVING\r\n:\d+\r\n:2\r\n_\r\n$/);
       balanced.close();
       await stopped;
       isStopped = true;
@@ -68,11 +68,11 @@ describe('a node that is stopped', () => {
     const token = Buffer.from('a-secret-of-the-cluster');
     await using far = await startRedisNode({ token, redis: { listen: '127.0.0.1:0', advertise: 'n1.invalid:6379' } });
     await using leaving = await startRedisNode({ token, join: [far.node.address] });
-    const without = await connected(leaving, 'HELLO 3', `${ask} internal-ip`);
-    const withPassword = await connected(leaving, `HELLO 3 AUTH default ${token}`, `${ask} internal-ip`);
+    const without = await connected(leaving, 'HELLO 3', `${OPT_IN} internal-ip`);
+    const withPassword = await connected(leaving, `HELLO 3 AUTH default ${token}`, `${OPT_IN} internal-ip`);
     const stopped = leaving.node.stop();
     assert.equal(await without.rest(), '');
-    assert.match(await withPassword.ask('', '6379\r\n'), /MOVING.*n1\.invalid:6379/s);
+    assert.match(await withPassword.send('', '6379\r\n'), /MOVING.*n1\.invalid:6379/s);
     withPassword.close();
     await stopped;
   });

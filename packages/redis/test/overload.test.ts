@@ -7,7 +7,7 @@ import { ManualClock } from '../../replica/test/manual-clock.ts';
 import type { ClientSession } from '../src/connection/client-session.ts';
 import { CommandRouter, type CommandRouterPorts } from '../src/connection/command-router.ts';
 import { ReplyQueue } from '../src/connection/reply-queue.ts';
-import type { Dispatcher } from '../src/execution/dispatcher.ts';
+import type { RunDispatcher } from '../src/execution/dispatcher.ts';
 import { SlowRuns } from '../src/execution/slow-runs.ts';
 import { ReplyWriter } from '../src/protocol/reply-writer.ts';
 import { RequestReader } from '../src/protocol/request-reader.ts';
@@ -59,8 +59,8 @@ function overload(connections: number, requestOf: (key: number) => string): Prom
   return withThresholds({ 'redis.runUnits': 2 }, async () => {
     const clock = new ManualClock();
     const requests = testService(undefined, { clock });
-    const runs: Parameters<Dispatcher['submit']>[0][] = [];
-    const dispatcher = { openUnits: 0, submit: runs.push.bind(runs) } as unknown as Dispatcher;
+    const runs: Parameters<RunDispatcher['submit']>[0][] = [];
+    const dispatcher = { openUnits: 0, submit: runs.push.bind(runs) } as unknown as RunDispatcher;
     const clients = Array.from({ length: connections }, () => connect({ requests, dispatcher }));
     for (let step = 0, sent = 0; step < STEPS; step += 1) {
       for (const { units, done } of runs.splice(0)) done(units.map(({ calls }) => ({ reply: Number(calls[0]?.key) })));

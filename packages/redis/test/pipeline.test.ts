@@ -6,19 +6,19 @@ import { ManualClock } from '../../replica/test/manual-clock.ts';
 import { Call } from '../src/commands/call.ts';
 import { idsOfKeys } from '../src/commands/key-places.ts';
 import { executableOf } from '../src/commands/table.ts';
-import type { Dispatcher } from '../src/execution/dispatcher.ts';
+import type { RunDispatcher } from '../src/execution/dispatcher.ts';
 import { Pipeline } from '../src/execution/pipeline.ts';
 import { replyErrorOf } from '../src/execution/problems.ts';
 
 describe('the pipeline of a client that has gone', () => {
   it('skips its reads, and keeps what others can observe', () => {
     const submitted: string[] = [];
-    const submit: Dispatcher['submit'] = ({ units }) => {
+    const submit: RunDispatcher['submit'] = ({ units }) => {
       submitted.push(...units.map(({ calls }) => String(calls[0]?.args[0])));
     };
     const dispatcher = { openUnits: 0, submit };
     const requester = new Requester(testService(), rootPrincipal('test'));
-    const pipeline = new Pipeline(dispatcher as unknown as Dispatcher, requester.service);
+    const pipeline = new Pipeline(dispatcher as unknown as RunDispatcher, requester.service);
     const settled: string[] = [];
     for (const line of ['GET a', 'SET a 1', 'MGET a b', 'PUBLISH a 1', 'EVAL_RO return 1 a', 'GETDEL a']) {
       const args = line.split(' ').map((word) => Buffer.from(word));
@@ -47,12 +47,12 @@ describe('a run that a node hands back', () => {
     const requester = new Requester(testService(undefined, { clock }), rootPrincipal('test'));
     const reply = replyErrorOf(new RequestError(notExecuted('waiting')), false);
     const sentAtMs: number[] = [];
-    const submit: Dispatcher['submit'] = ({ done }) => {
+    const submit: RunDispatcher['submit'] = ({ done }) => {
       if (clock.monotonicMs() === 0) done([{ reply }]);
       else sentAtMs.push(clock.monotonicMs());
     };
     for (const sizeBytes of [128, 128_000, 8_000_000]) {
-      const pipeline = new Pipeline({ openUnits: 0, submit } as unknown as Dispatcher, requester.service);
+      const pipeline = new Pipeline({ openUnits: 0, submit } as unknown as RunDispatcher, requester.service);
       pipeline.add({
         requester,
         calls: [],

@@ -22,34 +22,34 @@ describe('the protocol of Redis', () => {
   afterEach(() => wire.close());
 
   it('answers in the order of the requests, reads and writes mixed', async () => {
-    const asked = 'SET a 1\r\nGET a\r\nPING\r\nINCR a\r\nGET a\r\nSET a x\r\nINCR a\r\nGET b\r\nECHO end\r\n';
+    const requests = 'SET a 1\r\nGET a\r\nPING\r\nINCR a\r\nGET a\r\nSET a x\r\nINCR a\r\nGET b\r\nECHO end\r\n';
     const expected =
       '+OK\r\n$1\r\n1\r\n+PONG\r\n:2\r\n$1\r\n2\r\n+OK\r\n-ERR value is not an integer or out of range\r\n$-1\r\n$3\r\nend\r\n';
-    assert.equal(await wire.ask(asked, 'end\r\n'), expected);
+    assert.equal(await wire.send(requests, 'end\r\n'), expected);
   });
 
   it('speaks RESP3 from HELLO 3 on', async () => {
-    const hello = await wire.ask('HELLO 3\r\n', '*0\r\n');
+    const hello = await wire.send('HELLO 3\r\n', '*0\r\n');
     assert.match(hello, /^%7\r\n\$6\r\nserver\r\n\$5\r\nredis\r\n/);
     assert.match(hello, /\$5\r\nproto\r\n:3\r\n/);
-    assert.equal(await wire.ask('GET nothing\r\n', '_\r\n'), '_\r\n');
-    assert.equal(await wire.ask('HSET h f v\r\nHGETALL h\r\n', 'v\r\n'), ':1\r\n%1\r\n$1\r\nf\r\n$1\r\nv\r\n');
-    assert.match(await wire.ask('HELLO 4\r\n', '\r\n'), /^-NOPROTO /);
+    assert.equal(await wire.send('GET nothing\r\n', '_\r\n'), '_\r\n');
+    assert.equal(await wire.send('HSET h f v\r\nHGETALL h\r\n', 'v\r\n'), ':1\r\n%1\r\n$1\r\nf\r\n$1\r\nv\r\n');
+    assert.match(await wire.send('HELLO 4\r\n', '\r\n'), /^-NOPROTO /);
   });
 
   it('refuses unknown commands with the wording that libraries match', async () => {
     assert.equal(
-      await wire.ask('PUSH list a\r\n', '\r\n'),
+      await wire.send('PUSH list a\r\n', '\r\n'),
       "-ERR unknown command 'PUSH', with args beginning with: 'list' 'a' \r\n",
     );
-    assert.match(await wire.ask('GET\r\n', '\r\n'), /^-ERR wrong number of arguments for 'get' command/);
-    assert.match(await wire.ask('CLUSTER NODES\r\n', '\r\n'), /^-ERR This instance has cluster support disabled/);
+    assert.match(await wire.send('GET\r\n', '\r\n'), /^-ERR wrong number of arguments for 'get' command/);
+    assert.match(await wire.send('CLUSTER NODES\r\n', '\r\n'), /^-ERR This instance has cluster support disabled/);
   });
 
   it('refuses a value that is too long, and goes on', async () => {
     const value = 'x'.repeat(9_000_000);
-    const asked = `*3\r\n$3\r\nSET\r\n$4\r\nlong\r\n$${value.length}\r\n${value}\r\nPING\r\n`;
-    assert.match(await wire.ask(asked, '+PONG\r\n'), /^-ERR string exceeds maximum allowed size.*\r\n\+PONG\r\n$/);
+    const requests = `*3\r\n$3\r\nSET\r\n$4\r\nlong\r\n$${value.length}\r\n${value}\r\nPING\r\n`;
+    assert.match(await wire.send(requests, '+PONG\r\n'), /^-ERR string exceeds maximum allowed size.*\r\n\+PONG\r\n$/);
   });
 
   it('ends a connection whose bytes are no requests, and tells why', async () => {
@@ -66,9 +66,9 @@ describe('the protocol of Redis', () => {
 
   it('ends a connection that a web page was made to open', async () => {
     const page = 'POST / HTTP/1.1\r\nHost: localhost\r\n\r\nSET stolen 1\r\n';
-    await wire.ask(page, 'nothing ends so');
+    await wire.send(page, 'nothing ends so');
     const other = new Wire(server.port);
-    assert.equal(await other.ask('EXISTS stolen\r\n', '\r\n'), ':0\r\n');
+    assert.equal(await other.send('EXISTS stolen\r\n', '\r\n'), ':0\r\n');
     other.close();
   });
 
@@ -83,9 +83,9 @@ describe('access to the Redis port', () => {
   it('is open to local clients, unless a wrong password is given', async () => {
     await using server = await startRedisNode({ token });
     const wire = new Wire(server.port);
-    assert.equal(await wire.ask('PING\r\n', '\r\n'), '+PONG\r\n');
-    assert.match(await wire.ask('AUTH wrong\r\n', '\r\n'), /^-WRONGPASS /);
-    assert.equal(await wire.ask(`AUTH "${token}"\r\nPING\r\n`, 'PONG\r\n'), '+OK\r\n+PONG\r\n');
+    assert.equal(await wire.send('PING\r\n', '\r\n'), '+PONG\r\n');
+    assert.match(await wire.send('AUTH wrong\r\n', '\r\n'), /^-WRONGPASS /);
+    assert.equal(await wire.send(`AUTH "${token}"\r\nPING\r\n`, 'PONG\r\n'), '+OK\r\n+PONG\r\n');
     wire.close();
   });
 

@@ -6,7 +6,7 @@ describe('a key that is deleted and written again at once', () => {
   const redis = server.connect();
   const other = server.connect();
 
-  const ways: Record<string, () => Promise<unknown>> = {
+  const cases: Record<string, () => Promise<unknown>> = {
     'a pipeline': () => redis.pipeline().del('s').hset('s', 'x', 1).exec(),
     'a transaction': () => redis.multi().set('s', 1).unlink('s').hset('s', 'x', 1).exec(),
     'a script': () => redis.eval("redis.call('del', 's') redis.call('hset', 's', 'x', 1)", 0),
@@ -17,7 +17,7 @@ describe('a key that is deleted and written again at once', () => {
     RENAME: () => redis.rename('fresh', 's'),
     'COPY REPLACE': () => redis.copy('fresh', 's', 'REPLACE'),
   };
-  for (const [name, act] of Object.entries(ways)) {
+  for (const [name, act] of Object.entries(cases)) {
     it(`is a new session after ${name}`, async () => {
       const client = server.node.client();
       await redis.hset('fresh', 'x', 1);

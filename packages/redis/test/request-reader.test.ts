@@ -30,8 +30,8 @@ describe('requests of Redis', () => {
     fc.assert(
       fc.property(fc.array(request, { maxLength: 6 }), fc.array(fc.nat(400), { maxLength: 12 }), (requests, cuts) => {
         const bytes = Buffer.concat(requests.map((args) => encode(args.map((arg) => Buffer.from(arg)))));
-        const places = [0, ...cuts.filter((cut) => cut < bytes.length).sort((a, b) => a - b), bytes.length];
-        const chunks = places.slice(1).map((end, i) => bytes.subarray(places[i], end));
+        const offsets = [0, ...cuts.filter((cut) => cut < bytes.length).sort((a, b) => a - b), bytes.length];
+        const chunks = offsets.slice(1).map((end, i) => bytes.subarray(offsets[i], end));
         const expected = requests.map((args) => args.map((arg) => Buffer.from(arg).toString('latin1')));
         assert.deepEqual(read(...chunks), expected);
       }),
@@ -66,9 +66,9 @@ describe('requests of Redis', () => {
     }
     reader.push(Buffer.from('\r\nPING\r\n'));
     assert.deepEqual(reader.next()?.map(String), ['set']);
-    assert.equal(reader.isCut, true);
+    assert.equal(reader.isTruncated, true);
     assert.deepEqual(reader.next()?.map(String), ['PING']);
-    assert.equal(reader.isCut, false);
+    assert.equal(reader.isTruncated, false);
   });
 
   for (const [bytes, problem] of [

@@ -7,11 +7,11 @@ import { Wire } from './wire.ts';
 
 async function replies(port: number, version: number, commands: readonly (readonly string[])[]): Promise<string> {
   const wire = new Wire(port);
-  await wire.ask(`HELLO ${version}\r\nECHO end\r\n`, 'end\r\n');
+  await wire.send(`HELLO ${version}\r\nECHO end\r\n`, 'end\r\n');
   const requests = commands.map(
     (args) => `*${args.length}\r\n${args.map((arg) => `$${arg.length}\r\n${arg}\r\n`).join('')}`,
   );
-  const received = await wire.ask(`${requests.join('')}ECHO end\r\n`, '$3\r\nend\r\n');
+  const received = await wire.send(`${requests.join('')}ECHO end\r\n`, '$3\r\nend\r\n');
   wire.close();
   return received;
 }

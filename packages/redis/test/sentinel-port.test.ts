@@ -19,8 +19,8 @@ describe('the Sentinel port', () => {
   let sentinel: SentinelPort;
   const connect = (): Wire => new Wire(splitHostPort(sentinel.address).port);
   /** The reply as words, without RESP framing. */
-  const ask = async (subcommand: string, name = 'mymaster'): Promise<string> => {
-    const reply = await connect().ask(`SENTINEL ${subcommand} ${name}\r\nPING\r\n`, '+PONG\r\n');
+  const query = async (subcommand: string, name = 'mymaster'): Promise<string> => {
+    const reply = await connect().send(`SENTINEL ${subcommand} ${name}\r\nPING\r\n`, '+PONG\r\n');
     return reply
       .split('\r\n')
       .filter((line) => /^[-+]?\w/.test(line) && line !== '+PONG')
@@ -42,10 +42,10 @@ describe('the Sentinel port', () => {
   afterEach(() => sentinel.close());
 
   it('lists its peers, and announces a new one', async () => {
-    assert.match(await ask('sentinels'), /^name n2:26379 ip n2 port 26379 runid \w{40} flags sentinel .* ip n3 /);
-    assert.match(await ask('master'), / ip 127.0.0.1 port 6379 .* num-other-sentinels 2 /);
+    assert.match(await query('sentinels'), /^name n2:26379 ip n2 port 26379 runid \w{40} flags sentinel .* ip n3 /);
+    assert.match(await query('master'), / ip 127.0.0.1 port 6379 .* num-other-sentinels 2 /);
     const subscriber = connect();
-    await subscriber.ask('SUBSCRIBE +sentinel\r\n', ':1\r\n');
+    await subscriber.send('SUBSCRIBE +sentinel\r\n', ':1\r\n');
     sentinels = [...sentinels, '[::1]:4'];
     sentinel.refresh();
     assert.match(await subscriber.end(), /\nsentinel \[::1\]:4 ::1 4 @ mymaster 127.0.0.1 6379\r\n$/);
@@ -53,9 +53,9 @@ describe('the Sentinel port', () => {
 
   it('announces a new master', async () => {
     master = 'n3:6379';
-    assert.equal(await ask('get-master-addr-by-name'), 'n3 6379');
+    assert.equal(await query('get-master-addr-by-name'), 'n3 6379');
     const subscriber = connect();
-    await subscriber.ask('SUBSCRIBE +switch-master\r\n', ':1\r\n');
+    await subscriber.send('SUBSCRIBE +switch-master\r\n', ':1\r\n');
     master = 'n2:6379';
     sentinel.refresh();
     assert.match(await subscriber.end(), /mymaster n3 6379 n2 6379/);
@@ -67,9 +67,9 @@ describe('the Sentinel port', () => {
   });
 
   it('answers and announces under the name that a connection asked for', async () => {
-    assert.match(await ask('master', 'sessions'), /^name sessions ip /);
+    assert.match(await query('master', 'sessions'), /^name sessions ip /);
     const subscriber = connect();
-    await subscriber.ask('SENTINEL get-master-addr-by-name sessions\r\nSUBSCRIBE +switch-master\r\n', ':1\r\n');
+    await subscriber.send('SENTINEL get-master-addr-by-name sessions\r\nSUBSCRIBE +switch-master\r\n', ':1\r\n');
     master = 'n2:6379';
     sentinel.refresh();
     assert.match(await subscriber.end(), /\nsessions 127.0.0.1 6379 n2 6379/);
@@ -79,23 +79,23 @@ describe('the Sentinel port', () => {
     const info = (): Promise<string> => connect().end('INFO\r\n');
     const state = 'master0:name=mymaster,status=ok,address=127.0.0.1:6379,slaves=0,sentinels=3';
     assert.match(await info(), new RegExp(`# Sentinel\r\nsentinel_masters:1\r\n.*${state}\r\n`, 's'));
-    assert.match(await ask('ckquorum'), /^\+OK 3 usable Sentinels/);
-    assert.match(await ask('help', ''), /CKQUORUM/);
+    assert.match(await query('ckquorum'), /^\+OK 3 usable Sentinels/);
+    assert.match(await query('help', ''), /CKQUORUM/);
     [master, sentinels] = [undefined, []];
     sentinel.refresh();
     assert.match(await info(), /status=odown,address=127.0.0.1:6379,slaves=0,sentinels=1/);
-    assert.match(await ask('ckquorum'), /^-NOQUORUM 1 usable Sentinels/);
-    assert.match(await ask('masters', ''), /^name mymaster .* flags s_down,o_down,master,disconnected /);
+    assert.match(await query('ckquorum'), /^-NOQUORUM 1 usable Sentinels/);
+    assert.match(await query('masters', ''), /^name mymaster .* flags s_down,o_down,master,disconnected /);
   });
 
   it('without a master, closes connections instead of replying nil or an empty list', async () => {
     const subscriber = connect();
-    await subscriber.ask('SUBSCRIBE +switch-master\r\n', ':1\r\n');
+    await subscriber.send('SUBSCRIBE +switch-master\r\n', ':1\r\n');
     master = undefined;
     sentinel.refresh();
     assert.equal(await subscriber.rest(), '');
     for (const subcommand of ['get-master-addr-by-name', 'master', 'sentinels']) {
-      assert.equal(await connect().ask(`SENTINEL ${subcommand} mymaster\r\n`, '\r\n'), '');
+      assert.equal(await connect().send(`SENTINEL ${subcommand} mymaster\r\n`, '\r\n'), '');
     }
   });
 });

@@ -55,7 +55,7 @@ describe('clients of a Redis Sentinel go on with another node', () => {
 
     const sentinels = nodes.map(({ sentinel }) => sentinel);
     farListener = new Wire(sentinels[2]?.port ?? 0);
-    await farListener.ask('SUBSCRIBE +switch-master\r\n', ':1\r\n');
+    await farListener.send('SUBSCRIBE +switch-master\r\n', ':1\r\n');
     for (const { port } of sentinels) {
       const hasPeers = async () => (await new Wire(port).end('SENTINEL sentinels mymaster\r\n')).startsWith('*2');
       await until('it lists both peers', hasPeers, 20_000);
@@ -76,7 +76,7 @@ describe('clients of a Redis Sentinel go on with another node', () => {
     assert.equal(io.stream.remotePort, nodes[0]?.server.port);
     stoppedPort = nodes[0]?.server.port;
     listener = new Wire(sentinels[0]?.port ?? 0);
-    await listener.ask('SUBSCRIBE +switch-master\r\nPSUBSCRIBE [-+]odown\r\n', ':2\r\n');
+    await listener.send('SUBSCRIBE +switch-master\r\nPSUBSCRIBE [-+]odown\r\n', ':2\r\n');
     await nodes.shift()?.server[Symbol.asyncDispose]();
   });
   after(async () => {
@@ -143,12 +143,12 @@ describe('clients of a Redis Sentinel go on with another node', () => {
   it('a node without a quorum closes its connections', async () => {
     const [first, second] = nodes;
     const connection = new Wire(first?.server.port ?? 0);
-    await connection.ask('PING\r\n', '\r\n');
+    await connection.send('PING\r\n', '\r\n');
     await second?.server[Symbol.asyncDispose]();
     nodes.pop();
     // Its clients ask a sentinel again only when their connection ends.
     assert.equal(await connection.rest(), '');
-    assert.equal(await new Wire(first?.sentinel.port ?? 0).ask('SENTINEL master mymaster\r\n', '\r\n'), '');
+    assert.equal(await new Wire(first?.sentinel.port ?? 0).send('SENTINEL master mymaster\r\n', '\r\n'), '');
   });
 });
 

@@ -34,7 +34,7 @@ describe('subscriber counts of peers', () => {
       {
         clock: stoppedClock,
         reachable: () => (link === 'down' ? [] : [1]),
-        request: async (_, body) => (link === 'up' ? peer().answer(1, body) : assert.fail('lost')),
+        request: async (_, body) => (link === 'up' ? peer().respond(1, body) : assert.fail('lost')),
       },
       Math.random,
     );
@@ -99,7 +99,7 @@ describe('a node with a frozen peer', () => {
     [clock, delayMs, unread] = [new ManualClock(), 10, []];
     const request = (nodeId: number, body: Uint8Array): Promise<Uint8Array> =>
       new Promise((resolve, reject) => {
-        const respond = (): void => resolve(nodes[nodeId === 2 ? 'healthy' : 'frozen'].answer(1, body));
+        const respond = (): void => resolve(nodes[nodeId === 2 ? 'healthy' : 'frozen'].respond(1, body));
         clock.after(1_000, () => reject(new Error('timeout')));
         if (nodeId === 3 && unread !== undefined) unread.push(respond);
         else clock.after(delayMs, respond);

@@ -11,7 +11,7 @@ describe('statistics of the Redis port', () => {
 
   it('metrics count connections, commands and errors', async () => {
     const wires = Array.from({ length: 50 }, () => new Wire(server.port));
-    await Promise.all(wires.map((wire) => wire.ask('NONSENSE\r\nPING\r\n', '+PONG\r\n')));
+    await Promise.all(wires.map((wire) => wire.send('NONSENSE\r\nPING\r\n', '+PONG\r\n')));
     for (const name of [
       'client_connections',
       'redis_connections',
@@ -36,8 +36,8 @@ describe('statistics of the Redis port', () => {
     };
     const before = await counts();
     const wire = new Wire(server.port);
-    await wire.ask('EXPIRE absent 10\r\n', ':0\r\n');
-    await wire.ask('GET absent\r\n', '$-1\r\n');
+    await wire.send('EXPIRE absent 10\r\n', ':0\r\n');
+    await wire.send('GET absent\r\n', '$-1\r\n');
     wire.close();
     assert.deepEqual(
       (await counts()).map((count, i) => count - (before[i] ?? 0)),

@@ -21,7 +21,7 @@ export class Wire {
   }
 
   /** Sends text, and resolves to the received bytes once they end with `end`. */
-  async ask(text: string, end: string): Promise<string> {
+  async send(text: string, end: string): Promise<string> {
     this.#socket.write(text);
     while (!this.#received.endsWith(end) && !this.#isClosed) await this.#change();
     const received = this.#received;

@@ -11,7 +11,7 @@ import { WriteScheduler } from '../src/proxies/write-scheduler.ts';
 const slowScript = { runKind: { name: 'eval', script: 'job' }, tookMs: 60 };
 const largeValue = { operation: 'store', sizeBytes: 1_048_576 };
 const logout = { runKind: { name: 'del', script: undefined } };
-const identity = { clientId: new Uint8Array(16), bornMs: 0, sequence: 1, lowestUnanswered: 1 };
+const identity = { clientId: new Uint8Array(16), createdMs: 0, sequence: 1, lowestUnanswered: 1 };
 
 /** A node on which every write takes a second, and proxies that send a write again when it is handed back. */
 function newNode() {

@@ -3,7 +3,7 @@
 export { electionTimeoutMs } from './driver/raft-config.ts';
 export type { Environment } from './environment.ts';
 export { CopiedDirectoryError, CopyGuard } from './members/copy-guard.ts';
-export { bestHeir } from './members/heirs.ts';
+export { bestTransferTarget } from './members/heirs.ts';
 export type { TransferOutcome } from './members/leadership-transfers.ts';
 export type { Membership } from './members/membership.ts';
 export type { PeerClaim, Promised } from './members/peer-memory.ts';
@@ -23,12 +23,12 @@ export { planRecovery, type RecoveryPlan, recover } from './recovery/recover.ts'
 export { salvageSurvivor } from './recovery/salvage.ts';
 export { openSurvivor, type Survivor } from './recovery/survivor.ts';
 export { Replica } from './replica.ts';
-export type { FrameFacts, ReplicaParts, ReplicaSettings } from './replica-parts.ts';
-export { gap, type LogPlace } from './state/applied-log.ts';
+export type { FrameInfo, ReplicaParts, ReplicaSettings } from './replica-parts.ts';
+export { gap, type LogPosition } from './state/applied-log.ts';
 export { AppliedWaiters } from './state/applied-waiters.ts';
 export type { DiskSpaceOptions } from './state/disk-space.ts';
-export type { IncomingState, WantedState } from './state/snapshot-receiver.ts';
-export type { ServedState } from './state/snapshot-sender.ts';
+export type { IncomingSnapshot, SnapshotWanted } from './state/snapshot-receiver.ts';
+export type { ServedSnapshot } from './state/snapshot-sender.ts';
 export { createLog, openStorage, type Stored } from './state/storage-boot.ts';
 export type { StorageBootPorts } from './state/storage-boot-ports.ts';
 export type { Clock, Timer } from './time/clock.ts';

@@ -11,10 +11,10 @@
  * Entry data is passed on as it is, never copied; decoded entries are views of the frame. Indices and terms are f64:
  * exact for every safe integer, and one instruction to read.
  */
-import type { DiskRoom } from '@holdfast/protocol';
+import type { DiskState } from '@holdfast/protocol';
 import type { ConfState, Entry, EntryType, LogIndex, Message, MessageType, SnapshotMeta, Term } from '@holdfast/raft';
 import type { Promised } from './members/peer-memory.ts';
-import type { ToldRoom } from './writes/store-gate.ts';
+import type { ResourceStatus } from './writes/store-gate.ts';
 
 /** Failures of the protocol between members. */
 export type PeerErrorCode =
@@ -51,7 +51,7 @@ export interface PeerFrameHeader {
   /** The term and log index that the sender has durably acknowledged, if it reports them. */
   readonly promised?: Promised;
   /** The state of the sender's disk space and memory. Default: sufficient. */
-  readonly room?: ToldRoom;
+  readonly resources?: ResourceStatus;
   /** The sender durably knows all membership changes up to this index. Default 0. */
   readonly notedIndex?: LogIndex;
 }
@@ -73,13 +73,13 @@ const entriesPerMessageMax = 65_535;
 const confIdsMax = 4_096;
 const nodeIdMax = 0xffff_ffff;
 /** The header's status byte holds an index into this list, plus the flags below. */
-const diskRooms = ['ok', 'low', 'full'] as const satisfies DiskRoom[];
-const roomRefuses = 4;
+const diskStates = ['ok', 'low', 'full'] as const satisfies DiskState[];
+const FLAG_REFUSES_STORES = 4;
 /** Nodes before state machine version 4 reject this flag. */
-const roomLacksMemory = 8;
+const FLAG_LACKS_MEMORY = 8;
 /** Set in the status byte if the header has a time term. Nodes before state machine version 6 reject this flag. */
 const flagTimeTerm = 16;
-const enoughRoom: ToldRoom = { disk: 'ok', refusesStores: false };
+const healthyStatus: ResourceStatus = { disk: 'ok', refusesStores: false };
 
 /** Never renumber: old and new versions meet during an upgrade. Node-local message types have no code. */
 const messageCodes: Partial<Record<MessageType, number>> = {
@@ -145,7 +145,7 @@ export function encodeMessages(header: PeerFrameHeader, messages: readonly Messa
   view.setUint32(24, size);
   view.setFloat64(28, checkedCount(header.promised?.term ?? 0));
   view.setFloat64(36, checkedCount(header.promised?.index ?? 0));
-  view.setUint8(44, roomByte(header.room ?? enoughRoom) + (timeTerm === 0 ? 0 : flagTimeTerm));
+  view.setUint8(44, encodeStatus(header.resources ?? healthyStatus) + (timeTerm === 0 ? 0 : flagTimeTerm));
   view.setFloat64(45, checkedCount(header.notedIndex ?? 0));
   if (timeTerm !== 0) view.setFloat64(timeTermAt, checkedCount(timeTerm));
   let at = headerBytes;
@@ -243,7 +243,7 @@ export function decodeMessages(frame: Uint8Array): { header: Required<PeerFrameH
     timeTerm: hasTimeTerm ? count(view, timeTermAt) : 0,
     wallMs: view.getFloat64(16),
     promised: { term: count(view, 28), index: count(view, 36) },
-    room: roomOf(view.getUint8(44) & ~flagTimeTerm),
+    resources: decodeStatus(view.getUint8(44) & ~flagTimeTerm),
     notedIndex: count(view, 45),
   };
   if (!Number.isFinite(header.logTimeMs) || !Number.isFinite(header.wallMs)) throw malformed('invalid timestamp');
@@ -254,15 +254,19 @@ export function decodeMessages(frame: Uint8Array): { header: Required<PeerFrameH
   return { header, messages };
 }
 
-function roomByte({ disk, refusesStores, lacksMemory }: ToldRoom): number {
-  return diskRooms.indexOf(disk) + (refusesStores ? roomRefuses : 0) + (lacksMemory === true ? roomLacksMemory : 0);
+function encodeStatus({ disk, refusesStores, lacksMemory }: ResourceStatus): number {
+  return (
+    diskStates.indexOf(disk) +
+    (refusesStores ? FLAG_REFUSES_STORES : 0) +
+    (lacksMemory === true ? FLAG_LACKS_MEMORY : 0)
+  );
 }
 
-function roomOf(byte: number): ToldRoom {
-  const refusesStores = (byte & roomRefuses) !== 0;
-  const disk = diskRooms[byte & ~(roomRefuses | roomLacksMemory)];
+function decodeStatus(byte: number): ResourceStatus {
+  const refusesStores = (byte & FLAG_REFUSES_STORES) !== 0;
+  const disk = diskStates[byte & ~(FLAG_REFUSES_STORES | FLAG_LACKS_MEMORY)];
   if (disk === undefined) throw malformed(`disk space state ${byte}`);
-  return (byte & roomLacksMemory) === 0 ? { disk, refusesStores } : { disk, refusesStores, lacksMemory: true };
+  return (byte & FLAG_LACKS_MEMORY) === 0 ? { disk, refusesStores } : { disk, refusesStores, lacksMemory: true };
 }
 
 function readMessage(cursor: Cursor): Message {

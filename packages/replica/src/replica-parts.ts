@@ -5,11 +5,11 @@ import type { Environment } from './environment.ts';
 import type { PeerFrameHeader } from './peer-codec.ts';
 import type { AppliedLogPorts } from './state/applied-log.ts';
 import type { DiskSpaceOptions } from './state/disk-space.ts';
-import type { IncomingState, WantedState } from './state/snapshot-receiver.ts';
+import type { IncomingSnapshot, SnapshotWanted } from './state/snapshot-receiver.ts';
 import type { Stored } from './state/storage-boot.ts';
 
 /** The sender's status, which accompanies every frame of Raft messages. */
-export type FrameFacts = Omit<PeerFrameHeader, 'epoch'>;
+export type FrameInfo = Omit<PeerFrameHeader, 'epoch'>;
 
 interface ReplicaIdentity {
   readonly clusterId: string;
@@ -24,7 +24,7 @@ interface ReplicaPeers {
   /** Whether messages to that peer can be sent now. */
   readonly isReachable: (nodeId: NodeId) => boolean;
   /** Fetches a snapshot from another member's `serveState`. The leader is the last resort. */
-  readonly fetchState: (wanted: WantedState) => Promise<IncomingState>;
+  readonly fetchState: (wanted: SnapshotWanted) => Promise<IncomingSnapshot>;
   /** Fetches entries from another member's `backups.appliedLog`. @throws {RequestError} BACKUP_GAP if none has them */
   readonly fetchEntries: AppliedLogPorts['fetchEntries'];
   readonly onLeader: (lead: NodeId) => void;

@@ -1,6 +1,6 @@
 import type { ReplicaGauges } from '@holdfast/monitoring';
 import {
-  type DiskRoom,
+  type DiskState,
   type Failure,
   type LocalState,
   operationCodes,
@@ -19,15 +19,15 @@ import type { Membership } from './members/membership.ts';
 import type { PeerTrust } from './members/peer-trust.ts';
 import { ChangeReports } from './reads/change-reports.ts';
 import { Reads } from './reads/reads.ts';
-import type { FrameFacts, ReplicaParts } from './replica-parts.ts';
+import type { FrameInfo, ReplicaParts } from './replica-parts.ts';
 import { Requests } from './requests.ts';
 import type { AppliedWaiters } from './state/applied-waiters.ts';
 import type { Backups } from './state/backups.ts';
 import { ReplicatedState } from './state/replicated-state.ts';
-import type { ServedState } from './state/snapshot-sender.ts';
+import type { ServedSnapshot } from './state/snapshot-sender.ts';
 import { ClusterClock } from './time/cluster-clock.ts';
 import { RecordedSteps } from './time/recorded-steps.ts';
-import { Upkeep } from './upkeep/upkeep.ts';
+import { Maintenance } from './upkeep/upkeep.ts';
 import { changesMembers, type SystemCommands } from './writes/system-commands.ts';
 import { Writes } from './writes/writes.ts';
 
@@ -50,7 +50,7 @@ export class Replica {
   readonly #state: ReplicatedState;
   readonly #members: Members;
   readonly #writes: Writes;
-  readonly #upkeep: Upkeep;
+  readonly #maintenance: Maintenance;
   readonly #reads: Reads;
   readonly #changes = new ChangeReports(() => this.#machine);
 
@@ -62,7 +62,7 @@ export class Replica {
     const machine = () => this.#machine;
 
     // Distinguishes the proposals and connections of this start from those of every other start.
-    const life = Math.floor(random() * 2 ** 48);
+    const incarnation = Math.floor(random() * 2 ** 48);
     this.clusterClock = new ClusterClock(clock, stored.machine.logTimeMs, {
       nodeId: parts.identity.nodeId,
       voters: () => machine().conf.voters,
@@ -81,25 +81,25 @@ export class Replica {
       onRestored: () => this.#reads.rounds.onApplied(),
       onConfChange: () => this.#confChanged(),
       onReplaced: (replaced) => this.#onReplaced(replaced),
-      onRoom: () => this.#writes.gate.look(),
+      onDiskPoll: () => this.#writes.gate.update(),
     });
-    this.#members = new Members(parts, core, life);
-    this.#writes = new Writes(parts, core, life, {
-      ownRoom: () => this.diskRoom,
+    this.#members = new Members(parts, core, incarnation);
+    this.#writes = new Writes(parts, core, incarnation, {
+      ownDiskState: () => this.diskState,
       transferLeader: (to) => void this.#members.transfers.transfer(to),
       committedAtMs: () => this.#state.committedAtMs,
-      awaitedMembers: () => this.#upkeep.versions.awaitedMembers,
-      accesses: () => this.#upkeep.accesses,
+      awaitedMembers: () => this.#maintenance.versions.awaitedMembers,
+      accesses: () => this.#maintenance.accesses,
       isReady: () => this.notReady === undefined,
     });
-    this.#upkeep = new Upkeep(parts, core, this.commands);
-    this.#reads = new Reads(parts, core, this.#state, this.#writes, this.#upkeep, firstContext);
+    this.#maintenance = new Maintenance(parts, core, this.commands);
+    this.#reads = new Reads(parts, core, this.#state, this.#writes, this.#maintenance, firstContext);
     this.requests = new Requests({
       proposals: this.#writes.proposals,
       reads: this.#reads.rounds,
       queries: this.#reads.queries,
       changes: this.#changes,
-      sweeper: this.#upkeep.sweeper,
+      sweeper: this.#maintenance.sweeper,
       nowMs: () => clock.monotonicMs(),
       wallOffsetMs: () => clusterClock.wallOffsetMs,
       announceStall: this.#reads.announceStall,
@@ -149,8 +149,8 @@ export class Replica {
     return this.#state.notReady;
   }
 
-  get diskRoom(): DiskRoom {
-    return this.#state.room;
+  get diskState(): DiskState {
+    return this.#state.diskState;
   }
 
   /** The result of the last poll. Undefined before the first, or if disk space is not monitored. */
@@ -159,7 +159,7 @@ export class Replica {
   }
 
   gauges(): ReplicaGauges {
-    const { raft, machine, diskRoom, diskFreeBytes } = this;
+    const { raft, machine, diskState, diskFreeBytes } = this;
     const { totalSessions, totalSizeBytes } = machine.stats();
     const { usedBytes, budgetBytes } = machine.memory;
     return {
@@ -176,7 +176,7 @@ export class Replica {
       unwrittenBytes: machine.dirtyBytes,
       waitingWriteBytes: this.#writes.proposals.sizeBytes,
       logBytes: this.#parts.stored.log.sizeBytes(),
-      disk: diskRoom,
+      disk: diskState,
       diskFreeBytes,
     };
   }
@@ -202,32 +202,32 @@ export class Replica {
     this.#state.start();
     this.#driver.start();
     this.trust.start();
-    this.#upkeep.start();
+    this.#maintenance.start();
   }
 
   /** This node's status, for the header of every frame to a peer. */
-  frameFacts(): FrameFacts {
+  frameInfo(): FrameInfo {
     return {
       logTimeMs: this.clusterClock.nowMs(),
       timeTerm: this.#machine.version >= sinceVersion.timeTerm ? this.clusterClock.term : 0,
       wallMs: this.#parts.environment.clock.wallMs(),
       promised: this.#driver.promised,
-      room: this.#writes.gate.told,
+      resources: this.#writes.gate.status,
       notedIndex: this.#members.known.noted,
     };
   }
 
   /** Handles one frame of messages from an admitted peer. */
-  onMessages(from: NodeId, messages: readonly Message[], facts: FrameFacts): void {
+  onMessages(from: NodeId, messages: readonly Message[], info: FrameInfo): void {
     // Ignore removed members: they may have lost acknowledged data, or not know of their removal.
     if (this.trust.isRemoved(from)) return;
-    this.#members.heard(from, facts);
-    if (facts.room !== undefined) this.#writes.gate.heard(from, facts.room);
-    this.#driver.onMessages(from, messages, facts);
+    this.#members.heard(from, info);
+    if (info.resources !== undefined) this.#writes.gate.heard(from, info.resources);
+    this.#driver.onMessages(from, messages, info);
   }
 
   /** Opens a snapshot that includes `indexMin`. @throws {PeerError} BUSY @throws {RequestError} TIMEOUT if this node lags */
-  serveState(indexMin: LogIndex): Promise<ServedState> {
+  serveState(indexMin: LogIndex): Promise<ServedSnapshot> {
     return this.#state.snapshotSender.serve(indexMin);
   }
 
@@ -235,10 +235,10 @@ export class Replica {
     this.#driver.reportUnreachable(nodeId);
   }
 
-  onLinkDown(nodeId: NodeId): void {
+  onPeerDown(nodeId: NodeId): void {
     this.#writes.gate.forget(nodeId);
     // If the peer was the leader, start an election early.
-    this.#members.election.onLinkDown(nodeId);
+    this.#members.election.onPeerDown(nodeId);
   }
 
   /**
@@ -257,12 +257,12 @@ export class Replica {
 
   /** See `VersionSwitch.settle`. */
   settleVersion(): Promise<void> {
-    return this.#upkeep.versions.settle();
+    return this.#maintenance.versions.settle();
   }
 
   /** Replicates the reads counted so far and hands leadership to `target`; for an orderly stop. */
   async drain(target: NodeId | undefined, signal: AbortSignal): Promise<void> {
-    if (this.raft.lead !== NONE) await this.#upkeep.accesses.stop();
+    if (this.raft.lead !== NONE) await this.#maintenance.accesses.stop();
     if (target !== undefined && this.raft.isLeader && !signal.aborted) await this.transferLeadership(target);
   }
 
@@ -270,7 +270,7 @@ export class Replica {
   async stop({ abandon }: { abandon: boolean }): Promise<void> {
     this.#driver.stop();
     this.#state.halt();
-    this.#upkeep.stop();
+    this.#maintenance.stop();
     this.#members.stop();
     this.#reads.watches.stop();
     this.#writes.proposals.close();
@@ -278,7 +278,7 @@ export class Replica {
     const { log, engine } = this.#parts.stored;
     try {
       await this.trust.stop({ abandon });
-      await this.#state.keep({ abandon });
+      await this.#state.close({ abandon });
     } finally {
       await log.close();
       await this.#machine.close();
@@ -305,8 +305,8 @@ export class Replica {
       onReadState: (context, index) => this.#reads.rounds.onReadState(context, index, this.clusterClock.nowMs()),
       onLeader: (lead) => this.#onLeader(lead),
       onLeaderSilent: () => this.#members.election.start(),
-      onStateNeeded: (by) => this.#state.snapshotSender.announcedTo(by),
-      onStateAnnounced: (message) => this.#state.snapshotReceiver.onAnnounced(message),
+      onSnapshotNeeded: (by) => this.#state.snapshotSender.announcedTo(by),
+      onSnapshotAnnounced: (message) => this.#state.snapshotReceiver.onAnnounced(message),
       installSnapshot: (snapshot) => this.#state.install(snapshot),
       activeVersion: () => this.#machine.version,
       onFatal: (error) => this.#onFatal(error),
@@ -319,13 +319,13 @@ export class Replica {
       this.#reads.rounds.onLeader();
     }
     this.#members.transfers.onLeader(lead);
-    this.#writes.gate.look();
+    this.#writes.gate.update();
     this.#parts.peers.onLeader(lead);
   }
 
   #onApplied({ header, commands, replies }: Applied): void {
     this.clusterClock.observeEntry(this.#machine.logTimeMs);
-    if (this.#machine.appliedTerm === this.raft.term) this.#upkeep.clockSteps.reportStart();
+    if (this.#machine.appliedTerm === this.raft.term) this.#maintenance.clockSteps.reportStart();
     this.#changes.onApplied();
     if (header !== undefined) this.#writes.proposals.onApplied(header, replies, commands);
     this.#reads.watches.onApplied();

@@ -3,7 +3,7 @@ import {
   type ChangeObserver,
   type Failure,
   type GroupTotals,
-  isAlwaysAnswered,
+  isAlwaysServed,
   isLinearizable,
   type LocalState,
   type Operation,
@@ -74,7 +74,7 @@ export class Requests implements RequestSink<StateQuery>, LocalState {
   submitQuery(query: StateQuery, timeoutMs: number, reply: ReplyTarget, replyNumber: number): void {
     const { reads, queries, nowMs, notReady } = this.#ports;
     const read = { query, deadlineMs: (reply.sinceMs ?? nowMs()) + timeoutMs, target: reply, number: replyNumber };
-    const failure = isAlwaysAnswered(query) ? undefined : notReady();
+    const failure = isAlwaysServed(query) ? undefined : notReady();
     if (failure !== undefined) reply.fail(replyNumber, failure);
     else if (isLinearizable(query)) reads.submit(read);
     else queries.serveLocally(read);

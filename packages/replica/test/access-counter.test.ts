@@ -46,7 +46,7 @@ describe('the access counter', () => {
       commands: commands as unknown as SystemCommands,
       newIdentity: () => {
         identities += 1;
-        return { clientId: bytes(16, identities), bornMs: 0 };
+        return { clientId: bytes(16, identities), createdMs: 0 };
       },
       onError: (error) => errors.push(error),
     });

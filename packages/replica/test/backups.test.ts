@@ -1,6 +1,6 @@
 /** Backups that are taken from replicas, and go on where they ended. */
 import assert from 'node:assert/strict';
-import { type Answers, type BackupPlace, type ClientCommand, machineVersionMax } from '@holdfast/protocol';
+import { type Answers, type BackupCursor, type ClientCommand, machineVersionMax } from '@holdfast/protocol';
 import type { NodeId } from '@holdfast/raft';
 import { readLogRange, SessionMachine } from '@holdfast/sessions';
 import { checksum, openEngine } from '@holdfast/storage';
@@ -37,11 +37,11 @@ describe('a backup of a replica', () => {
     await cluster.run(2_000);
   }
 
-  function begin(nodeId: NodeId, since: BackupPlace | null) {
+  function begin(nodeId: NodeId, since: BackupCursor | null) {
     return client.query(cluster.node(nodeId), { type: 'backup-begin', since });
   }
 
-  async function take(nodeId: NodeId, since: BackupPlace | null): Promise<Taken> {
+  async function take(nodeId: NodeId, since: BackupCursor | null): Promise<Taken> {
     const outcome = await begin(nodeId, since);
     assert.ok(outcome.ok, JSON.stringify(outcome));
     const begun = outcome.answer as Answers['backup-begin'];
@@ -60,7 +60,7 @@ describe('a backup of a replica', () => {
 
   const hold = (index: number) => write(1, { type: 'backup-hold', chainId: 'b', index });
 
-  async function codeSince(nodeId: NodeId, since: BackupPlace): Promise<string> {
+  async function codeSince(nodeId: NodeId, since: BackupCursor): Promise<string> {
     return codeOf(await begin(nodeId, since));
   }
 
@@ -69,16 +69,16 @@ describe('a backup of a replica', () => {
   }
 
   /** What a full part becomes with the others applied to it. */
-  async function replayed([full, ...links]: readonly Taken[]): Promise<SessionMachine> {
+  async function replayed([full, ...parts]: readonly Taken[]): Promise<SessionMachine> {
     assert.ok(full !== undefined);
     const engine = await openEngine({ backend: 'memory', directory: '' });
     const machine = await SessionMachine.install(engine, each(full.chunks), { hashBytes: checksum });
-    for (const { chunks, begun } of links) {
+    for (const { chunks, begun } of parts) {
       for await (const entry of readLogRange(each(chunks), machine.appliedIndex, checksum)) machine.apply(entry);
       const { revision, logTimeMs, sessions, shardsDigest } = begun;
       assert.equal(machine.appliedIndex, begun.index);
       assert.deepEqual(
-        { ...machine.facts, sizeBytes: 0 },
+        { ...machine.info, sizeBytes: 0 },
         { revision, logTimeMs, wallOffsetMs: 0, sessions, shardsDigest, version: machineVersionMax, sizeBytes: 0 },
       );
     }
@@ -117,17 +117,17 @@ describe('a backup of a replica', () => {
   it('goes on where it ended, from any node, and comes to the same state', async () => {
     await start(3);
     await write(1, store('a', 1));
-    const links = [await take(2, null)];
+    const parts = [await take(2, null)];
     for (const nodeId of [3, 1, 2]) {
       await write(nodeId, store(`b${nodeId}`, nodeId, { ttlMs: 1_000 }));
       await write(nodeId, { type: 'delete', ids: ['a'] });
       await write(nodeId, store('a', `again ${nodeId}`));
       await cluster.run(600);
-      links.push(await take(nodeId, links.at(-1)?.begun ?? null));
+      parts.push(await take(nodeId, parts.at(-1)?.begun ?? null));
     }
     // And one in which nothing has happened.
-    links.push(await take(1, links.at(-1)?.begun ?? null));
-    const machine = await replayed(links);
+    parts.push(await take(1, parts.at(-1)?.begun ?? null));
+    const machine = await replayed(parts);
     assert.equal(new TextDecoder().decode(machine.get('a')?.data), 'again 2');
     assert.deepEqual(machine.shardHashes(), cluster.needLeader().replica.machine.shardHashes());
     await machine.close();

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { createMessage, type Message } from '@holdfast/raft';
-import { CommitNotes } from '../src/driver/commit-notes.ts';
+import { CommitNotifier } from '../src/driver/commit-notes.ts';
 import { ManualClock } from './manual-clock.ts';
 
 const entry = { term: 1, index: 5, type: 'EntryNormal', data: new Uint8Array(1) } as const;
@@ -10,12 +10,12 @@ const append = (to: number, commit: number) => createMessage('MsgApp', to, { fro
 describe('news of a commit', () => {
   let clock: ManualClock;
   let sent: Message[];
-  let notes: CommitNotes;
+  let notes: CommitNotifier;
 
   beforeEach(() => {
     clock = new ManualClock();
     sent = [];
-    notes = new CommitNotes(clock, (messages) => sent.push(...messages));
+    notes = new CommitNotifier(clock, (messages) => sent.push(...messages));
   });
 
   it('waits a moment, and only the newest for a peer is sent', async () => {

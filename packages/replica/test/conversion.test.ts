@@ -11,7 +11,7 @@ import { useTemporaryDirectory } from '../../base/test/temporary-directory.ts';
 import { itemBatches, itemKinds } from '../../sessions/src/snapshots/snapshot-items.ts';
 import { downgrade, openStorage, openSurvivor, type StorageBootPorts } from '../src/index.ts';
 import { createLog, logOptions } from '../src/state/storage-boot.ts';
-import { founding } from './founded-log.ts';
+import { bootstrap } from './founded-log.ts';
 
 /** Engine rows that version 0.1.0 wrote, and its snapshot and events after finishing any committed restore. */
 interface Sample {
@@ -33,7 +33,7 @@ async function itemsOf(chunks: AsyncIterable<Uint8Array>): Promise<string[]> {
   const items: string[] = [];
   for await (const batch of itemBatches(chunks)) {
     for (const { kind, payload } of batch) {
-      if (kind !== itemKinds.seal) items.push(`${kind} ${Buffer.from(payload).toString('hex')}`);
+      if (kind !== itemKinds.trailer) items.push(`${kind} ${Buffer.from(payload).toString('hex')}`);
     }
   }
   return items.sort();
@@ -59,11 +59,11 @@ describe('a data directory of version 0.1.0', () => {
 
   /** The log is empty, so the engine is the only copy. */
   async function create({ rows, index }: Sample): Promise<void> {
-    const sealing = ports.keyring && { keyring: ports.keyring, secretParts };
-    const engine = await openEngine({ backend: 'disk', directory: at('engine'), sealing });
+    const encryption = ports.keyring && { keyring: ports.keyring, secretParts };
+    const engine = await openEngine({ backend: 'disk', directory: at('engine'), sealing: encryption });
     await engine.write(rows.map(([key, value]) => ({ type: 'put', key: bytesOf(key), value: bytesOf(value) })));
     await engine.close();
-    const start = { base: { ...founding, index }, hardState: { term: 1, vote: 0, commit: index } };
+    const start = { base: { ...bootstrap, index }, hardState: { term: 1, vote: 0, commit: index } };
     await (await Log.create(ports.disk, { ...logOptions(ports, record), ...start })).close();
   }
 

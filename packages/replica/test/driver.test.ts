@@ -9,7 +9,7 @@ import { Driver } from '../src/driver/driver.ts';
 import { raftLogView } from '../src/driver/raft-log-view.ts';
 import { Applier } from '../src/state/applier.ts';
 import { ClusterClock } from '../src/time/cluster-clock.ts';
-import { foundedLog } from './founded-log.ts';
+import { bootstrappedLog } from './founded-log.ts';
 import { ManualClock, settled } from './manual-clock.ts';
 
 const times = { logTimeMs: 0, wallMs: 0 };
@@ -23,7 +23,7 @@ async function startDriver(nodeId: NodeId, voters: NodeId[]) {
   const clock = new ManualClock();
   const disk = new MemoryDisk();
   const conf = confOf(voters);
-  const log = await foundedLog(disk, { nodeId, base: { index: 1, term: 1, conf } });
+  const log = await bootstrappedLog(disk, { nodeId, base: { index: 1, term: 1, conf } });
   const machine = { appliedIndex: 1, appliedTerm: 1, logTimeMs: 0, conf } as unknown as SessionMachine;
   const sent: Message[][] = [];
   const events: string[] = [];
@@ -87,8 +87,8 @@ async function startDriver(nodeId: NodeId, voters: NodeId[]) {
       onReadState: (context, index) => events.push(`read ${context} at ${index}`),
       onLeaderSilent: () => events.push('leader silent'),
       onLeader: (lead, isSelf) => events.push(`lead ${lead}${isSelf ? ' (self)' : ''}`),
-      onStateNeeded: (by) => events.push(`state needed by ${by}`),
-      onStateAnnounced: ({ snapshot: announced }) => events.push(`state ${announced?.index} announced`),
+      onSnapshotNeeded: (by) => events.push(`state needed by ${by}`),
+      onSnapshotAnnounced: ({ snapshot: announced }) => events.push(`state ${announced?.index} announced`),
       installSnapshot: (meta) =>
         new Promise((resolve, reject) => {
           installs.push({ meta, done: resolve, fail: reject });

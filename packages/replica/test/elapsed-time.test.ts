@@ -10,7 +10,7 @@ class SleepyMachine implements MachineTime {
   #awakeMs = 12.5;
   #uptimeMs = 86_400_000;
   #wallMs = 1_700_000_000_000;
-  uptimeAsked = 0;
+  uptimeReads = 0;
   /** Something that happens when the uptime is asked next, before or after it is read. */
   onUptime: { readonly before?: () => void; readonly after?: () => void } = {};
 
@@ -24,7 +24,7 @@ class SleepyMachine implements MachineTime {
   uptimeMs = () => {
     const { before, after } = this.onUptime;
     this.onUptime = {};
-    this.uptimeAsked += 1;
+    this.uptimeReads += 1;
     before?.();
     const uptimeMs = Math.floor(this.#uptimeMs / this.#coarseMs) * this.#coarseMs;
     after?.();
@@ -123,7 +123,7 @@ describe('elapsed time', () => {
       machine.pass(1);
       elapsed.nowMs();
     }
-    assert.ok(machine.uptimeAsked <= 11, `${machine.uptimeAsked} times in 10 s`);
+    assert.ok(machine.uptimeReads <= 11, `${machine.uptimeReads} times in 10 s`);
   });
 });
 

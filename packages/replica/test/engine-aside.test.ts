@@ -11,7 +11,7 @@ import { createLog, openStorage, type Stored } from '../src/state/storage-boot.t
 import type { StorageBootPorts } from '../src/state/storage-boot-ports.ts';
 
 const record = { clusterId: 'c0ffee', nodeId: 1, name: 'n1', shards: 4, backend: 'disk', bootCounter: 1 } as NodeRecord;
-const founding = { voters: [1], votersOutgoing: [], learners: [], learnersNext: [], autoLeave: false };
+const bootstrap = { voters: [1], votersOutgoing: [], learners: [], learnersNext: [], autoLeave: false };
 
 describe('a damaged engine', () => {
   const root = useTemporaryDirectory();
@@ -45,7 +45,7 @@ describe('a damaged engine', () => {
   async function trimLog(): Promise<void> {
     const { disk, directory, randomBytes } = ports;
     const log = await Log.open(disk, { ...record, directory: directory.logDirectory, randomBytes });
-    const snapshot = { index: 100, term: 1, conf: founding };
+    const snapshot = { index: 100, term: 1, conf: bootstrap };
     const hardState = { term: 1, vote: 0, commit: 100 };
     await new Promise<void>((resolve, reject) => {
       log.append({ snapshot, entries: [], hardState }, (error) => (error === undefined ? resolve() : reject(error)));
@@ -110,7 +110,7 @@ describe('a damaged engine', () => {
     await withStorage(async (stored) => {
       for (const index of [2, 3]) {
         await append(stored, index, 2);
-        stored.machine.applyConfChange(index, 2, founding);
+        stored.machine.applyConfChange(index, 2, bootstrap);
       }
       await stored.machine.flush();
       await stored.engine.checkpoint();

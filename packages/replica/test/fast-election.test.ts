@@ -34,7 +34,7 @@ describe('the fast election', () => {
       raft = Object.assign(raft, { lead: 1, state: 'StateFollower' });
       random = chance;
       const startMs = clock.monotonicMs();
-      election.onLinkDown(1);
+      election.onPeerDown(1);
       assert.equal(raft.lead, 0);
       await clock.pass(20);
       assert.equal(campaigns.length, 1);
@@ -45,13 +45,13 @@ describe('the fast election', () => {
 
   it('waits until the leader can no longer hold a lease', async () => {
     raft.promiseRemainingMs = 70;
-    election.onLinkDown(1);
+    election.onPeerDown(1);
     await clock.pass(100);
     assert.deepEqual(campaigns, [80]);
   });
 
   it('tries again every 30 to 50 ms for a second', async () => {
-    election.onLinkDown(1);
+    election.onPeerDown(1);
     await clock.pass(5_000);
     assert.deepEqual(campaigns.slice(0, 3), [10, 50, 90]);
     assert.ok(campaigns.length >= 20 && campaigns.length <= 34, `${campaigns.length} campaigns`);
@@ -65,7 +65,7 @@ describe('the fast election', () => {
     ['it is no longer a voter', { isPromotable: false }],
   ] as const) {
     it(`ends when ${why}`, async () => {
-      election.onLinkDown(1);
+      election.onPeerDown(1);
       await clock.pass(15);
       assert.equal(campaigns.length, 1);
       Object.assign(raft, change);
@@ -75,7 +75,7 @@ describe('the fast election', () => {
   }
 
   it('leaves votes 100 to 200 ms to be counted, then takes them for split', async () => {
-    election.onLinkDown(1);
+    election.onPeerDown(1);
     await clock.pass(15);
     raft.state = 'StateCandidate';
     await clock.pass(150);
@@ -86,9 +86,9 @@ describe('the fast election', () => {
   });
 
   it('does nothing when the connection to another follower breaks, or on a leader', async () => {
-    election.onLinkDown(2);
+    election.onPeerDown(2);
     Object.assign(raft, { lead: 1, state: 'StateLeader' });
-    election.onLinkDown(1);
+    election.onPeerDown(1);
     await clock.pass(2_000);
     assert.equal(raft.lead, 1);
     assert.deepEqual(campaigns, []);
@@ -96,14 +96,14 @@ describe('the fast election', () => {
 
   it('forgets the leader but does not campaign on a learner', async () => {
     raft.isPromotable = false;
-    election.onLinkDown(1);
+    election.onPeerDown(1);
     await clock.pass(2_000);
     assert.equal(raft.lead, 0);
     assert.deepEqual(campaigns, []);
   });
 
   it('does nothing more once stopped', async () => {
-    election.onLinkDown(1);
+    election.onPeerDown(1);
     election.stop();
     await clock.pass(2_000);
     assert.deepEqual(campaigns, []);

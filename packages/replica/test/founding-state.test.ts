@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
-import { checksum, type Founder, MemoryDisk, type NodeRecord } from '@holdfast/storage';
+import { checksum, type InitialMember, MemoryDisk, type NodeRecord } from '@holdfast/storage';
 import { createLog, openStorage } from '../src/state/storage-boot.ts';
 import type { StorageBootPorts } from '../src/state/storage-boot-ports.ts';
 
 describe('several nodes that begin a cluster together', () => {
-  const founders: Founder[] = [2, 3, 4].map((nodeId) => ({
+  const initialMembers: InitialMember[] = [2, 3, 4].map((nodeId) => ({
     nodeId,
     peerId: `peer-${nodeId}`,
     nonce: `nonce-${nodeId}`,
@@ -13,8 +13,15 @@ describe('several nodes that begin a cluster together', () => {
     machineVersion: 2,
   }));
 
-  function place(nodeId: number) {
-    const record = { clusterId: 'c0ffee', nodeId, shards: 8, backend: 'memory', bootCounter: 1, founders };
+  function setUp(nodeId: number) {
+    const record = {
+      clusterId: 'c0ffee',
+      nodeId,
+      shards: 8,
+      backend: 'memory',
+      bootCounter: 1,
+      founders: initialMembers,
+    };
     const directory = {
       path: '/n',
       logDirectory: '/n/log',
@@ -34,12 +41,12 @@ describe('several nodes that begin a cluster together', () => {
 
   it('have the same state, in which all of them vote, and the next node gets the next id', async () => {
     const hashes = new Set<string>();
-    for (const { nodeId } of founders) {
-      const { ports, record } = place(nodeId);
+    for (const { nodeId } of initialMembers) {
+      const { ports, record } = setUp(nodeId);
       await createLog(ports, record);
       const { log, engine, machine } = await openStorage(ports, record);
       assert.deepEqual(machine.conf.voters, [2, 3, 4]);
-      assert.deepEqual(machine.members, founders);
+      assert.deepEqual(machine.members, initialMembers);
       assert.equal(machine.commonVersion, 2);
       assert.deepEqual([log.firstIndex(), log.lastIndex(), machine.appliedIndex], [2, 1, 1]);
       assert.deepEqual(log.initialState().conf, machine.conf);
@@ -51,12 +58,12 @@ describe('several nodes that begin a cluster together', () => {
   });
 
   it('need nothing but their directory later, and may be cut off while they begin', async () => {
-    const { ports, record } = place(3);
+    const { ports, record } = setUp(3);
     await createLog(ports, record);
     await createLog(ports, record);
     const { founders: _, ...later } = record;
     const { log, engine, machine } = await openStorage(ports, later);
-    assert.deepEqual(machine.members, founders);
+    assert.deepEqual(machine.members, initialMembers);
     await log.close();
     await engine.close();
   });

@@ -14,7 +14,7 @@ describe('a disk that is nearly full', () => {
   }
 
   function setLow(isLow: boolean, nodes = cluster.live): void {
-    for (const { machine } of nodes) machine.trouble.isLow = isLow;
+    for (const { machine } of nodes) machine.diskHealth.isLow = isLow;
   }
 
   async function refusesStores(): Promise<void> {

@@ -13,7 +13,7 @@ describe('a disk that hangs', () => {
 
   it('costs a leader its leadership, and the cluster no write', async () => {
     const old = cluster.needLeader();
-    old.machine.trouble.hang();
+    old.machine.diskHealth.hang();
     const atMs = cluster.nowMs;
     // The others commit it alone; the node itself applies only what is on its own disk.
     const written = client.beginWrite(old, store('s', 'kept'), 20_000);
@@ -25,7 +25,7 @@ describe('a disk that hangs', () => {
     // It does not come back by itself while its disk hangs.
     await cluster.run(5_000);
     assert.equal(cluster.needLeader(), leader);
-    old.machine.trouble.letGo();
+    old.machine.diskHealth.unblock();
     revisionOf(await cluster.complete(written, 3_000));
     await cluster.converge();
     await client.store(old, 'u', 'again');
@@ -35,7 +35,7 @@ describe('a disk that hangs', () => {
     const leader = cluster.needLeader();
     const [slow, other] = cluster.followers;
     assert.ok(slow !== undefined && other !== undefined);
-    slow.machine.trouble.hang();
+    slow.machine.diskHealth.hang();
     await client.store(leader, 's', 1);
     await cluster.run(3_000);
     const { term } = slow.replica.raft;
@@ -43,7 +43,7 @@ describe('a disk that hangs', () => {
     await cluster.run(5_000);
     assert.equal(slow.replica.raft.state, 'StateFollower');
     assert.equal(slow.replica.raft.term, term);
-    slow.machine.trouble.letGo();
+    slow.machine.diskHealth.unblock();
     await cluster.until(() => cluster.leader !== undefined, 'the two elect a leader', 3_000);
     await cluster.boot(leader);
     await cluster.converge();

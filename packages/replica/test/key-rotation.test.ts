@@ -15,7 +15,7 @@ import {
 } from '@holdfast/storage';
 import { KeyRotation } from '../src/state/key-rotation.ts';
 import { StateKeeper } from '../src/state/state-keeper.ts';
-import { foundedLog, founding } from './founded-log.ts';
+import { bootstrap, bootstrappedLog } from './founded-log.ts';
 import { ManualClock } from './manual-clock.ts';
 import { bytes } from './messages.ts';
 
@@ -39,7 +39,7 @@ describe('the rotation of keys', () => {
     const keyring = new Keyring([old]);
     let salts = 0;
     const randomBytes = (count: number) => bytes(count).fill(++salts);
-    log = await foundedLog(disk, { randomBytes, keyring });
+    log = await bootstrappedLog(disk, { randomBytes, keyring });
     engine = await openEngine({ backend: 'memory', directory: '' });
     files = await SnapshotFiles.open(disk, '/snapshots', 'c', {
       compression: defaultCompression,
@@ -57,7 +57,7 @@ describe('the rotation of keys', () => {
       machine: () => machine,
       logKeepBytes: 1_048_576,
       backupLogBytesMax: 1_048_576,
-      hasRoomFor: () => true,
+      hasSpaceFor: () => true,
       isDiskLow: () => false,
       followerIndex: () => Number.POSITIVE_INFINITY,
       report: () => {},
@@ -156,12 +156,12 @@ describe('the rotation of keys', () => {
   });
 
   it('lets go of what is kept for an incremental backup: that needs a full one then', async () => {
-    Object.defineProperty(machine, 'heldIndices', { value: [founding.index] });
+    Object.defineProperty(machine, 'heldIndices', { value: [bootstrap.index] });
     (await append())();
     await keeper.checkpoint();
     await rotation.report(true);
     await until('done');
-    assert.ok(log.firstIndex() > founding.index + 1);
+    assert.ok(log.firstIndex() > bootstrap.index + 1);
   });
 
   it('ends with its node at once, without a word', async () => {

@@ -150,8 +150,8 @@ describe('a member that is removed', () => {
   it('hands over when it leads, so that another one knows of it first', async () => {
     const cluster = await new ScriptedCluster({ seed: 8 }).grow(2);
     const former = cluster.needLeader();
-    const asked = former.replica.membership.remove(former.nodeId, 5_000);
-    await assert.rejects(cluster.complete(asked), { code: 'NOT_READY' });
+    const requested = former.replica.membership.remove(former.nodeId, 5_000);
+    await assert.rejects(cluster.complete(requested), { code: 'NOT_READY' });
     const leader = cluster.needLeader();
     assert.notEqual(leader, former);
     await cluster.complete(leader.replica.membership.remove(former.nodeId, 5_000));

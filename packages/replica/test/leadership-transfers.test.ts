@@ -7,7 +7,7 @@ describe('leadership transfers (Raft thesis §3.10)', () => {
 
   function start(lead = 1) {
     const clock = new ManualClock();
-    const asked: number[] = [];
+    const requested: number[] = [];
     const raft = {
       id: 1,
       lead,
@@ -19,19 +19,19 @@ describe('leadership transfers (Raft thesis §3.10)', () => {
       clock,
       raft,
       conf: () => conf,
-      transferLeader: (to) => asked.push(to),
+      transferLeader: (to) => requested.push(to),
     });
     function leads(id: number): void {
       raft.lead = id;
       transfers.onLeader(id);
     }
-    return { transfers, clock, asked, leads };
+    return { transfers, clock, asked: requested, leads };
   }
 
   it('are done when the target leads', async () => {
-    const { transfers, clock, asked, leads } = start();
+    const { transfers, clock, asked: requested, leads } = start();
     const outcome = transfers.transfer(2);
-    assert.deepEqual(asked, [2]);
+    assert.deepEqual(requested, [2]);
     leads(0);
     leads(2);
     assert.equal(await outcome, 'done');
@@ -39,17 +39,17 @@ describe('leadership transfers (Raft thesis §3.10)', () => {
   });
 
   it('are done before they begin when the target leads already', async () => {
-    const { transfers, asked } = start(2);
+    const { transfers, asked: requested } = start(2);
     assert.equal(await transfers.transfer(2), 'done');
-    assert.deepEqual(asked, []);
+    assert.deepEqual(requested, []);
   });
 
   it('are rejected without a leader, and for whom no majority could elect', async () => {
-    const { asked, transfers } = start();
+    const { asked: requested, transfers } = start();
     assert.equal(await transfers.transfer(4), 'rejected');
     assert.equal(await transfers.transfer(9), 'rejected');
     assert.equal(await start(0).transfers.transfer(2), 'rejected');
-    assert.deepEqual(asked, []);
+    assert.deepEqual(requested, []);
   });
 
   it('are rejected when somebody else comes to lead, and when this node stops', async () => {
@@ -64,12 +64,12 @@ describe('leadership transfers (Raft thesis §3.10)', () => {
   });
 
   it('are given up after a second, or the time given; the leader goes on at once', async () => {
-    const { transfers, clock, asked } = start();
+    const { transfers, clock, asked: requested } = start();
     const slow = transfers.transfer(2);
     const quick = transfers.transfer(3, 200);
     await clock.pass(200);
     assert.equal(await quick, 'timeout');
-    assert.deepEqual(asked, [2, 3, 1]);
+    assert.deepEqual(requested, [2, 3, 1]);
     await clock.pass(800);
     assert.equal(await slow, 'timeout');
   });

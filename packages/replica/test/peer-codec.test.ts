@@ -11,7 +11,7 @@ const header = {
   timeTerm: 6,
   wallMs: 1_700_000_000_456.5,
   promised: { term: 7, index: 2 ** 40 },
-  room: { disk: 'low', refusesStores: true } as const,
+  resources: { disk: 'low', refusesStores: true } as const,
   notedIndex: 2 ** 41,
 };
 const count = fc.maxSafeNat();
@@ -116,13 +116,13 @@ describe('peer codec', () => {
   it('encodes the disk state, defaults to ok, and rejects other values', () => {
     for (const disk of ['ok', 'low', 'full'] as const) {
       for (const refusesStores of [false, true]) {
-        const frame = joined(encodeMessages({ ...header, room: { disk, refusesStores } }, []));
-        assert.deepEqual(decodeMessages(frame).header.room, { disk, refusesStores });
+        const frame = joined(encodeMessages({ ...header, resources: { disk, refusesStores } }, []));
+        assert.deepEqual(decodeMessages(frame).header.resources, { disk, refusesStores });
       }
     }
-    const { room: _, ...silent } = header;
+    const { resources: _, ...silent } = header;
     const frame = joined(encodeMessages(silent, []));
-    assert.deepEqual(decodeMessages(frame).header.room, { disk: 'ok', refusesStores: false });
+    assert.deepEqual(decodeMessages(frame).header.resources, { disk: 'ok', refusesStores: false });
     for (const byte of [3, 7, 255]) {
       frame[44] = byte;
       assert.throws(() => decodeMessages(frame), { code: 'MALFORMED' });

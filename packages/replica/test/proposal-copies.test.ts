@@ -9,11 +9,11 @@ import { RecordingTarget } from './recording-target.ts';
 const self = { nodeId: 3, incarnation: 77 };
 
 function identity(sequence: number): RequestIdentity {
-  return { clientId: bytes(16, 1), bornMs: 5, sequence, lowestUnanswered: 1 };
+  return { clientId: bytes(16, 1), createdMs: 5, sequence, lowestUnanswered: 1 };
 }
 
-function ok(answer = {}): Reply {
-  return { ok: true, operation: 'store', answer };
+function ok(response = {}): Reply {
+  return { ok: true, operation: 'store', answer: response };
 }
 
 describe('proposals that are sent more than once', () => {
@@ -53,8 +53,8 @@ describe('proposals that are sent more than once', () => {
 
   for (const copy of [0, 1]) {
     it(`get their own replies from copy ${copy} if the leader has appended a command to their executions`, () => {
-      const answered = new Map<number, object>();
-      const reply = (number: number, _operation: string, answer: object) => void answered.set(number, answer);
+      const completed = new Map<number, object>();
+      const reply = (number: number, _operation: string, response: object) => void completed.set(number, response);
       for (const [number, timeoutMs] of [1_000, 1_000, 3_000, 3_000].entries())
         proposals.submit(identity(number), operationCodes.execute, bytes(10), timeoutMs, { reply, fail() {} }, number);
       proposals.flush();
@@ -64,21 +64,21 @@ describe('proposals that are sent more than once', () => {
       const logged = [...commands, { identity: undefined, operationCode: operationCodes.access, body: bytes(1) }];
       const replies = logged.map((command) => ok({ sequence: command.identity?.sequence }));
       proposals.onApplied(header, replies, logged);
-      assert.deepEqual(Object.fromEntries(answered), { 2: { sequence: 2 }, 3: { sequence: 3 } });
+      assert.deepEqual(Object.fromEntries(completed), { 2: { sequence: 2 }, 3: { sequence: 3 } });
     });
   }
 
   describe('with a sender', () => {
     let validity: WriteValidity;
     const sequences = () => proposed.map(({ commands }) => commands.map((command) => command.identity?.sequence));
-    const answers = (...names: string[]): Reply[] => names.map((name) => ok({ name }));
-    let answered: object[];
+    const responses = (...names: string[]): Reply[] => names.map((name) => ok({ name }));
+    let completed: object[];
 
     beforeEach(() => {
-      [validity, answered] = [950, []];
+      [validity, completed] = [950, []];
       const sender = { validity: () => validity };
       const fail: RecordingTarget['fail'] = (number, failure) => target.fail(number, failure);
-      const reply = (_number: number, _operation: string, answer: object) => void answered.push(answer);
+      const reply = (_number: number, _operation: string, response: object) => void completed.push(response);
       proposals.submit(identity(1), 1, bytes(10), 3_000, { sender, fail, reply }, 1);
       proposals.submit(identity(2), 1, bytes(10), 3_000, { fail, reply }, 2);
     });
@@ -100,8 +100,8 @@ describe('proposals that are sent more than once', () => {
         validity = 'never';
         proposals.onLeader();
         assert.deepEqual([sequences(), target.outcome(1)], [[[1, 2], [2]], 'TIMEOUT']);
-        apply(copy, answers('first', 'second').slice(copy));
-        assert.deepEqual([answered, proposals.sizeBytes], [[{ name: 'second' }], 0]);
+        apply(copy, responses('first', 'second').slice(copy));
+        assert.deepEqual([completed, proposals.sizeBytes], [[{ name: 'second' }], 0]);
       });
     }
 

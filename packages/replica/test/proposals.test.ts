@@ -10,11 +10,11 @@ import { RecordingTarget } from './recording-target.ts';
 const self = { nodeId: 3, incarnation: 77 };
 
 function identity(sequence: number): RequestIdentity {
-  return { clientId: bytes(16, 1), bornMs: 5, sequence, lowestUnanswered: 1 };
+  return { clientId: bytes(16, 1), createdMs: 5, sequence, lowestUnanswered: 1 };
 }
 
-function ok(answer = {}): Reply {
-  return { ok: true, operation: 'store', answer };
+function ok(response = {}): Reply {
+  return { ok: true, operation: 'store', answer: response };
 }
 
 /** A command of the next version. */
@@ -182,9 +182,9 @@ describe('proposals', () => {
     );
     assert.equal(target.outcome(1), 'open');
     apply(0, [ok({ a: 1 }), { ok: false, failure: { code: 'NOT_FOUND', id: 'x' } }, ok({ c: 3 })]);
-    assert.deepEqual(target.answers.get(1), { a: 1 });
+    assert.deepEqual(target.responses.get(1), { a: 1 });
     assert.equal(target.outcome(2), 'NOT_FOUND');
-    assert.deepEqual(target.answers.get(3), { c: 3 });
+    assert.deepEqual(target.responses.get(3), { c: 3 });
   });
 
   it('ask for a flush', () => {
@@ -298,7 +298,7 @@ describe('proposals', () => {
       [[2]],
     );
     apply(0, [ok({ two: 2 })]);
-    assert.deepEqual(target.answers.get(2), { two: 2 });
+    assert.deepEqual(target.responses.get(2), { two: 2 });
   });
 
   it('fail at once when the leader has too much uncommitted', () => {

@@ -127,7 +127,7 @@ describe('queries', () => {
 
   it('answer a session with the reads that are not in its record yet, and count this one', () => {
     serve(1, get(), 100);
-    const { data, metadata } = target.answers.get(1) as Session;
+    const { data, metadata } = target.responses.get(1) as Session;
     assert.deepEqual(data, bytes(3));
     assert.deepEqual([metadata.accessCount, metadata.lastAccessedAt, metadata.revision], [5, 50, 7]);
     assert.deepEqual(counted, ['s 6 100']);
@@ -135,9 +135,9 @@ describe('queries', () => {
 
   it('tell whether a touch would move the expiry far enough; one that would not counts as an access', () => {
     const due = (ttlMs: number | null, skipBelow: number, nowMs: number): boolean => {
-      const number = target.answers.size + 1;
+      const number = target.responses.size + 1;
       serve(number, { type: 'touch-due', id: 's', ttlMs, skipBelow }, nowMs);
-      return (target.answers.get(number) as Answers['touch-due']).isDue;
+      return (target.responses.get(number) as Answers['touch-due']).isDue;
     };
     record = { ...recordOf(1_100), ttlMs: 1_000 };
     assert.deepEqual(
@@ -257,22 +257,22 @@ describe('queries', () => {
     serve(3, { type: 'list', filter: {}, limit: 10, cursor: null }, 107);
     await settled();
     assert.deepEqual(sweeps, [105, 106]);
-    assert.deepEqual(target.answers.get(1), { count: 3 });
-    assert.deepEqual(target.answers.get(2), {
+    assert.deepEqual(target.responses.get(1), { count: 3 });
+    assert.deepEqual(target.responses.get(2), {
       totalSessions: 3,
       totalSizeBytes: 9,
       conflictsTotal: 2,
       shardDistribution: { 0: 3 },
       backendStats: { backend: 'memory' },
     });
-    assert.deepEqual(target.answers.get(3), { items: [], cursor: null });
+    assert.deepEqual(target.responses.get(3), { items: [], cursor: null });
   });
 
   it('count by a scan during a mass expiry', async () => {
     isMassExpiry = true;
     serve(1, { type: 'count', filter: {} }, 105);
     await settled();
-    assert.deepEqual(target.answers.get(1), { count: 2 });
+    assert.deepEqual(target.responses.get(1), { count: 2 });
   });
 
   it('omit an expired session from a list only after log time has passed its expiry', async () => {
@@ -281,19 +281,19 @@ describe('queries', () => {
     serve(1, list, 109);
     serve(2, list, 110);
     await settled();
-    assert.equal((target.answers.get(1) as Answers['list']).items.length, 1);
-    assert.deepEqual([target.answers.has(2), times.length], [false, 1]);
+    assert.equal((target.responses.get(1) as Answers['list']).items.length, 1);
+    assert.deepEqual([target.responses.has(2), times.length], [false, 1]);
     logTimeMs = 110;
     times[0]?.resolve();
     await settled();
-    assert.deepEqual(target.answers.get(2), { items: [], cursor: null });
+    assert.deepEqual(target.responses.get(2), { items: [], cursor: null });
   });
 
   it('clean up, and tell how many this and all since the last cleanup have removed', async () => {
     sweep = async () => 2;
     serve(1, { type: 'cleanup' }, 105);
     await settled();
-    assert.deepEqual(target.answers.get(1), { removed: 2, removedSinceLastCleanup: 5 });
+    assert.deepEqual(target.responses.get(1), { removed: 2, removedSinceLastCleanup: 5 });
   });
 
   it('let only a stale read hide a session by the node’s own clock', () => {

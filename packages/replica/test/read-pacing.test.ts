@@ -122,29 +122,29 @@ describe('a view for the single reads of several clients', () => {
       accesses,
       announceStall: async () => {},
     });
-    const answers: object[] = [];
+    const responses: object[] = [];
     const serve = (hasPriority: boolean, read: (view: QueryView) => object): void => {
       const query = { type: 'view', stale: false, commands: 2, hasPriority, read } as const;
       const target = {
-        reply: (_: number, __: string, answer: object) => answers.push(answer),
+        reply: (_: number, __: string, response: object) => responses.push(response),
         fail: () => assert.fail(),
       };
       const waits = { forTime: () => assert.fail(), forCounts: () => assert.fail() };
       views.serve({ query, deadlineMs: 1e9, target, number: 0 }, query, node.machine.logTimeMs + 100, waits);
     };
-    return { clock, timers, counted, pacer, answers, serve };
+    return { clock, timers, counted, pacer, answers: responses, serve };
   }
 
   it('leaves out, uncounted, the sessions for which it would have to wait', async () => {
-    const { counted, pacer, answers, serve } = await setUp();
+    const { counted, pacer, answers: responses, serve } = await setUp();
     pacer.spend(4 * MEBIBYTE);
     const ids = ['small', 'missing', 'unread', 'expiring', 'medium'];
     serve(true, (view) => ids.filter((id) => view.tryReadValue(id, MEBIBYTE) !== undefined));
-    assert.deepEqual([answers, counted], [[['small', 'missing']], ['small']]);
+    assert.deepEqual([responses, counted], [[['small', 'missing']], ['small']]);
   });
 
   it('overtakes slow views without starving them', async () => {
-    const { clock, timers, answers, serve } = await setUp();
+    const { clock, timers, answers: responses, serve } = await setUp();
     for (const name of ['script', 'script', 'script', 'batch', 'batch']) {
       serve(name === 'batch', () => {
         clock.nowMs += 20;
@@ -152,7 +152,7 @@ describe('a view for the single reads of several clients', () => {
       });
     }
     while (timers.length > 0) timers.shift()?.();
-    assert.deepEqual(answers.flat(), ['script', 'batch', 'script', 'batch', 'script']);
+    assert.deepEqual(responses.flat(), ['script', 'batch', 'script', 'batch', 'script']);
   });
 });
 

@@ -8,7 +8,7 @@ describe('read rounds (Raft thesis §6.4)', () => {
   let nowMs: number;
   let hasLeader: boolean;
   let appliedIndex: number;
-  let asked: number[];
+  let requested: number[];
   let served: { number: number; nowMs: number }[];
   let target: RecordingTarget;
   let rounds: ReadRounds;
@@ -17,14 +17,14 @@ describe('read rounds (Raft thesis §6.4)', () => {
     nowMs = 0;
     hasLeader = true;
     appliedIndex = 10;
-    asked = [];
+    requested = [];
     served = [];
     target = new RecordingTarget();
     rounds = new ReadRounds(
       {
         nowMs: () => nowMs,
         readIndex: (context) => {
-          if (hasLeader) asked.push(context);
+          if (hasLeader) requested.push(context);
           return hasLeader;
         },
         appliedIndex: () => appliedIndex,
@@ -45,7 +45,7 @@ describe('read rounds (Raft thesis §6.4)', () => {
   it('are shared by all reads of one turn', () => {
     for (const number of [1, 2, 3]) submit(number);
     rounds.flush();
-    assert.deepEqual(asked, [first + 1]);
+    assert.deepEqual(requested, [first + 1]);
     rounds.onReadState(first + 1, 10, 42);
     assert.deepEqual(
       served,
@@ -70,25 +70,25 @@ describe('read rounds (Raft thesis §6.4)', () => {
       rounds.flush();
       submit(4);
       rounds.flush();
-      assert.equal(asked.length, 1);
+      assert.equal(requested.length, 1);
     });
 
     it('wait until that is confirmed', () => {
       rounds.onReadState(first + 1, 99, 42);
       rounds.flush();
-      assert.equal(asked.length, 2);
+      assert.equal(requested.length, 2);
     });
 
     it('do not wait once they are large', () => {
       for (let number = 5; number < 36; number += 1) submit(number);
       rounds.flush();
-      assert.equal(asked.length, 2);
+      assert.equal(requested.length, 2);
     });
 
     it('do not wait for one that is slow or lost', () => {
       nowMs += 10;
       rounds.flush();
-      assert.equal(asked.length, 2);
+      assert.equal(requested.length, 2);
     });
   });
 
@@ -109,7 +109,7 @@ describe('read rounds (Raft thesis §6.4)', () => {
       submit(number);
       rounds.flush();
     }
-    assert.equal(asked.length, 2);
+    assert.equal(requested.length, 2);
     rounds.onReadState(first + 1, 10, 1);
     rounds.flush();
     rounds.onReadState(first + 3, 10, 1);
@@ -120,7 +120,7 @@ describe('read rounds (Raft thesis §6.4)', () => {
     for (let number = 1; number <= 10; number += 1) {
       submit(number);
       rounds.flush();
-      assert.equal(asked.length, Math.min(number, 8));
+      assert.equal(requested.length, Math.min(number, 8));
       nowMs += 5;
     }
   });
@@ -132,7 +132,7 @@ describe('read rounds (Raft thesis §6.4)', () => {
       rounds.flush();
       nowMs += 5;
     }
-    assert.equal(asked.length, 2);
+    assert.equal(requested.length, 2);
   });
 
   it('take no answer to an id that was given up, or was never theirs (etcd#20418)', () => {
@@ -140,7 +140,7 @@ describe('read rounds (Raft thesis §6.4)', () => {
     rounds.flush();
     rounds.onLeader();
     rounds.flush();
-    assert.deepEqual(asked, [first + 1, first + 2]);
+    assert.deepEqual(requested, [first + 1, first + 2]);
     rounds.onReadState(first + 1, 10, 1);
     rounds.onReadState(first + 7, 10, 1);
     assert.deepEqual(numbers(), []);
@@ -155,11 +155,11 @@ describe('read rounds (Raft thesis §6.4)', () => {
     nowMs = 999;
     rounds.onTick();
     rounds.flush();
-    assert.equal(asked.length, 1);
+    assert.equal(requested.length, 1);
     nowMs = 1_000;
     rounds.onTick();
     rounds.flush();
-    assert.deepEqual(asked, [first + 1, first + 2]);
+    assert.deepEqual(requested, [first + 1, first + 2]);
   });
 
   for (const [attempt, context] of [
@@ -196,7 +196,7 @@ describe('read rounds (Raft thesis §6.4)', () => {
     rounds.onReadState(first + 1, 99, 1);
     rounds.onLeader();
     rounds.flush();
-    assert.equal(asked.length, 1);
+    assert.equal(requested.length, 1);
   });
 
   it('wait for a leader, and use no id meanwhile that could be confirmed later', () => {
@@ -206,7 +206,7 @@ describe('read rounds (Raft thesis §6.4)', () => {
     rounds.flush();
     hasLeader = true;
     rounds.flush();
-    assert.deepEqual(asked, [first + 3]);
+    assert.deepEqual(requested, [first + 3]);
     for (const context of [first + 1, first + 2]) rounds.onReadState(context, 1, 1);
     assert.deepEqual(numbers(), []);
     rounds.onReadState(first + 3, 1, 1);
@@ -276,11 +276,11 @@ describe('a read that is asked again at the moment of its failure', () => {
     const ports = { nowMs: () => nowMs, readIndex: () => false, appliedIndex: () => 0, serve() {}, wake() {} };
     const rounds = new ReadRounds(ports, 0);
     const failed: number[] = [];
-    const ask = (number: number): void => {
-      const target = { reply() {}, fail: () => ask(failed.push(number)) };
+    const request = (number: number): void => {
+      const target = { reply() {}, fail: () => request(failed.push(number)) };
       rounds.submit({ query: { type: 'get', id: 's', stale: false }, deadlineMs: nowMs + 10, target, number });
     };
-    ask(0);
+    request(0);
     for (nowMs = 10; nowMs <= 20; nowMs += 10) rounds.onTick();
     assert.deepEqual(failed, [0, 1]);
   });

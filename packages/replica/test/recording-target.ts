@@ -2,12 +2,12 @@ import type { Failure, ReplyTarget } from '@holdfast/protocol';
 
 /** Records the outcome of each request by its number. A second outcome is an error. */
 export class RecordingTarget implements ReplyTarget {
-  readonly answers = new Map<number, object>();
+  readonly responses = new Map<number, object>();
   readonly failures = new Map<number, Failure>();
 
-  reply(number: number, _operation: unknown, answer: object): void {
+  reply(number: number, _operation: unknown, response: object): void {
     this.#once(number);
-    this.answers.set(number, answer);
+    this.responses.set(number, response);
   }
 
   fail(number: number, failure: Failure): void {
@@ -17,7 +17,7 @@ export class RecordingTarget implements ReplyTarget {
 
   /** `ok`, the code of the failure, or `open`. */
   outcome(number: number): string {
-    return this.answers.has(number) ? 'ok' : (this.failures.get(number)?.code ?? 'open');
+    return this.responses.has(number) ? 'ok' : (this.failures.get(number)?.code ?? 'open');
   }
 
   #once(number: number): void {

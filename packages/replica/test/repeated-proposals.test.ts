@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { Meters } from '@holdfast/monitoring';
-import { bornTooLate, decodeBatch, type Failure } from '@holdfast/protocol';
+import { createdInFuture, decodeBatch, type Failure } from '@holdfast/protocol';
 import { Proposals } from '../src/writes/proposals.ts';
 import { bytes } from './messages.ts';
 import { RecordingTarget } from './recording-target.ts';
@@ -24,7 +24,7 @@ function outcomeOf(failure: Failure, copies: number): string {
     writeParts: new Meters(() => 0).writeParts,
     committedAtMs: () => 0,
   });
-  const identity = { clientId: bytes(16, 1), bornMs: 5, sequence: 1, lowestUnanswered: 1 };
+  const identity = { clientId: bytes(16, 1), createdMs: 5, sequence: 1, lowestUnanswered: 1 };
   proposals.submit(identity, 1, bytes(10), 1_000, target, 1);
   proposals.flush();
   while (payloads.length < copies) proposals.onLeader();
@@ -37,7 +37,11 @@ describe('a write that was proposed to two leaders', () => {
   const overloaded: Failure = { code: 'OVERLOADED', problem: 'the window is full' };
 
   it('has an unknown outcome after a refusal that the other copy may not meet', () => {
-    for (const failure of [overloaded, { code: 'NOT_SUPPORTED', problem: 'too new' } as const, bornTooLate(70_000)]) {
+    for (const failure of [
+      overloaded,
+      { code: 'NOT_SUPPORTED', problem: 'too new' } as const,
+      createdInFuture(70_000),
+    ]) {
       assert.deepEqual([outcomeOf(failure, 1), outcomeOf(failure, 2)], [failure.code, 'OUTCOME_UNKNOWN']);
     }
   });

@@ -105,7 +105,7 @@ describe('a cluster that shrinks', () => {
         await remove(removed.nodeId);
         assert.equal(cluster.needLeader() === leader, !isHandedOver);
         assert.equal(cluster.needLeader().replica.machine.conf.voters.length, size - 1);
-        await cluster.until(() => removed.machine.life === undefined, 'it stops');
+        await cluster.until(() => removed.machine.incarnation === undefined, 'it stops');
         assert.match(cluster.failures.pop()?.error.message ?? '', /was removed/);
         const next = cluster.needLeader();
         const written = client.beginWrite(next, store('s', size), 5_000);

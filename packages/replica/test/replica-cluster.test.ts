@@ -109,7 +109,7 @@ describe('replicas in one process', () => {
     const old = cluster.needLeader();
     await client.store(old, 's', 'old');
     cluster.isolate(old);
-    const asked = client.beginQuery(old, get('s'), 5_000);
+    const requested = client.beginQuery(old, get('s'), 5_000);
     // It still believes that it leads: the others wait for their election timers.
     await cluster.run(5);
     assert.equal(old.replica.raft.isLeader, true);
@@ -117,7 +117,7 @@ describe('replicas in one process', () => {
     await client.store(leader, 's', 'new');
     assert.equal(codeOf(await client.query(old, get('s'), 100)), 'NO_QUORUM');
     cluster.heal();
-    assert.equal(dataOf(await cluster.complete(asked)), 'new');
+    assert.equal(dataOf(await cluster.complete(requested)), 'new');
   });
 
   it('let no late answer to an old round confirm a younger read', async () => {
@@ -193,8 +193,8 @@ describe('replicas in one process', () => {
     const untilMs = (timeMs: number) => timeMs - leader.replica.clusterClock.nowMs();
     await cluster.run(untilMs(expiresAt) - 4);
     for (const node of cluster.live) {
-      const answer = await client.read(node, 's');
-      if (leader.replica.clusterClock.nowMs() < expiresAt) assert.equal(answer, '1');
+      const response = await client.read(node, 's');
+      if (leader.replica.clusterClock.nowMs() < expiresAt) assert.equal(response, '1');
     }
     await cluster.run(Math.max(0, untilMs(expiresAt)) + 1);
     for (const node of cluster.live) assert.equal(await client.read(node, 's'), undefined);
@@ -279,11 +279,11 @@ describe('replicas in one process', () => {
       await client.trimLog(leader, lastIndex + 1);
       const { statesSent } = counts;
       await cluster.boot(lagging);
-      machine.life?.crashAtEffect(1 + round * 7);
-      await cluster.until(() => machine.life === undefined || counts.statesSent > statesSent);
+      machine.incarnation?.crashAtEffect(1 + round * 7);
+      await cluster.until(() => machine.incarnation === undefined || counts.statesSent > statesSent);
       await cluster.run(50);
-      wasCut = machine.life === undefined;
-      machine.life?.crashAtEffect(Number.POSITIVE_INFINITY);
+      wasCut = machine.incarnation === undefined;
+      machine.incarnation?.crashAtEffect(Number.POSITIVE_INFINITY);
       if (wasCut) await cluster.boot(lagging);
       await cluster.converge();
       assert.deepEqual(lagging.replica.machine.shardHashes(), leader.replica.machine.shardHashes());
@@ -300,14 +300,14 @@ describe('replicas in one process', () => {
     };
     client = new TestClient(await cluster.grow(3));
     const leader = cluster.needLeader();
-    const [heir] = cluster.followers;
-    assert.ok(heir !== undefined);
+    const [transferee] = cluster.followers;
+    assert.ok(transferee !== undefined);
     let isOver = false;
     let longestMs = 0;
     const keepWriting = async () => {
       for (let i = 0; !isOver; i += 1) {
         const startMs = cluster.nowMs;
-        revisionOf(await client.beginWrite(heir, store('s', i), 5_000));
+        revisionOf(await client.beginWrite(transferee, store('s', i), 5_000));
         longestMs = Math.max(longestMs, cluster.nowMs - startMs);
       }
     };

@@ -23,7 +23,7 @@ describe('a replica that takes over a state', () => {
     const { raft } = leader.replica;
     cluster.holds = () => false;
     const sent = message({ from: raft.id, to: 3, term: raft.term, ...fields });
-    lagging.replica.onMessages(raft.id, [sent], leader.replica.frameFacts());
+    lagging.replica.onMessages(raft.id, [sent], leader.replica.frameInfo());
     cluster.holds = holds;
   }
 

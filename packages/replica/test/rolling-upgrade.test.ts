@@ -29,7 +29,7 @@ describe('a rolling upgrade', () => {
 
   async function assertStops({ machine }: ScriptedNode, nodeId: number): Promise<void> {
     machine.expectedExit = /version/;
-    await cluster.until(() => machine.life === undefined, 'the old program stops', 5_000);
+    await cluster.until(() => machine.incarnation === undefined, 'the old program stops', 5_000);
     const failures = cluster.failures.map(({ nodeId, error }) => [nodeId, error instanceof RequestError && error.code]);
     assert.deepEqual(failures, [[nodeId, 'UPGRADE_REQUIRED']]);
   }

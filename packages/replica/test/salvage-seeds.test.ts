@@ -62,7 +62,7 @@ describe('a salvage after random damage, and a merge of an older backup', functi
       traffic.populate();
       const checkpoints = [node.machine.appliedIndex];
       await traffic.run(30);
-      const backup = { chunks: await backUp(node, 100_000), ...node.machine.facts, index: node.machine.appliedIndex };
+      const backup = { chunks: await backUp(node, 100_000), ...node.machine.info, index: node.machine.appliedIndex };
       node.done(traffic.timeMs, { type: 'backup-hold', chainId: 'backup', index: backup.index });
       const merge = (into: Driven) => restore(into, traffic.timeMs, backup.chunks, 'merge', backup.revision);
       await traffic.run(60);

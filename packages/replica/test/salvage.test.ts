@@ -55,14 +55,14 @@ describe('salvaging a data directory', function () {
         [],
         keyring,
       );
-      const places = [...filesOf(original.ports)].flatMap(([path, { length }]) => {
+      const offsets = [...filesOf(original.ports)].flatMap(([path, { length }]) => {
         const offsets = length > 100_000 ? [0, length >> 1, length - 4_096] : length > 0 ? [0] : [];
         return /\.ldb$|\.log$|MANIFEST|CURRENT|METADATA/.test(path)
           ? offsets.map((at) => [path.split('/').at(-1), at] as const)
           : [];
       });
       const outcomes = new Set<string>();
-      for (const [name, offset] of places.filter((_, i) => !isEncrypted || i % 2 === 0)) {
+      for (const [name, offset] of offsets.filter((_, i) => !isEncrypted || i % 2 === 0)) {
         const ports = await copyOf(original.ports);
         overwrite(`${ports.directory.engineDirectory}/${name}`, offset);
         const before = filesOf(ports);
@@ -188,7 +188,7 @@ describe('salvaging a data directory', function () {
   it('does not repeat a retry whose client record is lost', async () => {
     const identity = (sequence: number) => ({
       clientId: Buffer.from('..overwritten...'),
-      bornMs: 0,
+      createdMs: 0,
       sequence,
       lowestUnanswered: sequence,
     });

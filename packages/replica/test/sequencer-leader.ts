@@ -23,7 +23,7 @@ const nothing = new Uint8Array(0);
 export const nowMs = 1_700_000_000_000;
 
 export function batch(batchNumber: number, command: Command): Uint8Array {
-  const identity = { clientId: new Uint8Array(16), bornMs: nowMs, sequence: batchNumber, lowestUnanswered: 1 };
+  const identity = { clientId: new Uint8Array(16), createdMs: nowMs, sequence: batchNumber, lowestUnanswered: 1 };
   const expiresAtMs = batchNumber === 0 ? 0 : nowMs + 1_000;
   const header = { originNode: 1, originIncarnation: 1, batchNumber, timeMs: expiresAtMs };
   return encodeBatch(
@@ -51,7 +51,7 @@ export async function newLeader(version = 4) {
   const machine = await SessionMachine.open(await openEngine({ backend: 'memory', directory: '' }), {
     shards: 1,
     hashBytes: checksum,
-    founding: { index: 1, term: 1, conf },
+    bootstrap: { index: 1, term: 1, conf },
     versions: { min: 1, max: version, ofCommand: () => 1 },
   });
   const member = { name: 'n1', address: 'a:1' };

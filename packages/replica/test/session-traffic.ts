@@ -58,12 +58,12 @@ export class SessionTraffic {
       if (random.chance(0.2)) this.#apply(this.#round(count));
       else if (random.chance(0.85)) this.#apply(Array.from({ length: count }, () => this.#command()));
       else if (random.chance(0.25)) this.#node.apply(this.timeMs, random.pick(this.#sent.slice(-30)));
-      else this.#node.apply(this.timeMs, await this.#upkeep());
+      else this.#node.apply(this.timeMs, await this.#maintenance());
     }
   }
 
   /** What a leader proposes by itself. */
-  async #upkeep(): Promise<Command> {
+  async #maintenance(): Promise<Command> {
     const { machine } = this.#node;
     const id = this.#id();
     const read = { id, createdRevision: machine.get(id)?.createdRevision ?? 1, count: 1, lastAccessedAt: this.timeMs };
@@ -81,7 +81,12 @@ export class SessionTraffic {
     const requests = commands.map((command) => {
       const sequence = this.#sent.length + 1;
       const clientId = new Uint8Array(16).fill(this.#random.below(3));
-      const identity: RequestIdentity = { clientId, bornMs: 0, sequence, lowestUnanswered: Math.max(1, sequence - 8) };
+      const identity: RequestIdentity = {
+        clientId,
+        createdMs: 0,
+        sequence,
+        lowestUnanswered: Math.max(1, sequence - 8),
+      };
       this.#sent.push({ command, identity });
       return { command, identity };
     });

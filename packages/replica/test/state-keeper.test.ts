@@ -5,7 +5,7 @@ import { encodeBatch } from '@holdfast/protocol';
 import { SessionMachine } from '@holdfast/sessions';
 import { type Engine, type Log, MemoryDisk, openEngine, SnapshotFiles, StorageError } from '@holdfast/storage';
 import { StateKeeper } from '../src/state/state-keeper.ts';
-import { foundedLog, founding } from './founded-log.ts';
+import { bootstrap, bootstrappedLog } from './founded-log.ts';
 import { ManualClock, settled } from './manual-clock.ts';
 import { bytes } from './messages.ts';
 
@@ -19,7 +19,7 @@ describe('the state keeper', () => {
   let machine: SessionMachine;
   let keeper: StateKeeper;
   let created: number;
-  let hasRoom: boolean;
+  let hasSpace: boolean;
   let isDiskLow: boolean;
   let draw: number;
   let followerIndex: number;
@@ -28,7 +28,7 @@ describe('the state keeper', () => {
   beforeEach(async () => {
     clock = new ManualClock();
     const disk = new MemoryDisk();
-    log = await foundedLog(disk, { keepSizeBytes: MEBIBYTE });
+    log = await bootstrappedLog(disk, { keepSizeBytes: MEBIBYTE });
     engine = await openEngine({ backend: 'memory', directory: '' });
     files = await SnapshotFiles.open(disk, '/snapshots', 'c');
     machine = await SessionMachine.open(engine, { hashBytes: (data, seed) => crc32(data, seed), shards: 1 });
@@ -40,7 +40,7 @@ describe('the state keeper', () => {
     };
     fatal = [];
     draw = 0.5;
-    hasRoom = true;
+    hasSpace = true;
     isDiskLow = false;
     followerIndex = Number.POSITIVE_INFINITY;
     keeper = new StateKeeper({
@@ -53,7 +53,7 @@ describe('the state keeper', () => {
       machine: () => machine,
       logKeepBytes: MEBIBYTE,
       backupLogBytesMax: 32 * MEBIBYTE,
-      hasRoomFor: () => hasRoom,
+      hasSpaceFor: () => hasSpace,
       isDiskLow: () => isDiskLow,
       followerIndex: () => followerIndex,
       report: () => {},
@@ -151,7 +151,7 @@ describe('the state keeper', () => {
     const hasRested = recordRests();
     await fill(2 * MEBIBYTE);
     isDiskLow = true;
-    keeper.makeRoom();
+    keeper.freeSpace();
     await settled();
     assert.deepEqual(hasRested, [false]);
   });
@@ -271,12 +271,12 @@ describe('the state keeper', () => {
 
   it('begins nothing on an engine on disk that may not fit there, and makes up for it', async () => {
     Object.defineProperty(engine, 'kind', { value: 'disk' });
-    hasRoom = false;
+    hasSpace = false;
     await fill(8 * MEBIBYTE);
     await clock.pass(600_000);
     await keeper.exclusively(settled);
     assert.equal(created, 0);
-    hasRoom = true;
+    hasSpace = true;
     await clock.pass(2_000);
     await keeper.exclusively(settled);
     assert.equal(created, 1);
@@ -287,8 +287,8 @@ describe('the state keeper', () => {
     await clock.pass(2_000);
     await keeper.exclusively(settled);
     assert.equal(created, 0);
-    keeper.makeRoom();
-    keeper.makeRoom();
+    keeper.freeSpace();
+    keeper.freeSpace();
     await keeper.exclusively(settled);
     assert.equal(created, 1);
   });
@@ -313,7 +313,7 @@ describe('the state keeper', () => {
     held = hold();
     await fill(8 * MEBIBYTE);
     assert.ok((await trimmed()) <= held);
-    keeper.makeRoom();
+    keeper.freeSpace();
     assert.ok((await trimmed()) > held, 'without room');
   });
 
@@ -329,7 +329,7 @@ describe('the state keeper', () => {
     machine.snapshotChunks = async () => {
       const chunks = await commit();
       // A peer's state arrives while ours is being written.
-      log.append({ entries: [], snapshot: { ...founding, index: 1_000, term: 2 } }, () => {});
+      log.append({ entries: [], snapshot: { ...bootstrap, index: 1_000, term: 2 } }, () => {});
       return chunks;
     };
     await clock.pass(2_000);

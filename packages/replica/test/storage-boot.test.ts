@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { mock } from 'node:test';
 import { readNodeRecord } from '@holdfast/storage';
-import { Life } from '../../simulation/src/cluster/life.ts';
+import { Incarnation } from '../../simulation/src/cluster/life.ts';
 import { DATA_DIRECTORY, storagePorts } from '../../simulation/src/cluster/platform.ts';
 import { ScriptedCluster, type ScriptedNode } from '../../simulation/test/scripted-cluster.ts';
 import { openStorage } from '../src/state/storage-boot.ts';
@@ -27,9 +27,9 @@ describe('a node that has lost its state and not its log', () => {
 
   /** Only the storage: a whole node would ask its peers, or replace itself. */
   async function open(source: Pick<StorageBootPorts, 'fetchState'> = {}): Promise<void> {
-    const life = new Life(cluster.world.scheduler);
-    lost.machine.trouble.life = life;
-    const ports = { ...storagePorts(cluster.world, lost.machine, life, () => {}), ...source };
+    const incarnation = new Incarnation(cluster.world.scheduler);
+    lost.machine.diskHealth.incarnation = incarnation;
+    const ports = { ...storagePorts(cluster.world, lost.machine, incarnation, () => {}), ...source };
     const record = (await readNodeRecord(ports.disk, DATA_DIRECTORY)) ?? assert.fail();
     await cluster.complete(openStorage(ports, record));
   }
@@ -41,9 +41,9 @@ describe('a node that has lost its state and not its log', () => {
   it('takes the state of another member, and goes on with the entries of its own log', async () => {
     const served = cluster.live.map(({ replica }) => mock.method(replica, 'serveState').mock);
     await cluster.boot(lost);
-    const asked = served.flatMap(({ calls }) => calls.map((call) => call.arguments[0]));
-    assert.equal(asked.length, 1);
-    assert.ok((asked[0] ?? 0) >= 19, 'nothing less than its log goes on from');
+    const requested = served.flatMap(({ calls }) => calls.map((call) => call.arguments[0]));
+    assert.equal(requested.length, 1);
+    assert.ok((requested[0] ?? 0) >= 19, 'nothing less than its log goes on from');
     await cluster.converge();
     assert.deepEqual(lost.replica.machine.shardHashes(), cluster.needLeader().replica.machine.shardHashes());
     await client.store(lost, 'after', '1');

@@ -172,8 +172,8 @@ describe('the sweeper', () => {
     sessions.set('s', 5);
     failure = new RequestError({ code: 'NO_QUORUM', problem: 'nobody leads' });
     const sweeper = create();
-    const asked = Array.from({ length: 50 }, () => sweeper.sweep(5));
-    const ends = await Promise.allSettled(asked);
+    const requested = Array.from({ length: 50 }, () => sweeper.sweep(5));
+    const ends = await Promise.allSettled(requested);
     assert.ok(ends.every(({ status }) => status === 'rejected'));
     assert.equal(commands.length, 2);
   });

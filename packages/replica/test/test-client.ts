@@ -20,19 +20,19 @@ type StoreOptions = Partial<Extract<ClientCommand, { type: 'store' }>>;
 export class TestClient {
   readonly #cluster: ScriptedCluster;
   readonly #clientId: Uint8Array;
-  readonly #bornMs: number;
+  readonly #createdMs: number;
   #sequence = 0;
 
   constructor(cluster: ScriptedCluster) {
     this.#cluster = cluster;
     this.#clientId = cluster.world.random.clients.bytes(16);
-    this.#bornMs = cluster.needLeader().replica.clusterClock.nowMs();
+    this.#createdMs = cluster.needLeader().replica.clusterClock.nowMs();
   }
 
   next(): RequestIdentity {
     this.#sequence += 1;
     const sequence = this.#sequence;
-    return { clientId: this.#clientId, bornMs: this.#bornMs, sequence, lowestUnanswered: sequence };
+    return { clientId: this.#clientId, createdMs: this.#createdMs, sequence, lowestUnanswered: sequence };
   }
 
   /** Lets no time pass, and never settles if the node dies. */
@@ -76,14 +76,14 @@ export class TestClient {
 
 function outcomeOf(submit: (target: ReplyTarget) => void): Promise<Outcome> {
   return new Promise((resolve) => {
-    let isAnswered = false;
+    let isSettled = false;
     const settle = (outcome: Outcome) => {
-      assert.ok(!isAnswered, 'a request was answered twice');
-      isAnswered = true;
+      assert.ok(!isSettled, 'a request was answered twice');
+      isSettled = true;
       resolve(outcome);
     };
     submit({
-      reply: (_number, _operation, answer) => settle({ ok: true, answer }),
+      reply: (_number, _operation, response) => settle({ ok: true, answer: response }),
       fail: (_number, failure) => settle({ ok: false, failure }),
     });
   });

@@ -14,25 +14,25 @@ describe('leadership handed over', () => {
 
   it('goes to the node that was named, asked of the leader or of a follower', async () => {
     await begin();
-    for (const asked of ['leader', 'follower'] as const) {
+    for (const requested of ['leader', 'follower'] as const) {
       const leader = cluster.needLeader();
-      const [heir, third] = cluster.followers;
-      assert.ok(heir !== undefined && third !== undefined);
-      const node = asked === 'leader' ? leader : third;
-      assert.equal(await cluster.complete(node.replica.transferLeadership(heir.nodeId)), 'done');
+      const [transferee, third] = cluster.followers;
+      assert.ok(transferee !== undefined && third !== undefined);
+      const node = requested === 'leader' ? leader : third;
+      assert.equal(await cluster.complete(node.replica.transferLeadership(transferee.nodeId)), 'done');
       await cluster.converge();
-      assert.equal(cluster.needLeader(), heir);
+      assert.equal(cluster.needLeader(), transferee);
     }
   });
 
   it('loses no write that came meanwhile, through any node', async () => {
     await begin();
     const leader = cluster.needLeader();
-    const [heir] = cluster.followers;
-    assert.ok(heir !== undefined);
+    const [transferee] = cluster.followers;
+    assert.ok(transferee !== undefined);
     // The request to campaign comes late: till then the leader takes no proposals.
     cluster.holds = (_from, _to, { type }) => type === 'MsgTimeoutNow';
-    const outcome = leader.replica.transferLeadership(heir.nodeId);
+    const outcome = leader.replica.transferLeadership(transferee.nodeId);
     await cluster.run(10);
     const writes = [1, 2, 3].map((nodeId) => {
       return new TestClient(cluster).beginWrite(cluster.node(nodeId), store(`s${nodeId}`, nodeId));
@@ -49,10 +49,10 @@ describe('leadership handed over', () => {
   it('ends in time when the target does not answer, and the leader takes writes again', async () => {
     await begin();
     const leader = cluster.needLeader();
-    const [heir, third] = cluster.followers;
-    assert.ok(heir !== undefined && third !== undefined);
-    cluster.isolate(heir);
-    const outcome = leader.replica.transferLeadership(heir.nodeId, 300);
+    const [transferee, third] = cluster.followers;
+    assert.ok(transferee !== undefined && third !== undefined);
+    cluster.isolate(transferee);
+    const outcome = leader.replica.transferLeadership(transferee.nodeId, 300);
     const written = new TestClient(cluster).beginWrite(third, store('s', 'kept'), 5_000);
     assert.equal(await cluster.complete(outcome, 310), 'timeout');
     revisionOf(await cluster.complete(client.beginWrite(leader, store('t', 1)), 100));
@@ -101,22 +101,22 @@ describe('lease reads', () => {
     const old = cluster.needLeader();
     await client.store(old, 's', 'old');
     await cluster.run(300);
-    old.machine.life?.pause();
+    old.machine.incarnation?.pause();
     cluster.isolate(old);
     const leader = await cluster.elect(old);
     await client.store(leader, 's', 'new');
     // Its first event is a read, before any of its timers.
     const read = client.beginQuery(old, get('s'), 1_000);
-    old.machine.life?.resume();
+    old.machine.incarnation?.resume();
     assert.equal(codeOf(await cluster.complete(read)), 'NO_QUORUM');
   });
 
   it('are answered again after years in which the only node stood still', async () => {
     const alone = await new ScriptedCluster({ seed: 43, leaseReads: true }).grow(1);
     const node = alone.needLeader();
-    node.machine.life?.pause();
+    node.machine.incarnation?.pause();
     await alone.run(5 * 365 * 86_400_000);
-    node.machine.life?.resume();
+    node.machine.incarnation?.resume();
     await alone.run(0);
     assert.equal(await new TestClient(alone).read(node, 's'), undefined);
   });

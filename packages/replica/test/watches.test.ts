@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { type EventPage, type EventPlace, RequestError, type SessionEvent } from '@holdfast/protocol';
+import { type EventCursor, type EventPage, RequestError, type SessionEvent } from '@holdfast/protocol';
 import type { SessionMachine } from '@holdfast/sessions';
 import { metadata } from '../../protocol/test/metadata.ts';
 import { Watches } from '../src/reads/watches.ts';
@@ -28,7 +28,7 @@ describe('watches', () => {
       get revision() {
         return revision;
       },
-      events: (from: EventPlace, { id }: { id?: string }): EventPage => {
+      events: (from: EventCursor, { id }: { id?: string }): EventPage => {
         reads += 1;
         if (from.revision <= compacted) throw new RequestError({ code: 'COMPACTED', revision: compacted + 1 });
         const events = happened.filter((event) => event.revision >= from.revision && (id ?? event.id) === event.id);
@@ -43,9 +43,9 @@ describe('watches', () => {
   });
 
   function watch(number: number, from: number | null, id?: string): void {
-    const place = from === null ? null : { revision: from, order: 0 };
+    const cursor = from === null ? null : { revision: from, order: 0 };
     const filter = id === undefined ? {} : { id };
-    watches.submit({ type: 'watch', from: place, filter, waitMs: 1_000 }, target, number);
+    watches.submit({ type: 'watch', from: cursor, filter, waitMs: 1_000 }, target, number);
   }
 
   /** Something happened to a session; watchers hear of it when the turn ends. */
@@ -60,7 +60,7 @@ describe('watches', () => {
   }
 
   const told = (number: number) => {
-    const page = target.answers.get(number) as EventPage | undefined;
+    const page = target.responses.get(number) as EventPage | undefined;
     return page && [page.events.map(({ id }) => id).join(' '), page.next.revision];
   };
 

@@ -22,7 +22,7 @@ import type { Applied, ApplyObserver, LogEntry, Reply } from './types.ts';
 import { refuseAbove } from './versions.ts';
 
 /** After this much work, memory is freed before the next command. It changes no result. */
-const tidyAfterBytes = new Threshold('sessions.tidyAfterBytes', 4 * 1_048_576, [1, 8_192]);
+const freeAfterBytes = new Threshold('sessions.tidyAfterBytes', 4 * 1_048_576, [1, 8_192]);
 
 /** Lets a salvage skip or replace a logged command. @param workBytes the entry's work so far */
 export type CommandFilter = (
@@ -39,7 +39,7 @@ interface ApplierParts {
   readonly events: EventLog;
   readonly restores: Restores;
   /** Frees and evicts records. No command may be running. */
-  readonly memory: { tidy(): void };
+  readonly memory: { freeMemory(): void };
   readonly observer: ApplyObserver | undefined;
 }
 
@@ -81,8 +81,8 @@ export class EntryApplier {
     this.#isApplying = true;
     const replies: Reply[] = [];
     const budget = new EntryBudget(work);
-    const observe = observer?.(index, state, (id) => context.records.look(id, hashId(id))?.revision);
-    let tidiedAtBytes = 0;
+    const observe = observer?.(index, state, (id) => context.records.evictAndGet(id, hashId(id))?.revision);
+    let freedAtBytes = 0;
     for (const logged of commands) {
       if (state.revision >= revisionMax) break;
       const next = replies.length;
@@ -95,13 +95,13 @@ export class EntryApplier {
           : filter(logged, command, work.bytes, (other, identity) => this.#run(other, identity, budget, index));
       replies.push(reply);
       observe?.(command, logged.identity, reply);
-      if (tidyAfterBytes.isReachedBy(work.bytes - tidiedAtBytes)) {
-        memory.tidy();
-        tidiedAtBytes = work.bytes;
+      if (freeAfterBytes.isReachedBy(work.bytes - freedAtBytes)) {
+        memory.freeMemory();
+        freedAtBytes = work.bytes;
       }
     }
     afterEntry(context, events, revisionMax);
-    memory.tidy();
+    memory.freeMemory();
     this.#isApplying = false;
     this.#advance(index, term);
     return { index, header, commands, replies, workBytes: work.bytes };

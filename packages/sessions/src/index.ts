@@ -10,7 +10,7 @@ export type { EventPageBounds } from './events/event-log.ts';
 export { shardOf } from './hash.ts';
 export { secretParts } from './legacy/row-keys.ts';
 export { hasRowLayout, readEventRows, rowSnapshot } from './legacy/row-reader.ts';
-export type { StateFacts } from './machine-state.ts';
+export type { StateInfo } from './machine-state.ts';
 export { type Quota, quotaBytesOf } from './quotas/quota.ts';
 export { expiryAfterTouch, isLive, logicalBytes, metadataOf } from './records/session-record.ts';
 export * from './restore/index.ts';
@@ -18,7 +18,7 @@ export * from './salvage/index.ts';
 export { SessionMachine } from './session-machine.ts';
 export { logRangeChunks, readLogRange } from './snapshots/log-range.ts';
 export { recoveredSnapshot } from './snapshots/recovered-snapshot.ts';
-export { countSessions, sessionBatches, snapshotFacts } from './snapshots/snapshot-sessions.ts';
+export { countSessions, sessionBatches, snapshotInfo } from './snapshots/snapshot-sessions.ts';
 export type {
   Applied,
   ApplyObserver,

@@ -5,11 +5,11 @@ import { ClientTable } from './clients/client-table.ts';
 import { clientRange } from './engine/keys.ts';
 import { TableStore } from './engine/table-store.ts';
 import { type LoadedEvents, loadEvents } from './events/event-codec.ts';
-import { decodeState, foundingState, type MachineState } from './machine-state.ts';
+import { bootstrapState, decodeState, type MachineState } from './machine-state.ts';
 import type { SessionMachineOptions } from './types.ts';
 
 const defaultShards = 64;
-const defaultFounding = {
+const defaultBootstrap = {
   index: 1,
   term: 1,
   conf: { voters: [1], votersOutgoing: [], learners: [], learnersNext: [], autoLeave: false },
@@ -35,11 +35,11 @@ export interface LoaderOptions extends SessionMachineOptions {
 export async function loadMachine(engine: Engine, options: LoaderOptions): Promise<Loaded> {
   const root = readRoot(engine);
   if (root === undefined) {
-    const { shards = defaultShards, founding = defaultFounding } = options;
+    const { shards = defaultShards, bootstrap = defaultBootstrap } = options;
     if (!Number.isInteger(shards) || shards < 1 || shards > limits.shardsMax) throw new Error(`${shards} shards`);
     // Blocks without a root are left by an interrupted install or first checkpoint.
     await engine.clear();
-    return loadSystem(foundingState(shards, founding), new TableStore(engine, shards, options));
+    return loadSystem(bootstrapState(shards, bootstrap), new TableStore(engine, shards, options));
   }
   const state = decodeState(root.state.bytes, options.versions);
   const store = new TableStore(engine, state.counters.shards, options);

@@ -9,7 +9,7 @@ import { type BackupHold, holdsPart } from './restore/backup-holds.ts';
 import { type MissState, missStatePart, newMissState } from './restore/miss-state.ts';
 import { decodeRestoreState, encodeRestoreState, type RestoreState } from './restore/restore-state.ts';
 import { TokenTable } from './token-table.ts';
-import type { Founding, MemberRecord } from './types.ts';
+import type { Bootstrap, MemberRecord } from './types.ts';
 import { builtInVersions, firstVersion, type MachineVersions, oldestPeerVersion, upgradeRequired } from './versions.ts';
 import type { StepBack, WallOffset } from './wall-offset.ts';
 
@@ -52,18 +52,18 @@ export interface MachineState extends WallOffset {
  * All initial members must compute the same state. Release 0.2.0 computes it at the first version, and so does a node
  * that bootstraps alone, whose initial state is not stored. Such a cluster raises its version in its first entries.
  */
-function foundingVersion(members: NonNullable<Founding['members']>): number {
+function bootstrapVersion(members: NonNullable<Bootstrap['members']>): number {
   const common = Math.min(...members.map(({ machineVersion }) => machineVersion));
   return members.length > 0 && common > oldestPeerVersion ? common : firstVersion;
 }
 
-export function foundingState(shards: number, founding: Founding): MachineState {
-  const { conf, members = [] } = founding;
+export function bootstrapState(shards: number, bootstrap: Bootstrap): MachineState {
+  const { conf, members = [] } = bootstrap;
   const nextNodeId = Math.max(0, ...members.map(({ nodeId }) => nodeId)) + 1;
   return {
-    version: foundingVersion(members),
-    appliedIndex: founding.index,
-    appliedTerm: founding.term,
+    version: bootstrapVersion(members),
+    appliedIndex: bootstrap.index,
+    appliedTerm: bootstrap.term,
     logTimeMs: 0,
     wallOffsetMs: 0,
     stepBack: null,
@@ -83,7 +83,7 @@ export function foundingState(shards: number, founding: Founding): MachineState 
   };
 }
 
-export interface StateFacts {
+export interface StateInfo {
   readonly revision: number;
   /** Ms since 1970. */
   readonly logTimeMs: number;
@@ -99,7 +99,7 @@ export interface StateFacts {
   readonly shardsDigest: number;
 }
 
-export function factsOf({ revision, logTimeMs, wallOffsetMs, version, counters }: MachineState): StateFacts {
+export function infoOf({ revision, logTimeMs, wallOffsetMs, version, counters }: MachineState): StateInfo {
   const sizes = { sessions: counters.totalSessions(), sizeBytes: counters.totalBytes() };
   return { revision, logTimeMs, wallOffsetMs, version, ...sizes, shardsDigest: counters.digest() };
 }

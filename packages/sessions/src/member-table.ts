@@ -1,7 +1,7 @@
 import {
   type AllocateMemberCommand,
   RequestError,
-  type SystemAnswers,
+  type SystemResults,
   type UpdateMemberCommand,
 } from '@holdfast/protocol';
 import type { ConfState, NodeId } from '@holdfast/raft';
@@ -48,7 +48,7 @@ export class MemberTable {
    * Assigns an ID to a node. The same peer ID and nonce get the same ID again, and update the name and address.
    * @throws {RequestError} OVERLOADED if the table is full
    */
-  allocate({ peerId, nonce, name, address }: AllocateMemberCommand): SystemAnswers['allocate-member'] {
+  allocate({ peerId, nonce, name, address }: AllocateMemberCommand): SystemResults['allocate-member'] {
     for (const member of this.#members.values()) {
       if (member.peerId !== peerId || member.nonce !== nonce) continue;
       this.#members.set(member.nodeId, { ...member, name, address });
@@ -63,7 +63,7 @@ export class MemberTable {
     return { nodeId, created: true };
   }
 
-  update({ nodeId, name, address, machineVersion }: UpdateMemberCommand): SystemAnswers['update-member'] {
+  update({ nodeId, name, address, machineVersion }: UpdateMemberCommand): SystemResults['update-member'] {
     const member = this.#members.get(nodeId);
     if (member === undefined) return { changed: false };
     const version = machineVersion ?? member.machineVersion;

@@ -3,11 +3,11 @@ import { textOf } from './bytes.ts';
 
 const nothing = 0xc0;
 /** By MessagePack type byte: the size of the number or length that follows it. */
-const bytesBehind = new Uint8Array(256);
-for (const token of [0xc4, 0xcc]) bytesBehind[token] = 1;
-for (const token of [0xc5, 0xcd, 0xda]) bytesBehind[token] = 2;
-for (const token of [0xc6, 0xce]) bytesBehind[token] = 4;
-bytesBehind[0xcb] = 8;
+const bytesAfterToken = new Uint8Array(256);
+for (const token of [0xc4, 0xcc]) bytesAfterToken[token] = 1;
+for (const token of [0xc5, 0xcd, 0xda]) bytesAfterToken[token] = 2;
+for (const token of [0xc6, 0xce]) bytesAfterToken[token] = 4;
+bytesAfterToken[0xcb] = 8;
 
 /** Reads only the MessagePack subset that `PackWriter` writes. Use `decodeArray` for any other input. */
 export class PackReader {
@@ -39,7 +39,7 @@ export class PackReader {
   integer(): number {
     const token = this.#token();
     if (token < 0x80) return token;
-    if (token !== 0xcb) return this.#unsigned(bytesBehind[token] ?? 0);
+    if (token !== 0xcb) return this.#unsigned(bytesAfterToken[token] ?? 0);
     this.#view ??= viewOf(this.#bytes);
     this.#at += 8;
     return this.#view.getFloat64(this.#at - 8);
@@ -102,10 +102,10 @@ export class PackReader {
   /** Skips a number, or the header of a string or binary value. Returns the offset at which the value ends. */
   #endOfNext(): number {
     const token = this.#token();
-    const behind = bytesBehind[token] ?? 0;
+    const afterToken = bytesAfterToken[token] ?? 0;
     const hasContent = (token >= 0xc4 && token <= 0xc6) || token === 0xda;
-    const contentBytes = hasContent ? this.#unsigned(behind) : 0;
-    if (!hasContent) this.#at += behind;
+    const contentBytes = hasContent ? this.#unsigned(afterToken) : 0;
+    if (!hasContent) this.#at += afterToken;
     return this.#at + contentBytes;
   }
 

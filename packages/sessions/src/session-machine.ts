@@ -1,5 +1,5 @@
 import { invariant } from '@holdfast/base';
-import type { Answers, EventFilter, EventPage, EventPlace, ListFilter, RequestIdentity } from '@holdfast/protocol';
+import type { Answers, EventCursor, EventFilter, EventPage, ListFilter, RequestIdentity } from '@holdfast/protocol';
 import type { ConfState, LogIndex, NodeId, Term } from '@holdfast/raft';
 import type { Engine, EnginePair } from '@holdfast/storage';
 import { closed, type Rest } from '@holdfast/tables';
@@ -21,7 +21,7 @@ import { EventLog, type EventPageBounds } from './events/event-log.ts';
 import { RecentChanges } from './events/recent-changes.ts';
 import { hashId } from './hash.ts';
 import { type Loaded, loadMachine, loadSystem } from './machine-loader.ts';
-import { encodeState, factsOf, type MachineState, type StateFacts } from './machine-state.ts';
+import { encodeState, infoOf, type MachineState, type StateInfo } from './machine-state.ts';
 import { Quotas } from './quotas/quotas.ts';
 import { Contents } from './records/contents.ts';
 import { LazyRecords } from './records/lazy-records.ts';
@@ -80,12 +80,12 @@ export class SessionMachine {
     this.#state = state;
     this.#clients = clients;
     const contents = new Contents(store, state);
-    const { records, rosters } = contents.live;
+    const { records, userIndexes } = contents.live;
     this.#records = records;
     this.#lazyRecords = new LazyRecords(records);
     this.#events = new EventLog(state.revision, events);
     const staging = new RestoreStaging(store.tables.system);
-    const kept = { state, records, rosters, events: this.#events, contents, ...deletionRecords(store, state) };
+    const kept = { state, records, userIndexes, events: this.#events, contents, ...deletionRecords(store, state) };
     this.#flusher = new Flusher({ ...kept, store, clients, staging, isApplying: () => this.#applier.isApplying });
     this.versions = versions;
     const times = { timeMs: state.logTimeMs };
@@ -100,7 +100,7 @@ export class SessionMachine {
     this.#runner = new CommandRunner(this.#context, changes);
     const applied = { context: this.#context, clients, events: this.#events, restores: this.restores };
     this.#applier = new EntryApplier({ ...applied, runner: this.#runner, memory: store, observer: options.observer });
-    this.#lister = new Lister({ records, rosters, shards: this.shards, cursorSecret, yieldTurn });
+    this.#lister = new Lister({ records, userIndexes, shards: this.shards, cursorSecret, yieldTurn });
     this.treeCheck = new TreeCheck(state, records, yieldTurn, hashBytes);
     this.census = new Census(state, this.#lister, () => this.#refuseScans());
     this.quotas = new Quotas(state.quotas, this.#lister, () => this.#refuseScans());
@@ -202,8 +202,8 @@ export class SessionMachine {
     return this.#state.members.get(nodeId);
   }
 
-  get facts(): StateFacts {
-    return factsOf(this.#state);
+  get info(): StateInfo {
+    return infoOf(this.#state);
   }
 
   /** The indices after which backups need the log, ascending. */
@@ -263,17 +263,17 @@ export class SessionMachine {
    * next `get` or `apply`, so copy its data to keep it.
    */
   get(id: string): SessionRecord | undefined {
-    return isHiddenId(id) ? undefined : this.#records.look(id, hashId(id));
+    return isHiddenId(id) ? undefined : this.#records.evictAndGet(id, hashId(id));
   }
 
   /** The size of a session's data, which it does not load. Like `get`, it invalidates the records returned before. */
   storedBytes(id: string): number {
-    if (this.#records.table.entries.hasNew) this.#records.tidy();
+    if (this.#records.table.entries.hasNew) this.#records.freeMemory();
     return this.#lazyRecords.get(id, hashId(id))?.sizeBytes ?? 0;
   }
 
   /** Like `get`, it invalidates the records returned before. */
-  readonly readPage: ReadPage = (id) => this.#records.look(id, hashId(id))?.data;
+  readonly readPage: ReadPage = (id) => this.#records.evictAndGet(id, hashId(id))?.data;
 
   /** Pages of collections are waiting for a `reclaim` command. */
   get hasGarbage(): boolean {
@@ -294,7 +294,7 @@ export class SessionMachine {
    * event log is bounded, and installing a snapshot resets it.
    * @throws {RequestError} COMPACTED if events were dropped; it names the first available revision
    */
-  events(from: EventPlace, filter: EventFilter, bounds: EventPageBounds): EventPage {
+  events(from: EventCursor, filter: EventFilter, bounds: EventPageBounds): EventPage {
     return this.#events.read(from, filter, bounds, this.#state.revision);
   }
 
@@ -348,8 +348,8 @@ export class SessionMachine {
   }
 
   /** Sets the check for free disk space. Nothing is written to the engine while it returns false. */
-  flushOnlyIf(hasRoom: Flusher['hasRoom']): void {
-    this.#flusher.hasRoom = hasRoom;
+  flushOnlyIf(hasSpace: Flusher['hasSpace']): void {
+    this.#flusher.hasSpace = hasSpace;
   }
 
   /**

@@ -91,7 +91,7 @@ export interface MemberRecord {
 }
 
 /** The initial state of a new cluster. */
-export interface Founding {
+export interface Bootstrap {
   readonly index: LogIndex;
   readonly term: Term;
   readonly conf: ConfState;
@@ -128,6 +128,6 @@ export interface SessionMachineOptions {
   /** The supported state machine versions. Default: `builtInVersions`. */
   readonly versions?: MachineVersions;
   /** State of an empty engine. Default: index 1, term 1, node 1 the only voter, as every log begins. */
-  readonly founding?: Founding;
+  readonly bootstrap?: Bootstrap;
   readonly observer?: ApplyObserver;
 }

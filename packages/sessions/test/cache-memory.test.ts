@@ -72,16 +72,16 @@ describe('the session cache', () => {
 describe('a staged restore', () => {
   it('caches user indexes up to a third of the session memory, and a sixteenth once they are live', async () => {
     const { state, store: tables } = await loadMachine(new TinyEngine(), { ...options, memoryBytes });
-    const rosters = tables.tables.stagedRosters;
+    const userIndexes = tables.tables.stagedUserIndexes;
     const cachedBytes = (): number => {
-      for (let turn = 0; turn < 1_000; turn++) tables.tidy();
-      return rosters.entries.currentBytes;
+      for (let turn = 0; turn < 1_000; turn++) tables.freeMemory();
+      return userIndexes.entries.currentBytes;
     };
-    for (let i = 0; i < 1_000; i++) rosters.set(keyOf(Buffer.from(`u${i}`)), new Uint8Array(100));
+    for (let i = 0; i < 1_000; i++) userIndexes.set(keyOf(Buffer.from(`u${i}`)), new Uint8Array(100));
     await tables.checkpoint(state);
     assert.ok(cachedBytes() <= memoryBytes / 3 && cachedBytes() > memoryBytes / 4, `${cachedBytes()} bytes`);
-    tables.replace('rosters', rosters);
-    tables.replace('stagedRosters');
+    tables.replace('userIndexes', userIndexes);
+    tables.replace('stagedUserIndexes');
     assert.ok(cachedBytes() <= memoryBytes / 16, `${cachedBytes()} bytes`);
   });
 

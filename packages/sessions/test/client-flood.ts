@@ -35,7 +35,7 @@ export async function floodWithClients(settings: FloodSettings): Promise<void> {
   const requestOf = (client: number) => {
     const clientId = new Uint8Array(16);
     new DataView(clientId.buffer).setUint32(0, Math.imul(client, 0x9e3779b1));
-    const identity = { clientId, bornMs: timeOf(client), sequence: 1, lowestUnanswered: 1 };
+    const identity = { clientId, createdMs: timeOf(client), sequence: 1, lowestUnanswered: 1 };
     return { command: commandOf(client), identity };
   };
   const apply = async (timeMs: number, requests: readonly Request[]): Promise<readonly Reply[]> => {

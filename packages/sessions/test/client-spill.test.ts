@@ -22,11 +22,11 @@ async function open(version = 4): Promise<Driven> {
 }
 
 /** Like an HTTP caller with a request id, it acknowledges nothing within its window. */
-function from(client: number, sequence: number, command: Command, bornMs = 1_000) {
+function from(client: number, sequence: number, command: Command, createdMs = 1_000) {
   const clientId = new Uint8Array(16);
   new DataView(clientId.buffer).setUint32(0, client);
   const lowestUnanswered = Math.max(1, sequence - limits.clientWindow + 1);
-  return { command, identity: { clientId, bornMs, sequence, lowestUnanswered } satisfies RequestIdentity };
+  return { command, identity: { clientId, createdMs, sequence, lowestUnanswered } satisfies RequestIdentity };
 }
 
 function outcome(reply: Reply): string {

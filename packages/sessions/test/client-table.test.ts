@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { crc32 } from 'node:zlib';
 import {
-  encodeAnswer,
   encodeArray,
   encodeFailure,
+  encodeResponse,
   legacyLimits,
   limits,
   operationCodes,
@@ -84,13 +84,13 @@ function largeBytes(reply: Reply): number {
 function stored({ lastUsedMs, lowest, replies }: Client): Uint8Array {
   const parts = replies.flatMap(([sequence, reply]) =>
     reply.ok
-      ? [sequence, operationCodes[reply.operation], encodeAnswer(reply.operation, reply.answer as never)]
+      ? [sequence, operationCodes[reply.operation], encodeResponse(reply.operation, reply.answer as never)]
       : [sequence, 0, encodeFailure(reply.failure)],
   );
-  return encodeArray([bornMs, lastUsedMs, lowest, ...parts]);
+  return encodeArray([createdMs, lastUsedMs, lowest, ...parts]);
 }
 
-const bornMs = 1_700_000_000_000;
+const createdMs = 1_700_000_000_000;
 const clientId = (number: number) => new Uint8Array(16).fill(number);
 
 const request = fc.record({
@@ -109,7 +109,7 @@ const step = fc.oneof({ weight: 6, arbitrary: request }, fc.constantFrom('flush'
 
 function newTable(): ClientTable {
   const { tables } = new TableStore(new TinyEngine(), 1, options);
-  return new ClientTable({ version: 3, logTimeMs: bornMs }, tables.spilledClients);
+  return new ClientTable({ version: 3, logTimeMs: createdMs }, tables.spilledClients);
 }
 
 describe('the client table at version 3', () => {
@@ -119,7 +119,7 @@ describe('the client table at version 3', () => {
       const model = new Model();
       const next = new Map<number, number>();
       const engine = new Map<number, Uint8Array>();
-      let timeMs = bornMs;
+      let timeMs = createdMs;
       const begin = () => ({
         writes: table.beginWrite(),
         expected: new Map([...model.clients].map(([number, client]) => [number, stored(client)])),
@@ -141,14 +141,14 @@ describe('the client table at version 3', () => {
           write = begin();
           continue;
         }
-        const { client, offset, unanswered, reply } = step;
+        const { client, offset, unanswered: pending, reply } = step;
         const sequence = Math.max(1, (next.get(client) ?? 1) + offset);
         next.set(client, Math.max(next.get(client) ?? 1, sequence + 1));
         const identity = {
           clientId: clientId(client),
-          bornMs,
+          createdMs,
           sequence,
-          lowestUnanswered: Math.max(1, sequence - unanswered),
+          lowestUnanswered: Math.max(1, sequence - pending),
         };
         const expected = model.once(client, identity, timeMs, reply);
         const given = table.once(identity, timeMs, () => reply);
@@ -164,10 +164,10 @@ describe('the client table at version 3', () => {
 
   it('tells the engine of a client as it was when the write began, even if it is forgotten meanwhile', () => {
     const table = newTable();
-    const identity = { clientId: clientId(1), bornMs, sequence: 1, lowestUnanswered: 1 };
-    table.once(identity, bornMs, () => ({ ok: false, failure: { code: 'NOT_FOUND', id: 'a' } }));
+    const identity = { clientId: clientId(1), createdMs, sequence: 1, lowestUnanswered: 1 };
+    table.once(identity, createdMs, () => ({ ok: false, failure: { code: 'NOT_FOUND', id: 'a' } }));
     const first = table.beginWrite();
-    table.forgetIdle(bornMs + 3_600_000);
+    table.forgetIdle(createdMs + 3_600_000);
     assert.deepEqual(
       [...first].map(({ type }) => type),
       ['put'],

@@ -5,7 +5,7 @@ import { Driven, each, openMachine, options, store, takeSnapshot } from './harne
 import { TinyEngine } from './tiny-engine.ts';
 
 function identity(sequence: number, more: Partial<RequestIdentity> = {}): RequestIdentity {
-  return { clientId: new Uint8Array(16).fill(7), bornMs: 1_000, sequence, lowestUnanswered: sequence, ...more };
+  return { clientId: new Uint8Array(16).fill(7), createdMs: 1_000, sequence, lowestUnanswered: sequence, ...more };
 }
 
 describe('exactly once (Raft thesis §6.3)', () => {
@@ -66,7 +66,7 @@ describe('exactly once (Raft thesis §6.3)', () => {
     const node = await Driven.open();
     const timeMs = 1_001 + limits.clientIdleMs;
     assert.deepEqual(node.failed(timeMs, { command: store('a'), identity: identity(1) }), { code: 'CLIENT_EXPIRED' });
-    assert.equal(node.apply(timeMs, { command: store('a'), identity: identity(1, { bornMs: 1_001 }) }).ok, true);
+    assert.equal(node.apply(timeMs, { command: store('a'), identity: identity(1, { createdMs: 1_001 }) }).ok, true);
   });
 
   it('an idle client is remembered for ten minutes, and refused from when it may be forgotten', async () => {
@@ -79,13 +79,13 @@ describe('exactly once (Raft thesis §6.3)', () => {
 
   it('a client that claims a creation time after its last use is not treated as new', async () => {
     const node = await Driven.open();
-    node.apply(1_000, { command: store('a'), identity: identity(1, { bornMs: 61_000 }) });
+    node.apply(1_000, { command: store('a'), identity: identity(1, { createdMs: 61_000 }) });
     for (let timeMs = 2_000; timeMs < 1_000 + 2 * limits.clientIdleMs; timeMs += 10_000) {
       const before = node.machine.revision;
-      node.apply(timeMs, { command: store('a'), identity: identity(1, { bornMs: 61_000 }) });
+      node.apply(timeMs, { command: store('a'), identity: identity(1, { createdMs: 61_000 }) });
       assert.equal(node.machine.revision, before, `run again at ${timeMs}`);
     }
-    const future = identity(1, { bornMs: 10_000_000, clientId: new Uint8Array(16) });
+    const future = identity(1, { createdMs: 10_000_000, clientId: new Uint8Array(16) });
     assert.equal(node.failed(1_000, { command: store('b'), identity: future }).code, 'VALIDATION');
   });
 
@@ -173,10 +173,10 @@ describe('exactly once (Raft thesis §6.3)', () => {
 
   it('a full table refuses new clients, and takes them when old ones are idle', async () => {
     const node = await Driven.open();
-    const client = (number: number, bornMs: number) => {
+    const client = (number: number, createdMs: number) => {
       const clientId = new Uint8Array(16);
       new DataView(clientId.buffer).setUint32(0, number);
-      return identity(1, { clientId, bornMs });
+      return identity(1, { clientId, createdMs });
     };
     const touch = { type: 'touch', id: 'nobody', ttlMs: null } as const;
     for (let number = 0; number < limits.clientsMax; number += 5_000) {

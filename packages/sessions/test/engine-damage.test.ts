@@ -58,7 +58,7 @@ describe('a damaged engine', () => {
 
   for (const [table, key, message] of [
     ['sessions', 'a', /found 1 sessions .* expected 2/],
-    ['rosters', 'u', /the per-user indexes list 0/],
+    ['userIndexes', 'u', /the per-user indexes list 0/],
   ] as const) {
     it(`gives no snapshot if its ${table} contradict the rest of the state`, async () => {
       const engine = await filled();

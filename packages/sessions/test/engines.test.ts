@@ -45,8 +45,8 @@ describe('the machine on real engines', () => {
   const engines: Engine[] = [];
   const keyring = new Keyring([new MasterKey(new Uint8Array(32).fill(1))]);
   const open = async (backend: string, name: string) => {
-    const sealing = backend === 'disk' && name.startsWith('sealed') ? { keyring } : undefined;
-    const engine = await openEngine({ backend, directory: join(directory, name), sealing });
+    const encryption = backend === 'disk' && name.startsWith('sealed') ? { keyring } : undefined;
+    const engine = await openEngine({ backend, directory: join(directory, name), sealing: encryption });
     engines.push(engine);
     return engine;
   };

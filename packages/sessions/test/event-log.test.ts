@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import {
+  cursorAfter,
   decodeArray,
-  type EventPlace,
+  type EventCursor,
   encodeArray,
   isBefore,
   metadataPart,
   parts,
-  placeAfter,
   RequestError,
   type SessionEvent,
 } from '@holdfast/protocol';
@@ -33,8 +33,8 @@ class Model {
   revision = 0;
   changes: SessionEvent[] = [];
   touches: SessionEvent[] = [];
-  changesFrom: EventPlace = { revision: 1, order: 0 };
-  touchesFrom: EventPlace = { revision: 1, order: 0 };
+  changesFrom: EventCursor = { revision: 1, order: 0 };
+  touchesFrom: EventCursor = { revision: 1, order: 0 };
 
   copy(): Model {
     return Object.assign(new Model(), this, { changes: [...this.changes], touches: [...this.touches] });
@@ -50,7 +50,7 @@ class Model {
       const isOverData = kept > bounds.dataBytesMax && mayPushOut > 0 && oldest.revision < event.revision;
       if (this.changes.length <= bounds.eventsMax && !isOverData) return;
       mayPushOut -= dataBytes(oldest);
-      this.changesFrom = placeAfter(oldest);
+      this.changesFrom = cursorAfter(oldest);
       this.changes.shift();
     }
   }
@@ -59,7 +59,7 @@ class Model {
     this.touches.push(event);
     if (this.touches.length <= bounds.touchesMax) return;
     const oldest = this.touches.shift();
-    if (oldest !== undefined) this.touchesFrom = placeAfter(oldest);
+    if (oldest !== undefined) this.touchesFrom = cursorAfter(oldest);
   }
 
   restart(): void {
@@ -127,18 +127,18 @@ class Pair {
       )[0];
       const isNext = !isSame || last === undefined || last.revision !== model.revision;
       if (isNext) model.revision += 1;
-      const place = { revision: model.revision, order: isNext ? 0 : last.order + 1 };
+      const position = { revision: model.revision, order: isNext ? 0 : last.order + 1 };
       if (type === 'touch') {
-        log.changed(type, id, place.revision, timeMs, metadata, null);
-        model.touch({ ...place, type, id, timeMs, metadata, data: null });
+        log.changed(type, id, position.revision, timeMs, metadata, null);
+        model.touch({ ...position, type, id, timeMs, metadata, data: null });
         continue;
       }
       const hasData = type === 'delete' || type === 'expire';
       // The memory is used again for something else.
       const lent = data.slice();
-      log.changed(type, id, place.revision, timeMs, metadata, hasData ? lent : null);
+      log.changed(type, id, position.revision, timeMs, metadata, hasData ? lent : null);
       lent.fill(99);
-      model.change({ ...place, type, id, timeMs, metadata, data: hasData ? data : null });
+      model.change({ ...position, type, id, timeMs, metadata, data: hasData ? data : null });
     }
   }
 
@@ -161,13 +161,17 @@ class Pair {
   }
 
   /** All that there is from a position on, page after page. */
-  readAll(from: EventPlace, filter: object, page: { readonly events: number; readonly bytes: number }): SessionEvent[] {
+  readAll(
+    from: EventCursor,
+    filter: object,
+    page: { readonly events: number; readonly bytes: number },
+  ): SessionEvent[] {
     const all: SessionEvent[] = [];
-    for (let place = from; place.revision <= this.model.revision; ) {
-      const { events, next } = this.log.read(place, filter, page, this.model.revision);
-      assert.ok(events.length <= page.events && isBefore(place, next));
+    for (let position = from; position.revision <= this.model.revision; ) {
+      const { events, next } = this.log.read(position, filter, page, this.model.revision);
+      assert.ok(events.length <= page.events && isBefore(position, next));
       all.push(...events);
-      place = next;
+      position = next;
     }
     return all;
   }

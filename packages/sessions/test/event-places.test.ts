@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import {
   type Command,
-  type EventPlace,
-  formatPlace,
+  cursorAfter,
+  type EventCursor,
+  formatCursor,
   isBefore,
-  parsePlace,
-  placeAfter,
+  parseCursor,
   type SessionEvent,
   txnCommand,
 } from '@holdfast/protocol';
@@ -37,17 +37,17 @@ const bounds = fc.record({ events: fc.integer({ min: 1, max: 6 }), bytes: fc.con
 /** All events from a position on, page after page. */
 function readAll(
   machine: SessionMachine,
-  from: EventPlace,
+  from: EventCursor,
   page: { readonly events: number; readonly bytes: number },
   touches: boolean,
 ): SessionEvent[] {
   const all: SessionEvent[] = [];
-  for (let place = from; ; ) {
-    const { events, next } = machine.events(place, { touches }, page);
+  for (let position = from; ; ) {
+    const { events, next } = machine.events(position, { touches }, page);
     if (events.length === 0 && next.revision > machine.revision) return all;
     all.push(...events);
-    assert.ok(isBefore(place, next), 'a page leads on');
-    place = next;
+    assert.ok(isBefore(position, next), 'a page leads on');
+    position = next;
   }
 }
 
@@ -70,7 +70,7 @@ describe('the position of an event', () => {
 
         const whole = readAll(node.machine, { revision: 1, order: 0 }, { events: 1_000, bytes: 1e9 }, touches);
         for (const [i, event] of whole.entries()) {
-          const from = parsePlace(formatPlace(placeAfter(event)));
+          const from = parseCursor(formatCursor(cursorAfter(event)));
           const rest = readAll(i % 2 === 0 ? node.machine : other, from, page, touches);
           assert.deepEqual(rest.map(shown), whole.slice(i + 1).map(shown));
         }

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { type EventPlace, RequestError, type SessionEvent } from '@holdfast/protocol';
+import { type EventCursor, RequestError, type SessionEvent } from '@holdfast/protocol';
 import { type EventPageBounds, SessionMachine } from '../src/index.ts';
 import { itWithEvents } from './event-bounds.ts';
 import { Driven, each, openMachine, options, store, takeSnapshot } from './harness.ts';
@@ -10,7 +10,7 @@ function shown({ events }: { readonly events: readonly SessionEvent[] }): string
   return events.map(({ type, id, revision }) => `${revision} ${type} ${id}`);
 }
 
-const at = (revision: number): EventPlace => ({ revision, order: 0 });
+const at = (revision: number): EventCursor => ({ revision, order: 0 });
 /** Bounds of a page: its events; and bytes, as many as they need. */
 const upTo = (events: number): EventPageBounds => ({ events, bytes: Number.POSITIVE_INFINITY });
 

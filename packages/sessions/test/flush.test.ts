@@ -72,7 +72,7 @@ describe('flush', () => {
     async () => {
       const node = await Driven.open();
       const rows = () =>
-        Promise.all((['sessions', 'rosters', 'tombstones'] as const).map((name) => storedRows(node.engine, name)));
+        Promise.all((['sessions', 'userIndexes', 'tombstones'] as const).map((name) => storedRows(node.engine, name)));
       node.done(1_000, store('a', { ttlMs: 5, user: 'u', tags: ['t'], data: new Uint8Array(5_000) }));
       await node.machine.flush();
       assert.deepEqual(await rows(), [2, 1, 0]);
@@ -167,8 +167,8 @@ describe('flush', () => {
     node.done(1_000, store('written', { ttlMs: 5_000 }));
     node.done(1_000, store('moved', { ttlMs: 5_000 }));
     await machine.flush();
-    let hasRoom = false;
-    machine.flushOnlyIf(() => hasRoom);
+    let hasSpace = false;
+    machine.flushOnlyIf(() => hasSpace);
     node.done(1_001, store('new', { ttlMs: 5_000 }));
     node.done(1_001, { type: 'touch', id: 'moved', ttlMs: 60_000 });
     const { writes } = engine;
@@ -181,7 +181,7 @@ describe('flush', () => {
     assert.equal((await machine.list({ filter: {}, limit: 10, cursor: null })).items.length, 3);
     assert.equal(engine.writes, writes);
 
-    hasRoom = true;
+    hasSpace = true;
     assert.deepEqual(await allDueIds(machine, 6_001), ['new', 'written']);
     await machine.flush();
     assert.deepEqual((await openMachine(engine)).shardHashes(), machine.shardHashes());

@@ -5,7 +5,7 @@ import { audit, openAtVersion, store } from './harness.ts';
 const begin = (restoreId: string): Command => ({ type: 'restore-begin', restoreId, mode: 'merge', deletedAfter: null });
 
 function request(command: Command, sequence: number) {
-  return { command, identity: { clientId: new Uint8Array(16).fill(7), bornMs: 1, sequence, lowestUnanswered: 1 } };
+  return { command, identity: { clientId: new Uint8Array(16).fill(7), createdMs: 1, sequence, lowestUnanswered: 1 } };
 }
 
 describe('the refusals that the client table keeps', () => {

@@ -54,7 +54,7 @@ describe('long ids and large values', () => {
   it('do not inflate the failures that are kept for retries', async () => {
     const node = await Driven.open();
     for (let sequence = 1; sequence <= 20; sequence += 1) {
-      const identity = { clientId: new Uint8Array(16), bornMs: 1_000, sequence, lowestUnanswered: 1 };
+      const identity = { clientId: new Uint8Array(16), createdMs: 1_000, sequence, lowestUnanswered: 1 };
       const command = { type: 'take', id: 'k'.repeat(limits.idBytesMax) } as const;
       assert.equal(node.failed(1_000, { command, identity }).code, 'NOT_FOUND');
     }

@@ -118,8 +118,8 @@ describe('list', () => {
     let pages = 0;
     let cursor: string | null = null;
     do {
-      const asked = { filter: {}, limit: 10_000, cursor, withData: true };
-      const page: Awaited<ReturnType<SessionMachine['list']>> = await node.machine.list(asked);
+      const requested = { filter: {}, limit: 10_000, cursor, withData: true };
+      const page: Awaited<ReturnType<SessionMachine['list']>> = await node.machine.list(requested);
       for (const item of page.items) found.set(item.id, item.data);
       pages += 1;
       cursor = page.cursor;
@@ -215,10 +215,10 @@ describe('dueIds', () => {
     await node.machine.flush();
     const machine = await openMachine(node.engine, { memoryBytes: 16 * 1_048_576 });
     const { get } = node.engine;
-    let rostersRead = 0;
+    let indexesRead = 0;
     node.engine.get = (key) => {
       const value = get.call(node.engine, key);
-      if (value!.length > 100_000) rostersRead += 1;
+      if (value!.length > 100_000) indexesRead += 1;
       return value;
     };
     const listAll = async () => {
@@ -226,6 +226,6 @@ describe('dueIds', () => {
         assert.equal((await machine.list({ filter: { user }, limit: 1, cursor: null })).items.length, 1);
     };
     for (let round = 0; round < 4; round += 1) await listAll();
-    assert.ok(rostersRead > users.length, 'every user index stayed in memory');
+    assert.ok(indexesRead > users.length, 'every user index stayed in memory');
   });
 });

@@ -20,12 +20,12 @@ async function read(chunks: readonly Uint8Array[], after: number): Promise<LogEn
 }
 
 /** A log in which sessions come, change, expire, go, and are restored. */
-async function busyNode(): Promise<{ node: Driven; facts: SessionMachine['facts'][] }> {
+async function busyNode(): Promise<{ node: Driven; info: SessionMachine['info'][] }> {
   const node = await Driven.open();
-  const facts: SessionMachine['facts'][] = [];
+  const info: SessionMachine['info'][] = [];
   const note = async () => {
     if (node.machine.restores.isMoving) await node.machine.restores.finish(() => false);
-    facts[node.machine.appliedIndex] = node.machine.facts;
+    info[node.machine.appliedIndex] = node.machine.info;
   };
   for (let i = 0; i < 60; i++) {
     const timeMs = 1_000 + i * 10;
@@ -49,7 +49,7 @@ async function busyNode(): Promise<{ node: Driven; facts: SessionMachine['facts'
       await note();
     }
   }
-  return { node, facts };
+  return { node, info };
 }
 
 /** What all sessions were when each revision was reached: with every command in an entry of its own. */
@@ -61,7 +61,7 @@ async function digestsByRevision(log: readonly LogEntry[]): Promise<Map<number, 
     for (const command of commands) {
       machine.apply({ index: machine.appliedIndex + 1, term: 1, payload: encodeBatch(header, [command]) });
       if (machine.restores.isMoving) await machine.restores.finish(() => false);
-      const { revision, shardsDigest } = machine.facts;
+      const { revision, shardsDigest } = machine.info;
       if (!digests.has(revision)) digests.set(revision, shardsDigest);
     }
   }
@@ -78,15 +78,15 @@ async function replayFrom(index: number, log: readonly LogEntry[]): Promise<Sess
 
 describe('a range of the log', () => {
   it('brings a state from where it begins to what it was at each of its entries', async () => {
-    const { node, facts } = await busyNode();
+    const { node, info } = await busyNode();
     const from = 20;
     const range = await read(await written(node.log.entries.slice(from - 1)), from);
     const replayed = await replayFrom(from, node.log.entries);
-    assert.deepEqual(replayed.facts, facts[from]);
+    assert.deepEqual(replayed.info, info[from]);
     for (const entry of range) {
       replayed.apply(entry);
       if (replayed.restores.isMoving) await replayed.restores.finish(() => false);
-      assert.deepEqual(replayed.facts, facts[entry.index], `after entry ${entry.index}`);
+      assert.deepEqual(replayed.info, info[entry.index], `after entry ${entry.index}`);
     }
     assert.equal(replayed.appliedIndex, node.machine.appliedIndex);
   });
@@ -103,7 +103,7 @@ describe('a range of the log', () => {
         machine.apply(entry, target);
         if (machine.restores.isMoving) await machine.restores.finish(() => false);
       }
-      assert.deepEqual([machine.revision, machine.facts.shardsDigest], [target, expected.get(target)]);
+      assert.deepEqual([machine.revision, machine.info.shardsDigest], [target, expected.get(target)]);
     }
     assert.ok(new Set(expected.values()).size > 100);
   });

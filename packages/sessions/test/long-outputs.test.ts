@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import type { EffectsAnswer } from '@holdfast/protocol';
+import type { EffectsResult } from '@holdfast/protocol';
 import { LongOutputs } from '../src/clients/long-outputs.ts';
 import type { Reply } from '../src/index.ts';
 
@@ -18,7 +18,7 @@ describe('the cache of long Redis replies', () => {
 
   function outputOf(client: string, sequence: number): Uint8Array | null {
     const reply = outputs.complete(client, sequence, applied(null));
-    return reply.ok ? (reply.answer as EffectsAnswer).output : assert.fail();
+    return reply.ok ? (reply.answer as EffectsResult).output : assert.fail();
   }
 
   it('gives a duplicate a copy of its own output', () => {

@@ -147,7 +147,7 @@ export class Model {
     if (command.ifAbsent && live) return failed('CONFLICT');
     if (command.ifRevision !== null && live?.revision !== command.ifRevision) return failed('CONFLICT');
     const kept = command.keepTtl ? live : undefined;
-    if (!kept && !this.#makeRoom(id, user, userLimit)) return failed('USER_LIMIT');
+    if (!kept && !this.#enforceUserLimit(id, user, userLimit)) return failed('USER_LIMIT');
     const session: ModelSession = { ...fresh(command.data, fieldsOf(command.data)), user, tags: command.tags };
     if (kept) Object.assign(session, { user: kept.user, tags: kept.tags });
     if (live) {
@@ -182,7 +182,7 @@ export class Model {
         (live.fieldRevisions.get(name) ?? live.storedRevision) > Math.max(baseRevision, own.get(name) ?? 0),
     );
     if (policy === 'reject' && clashes.length > 0) return failed('CONFLICT');
-    if (labels && !this.#makeRoom(id, labels.user, labels.userLimit)) return failed('USER_LIMIT');
+    if (labels && !this.#enforceUserLimit(id, labels.user, labels.userLimit)) return failed('USER_LIMIT');
     const relabelled =
       labels !== null && JSON.stringify([labels.user, labels.tags]) !== JSON.stringify([live.user, live.tags]);
     if (labels) Object.assign(live, { user: labels.user, tags: labels.tags });
@@ -195,7 +195,7 @@ export class Model {
   }
 
   /** Enforces a user's session limit, by dropping the oldest sessions or by refusing. */
-  #makeRoom(id: string, user: string | null, limit: UserLimit | null): boolean {
+  #enforceUserLimit(id: string, user: string | null, limit: UserLimit | null): boolean {
     if (user === null || limit === null || this.live(id)?.user === user) return true;
     const live = this.#idsOf(user)
       .filter((other) => other !== id && this.live(other))

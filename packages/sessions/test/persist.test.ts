@@ -8,7 +8,7 @@ describe('persist', () => {
   let node: Driven;
 
   beforeEach(async () => {
-    node = await Driven.open({ founding: { index: 1, term: 1, conf } });
+    node = await Driven.open({ bootstrap: { index: 1, term: 1, conf } });
     node.applyAll(1, [
       { type: 'allocate-member', peerId: 'p', nonce: 'x', name: 'n1', address: 'a:1' },
       { type: 'update-member', nodeId: 1, name: 'n1', address: 'a:1', machineVersion: 2 },

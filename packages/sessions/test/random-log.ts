@@ -172,7 +172,7 @@ export function makeLog(steps: readonly Step[]): LogMaker {
       const sequence = (sequences[client] ?? 0) + 1;
       sequences[client] = sequence;
       const clientId = new Uint8Array(16).fill(client);
-      const identity = { clientId, bornMs: 1_000, sequence, lowestUnanswered: Math.max(1, sequence - 2) };
+      const identity = { clientId, createdMs: 1_000, sequence, lowestUnanswered: Math.max(1, sequence - 2) };
       latest[client] = { command, identity };
       return { command, identity };
     });

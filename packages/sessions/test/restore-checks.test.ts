@@ -7,12 +7,12 @@ import { headAt } from '../src/collections/head.ts';
 import { isPageId, pageId } from '../src/collections/record-ids.ts';
 import type { Context } from '../src/commands/context.ts';
 import { checkRestorable, requireNativeData, type SessionRecord } from '../src/index.ts';
-import { foundingState } from '../src/machine-state.ts';
+import { bootstrapState } from '../src/machine-state.ts';
 import { plain } from '../src/records/session-record.ts';
 import { decodeRestoreChunk, encodeRestoreChunk } from '../src/restore/restore-chunk.ts';
 import { runRestoreBegin } from '../src/restore/restore-commands.ts';
 import { encodeItem } from '../src/restore/restore-source.ts';
-import { ItemWriter } from '../src/snapshots/item-writer.ts';
+import { SnapshotItemWriter } from '../src/snapshots/item-writer.ts';
 import { itemBatches, itemKinds } from '../src/snapshots/snapshot-items.ts';
 import { addition, additions, assertEmpty, edit, effects, reclaimAll } from './collection-harness.ts';
 import { audit, Driven, each, openAtVersion, openMachine, options, store, takeSnapshot } from './harness.ts';
@@ -74,11 +74,11 @@ describe('the checks of a restore', () => {
 
   it('name the key of a broken collection in a backup', async () => {
     const { chunks } = await takeSnapshot((await withCollections()).machine);
-    const writer = new ItemWriter(options.hashBytes);
+    const writer = new SnapshotItemWriter(options.hashBytes);
     for await (const items of itemBatches(each(chunks))) {
       for (const { kind, payload } of items) {
         if (kind === itemKinds.session && Buffer.from(payload).includes('small')) writer.add(kind, payload);
-        writer.add(kind, kind === itemKinds.seal ? encodeArray([writer.hash]) : payload);
+        writer.add(kind, kind === itemKinds.trailer ? encodeArray([writer.hash]) : payload);
       }
     }
     const doubled = writer.takeChunks(true);
@@ -172,7 +172,7 @@ describe('the checks of a restore', () => {
   });
 
   it('refuse a begin before collection IDs become unsafe integers', () => {
-    const state = foundingState(1, {
+    const state = bootstrapState(1, {
       index: 1,
       term: 1,
       conf: { voters: [], votersOutgoing: [], learners: [], learnersNext: [], autoLeave: false },

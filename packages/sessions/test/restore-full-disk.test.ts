@@ -9,11 +9,11 @@ describe('a committed merge on a node whose disk is nearly full', () => {
     for (let i = 0; i < 100; i += 1) source.done(1_000, store(`s${i}`));
     node.done(1_000, store('existing'));
     const chunks = await backUp(source);
-    let hasRoom = false;
-    node.machine.flushOnlyIf(() => hasRoom);
+    let hasSpace = false;
+    node.machine.flushOnlyIf(() => hasSpace);
     const thresholds = { 'sessions.restoreFlushBytes': 256 };
     assert.equal((await withThresholds(thresholds, () => restore(node, 2_000, chunks, 'merge'))).restored, 100);
-    hasRoom = true;
+    hasSpace = true;
     await node.machine.flush();
     assert.deepEqual([node.machine.dirtyBytes, node.machine.stats().totalSessions], [0, 101]);
   });

@@ -202,7 +202,7 @@ describe('a restore', () => {
   ] as const) {
     it(`${isAdmitted ? 'admits' : 'keeps refusing'} a retried begin after the other restore has ended, in version ${version}`, async () => {
       const node = await openAtVersion(version);
-      const identity = { clientId: new Uint8Array(16), bornMs: 1_000, sequence: 1, lowestUnanswered: 1 };
+      const identity = { clientId: new Uint8Array(16), createdMs: 1_000, sequence: 1, lowestUnanswered: 1 };
       const retried = { command: { ...begin, restoreId: 'q' }, identity };
       node.done(1_000, begin);
       assert.equal(node.failed(2_000, retried).code, 'OVERLOADED');

@@ -11,9 +11,9 @@ import fc from 'fast-check';
 import { audit, type Driven, openAtVersion, openMachine, store } from './harness.ts';
 
 const conf = { voters: [1], votersOutgoing: [], learners: [], learnersNext: [], autoLeave: false };
-const founding = { index: 1, term: 1, conf };
+const bootstrap = { index: 1, term: 1, conf };
 
-const open = (): Promise<Driven> => openAtVersion(3, { founding });
+const open = (): Promise<Driven> => openAtVersion(3, { bootstrap });
 
 function scoped(prefix: string, command: Command, ids: string[] = []): ScopedCommand {
   const type = command.type === 'delete-by-user' ? 'scoped-delete' : 'scoped-write';
@@ -54,7 +54,7 @@ describe('scoped commands and tokens', () => {
     const property = fc.asyncProperty(commands, commands, async (before, after) => {
       const requests = [...before, ...after].map((each, i) => ({
         command: each,
-        identity: { clientId: new Uint8Array(16), bornMs: 1, sequence: i + 1, lowestUnanswered: 1 },
+        identity: { clientId: new Uint8Array(16), createdMs: 1, sequence: i + 1, lowestUnanswered: 1 },
       }));
       const [node, restarted] = [await open(), await open()];
       const first = requests.slice(0, before.length).map((request, i) => {
@@ -62,7 +62,7 @@ describe('scoped commands and tokens', () => {
         return node.apply(2 + i, request);
       });
       await restarted.machine.flush();
-      const copies = [await audit(node.machine), await openMachine(restarted.engine, { founding })];
+      const copies = [await audit(node.machine), await openMachine(restarted.engine, { bootstrap })];
       for (const [i, request] of requests.entries()) {
         const entry = node.log.add(2 + before.length + i, [request]);
         const applied = node.machine.apply(entry);

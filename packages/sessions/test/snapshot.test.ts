@@ -66,8 +66,8 @@ describe('snapshot', () => {
     node.done(1_000, store('a', { data: new Uint8Array(300) }));
     const { chunks } = await takeSnapshot(node.machine);
     const bytes = Buffer.concat(chunks);
-    const pieces = Array.from({ length: Math.ceil(bytes.length / 3) }, (_, i) => bytes.subarray(i * 3, i * 3 + 3));
-    const copy = await SessionMachine.install(new TinyEngine(), each(pieces), options);
+    const fragments = Array.from({ length: Math.ceil(bytes.length / 3) }, (_, i) => bytes.subarray(i * 3, i * 3 + 3));
+    const copy = await SessionMachine.install(new TinyEngine(), each(fragments), options);
     assert.deepEqual(copy.shardHashes(), node.machine.shardHashes());
   });
 
@@ -76,7 +76,7 @@ describe('snapshot', () => {
     node.done(1_000, store('a', { data: new Uint8Array(300), user: 'u', tags: ['t'], ttlMs: 5 }));
     node.done(1_000, {
       command: store('b'),
-      identity: { clientId: new Uint8Array(16), bornMs: 1_000, sequence: 1, lowestUnanswered: 1 },
+      identity: { clientId: new Uint8Array(16), createdMs: 1_000, sequence: 1, lowestUnanswered: 1 },
     });
     const { chunks } = await takeSnapshot(node.machine);
     const whole = Buffer.concat(chunks);

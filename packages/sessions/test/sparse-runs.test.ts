@@ -40,7 +40,7 @@ describe('tombstones on disk', () => {
       const [expected, { logTimeMs }] = [model.get(id), node.state];
       const found = tombstonesOf(node).get(keyOf(id), logTimeMs);
       assert.deepEqual(found, expected && expected.untilMs > logTimeMs ? expected : undefined, id);
-      node.store.tidy();
+      node.store.freeMemory();
     };
     const change = (): void => {
       const id = ids[below(ids.length)] as string;

@@ -58,7 +58,7 @@ export class TinyEngine implements Engine {
     const pairs = [...this.#pairs.values()].sort((left, right) => Buffer.compare(left.key, right.key));
     return {
       get: async (key) => {
-        const pair = pairs[placeOf(pairs, key)];
+        const pair = pairs[indexOfKey(pairs, key)];
         return pair !== undefined && nameOf(pair.key) === nameOf(key) ? pair.value : undefined;
       },
       read: async ({ from, to, after, limit, sizeBytesMax }) => {
@@ -66,7 +66,7 @@ export class TinyEngine implements Engine {
         let sizeBytes = 0;
         // The first key behind `after` is one byte longer.
         const behind = after === undefined ? from : Buffer.concat([after, Uint8Array.of(0)]);
-        const start = placeOf(pairs, Buffer.compare(behind, from) < 0 ? from : behind);
+        const start = indexOfKey(pairs, Buffer.compare(behind, from) < 0 ? from : behind);
         for (let at = start; found.length < limit && sizeBytes < sizeBytesMax; at += 1) {
           const pair = pairs[at];
           if (pair === undefined || Buffer.compare(pair.key, to) >= 0) break;
@@ -101,7 +101,7 @@ export class TinyEngine implements Engine {
 }
 
 /** The index of the first pair at or after a key. */
-function placeOf(pairs: readonly EnginePair[], from: Uint8Array): number {
+function indexOfKey(pairs: readonly EnginePair[], from: Uint8Array): number {
   let low = 0;
   let high = pairs.length;
   while (low < high) {

@@ -11,7 +11,7 @@ function create(name: string, fields: Partial<CreateTokenCommand> = {}): CreateT
   return { type: 'create-token', name, role: 'app', prefix: null, db: null, validMs: null, ...verifier, ...fields };
 }
 
-const open = (version = 3): Promise<Driven> => openAtVersion(version, { founding: { index: 1, term: 1, conf } });
+const open = (version = 3): Promise<Driven> => openAtVersion(version, { bootstrap: { index: 1, term: 1, conf } });
 
 function outcome(node: Driven, timeMs: number, command: CreateTokenCommand): string {
   const reply = node.apply(timeMs, command);

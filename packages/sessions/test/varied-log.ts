@@ -45,7 +45,7 @@ class LogWriter {
   readonly #node: Driven;
   readonly #random: Random;
   #timeMs = 20_000 * DAY_MS;
-  #bornMs = this.#timeMs;
+  #createdMs = this.#timeMs;
   #generation = 0;
   #sequence = 0;
 
@@ -173,7 +173,7 @@ class LogWriter {
     for (const stepMs of [-5_000, 100_000, 2 * DAY_MS, 8 * DAY_MS]) {
       this.#timeMs += stepMs;
       this.#run({ type: 'touch', id: this.#random.pick(names), ttlMs: null });
-      this.#bornMs = this.#timeMs;
+      this.#createdMs = this.#timeMs;
       this.#generation += 1;
       this.#run({ type: 'set-wall-offset', wallOffsetMs: this.#random.pick([-DAY_MS, -3_600_000, 0, 3_600_000]) });
       this.#run({ type: 'expire', ids: await allDueIds(this.#node.machine, this.#timeMs), endsCleanup: true });
@@ -192,6 +192,6 @@ class LogWriter {
   #nextIdentity(): RequestIdentity {
     const sequence = ++this.#sequence;
     const clientId = new Uint8Array(16).fill(this.#generation).fill(sequence % 3, 8);
-    return { clientId, bornMs: this.#bornMs, sequence, lowestUnanswered: Math.max(1, sequence - 200) };
+    return { clientId, createdMs: this.#createdMs, sequence, lowestUnanswered: Math.max(1, sequence - 200) };
   }
 }

@@ -21,7 +21,7 @@ function supports(nodeId: number, machineVersion: number) {
 
 /** A machine of a cluster of two voters and a learner. */
 async function openThree(versions: MachineVersions): Promise<Driven> {
-  const node = await Driven.open({ versions, founding: { index: 1, term: 1, conf } });
+  const node = await Driven.open({ versions, bootstrap: { index: 1, term: 1, conf } });
   node.applyAll(1, [allocate(1), allocate(2), allocate(3)]);
   return node;
 }

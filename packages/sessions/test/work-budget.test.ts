@@ -24,7 +24,10 @@ const increments = (count: number) => txn(Array.from({ length: count }, () => in
 const touch = (id: string) => ({ type: 'touch', id, ttlMs: 1_000 }) as const;
 
 function by(client: number, sequence: number, command: Command): { command: Command; identity: RequestIdentity } {
-  return { command, identity: { clientId: new Uint8Array(16).fill(client), bornMs: 1, sequence, lowestUnanswered: 1 } };
+  return {
+    command,
+    identity: { clientId: new Uint8Array(16).fill(client), createdMs: 1, sequence, lowestUnanswered: 1 },
+  };
 }
 
 /** Twenty large sessions of one user, none of them cached. */
@@ -76,9 +79,9 @@ describe('the memory of a log entry', () => {
     const commands = [increments(50), ...Array.from({ length: 50 }, () => incrementCommand('s0', 'n', {}))];
     const { allocate } = Heap.prototype;
     let peakBytes = 0;
-    Heap.prototype.allocate = function (this: Heap, pieceBytes: number): number {
-      peakBytes = Math.max(peakBytes, this.usedBytes + pieceBytes);
-      return allocate.call(this, pieceBytes);
+    Heap.prototype.allocate = function (this: Heap, fragmentBytes: number): number {
+      peakBytes = Math.max(peakBytes, this.usedBytes + fragmentBytes);
+      return allocate.call(this, fragmentBytes);
     };
     try {
       await withThresholds({ 'sessions.tidyAfterBytes': sizeBytes }, () => node.applyAll(2, commands));

@@ -9,7 +9,7 @@ const longId = (user: number, i: number) => `${user}:${i}`.padStart(512, 'k');
 const numbers = (length: number) => Array.from({ length }, (_, i) => i);
 
 /** Users with 20 KB of IDs each. @returns the first `each` IDs of every user */
-function fillRosters(node: Driven, users: number, each: number): string[] {
+function fillUserIndexes(node: Driven, users: number, each: number): string[] {
   return numbers(users).flatMap((user) => {
     const ids = numbers(40).map((i) => longId(user, i));
     for (const id of ids) node.done(1, store(id, { user: `u${user}`, ttlMs: 10 }));
@@ -29,7 +29,7 @@ describe("the charge for users' lists of sessions", () => {
     it(`ends a long ${type} early from version 4 on`, async () => {
       for (const version of [3, 4]) {
         const node = await openAtVersion(version);
-        const ids = fillRosters(node, 10, 1);
+        const ids = fillUserIndexes(node, 10, 1);
         const { left } = await withThresholds(small, () => node.done(20, { type, ids }));
         assert.equal(left, version === 3 ? 0 : 7);
       }
@@ -38,7 +38,7 @@ describe("the charge for users' lists of sessions", () => {
 
   it('refuses an atomic write across too many of them, and changes nothing', async () => {
     const node = await openAtVersion(4);
-    const ids = fillRosters(node, 20, 7);
+    const ids = fillUserIndexes(node, 20, 7);
     const hashes = node.machine.shardHashes();
     const commands: Command[] = [
       { type: 'txn', guards: [], thenDo: [{ type: 'delete', ids: ids.slice(0, 128) }], elseDo: [] },
@@ -64,7 +64,7 @@ describe("the charge for users' lists of sessions", () => {
 
   it('grows with every change to the same list', async () => {
     const node = await openAtVersion(4);
-    fillRosters(node, 1, 0);
+    fillUserIndexes(node, 1, 0);
     const moves = numbers(100).map((i) => store('s', { user: i % 2 === 0 ? 'u0' : null }));
     assert.ok(node.applyAll(2, moves).workBytes > 100 * 3_000);
   });

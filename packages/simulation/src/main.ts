@@ -11,8 +11,8 @@ import { Simulation } from './simulation.ts';
 import { formatLine } from './world/trace.ts';
 
 async function main(): Promise<number> {
-  const asked = readOptions(process.argv.slice(2));
-  return 'seeds' in asked ? search(asked) : replay(asked);
+  const command = readOptions(process.argv.slice(2));
+  return 'seeds' in command ? search(command) : replay(command);
 }
 
 async function replay({ seed, profile: options, isTraced, historyPath }: Replay): Promise<number> {
@@ -40,15 +40,15 @@ async function replay({ seed, profile: options, isTraced, historyPath }: Replay)
   return 0;
 }
 
-async function search(asked: Search): Promise<number> {
-  const { seeds, processes, durationMs } = asked;
+async function search(command: Search): Promise<number> {
+  const { seeds, processes, durationMs } = command;
   const isTimed = Number.isFinite(durationMs);
   console.log(
     isTimed ? `seeds from ${seeds.from}, for ${durationMs / 60_000} min` : `seeds ${seeds.from}..${seeds.to}`,
   );
   const startedAtMs = performance.now();
   const summary = new SearchSummary();
-  await runSeeds(asked, (report) => {
+  await runSeeds(command, (report) => {
     summary.add(report);
     if (report.violation !== undefined) console.log(`${report.violation.explanation}\n`);
     if (summary.seeds % 500 === 0) console.log(summary.progress);

@@ -21,7 +21,7 @@ describe('blocking pops in virtual time', function () {
     [follower = assert.fail(), third = assert.fail()] = followers;
   });
 
-  const ask = (machine: Machine, ...args: string[]) => cluster.complete(connectRedis(machine).send(...args));
+  const sendCommand = (machine: Machine, ...args: string[]) => cluster.complete(connectRedis(machine).send(...args));
   const lastIndex = (): number => leader.node?.replica.raft.lastIndex ?? assert.fail();
 
   async function block(client: RespClient, ...args: string[]): Promise<{ readonly reply: Promise<Resp> }> {
@@ -49,7 +49,7 @@ describe('blocking pops in virtual time', function () {
   it('delivers an element at once after a wait of about a second, when a write would be held back', async () => {
     const { reply } = await block(connectRedis(follower), 'BLPOP', 'q', '5');
     await cluster.run(830);
-    await ask(leader, 'RPUSH', 'q', 'job');
+    await sendCommand(leader, 'RPUSH', 'q', 'job');
     await cluster.run(100);
     assert.deepEqual(await Promise.race([reply, 'still blocked']), ['q', 'job']);
   });
@@ -61,16 +61,16 @@ describe('blocking pops in virtual time', function () {
       const popping = connectRedis(follower).send('BLPOP', 'q', '0');
       void popping.then((reply) => served.push(`${i}:${[reply].flat()[1]}`));
     }
-    assert.equal(await ask(third, 'BLPOP', 'q', '3'), null);
+    assert.equal(await sendCommand(third, 'BLPOP', 'q', '3'), null);
     assert.equal(lastIndex(), before);
 
-    await ask(third, 'RPUSH', 'q', '0');
+    await sendCommand(third, 'RPUSH', 'q', '0');
     await cluster.run(100);
     assert.deepEqual(served, ['0:0']);
     // The push, the pop, and the access counts of two nodes.
     assert.ok(lastIndex() - before <= 4, `${lastIndex() - before} entries`);
     const elements = Array.from({ length: 1_000 }, (_, i) => String(i));
-    await ask(third, 'RPUSH', 'q', ...elements.slice(1));
+    await sendCommand(third, 'RPUSH', 'q', ...elements.slice(1));
     await cluster.until(() => served.length === 1_000);
     assert.deepEqual(
       served,
@@ -99,7 +99,7 @@ describe('blocking pops in virtual time', function () {
     }
     await cluster.complete(cluster.requester(leader).execute({ type: 'revoke-token', name: 'revoked' }));
     await cluster.until(() => revoked.isClosed);
-    await ask(leader, 'RPUSH', 'a:q', '1', '2', '3');
+    await sendCommand(leader, 'RPUSH', 'a:q', '1', '2', '3');
     assert.deepEqual(await cluster.complete(Promise.all(replies)), [
       undefined,
       ['a:q', '1'],
@@ -109,23 +109,25 @@ describe('blocking pops in virtual time', function () {
   });
 
   it('deliver the element of a pop that outlasts the timeout', async () => {
-    await ask(leader, 'RPUSH', 'q', 'a');
+    await sendCommand(leader, 'RPUSH', 'q', 'a');
     const reply = connectRedis(follower).send('BLPOP', 'q', '0.001');
     const before = lastIndex();
     await cluster.until(() => lastIndex() > before);
-    follower.life?.pause();
+    follower.incarnation?.pause();
     await cluster.run(500);
-    follower.life?.resume();
+    follower.incarnation?.resume();
     assert.deepEqual(await cluster.complete(reply), ['q', 'a']);
   });
 
   it('leave blocked time out of the slow log and of command statistics', async () => {
     const { reply } = await block(connectRedis(follower), 'BLPOP', 'q', '0');
-    assert.equal(await ask(follower, 'BLPOP', 'other', '5'), null);
-    await ask(leader, 'RPUSH', 'q', 'a');
+    assert.equal(await sendCommand(follower, 'BLPOP', 'other', '5'), null);
+    await sendCommand(leader, 'RPUSH', 'q', 'a');
     await cluster.complete(reply);
-    assert.deepEqual(await ask(follower, 'SLOWLOG', 'GET'), []);
-    const usec = /cmdstat_blpop:calls=2,usec=(\d+)/.exec(String(await ask(follower, 'INFO', 'commandstats')))?.[1];
+    assert.deepEqual(await sendCommand(follower, 'SLOWLOG', 'GET'), []);
+    const usec = /cmdstat_blpop:calls=2,usec=(\d+)/.exec(
+      String(await sendCommand(follower, 'INFO', 'commandstats')),
+    )?.[1];
     assert.ok(Number(usec) > 0 && Number(usec) < 100_000, usec);
   });
 
@@ -133,15 +135,15 @@ describe('blocking pops in virtual time', function () {
     const { reply } = await block(connectRedis(follower), 'BZPOPMIN', 'z', '0');
     leader.kill();
     await cluster.run(10_000);
-    await ask(third, 'ZADD', 'z', '1', 'a');
+    await sendCommand(third, 'ZADD', 'z', '1', 'a');
     assert.deepEqual(await cluster.complete(reply), ['z', 'a', '1']);
   });
 
   it('stay blocked while their node is overloaded, which refuses only new commands', async () => {
     const { reply } = await block(connectRedis(follower), 'BLPOP', 'q', '0');
     await withThresholds({ 'replica.pendingReadsMax': 0 }, async () => {
-      await ask(leader, 'RPUSH', 'q', 'a');
-      assert.match(String(await ask(follower, 'BLPOP', 'other', '0')), /LOADING/);
+      await sendCommand(leader, 'RPUSH', 'q', 'a');
+      assert.match(String(await sendCommand(follower, 'BLPOP', 'other', '0')), /LOADING/);
       await cluster.run(4_000);
     });
     assert.deepEqual(await cluster.complete(reply), ['q', 'a']);
@@ -155,14 +157,14 @@ describe('blocking pops in virtual time', function () {
       follower.memoryShare = 0.82;
       await cluster.until(() => large.isClosed);
     });
-    await ask(leader, 'RPUSH', 'q', 'a');
+    await sendCommand(leader, 'RPUSH', 'q', 'a');
     assert.deepEqual(await cluster.complete(reply), ['q', 'a']);
   });
 
   it('are woken through a peer on a node that cannot reach the leader', async () => {
     const { reply } = await block(connectRedis(follower), 'BLPOP', 'q', '0');
     cluster.world.network.setLink(leader.name, follower.name, 'lossy');
-    await ask(third, 'RPUSH', 'q', 'a');
+    await sendCommand(third, 'RPUSH', 'q', 'a');
     assert.deepEqual(await cluster.complete(reply, 6_000), ['q', 'a']);
   });
 
@@ -170,7 +172,7 @@ describe('blocking pops in virtual time', function () {
     const { reply } = await block(connectRedis(follower), 'BLPOP', 'q', '0');
     cut(follower, [leader, third]);
     assert.match(String(await cluster.complete(reply, 10_000)), /LOADING/);
-    assert.equal(await ask(follower, 'BLPOP', 'q', '0.1'), undefined);
+    assert.equal(await sendCommand(follower, 'BLPOP', 'q', '0.1'), undefined);
   });
 
   it('end without a reply when their node stops, and pop nothing', async () => {
@@ -178,9 +180,9 @@ describe('blocking pops in virtual time', function () {
     const { reply } = await block(client, 'BLPOP', 'q', '0');
     void follower.stop();
     assert.deepEqual([await cluster.complete(reply, 100), client.isBroken], [undefined, false]);
-    await ask(leader, 'RPUSH', 'q', 'a');
+    await sendCommand(leader, 'RPUSH', 'q', 'a');
     await cluster.run(1_000);
-    assert.equal(await ask(leader, 'LLEN', 'q'), 1);
+    assert.equal(await sendCommand(leader, 'LLEN', 'q'), 1);
   });
 });
 

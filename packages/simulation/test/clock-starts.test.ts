@@ -161,14 +161,14 @@ describe('clocks that disagree', () => {
   it('leave no follower ahead that was frozen while the others restarted with slow clocks', async () => {
     await begin([0, 0, 0]);
     const frozen = cluster.node(3);
-    frozen.machine.life?.pause();
+    frozen.machine.incarnation?.pause();
     for (const number of [1, 2]) cluster.node(number).machine.crash();
     await cluster.run(20_000);
     jump([-HOUR_MS, -HOUR_MS]);
     await cluster.boot(cluster.node(1), cluster.node(2));
     await cluster.serve(cluster.node(1), cluster.node(2));
     await store('new');
-    frozen.machine.life?.resume();
+    frozen.machine.incarnation?.resume();
     await cluster.converge();
     await assertTtl('new');
     await cluster.complete(frozen.replica.transferLeadership(frozen.nodeId));

@@ -134,7 +134,7 @@ describe('a step of the wall clocks', () => {
 
   it('is not guarded by a time term while a node of 0.4.0, which rejects one, may be a member', async () => {
     await startWrong(0, sinceVersion.timeTerm - 1);
-    const timeTerms = cluster.live.map(({ replica }) => replica.frameFacts().timeTerm);
+    const timeTerms = cluster.live.map(({ replica }) => replica.frameInfo().timeTerm);
     assert.deepEqual(timeTerms, [0, 0, 0]);
   });
 

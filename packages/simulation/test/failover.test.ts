@@ -53,7 +53,7 @@ describe('failover in virtual time', function () {
 
   it('answers a write whose first attempt is applied after it was cut short, although its retry is too slow', async () => {
     await cluster.complete(connectRedis(leader).send('SET', 'n', '0'));
-    for (const { trouble } of cluster.machines) trouble.syncMs = () => 2_200;
+    for (const { diskHealth } of cluster.machines) diskHealth.syncMs = () => 2_200;
     assert.equal(await cluster.complete(connectRedis(follower).send('INCR', 'n')), 1);
   });
 
@@ -133,14 +133,14 @@ describe('failover in virtual time', function () {
     const redis = connectRedis(follower);
     await cluster.complete(client.call(increment, 5_000));
     assert.equal(client.address, leader.hostAddress);
-    leader.life?.pause();
+    leader.incarnation?.pause();
     const [[native, counted], tookMs] = await timed(
       Promise.all([client.call(increment, 5_000), redis.send('INCR', 'n')]),
     );
     assert.deepEqual([native.ok && native.answer.value, counted], [2, 1]);
     assert.ok(tookMs < 3_000, `${tookMs} ms`);
 
-    leader.life?.resume();
+    leader.incarnation?.resume();
     await cluster.run(3_000);
     const next = await cluster.complete(client.call(increment, 5_000));
     assert.deepEqual([next.ok && next.answer.value, await cluster.complete(redis.send('INCR', 'n'))], [3, 2]);

@@ -17,13 +17,14 @@ describe('a write that meets a frozen leader', () => {
     follower = cluster.followers[0] ?? assert.fail();
   }
 
-  const ask = (server: RedisServer, ...command: string[]) => cluster.complete(connectRedis(server).send(...command));
+  const sendCommand = (server: RedisServer, ...command: string[]) =>
+    cluster.complete(connectRedis(server).send(...command));
 
   async function proxyOf({ machine }: ScriptedNode, name = 'p1'): Promise<ProxyMachine> {
     const proxy = new ProxyMachine(cluster.world, name, [machine.hostAddress]);
     proxy.start();
     await cluster.until(() => proxy.redisPort !== undefined);
-    await ask(proxy, 'GET', 's');
+    await sendCommand(proxy, 'GET', 's');
     return proxy;
   }
 
@@ -32,7 +33,7 @@ describe('a write that meets a frozen leader', () => {
     const proxy = await proxyOf(follower);
     const client = new ClientProcess(cluster.world, [follower.machine]);
     const [, other] = cluster.followers;
-    for (const node of [leader, other]) node?.machine.life?.pause();
+    for (const node of [leader, other]) node?.machine.incarnation?.pause();
     const outcomes = Promise.all([
       connectRedis(follower.machine).send('INCR', 'direct'),
       connectRedis(proxy).send('INCR', 'proxied'),
@@ -41,7 +42,7 @@ describe('a write that meets a frozen leader', () => {
       client.call({ ...store, id: 'impatient' }, 5_000).then(({ ok }) => ok),
     ]);
     await cluster.run(5_500);
-    other?.machine.life?.resume();
+    other?.machine.incarnation?.resume();
     assert.deepEqual(await cluster.complete(outcomes), [1, 1, true, true, false]);
   });
 
@@ -73,7 +74,7 @@ describe('a write that meets a frozen leader', () => {
     await cluster.run(1_000);
     assert.deepEqual([await renewing, messages.join()], [1, published.join()]);
 
-    leader.machine.life?.pause();
+    leader.machine.incarnation?.pause();
     assert.deepEqual(await write(), ['OK', 2, true]);
   });
 });

@@ -19,13 +19,13 @@ describe('thirty short commands that each log more than a node admits', () => {
         const send = (...command: string[]) => connectRedis(cluster.needLeader().machine).send(...command);
         let ahead = 0;
         // An uncommitted write of their keys makes them all wait on the leader.
-        const lives = cluster.followers.map(({ machine }) => machine.life);
-        for (const life of lives) life?.pause();
+        const incarnations = cluster.followers.map(({ machine }) => machine.incarnation);
+        for (const incarnation of incarnations) incarnation?.pause();
         void send('MSET', ...keys.flatMap((key) => [key, '']));
         await cluster.run(20);
         for (const key of keys) void send('SETRANGE', key, `${VALUE_BYTES}`, 'x').then(() => ahead++);
         await cluster.run(50);
-        for (const life of lives) life?.resume();
+        for (const incarnation of incarnations) incarnation?.resume();
         await cluster.until(() => ahead > 0);
         assert.equal(await cluster.complete(send('DEL', 'session')), 0);
         assert.ok(ahead <= 5, `${ahead} large writes went first`);

@@ -15,14 +15,15 @@ describe('a write whose client gives up', () => {
     follower = cluster.followers[0] ?? assert.fail();
   }
 
-  const ask = (server: RedisServer, ...command: string[]) => cluster.complete(connectRedis(server).send(...command));
+  const sendCommand = (server: RedisServer, ...command: string[]) =>
+    cluster.complete(connectRedis(server).send(...command));
 
   /** Its first write goes to this node, even if that is a follower. */
   async function proxyOf({ machine }: ScriptedNode): Promise<ProxyMachine> {
     const proxy = new ProxyMachine(cluster.world, 'p1', [machine.hostAddress]);
     proxy.start();
     await cluster.until(() => proxy.redisPort !== undefined);
-    await ask(proxy, 'GET', 's');
+    await sendCommand(proxy, 'GET', 's');
     return proxy;
   }
 
@@ -35,7 +36,7 @@ describe('a write whose client gives up', () => {
 
   async function resumeLeader(afterMs: number): Promise<void> {
     await cluster.run(afterMs);
-    leader.machine.life?.resume();
+    leader.machine.incarnation?.resume();
     await cluster.run(6_000);
   }
 
@@ -51,11 +52,11 @@ describe('a write whose client gives up', () => {
         const server = route === 'directly' ? follower.machine : await proxyOf(follower);
         cluster.holds = (from, _, { type }) => from === follower.nodeId && type === 'MsgProp';
         await abandon(server, timeoutMs, 'SET', 's', 'ann');
-        assert.equal(await ask(leader.machine, 'DEL', 's'), 0);
+        assert.equal(await sendCommand(leader.machine, 'DEL', 's'), 0);
         await cluster.run(heldMs - timeoutMs);
         cluster.release();
         await cluster.run(6_000);
-        assert.equal(await ask(leader.machine, 'EXISTS', 's'), 0);
+        assert.equal(await sendCommand(leader.machine, 'EXISTS', 's'), 0);
       });
     }
 
@@ -63,10 +64,10 @@ describe('a write whose client gives up', () => {
       it(`after ${timeoutMs} ms is dropped by a leader that resumes 0.15 s later, ${route}`, async () => {
         await start(4_000);
         const server = route === 'directly' ? follower.machine : await proxyOf(follower);
-        leader.machine.life?.pause();
+        leader.machine.incarnation?.pause();
         await abandon(server, timeoutMs, 'SET', 's', 'ann');
         await resumeLeader(150);
-        assert.equal(await ask(leader.machine, 'EXISTS', 's'), 0);
+        assert.equal(await sendCommand(leader.machine, 'EXISTS', 's'), 0);
       });
     }
 
@@ -76,9 +77,9 @@ describe('a write whose client gives up', () => {
       await start(4_000);
       const server = route === 'directly' ? follower.machine : await proxyOf(follower);
       cluster.world.network.link(follower.machine.name, leader.machine.name).lagMs = () => lagMs;
-      assert.equal(await ask(server, 'INCR', 'visits'), 1);
+      assert.equal(await sendCommand(server, 'INCR', 'visits'), 1);
       await cluster.run(6_000);
-      assert.equal(await ask(leader.machine, 'GET', 'visits'), '1');
+      assert.equal(await sendCommand(leader.machine, 'GET', 'visits'), '1');
     });
   }
 
@@ -98,7 +99,7 @@ describe('a write whose client gives up', () => {
       cluster.world.network.link(follower.machine.name, next.machine.name).lagMs = () => lagMs;
       void leader.replica.transferLeadership(next.nodeId);
       await cluster.run(lagMs + 100);
-      assert.equal(await ask(next.machine, 'GET', 's'), 'ann');
+      assert.equal(await sendCommand(next.machine, 'GET', 's'), 'ann');
     });
   }
 
@@ -106,7 +107,7 @@ describe('a write whose client gives up', () => {
     it(`at a proxy of the ${role} is dropped after the leader's pause, while the others are applied once`, async () => {
       await start(2_000);
       const proxy = await proxyOf(role === 'leader' ? leader : follower);
-      leader.machine.life?.pause();
+      leader.machine.incarnation?.pause();
       // An older write that is still awaited keeps the proxy from declaring the abandoned one as finished.
       const patient = connectRedis(proxy);
       const replies = Promise.all(['a', 'b', 'c'].map((element) => patient.send('RPUSH', 'list', element)));
@@ -114,8 +115,8 @@ describe('a write whose client gives up', () => {
       await abandon(proxy, 1_000, 'SET', 's', 'ann');
       await resumeLeader(600);
       assert.deepEqual(await cluster.complete(replies), [1, 2, 3]);
-      assert.deepEqual(await ask(proxy, 'LRANGE', 'list', '0', '-1'), ['a', 'b', 'c']);
-      assert.equal(await ask(proxy, 'GET', 's'), null);
+      assert.deepEqual(await sendCommand(proxy, 'LRANGE', 'list', '0', '-1'), ['a', 'b', 'c']);
+      assert.equal(await sendCommand(proxy, 'GET', 's'), null);
     });
   }
 
@@ -133,39 +134,40 @@ describe('a write whose client gives up', () => {
     assert.equal(await cluster.complete(connectRedis(proxy).send('SET', 'moved', '1'), 50), 'OK');
     client.end();
     await cluster.run(5);
-    assert.equal(await ask(proxy, 'DEL', 's'), 0);
+    assert.equal(await sendCommand(proxy, 'DEL', 's'), 0);
     // Its first proposal is still valid, so only the fence, which has taken the new connection, can stop it.
     cluster.release();
     await cluster.run(6_000);
-    assert.equal(await ask(leader.machine, 'EXISTS', 's'), 0);
+    assert.equal(await sendCommand(leader.machine, 'EXISTS', 's'), 0);
   });
 
   it('undoes no logout through the proxy of a starved follower, which writes to the leader itself', async () => {
     await start(500);
     const proxy = await proxyOf(follower);
-    for (let writes = 0; writes < 3; writes += 1) await ask(proxy, 'SET', 'other', '1').then(() => cluster.run(100));
+    for (let writes = 0; writes < 3; writes += 1)
+      await sendCommand(proxy, 'SET', 'other', '1').then(() => cluster.run(100));
     // Through the follower, the write would be held up twice: in a pause that is too short to be detected, and as a proposal.
     cluster.holds = (from, _, { type }) => from === follower.nodeId && type === 'MsgProp';
-    const life = follower.machine.life ?? assert.fail();
+    const incarnation = follower.machine.incarnation ?? assert.fail();
     for (let atMs = 0; atMs < 1_200; atMs += 240) {
-      cluster.world.scheduler.after(atMs, () => life.pause());
-      cluster.world.scheduler.after(atMs + 230, () => life.resume());
+      cluster.world.scheduler.after(atMs, () => incarnation.pause());
+      cluster.world.scheduler.after(atMs + 230, () => incarnation.resume());
     }
     await abandon(proxy, 1_000, 'SET', 's', 'ann');
-    assert.equal(await ask(leader.machine, 'DEL', 's'), 1);
+    assert.equal(await sendCommand(leader.machine, 'DEL', 's'), 1);
     cluster.release();
     await cluster.run(2_000);
-    assert.equal(await ask(leader.machine, 'EXISTS', 's'), 0);
+    assert.equal(await sendCommand(leader.machine, 'EXISTS', 's'), 0);
   });
 
   it('is dropped if its proxy has died during the pause', async () => {
     await start(2_000);
     const proxy = await proxyOf(leader);
-    leader.machine.life?.pause();
+    leader.machine.incarnation?.pause();
     await abandon(proxy, 500, 'SET', 's', 'ann');
     proxy.crash(false);
     await resumeLeader(1_000);
-    assert.equal(await ask(leader.machine, 'GET', 's'), null);
+    assert.equal(await sendCommand(leader.machine, 'GET', 's'), null);
   });
 
   describe('and which a proxy has joined with that of a patient client', () => {
@@ -182,11 +184,11 @@ describe('a write whose client gives up', () => {
     }
 
     it('is dropped alone by a paused leader', async () => {
-      leader.machine.life?.pause();
+      leader.machine.incarnation?.pause();
       const { reply } = await join();
       await resumeLeader(600);
       assert.equal(await cluster.complete(reply), 1);
-      assert.deepEqual(await ask(proxy, 'HGETALL', 's'), ['visits', '1']);
+      assert.deepEqual(await sendCommand(proxy, 'HGETALL', 's'), ['visits', '1']);
     });
 
     it('is dropped alone by a proxy that could not send it', async () => {
@@ -196,7 +198,7 @@ describe('a write whose client gives up', () => {
       await cluster.run(5);
       cluster.heal();
       assert.equal(await cluster.complete(reply), 1);
-      assert.deepEqual(await ask(proxy, 'HGETALL', 's'), ['visits', '1']);
+      assert.deepEqual(await sendCommand(proxy, 'HGETALL', 's'), ['visits', '1']);
     });
 
     it('leaves the other its reply if both are committed before they would be proposed again', async () => {
@@ -205,15 +207,15 @@ describe('a write whose client gives up', () => {
       await cluster.run(100);
       cluster.release();
       assert.equal(await cluster.complete(reply), 1);
-      assert.deepEqual(await ask(proxy, 'HMGET', 's', 'visits', 'user'), ['1', 'ann']);
+      assert.deepEqual(await sendCommand(proxy, 'HMGET', 's', 'visits', 'user'), ['1', 'ann']);
     });
 
     it('is not sent to the next leader, so the outcome of the other is unknown', async () => {
-      leader.machine.life?.pause();
+      leader.machine.incarnation?.pause();
       const { reply } = await join();
       assert.match(String(await cluster.complete(reply)), /outcome unknown/);
       await resumeLeader(100);
-      assert.equal(await ask(proxy, 'EXISTS', 's'), 0);
+      assert.equal(await sendCommand(proxy, 'EXISTS', 's'), 0);
     });
   });
 });

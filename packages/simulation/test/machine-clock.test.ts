@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { Life } from '../src/cluster/life.ts';
+import { Incarnation } from '../src/cluster/life.ts';
 import { MachineClock } from '../src/cluster/machine-clock.ts';
 import { Scheduler } from '../src/world/scheduler.ts';
 
@@ -7,7 +7,7 @@ describe('the clock of a simulated machine', () => {
   it('applies a new rate to the timers that are pending', async () => {
     const scheduler = new Scheduler(() => {});
     const machine = new MachineClock(scheduler);
-    const clock = machine.of(new Life(scheduler));
+    const clock = machine.of(new Incarnation(scheduler));
     const firedAtMs: number[] = [];
     machine.drift(0.5);
     const timers = [300, 400].map((delayMs) => clock.after(delayMs, () => firedAtMs.push(scheduler.nowMs)));
@@ -19,15 +19,15 @@ describe('the clock of a simulated machine', () => {
 
   it('does not run a timer that came due in a pause, and that an earlier one then cancelled', async () => {
     const scheduler = new Scheduler(() => {});
-    const life = new Life(scheduler);
+    const incarnation = new Incarnation(scheduler);
     const fired: string[] = [];
-    for (const timers of [life, new MachineClock(scheduler).of(life)]) {
+    for (const timers of [incarnation, new MachineClock(scheduler).of(incarnation)]) {
       timers.after(1, () => cancelled.cancel());
       const cancelled = timers.after(2, () => fired.push('cancelled'));
       timers.after(3, () => fired.push('kept'));
     }
-    life.pause();
-    scheduler.after(10, () => life.resume());
+    incarnation.pause();
+    scheduler.after(10, () => incarnation.resume());
     await scheduler.run(() => fired.length >= 2);
     assert.deepEqual(fired, ['kept', 'kept']);
   });

@@ -38,7 +38,7 @@ describe('messages through a proxy that changes nodes', () => {
     const messages = await subscribe(cluster.needLeader().machine);
     await send(proxy, 'PUBLISH', 'news', 'before');
     await cluster.run(100);
-    follower.machine.life?.pause();
+    follower.machine.incarnation?.pause();
     const frozenAtMs = cluster.nowMs;
     await send(proxy, 'PUBLISH', 'news', 'after');
     assert.ok(cluster.nowMs - frozenAtMs < 1_200, `${cluster.nowMs - frozenAtMs} ms of simulated time`);
@@ -69,7 +69,7 @@ describe('messages through a proxy that changes nodes', () => {
     await cluster.boot(follower);
     await cluster.converge();
     const messages = await subscribe(await proxyOf(follower));
-    follower.machine.life?.pause();
+    follower.machine.incarnation?.pause();
     await publish('during the move');
     await cluster.run(5_000);
     assert.deepEqual(messages, ['during the move']);

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { drawMutants } from '../src/mutation/mutant.ts';
-import { findPlaces } from '../src/mutation/places.ts';
+import { findSites } from '../src/mutation/places.ts';
 import { runTests } from '../src/mutation/run-tests.ts';
 import { Random } from '../src/world/random.ts';
 
@@ -10,13 +10,13 @@ const source = readFileSync(new URL(`../../../${file}`, import.meta.url), 'utf8'
 const draw = (seed: number, count: number) => drawMutants([{ file, source }], count, new Random(seed, 'mutation'));
 
 /** The texts that would be changed in a source. */
-const placesOf = (text: string) => findPlaces(text).map(({ original }) => original);
+const sitesOf = (text: string) => findSites(text).map(({ original }) => original);
 
 describe('mutation', () => {
   it('changes comparisons and assignments', () => {
     const text =
       'if (a === b && c >= d) {\n  this.#x.y[i] = 1;\n}\nfor (;;) n += 1;\nif (a) b = c;\nf(() => (x < y));\n';
-    assert.deepEqual(placesOf(text), ['===', '>=', 'this.#x.y[i] =', '+=', 'b =', '<']);
+    assert.deepEqual(sitesOf(text), ['===', '>=', 'this.#x.y[i] =', '+=', 'b =', '<']);
   });
 
   it('changes nothing that only looks like one', () => {
@@ -28,7 +28,7 @@ describe('mutation', () => {
       'const { a = 1, b = 2 } = c;',
       `// a === b\n/* c = d; */\nf('g < h', \`i > \${'j'} k === l\`);`,
     ]) {
-      assert.deepEqual(placesOf(text), [], text);
+      assert.deepEqual(sitesOf(text), [], text);
     }
   });
 
@@ -43,7 +43,7 @@ describe('mutation', () => {
     assert.deepEqual(draw(1, 5), draw(1, 5));
     assert.notDeepEqual(draw(1, 5), draw(2, 5));
     const all = draw(1, 1_000);
-    assert.equal(all.length, findPlaces(source).length);
+    assert.equal(all.length, findSites(source).length);
     for (const { patch } of all) {
       assert.equal(source.split(patch.find).length, 2, patch.find);
       assert.notEqual(patch.replace, patch.find);

@@ -72,10 +72,10 @@ describe('a slow cluster, in virtual time', () => {
   }
 
   async function pauseLeader(cluster: VirtualCluster, pauseMs: number): Promise<void> {
-    const { life } = machineIn(cluster, 'leader');
-    life?.pause();
+    const { incarnation } = machineIn(cluster, 'leader');
+    incarnation?.pause();
     await cluster.run(pauseMs);
-    life?.resume();
+    incarnation?.resume();
     await cluster.run(300);
   }
 
@@ -123,9 +123,9 @@ describe('a slow cluster, in virtual time', () => {
     const { machine, node } = cluster.running.find((each) => !each.node.replica.raft.isLeader) ?? assert.fail();
     const moves = await countMoves(cluster, async () => {
       await cluster.complete(Promise.all([3_000, 100].map((ms) => node.replica.requests.announceStall(ms))));
-      machine.life?.pause();
+      machine.incarnation?.pause();
       await cluster.run(2_000);
-      machine.life?.resume();
+      machine.incarnation?.resume();
     });
     assert.equal(moves, 0);
   });
@@ -139,8 +139,8 @@ describe('a slow cluster, in virtual time', () => {
       const read = (view: QueryView): object => {
         if (view.isStallAnnounced === false) throw new StallNoticeNeeded(3_000);
         runs += 1;
-        machine.life?.pause();
-        cluster.world.scheduler.after(2_000, () => machine.life?.resume());
+        machine.incarnation?.pause();
+        cluster.world.scheduler.after(2_000, () => machine.incarnation?.resume());
         return {};
       };
       const moves = await countMoves(cluster, async () => {

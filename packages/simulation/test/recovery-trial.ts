@@ -29,7 +29,7 @@ export async function startCluster({ roundTripMs, ...options }: TrialOptions): P
   const cluster = await VirtualCluster.start(options);
   const { network } = cluster.world;
   if (roundTripMs !== undefined) {
-    network.weather = { ...network.weather, delayMsMin: 0.48 * roundTripMs, delayMsMax: 0.52 * roundTripMs };
+    network.conditions = { ...network.conditions, delayMsMin: 0.48 * roundTripMs, delayMsMax: 0.52 * roundTripMs };
   }
   return cluster;
 }
@@ -74,7 +74,7 @@ export function clientOn({ world }: VirtualCluster, { hostAddress }: Machine): C
 
 export function inject({ world, machines }: VirtualCluster, victim: Machine, fault: Fault): void {
   if (fault === 'killed') victim.kill();
-  else if (fault === 'frozen') victim.life?.pause();
+  else if (fault === 'frozen') victim.incarnation?.pause();
   else {
     for (const name of fault === 'unreachable' ? ['client'] : machines.map((machine) => machine.name)) {
       world.network.setLink(name, victim.name, 'stalled');

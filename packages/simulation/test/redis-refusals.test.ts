@@ -20,7 +20,7 @@ describe('Redis clients of a node that cannot serve them', function () {
   });
 
   /** Sends one pipeline on a new connection. A reply is `undefined` if the connection was closed first. */
-  async function ask(lines: readonly string[], withinMs = 100): Promise<string[]> {
+  async function sendCommand(lines: readonly string[], withinMs = 100): Promise<string[]> {
     const client = connectRedis(follower);
     const replies = Promise.all(lines.map((line) => client.send(...line.split(' '))));
     return (await cluster.complete(replies, withinMs)).map(String);
@@ -31,26 +31,26 @@ describe('Redis clients of a node that cannot serve them', function () {
       const token = formatToken('web', new Uint8Array(tokenSecretBytes));
       const rights = { role: 'app', prefix: null, db: null, validMs: null, ...verifierOf(Buffer.from(token)) } as const;
       await cluster.complete(cluster.requester(leader).execute({ type: 'create-token', name: 'web', ...rights }));
-      for (const machine of [leader, third]) fault === 'killed' ? machine.kill() : machine.life?.pause();
+      for (const machine of [leader, third]) fault === 'killed' ? machine.kill() : machine.incarnation?.pause();
       await cluster.run(12_000);
       for (const line of ['GET k', 'INCR k', 'WATCH k', 'DBSIZE', 'BLPOP k 0', `AUTH ${token}`])
-        assert.deepEqual(await ask([line]), ['undefined'], line);
+        assert.deepEqual(await sendCommand([line]), ['undefined'], line);
       const noQuorum = 'Error: LOADING this node cannot reach a quorum';
-      assert.deepEqual(await ask(['PING']), [noQuorum]);
+      assert.deepEqual(await sendCommand(['PING']), [noQuorum]);
       // After a disconnect or LOADING, redis-py would publish again.
-      assert.match((await ask(['PUBLISH c m', 'INCR k'])).join(' '), /^0 Error: ERR /);
-      const [info = '', afterInfo] = await ask(['INFO health', 'INCR k']);
+      assert.match((await sendCommand(['PUBLISH c m', 'INCR k'])).join(' '), /^0 Error: ERR /);
+      const [info = '', afterInfo] = await sendCommand(['INFO health', 'INCR k']);
       assert.deepEqual([/holdfast_health:(\w+)/.exec(info)?.[1], afterInfo], ['no_quorum', noQuorum]);
-      fault === 'killed' ? third.start() : third.life?.resume();
+      fault === 'killed' ? third.start() : third.incarnation?.resume();
       await cluster.until(() => third.serving !== undefined);
       await cluster.run(3_000);
-      assert.deepEqual(await ask(['INCR k']), ['1']);
+      assert.deepEqual(await sendCommand(['INCR k']), ['1']);
     });
 
     it(`get no error when the leader is ${fault}`, async () => {
-      fault === 'killed' ? leader.kill() : leader.life?.pause();
+      fault === 'killed' ? leader.kill() : leader.incarnation?.pause();
       for (let count = 1; count <= 60; count += 1) {
-        assert.deepEqual(await ask(['INCR k'], 3_000), [`${count}`]);
+        assert.deepEqual(await sendCommand(['INCR k'], 3_000), [`${count}`]);
         await cluster.run(100);
       }
     });
@@ -60,7 +60,7 @@ describe('Redis clients of a node that cannot serve them', function () {
     for (const machine of [leader, third]) machine.kill();
     await cluster.run(100);
     third.start();
-    assert.deepEqual(await ask(['INCR k'], 3_000), ['1']);
+    assert.deepEqual(await sendCommand(['INCR k'], 3_000), ['1']);
   });
 
   it('wait for as long as a queue is full', async () => {
@@ -74,7 +74,8 @@ describe('Redis clients of a node that cannot serve them', function () {
   });
 
   it('get LOADING only if no write of their pipeline is executed', async () => {
-    const codes = async (...lines: string[]) => (await ask(lines, 10_000)).map((reply) => reply.split(' ')[1] ?? reply);
+    const codes = async (...lines: string[]) =>
+      (await sendCommand(lines, 10_000)).map((reply) => reply.split(' ')[1] ?? reply);
     await withThresholds({ 'replica.pendingReadsMax': 0 }, async () => {
       assert.deepEqual(await codes('INCR k', 'BLPOP q 0'), ['1', 'ERR']);
       assert.deepEqual(await codes('BLPOP q 0', 'INCR k'), ['ERR', '2']);
@@ -86,7 +87,7 @@ describe('Redis clients of a node that cannot serve them', function () {
       }
     });
     for (const machine of [leader, third]) machine.kill();
-    const [read, write] = await ask(['GET k', 'INCR k'], 10_000);
+    const [read, write] = await sendCommand(['GET k', 'INCR k'], 10_000);
     assert.match(`${read} ${write}`, /^Error: ERR .* Error: ERR outcome unknown|^Error: LOADING .* Error: LOADING /);
   });
 });

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { getEventListeners } from 'node:events';
-import { linksOf, noProgress, runRestore, takeLink } from '@holdfast/backup/core';
+import { linksOf, noProgress, runRestore, takePart } from '@holdfast/backup/core';
 import { BackupDirectory, MemoryDisk, noCompression } from '@holdfast/storage';
 import { VirtualCluster } from '../src/cluster/virtual-cluster.ts';
 import type { Restore } from '../src/model/restore-oracle.ts';
@@ -22,7 +22,7 @@ describe('a simulated restore', () => {
         compression: noCompression,
       });
       await cluster.complete(cluster.requester(machine).store('id', 1));
-      await cluster.complete(takeLink(command.client, backup, () => noProgress));
+      await cluster.complete(takePart(command.client, backup, () => noProgress));
       const backedUp = model.history.position;
       await cluster.complete(cluster.requester(machine).execute({ type: 'delete', ids: ['id'] }));
       const start = model.history.position;

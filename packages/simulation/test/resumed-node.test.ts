@@ -33,13 +33,13 @@ describe('a leader that resumes after a freeze', () => {
   it('does not send a waiting write to its successor if the client has given up meanwhile', async () => {
     const cluster = await new ScriptedCluster({ redis: true }).grow(3);
     const frozen = cluster.needLeader();
-    frozen.machine.life?.pause();
+    frozen.machine.incarnation?.pause();
     await cluster.run(5_000);
     const other = connectRedis(cluster.needLeader().machine);
     const abandoned = connectRedis(frozen.machine);
     void abandoned.send('SET', 's', 'ann');
     cluster.holds = (_, to) => to === frozen.nodeId;
-    frozen.machine.life?.resume();
+    frozen.machine.incarnation?.resume();
     await cluster.run(700);
     abandoned.end();
     await cluster.complete(other.send('DEL', 's'));
@@ -69,12 +69,12 @@ describe('a leader that resumes after a freeze', () => {
       const cluster = await new ScriptedCluster({ redis: true }).grow(3);
       const { machine } = cluster.needLeader();
       const [waiting, other, prober] = [connectRedis(machine), connectRedis(machine), connectRedis(machine)];
-      machine.life?.pause();
+      machine.incarnation?.pause();
       const reply = waiting.send('SET', 's', 'ann');
       void other.send('SET', 'other', 'bob');
       await cluster.run(3_000);
       if (hasOtherGivenUp) other.end();
-      machine.life?.resume();
+      machine.incarnation?.resume();
       await cluster.run(10);
       assert.match(String(await cluster.complete(prober.send('PING'))), hasOtherGivenUp ? /LOADING/ : /PONG/);
       assert.match(inspect(await cluster.complete(reply)), hasOtherGivenUp ? /LOADING/ : /OK/);

@@ -43,7 +43,7 @@ describe('writes in virtual time, with members 20 ms apart,', function () {
     ]);
     await cluster.complete(Promise.all(created.flat()));
     const { network } = cluster.world;
-    network.weather = { ...network.weather, delayMsMin: ROUND_TRIP_MS / 2, delayMsMax: ROUND_TRIP_MS / 2 };
+    network.conditions = { ...network.conditions, delayMsMin: ROUND_TRIP_MS / 2, delayMsMax: ROUND_TRIP_MS / 2 };
   });
 
   /** Starts a write every 5 ms, of each kind in turn, and returns the most round trips that each kind took. */

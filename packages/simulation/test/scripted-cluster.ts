@@ -52,7 +52,7 @@ export class ScriptedNode {
   /** Starts one process, with these `--join` addresses. */
   start(...join: string[]): void {
     const { machine } = this;
-    assert.equal(machine.life, undefined, `${machine.name} is already running`);
+    assert.equal(machine.incarnation, undefined, `${machine.name} is already running`);
     this.log = [];
     machine.service = () => ({ join });
     machine.start();
@@ -127,8 +127,8 @@ export class ScriptedCluster extends VirtualCluster {
 
   /** Runs until every running node serves, and has applied all that the leader has committed. */
   converge(): Promise<void> {
-    const isCurrent = ({ life, node, serving }: Machine) => {
-      if (life === undefined) return true;
+    const isCurrent = ({ incarnation, node, serving }: Machine) => {
+      if (incarnation === undefined) return true;
       const lead = this.leader?.node.replica.raft;
       if (lead === undefined || node === undefined || serving === undefined) return false;
       return node.replica.raft.lead === lead.id && node.replica.machine.appliedIndex === lead.commitIndex;
@@ -163,16 +163,17 @@ export class ScriptedCluster extends VirtualCluster {
   #script(machine: Machine): ScriptedNode {
     const node = new ScriptedNode(machine);
     machine.adapt = (platform) => {
-      const { life } = machine;
+      const { incarnation } = machine;
       const onMember = (internals: MemberInternals): void => {
         const { replica, identity } = internals;
         platform.instruments?.onMember?.(internals);
         node.latest = internals;
         void replica.failed.then((error) => this.failures.push({ nodeId: identity.nodeId, error }));
         const receive = replica.onMessages.bind(replica);
-        replica.onMessages = (from, messages, facts) => {
-          if (!messages.some((message) => this.holds(from, identity.nodeId, message))) receive(from, messages, facts);
-          else this.#held.push(() => life?.enter(() => receive(from, messages, facts)));
+        replica.onMessages = (from, messages, frameInfo) => {
+          if (!messages.some((message) => this.holds(from, identity.nodeId, message)))
+            receive(from, messages, frameInfo);
+          else this.#held.push(() => incarnation?.enter(() => receive(from, messages, frameInfo)));
         };
       };
       return node.adapt({ ...platform, instruments: { ...platform.instruments, onMember } });

@@ -47,13 +47,13 @@ export class SentinelCluster extends VirtualCluster {
 
   /** The master that each Sentinel names; undefined if it closes the connection. */
   masters(machines = this.up, name = 'mymaster'): Promise<(string | undefined)[]> {
-    const ask = async (machine: Machine): Promise<string | undefined> => {
+    const queryMaster = async (machine: Machine): Promise<string | undefined> => {
       const client: RespClient = new RespClient((text) => send(text));
       const send = this.#connect(machine, (text) => (text === undefined ? client.onClose() : client.onData(text)));
       const reply = await client.send('SENTINEL', 'get-master-addr-by-name', name);
       return Array.isArray(reply) ? reply[0] : undefined;
     };
-    return this.complete(Promise.all(machines.filter((machine) => this.#ports.has(machine)).map(ask)));
+    return this.complete(Promise.all(machines.filter((machine) => this.#ports.has(machine)).map(queryMaster)));
   }
 
   /** The master on which these Sentinels agree. */
@@ -100,6 +100,6 @@ export class SentinelCluster extends VirtualCluster {
     const fields = { localAddress: 'dialed', writable: true, write, end: close, destroy: close };
     const socket = Object.assign(new EventEmitter(), fields);
     this.#ports.get(machine)?.accept(socket as unknown as Socket);
-    return (text) => void machine.life?.after(0, () => socket.emit('data', Buffer.from(text)));
+    return (text) => void machine.incarnation?.after(0, () => socket.emit('data', Buffer.from(text)));
   }
 }

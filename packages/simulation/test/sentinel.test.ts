@@ -22,7 +22,7 @@ async function lead(machine: Machine): Promise<void> {
 describe('the master that Sentinels name', () => {
   const faults: Record<string, { withinMs: number; start(): unknown; end(): unknown }> = {
     killed: { withinMs: 300, start: () => master.kill(), end: () => master.start() },
-    frozen: { withinMs: 2_300, start: () => master.life?.pause(), end: () => master.life?.resume() },
+    frozen: { withinMs: 2_300, start: () => master.incarnation?.pause(), end: () => master.incarnation?.resume() },
     'cut off': { withinMs: 2_300, start: () => cluster.cut(master, others), end: () => cluster.world.network.heal() },
     drained: { withinMs: 200, start: () => cluster.drain(master, 60_000), end: () => cluster.drain(master, 0) },
     stopped: { withinMs: 0, start: () => cluster.complete(master.stop()), end: () => master.start() },
@@ -60,16 +60,16 @@ describe('the master that Sentinels name', () => {
       machine.start();
       await cluster.settle();
       await lead(machine);
-      machine.life?.pause();
+      machine.incarnation?.pause();
       await cluster.run(6_000);
-      machine.life?.resume();
+      machine.incarnation?.resume();
       await cluster.settle();
       await cluster.run(2_000);
     }
     await lead(master);
-    master.life?.pause();
+    master.incarnation?.pause();
     await cluster.run(1_000);
-    master.life?.resume();
+    master.incarnation?.resume();
     await lead(others[0] ?? assert.fail());
     cluster.cut(master, others.slice(1));
     await cluster.run(8_000);
@@ -120,8 +120,8 @@ describe('the master that Sentinels name', () => {
 
   it('is announced under a name that only another Sentinel was asked for, even one that has restarted since', async () => {
     await open();
-    const [asked = assert.fail(), listening = assert.fail()] = others;
-    assert.deepEqual(await cluster.masters([asked], 'sessions'), [master.name]);
+    const [queried = assert.fail(), listening = assert.fail()] = others;
+    assert.deepEqual(await cluster.masters([queried], 'sessions'), [master.name]);
     await cluster.run(200);
     for (const machine of others) {
       await cluster.complete(machine.stop());
@@ -210,7 +210,7 @@ describe('Redis health checks', () => {
       await open();
       await lead(master);
       if (fault === 'killed') master.kill();
-      else master.life?.pause();
+      else master.incarnation?.pause();
       for (let count = 0; count < 120; count += 1) {
         for (const machine of others) assert.equal(await check(machine), 'PONG; ready');
         await cluster.run(50);
@@ -232,7 +232,7 @@ describe('Redis health checks', () => {
     cluster.world.network.heal();
     await cluster.until(() => first.serving !== undefined);
     assert.equal(await check(master), 'PONG; ready');
-    first.life?.pause();
+    first.incarnation?.pause();
     await cluster.run(4_500);
     assert.equal(await check(master), noQuorum);
   });

@@ -1,20 +1,20 @@
 import assert from 'node:assert/strict';
-import { Life } from '../src/cluster/life.ts';
+import { Incarnation } from '../src/cluster/life.ts';
 import type { Machine } from '../src/cluster/machine.ts';
 import { VirtualCluster } from '../src/cluster/virtual-cluster.ts';
 import { slowFaultKinds } from '../src/faults/kinds.ts';
 import { limitedBandwidth } from '../src/faults/slow-faults.ts';
-import { Connection } from '../src/host/connection.ts';
+import { TcpConnection } from '../src/host/connection.ts';
 import { checkSeed, checkUntil } from './run-seeds.ts';
 
 describe('limited bandwidth', () => {
   it("delays a packet by its size and by the machine's earlier packets, until the limit ends", async () => {
     const cluster = new VirtualCluster();
     const { network, scheduler } = cluster.world;
-    const life = new Life(scheduler);
+    const incarnation = new Incarnation(scheduler);
     const arrivalSeconds = (from: string, to: string, sizeBytes: number): Promise<number> =>
       new Promise((resolve) => {
-        const connection = new Connection(network, { name: from, life }, { name: to, life });
+        const connection = new TcpConnection(network, { name: from, incarnation }, { name: to, incarnation });
         connection.send(() => resolve(Math.round(scheduler.nowMs / 1_000)), sizeBytes);
       });
     scheduler.after(9_000, limitedBandwidth(cluster.world, 100_000).begin(cluster.machines[0] as Machine));

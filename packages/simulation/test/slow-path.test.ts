@@ -16,9 +16,9 @@ describe('a proxy whose path to its node slows down', () => {
     cluster.world.network.link(machine.name, 'p1').lagMs = () => Math.min(1_500, 0.3 * (cluster.nowMs - slowSinceMs));
     for (let step = 1; step <= 80; step++) {
       void read();
-      if (step % 9 === 0) proxy.life?.pause();
+      if (step % 9 === 0) proxy.incarnation?.pause();
       await cluster.run(110);
-      if (step % 9 === 0) proxy.life?.resume();
+      if (step % 9 === 0) proxy.incarnation?.resume();
     }
     const sentAtMs = cluster.nowMs;
     await cluster.complete(read());

@@ -13,7 +13,8 @@ for (const route of ['a proxy', 'the native client']) {
     /** Resolves with whether the save was acknowledged. */
     let save: (timeoutMs?: number) => Promise<boolean>;
 
-    const ask = (server: RedisServer, ...command: string[]) => cluster.complete(connectRedis(server).send(...command));
+    const sendCommand = (server: RedisServer, ...command: string[]) =>
+      cluster.complete(connectRedis(server).send(...command));
 
     beforeEach(async () => {
       cluster = await new ScriptedCluster({ redis: true, turnMsMax: 0.5, tickMs: 200 }).grow(3);
@@ -31,7 +32,7 @@ for (const route of ['a proxy', 'the native client']) {
       }
       proxy.start();
       await cluster.until(() => proxy.redisPort !== undefined);
-      await ask(proxy, 'GET', 's');
+      await sendCommand(proxy, 'GET', 's');
       save = async (timeoutMs) => {
         const client = connectRedis(proxy);
         if (timeoutMs !== undefined) cluster.world.scheduler.after(timeoutMs, () => client.end());
@@ -41,9 +42,9 @@ for (const route of ['a proxy', 'the native client']) {
 
     /** The follower runs for 10 ms after each pause. */
     function starve(pauseMs: number, pauses: number): void {
-      const life = follower.machine.life ?? assert.fail();
-      life.pause();
-      cluster.world.scheduler.after(pauseMs, () => life.resume());
+      const incarnation = follower.machine.incarnation ?? assert.fail();
+      incarnation.pause();
+      cluster.world.scheduler.after(pauseMs, () => incarnation.resume());
       if (pauses > 1) cluster.world.scheduler.after(pauseMs + 10, () => starve(pauseMs, pauses - 1));
     }
 
@@ -54,10 +55,10 @@ for (const route of ['a proxy', 'the native client']) {
           starve(pauseMs, pauses);
           void save(1_000);
           await cluster.run(1_005);
-          assert.equal(await ask(leader.machine, 'DEL', 's'), 0);
+          assert.equal(await sendCommand(leader.machine, 'DEL', 's'), 0);
           cluster.release();
           await cluster.run(4_000);
-          assert.equal(await ask(leader.machine, 'EXISTS', 's'), 0);
+          assert.equal(await sendCommand(leader.machine, 'EXISTS', 's'), 0);
         });
       }
 
@@ -66,7 +67,7 @@ for (const route of ['a proxy', 'the native client']) {
         starve(pauseMs, 6);
         const saved = save();
         await cluster.run(pauseMs + 350);
-        assert.equal(await ask(leader.machine, 'EXISTS', 's'), 1, 'the first proposal is accepted');
+        assert.equal(await sendCommand(leader.machine, 'EXISTS', 's'), 1, 'the first proposal is accepted');
         assert.equal(await cluster.complete(saved), true);
       });
     }

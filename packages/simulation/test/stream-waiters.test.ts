@@ -17,12 +17,12 @@ describe('streams in virtual time', function () {
   }
 
   const send = (line: string, client = connectRedis(follower)) => client.send(...line.split(' ')).then(String);
-  const ask = (...args: Parameters<typeof send>) => cluster.complete(send(...args));
+  const sendCommand = (...args: Parameters<typeof send>) => cluster.complete(send(...args));
 
   it('keep readers and consumers blocked without log entries, and through an election', async () => {
     await start();
-    await ask('XADD s 1 f old');
-    await ask('XGROUP CREATE s g $');
+    await sendCommand('XADD s 1 f old');
+    await sendCommand('XGROUP CREATE s g $');
     const numbers = Array.from({ length: 30 }, (_, i) => i + 2);
     const readers = numbers.map(() => send('XREAD COUNT 1 BLOCK 0 STREAMS s $'));
     const consumers = numbers.map((i) => send(`XREADGROUP GROUP g c${i} COUNT 1 BLOCK 0 STREAMS s >`));
@@ -32,7 +32,7 @@ describe('streams in virtual time', function () {
     await cluster.run(10_000);
     assert.equal(raft.lastIndex, lastIndex);
     leader.kill();
-    for (const i of numbers) await ask(`XADD s ${i} f new`);
+    for (const i of numbers) await sendCommand(`XADD s ${i} f new`);
     assert.deepEqual(new Set(await cluster.complete(Promise.all(readers))), new Set(['s,2-0,f,new']));
     assert.deepEqual(
       await cluster.complete(Promise.all(consumers)),
@@ -48,7 +48,7 @@ describe('streams in virtual time', function () {
       cluster.requester(leader).execute({ type: 'create-token', ...rights, ...verifierOf(Buffer.from(token)) }),
     );
     const app = connectRedis(follower);
-    await ask(`AUTH ${token}`, app);
+    await sendCommand(`AUTH ${token}`, app);
     for (const line of [
       'XREAD BLOCK 0 STREAMS a:s b 0 0',
       'XREADGROUP GROUP streams a:s NOACK STREAMS b >',
@@ -56,37 +56,38 @@ describe('streams in virtual time', function () {
       'XINFO STREAM b',
       "EVAL return(redis.call('XREAD','STREAMS','b',0)) 0",
     ])
-      assert.match(await ask(line, app), /NOPERM/, line);
+      assert.match(await sendCommand(line, app), /NOPERM/, line);
     const reply = send('XREAD BLOCK 0 STREAMS a:s $', app);
     await cluster.run(100);
-    await ask('XADD a:s 1 f v');
+    await sendCommand('XADD a:s 1 f v');
     assert.equal(await cluster.complete(reply), 'a:s,1-0,f,v');
   });
 
   it('shrink, but do not grow, over a quota', async () => {
     await start();
     for (const line of ['XADD s 1 f v', 'XADD s 2 f v', 'XGROUP CREATE s g 0', 'XREADGROUP GROUP g c STREAMS s >'])
-      await ask(line);
+      await sendCommand(line);
     const quota = { prefix: 's', db: 0, sessionsMax: null, sizeBytesMax: 1, evictAfterMs: null };
     await cluster.complete(cluster.requester(leader).execute({ type: 'set-quota', ...quota }));
     await cluster.run(5_000);
-    assert.match(await ask('XADD s 3 f v'), /OOM/);
-    assert.equal(await ask('XREADGROUP GROUP g c STREAMS s 1'), 's,2-0,f,v');
-    for (const line of ['XACK s g 1', 'XDEL s 1', 'XTRIM s MAXLEN 0']) assert.equal(await ask(line), '1', line);
+    assert.match(await sendCommand('XADD s 3 f v'), /OOM/);
+    assert.equal(await sendCommand('XREADGROUP GROUP g c STREAMS s 1'), 's,2-0,f,v');
+    for (const line of ['XACK s g 1', 'XDEL s 1', 'XTRIM s MAXLEN 0']) assert.equal(await sendCommand(line), '1', line);
   });
 
   it('are worked off by a new consumer after they have filled a quota, which still bounds the pending entries', async () => {
     await start();
     const quota = { prefix: 's', db: 0, sessionsMax: null, sizeBytesMax: 3_000, evictAfterMs: null };
     await cluster.complete(cluster.requester(leader).execute({ type: 'set-quota', ...quota }));
-    await ask('XGROUP CREATE s g 0 MKSTREAM');
-    for (let i = 1; i < 60; i += 1) await ask(`XADD s ${i} f v`);
-    for (const line of ['XADD s * f v', 'XREADGROUP GROUP g c STREAMS s >']) assert.match(await ask(line), /OOM/);
+    await sendCommand('XGROUP CREATE s g 0 MKSTREAM');
+    for (let i = 1; i < 60; i += 1) await sendCommand(`XADD s ${i} f v`);
+    for (const line of ['XADD s * f v', 'XREADGROUP GROUP g c STREAMS s >'])
+      assert.match(await sendCommand(line), /OOM/);
     for (let i = 1; i <= 5; i += 1) {
-      assert.equal(await ask('XREADGROUP GROUP g c COUNT 1 BLOCK 0 STREAMS s >'), `s,${i}-0,f,v`);
-      for (const line of [`XACK s g ${i}`, `XDEL s ${i}`]) assert.equal(await ask(line), '1');
+      assert.equal(await sendCommand('XREADGROUP GROUP g c COUNT 1 BLOCK 0 STREAMS s >'), `s,${i}-0,f,v`);
+      for (const line of [`XACK s g ${i}`, `XDEL s ${i}`]) assert.equal(await sendCommand(line), '1');
     }
-    assert.equal(await ask('XADD s 60 f v'), '60-0');
+    assert.equal(await sendCommand('XADD s 60 f v'), '60-0');
   });
 
   it('are refused with the reason before the cluster has switched', async () => {
@@ -96,9 +97,9 @@ describe('streams in virtual time', function () {
       "EVAL redis.call('SET','k',1)redis.call('XADD','s',1,'f','v') 0",
     ])
       assert.match(
-        await ask(line),
+        await sendCommand(line),
         /streams need state machine version 7, and the cluster is at 6.*nothing was written/,
       );
-    assert.deepEqual([await ask('EXISTS s k'), await ask('XREAD BLOCK 10 STREAMS s $')], ['0', 'null']);
+    assert.deepEqual([await sendCommand('EXISTS s k'), await sendCommand('XREAD BLOCK 10 STREAMS s $')], ['0', 'null']);
   });
 });

@@ -17,12 +17,12 @@ describe('a leader that is paused again before each tick, and cannot hand over,'
     const replies: Promise<unknown>[] = [connectRedis(proxy).send('SET', 'first', 'value')];
     await cluster.run(500);
     for (let period = 0; period < 25; period++) {
-      leader.life?.pause();
+      leader.incarnation?.pause();
       replies.push(connectRedis(proxy).send('SET', `key${period}`, 'value'));
       // Replicating another client's write prevents an election.
       void cluster.requester(machineIn(cluster, 'follower')).store('other', period);
       await cluster.run(450);
-      leader.life?.resume();
+      leader.incarnation?.resume();
       // A catch-up then ends in the middle of every second run.
       await cluster.run(12);
     }

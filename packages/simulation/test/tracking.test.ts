@@ -152,7 +152,7 @@ describe('client-side caching', function () {
     });
 
     it('applies CLIENT CACHING to the next command or transaction', async () => {
-      const reads = (answer: string) => [`CLIENT CACHING ${answer}`, 'GET a', 'GET b', `CLIENT CACHING ${answer}`];
+      const reads = (choice: string) => [`CLIENT CACHING ${choice}`, 'GET a', 'GET b', `CLIENT CACHING ${choice}`];
       const transaction = ['MULTI', 'PTTL c', 'GET d', 'EXEC', 'GET e'];
       const optIn = await track('OPTIN', ...reads('YES'), ...transaction);
       const optOut = await track('OPTOUT', ...reads('NO'), ...transaction);
@@ -338,9 +338,9 @@ describe('client-side caching', function () {
     it('closes them as soon as a frozen node resumes', async () => {
       await start();
       const reader = await track('', 'GET a');
-      follower.life?.pause();
+      follower.incarnation?.pause();
       await cluster.run(boundMs);
-      follower.life?.resume();
+      follower.incarnation?.resume();
       await cluster.run(1);
       assert.deepEqual([reader.takeInvalidated(), reader.client.isClosed], [[null], true]);
     });

@@ -1,13 +1,13 @@
 export { BackupDirectory, type BackupWriter, makeBackupDirectory } from './backup/backup-directory.ts';
 export type { RemainingFiles } from './backup/file-names.ts';
-export { type BackupLink, wallTimeOf } from './backup/manifest.ts';
+export { type BackupPart, wallTimeOf } from './backup/manifest.ts';
 export { checksum } from './bytes/bytes.ts';
 export type { Agreement } from './directory/agreement.ts';
 export { COPY_MARKER_FILE, readCopyMarker, writeCopyMarker } from './directory/copy-marker.ts';
 export { DataDirectory } from './directory/data-directory.ts';
 export { acquireLock } from './directory/directory-lock.ts';
 export {
-  type Founder,
+  type InitialMember,
   type KnownMember,
   type NodeRecord,
   readNodeRecord,

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
-import { BackupDirectory, type BackupLink, Keyring, MasterKey, MemoryDisk, StorageError } from '../src/index.ts';
+import { BackupDirectory, type BackupPart, Keyring, MasterKey, MemoryDisk, StorageError } from '../src/index.ts';
 
 const directory = '/backups/b1';
 const key = new MasterKey(new Uint8Array(32).fill(1));
@@ -10,8 +10,8 @@ function open(disk: MemoryDisk, keyring?: Keyring): Promise<BackupDirectory> {
   return BackupDirectory.open({ disk, directory, keyring, randomBytes: (count) => new Uint8Array(randomBytes(count)) });
 }
 
-const pieces = [new TextEncoder().encode(secret.repeat(300)), new Uint8Array(randomBytes(200_000)), Uint8Array.of(7)];
-const link = {
+const chunks = [new TextEncoder().encode(secret.repeat(300)), new Uint8Array(randomBytes(200_000)), Uint8Array.of(7)];
+const part = {
   clusterId: 'c',
   chainId: 'b1',
   index: 90,
@@ -23,15 +23,15 @@ const link = {
   shardsDigest: 0xdead_beef,
 };
 
-async function add(backup: BackupDirectory, more: Partial<typeof link> = {}): Promise<BackupLink> {
-  const writer = await backup.begin({ ...link, ...more });
-  for (const piece of pieces) await writer.write(piece);
+async function add(backup: BackupDirectory, more: Partial<typeof part> = {}): Promise<BackupPart> {
+  const writer = await backup.begin({ ...part, ...more });
+  for (const chunk of chunks) await writer.write(chunk);
   return writer.commit();
 }
 
-async function contentOf(backup: BackupDirectory, link: BackupLink): Promise<Buffer> {
+async function contentOf(backup: BackupDirectory, part: BackupPart): Promise<Buffer> {
   const found: Uint8Array[] = [];
-  for await (const piece of backup.read(link)) found.push(piece);
+  for await (const chunk of backup.read(part)) found.push(chunk);
   return Buffer.concat(found);
 }
 
@@ -53,7 +53,7 @@ async function flip(disk: MemoryDisk, name: string, at: number): Promise<void> {
 
 async function readAll(disk: MemoryDisk, keyring?: Keyring): Promise<void> {
   const backup = await open(disk, keyring);
-  for (const link of backup.links) await contentOf(backup, link);
+  for (const part of backup.links) await contentOf(backup, part);
 }
 
 const isDamage = (error: unknown) => error instanceof StorageError && error.code === 'BACKUP_DAMAGED';
@@ -67,19 +67,19 @@ for (const [title, keyring] of [
       const disk = new MemoryDisk();
       const backup = await open(disk, keyring);
       assert.deepEqual(backup.links, []);
-      const links = [await add(backup), await add(backup, { index: 120, revision: 50 })];
+      const parts = [await add(backup), await add(backup, { index: 120, revision: 50 })];
       assert.deepEqual(
-        links.map(({ number, kind }) => [number, kind]),
+        parts.map(({ number, kind }) => [number, kind]),
         [
           [1, 'full'],
           [2, 'incremental'],
         ],
       );
       const again = await open(disk, keyring);
-      assert.deepEqual(again.links, links);
+      assert.deepEqual(again.links, parts);
       assert.deepEqual(again.remaining, { unfinished: [], others: [] });
-      for (const link of links) assert.deepEqual(await contentOf(again, link), Buffer.concat(pieces));
-      assert.equal(links[0]?.keyId ?? undefined, keyring?.newest.id);
+      for (const part of parts) assert.deepEqual(await contentOf(again, part), Buffer.concat(chunks));
+      assert.equal(parts[0]?.keyId ?? undefined, keyring?.newest.id);
     });
 
     it('can be read where nothing may be written', async () => {
@@ -155,8 +155,8 @@ for (const [title, keyring] of [
 
     it('ignores an interrupted part, and overwrites it with the next', async () => {
       const disk = new MemoryDisk();
-      const writer = await (await open(disk, keyring)).begin(link);
-      await writer.write(pieces[0] ?? new Uint8Array(0));
+      const writer = await (await open(disk, keyring)).begin(part);
+      await writer.write(chunks[0] ?? new Uint8Array(0));
       const interrupted = await open(disk, keyring);
       assert.deepEqual([interrupted.links, interrupted.remaining.unfinished], [[], ['0001.data.partial']]);
       await add(interrupted);
@@ -173,8 +173,8 @@ for (const [title, keyring] of [
       for (const name of ['0001.data.partial', '0002.manifest.new', 'lock', 'notes']) {
         await (await disk.open(`${directory}/${name}`, { create: true })).close();
       }
-      const { links, remaining } = await open(disk, keyring);
-      assert.equal(links.length, 1);
+      const { links: parts, remaining } = await open(disk, keyring);
+      assert.equal(parts.length, 1);
       assert.deepEqual(remaining, {
         unfinished: ['0002.data', '0002.manifest.new'],
         others: ['0001.data.partial', 'notes'],

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { Ballast, makeRoomToStart } from '../src/disk/ballast.ts';
+import { Ballast, freeSpaceForStartup } from '../src/disk/ballast.ts';
 import { MemoryDisk } from '../src/index.ts';
 
 const ROOT = '/data';
@@ -47,7 +47,7 @@ describe('ballast', () => {
     ] as const) {
       const disk = diskOf(capacityBytes);
       await new Ballast(disk, ROOT, SIZE_BYTES).hold();
-      await makeRoomToStart(disk, ROOT);
+      await freeSpaceForStartup(disk, ROOT);
       assert.equal(disk.paths().length, isKept ? 1 : 0);
     }
   });

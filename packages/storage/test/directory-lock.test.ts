@@ -27,29 +27,29 @@ describe('directory lock', () => {
   });
 
   /** Starts another process that tries to take the lock, and reports its result. */
-  async function asked(...prefix: string[]): Promise<{ child: ChildProcess; answer: string }> {
+  async function startContender(...prefix: string[]): Promise<{ child: ChildProcess; result: string }> {
     const [command = '', ...args] = [...prefix, process.execPath, ...process.execArgv, main, directory];
     const child = spawn(command, args, { stdio: ['ignore', 'pipe', 'inherit'] });
     children.push(child);
-    const [answer] = await once(child.stdout, 'data');
-    return { child, answer: String(answer).trim() };
+    const [result] = await once(child.stdout, 'data');
+    return { child, result: String(result).trim() };
   }
 
   it('keeps other processes out, and says who has it, where and since when', async () => {
     const lock = await acquireLock(directory);
-    const { answer } = await asked();
+    const { result } = await startContender();
     const holder = `process ${process.pid} on host ${hostname()} since 20\\d\\d-\\d\\d-\\d\\dT[\\d:.]+Z`;
     assert.match(
-      answer,
+      result,
       new RegExp(`^directory ${directory} is in use by ${holder}; stop that process, or use another directory`),
     );
     await lock.release();
-    assert.equal((await asked()).answer, 'held');
+    assert.equal((await startContender()).result, 'held');
     await assert.rejects(acquireLock(directory), isRefused);
   });
 
   it('is free again as soon as its holder was killed', async () => {
-    const { child } = await asked();
+    const { child } = await startContender();
     await assert.rejects(acquireLock(directory), isRefused);
     await killed(child);
     await (await acquireLock(directory)).release();
@@ -60,10 +60,10 @@ describe('directory lock', () => {
       skip(this, 'requires permission to create Linux namespaces');
     }
     const lock = await acquireLock(directory);
-    assert.match((await asked(...otherNamespace)).answer, /is in use by/);
+    assert.match((await startContender(...otherNamespace)).result, /is in use by/);
     await lock.release();
-    const { child, answer } = await asked(...otherNamespace);
-    assert.equal(answer, 'held');
+    const { child, result } = await startContender(...otherNamespace);
+    assert.equal(result, 'held');
     await assert.rejects(acquireLock(directory), isRefused);
     await killed(child);
     // What was killed is its parent: it goes with that, a moment later.
@@ -83,7 +83,7 @@ describe('directory lock', () => {
       const lock = await acquireLock(directory);
       for (const name of [directory, other]) await assert.rejects(acquireLock(name), isRefused);
       // A failed attempt closes a lock file, which must not release the lock.
-      assert.match((await asked()).answer, /is in use by/);
+      assert.match((await startContender()).result, /is in use by/);
       await assert.rejects(acquireLock(directory), isRefused);
       await lock.release();
       await (await acquireLock(other)).release();
@@ -95,22 +95,24 @@ describe('directory lock', () => {
   it('refuses other threads of its process, and stays locked for others', async () => {
     const lock = await acquireLock(directory);
     const worker = new Worker(main, { argv: [directory], stdout: true });
-    const [answer] = await once(worker.stdout, 'data');
+    const [result] = await once(worker.stdout, 'data');
     await worker.terminate();
-    assert.match(String(answer), new RegExp(`in use by process ${process.pid} `));
-    assert.match((await asked()).answer, /is in use by/);
+    assert.match(String(result), new RegExp(`in use by process ${process.pid} `));
+    assert.match((await startContender()).result, /is in use by/);
     await lock.release();
   });
 
   it('goes to exactly one of many concurrent callers', async () => {
-    const asking = await Promise.allSettled([1, 2, 3].map(() => acquireLock(directory)));
-    const others = await Promise.all([asked(), asked()]);
-    const locks = asking.flatMap((one) => (one.status === 'fulfilled' ? [one.value] : []));
+    const attempts = await Promise.allSettled([1, 2, 3].map(() => acquireLock(directory)));
+    const others = await Promise.all([startContender(), startContender()]);
+    const locks = attempts.flatMap((one) => (one.status === 'fulfilled' ? [one.value] : []));
     assert.equal(locks.length, 1);
-    assert.deepEqual(others.filter(({ answer }) => answer === 'held').length, 0);
+    assert.deepEqual(others.filter(({ result }) => result === 'held').length, 0);
     for (const lock of locks) await lock.release();
-    const answers = (await Promise.all([asked(), asked(), asked()])).map(({ answer }) => answer);
-    assert.equal(answers.filter((answer) => answer === 'held').length, 1, answers.join('\n'));
+    const results = (await Promise.all([startContender(), startContender(), startContender()])).map(
+      ({ result }) => result,
+    );
+    assert.equal(results.filter((result) => result === 'held').length, 1, results.join('\n'));
   });
 
   it('is taken whatever its files hold', async () => {
@@ -148,8 +150,8 @@ describe('directory lock', () => {
       message: new RegExp(`/lock: the lock was ${how} while`),
     });
     await assert.rejects(lock.check(), isLost('removed'));
-    const { child, answer } = await asked();
-    assert.equal(answer, 'held');
+    const { child, result } = await startContender();
+    assert.equal(result, 'held');
     await assert.rejects(lock.check(), isLost('replaced'));
     await lock.release();
     assert.match(await readFile(join(path, 'holder'), 'utf8'), new RegExp(`"pid":${child.pid}.*do not remove`));
@@ -168,8 +170,8 @@ describe('directory lock', () => {
   it('leaves alone what is another one by now when it is removed', async () => {
     const lock = await acquireLock(directory);
     await rm(join(directory, 'lock'), { recursive: true });
-    const { answer } = await asked();
-    assert.equal(answer, 'held');
+    const { result } = await startContender();
+    assert.equal(result, 'held');
     await lock.remove();
     assert.deepEqual(await readdir(directory), ['lock']);
     await assert.rejects(acquireLock(directory), isRefused);

@@ -58,8 +58,8 @@ describe('table files of LevelDB', () => {
   it('are damaged by any other byte, but for the zeros of the footer', async () => {
     const { path, sound } = await filled();
     const footerAt = sound.length - FOOTER_BYTES;
-    const places = Array.from({ length: 60 }, (_, i) => Math.floor((i * footerAt) / 60));
-    for (const at of [...places, footerAt, footerAt + 1]) {
+    const offsets = Array.from({ length: 60 }, (_, i) => Math.floor((i * footerAt) / 60));
+    for (const at of [...offsets, footerAt, footerAt + 1]) {
       const bytes = Buffer.from(sound);
       bytes[at] = (bytes[at] ?? 0) ^ 0x10;
       await writeFile(path, bytes);

@@ -152,7 +152,7 @@ function matches(log: Log, state: ModelState, checkpointed: number): boolean {
   });
 }
 
-interface Life {
+interface Incarnation {
   readonly steps: readonly Step[];
   /** The power goes at this disk operation; later than the last: at the end, or an orderly close. */
   readonly crashAt: number;
@@ -160,14 +160,14 @@ interface Life {
   readonly isOrderly: boolean;
 }
 
-const life: fc.Arbitrary<Life> = fc.record({
+const incarnation: fc.Arbitrary<Incarnation> = fc.record({
   steps: fc.array(step, { minLength: 1, maxLength: 25 }),
   crashAt: fc.integer({ min: 0, max: 150 }),
   seed: fc.integer(),
   isOrderly: fc.boolean(),
 });
 
-async function live(lives: readonly Life[]): Promise<void> {
+async function live(incarnations: readonly Incarnation[]): Promise<void> {
   let countdown = Number.POSITIVE_INFINITY;
   let random = new Random(0).next;
   const disk = new MemoryDisk({
@@ -182,7 +182,7 @@ async function live(lives: readonly Life[]): Promise<void> {
   await (await create(disk, small)).close();
   let model = new Model({ hardState: { term: 1, vote: 0, commit: 1 }, base, entries: [] });
 
-  for (const { steps, crashAt, seed, isOrderly } of lives) {
+  for (const { steps, crashAt, seed, isOrderly } of incarnations) {
     random = new Random(seed).next;
     countdown = crashAt === 0 ? Number.POSITIVE_INFINITY : crashAt;
     // The power may also go while the log is being opened; then nothing new happened.
@@ -228,7 +228,7 @@ async function stuck(): Promise<undefined> {
 
 describeLog('log after crashes at any disk operation', () => {
   it('holds all that was acknowledged, and of the rest a state it was really in', async () => {
-    await fc.assert(fc.asyncProperty(fc.array(life, { minLength: 1, maxLength: 4 }), live), { numRuns: 250 });
+    await fc.assert(fc.asyncProperty(fc.array(incarnation, { minLength: 1, maxLength: 4 }), live), { numRuns: 250 });
   });
 
   it('does so when the power goes at each operation of one run in turn', async () => {

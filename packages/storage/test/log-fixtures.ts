@@ -17,16 +17,16 @@ let segmentCounter = 0;
 let keyring: Keyring | undefined;
 
 /** The same tests on a log in the clear and on an encrypted one. */
-export function describeLog(title: string, define: (isSealed: boolean) => void): void {
-  for (const isSealed of [false, true]) {
-    describe(isSealed ? `encrypted ${title}` : title, () => {
+export function describeLog(title: string, define: (isEncrypted: boolean) => void): void {
+  for (const isEncrypted of [false, true]) {
+    describe(isEncrypted ? `encrypted ${title}` : title, () => {
       before(() => {
-        keyring = isSealed ? new Keyring([new MasterKey(new Uint8Array(32).fill(7))]) : undefined;
+        keyring = isEncrypted ? new Keyring([new MasterKey(new Uint8Array(32).fill(7))]) : undefined;
       });
       after(() => {
         keyring = undefined;
       });
-      define(isSealed);
+      define(isEncrypted);
     });
   }
 }

@@ -9,14 +9,14 @@ const [old, young, other] = [1, 2, 3].map((byte) => new MasterKey(new Uint8Array
   MasterKey,
   MasterKey,
 ];
-const sealed = (...keys: MasterKey[]) => ({
+const encrypted = (...keys: MasterKey[]) => ({
   keyring: new Keyring(keys),
   randomBytes: (count: number) => new Uint8Array(randomBytes(count)),
 });
 
 async function filled(): Promise<{ disk: MemoryDisk; paths: string[] }> {
   const disk = new MemoryDisk();
-  const log = await create(disk, sealed(old));
+  const log = await create(disk, encrypted(old));
   for (let index = 2; index <= 40; index += 1) await append(log, { entries: [entry(index, 1, 500)] });
   await log.close();
   return { disk, paths: await paths(disk) };
@@ -49,30 +49,30 @@ describe('encrypted log', () => {
       code: 'KEY_MISSING',
       message: new RegExp(`key ${old.id}, but no key was given`),
     });
-    await assert.rejects(open(disk, sealed(other)), {
+    await assert.rejects(open(disk, encrypted(other)), {
       code: 'KEY_MISSING',
       message: new RegExp(`key ${old.id}, but the key file contains only ${other.id}`),
     });
     const plain = new MemoryDisk();
     await (await create(plain)).close();
-    await assert.rejects(open(plain, sealed(old)), { code: 'NOT_SEALED' });
+    await assert.rejects(open(plain, encrypted(old)), { code: 'NOT_SEALED' });
   });
 
   it('is written with the newest key and read with all', async () => {
     const { disk } = await filled();
-    const log = await open(disk, sealed(old, young));
+    const log = await open(disk, encrypted(old, young));
     await append(log, { entries: [entry(41, 1)] });
     await log.close();
-    await assert.rejects(open(disk, sealed(young)), { code: 'KEY_MISSING' });
-    await assert.rejects(open(disk, sealed(old)), { code: 'KEY_MISSING' });
-    const again = await open(disk, { ...sealed(old, young), cacheBytes: 0 });
+    await assert.rejects(open(disk, encrypted(young)), { code: 'KEY_MISSING' });
+    await assert.rejects(open(disk, encrypted(old)), { code: 'KEY_MISSING' });
+    const again = await open(disk, { ...encrypted(old, young), cacheBytes: 0 });
     assert.deepEqual(readAll(again), [...entries(2, 40, 1, 500), entry(41, 1)]);
     await again.close();
   });
 
   it('switches to a newer key, and drops older segments at the next checkpoint despite retention', async () => {
     const disk = new MemoryDisk();
-    const keys = { ...sealed(old), keepSizeBytes: 1_048_576 };
+    const keys = { ...encrypted(old), keepSizeBytes: 1_048_576 };
     const log = await create(disk, keys);
     await append(log, { entries: entries(2, 20, 1, 500) });
     keys.keyring.replace([old, young]);
@@ -87,7 +87,7 @@ describe('encrypted log', () => {
     assert.deepEqual(log.keyIds, [young.id]);
     assert.deepEqual(readAll(log), entries(21, 22, 1, 500));
     await log.close();
-    const again = await open(disk, sealed(young));
+    const again = await open(disk, encrypted(young));
     assert.deepEqual(readAll(again), entries(21, 22, 1, 500));
     await again.close();
   });
@@ -100,7 +100,7 @@ describe('encrypted log', () => {
 
   it('notices a changed bit in any byte of a record, when it is read back while the node runs', async () => {
     const disk = new MemoryDisk();
-    const log = await create(disk, { ...sealed(old), cacheBytes: 0 });
+    const log = await create(disk, { ...encrypted(old), cacheBytes: 0 });
     await append(log, { entries: entries(2, 4, 1, 30) });
     await append(log, { entries: entries(5, 6, 1, 30) });
     const path = (await paths(disk)).at(-1) ?? '';
@@ -122,7 +122,7 @@ describe('encrypted log', () => {
 
   it('detects two swapped records of equal size', async () => {
     const disk = new MemoryDisk();
-    const log = await create(disk, { ...sealed(old), cacheBytes: 0, segmentSizeBytes: 1_048_576 });
+    const log = await create(disk, { ...encrypted(old), cacheBytes: 0, segmentSizeBytes: 1_048_576 });
     for (let index = 2; index <= 5; index += 1) await append(log, { entries: [entry(index, 1, 100)] });
     const [path = ''] = await paths(disk);
     const stored = disk.contents(path);

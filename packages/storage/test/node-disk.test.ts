@@ -23,13 +23,13 @@ describe('the real disk', () => {
     }
 
     it("64 MiB free on Docker Desktop's share are 64 MiB, by Node.js where it tells, else by df", async () => {
-      let asked = 0;
+      let dfCalls = 0;
       const counting = async () => {
-        asked += 1;
+        dfCalls += 1;
         return df;
       };
       assert.equal(await freeBytes({ df: counting }), 64 * 1_048_576);
-      assert.equal(asked, 1, 'df is asked once for a directory');
+      assert.equal(dfCalls, 1, 'df is asked once for a directory');
       const refusing = () => Promise.reject(refused('ENOENT'));
       assert.equal(await freeBytes({ statfs: async () => ({ ...share, frsize: 4_096 }), df: refusing }), 67_108_864);
     });

@@ -53,8 +53,8 @@ async function assertReplaced(disk: MemoryDisk): Promise<void> {
   assert.deepEqual(await readNodeRecord(disk, ROOT), granted);
   assert.equal(await readReplacement(disk, ROOT), undefined);
   for (const path of FILES) {
-    const place = KEPT.includes(path) ? `${ROOT}/${path}` : `${ASIDE}/${path}`;
-    assert.equal(textOf(disk, place), path);
+    const expectedPath = KEPT.includes(path) ? `${ROOT}/${path}` : `${ASIDE}/${path}`;
+    assert.equal(textOf(disk, expectedPath), path);
   }
   assert.equal(JSON.parse(textOf(disk, `${ASIDE}/node.json`)).nodeId, old.nodeId);
   assert.equal(disk.paths().length, FILES.length + 2, disk.paths().join(' '));

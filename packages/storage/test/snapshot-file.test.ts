@@ -10,7 +10,7 @@ const meta = { index: 120, term: 3, conf };
 
 const [old, young] = [new MasterKey(new Uint8Array(32).fill(1)), new MasterKey(new Uint8Array(32).fill(2))];
 
-function sealed(...keys: MasterKey[]): SnapshotEnvelope {
+function encrypted(...keys: MasterKey[]): SnapshotEnvelope {
   return {
     compression: { codec: 'brotli', thresholdBytes: 80 },
     keyring: new Keyring(keys),
@@ -36,8 +36,8 @@ async function chunksOf(files: SnapshotFiles, of = meta): Promise<Uint8Array[]> 
 
 for (const [title, envelope] of [
   ['snapshot files', undefined],
-  ['compressed snapshot files', { ...sealed(), keyring: undefined }],
-  ['sealed snapshot files', sealed(old)],
+  ['compressed snapshot files', { ...encrypted(), keyring: undefined }],
+  ['sealed snapshot files', encrypted(old)],
 ] as const) {
   describe(title, () => {
     const open = (disk: Disk, clusterId = 'c1') => SnapshotFiles.open(disk, directory, clusterId, envelope);
@@ -192,7 +192,7 @@ describe('the envelope of snapshot files', () => {
   const secret = new TextEncoder().encode('a secret that no file shows '.repeat(40));
   const open = (disk: Disk, ...keys: MasterKey[]) =>
     SnapshotFiles.open(disk, directory, 'c1', {
-      ...sealed(...keys),
+      ...encrypted(...keys),
       ...(keys.length === 0 ? { keyring: undefined } : {}),
     });
 
@@ -222,7 +222,7 @@ describe('the envelope of snapshot files', () => {
 
   it('removes snapshots under an older key once the state is durable elsewhere', async () => {
     const disk = new MemoryDisk();
-    const envelope = sealed(old);
+    const envelope = encrypted(old);
     const files = await SnapshotFiles.open(disk, directory, 'c1', envelope);
     for (const index of [100, 200]) await save(files, { ...meta, index }, [secret]);
     envelope.keyring?.replace([old, young]);

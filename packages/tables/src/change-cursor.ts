@@ -1,46 +1,46 @@
 import { type Cursor, Row } from './blocks/row.ts';
 import type { Entries } from './memory/entries.ts';
-import type { Place } from './memory/heap.ts';
+import type { Address } from './memory/heap.ts';
 import { sortByKey, sortLengthMax } from './memory/key-order.ts';
 import type { Pacer } from './pacer.ts';
 import type { TableParts } from './table-parts.ts';
 
 /** Points `row` to an entry. */
-export function pointToEntry(row: Row, { changes: { entries }, format }: TableParts, place: Place): Row {
-  const { bytes, view } = entries.slabOf(place);
+export function pointToEntry(row: Row, { changes: { entries }, format }: TableParts, address: Address): Row {
+  const { bytes, view } = entries.slabOf(address);
   row.bytes = bytes;
   row.view = view;
-  row.valueAt = entries.valueAt(place);
-  row.keyAt = row.valueAt - entries.keyBytesOf(place);
-  row.end = row.valueAt + entries.valueBytesOf(place);
-  row.hash = entries.hashOf(place);
+  row.valueAt = entries.valueAt(address);
+  row.keyAt = row.valueAt - entries.keyBytesOf(address);
+  row.end = row.valueAt + entries.valueBytesOf(address);
+  row.hash = entries.hashOf(address);
   row.partition = row.hash % format.partitions;
-  row.place = place;
+  row.address = address;
   return row;
 }
 
 class ChangeCursor implements Cursor {
   readonly #table: TableParts;
-  readonly #places: Uint32Array;
+  readonly #addresses: Uint32Array;
   readonly #row = new Row();
   #next = 0;
 
-  constructor(table: TableParts, places: Uint32Array) {
+  constructor(table: TableParts, addresses: Uint32Array) {
     this.#table = table;
-    this.#places = places;
+    this.#addresses = addresses;
   }
 
   next(): Row | undefined {
-    if (this.#next === this.#places.length) return undefined;
-    return pointToEntry(this.#row, this.#table, this.#places[this.#next++] as number);
+    if (this.#next === this.#addresses.length) return undefined;
+    return pointToEntry(this.#row, this.#table, this.#addresses[this.#next++] as number);
   }
 }
 
 /** Like `sortedChunks`, with pauses. */
-export async function changeCursors(...parameters: Parameters<typeof sortedPieces>): Promise<Cursor[]> {
+export async function changeCursors(...parameters: Parameters<typeof sortedChunks>): Promise<Cursor[]> {
   const [, , pacer] = parameters;
   const cursors: Cursor[] = [];
-  for (const cursor of sortedPieces(...parameters)) {
+  for (const cursor of sortedChunks(...parameters)) {
     cursors.push(cursor);
     if (pacer.spend(0)) await pacer.pause();
   }
@@ -48,28 +48,28 @@ export async function changeCursors(...parameters: Parameters<typeof sortedPiece
 }
 
 /** Sorts the frozen changes of one partition in chunks of bounded size, and yields a cursor for each chunk. */
-export function* sortedPieces(
+export function* sortedChunks(
   table: TableParts,
   lists: readonly Uint32Array[],
   pacer: Pacer,
-  isWanted: (entries: Entries, place: Place) => boolean = () => true,
+  isWanted: (entries: Entries, address: Address) => boolean = () => true,
 ): Generator<Cursor> {
   const { entries } = table.changes;
   for (const list of lists) {
     for (let from = 0; from < list.length; ) {
-      const piece: Place[] = [];
+      const chunk: Address[] = [];
       let keyBytes = 0;
       const first = from;
       for (; from < list.length && from - first < sortLengthMax && keyBytes < 64 * sortLengthMax; from += 1) {
-        const place = list[from] as number;
-        if (place === 0 || !isWanted(entries, place)) continue;
-        piece.push(place);
-        keyBytes += entries.keyBytesOf(place);
+        const address = list[from] as number;
+        if (address === 0 || !isWanted(entries, address)) continue;
+        chunk.push(address);
+        keyBytes += entries.keyBytesOf(address);
       }
-      const places = new Uint32Array(piece);
-      sortByKey(entries, places);
+      const addresses = new Uint32Array(chunk);
+      sortByKey(entries, addresses);
       pacer.spend((from - first) / 4, keyBytes);
-      yield new ChangeCursor(table, places);
+      yield new ChangeCursor(table, addresses);
     }
   }
 }

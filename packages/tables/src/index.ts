@@ -12,7 +12,7 @@ export { SparseRunSet } from './blocks/sparse-run-set.ts';
 export { pointToEntry } from './change-cursor.ts';
 export { marks } from './memory/entries.ts';
 export { endOfGroup, never } from './memory/expiry-bounds.ts';
-export type { Place } from './memory/heap.ts';
+export type { Address } from './memory/heap.ts';
 export { finish, hashIdAt, mix, murmur3, scramble } from './murmur3.ts';
 export { Pacer, type Rest } from './pacer.ts';
 export { type Key, keyOf, type StoredTable, Table } from './table.ts';

@@ -48,7 +48,7 @@ export class TableCaches<Name extends string> {
   evictRetired(): number {
     let leftBytes = 0;
     for (const { entries } of Object.values<Table>(this.#tables())) {
-      entries.tidy(slotsPerStep);
+      entries.freeMemory(slotsPerStep);
       leftBytes += entries.heap.retiredBytes;
     }
     return leftBytes;

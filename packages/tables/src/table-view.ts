@@ -3,10 +3,10 @@ import { MergeCursor } from './blocks/merge-cursor.ts';
 import { noKey, Row } from './blocks/row.ts';
 import { findInRuns, RunCursor, type RunView } from './blocks/run-cursor.ts';
 import { unpin } from './blocks/run-set.ts';
-import { changeCursors, pointToEntry, sortedPieces } from './change-cursor.ts';
+import { changeCursors, pointToEntry, sortedChunks } from './change-cursor.ts';
 import type { ChangesView } from './memory/changes.ts';
 import { type Entries, marks } from './memory/entries.ts';
-import type { Place } from './memory/heap.ts';
+import type { Address } from './memory/heap.ts';
 import { murmur3 } from './murmur3.ts';
 import { Pacer } from './pacer.ts';
 import { checkedOverflow, overflowBytesOf, type TableParts } from './table-parts.ts';
@@ -90,9 +90,11 @@ export class TableView {
     const table = this.#table;
     const hash = murmur3(key, key.length, 0);
     const partition = hash % table.format.partitions;
-    const place = this.#findEntry(partition, hash, key);
-    if (place !== 0) {
-      return table.changes.entries.hasMark(place, marks.gone) ? undefined : pointToEntry(new Row(), table, place);
+    const address = this.#findEntry(partition, hash, key);
+    if (address !== 0) {
+      return table.changes.entries.hasMark(address, marks.deleted)
+        ? undefined
+        : pointToEntry(new Row(), table, address);
     }
     if (this.#frozen === undefined) return table.stored.find(hash, key, 0, key.length);
     return findInRuns(this.#frozen.stored, partition, hash, key);
@@ -101,7 +103,7 @@ export class TableView {
   /** The rest of a row's value, or undefined if the row has all of it. */
   overflowOf(row: Row): Uint8Array | undefined {
     const table = this.#table;
-    if (row.place !== 0 || overflowBytesOf(table.format, row) === 0) return undefined;
+    if (row.address !== 0 || overflowBytesOf(table.format, row) === 0) return undefined;
     const found =
       this.#frozen === undefined
         ? table.overflow.find(row.hash, row.bytes, row.keyAt, row.valueAt)
@@ -158,7 +160,12 @@ export class TableView {
     for (let partition = after?.partition ?? 0; partition < partitions; partition += 1) {
       const from = startOf({ after }, partition);
       const lists = this.#frozen?.changes?.lists[partition] ?? [];
-      const changed = sortedPieces(this.#table, lists, pacer, (entries, place) => entries.compareKey(place, from) >= 0);
+      const changed = sortedChunks(
+        this.#table,
+        lists,
+        pacer,
+        (entries, address) => entries.compareKey(address, from) >= 0,
+      );
       const cursor = new MergeCursor([...changed, ...runs.map((run) => run.seek(partition, from))]);
       for (let row = cursor.next(); row !== undefined; row = cursor.next())
         if (this.#isLive(row)) yield copyOf(row.key);
@@ -178,10 +185,10 @@ export class TableView {
     const from = startOf(range, partition);
     const { to } = range;
     const deleted = new Set<number>();
-    const isWanted = (entries: Entries, place: Place) =>
-      !this.#resolveDeletion(place, deleted) &&
-      entries.compareKey(place, from) >= 0 &&
-      (to === undefined || entries.compareKey(place, to) < 0);
+    const isWanted = (entries: Entries, address: Address) =>
+      !this.#resolveDeletion(address, deleted) &&
+      entries.compareKey(address, from) >= 0 &&
+      (to === undefined || entries.compareKey(address, to) < 0);
     const lists = this.#frozen?.changes?.lists[partition];
     const changed = lists === undefined ? [] : await changeCursors(this.#table, lists, pacer, isWanted);
     return new MergeCursor([...changed, ...runs.map((run) => run.seek(partition, from, deleted))]);
@@ -191,23 +198,23 @@ export class TableView {
    * Whether the entry is a deletion whose stored row, if any, the index identifies. That row's location is then added to
    * `deleted`, so that a scan neither sorts the entry nor reads the row.
    */
-  #resolveDeletion(place: Place, deleted: Set<number>): boolean {
+  #resolveDeletion(address: Address, deleted: Set<number>): boolean {
     const { changes, stored, format } = this.#table;
     const { entries } = changes;
-    if (!entries.hasMark(place, marks.gone) || stored.indexVersion !== this.#frozen?.indexVersion) return false;
-    const hash = entries.hashOf(place);
+    if (!entries.hasMark(address, marks.deleted) || stored.indexVersion !== this.#frozen?.indexVersion) return false;
+    const hash = entries.hashOf(address);
     // Unless the key is known to be stored, a row with its hash may belong to another key.
-    if (!entries.hasMark(place, marks.stored) || format.discardsExpired) return !stored.has(hash);
+    if (!entries.hasMark(address, marks.stored) || format.discardsExpired) return !stored.has(hash);
     const location = stored.onlyLocation(hash);
     if (location !== 0) deleted.add(location);
     return location !== 0;
   }
 
-  #isLive({ place }: Row): boolean {
-    return place === 0 || !this.#table.changes.entries.hasMark(place, marks.gone);
+  #isLive({ address }: Row): boolean {
+    return address === 0 || !this.#table.changes.entries.hasMark(address, marks.deleted);
   }
 
-  #findEntry(partition: number, hash: number, key: Uint8Array): Place {
+  #findEntry(partition: number, hash: number, key: Uint8Array): Address {
     const { entries } = this.#table.changes;
     const current = entries.find(hash, viewOf(key), key.length);
     if (this.#frozen === undefined) return current;
@@ -215,11 +222,11 @@ export class TableView {
     if (changes === undefined) return 0;
     if (current !== 0 && entries.isSeenBy(changes.view, current)) return current;
     for (const list of changes.lists[partition] ?? []) {
-      const hashes = this.#hashes.get(list) ?? list.map((place) => place && entries.hashOf(place));
+      const hashes = this.#hashes.get(list) ?? list.map((address) => address && entries.hashOf(address));
       this.#hashes.set(list, hashes);
       for (let i = hashes.indexOf(hash); i >= 0; i = hashes.indexOf(hash, i + 1)) {
-        const place = list[i] as number;
-        if (place !== 0 && entries.compareKey(place, key) === 0) return place;
+        const address = list[i] as number;
+        if (address !== 0 && entries.compareKey(address, key) === 0) return address;
       }
     }
     return 0;

@@ -5,7 +5,7 @@ import { noKey, type Row } from './blocks/row.ts';
 import { RunSet } from './blocks/run-set.ts';
 import { Changes } from './memory/changes.ts';
 import { type Entries, marks } from './memory/entries.ts';
-import type { Place } from './memory/heap.ts';
+import type { Address } from './memory/heap.ts';
 import { hashIdAt } from './murmur3.ts';
 import { checkedOverflow, overflowBytesOf, type TableFormat, type TableParts } from './table-parts.ts';
 import { TableView } from './table-view.ts';
@@ -60,45 +60,45 @@ export class Table implements TableParts {
   }
 
   get(key: Key, hash = hashIdAt(key.view, 0, key.length)): Uint8Array | undefined {
-    const place = this.find(hash, key.bytes, key.view, 0, key.length);
-    return place === 0 ? undefined : this.entries.valueOf(place);
+    const address = this.find(hash, key.bytes, key.view, 0, key.length);
+    return address === 0 ? undefined : this.entries.valueOf(address);
   }
 
   /** @param value undefined deletes the key */
   set(key: Key, value: Uint8Array | undefined, hash = hashIdAt(key.view, 0, key.length)): void {
     const { entries } = this;
-    const place = this.make(hash, key.bytes, key.length, value?.length ?? 0);
-    if (value === undefined) entries.mark(place, marks.gone);
-    else entries.slabOf(place).bytes.set(value, entries.valueAt(place));
-    this.insert(place, entries.find(hash, key.view, key.length));
+    const address = this.make(hash, key.bytes, key.length, value?.length ?? 0);
+    if (value === undefined) entries.mark(address, marks.deleted);
+    else entries.slabOf(address).bytes.set(value, entries.valueAt(address));
+    this.insert(address, entries.find(hash, key.view, key.length));
   }
 
   /** The entry of a key, loaded if necessary. 0 if the key does not exist. */
-  find(hash: number, bytes: Uint8Array, view: DataView, from: number, to: number): Place {
+  find(hash: number, bytes: Uint8Array, view: DataView, from: number, to: number): Address {
     const { entries } = this;
-    const place = entries.find(hash, view, to - from, from);
-    if (place === 0) {
+    const address = entries.find(hash, view, to - from, from);
+    if (address === 0) {
       const row = this.stored.find(hash, bytes, from, to);
       return row === undefined ? 0 : this.load(row);
     }
-    if (entries.hasMark(place, marks.gone)) return 0;
-    entries.mark(place, marks.used);
-    return place;
+    if (entries.hasMark(address, marks.deleted)) return 0;
+    entries.mark(address, marks.used);
+    return address;
   }
 
   /** Caches a row of `stored` that has no entry. */
-  load(row: Row): Place {
+  load(row: Row): Address {
     const { entries } = this;
     const { hash, bytes: key, keyAt, valueAt } = row;
     const hasOverflow = overflowBytesOf(this.format, row) > 0;
     const rest = hasOverflow ? checkedOverflow(this, row, this.overflow.find(hash, key, keyAt, valueAt)) : noKey;
     const inlineBytes = row.end - valueAt;
-    const place = entries.make(hash, key, valueAt - keyAt, inlineBytes + rest.length, keyAt);
-    const { bytes } = entries.slabOf(place);
-    copyBytes(row.bytes, valueAt, row.end, bytes, entries.valueAt(place));
-    if (hasOverflow) bytes.set(rest, entries.valueAt(place) + inlineBytes);
-    entries.add(place);
-    return place;
+    const address = entries.make(hash, key, valueAt - keyAt, inlineBytes + rest.length, keyAt);
+    const { bytes } = entries.slabOf(address);
+    copyBytes(row.bytes, valueAt, row.end, bytes, entries.valueAt(address));
+    if (hasOverflow) bytes.set(rest, entries.valueAt(address) + inlineBytes);
+    entries.add(address);
+    return address;
   }
 
   /** Speeds up the next lookups of these hashes. @param areCold most of them have no entry */
@@ -109,7 +109,7 @@ export class Table implements TableParts {
   }
 
   /** Allocates an entry for `insert`. Views are frozen first, because they see every entry that is older than they are. */
-  make(hash: number, key: Uint8Array, keyBytes: number, valueBytes: number, keyFrom = 0): Place {
+  make(hash: number, key: Uint8Array, keyBytes: number, valueBytes: number, keyFrom = 0): Address {
     this.freezeViews();
     return this.entries.make(hash, key, keyBytes, valueBytes, keyFrom);
   }
@@ -119,39 +119,44 @@ export class Table implements TableParts {
    * @param old the cached entry with the same key, or 0
    * @param hasSameOverflow the overflow of the value is that of `old`
    */
-  insert(place: Place, old: Place, hasSameOverflow = false): void {
+  insert(address: Address, old: Address, hasSameOverflow = false): void {
     if (old === 0) {
-      this.entries.add(place);
-      this.changes.add(place);
+      this.entries.add(address);
+      this.changes.add(address);
     } else {
-      this.entries.mark(place, this.#marksAfter(old) & (hasSameOverflow ? storageMarks : ~marks.sameOverflow));
-      this.changes.replace(old, place);
+      this.entries.mark(address, this.#marksAfter(old) & (hasSameOverflow ? storageMarks : ~marks.sameOverflow));
+      this.changes.replace(old, address);
     }
-    this.#noteExpiry(place);
+    this.#noteExpiry(address);
   }
 
   /**
    * Returns an entry with the same value, truncated or extended to `valueBytes`, that the caller may modify. It is a
    * copy only if necessary. The expiry and the overflow must stay the same.
    */
-  edit(place: Place, valueBytes = this.entries.valueBytesOf(place)): Place {
+  edit(address: Address, valueBytes = this.entries.valueBytesOf(address)): Address {
     const { entries, changes } = this;
     this.freezeViews();
-    const isFresh = changes.isFresh(place);
-    const isShared = entries.isSeen(place) || (!isFresh && entries.hasMark(place, marks.changed));
-    if (isShared || !entries.resize(place, valueBytes)) {
-      const copy = entries.make(entries.hashOf(place), entries.keyOf(place), entries.keyBytesOf(place), valueBytes);
-      entries.slabOf(copy).bytes.set(entries.valueOf(place).subarray(0, valueBytes), entries.valueAt(copy));
-      this.insert(copy, place, true);
+    const isFresh = changes.isFresh(address);
+    const isShared = entries.isSeen(address) || (!isFresh && entries.hasMark(address, marks.changed));
+    if (isShared || !entries.resize(address, valueBytes)) {
+      const copy = entries.make(
+        entries.hashOf(address),
+        entries.keyOf(address),
+        entries.keyBytesOf(address),
+        valueBytes,
+      );
+      entries.slabOf(copy).bytes.set(entries.valueOf(address).subarray(0, valueBytes), entries.valueAt(copy));
+      this.insert(copy, address, true);
       return copy;
     }
     if (!isFresh) {
-      entries.mark(place, storageMarks, false);
-      entries.mark(place, this.#marksAfter(place));
-      changes.add(place);
-      this.#noteExpiry(place);
+      entries.mark(address, storageMarks, false);
+      entries.mark(address, this.#marksAfter(address));
+      changes.add(address);
+      this.#noteExpiry(address);
     }
-    return place;
+    return address;
   }
 
   /** Shares the runs but not the entries, so that the memory of a replaced table is freed at once. */
@@ -171,18 +176,18 @@ export class Table implements TableParts {
   }
 
   /** The marks for the entry that replaces `old`. They say which rows the runs will hold when that entry is written. */
-  #marksAfter(old: Place): number {
+  #marksAfter(old: Address): number {
     const { entries } = this;
     if (this.changes.isFresh(old)) return entries.marksOf(old) & storageMarks;
-    if (entries.hasMark(old, marks.gone)) return 0;
+    if (entries.hasMark(old, marks.deleted)) return 0;
     const overflowBytes = this.format.overflow?.sizeOf(entries.slabOf(old).view, entries.valueAt(old)) ?? 0;
     return overflowBytes > 0 ? storageMarks : marks.stored;
   }
 
-  #noteExpiry(place: Place): void {
+  #noteExpiry(address: Address): void {
     const { entries, format } = this;
-    if (format.expiryOf === undefined || entries.hasMark(place, marks.gone)) return;
-    this.changes.noteExpiry(place, format.expiryOf(entries.slabOf(place).view, entries.valueAt(place)));
+    if (format.expiryOf === undefined || entries.hasMark(address, marks.deleted)) return;
+    this.changes.noteExpiry(address, format.expiryOf(entries.slabOf(address).view, entries.valueAt(address)));
   }
 }
 

@@ -4,7 +4,7 @@ import { RunWriter } from './blocks/run-writer.ts';
 import { changeCursors, pointToEntry } from './change-cursor.ts';
 import type { ChangesView } from './memory/changes.ts';
 import { marks } from './memory/entries.ts';
-import { PlaceList } from './memory/place-list.ts';
+import { AddressList } from './memory/place-list.ts';
 import type { Pacer } from './pacer.ts';
 import { overflowBytesOf, type TableParts } from './table-parts.ts';
 
@@ -17,19 +17,19 @@ export async function writeChanges(table: TableParts, frozen: ChangesView, pacer
   const { format, changes, stored, overflow } = table;
   const { entries } = changes;
   const writer = new RunWriter(stored, pacer);
-  const overflowing = new PlaceList();
+  const overflowing = new AddressList();
   for (const lists of frozen.lists) {
     if (lists === undefined) continue;
     const cursor = new MergeCursor(await changeCursors(table, lists, pacer));
     for (let row = cursor.next(); row !== undefined; row = cursor.next()) {
-      const { place } = row;
-      const isDeleted = entries.hasMark(place, marks.gone);
+      const { address } = row;
+      const isDeleted = entries.hasMark(address, marks.deleted);
       const overflowBytes = isDeleted ? 0 : overflowBytesOf(format, row);
       // An expired row may have been discarded after the entry was marked.
-      stored.removeKey(row, entries.hasMark(place, marks.stored) && format.discardsExpired !== true, pacer);
-      if (!entries.hasMark(place, marks.sameOverflow)) {
-        overflow.removeKey(row, entries.hasMark(place, marks.storedOverflow), pacer);
-        if (overflowBytes > 0) overflowing.push(place);
+      stored.removeKey(row, entries.hasMark(address, marks.stored) && format.discardsExpired !== true, pacer);
+      if (!entries.hasMark(address, marks.sameOverflow)) {
+        overflow.removeKey(row, entries.hasMark(address, marks.storedOverflow), pacer);
+        if (overflowBytes > 0) overflowing.push(address);
       }
       if (isDeleted ? pacer.spend(1) : writer.add(row, row.valueAt, row.end - overflowBytes)) await writer.catchUp();
     }
@@ -40,11 +40,11 @@ export async function writeChanges(table: TableParts, frozen: ChangesView, pacer
   return writer.writtenBytes + overflowBytes;
 }
 
-async function writeOverflow(table: TableParts, places: PlaceList, pacer: Pacer): Promise<number> {
+async function writeOverflow(table: TableParts, addresses: AddressList, pacer: Pacer): Promise<number> {
   const writer = new RunWriter(table.overflow, pacer);
   const row = new Row();
-  for (let i = 0; i < places.length; i += 1) {
-    pointToEntry(row, table, places.at(i));
+  for (let i = 0; i < addresses.length; i += 1) {
+    pointToEntry(row, table, addresses.at(i));
     if (writer.add(row, row.end - overflowBytesOf(table.format, row))) await writer.catchUp();
   }
   await writer.endSegment();

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import fc from 'fast-check';
 import { Entries, marks, type View } from '../src/memory/entries.ts';
-import { Heap, type Place } from '../src/memory/heap.ts';
+import { type Address, Heap } from '../src/memory/heap.ts';
 import { murmur3 } from '../src/murmur3.ts';
 
 const utf8Copy = (text: string): Uint8Array => new TextEncoder().encode(text);
@@ -11,38 +11,38 @@ const hashId = (id: string): number => murmur3(utf8Copy(id), Buffer.byteLength(i
 class Shown {
   readonly entries: Entries;
   readonly model = new Map<string, string>();
-  readonly views: { readonly view: View; readonly seen: ReadonlyMap<Place, string> }[] = [];
+  readonly views: { readonly view: View; readonly seen: ReadonlyMap<Address, string> }[] = [];
 
-  constructor(memoryBytes: number, onMoved: (from: Place, to: Place) => void = () => {}) {
+  constructor(memoryBytes: number, onMoved: (from: Address, to: Address) => void = () => {}) {
     this.entries = new Entries({ memoryBytes, changedBytes: () => 0, onMoved });
   }
 
-  find(key: string): Place {
+  find(key: string): Address {
     const bytes = utf8Copy(key);
     return this.entries.find(hashId(key), new DataView(bytes.buffer, bytes.byteOffset), bytes.length);
   }
 
-  valueAt(place: Place): string {
-    const start = this.entries.valueAt(place);
-    const bytes = this.entries.slabOf(place).bytes.subarray(start, start + this.entries.valueBytesOf(place));
+  valueAt(address: Address): string {
+    const start = this.entries.valueAt(address);
+    const bytes = this.entries.slabOf(address).bytes.subarray(start, start + this.entries.valueBytesOf(address));
     return Buffer.from(bytes).toString('latin1');
   }
 
   put(key: string, value: string): void {
     const old = this.find(key);
     const bytes = utf8Copy(key);
-    const place = this.entries.make(hashId(key), bytes, bytes.length, value.length);
-    this.entries.slabOf(place).bytes.set(Buffer.from(value, 'latin1'), this.entries.valueAt(place));
+    const address = this.entries.make(hashId(key), bytes, bytes.length, value.length);
+    this.entries.slabOf(address).bytes.set(Buffer.from(value, 'latin1'), this.entries.valueAt(address));
     // As if the engine did not have it.
-    this.entries.mark(place, marks.changed);
-    if (old === 0) this.entries.add(place);
-    else this.entries.replace(old, place);
+    this.entries.mark(address, marks.changed);
+    if (old === 0) this.entries.add(address);
+    else this.entries.replace(old, address);
     this.model.set(key, value);
   }
 
   remove(key: string): void {
-    const place = this.find(key);
-    if (place !== 0) this.entries.remove(place);
+    const address = this.find(key);
+    if (address !== 0) this.entries.remove(address);
     this.model.delete(key);
   }
 
@@ -59,7 +59,7 @@ class Shown {
   check(): void {
     for (const [key, value] of this.model) assert.equal(this.valueAt(this.find(key)), value);
     for (const { seen } of this.views) {
-      for (const [place, value] of seen) assert.equal(this.valueAt(place), value);
+      for (const [address, value] of seen) assert.equal(this.valueAt(address), value);
     }
   }
 }
@@ -86,7 +86,7 @@ describe('entries in memory', () => {
         for (const [i, one] of steps.entries()) {
           if (one.do === 'put') shown.put(one.key, String.fromCharCode(i % 256).repeat(one.size));
           else if (one.do === 'remove') shown.remove(one.key);
-          else if (one.do === 'tidy') shown.entries.tidy();
+          else if (one.do === 'tidy') shown.entries.freeMemory();
           else if (one.do === 'open') shown.open();
           else shown.close(i);
           shown.check();
@@ -101,18 +101,18 @@ describe('entries in memory', () => {
     for (let i = 0; i < 50_000; i += 1) shown.put(`id ${i}`, `${i}`);
     for (let i = 0; i < 50_000; i += 2) shown.remove(`id ${i}`);
     for (let i = 0; i < 50_000; i += 1) {
-      const place = shown.find(`id ${i}`);
-      assert.equal(place === 0 ? undefined : shown.valueAt(place), i % 2 === 0 ? undefined : `${i}`);
+      const address = shown.find(`id ${i}`);
+      assert.equal(address === 0 ? undefined : shown.valueAt(address), i % 2 === 0 ? undefined : `${i}`);
     }
   });
 
   it('let go only of what the engine has, once there is too much', () => {
     const shown = new Shown(1_000_000);
     for (let i = 0; i < 4_000; i += 1) shown.put(`id ${i}`, 'x'.repeat(900));
-    for (let i = 0; i < 200; i += 1) shown.entries.tidy();
+    for (let i = 0; i < 200; i += 1) shown.entries.freeMemory();
     assert.ok(shown.entries.heap.usedBytes > 3_500_000);
     for (let i = 0; i < 3_900; i += 1) shown.entries.mark(shown.find(`id ${i}`), marks.changed, false);
-    for (let i = 0; i < 200; i += 1) shown.entries.tidy();
+    for (let i = 0; i < 200; i += 1) shown.entries.freeMemory();
     assert.ok(shown.entries.heap.usedBytes <= 1_000_000);
     for (let i = 3_900; i < 4_000; i += 1) assert.notEqual(shown.find(`id ${i}`), 0);
   });
@@ -128,7 +128,7 @@ describe('entries in memory', () => {
     assert.equal(entries.heap.retiredBytes, entries.heap.usedBytes);
     for (let round = 0; round < 2; round += 1) {
       putAll();
-      entries.tidy();
+      entries.freeMemory();
     }
     shown.check();
     assert.equal(entries.heap.retiredBytes, 0);
@@ -143,7 +143,7 @@ describe('entries in memory', () => {
     for (let i = 0; i < 80_000; i += 1) {
       shown.put(`id ${i}`, 'x'.repeat(600));
       shown.entries.mark(shown.find(`id ${i}`), marks.changed, false);
-      if (i % 100 === 0) shown.entries.tidy();
+      if (i % 100 === 0) shown.entries.freeMemory();
       peakBytes = Math.max(peakBytes, shown.entries.heap.heldBytes);
     }
     assert.ok(peakBytes < 1.06 * memoryBytes, `${peakBytes} bytes`);
@@ -155,7 +155,7 @@ describe('entries in memory', () => {
     const load = (key: string, value: string): void => {
       shown.put(key, value);
       shown.entries.mark(shown.find(key), marks.changed, false);
-      shown.entries.tidy();
+      shown.entries.freeMemory();
       assert.ok(shown.entries.heap.usedBytes < 2 * memoryBytes, `${shown.entries.heap.usedBytes} bytes after ${key}`);
     };
     for (let i = 0; i < 20_000; i += 1) load(`small ${i}`, 'x'.repeat(400));
@@ -169,7 +169,7 @@ describe('entries in memory', () => {
     for (let i = 0; i < count; i += 1) shown.put(`id ${i}`, 'x'.repeat(900));
     // One of each slab stays as large as it was.
     for (let i = 0; i < count; i += 1) if (i % 200 !== 0) shown.put(`id ${i}`, 'y');
-    for (let i = 0; i < 2_000; i += 1) shown.entries.tidy();
+    for (let i = 0; i < 2_000; i += 1) shown.entries.freeMemory();
     for (let i = 0; i < count; i += 1)
       assert.equal(shown.valueAt(shown.find(`id ${i}`)).length, i % 200 === 0 ? 900 : 1);
     const spareBytes = shown.entries.heap.heldBytes - shown.entries.heap.usedBytes;
@@ -177,20 +177,20 @@ describe('entries in memory', () => {
   });
 
   it('keep their new address when they are written during a move', () => {
-    const moved: Place[] = [];
+    const moved: Address[] = [];
     const shown = new Shown(1e9, (_, to) => moved.push(to));
     const large = (i: number) => String.fromCharCode(i % 256).repeat(30_000);
     for (let i = 0; i < 2_400; i += 1) shown.put(`id ${i}`, large(i));
     for (let i = 0; i < 2_400; i += 1) if (i % 8 !== 0) shown.remove(`id ${i}`);
     shown.open();
-    for (let i = 0; moved.length === 0 && i < 100; i += 1) shown.entries.tidy();
+    for (let i = 0; moved.length === 0 && i < 100; i += 1) shown.entries.freeMemory();
     const count = moved.length;
-    const starts = () => moved.slice(0, count).map((place) => shown.valueAt(place).slice(0, 9));
+    const starts = () => moved.slice(0, count).map((address) => shown.valueAt(address).slice(0, 9));
     const before = starts();
     assert.ok(count > 0);
     for (let i = 0; i < 2_400; i += 8) shown.put(`id ${i}`, 'changed');
     for (let i = 0; i < 100; i += 1) {
-      shown.entries.tidy();
+      shown.entries.freeMemory();
       shown.put(`new ${i}`, large(i));
     }
     assert.deepEqual(starts(), before);
@@ -203,7 +203,7 @@ describe('entries in memory', () => {
       shown.entries.mark(shown.find(`id ${i}`), marks.changed, false);
     }
     shown.open();
-    for (let i = 0; i < 200; i += 1) shown.entries.tidy();
+    for (let i = 0; i < 200; i += 1) shown.entries.freeMemory();
     const left = [...shown.model.keys()].filter((key) => shown.find(key) !== 0).length;
     assert.ok(left > 700 && left < 1_100, `${left} are left`);
   });
@@ -214,18 +214,18 @@ describe('a heap', () => {
     fc.assert(
       fc.property(fc.array(fc.integer({ min: 1, max: 300_000 }), { maxLength: 60 }), (sizes) => {
         const heap = new Heap();
-        const places = sizes.map((size, i) => {
-          const place = heap.allocate(size);
-          heap.slabOf(place).bytes.fill(i, heap.offsetOf(place), heap.offsetOf(place) + size);
-          return place;
+        const addresses = sizes.map((size, i) => {
+          const address = heap.allocate(size);
+          heap.slabOf(address).bytes.fill(i, heap.offsetOf(address), heap.offsetOf(address) + size);
+          return address;
         });
-        for (const [i, place] of places.entries()) {
-          const start = heap.offsetOf(place);
-          const bytes = heap.slabOf(place).bytes.subarray(start, start + (sizes[i] ?? 0));
+        for (const [i, address] of addresses.entries()) {
+          const start = heap.offsetOf(address);
+          const bytes = heap.slabOf(address).bytes.subarray(start, start + (sizes[i] ?? 0));
           assert.equal(bytes.length, sizes[i]);
           assert.ok(bytes.every((byte) => byte === i));
         }
-        for (const place of places) heap.free(place);
+        for (const address of addresses) heap.free(address);
         assert.equal(heap.usedBytes, 0);
       }),
       { numRuns: 50 },

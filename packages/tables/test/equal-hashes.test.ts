@@ -7,10 +7,10 @@ describe('entries with equal hashes', () => {
     const entries = new Entries({ memoryBytes: 1_048_576, changedBytes: () => 0, onMoved: () => {} });
     const differing = Array.from({ length: 11 }, (_, i) => `${'a'.repeat(i)}b`.padEnd(11, 'a'));
     const keys = ['a'.repeat(12), 'a'.repeat(11), 'a'.repeat(8), ...differing];
-    const places = keys.map((key) => entries.make(7, Buffer.from(key), key.length, 0));
-    for (const place of places) entries.add(place);
+    const addresses = keys.map((key) => entries.make(7, Buffer.from(key), key.length, 0));
+    for (const address of addresses) entries.add(address);
     const find = (key: string) => entries.find(7, viewOf(Buffer.from(`xyz${key}a`)), key.length, 3);
-    assert.deepEqual(keys.map(find), places);
+    assert.deepEqual(keys.map(find), addresses);
     assert.equal(find('a'.repeat(10)), 0);
   });
 });

@@ -10,12 +10,12 @@ import { publicKeyFromProtobuf, publicKeyToProtobuf } from '@libp2p/crypto/keys'
 import type { PeerId, PrivateKey } from '@libp2p/interface';
 import { peerIdFromPublicKey } from '@libp2p/peer-id';
 import { encode, tags } from './der.ts';
-import { identityId, readProof, signedBytes } from './peer-proof.ts';
+import { identityId, readSignedIdentity, signedBytes } from './peer-proof.ts';
 
 const ecdsaWithSha256 = encode(tags.sequence, encode(tags.objectId, Buffer.from('2a8648ce3d040302', 'hex')));
-const nobody = encode(tags.sequence);
+const emptyName = encode(tags.sequence);
 /** Valid from 1970 to 9999, because other implementations and earlier releases check these dates against their clocks. */
-const always = encode(
+const unlimitedValidity = encode(
   tags.sequence,
   encode(tags.utcTime, Buffer.from('700101000000Z')),
   encode(tags.generalizedTime, Buffer.from('99991231235959Z')),
@@ -30,7 +30,7 @@ export interface OwnCertificate {
 export async function makeCertificate(identity: PrivateKey): Promise<OwnCertificate> {
   const { publicKey, privateKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' });
   const keyInfo = publicKey.export({ type: 'spki', format: 'der' });
-  const proof = encode(
+  const signedIdentity = encode(
     tags.sequence,
     encode(tags.octetString, publicKeyToProtobuf(identity.publicKey)),
     encode(tags.octetString, await identity.sign(signedBytes(keyInfo))),
@@ -39,7 +39,7 @@ export async function makeCertificate(identity: PrivateKey): Promise<OwnCertific
     tags.sequence,
     encode(tags.objectId, identityId),
     encode(tags.boolean, Buffer.from([0xff])),
-    encode(tags.octetString, proof),
+    encode(tags.octetString, signedIdentity),
   );
   // A positive DER integer needs a nonzero first byte whose top bit is 0.
   const serial = Buffer.concat([Buffer.from([1]), randomBytes(15)]);
@@ -49,9 +49,9 @@ export async function makeCertificate(identity: PrivateKey): Promise<OwnCertific
     encode(tags.context, encode(tags.integer, Buffer.from([2]))),
     encode(tags.integer, serial),
     ecdsaWithSha256,
-    nobody,
-    always,
-    nobody,
+    emptyName,
+    unlimitedValidity,
+    emptyName,
     keyInfo,
     encode(tags.context + 3, encode(tags.sequence, extension)),
   );
@@ -70,7 +70,7 @@ export async function makeCertificate(identity: PrivateKey): Promise<OwnCertific
  * @throws {Error} if the certificate does not authenticate a peer
  */
 export async function peerOf(certificate: X509Certificate): Promise<PeerId> {
-  const { publicKey, signature, signed } = readProof(certificate);
+  const { publicKey, signature, signed } = readSignedIdentity(certificate);
   const key = publicKeyFromProtobuf(publicKey);
   if (!(await key.verify(signed, signature))) {
     throw new Error('the certificate is not signed by the peer it names');

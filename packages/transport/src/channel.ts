@@ -74,7 +74,7 @@ export class StreamChannel implements Channel {
   }
   set onClose(onClose: ((error: Error | undefined) => void) | undefined) {
     this.#onClose = onClose;
-    if (this.#state === 'closed') queueMicrotask(() => this.#tellClosed());
+    if (this.#state === 'closed') queueMicrotask(() => this.#notifyClosed());
   }
 
   /** @throws {TransportError} `FRAME_TOO_LARGE`; nothing is sent then */
@@ -170,10 +170,10 @@ export class StreamChannel implements Channel {
     this.#sender.stop();
     this.#receiver.stop();
     this.#settleClosed?.();
-    this.#tellClosed();
+    this.#notifyClosed();
   }
 
-  #tellClosed(): void {
+  #notifyClosed(): void {
     const onClose = this.#onClose;
     this.#onClose = undefined;
     onClose?.(this.#closeError);

@@ -1,7 +1,7 @@
 /** How clients reach nodes: by direct connections, which need nothing of libp2p. */
 import { formatAddress, parseAddress } from './address.ts';
 import { dialDirectly } from './direct-dial.ts';
-import { DirectLinks } from './direct-link.ts';
+import { DirectConnections } from './direct-link.ts';
 import { TransportError } from './errors.ts';
 import { defaultHostLimits } from './limits.ts';
 import { names } from './names.ts';
@@ -13,7 +13,7 @@ function closed(): TransportError {
 
 /** Opens nothing before the first dial. Its sockets keep the process alive until it is closed, unless `unref` is set. */
 export function createDialler({ unref = false }: { readonly unref?: boolean } = {}): Dialler {
-  const links = new DirectLinks(defaultHostLimits.frameBytesMax, { unref });
+  const connections = new DirectConnections(defaultHostLimits.frameBytesMax, { unref });
   let isClosed = false;
   let releaseNames: (() => void) | undefined;
   return {
@@ -27,7 +27,7 @@ export function createDialler({ unref = false }: { readonly unref?: boolean } = 
       if (isClosed) throw closed();
       releaseNames ??= names.retain();
       const signal = options.signal ?? AbortSignal.timeout(defaultHostLimits.dialTimeoutMs);
-      const channel = await dialDirectly(links, { ...target, peerId }, protocol, signal);
+      const channel = await dialDirectly(connections, { ...target, peerId }, protocol, signal);
       if (!isClosed) return channel;
       const error = closed();
       channel.abort(error);
@@ -36,7 +36,7 @@ export function createDialler({ unref = false }: { readonly unref?: boolean } = 
     close() {
       isClosed = true;
       releaseNames?.();
-      return links.close();
+      return connections.close();
     },
   };
 }

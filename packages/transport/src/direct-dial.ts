@@ -2,8 +2,8 @@
 import { connect as connectSocket, isIP, type LookupFunction, type Socket } from 'node:net';
 import { connect as connectTls, createSecureContext, type SecureContext, type TLSSocket } from 'node:tls';
 import { type Address, formatAddress } from './address.ts';
-import { bindingOf, type DirectLinks, tlsSettings, tuneSocket, tuning } from './direct-link.ts';
-import { dialProblemOf, givenUp, TransportError } from './errors.ts';
+import { bindingOf, type DirectConnections, tlsSettings, tuneSocket, tuning } from './direct-link.ts';
+import { abortedDialError, dialProblemOf, TransportError } from './errors.ts';
 import { names } from './names.ts';
 import { provenPeerId } from './peer-proof.ts';
 import type { Channel } from './ports.ts';
@@ -16,7 +16,7 @@ let context: SecureContext | undefined;
  * @throws {TransportError} `UNREACHABLE`, `PROTOCOL_NOT_SUPPORTED`, `WRONG_PEER`, `ABORTED`
  */
 export async function dialDirectly(
-  links: DirectLinks,
+  connections: DirectConnections,
   target: Address,
   protocol: string,
   signal: AbortSignal,
@@ -49,10 +49,10 @@ export async function dialDirectly(
     if (expected !== undefined && actual !== expected) {
       throw new TransportError({ code: 'WRONG_PEER', address, expected, actual });
     }
-    return links.adopt(secured, { selfId: bindingOf(secured), remoteId: actual });
+    return connections.adopt(secured, { selfId: bindingOf(secured), remoteId: actual });
   } catch (error) {
     giveUp();
-    throw signal.aborted ? givenUp(address, signal, error) : error;
+    throw signal.aborted ? abortedDialError(address, signal, error) : error;
   } finally {
     signal.removeEventListener('abort', giveUp);
   }

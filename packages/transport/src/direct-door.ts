@@ -3,7 +3,7 @@ import type { AddressInfo, Server, Socket } from 'node:net';
 import { type SecureContext, TLSSocket } from 'node:tls';
 import { noteAccepted } from '@holdfast/base';
 import { Acceptors, type CopyDescriptor } from './acceptors.ts';
-import { bindingOf, DirectLinks, tuneSocket, tuning } from './direct-link.ts';
+import { bindingOf, DirectConnections, tuneSocket, tuning } from './direct-link.ts';
 import type { HostLimits } from './limits.ts';
 import type { Channel } from './ports.ts';
 import type { OwnContext } from './secure-context.ts';
@@ -15,8 +15,8 @@ const tlsHandshake = 0x16;
  * The TLS alert `internal_error`, which tells a client that the node refuses more connections. After a silent close, an
  * older client would assume that the node supports only libp2p, and connect again.
  */
-const turnedAway = Buffer.from([0x15, 3, 3, 0, 2, 2, 80]);
-const turnedAwayMs = 500;
+const refusalAlert = Buffer.from([0x15, 3, 3, 0, 2, 2, 80]);
+const REFUSAL_TIMEOUT_MS = 500;
 /**
  * Handshakes started per event loop turn. Each takes about 1 ms of CPU, so a burst of hundreds would otherwise stall
  * other work, such as leading the cluster.
@@ -33,16 +33,16 @@ interface Pending {
   secured: TLSSocket | undefined;
 }
 
-export interface DirectDoorOptions {
+export interface DirectListenerOptions {
   readonly peerId: string;
   readonly context: OwnContext;
   readonly limits: HostLimits;
   readonly copyDescriptor?: CopyDescriptor | undefined;
 }
 
-export class DirectDoor {
-  readonly #options: DirectDoorOptions;
-  readonly #links: DirectLinks;
+export class DirectListener {
+  readonly #options: DirectListenerOptions;
+  readonly #connections: DirectConnections;
   readonly #handlers = new Map<string, (channel: Channel) => void>();
   readonly #pending = new Map<Socket, Pending>();
   /** Sockets whose first bytes have arrived, queued for their handshake. */
@@ -56,9 +56,9 @@ export class DirectDoor {
   /** The port on which the server passed to `guard` listens. */
   port: number | undefined;
 
-  constructor(options: DirectDoorOptions) {
+  constructor(options: DirectListenerOptions) {
     this.#options = options;
-    this.#links = new DirectLinks(options.limits.frameBytesMax);
+    this.#connections = new DirectConnections(options.limits.frameBytesMax);
   }
 
   /** Channels of this protocol may be opened by anyone. */
@@ -87,7 +87,7 @@ export class DirectDoor {
     this.#isClosed = true;
     for (const acceptors of this.#acceptors) acceptors.close();
     for (const socket of this.#pending.keys()) this.#end(socket);
-    await this.#links.close();
+    await this.#connections.close();
   }
 
   #accept(socket: Socket, leave: () => void): void {
@@ -96,15 +96,15 @@ export class DirectDoor {
     socket.on('error', () => {});
     if (this.#pending.size >= pendingConnectionsMax && !this.#dropSilent()) {
       // Close immediately, because no pending slot is free.
-      socket.end(turnedAway).destroySoon();
+      socket.end(refusalAlert).destroySoon();
       return;
     }
-    const isRefused = this.#isClosed || !this.#isSlowEnough(socket.remoteAddress ?? '');
-    const timer = setTimeout(() => this.#end(socket), isRefused ? turnedAwayMs : handshakeTimeoutMs);
+    const isRefused = this.#isClosed || !this.#isWithinRateLimit(socket.remoteAddress ?? '');
+    const timer = setTimeout(() => this.#end(socket), isRefused ? REFUSAL_TIMEOUT_MS : handshakeTimeoutMs);
     this.#pending.set(socket, { timer, secured: undefined });
     socket.on('close', () => this.#settle(socket));
     if (isRefused) {
-      turnAway(socket);
+      refuse(socket);
       return;
     }
     socket.once('data', (bytes: Buffer) => {
@@ -120,8 +120,8 @@ export class DirectDoor {
           // libp2p throws if it has stopped listening since the socket was accepted.
           socket.destroy();
         }
-      } else if (this.#links.size < connectionsMax) this.#enqueue(socket);
-      else turnAway(socket);
+      } else if (this.#connections.size < connectionsMax) this.#enqueue(socket);
+      else refuse(socket);
     });
   }
 
@@ -130,7 +130,7 @@ export class DirectDoor {
     for (const [socket, { secured }] of this.#pending) {
       if (secured !== undefined || socket.bytesRead > 0) continue;
       this.#settle(socket);
-      socket.end(turnedAway).destroySoon();
+      socket.end(refusalAlert).destroySoon();
       return true;
     }
     return false;
@@ -145,7 +145,7 @@ export class DirectDoor {
     (this.#pending.get(socket)?.secured ?? socket).destroy();
   }
 
-  #isSlowEnough(address: string): boolean {
+  #isWithinRateLimit(address: string): boolean {
     if (this.#recent.size === 0) setTimeout(() => this.#recent.clear(), 1_000).unref();
     const count = (this.#recent.get(address) ?? 0) + 1;
     this.#recent.set(address, count);
@@ -191,12 +191,12 @@ export class DirectDoor {
         return;
       }
       this.#settle(socket);
-      onChannel(this.#links.adopt(secured, { selfId: this.#options.peerId, remoteId: bindingOf(secured) }));
+      onChannel(this.#connections.adopt(secured, { selfId: this.#options.peerId, remoteId: bindingOf(secured) }));
     });
   }
 }
 
-function turnAway(socket: Socket): void {
+function refuse(socket: Socket): void {
   // Drain the socket: closing it with unread data causes a reset, which could discard the alert.
-  socket.resume().end(turnedAway);
+  socket.resume().end(refusalAlert);
 }

@@ -33,7 +33,7 @@ export function bindingOf(secured: TLSSocket): string {
 }
 
 /** The open direct connections of one host. */
-export class DirectLinks {
+export class DirectConnections {
   readonly #frameBytesMax: number;
   readonly #open = new Map<SocketStream, Channel>();
   readonly #unref: boolean;

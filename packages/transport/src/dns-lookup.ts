@@ -18,7 +18,7 @@ const quickTimeoutMs = 1_000;
 /** Some name servers never answer queries for one address family. The other family's answer waits this long. */
 const otherFamilyMs = 100;
 /** If DNS took longer to find nothing, `getaddrinfo` would wait as long again, so it is not called. */
-const promptAnswerMs = 1_000;
+const PROMPT_RESPONSE_MS = 1_000;
 
 interface Query {
   readonly name: string;
@@ -59,8 +59,8 @@ const systemSources: NameSources = {
     if (!server.includes('%')) resolver.setServers([server]);
     const cancel = (): void => resolver.cancel();
     signal.addEventListener('abort', cancel);
-    const answer = family === 4 ? resolver.resolve4(name) : resolver.resolve6(name);
-    return answer.finally(() => signal.removeEventListener('abort', cancel));
+    const response = family === 4 ? resolver.resolve4(name) : resolver.resolve6(name);
+    return response.finally(() => signal.removeEventListener('abort', cancel));
   },
   system: (name) =>
     new Promise((resolve, reject) => {
@@ -88,7 +88,7 @@ export async function lookUp(name: string, signal: AbortSignal, sources = system
   const send: Send = (query) => queryBoth(query, families, signal, sources);
   const outcome = (await searchQuickly(plan, send)) ?? (await search(name, plan, send));
   if (typeof outcome !== 'string') return preferring(families, outcome);
-  const isPrompt = outcome !== 'timeout' && monotonicMs() - startedAtMs < promptAnswerMs;
+  const isPrompt = outcome !== 'timeout' && monotonicMs() - startedAtMs < PROMPT_RESPONSE_MS;
   const others = isPrompt ? await sources.system(name).catch(() => []) : [];
   if (others.length > 0) return preferring(families, others);
   const code = outcome === 'absent' ? 'ENOTFOUND' : 'EAI_AGAIN';

@@ -85,7 +85,7 @@ export function dialProblemOf(error: unknown): string {
 }
 
 /** The error for a dial whose signal timed out or was aborted. */
-export function givenUp(address: string, signal: AbortSignal, cause: unknown): TransportError {
+export function abortedDialError(address: string, signal: AbortSignal, cause: unknown): TransportError {
   return Object(signal.reason).name === 'TimeoutError'
     ? new TransportError({ code: 'UNREACHABLE', address, problem: 'timed out' }, { cause })
     : new TransportError({ code: 'ABORTED', problem: `the connection attempt to ${address} was aborted` }, { cause });

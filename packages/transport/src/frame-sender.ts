@@ -1,7 +1,7 @@
 import type { ByteStream } from './byte-stream.ts';
 import { queueMicrotask } from './timers.ts';
 import { atTurnEnd } from './turn.ts';
-import { WriteQueue } from './write-queue.ts';
+import { FrameQueue } from './write-queue.ts';
 
 /** Half the flow control window. `onDrain` fires when the queue is below this, after reaching `DRAIN_BYTES_MIN`. */
 const drainBytes = 524_288;
@@ -14,7 +14,7 @@ const drainBytesMin = 65_536;
 export class FrameSender {
   readonly #stream: ByteStream;
   readonly #onError: (error: unknown) => void;
-  readonly #queue = new WriteQueue();
+  readonly #queue = new FrameQueue();
   #flushScheduled = false;
   /** Most bytes queued since `onDrain` was last called. */
   #queuedPeak = 0;
@@ -66,8 +66,8 @@ export class FrameSender {
     try {
       this.#stream.cork?.();
       while (!this.#stream.writableNeedsDrain) {
-        const piece = this.#queue.take();
-        if (piece === undefined || !this.#stream.send(piece)) break;
+        const chunk = this.#queue.take();
+        if (chunk === undefined || !this.#stream.send(chunk)) break;
       }
       this.#stream.uncork?.();
     } catch (error) {

@@ -1,18 +1,18 @@
 import { Server } from 'node:net';
 import type { Listener } from '@libp2p/interface';
 import type { tcp } from '@libp2p/tcp';
-import type { DirectDoor } from './direct-door.ts';
+import type { DirectListener } from './direct-door.ts';
 
 type TcpFactory = ReturnType<typeof tcp>;
 
 /** Wraps libp2p's TCP transport, so that its listeners share their port with a `DirectListener`. */
-export function guardedTcp(create: TcpFactory, door: DirectDoor): TcpFactory {
+export function guardedTcp(create: TcpFactory, directListener: DirectListener): TcpFactory {
   return (components) => {
     const transport = create(components);
     const createListener = transport.createListener.bind(transport);
     transport.createListener = (options) => {
       const listener = createListener(options);
-      door.guard(serverOf(listener));
+      directListener.guard(serverOf(listener));
       return listener;
     };
     return transport;

@@ -4,9 +4,9 @@ import { peerIdFromString } from '@libp2p/peer-id';
 import { type Address, formatAddress, parseAddress } from './address.ts';
 import { StreamChannel } from './channel.ts';
 import { addWithResolvers } from './compat.ts';
-import type { DirectDoor } from './direct-door.ts';
+import type { DirectListener } from './direct-door.ts';
 import { closeChannels } from './direct-link.ts';
-import { dialProblemOf, givenUp, problemOf, TransportError } from './errors.ts';
+import { abortedDialError, dialProblemOf, problemOf, TransportError } from './errors.ts';
 import { type HostOptions, type RunningNode, startNode } from './libp2p-node.ts';
 import { defaultHostLimits, type HostLimits } from './limits.ts';
 import { hostAndPort, toMultiaddr } from './multiaddr.ts';
@@ -33,16 +33,16 @@ class Libp2pHost implements Host {
   readonly gossip: Gossip | undefined;
   onPeerDisconnect: ((peerId: string) => void) | undefined;
   readonly #libp2p: Libp2p;
-  readonly #door: DirectDoor | undefined;
+  readonly #directListener: DirectListener | undefined;
   readonly #limits: HostLimits;
   readonly #channels = new Set<Channel>();
   readonly #protocols = new Set<string>();
   readonly #releaseNames = names.retain();
   #closed: Promise<void> | undefined;
 
-  constructor({ libp2p, door, gossip, address }: RunningNode, limits: HostLimits) {
+  constructor({ libp2p, directListener, gossip, address }: RunningNode, limits: HostLimits) {
     this.#libp2p = libp2p;
-    this.#door = door;
+    this.#directListener = directListener;
     this.#limits = limits;
     this.peerId = libp2p.peerId.toString();
     this.address = address;
@@ -160,14 +160,14 @@ class Libp2pHost implements Host {
   }
 
   #dialError(error: unknown, address: string, signal: AbortSignal): TransportError {
-    if (signal.aborted) return givenUp(address, signal, error);
+    if (signal.aborted) return abortedDialError(address, signal, error);
     return new TransportError({ code: 'UNREACHABLE', address, problem: dialProblemOf(error) }, { cause: error });
   }
 
   handle(protocol: string, onChannel: (channel: Channel) => void, options: { readonly anyone?: boolean } = {}): void {
     if (this.#protocols.has(protocol)) throw new Error(`${protocol} already has a handler`);
     this.#protocols.add(protocol);
-    if (options.anyone === true) this.#door?.handle(protocol, onChannel);
+    if (options.anyone === true) this.#directListener?.handle(protocol, onChannel);
     const accept = (stream: Stream, connection: Connection): void => onChannel(this.#adopt(stream, connection));
     const max = this.#limits.streamsPerProtocolMax;
     this.#libp2p.handle(protocol, accept, { maxInboundStreams: max, maxOutboundStreams: max }).catch(() => {
@@ -205,7 +205,7 @@ class Libp2pHost implements Host {
 
   async #stop(): Promise<void> {
     this.#releaseNames();
-    await Promise.all([this.#door?.close(), closeChannels(this.#channels)]);
+    await Promise.all([this.#directListener?.close(), closeChannels(this.#channels)]);
     await this.#libp2p.stop();
   }
 }

@@ -11,7 +11,7 @@ import { yamux } from '@libp2p/yamux';
 import { createLibp2p, type Libp2pOptions } from 'libp2p';
 import { backlog, type CopyDescriptor } from './acceptors.ts';
 import { type Address, formatAddress, parseAddress } from './address.ts';
-import { DirectDoor } from './direct-door.ts';
+import { DirectListener } from './direct-door.ts';
 import { problemOf, TransportError } from './errors.ts';
 import type { GossipComponents } from './gossip.ts';
 import { guardedTcp } from './guarded-tcp.ts';
@@ -45,7 +45,7 @@ export interface RunningNode {
   readonly address: string | undefined;
   readonly gossip: Gossip | undefined;
   /** Accepts the direct connections of clients. Undefined if the node only dials. */
-  readonly door: DirectDoor | undefined;
+  readonly directListener: DirectListener | undefined;
 }
 
 /**
@@ -92,15 +92,20 @@ export async function startNode(settings: HostOptions, limits: HostLimits): Prom
     logger: quietLogger,
   };
   if (listen === undefined) {
-    return { libp2p: await createLibp2p(base), address: undefined, gossip: undefined, door: undefined };
+    return { libp2p: await createLibp2p(base), address: undefined, gossip: undefined, directListener: undefined };
   }
 
   const where = await resolveListen(listen);
   const { noise } = await import('@libp2p/noise');
-  const door = new DirectDoor({ peerId: peerIdFromPrivateKey(identity).toString(), context, limits, copyDescriptor });
+  const directListener = new DirectListener({
+    peerId: peerIdFromPrivateKey(identity).toString(),
+    context,
+    limits,
+    copyDescriptor,
+  });
   const options: Libp2pOptions = {
     ...base,
-    transports: [guardedTcp(transport, door)],
+    transports: [guardedTcp(transport, directListener)],
     // In order of preference. TLS runs in native code; noise is for implementations without TLS.
     connectionEncrypters: [nativeTls(context), noise()],
   };
@@ -109,8 +114,8 @@ export async function startNode(settings: HostOptions, limits: HostLimits): Prom
       const listening = { ...options, addresses: { listen: [toMultiaddr({ ...where, host }).toString()] } };
       return withGossip ? startWithGossip(listening) : { libp2p: await createLibp2p(listening), gossip: undefined };
     });
-    const port = door.port ?? where.port;
-    return { libp2p, address: formatAddress({ host: where.host, port }), gossip, door };
+    const port = directListener.port ?? where.port;
+    return { libp2p, address: formatAddress({ host: where.host, port }), gossip, directListener };
   } catch (error) {
     throw listenError(error, where);
   }

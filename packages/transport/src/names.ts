@@ -16,7 +16,7 @@ export type Lookup = (name: string, signal: AbortSignal) => Promise<readonly str
 
 interface Pending {
   /** Settles with the result of the lookup, or with the last known addresses. */
-  readonly answer: Promise<readonly string[]>;
+  readonly result: Promise<readonly string[]>;
   readonly controller: AbortController;
 }
 
@@ -35,7 +35,7 @@ export class NameResolver {
   resolve(host: string): Promise<readonly string[]> {
     if (isIP(host) !== 0) return Promise.resolve([host]);
     const name = host.toLowerCase();
-    return (this.#pending.get(name) ?? this.#start(name)).answer;
+    return (this.#pending.get(name) ?? this.#start(name)).result;
   }
 
   /**
@@ -71,7 +71,7 @@ export class NameResolver {
   #start(name: string): Pending {
     const controller = new AbortController();
     const known = this.#known.get(name);
-    const answer = new Promise<readonly string[]>((resolve, reject) => {
+    const result = new Promise<readonly string[]>((resolve, reject) => {
       const timer = known && setTimeout(() => resolve(known), slowLookupMs);
       const finish = (): void => {
         clearTimeout(timer);
@@ -93,7 +93,7 @@ export class NameResolver {
         },
       );
     });
-    const pending = { answer, controller };
+    const pending = { result, controller };
     this.#pending.set(name, pending);
     return pending;
   }

@@ -9,7 +9,7 @@ import { decode, type Element, tags } from './der.ts';
 export const identityId = Buffer.from('2b0601040183a25a0101', 'hex');
 
 /** The identity that a certificate claims. The signature is not verified yet. */
-export interface PeerProof {
+export interface SignedIdentity {
   /** The peer's identity key, in libp2p's protobuf encoding. */
   readonly publicKey: Uint8Array;
   readonly signature: Uint8Array;
@@ -18,7 +18,7 @@ export interface PeerProof {
 }
 
 /** @throws {Error} when the certificate is not signed by its own key, or names no peer */
-export function readProof(certificate: X509Certificate): PeerProof {
+export function readSignedIdentity(certificate: X509Certificate): SignedIdentity {
   const { keyInfo, identity } = partsOf(certificate.raw);
   if (!certificate.verify(certificate.publicKey)) {
     throw new Error('the certificate is not signed by its own key');
@@ -44,7 +44,7 @@ const ed25519Bytes = 32;
  * @throws {Error} unless it is validly signed by an Ed25519 identity, which all nodes have
  */
 export function provenPeerId(certificate: X509Certificate): string {
-  const { publicKey, signature, signed } = readProof(certificate);
+  const { publicKey, signature, signed } = readSignedIdentity(certificate);
   const key = publicKey.subarray(ed25519Head.length);
   if (!ed25519Head.equals(publicKey.subarray(0, ed25519Head.length)) || key.length !== ed25519Bytes) {
     throw new Error('the peer identity in the certificate is not an Ed25519 key');

@@ -1,10 +1,10 @@
 /** Smaller parts are copied into a shared chunk. Larger ones are written without a copy. */
 const copyBytesMax = 16_384;
 /** Limits one write, so that a large frame cannot delay other streams for long. */
-export const pieceBytesMax = 131_072;
+export const CHUNK_BYTES_MAX = 131_072;
 
 /** Queues outgoing frames, and returns their bytes as a few chunks of bounded size. */
-export class WriteQueue {
+export class FrameQueue {
   /** A number is the length of a frame, to be written before its parts. */
   #items: (number | Uint8Array)[] = [];
   #index = 0;
@@ -47,12 +47,12 @@ export class WriteQueue {
   }
 
   #takeLarge(part: Uint8Array): Uint8Array {
-    const end = Math.min(part.length, this.#taken + pieceBytesMax);
-    const piece = this.#taken === 0 && end === part.length ? part : part.subarray(this.#taken, end);
-    this.#byteLength -= piece.length;
+    const end = Math.min(part.length, this.#taken + CHUNK_BYTES_MAX);
+    const chunk = this.#taken === 0 && end === part.length ? part : part.subarray(this.#taken, end);
+    this.#byteLength -= chunk.length;
     this.#taken = end;
     if (end === part.length) this.#next();
-    return piece;
+    return chunk;
   }
 
   /** Copies length prefixes and small parts into one chunk, up to the next large part. */
@@ -62,22 +62,22 @@ export class WriteQueue {
     for (; end < this.#items.length; end++) {
       const item = this.#items[end];
       const bytes = item === undefined ? 0 : this.#copySize(item, end);
-      if (bytes === 0 || (size > 0 && size + bytes > pieceBytesMax)) break;
+      if (bytes === 0 || (size > 0 && size + bytes > CHUNK_BYTES_MAX)) break;
       size += bytes;
     }
-    const piece = Buffer.allocUnsafe(size);
+    const chunk = Buffer.allocUnsafe(size);
     let at = 0;
     while (this.#index < end) {
       const item = this.#items[this.#index] ?? 0;
-      if (typeof item === 'number') at = piece.writeUInt32BE(item, at);
+      if (typeof item === 'number') at = chunk.writeUInt32BE(item, at);
       else {
-        piece.set(this.#taken === 0 ? item : item.subarray(this.#taken), at);
+        chunk.set(this.#taken === 0 ? item : item.subarray(this.#taken), at);
         at += item.length - this.#taken;
       }
       this.#next();
     }
     this.#byteLength -= size;
-    return piece;
+    return chunk;
   }
 
   /** Bytes of an item if it is to be copied, else 0. */

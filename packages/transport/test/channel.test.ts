@@ -12,12 +12,12 @@ import {
   withCode,
 } from './hosts.ts';
 
-const links = {
+const connections = {
   'a channel over libp2p': async (limits = {}) => connect(await dialling(), await listening({ limits })),
   'a direct channel': async (limits = {}) => connectDirectly(await listening({ limits })),
 };
 
-for (const [name, pair] of Object.entries(links)) {
+for (const [name, pair] of Object.entries(connections)) {
   /** What tells that the far end broke off between two frames: TLS alone does not. */
   const brokenOff =
     name === 'a direct channel' ? (error: unknown) => assert.equal(error, undefined) : withCode('ABORTED');

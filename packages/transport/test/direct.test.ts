@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { connect as connectSocket, createServer, type Server, type Socket } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { dialDirectly } from '../src/direct-dial.ts';
-import { DirectLinks } from '../src/direct-link.ts';
+import { DirectConnections } from '../src/direct-link.ts';
 import { createHost, type Host, parseAddress } from '../src/index.ts';
 import {
   addressOf,
@@ -39,15 +39,15 @@ describe('a direct connection', () => {
 
   it('identifies the node by its peer id, and the client by a unique channel binding', async () => {
     const server = await listening();
-    const links = [await connectDirectly(server, '/one'), await connectDirectly(server, '/two')];
-    for (const { near, far } of links) {
+    const connections = [await connectDirectly(server, '/one'), await connectDirectly(server, '/two')];
+    for (const { near, far } of connections) {
       assert.deepEqual(near.remote, { peerId: server.peerId, address: server.address, loopback: true });
       assert.equal(far.remote.loopback, true);
       assert.equal(far.selfId, server.peerId);
       assert.equal(far.remote.peerId, near.selfId);
       assert.match(far.remote.peerId, /^[0-9a-f]{64}$/);
     }
-    assert.notEqual(links[0]?.near.selfId, links[1]?.near.selfId);
+    assert.notEqual(connections[0]?.near.selfId, connections[1]?.near.selfId);
   });
 
   it('refuses a peer other than the one in the address or the options', async () => {
@@ -128,7 +128,7 @@ describe('a direct connection', () => {
         await new Promise((resolve) => socket.write(Buffer.of(0x16), resolve));
         await new Promise((resolve) => setTimeout(resolve, 50));
       } else await directly().dial(address, protocol, {});
-      const dial = dialDirectly(new DirectLinks(1), parseAddress(address), protocol, AbortSignal.timeout(2_000));
+      const dial = dialDirectly(new DirectConnections(1), parseAddress(address), protocol, AbortSignal.timeout(2_000));
       await assert.rejects(dial, /the node is not accepting more connections/);
       if ('connectionsMax' in limits) await (await dialling()).dial(address, protocol, {});
     }
@@ -140,7 +140,7 @@ describe('a direct connection', () => {
     const silent = connectSocket(portOf(server), '127.0.0.1').resume();
     await once(silent, 'connect');
     const closed = once(silent, 'close');
-    await dialDirectly(new DirectLinks(1), parseAddress(addressOf(server)), protocol, AbortSignal.timeout(2_000));
+    await dialDirectly(new DirectConnections(1), parseAddress(addressOf(server)), protocol, AbortSignal.timeout(2_000));
     await closed;
   });
 
@@ -184,13 +184,13 @@ describe('a direct connection', () => {
   });
 
   it('fails at once if another program has the port, whichever side speaks first', async () => {
-    for (const [greeting, answer] of [
+    for (const [greeting, response] of [
       ['SSH-2.0-OpenSSH_9.6\r\n', ''],
       ['', 'HTTP/1.1 400 Bad Request\r\nConnection: close\r\n\r\n'],
     ] as const) {
       const address = await listen(0, (socket) => {
         socket.write(greeting);
-        socket.on('data', () => socket.write(answer));
+        socket.on('data', () => socket.write(response));
       });
       const signal = AbortSignal.timeout(1_000);
       await assert.rejects(directly().dial(address, protocol, { signal }), /: the server is not a Holdfast node$/);

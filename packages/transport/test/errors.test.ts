@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict';
 import { runInNewContext } from 'node:vm';
-import { dialProblemOf, givenUp } from '../src/errors.ts';
+import { abortedDialError, dialProblemOf } from '../src/errors.ts';
 
 describe('why a dial failed', () => {
   it('is told too where the errors of Node.js are of other classes, as in Jest', () => {
     const refused: unknown = runInNewContext(`new AggregateError([new Error('connect ECONNREFUSED ::1:1')])`);
     assert.equal(dialProblemOf(refused), 'connection refused (IPv6)');
     const reason: unknown = runInNewContext(`Object.assign(new Error('late'), { name: 'TimeoutError' })`);
-    assert.equal(givenUp('a:1', AbortSignal.abort(reason), undefined).code, 'UNREACHABLE');
+    assert.equal(abortedDialError('a:1', AbortSignal.abort(reason), undefined).code, 'UNREACHABLE');
   });
 
   it('names the address family that the host has no route for', () => {

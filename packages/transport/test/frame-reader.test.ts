@@ -1,17 +1,17 @@
 import assert from 'node:assert/strict';
 import fc from 'fast-check';
 import { FrameReader } from '../src/frame-reader.ts';
-import { pieceBytesMax, WriteQueue } from '../src/write-queue.ts';
+import { CHUNK_BYTES_MAX, FrameQueue } from '../src/write-queue.ts';
 import { withCode } from './hosts.ts';
 
-function drain(queue: WriteQueue): Uint8Array[] {
-  const pieces: Uint8Array[] = [];
-  for (let piece = queue.take(); piece !== undefined; piece = queue.take()) pieces.push(piece);
-  return pieces;
+function drain(queue: FrameQueue): Uint8Array[] {
+  const chunks: Uint8Array[] = [];
+  for (let chunk = queue.take(); chunk !== undefined; chunk = queue.take()) chunks.push(chunk);
+  return chunks;
 }
 
-function written(frames: readonly (readonly Uint8Array[])[]): WriteQueue {
-  const queue = new WriteQueue();
+function written(frames: readonly (readonly Uint8Array[])[]): FrameQueue {
+  const queue = new FrameQueue();
   for (const parts of frames)
     queue.push(
       parts.reduce((sum, part) => sum + part.length, 0),
@@ -21,8 +21,8 @@ function written(frames: readonly (readonly Uint8Array[])[]): WriteQueue {
 }
 
 /** Splits bytes at the given offsets. */
-function cut(bytes: Buffer, places: readonly number[]): Uint8Array[] {
-  const sorted = [0, ...places.map((place) => place % (bytes.length + 1)), bytes.length].sort((a, b) => a - b);
+function cut(bytes: Buffer, offsets: readonly number[]): Uint8Array[] {
+  const sorted = [0, ...offsets.map((offset) => offset % (bytes.length + 1)), bytes.length].sort((a, b) => a - b);
   return sorted.slice(1).map((end, at) => bytes.subarray(sorted[at], end));
 }
 
@@ -45,9 +45,9 @@ describe('frames', () => {
       fc.property(
         fc.array(fc.array(part, { maxLength: 4 }), { maxLength: 8 }),
         fc.array(fc.nat(), { maxLength: 12 }),
-        (frames, places) => {
+        (frames, offsets) => {
           const stream = Buffer.concat(drain(written(frames)));
-          const got = read(new FrameReader(2_000_000), cut(stream, places));
+          const got = read(new FrameReader(2_000_000), cut(stream, offsets));
           const expected = frames.map((parts) => Buffer.concat(parts));
           assert.equal(got.length, expected.length);
           for (const [at, frame] of got.entries()) assert.ok(frame.equals(expected[at] ?? Buffer.alloc(0)));
@@ -60,15 +60,15 @@ describe('frames', () => {
   it('that are small share one chunk, and large parts are not copied', () => {
     const large = Buffer.alloc(50_000, 1);
     const small = Buffer.alloc(600, 2);
-    const pieces = drain(written([[small], [small, small], [small, large, small], [small]]));
-    assert.equal(pieces.length, 3);
-    assert.equal(pieces[1]?.buffer, large.buffer);
+    const chunks = drain(written([[small], [small, small], [small, large, small], [small]]));
+    assert.equal(chunks.length, 3);
+    assert.equal(chunks[1]?.buffer, large.buffer);
   });
 
   it('are written in chunks of bounded size', () => {
     const queue = written([[Buffer.alloc(1_000_000)], ...Array.from({ length: 2_000 }, () => [Buffer.alloc(900)])]);
     assert.equal(queue.byteLength, 1_000_004 + 2_000 * 904);
-    assert.ok(drain(queue).every(({ length }) => length <= pieceBytesMax));
+    assert.ok(drain(queue).every(({ length }) => length <= CHUNK_BYTES_MAX));
     assert.equal(queue.byteLength, 0);
   });
 

@@ -122,60 +122,60 @@ describe('a lookup', () => {
   }
 
   /** @returns the addresses or the error code, and the sources that were asked, in order */
-  async function on(machine: Machine, name: string): Promise<{ result: unknown; asked: string[] }> {
+  async function on(machine: Machine, name: string): Promise<{ result: unknown; queried: string[] }> {
     const { hosts, config = '', env = {}, families = [4, 6], zone = {}, system } = machine;
-    const asked = new Set<string>();
+    const queried = new Set<string>();
     const sources: NameSources = {
       read: (path) => (path === '/etc/hosts' ? hosts : (config ?? undefined)),
       env,
       families: () => families,
       hostname: () => 'host',
       async query({ name: full, server }, family, signal) {
-        asked.add(full);
+        queried.add(full);
         const entry = zone[`${server}/${family}`] ?? zone[`${full}/${family}`] ?? zone[full] ?? 'ENOTFOUND';
         if (entry === 'silent') await new Promise((resolve) => signal.addEventListener('abort', resolve));
         if (typeof entry === 'string') throw failure(entry);
         return entry.filter((address) => address.includes(':') === (family === 6));
       },
       async system() {
-        asked.add('getaddrinfo');
+        queried.add('getaddrinfo');
         return system ?? Promise.reject(failure('ENOTFOUND'));
       },
     };
-    return { result: await lookUp(name, never, sources).catch(({ code }) => code), asked: [...asked] };
+    return { result: await lookUp(name, never, sources).catch(({ code }) => code), queried: [...queried] };
   }
 
   it('finds names and aliases in the hosts file, and localhost anywhere, without a query', async () => {
     const hosts = '# 10.0.0.9 n1\nfd00::1\tn1\n10.0.0.1 N1.example n1 # n2\n10.0.0.10 n10\n';
-    assert.deepEqual(await on({ hosts }, 'n1'), { result: ['10.0.0.1', 'fd00::1'], asked: [] });
-    assert.deepEqual(await on({ hosts }, 'n1.example'), { result: ['10.0.0.1'], asked: [] });
-    assert.deepEqual(await on({ hosts }, 'localhost'), { result: ['127.0.0.1', '::1'], asked: [] });
+    assert.deepEqual(await on({ hosts }, 'n1'), { result: ['10.0.0.1', 'fd00::1'], queried: [] });
+    assert.deepEqual(await on({ hosts }, 'n1.example'), { result: ['10.0.0.1'], queried: [] });
+    assert.deepEqual(await on({ hosts }, 'localhost'), { result: ['127.0.0.1', '::1'], queried: [] });
     assert.equal((await on({ hosts }, 'n2')).result, 'ENOTFOUND');
   });
 
   it('tries the search domains before or after the name, by ndots', async () => {
     const config = 'domain old\nsearch a b # c\noptions edns0 ndots:2\n';
-    const order = async (name: string, env = {}) => (await on({ config, env }, name)).asked.join(' ');
+    const order = async (name: string, env = {}) => (await on({ config, env }, name)).queried.join(' ');
     assert.equal(await order('n.x'), 'n.x.a n.x.b n.x getaddrinfo');
     assert.equal(await order('n.x.y'), 'n.x.y n.x.y.a n.x.y.b getaddrinfo');
     assert.equal(await order('n.'), 'n. getaddrinfo');
     assert.equal(await order('n.x', { LOCALDOMAIN: 'e', RES_OPTIONS: 'ndots:1' }), 'n.x n.x.e getaddrinfo');
     assert.deepEqual(await on({ config, zone: { 'n.a': 'ESERVFAIL', 'n.b': ['10.0.0.1'] } }, 'n'), {
       result: ['10.0.0.1'],
-      asked: ['n.a', 'n.b'],
+      queried: ['n.a', 'n.b'],
     });
   });
 
   it('calls neither getaddrinfo nor another search domain after a timeout', async () => {
     const machine = { config: 'search a b', zone: { 'n.a': 'ETIMEOUT', 'n.b': ['10.0.0.1'] }, system: ['10.0.0.2'] };
-    assert.deepEqual(await on(machine, 'n'), { result: 'EAI_AGAIN', asked: ['n.a', 'n'] });
+    assert.deepEqual(await on(machine, 'n'), { result: 'EAI_AGAIN', queried: ['n.a', 'n'] });
   });
 
   for (const code of ['ESERVFAIL', 'EREFUSED', 'ECONNREFUSED', 'ETIMEOUT'])
     it(`asks the next server before the next domain after ${code}, also if the other family has an answer`, async () => {
       const config = 'nameserver 10.0.0.53\nnameserver fd00::53 # spare\nsearch a b';
       const zone = { '10.0.0.53/4': code, 'n.a': ['10.0.0.1', 'fd00::1'], 'n.b': ['10.0.0.2'] };
-      assert.deepEqual(await on({ config, zone, families: [4] }, 'n'), { result: ['10.0.0.1'], asked: ['n.a'] });
+      assert.deepEqual(await on({ config, zone, families: [4] }, 'n'), { result: ['10.0.0.1'], queried: ['n.a'] });
     });
 
   it('goes on to the next search domain if a server denies the name for one family and refuses the other', async () => {
@@ -185,8 +185,8 @@ describe('a lookup', () => {
 
   it('leaves to getaddrinfo the names that DNS promptly denies, and all names on other systems', async () => {
     const system = ['10.0.0.2'];
-    assert.deepEqual(await on({ system }, 'n.local'), { result: system, asked: ['n.local', 'getaddrinfo'] });
-    assert.deepEqual(await on({ system, config: null }, 'n'), { result: system, asked: ['getaddrinfo'] });
+    assert.deepEqual(await on({ system }, 'n.local'), { result: system, queried: ['n.local', 'getaddrinfo'] });
+    assert.deepEqual(await on({ system, config: null }, 'n'), { result: system, queried: ['getaddrinfo'] });
   });
 
   it('does not wait for a family whose queries get no answer', async () => {

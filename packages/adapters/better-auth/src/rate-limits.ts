@@ -9,7 +9,7 @@ const countsMax = 10_000;
  */
 export class RateLimits {
   readonly #counts = new Map<string, { count: number; readonly endsAt: number }>();
-  #isAlone = false;
+  #isFallback = false;
 
   /** Whether a key belongs to Better Auth's rate limiter (`ADDRESS|PATH`). Errors for other keys reach the caller. */
   static counts(key: string): boolean {
@@ -20,14 +20,14 @@ export class RateLimits {
   async count<T>(key: string, ttlMs: number | undefined, inCluster: () => Promise<T>): Promise<T | number> {
     try {
       const sum = await inCluster();
-      this.#isAlone = false;
+      this.#isFallback = false;
       return sum;
     } catch (error) {
-      if (!this.#isAlone) {
+      if (!this.#isFallback) {
         const problem = error instanceof Error ? error.message : String(error);
         process.emitWarning(`temporarily falling back to per-process rate limits: ${problem}`, 'HoldfastWarning');
       }
-      this.#isAlone = true;
+      this.#isFallback = true;
       return this.#countHere(idOf(key), ttlMs ?? Number.POSITIVE_INFINITY);
     }
   }
@@ -39,7 +39,7 @@ export class RateLimits {
       known.count += 1;
       return known.count;
     }
-    this.#makeRoom(now);
+    this.#evict(now);
     // Reinsert the key, to keep the map ordered by age.
     this.#counts.delete(key);
     this.#counts.set(key, { count: 1, endsAt: now + ttlMs });
@@ -47,7 +47,7 @@ export class RateLimits {
   }
 
   /** Evicts expired counters from the oldest on, and one live counter if the map is full. */
-  #makeRoom(now: number): void {
+  #evict(now: number): void {
     for (const [key, { endsAt }] of this.#counts) {
       if (now < endsAt && this.#counts.size < countsMax) return;
       this.#counts.delete(key);

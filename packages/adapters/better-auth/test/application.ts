@@ -36,21 +36,21 @@ export function serveBetterAuth(options: SecondaryStorageOptions): RequestListen
       request.url = `/api/auth/${page?.padEnd(600, '-')}`;
       return own(request, response);
     }
-    const ask = (path: string, init: RequestInit = {}) => {
+    const send = (path: string, init: RequestInit = {}) => {
       const headers = { 'content-type': 'application/json', origin, cookie: request.headers.cookie ?? '' };
       return auth.handler(new Request(`${origin}/api/auth/${path}`, { ...init, headers }));
     };
     const logIn = async () => {
       const body = JSON.stringify({ email: `${name}@example.com`, password: 'correct horse', name });
-      const signedUp = await ask('sign-up/email', { method: 'POST', body });
+      const signedUp = await send('sign-up/email', { method: 'POST', body });
       // The user already exists, perhaps from an attempt that got no session.
-      return signedUp.status === 422 ? ask('sign-in/email', { method: 'POST', body }) : signedUp;
+      return signedUp.status === 422 ? send('sign-in/email', { method: 'POST', body }) : signedUp;
     };
-    const answer = await (page === 'login' ? logIn() : ask('get-session'));
+    const reply = await (page === 'login' ? logIn() : send('get-session'));
     // Some failures are answered without a body.
-    const { user } = (JSON.parse((await answer.text()) || '{}') ?? {}) as { user?: { name: string } };
-    const cookies = answer.headers.getSetCookie();
+    const { user } = (JSON.parse((await reply.text()) || '{}') ?? {}) as { user?: { name: string } };
+    const cookies = reply.headers.getSetCookie();
     if (cookies.length > 0) response.setHeader('set-cookie', cookies);
-    response.writeHead(answer.status).end(JSON.stringify({ user: user?.name }));
+    response.writeHead(reply.status).end(JSON.stringify({ user: user?.name }));
   };
 }

@@ -148,14 +148,14 @@ describe('Better Auth over three nodes', () => {
       const signUp = await fetch(`${patient}/sign-up/email`, { method: 'POST', headers, body });
       const cookie = signUp.headers.getSetCookie()[0]?.split(';')[0] ?? '';
       /** Attempts are limited by address. */
-      const ask = async (url: string, address: string) => {
+      const send = async (url: string, address: string) => {
         const visitor = { cookie, 'x-forwarded-for': address };
-        const answer = await fetch(`${url}/get-session`, { headers: visitor });
-        return (await answer.json()) as { message?: string; user?: { email: string } };
+        const reply = await fetch(`${url}/get-session`, { headers: visitor });
+        return (await reply.json()) as { message?: string; user?: { email: string } };
       };
-      const during = await throughOutage(nodes.cluster, async () => (await ask(hasty, '192.0.2.1')).message);
+      const during = await throughOutage(nodes.cluster, async () => (await send(hasty, '192.0.2.1')).message);
       assert.deepEqual([...new Set(during)], ['Failed to get session', 'Too many requests. Please try again later.']);
-      assert.equal((await ask(patient, '192.0.2.2')).user?.email, 'eve@example.com');
+      assert.equal((await send(patient, '192.0.2.2')).user?.email, 'eve@example.com');
     });
 
     it('set and increment with 0 seconds left: gone', async () => {

@@ -111,13 +111,13 @@ describe('an Express application', () => {
       stores[1]?.on(name, () => events.push(name));
     }
 
-    const answers = await Promise.all(apps.map(({ browser }) => browser.get('/')));
+    const results = await Promise.all(apps.map(({ browser }) => browser.get('/')));
     assert.deepEqual(
-      answers.map(({ status }) => status),
+      results.map(({ status }) => status),
       [503, 503, 200],
     );
-    assert.deepEqual(answers[2]?.body, { user: 'ada' });
-    assert.match(JSON.stringify(answers[0]?.body), /^{"code":"(NO_QUORUM|TIMEOUT)"}$/);
+    assert.deepEqual(results[2]?.body, { user: 'ada' });
+    assert.match(JSON.stringify(results[0]?.body), /^{"code":"(NO_QUORUM|TIMEOUT)"}$/);
     assert.deepEqual(events, ['unavailable', 'disconnect']);
     assert.deepEqual(await apps[1]?.browser.get('/'), { status: 200, body: null });
     for (const store of stores) store.close();

@@ -16,7 +16,7 @@ type Fate = 'answer-lost' | 'request-lost' | 'forgotten' | 'refused' | undefined
 function unreliable(client: Client, prefix: string) {
   const fates: Fate[] = [];
   const sent: string[] = [];
-  const answers = new Map<string, Promise<unknown>>();
+  const results = new Map<string, Promise<unknown>>();
   const write = async (name: string, call: (options: RequestOptions) => Promise<unknown>, options: RequestOptions) => {
     const { requestId, ...rest } = options;
     sent.push(requestId === undefined ? name : `${name} again`);
@@ -27,10 +27,10 @@ function unreliable(client: Client, prefix: string) {
     }
     if (fate === 'forgotten') throw new RequestError({ code: 'CLIENT_EXPIRED' });
     const known = requestId ?? `request-${sent.length}`;
-    const answer = answers.get(known) ?? (fate === 'request-lost' ? undefined : call(rest));
-    if (answer !== undefined) answers.set(known, answer);
-    if (fate === undefined) return answer;
-    await answer;
+    const result = results.get(known) ?? (fate === 'request-lost' ? undefined : call(rest));
+    if (result !== undefined) results.set(known, result);
+    if (fate === undefined) return result;
+    await result;
     throw new RequestError({ code: 'OUTCOME_UNKNOWN', requestId: known });
   };
   const wrapped = new Proxy(client, {

@@ -92,12 +92,12 @@ describe('a Hono application', () => {
   it('ends no process when the cluster is away: the request fails', async () => {
     const sessions = new HoldfastSessions({ client: absentClient });
     const { browser } = serve(sessions);
-    let answer: object | undefined;
+    let reply: object | undefined;
     const login = async () => {
-      answer = await browser.get('/login/ada');
+      reply = await browser.get('/login/ada');
     };
     const { untaken } = await untakenOf([login, () => sessions.destroyByUser('ada')]);
     sessions.close();
-    assert.deepEqual([untaken, answer], [[], { status: 503, body: { error: 'NO_QUORUM' } }]);
+    assert.deepEqual([untaken, reply], [[], { status: 503, body: { error: 'NO_QUORUM' } }]);
   });
 });

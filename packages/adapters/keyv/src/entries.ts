@@ -11,7 +11,7 @@ export type KeyvHoldfastOptions = KeyStoreOptions;
  * Methods reject with a `RequestError` on failure or timeout. Keyv emits it as `error`, and rethrows it with
  * `throwOnErrors`.
  */
-export abstract class Entries extends EventEmitter {
+export abstract class KeyvStoreBase extends EventEmitter {
   /** Set by Keyv. */
   namespace?: string;
   readonly #store: KeyStore;

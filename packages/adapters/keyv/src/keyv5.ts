@@ -1,7 +1,7 @@
-import { Entries } from './entries.ts';
+import { KeyvStoreBase } from './entries.ts';
 
 /** A store for Keyv 5: times to live are in milliseconds from now. */
-export class Keyv5Holdfast extends Entries {
+export class Keyv5Holdfast extends KeyvStoreBase {
   /** Keyv 5 offers `iterator` only for dialects that it knows, of which etcd is the closest. */
   readonly opts = { dialect: 'etcd', url: '' };
 

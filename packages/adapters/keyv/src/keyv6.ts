@@ -1,4 +1,4 @@
-import { Entries } from './entries.ts';
+import { KeyvStoreBase } from './entries.ts';
 
 const methodNames = [
   ...(['get', 'getMany', 'has', 'hasMany', 'set', 'setMany'] as const),
@@ -6,7 +6,7 @@ const methodNames = [
 ];
 
 /** A store for Keyv 6: entries expire at a time, in milliseconds since 1970. */
-export class Keyv6Holdfast extends Entries {
+export class Keyv6Holdfast extends KeyvStoreBase {
   /** Declares that expiry times are absolute; otherwise Keyv would use relative times. */
   readonly capabilities = {
     compatible: true,

@@ -14,7 +14,7 @@ interface KoaSession {
  * bundle, the first save calls `prepareClassOf`.
  */
 export async function prepareSessionClasses(): Promise<void> {
-  const ways = [
+  const loaders = [
     () => {
       // With an imported `createRequire`, webpack warns that it cannot follow the call.
       const load = process.getBuiltinModule('node:module').createRequire(join(import.meta.dirname, 'index.js'));
@@ -22,7 +22,7 @@ export async function prepareSessionClasses(): Promise<void> {
     },
     () => import('koa-session'),
   ];
-  for (const load of ways) {
+  for (const load of loaders) {
     try {
       prepareClassOf(anySessionOf(await load()));
     } catch {}

@@ -24,6 +24,6 @@ app.use(async (context) => {
 });
 const server = app.listen(0, '127.0.0.1');
 await once(server, 'listening');
-const answer = await fetch(`http://127.0.0.1:${(server.address() as AddressInfo).port}`);
-process.stdout.write(await answer.text());
+const reply = await fetch(`http://127.0.0.1:${(server.address() as AddressInfo).port}`);
+process.stdout.write(await reply.text());
 process.exit();

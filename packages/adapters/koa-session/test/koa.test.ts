@@ -131,10 +131,10 @@ describe('a Koa application', () => {
       store.close();
     });
 
-    for (const way of ['import', 'require']) {
-      it(`ends no process at its very first save, with koa-session loaded by ${way}`, async () => {
+    for (const loader of ['import', 'require']) {
+      it(`ends no process at its very first save, with koa-session loaded by ${loader}`, async () => {
         const program = join(import.meta.dirname, 'first-save.ts');
-        const { stdout } = await promisify(execFile)(process.execPath, [...process.execArgv, program, way]);
+        const { stdout } = await promisify(execFile)(process.execPath, [...process.execArgv, program, loader]);
         assert.equal(stdout, 'served');
       });
     }

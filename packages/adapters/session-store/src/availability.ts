@@ -1,5 +1,5 @@
 import type { Failure } from '@holdfast/protocol';
-import { absenceOf, failureOf } from './errors.ts';
+import { failureOf, outageOf } from './errors.ts';
 import type { StoreClient } from './options.ts';
 import type { SessionIds } from './session-ids.ts';
 
@@ -36,11 +36,11 @@ export class Availability {
   async watch<T>(call: Promise<T>): Promise<T> {
     const recoveries = this.#recoveries;
     try {
-      const answer = await call;
+      const result = await call;
       this.#found();
-      return answer;
+      return result;
     } catch (error) {
-      const failure = absenceOf(error);
+      const failure = outageOf(error);
       // A call that began before the last recovery has failed because of an outage that was already reported.
       if (failure !== undefined && recoveries === this.#recoveries) this.#lost(failure);
       throw error;

@@ -18,8 +18,8 @@ export class Baseline {
   readonly lifetimeMs: number | null;
   readonly user: string | null;
   /** The cluster's time at the response. It equals `lastAccessedAt`, because the read or save was itself an access. */
-  readonly #answeredAt: number;
-  readonly #heardAt = performance.now();
+  readonly #respondedAt: number;
+  readonly #receivedAt = performance.now();
   readonly #read: () => StoredFields;
   #fields: StoredFields | undefined;
 
@@ -38,13 +38,13 @@ export class Baseline {
     this.createdAt = metadata.createdAt;
     this.lifetimeMs = metadata.lifetimeMs;
     this.user = metadata.user;
-    this.#answeredAt = metadata.lastAccessedAt;
+    this.#respondedAt = metadata.lastAccessedAt;
     this.#read = read;
   }
 
   /** The cluster's time now. */
   get nowMs(): number {
-    return this.#answeredAt + performance.now() - this.#heardAt;
+    return this.#respondedAt + performance.now() - this.#receivedAt;
   }
 
   /** Converts a cluster timestamp to the local clock, which may be skewed. */

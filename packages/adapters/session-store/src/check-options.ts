@@ -17,7 +17,9 @@ export function checkClient(client: unknown): void {
   const { getRaw, delete: deletes } = Object(client) as Record<string, unknown>;
   if (typeof getRaw === 'function' || typeof deletes === 'function') return;
   throw invalid(
-    client === undefined ? 'the client option is required' : `client is ${told(client)}, not a Holdfast client`,
+    client === undefined
+      ? 'the client option is required'
+      : `client is ${describeValue(client)}, not a Holdfast client`,
     "pass a client: new HoldfastStore({ client: new Client({ nodes: ['127.0.0.1:7400'] }) })",
   );
 }
@@ -25,19 +27,19 @@ export function checkClient(client: unknown): void {
 /** @throws {RequestError} VALIDATION */
 export function checkChoice(name: string, value: unknown, choices: readonly string[]): void {
   if (typeof value === 'string' && choices.includes(value)) return;
-  throw invalid(`${name} is ${told(value)}`, `use ${choices.join(' or ')}`);
+  throw invalid(`${name} is ${describeValue(value)}`, `use ${choices.join(' or ')}`);
 }
 
 /** @throws {RequestError} VALIDATION */
 export function checkSwitch(name: string, value: unknown): void {
   if (value !== undefined && typeof value !== 'boolean')
-    throw invalid(`${name} is ${told(value)}`, 'use true or false');
+    throw invalid(`${name} is ${describeValue(value)}`, 'use true or false');
 }
 
 /** @throws {RequestError} VALIDATION */
 export function checkFunction(name: string, value: unknown, hint: string): void {
   if (value !== undefined && value !== null && typeof value !== 'function') {
-    throw invalid(`${name} is ${told(value)}`, hint);
+    throw invalid(`${name} is ${describeValue(value)}`, hint);
   }
 }
 
@@ -50,7 +52,10 @@ export function durationOf(name: string, value: unknown, unit: 's' | 'ms', hint?
   const amount = amountOf(value, unit);
   if (amount > 0) return amount;
   const unitName = unit === 's' ? 'seconds' : 'milliseconds';
-  throw invalid(`${name} is ${told(value)}`, hint ?? `use a positive number of ${unitName}, or a duration such as 30m`);
+  throw invalid(
+    `${name} is ${describeValue(value)}`,
+    hint ?? `use a positive number of ${unitName}, or a duration such as 30m`,
+  );
 }
 
 /** Returns NaN if `value` is not a duration. */
@@ -73,7 +78,7 @@ export function ttlMsOption(options: { readonly ttlMs?: Duration | undefined }):
 }
 
 /** Describes a value for an error message. */
-export function told(value: unknown): string {
+export function describeValue(value: unknown): string {
   if (typeof value === 'string') return excerpt(value);
   if (typeof value === 'function') return 'a function';
   if (Array.isArray(value)) return 'a list';

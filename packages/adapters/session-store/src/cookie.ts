@@ -1,6 +1,6 @@
 /** Handles the cookie inside session data: its expiry, and whether it has changed. */
 import { isDeepStrictEqual } from 'node:util';
-import { amountOf, checkSwitch, DEFAULT_TTL_MS, type Duration, durationOf, told } from './check-options.ts';
+import { amountOf, checkSwitch, DEFAULT_TTL_MS, type Duration, describeValue, durationOf } from './check-options.ts';
 import type { IsSameField } from './fields.ts';
 import { invalid, type SessionFields } from './options.ts';
 
@@ -23,7 +23,7 @@ export interface CookieTtlOptions {
 }
 
 /** Differences in expiry below this are attributed to network latency. */
-const WAY_MS = 50;
+const LATENCY_MS = 50;
 
 /** @throws {RequestError} VALIDATION */
 export function checkTtlOptions(options: CookieTtlOptions): void {
@@ -55,7 +55,8 @@ export function ttlMsOf(
   }
   const value: unknown = ttl(session as SessionFields);
   const ttlMs = amountOf(value, 's') * 1_000;
-  if (Number.isNaN(ttlMs)) throw invalid(`the ttl function returned ${told(value)}`, 'return a number of seconds');
+  if (Number.isNaN(ttlMs))
+    throw invalid(`the ttl function returned ${describeValue(value)}`, 'return a number of seconds');
   return ttlMs;
 }
 
@@ -74,7 +75,7 @@ export function reviveExpiry(session: SessionFields, expiresAt: number | null, o
   // age.
   const isApart = options.disableTTL === true || typeof options.ttl === 'function' || expiresAt === null;
   const expiry = isApart ? Date.now() + maxAgeMs : expiresAt;
-  if (!isApart && Math.abs(expiry - savedExpiry) < WAY_MS) return;
+  if (!isApart && Math.abs(expiry - savedExpiry) < LATENCY_MS) return;
   session.cookie = { ...cookie, expires: new Date(expiry).toISOString() };
 }
 

@@ -1,16 +1,16 @@
 /** Classifies request errors, in particular those that mean only that no quorum was reachable. */
 import { type Failure, type FailureCode, isRequestError } from '@holdfast/protocol';
 
-const away: readonly FailureCode[] = ['UNREACHABLE', 'NO_QUORUM', 'NOT_READY', 'TIMEOUT', 'OUTCOME_UNKNOWN'];
+const outageCodes: readonly FailureCode[] = ['UNREACHABLE', 'NO_QUORUM', 'NOT_READY', 'TIMEOUT', 'OUTCOME_UNKNOWN'];
 
 export function failureOf(error: unknown): Failure | undefined {
   return isRequestError(error) ? error.failure : undefined;
 }
 
 /** Returns the failure if it means that the cluster is unavailable. */
-export function absenceOf(error: unknown): Failure | undefined {
+export function outageOf(error: unknown): Failure | undefined {
   const failure = failureOf(error);
-  return failure !== undefined && away.includes(failure.code) ? failure : undefined;
+  return failure !== undefined && outageCodes.includes(failure.code) ? failure : undefined;
 }
 
 /** Whether a write was applied, but the cluster no longer has its reply. */

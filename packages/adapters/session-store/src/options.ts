@@ -15,8 +15,8 @@ import {
   checkFunction,
   checkSwitch,
   type Duration,
+  describeValue,
   durationOf,
-  told,
 } from './check-options.ts';
 import { type UserName, userNameOf } from './user-name.ts';
 
@@ -158,7 +158,7 @@ export function settingsOf(options: SessionStoreOptions): Settings {
 }
 
 function checkPrefix(prefix: unknown): void {
-  if (typeof prefix !== 'string') throw invalid(`prefix is ${told(prefix)}`, "use a string, such as 'sess:'");
+  if (typeof prefix !== 'string') throw invalid(`prefix is ${describeValue(prefix)}`, "use a string, such as 'sess:'");
   if (utf8Bytes(prefix) < legacyLimits.idBytesMax) return;
   throw invalid(
     `the prefix has ${utf8Bytes(prefix)} bytes`,
@@ -170,7 +170,7 @@ function checkUserLimit(userLimit: unknown, hasUser: boolean): void {
   const { sessions, whenFull } = Object(userLimit) as Partial<UserLimit>;
   const { sessionsPerUserMax } = limits;
   if (!(Number.isInteger(sessions) && Number(sessions) > 0 && Number(sessions) <= sessionsPerUserMax)) {
-    throw invalid(`userLimit.sessions is ${told(sessions)}`, `use an integer from 1 to ${sessionsPerUserMax}`);
+    throw invalid(`userLimit.sessions is ${describeValue(sessions)}`, `use an integer from 1 to ${sessionsPerUserMax}`);
   }
   checkChoice('userLimit.whenFull', whenFull, ['reject', 'drop-oldest']);
   if (!hasUser) throw invalid('userLimit requires the user option', 'add user: (session) => session.userId');
@@ -181,7 +181,7 @@ function serializerOf(serializer: unknown): Serializer | undefined {
   const { parse, stringify } = Object(serializer) as Partial<Serializer>;
   if (typeof parse === 'function' && typeof stringify === 'function') return serializer as Serializer;
   throw invalid(
-    `serializer is ${told(serializer)} and lacks a parse or stringify function`,
+    `serializer is ${describeValue(serializer)} and lacks a parse or stringify function`,
     'pass an object with both functions, such as JSON, or omit the option',
   );
 }
@@ -191,7 +191,7 @@ function lifetimeOf(value: unknown): number | undefined {
   const lifetimeMs = amountOf(value, 'ms');
   if (Number.isInteger(lifetimeMs) && lifetimeMs > 0 && lifetimeMs <= limits.ttlMsMax) return lifetimeMs;
   throw invalid(
-    `lifetimeMs is ${told(value)}`,
+    `lifetimeMs is ${describeValue(value)}`,
     `use an integer from 1 to ${limits.ttlMsMax} (milliseconds), or a duration such as 12h`,
   );
 }
@@ -200,5 +200,5 @@ function touchAfterOf(value: unknown): number | undefined {
   if (value === undefined) return undefined;
   const touchAfterMs = amountOf(value, 'ms');
   if (touchAfterMs >= 0) return touchAfterMs;
-  throw invalid(`touchAfterMs is ${told(value)}`, 'use a number of milliseconds, or 0 to send every touch');
+  throw invalid(`touchAfterMs is ${describeValue(value)}`, 'use a number of milliseconds, or 0 to send every touch');
 }

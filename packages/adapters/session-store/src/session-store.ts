@@ -4,7 +4,7 @@ import { Availability } from './availability.ts';
 import { Baseline } from './baseline.ts';
 import { ignorable } from './callback.ts';
 import { Creations } from './creations.ts';
-import { absenceOf, failureOf, isResultDropped } from './errors.ts';
+import { failureOf, isResultDropped, outageOf } from './errors.ts';
 import { type IsSameField, isSameField, type StoredFields, sessionFields, storedFields } from './fields.ts';
 import { jsonTextClient } from './json-text-client.ts';
 import {
@@ -18,7 +18,7 @@ import {
 import { type Prepare, SaveChain } from './save-chains.ts';
 import { SessionIds } from './session-ids.ts';
 import { type SavedState, SessionWrites } from './session-writes.ts';
-import { SparedTouches } from './spared-touches.ts';
+import { SkippedTouches } from './spared-touches.ts';
 import { type UserName, userNameOf } from './user-name.ts';
 
 /** A session, with the baseline to pass to `save` or `touch`. */
@@ -57,7 +57,7 @@ export class SessionStore {
   readonly #availability: Availability;
   readonly #writes: SessionWrites;
   readonly #creations = new Creations();
-  readonly #spared = new SparedTouches();
+  readonly #skipped = new SkippedTouches();
 
   /** @throws {RequestError} VALIDATION */
   constructor(options: SessionStoreOptions) {
@@ -74,8 +74,8 @@ export class SessionStore {
     this.#ids = ids;
     this.#availability = availability;
     // Deferred, so that a listener that throws cannot fail a successful save.
-    const tell = (saved: SavedEvent) => queueMicrotask(() => onSaved?.call(this, saved));
-    this.#writes = new SessionWrites({ client, settings, ids, availability, spared: this.#spared, tell });
+    const notify = (saved: SavedEvent) => queueMicrotask(() => onSaved?.call(this, saved));
+    this.#writes = new SessionWrites({ client, settings, ids, availability, skipped: this.#skipped, notify });
   }
 
   /** Reads a session, reflecting every acknowledged save. Returns undefined if it does not exist. */
@@ -163,7 +163,7 @@ export class SessionStore {
       const fields = this.#readable(data, id);
       if (fields === undefined) continue;
       const sessionId = this.#ids.sessionIdOf(id);
-      const endsAt = this.#spared.endOf({ id: sessionId, expiresAt: metadata.expiresAt });
+      const endsAt = this.#skipped.endOf({ id: sessionId, expiresAt: metadata.expiresAt });
       const aheadMs = Date.now() - (this.#client.clusterNowMs?.() ?? Date.now());
       yield { id: sessionId, fields, expiresAt: endsAt === null ? null : endsAt + aheadMs };
     }
@@ -196,7 +196,7 @@ export class SessionStore {
     const fields = sessionFields(stored(), this.#settings.serializer, id);
     // The baseline decodes its own copy, because the application may modify `fields`.
     const baseline = new Baseline(sessionId, session.metadata, () => stored() as StoredFields);
-    const endsAt = this.#spared.endOf(baseline);
+    const endsAt = this.#skipped.endOf(baseline);
     return { fields, baseline, expiresAt: endsAt === null ? null : baseline.localTime(endsAt) };
   }
 
@@ -291,7 +291,7 @@ export class SessionStore {
         // Half the timeout is reserved for the stale read below.
         return await this.#availability.watch(this.#client.getRaw(id, { timeoutMs: timeoutMs / 2 }));
       } catch (error) {
-        if (absenceOf(error) === undefined) throw error;
+        if (outageOf(error) === undefined) throw error;
       }
     }
     return this.#client.getRaw(id, { timeoutMs: timeoutMs / 2, stale: true });

@@ -16,12 +16,12 @@ import {
 import type { Availability } from './availability.ts';
 import { Baseline } from './baseline.ts';
 import type { Creation } from './creations.ts';
-import { absenceOf, failureOf, isResultDropped } from './errors.ts';
+import { failureOf, isResultDropped, outageOf } from './errors.ts';
 import { changesSince, type IsSameField, isSameField, type StoredFields } from './fields.ts';
 import type { SavedEvent, Settings, StoreClient } from './options.ts';
 import type { Send, SendOptions } from './save-chains.ts';
 import type { SessionIds } from './session-ids.ts';
-import type { SparedTouches } from './spared-touches.ts';
+import type { SkippedTouches } from './spared-touches.ts';
 import { writeWithinLimit } from './user-limits.ts';
 import { saveChanges, saveWhole } from './whole-save.ts';
 
@@ -38,8 +38,8 @@ export interface WritePorts {
   readonly settings: Settings;
   readonly ids: SessionIds;
   readonly availability: Availability;
-  readonly spared: SparedTouches;
-  readonly tell: (saved: SavedEvent) => void;
+  readonly skipped: SkippedTouches;
+  readonly notify: (saved: SavedEvent) => void;
 }
 
 type Write<T> = (labels: { user?: string; userLimit?: UserLimit }, options: RequestOptions) => Promise<T>;
@@ -49,16 +49,16 @@ export class SessionWrites {
   readonly #settings: Settings;
   readonly #ids: SessionIds;
   readonly #availability: Availability;
-  readonly #spared: SparedTouches;
-  readonly #tell: (saved: SavedEvent) => void;
+  readonly #skipped: SkippedTouches;
+  readonly #notify: (saved: SavedEvent) => void;
 
-  constructor({ client, settings, ids, availability, spared, tell }: WritePorts) {
+  constructor({ client, settings, ids, availability, skipped, notify }: WritePorts) {
     this.#client = client;
     this.#settings = settings;
     this.#ids = ids;
     this.#availability = availability;
-    this.#spared = spared;
-    this.#tell = tell;
+    this.#skipped = skipped;
+    this.#notify = notify;
   }
 
   /** Creates or replaces a session that was not read. Returns undefined if it was destroyed meanwhile. */
@@ -131,7 +131,7 @@ export class SessionWrites {
 
   #drop(creation: Creation): undefined {
     creation.isEnded = true;
-    this.#tell({ id: creation.sessionId, conflicts: 0, isDropped: true });
+    this.#notify({ id: creation.sessionId, conflicts: 0, isDropped: true });
   }
 
   /** Saves the changes since the baseline. Returns undefined if there are none and the expiry would barely move. */
@@ -144,7 +144,7 @@ export class SessionWrites {
     const isRelabelled = hasUsers && (user ?? null) !== baseline.user;
     const isTouch = changed.length === 0 && !isRelabelled;
     const isAsItWas = isTouch && !this.#isToBeLimited(baseline);
-    if (isAsItWas && baseline.isFresh(ttl, touchAfterMs)) return this.#spare(baseline, ttl);
+    if (isAsItWas && baseline.isFresh(ttl, touchAfterMs)) return this.#skipTouch(baseline, ttl);
 
     const replaces = conflict === 'last-write';
     const sendsLabels = isRelabelled || (replaces && hasUsers);
@@ -163,7 +163,7 @@ export class SessionWrites {
         : this.#availability.watch(this.#save(baseline, sent, { ...own, ...options }));
       const { metadata, conflicts } = await saved;
       const isDropped = metadata === null;
-      if (conflicts > 0 || isDropped) this.#tell({ id: baseline.id, conflicts, isDropped });
+      if (conflicts > 0 || isDropped) this.#notify({ id: baseline.id, conflicts, isDropped });
       if (isDropped) return undefined;
       const seen = { ...metadata, ttlMs: ttl ?? baseline.ttlMs, user: sendsLabels ? metadata.user : baseline.user };
       if (replaces || !fitsOneCommand(changes)) return new Baseline(baseline.id, seen, () => fields);
@@ -181,7 +181,7 @@ export class SessionWrites {
     try {
       return this.#availability.isAvailable ? await touch() : ifSkipped;
     } catch (error) {
-      if (absenceOf(error) === undefined) throw error;
+      if (outageOf(error) === undefined) throw error;
       return ifSkipped;
     }
   }
@@ -235,7 +235,7 @@ export class SessionWrites {
     const own = ttlOption(baseline.newTtl(ttlMs));
     const names = Object.keys(set).filter((name) => !isSameField(name, baseline.fields, set, serializer, isSame));
     if (names.length === 0 && !this.#isToBeLimited(baseline)) {
-      if (baseline.isFresh(ttl, touchAfterMs)) return this.#spare(baseline, ttl);
+      if (baseline.isFresh(ttl, touchAfterMs)) return this.#skipTouch(baseline, ttl);
       return async (options) => {
         await this.#availability.watch(this.#client.touch(this.#ids.of(baseline.id), { ...own, ...options }));
         return baseline;
@@ -256,8 +256,8 @@ export class SessionWrites {
     };
   }
 
-  #spare(baseline: Baseline, ttlMs: number | null): undefined {
-    this.#spared.note(baseline, ttlMs);
+  #skipTouch(baseline: Baseline, ttlMs: number | null): undefined {
+    this.#skipped.note(baseline, ttlMs);
   }
 
   /** Writes a session that gets a user, or loses the one it had. */

@@ -4,7 +4,7 @@ import type { Baseline } from './baseline.ts';
 const SESSIONS_MAX = 10_000;
 
 /** Remembers touches that were skipped as negligible, so that reads in this process still report the extended expiry. */
-export class SparedTouches {
+export class SkippedTouches {
   readonly #ends = new Map<string, { readonly expiresAt: number | null; readonly endsAt: number }>();
 
   note(baseline: Baseline, ttlMs: number | null): void {
@@ -19,9 +19,9 @@ export class SparedTouches {
 
   /** Returns a session's expiry by the cluster's clock, including skipped touches; null for no expiry. */
   endOf({ id, expiresAt }: Pick<Baseline, 'id' | 'expiresAt'>): number | null {
-    const spared = this.#ends.get(id);
-    if (spared === undefined) return expiresAt;
-    if (spared.expiresAt === expiresAt) return spared.endsAt;
+    const skipped = this.#ends.get(id);
+    if (skipped === undefined) return expiresAt;
+    if (skipped.expiresAt === expiresAt) return skipped.endsAt;
     // A real touch or save has since moved the expiry.
     this.#ends.delete(id);
     return expiresAt;

@@ -1,5 +1,5 @@
 import { invalid } from '@holdfast/protocol';
-import { told } from './check-options.ts';
+import { describeValue } from './check-options.ts';
 
 /** Identifies a session's user. Other types, such as numbers and database ids, are converted to strings. */
 export type UserName = string | number | bigint | { toString(): string };
@@ -10,7 +10,7 @@ export function userNameOf(user: unknown): string | undefined {
   const name = typeof user === 'function' || user === true ? '' : String(user);
   if (name !== '' && !name.startsWith('[object ') && name !== 'NaN') return name;
   throw invalid(
-    `the user of the session is ${told(user)}`,
+    `the user of the session is ${describeValue(user)}`,
     'the user function must synchronously return a string or a number',
   );
 }

@@ -37,7 +37,7 @@ export function saveWhole(
 ): Promise<SaveAnswer> {
   return withDeadline(timeoutMs, async (each) => {
     // The first write reuses the request ID of any earlier attempt whose outcome is unknown.
-    let asked = requestId === undefined ? {} : { requestId };
+    let retryOptions = requestId === undefined ? {} : { requestId };
     for (;;) {
       const session = await client.getRaw(id, each);
       // Drop the save if the session was deleted or recreated, so that a logout wins.
@@ -59,12 +59,12 @@ export function saveWhole(
       try {
         const data = changed(before, changes);
         return {
-          metadata: await client.store(id, data, { ...settings, ifRevision: revision, ...each, ...asked }),
+          metadata: await client.store(id, data, { ...settings, ifRevision: revision, ...each, ...retryOptions }),
           conflicts,
         };
       } catch (error) {
         if (!(error instanceof RequestError) || error.code !== 'CONFLICT') throw error;
-        asked = {};
+        retryOptions = {};
       }
     }
   });

@@ -11,7 +11,7 @@ describe('a failed logout', () => {
       [true, false],
       [false, true],
     ]) {
-      const answers = [...destroyed];
+      const results = [...destroyed];
       let saves = 0;
       const client = {
         store: async () => {
@@ -20,7 +20,7 @@ describe('a failed logout', () => {
           throw failure;
         },
         delete: async () => {
-          if (answers.shift() !== true) throw failure;
+          if (results.shift() !== true) throw failure;
         },
       };
       const store = new SessionStore({ client: client as unknown as StoreClient });

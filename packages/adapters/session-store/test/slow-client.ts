@@ -21,12 +21,12 @@ export class SlowClient extends Client {
     { signal, timeoutMs = 0 }: RequestOptions = {},
   ): Promise<Answers[O]> {
     signal?.throwIfAborted();
-    const answer = await this.#answer(request);
-    if (answer === undefined) throw new RequestError({ code: 'TIMEOUT', timeoutMs });
-    return answer as Answers[O];
+    const result = await this.#respond(request);
+    if (result === undefined) throw new RequestError({ code: 'TIMEOUT', timeoutMs });
+    return result as Answers[O];
   }
 
-  async #answer(request: Request): Promise<object | undefined> {
+  async #respond(request: Request): Promise<object | undefined> {
     if (request.type === 'delete-unchanged')
       return { deleted: request.sessions.filter(({ id }) => this.ids.delete(id)).length, left: 0 };
     if (request.type === 'revoke-sessions') return { deleted: 0, left: 1 };

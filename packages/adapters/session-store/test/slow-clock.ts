@@ -8,10 +8,10 @@ export function clientOfSlowCluster(client: StoreClient, aheadMs: number): Store
       const value: unknown = Reflect.get(target, name, target);
       if (typeof value !== 'function') return value;
       return (...args: unknown[]): unknown => {
-        const answer: unknown = value.apply(target, args);
-        if (name === 'clusterNowMs') return Number(answer) - aheadMs;
-        if (name === 'loadAll') return listSetBack(answer as AsyncIterable<unknown>, aheadMs);
-        return answer instanceof Promise ? answer.then((told: unknown) => setBack(told, aheadMs)) : answer;
+        const result: unknown = value.apply(target, args);
+        if (name === 'clusterNowMs') return Number(result) - aheadMs;
+        if (name === 'loadAll') return listSetBack(result as AsyncIterable<unknown>, aheadMs);
+        return result instanceof Promise ? result.then((told: unknown) => setBack(told, aheadMs)) : result;
       };
     },
   });
@@ -21,11 +21,11 @@ async function* listSetBack(items: AsyncIterable<unknown>, aheadMs: number): Asy
   for await (const item of items) yield setBack(item, aheadMs);
 }
 
-function setBack(answer: unknown, aheadMs: number): unknown {
-  if (typeof answer !== 'object' || answer === null) return answer;
-  if ('metadata' in answer) return { ...answer, metadata: setBack(answer.metadata, aheadMs) };
-  if (!('lastAccessedAt' in answer)) return answer;
-  const metadata = answer as SessionMetadata;
+function setBack(result: unknown, aheadMs: number): unknown {
+  if (typeof result !== 'object' || result === null) return result;
+  if ('metadata' in result) return { ...result, metadata: setBack(result.metadata, aheadMs) };
+  if (!('lastAccessedAt' in result)) return result;
+  const metadata = result as SessionMetadata;
   const { createdAt, lastAccessedAt, expiresAt } = metadata;
   return {
     ...metadata,

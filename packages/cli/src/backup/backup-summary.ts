@@ -7,25 +7,25 @@ import { printable } from '../format.ts';
 const namesMax = 5;
 
 /** Summarizes a backup: its last part, its total size, and any stray files in its directory. */
-export function summaryOf({ remaining }: BackupDirectory, directory: string, links: BackupLinks) {
-  const { kind, revision, sessions } = lastOf(links);
+export function summaryOf({ remaining }: BackupDirectory, directory: string, parts: BackupLinks) {
+  const { kind, revision, sessions } = lastOf(parts);
   return {
     path: resolve(directory),
     kind,
     revision,
     sessions,
-    bytes: bytesOf(links),
+    bytes: bytesOf(parts),
     unfinishedFiles: remaining.unfinished,
     otherFiles: remaining.others,
   };
 }
 
 /** Describes the unfinished and unrelated files in a backup directory, with advice for the operator. */
-export function remarksOn({ remaining }: BackupDirectory, directory: string, links: BackupLinks): readonly string[] {
+export function remarksOn({ remaining }: BackupDirectory, directory: string, parts: BackupLinks): readonly string[] {
   const { unfinished, others } = remaining;
   const remarks: string[] = [];
   if (unfinished.length > 0) {
-    const last = lastOf(links);
+    const last = lastOf(parts);
     const isWhole = unfinished.some((name) => name.endsWith('.data'));
     remarks.push(
       `link ${last.number + 1} has no manifest and is ignored (${namesOf(unfinished)}): the backup ends with link ` +
@@ -42,8 +42,8 @@ export function remarksOn({ remaining }: BackupDirectory, directory: string, lin
   return remarks;
 }
 
-function lastOf(links: BackupLinks) {
-  return links.at(-1) ?? links[0];
+function lastOf(parts: BackupLinks) {
+  return parts.at(-1) ?? parts[0];
 }
 
 function namesOf(names: readonly string[]): string {

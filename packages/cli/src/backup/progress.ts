@@ -8,7 +8,7 @@ const barWidth = 24;
 /** Without a terminal, the job is divided into this many steps, with a line printed for each. */
 const steps = 10;
 
-export class Progress implements ProgressSink {
+export class ProgressBar implements ProgressSink {
   readonly #io: Io;
   readonly #title: string;
   readonly #total: number;

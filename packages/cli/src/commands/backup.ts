@@ -12,10 +12,10 @@ import {
 } from '@holdfast/backup';
 import { backUpMachine } from '@holdfast/backup/offline';
 import { formatTime, type Logger } from '@holdfast/base';
-import { type BackupDirectory, type BackupLink, wallTimeOf } from '@holdfast/storage';
+import { type BackupDirectory, type BackupPart, wallTimeOf } from '@holdfast/storage';
 import { type Command, Option } from 'commander';
 import { remarksOn, summaryOf } from '../backup/backup-summary.ts';
-import { Progress } from '../backup/progress.ts';
+import { ProgressBar } from '../backup/progress.ts';
 import { reportCommand } from '../backup/report-command.ts';
 import { type ClusterOptions, clusterCommand, newCommand, warningsOf, withClient } from '../command.ts';
 import type { Io } from '../io.ts';
@@ -100,7 +100,7 @@ async function createOffline(io: Io, data: string, directory: string, options: C
     )(
       `this node's log ends at ${formatTime(machine.logTimeMs + machine.wallOffsetMs)}; later writes are not in the backup`,
     );
-    const progress = progressOf(io, 'backup', machine.facts.sizeBytes, options);
+    const progress = progressOf(io, 'backup', machine.info.sizeBytes, options);
     return backUpMachine(machine, directory, { ...keys, clusterId, progress });
   });
   printSummary(io, backup, directory, options);
@@ -155,8 +155,8 @@ function verifyCommand(io: Io): Command {
     .option('--json', 'print the result as JSON')
     .action(async (directory: string, options: KeyFileFlags) => {
       const backup = await openBackup(directory, { ...options, warn: warningsOf(io, options) });
-      const links = linksOf(backup, directory);
-      await verifyBackup(backup, links, progressOf(io, 'verify', bytesOf(links), options));
+      const parts = linksOf(backup, directory);
+      await verifyBackup(backup, parts, progressOf(io, 'verify', bytesOf(parts), options));
       printSummary(io, backup, directory, options);
     });
 }
@@ -174,44 +174,44 @@ function inspectCommand(io: Io): Command {
     .action(async (directory: string, options: KeyFileFlags) => {
       const output = new Output(io, options.json === true);
       const backup = await openBackup(directory, { ...options, warn: warningsOf(io, options) });
-      const links = linksOf(backup, directory);
-      const timeOf = (link: BackupLink): number => wallTimeOf(link, links.at(-1));
+      const parts = linksOf(backup, directory);
+      const timeOf = (part: BackupPart): number => wallTimeOf(part, parts.at(-1));
       if (output.json) {
-        const { path, ...rest } = summaryOf(backup, directory, links);
-        const items = links.map((link, i) => {
-          const { logTimeMs: _time, wallOffsetMs: _offset, salt: _salt, previous: _previous, ...shown } = link;
-          const before = links[i - 1];
+        const { path, ...rest } = summaryOf(backup, directory, parts);
+        const items = parts.map((part, i) => {
+          const { logTimeMs: _time, wallOffsetMs: _offset, salt: _salt, previous: _previous, ...shown } = part;
+          const before = parts[i - 1];
           const from = { fromRevision: before?.revision ?? null, fromTime: before ? formatTime(timeOf(before)) : null };
-          return { ...shown, time: formatTime(timeOf(link)), ...from };
+          return { ...shown, time: formatTime(timeOf(part)), ...from };
         });
-        output.document({ path, clusterId: links[0].clusterId, ...rest, links: items });
+        output.document({ path, clusterId: parts[0].clusterId, ...rest, links: items });
         return;
       }
       output.table(
         ['LINK', 'KIND', 'FROM REVISION', 'TO REVISION', 'TO TIME', 'SESSIONS', 'SIZE', 'KEY'],
-        links.map((link, i) => [
-          text(link.number),
-          text(link.kind),
-          text(links[i - 1]?.revision ?? null),
-          text(link.revision),
-          output.time(timeOf(link)),
-          text(link.sessions),
-          size(link.bytes),
-          text(link.keyId),
+        parts.map((part, i) => [
+          text(part.number),
+          text(part.kind),
+          text(parts[i - 1]?.revision ?? null),
+          text(part.revision),
+          output.time(timeOf(part)),
+          text(part.sessions),
+          size(part.bytes),
+          text(part.keyId),
         ]),
       );
-      for (const remark of remarksOn(backup, directory, links)) output.hint(remark);
+      for (const remark of remarksOn(backup, directory, parts)) output.hint(remark);
     });
 }
 
-function progressOf(io: Io, title: string, total: number, { json }: KeyFileFlags): Progress {
-  return new Progress(io, title, total, json !== true);
+function progressOf(io: Io, title: string, total: number, { json }: KeyFileFlags): ProgressBar {
+  return new ProgressBar(io, title, total, json !== true);
 }
 
 function printSummary(io: Io, backup: BackupDirectory, directory: string, { json }: KeyFileFlags): void {
   const output = new Output(io, json === true);
-  const links = linksOf(backup, directory);
-  const summary = summaryOf(backup, directory, links);
+  const parts = linksOf(backup, directory);
+  const summary = summaryOf(backup, directory, parts);
   if (output.json) {
     output.document(summary);
     return;
@@ -223,5 +223,5 @@ function printSummary(io: Io, backup: BackupDirectory, directory: string, { json
     ['sessions', text(summary.sessions)],
     ['bytes', size(summary.bytes)],
   ]);
-  for (const remark of remarksOn(backup, directory, links)) output.hint(remark);
+  for (const remark of remarksOn(backup, directory, parts)) output.hint(remark);
 }

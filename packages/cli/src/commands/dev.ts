@@ -59,7 +59,7 @@ async function runDev(io: Io, { nodes, data, port, redisPort, proxyPort }: DevOp
     if (last > portMax)
       throw usageError(`${nodes} nodes starting at port ${first} would need port ${last}`, `choose a lower ${option}`);
   }
-  const stopAsked = new Promise<StopReason>((resolve) => io.onStop(resolve));
+  const stopRequested = new Promise<StopReason>((resolve) => io.onStop(resolve));
   const temporary = data === undefined ? await loadedDirectory() : undefined;
   const directory = temporary?.path ?? resolve(data ?? '');
   let stoppedBy: StopReason;
@@ -71,8 +71,8 @@ async function runDev(io: Io, { nodes, data, port, redisPort, proxyPort }: DevOp
     });
     // A stop during startup makes this promise reject when nothing awaits it any more.
     shown.catch(() => undefined);
-    const outcome = await Promise.race([shown, stopAsked]);
-    const reason = outcome ?? (await Promise.race([cluster.allEnded(), stopAsked]));
+    const outcome = await Promise.race([shown, stopRequested]);
+    const reason = outcome ?? (await Promise.race([cluster.allEnded(), stopRequested]));
     if (reason === undefined) {
       throw new NodeFailed('all nodes exited', 'INTERNAL', '', exitCodes.unexpected);
     }

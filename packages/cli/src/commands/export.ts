@@ -72,20 +72,20 @@ async function exportToRedis(io: Io, url: string, flags: ExportFlags): Promise<v
     throw usageError('--replace-streams needs --replace', 'pass both options');
   const migration = new Migration(io, flags);
   const { replace, replaceStreams, allowMassDelete } = flags;
-  const mayAsk = replace === true && flags.json !== true && io.stdin.isTTY && io.stdout.isTTY && io.stderr.isTTY;
+  const mayPrompt = replace === true && flags.json !== true && io.stdin.isTTY && io.stdout.isTTY && io.stderr.isTTY;
   // Signal handlers are installed after the confirmation prompt, so Ctrl-C during it exits at once.
-  const ask = async (massDeletion: string | undefined): Promise<void> => {
+  const prompt = async (massDeletion: string | undefined): Promise<void> => {
     if (massDeletion !== undefined) await confirmDeletion(io);
     migration.handleSignals();
   };
-  if (!mayAsk) migration.handleSignals();
+  if (!mayPrompt) migration.handleSignals();
   await withClient(io, flags, async (client, output) => {
     const settings = {
       target: { ...address, database },
       replace,
       replaceStreams,
       allowMassDelete,
-      confirm: mayAsk ? ask : undefined,
+      confirm: mayPrompt ? prompt : undefined,
     };
     const report = await migration.run((options) => runExport(client, { ...options, ...settings }));
     print(output, report);

@@ -42,7 +42,7 @@ export function keyCommand(io: Io): Command {
     .action(async (options: ClusterOptions) => {
       const reports: KeyReport[] = [];
       const output = new Output(io, options.json === true);
-      const silent = await eachNode(io, options, async (ask) => void reports.push(await ask(false)));
+      const silent = await eachNode(io, options, async (query) => void reports.push(await query(false)));
       for (const [name] of silent) output.hint(`${name} is not responding`);
       printReports(output, reports);
     });
@@ -72,10 +72,10 @@ function printMade(io: Io, file: string, keyId: string, options: FileOptions): v
 async function rotateAll(io: Io, options: ClusterOptions): Promise<void> {
   const output = new Output(io, options.json === true);
   const reports: KeyReport[] = [];
-  const silent = await eachNode(io, options, async (ask) => {
-    let report = await ask(true);
+  const silent = await eachNode(io, options, async (query) => {
+    let report = await query(true);
     if (report.rotation === null) output.hint(`${report.node}: nothing to rotate, because its key file has no new key`);
-    for (let shown = ''; isRotating(report); report = await poll(ask)) {
+    for (let shown = ''; isRotating(report); report = await poll(query)) {
       const progress = `${report.node}: ${report.rotation?.phase}, ${report.rotation?.records} records`;
       if (progress !== shown) output.hint(progress);
       shown = progress;
@@ -102,10 +102,10 @@ async function rotateAll(io: Io, options: ClusterOptions): Promise<void> {
 }
 
 /** A node that rewrites its files may answer late; its rotation continues regardless. */
-async function poll(ask: (rotate: boolean) => Promise<KeyReport>): Promise<KeyReport> {
+async function poll(query: (rotate: boolean) => Promise<KeyReport>): Promise<KeyReport> {
   for (let attempt = 1; ; attempt += 1) {
     try {
-      return await ask(false);
+      return await query(false);
     } catch (error) {
       const isBusy = isRequestError(error) && ['TIMEOUT', 'OVERLOADED', 'NOT_READY'].includes(error.code);
       if (!isBusy || attempt === pollAttemptsMax) throw error;
@@ -117,7 +117,7 @@ function isRotating({ rotation }: KeyReport): boolean {
   return rotation !== null && rotation.phase !== 'done' && rotation.phase !== 'failed';
 }
 
-type Place = readonly [name: string, address: string];
+type NodeAddress = readonly [name: string, address: string];
 
 /**
  * Connects to each node directly, one at a time, and runs `work` against it.
@@ -126,9 +126,9 @@ type Place = readonly [name: string, address: string];
 async function eachNode(
   io: Io,
   options: ClusterOptions,
-  work: (ask: (rotate: boolean) => Promise<KeyReport>) => Promise<void>,
-): Promise<readonly Place[]> {
-  const silent: Place[] = [];
+  work: (query: (rotate: boolean) => Promise<KeyReport>) => Promise<void>,
+): Promise<readonly NodeAddress[]> {
+  const silent: NodeAddress[] = [];
   await withClient(io, options, async (client, _, connectTo) => {
     const { nodes } = await client.execute<'status'>({ type: 'status' });
     // Nodes reported as down are tried too, because a node that has just started reports its peers as down.

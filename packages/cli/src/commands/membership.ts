@@ -38,7 +38,7 @@ export function promoteCommand(io: Io): Command {
       await withClient(io, options, async (client, output) => {
         const learner = await memberOf(client, name);
         const { items } = await client.execute<'promote-member'>({ type: 'promote-member', nodeId: learner.nodeId });
-        tell(output, items, { added: nameAndId(learner) }, `${told(learner)} is a voter`);
+        printChange(output, items, { added: nameAndId(learner) }, `${describeMember(learner)} is a voter`);
       });
     });
 }
@@ -54,7 +54,7 @@ export function removeCommand(io: Io): Command {
       await withClient(io, options, async (client, output) => {
         const old = await memberOf(client, name);
         const { items } = await client.execute<'remove-member'>({ type: 'remove-member', nodeId: old.nodeId });
-        tell(output, items, { removed: nameAndId(old) }, `removed ${told(old)}`);
+        printChange(output, items, { removed: nameAndId(old) }, `removed ${describeMember(old)}`);
       });
     });
 }
@@ -75,13 +75,13 @@ export function replaceCommand(io: Io): Command {
         const query = { type: 'replace-member', oldId: old.nodeId, newId: added.nodeId } as const;
         const { items } = await client.execute<'replace-member'>(query);
         const change = { removed: nameAndId(old), added: nameAndId(added) };
-        tell(output, items, change, `${told(added)} replaced ${told(old)} as a voter`);
+        printChange(output, items, change, `${describeMember(added)} replaced ${describeMember(old)} as a voter`);
       });
     });
 }
 
 /** Prints a membership change: `change` and all members as JSON, or else `line` and the number of voters. */
-function tell(output: Output, items: readonly MemberInfo[], change: object, line: string): void {
+function printChange(output: Output, items: readonly MemberInfo[], change: object, line: string): void {
   if (output.json) output.document({ ...change, items });
   else output.line(`${line}; ${votersOf(items)}`);
 }
@@ -90,7 +90,7 @@ function nameAndId({ nodeId, name }: MemberInfo): Pick<MemberInfo, 'nodeId' | 'n
   return { nodeId, name };
 }
 
-function told({ nodeId, name }: MemberInfo): string {
+function describeMember({ nodeId, name }: MemberInfo): string {
   return `${printable(name)} (id ${nodeId})`;
 }
 

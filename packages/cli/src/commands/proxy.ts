@@ -92,7 +92,7 @@ export function proxyCommand(io: Io): Command {
 }
 
 async function runProxy(io: Io, options: ProxyOptions, ignoredVariables: readonly string[]): Promise<void> {
-  const stopAsked = new Promise<StopReason>((resolve) => io.onStop(resolve));
+  const stopRequested = new Promise<StopReason>((resolve) => io.onStop(resolve));
   const nodes = addressList('--node', options.node ?? defaultNode);
   const log = nodeLogger(io, options.logLevel, options.json === true);
   for (const problem of ignoredVariables) log('warn', problem);
@@ -124,7 +124,7 @@ async function runProxy(io: Io, options: ProxyOptions, ignoredVariables: readonl
   const { redis, http } = proxy;
   if (options.json === true) io.stdout.write(`${JSON.stringify({ event: 'ready', redis, http, nodes })}\n`);
   else io.stdout.write(`ready proxy ${redis} nodes ${nodes.join(',')}${http === undefined ? '' : ` http ${http}`}\n`);
-  const reason = await stopAsked;
+  const reason = await stopRequested;
   if (reason === 'SIGTERM' && options.shutdownDelay) {
     log('info', 'the proxy stops after its shutdown delay', { delayMs: options.shutdownDelay });
     await sleep(Math.min(options.shutdownDelay, timerMsMax));

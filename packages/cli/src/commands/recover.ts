@@ -76,7 +76,7 @@ function reportOf({ record, machine, commitIndex, losses }: Survivor, plan: Reco
     lastTime: formatTime(machine.logTimeMs + machine.wallOffsetMs),
     lastRevision: machine.revision,
     uncommittedEntries: Math.max(0, machine.appliedIndex - commitIndex),
-    sessions: machine.facts.sessions,
+    sessions: machine.info.sessions,
     dropSessions: plan.dropSessions,
     dropped: losses,
     epoch: plan.epoch,

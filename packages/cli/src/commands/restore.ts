@@ -11,7 +11,7 @@ import {
 import { formatTime } from '@holdfast/base';
 import type { Command } from 'commander';
 import { remarksOn } from '../backup/backup-summary.ts';
-import { Progress } from '../backup/progress.ts';
+import { ProgressBar } from '../backup/progress.ts';
 import { type ClusterOptions, clusterCommand, warningsOf, withClient } from '../command.ts';
 import { ExitWith, exitCodes } from '../exit-codes.ts';
 import { printable } from '../format.ts';
@@ -66,12 +66,12 @@ async function restore(io: Io, directory: string, options: RestoreOptions): Prom
     for (const remark of remarksOn(backup, directory, linksOf(backup, directory))) io.stderr.write(`${remark}\n`);
   }
   await withClient(io, options, async (client, output) => {
-    if (options.replace && !options.yes) await refuseUnasked(client);
+    if (options.replace && !options.yes) await refuseUnconfirmed(client);
     const restored = await restoreBackup(client, directory, {
       ...options,
       warn,
       mode: options.replace ? 'replace' : options.merge ? 'merge' : undefined,
-      progressOf: (part, total) => new Progress(io, part, total, isShown),
+      progressOf: (part, total) => new ProgressBar(io, part, total, isShown),
       onRegistered: () => isShown && io.stderr.write(`${registered}\n`),
       cancellation: () => abortOnStop(io, isShown),
     });
@@ -189,7 +189,7 @@ function printLoss(output: Output, { dropped, problems, lostWrites }: BackupLoss
 }
 
 /** Refuses `--replace` without `--yes` unless the cluster is empty, to prevent accidental data loss. */
-async function refuseUnasked(client: BackupClient): Promise<void> {
+async function refuseUnconfirmed(client: BackupClient): Promise<void> {
   const { totalSessions } = await client.execute<'stats'>({ type: 'stats' });
   if (totalSessions === 0) return;
   const problem = `the cluster holds ${totalSessions} ${totalSessions === 1 ? 'session' : 'sessions'}`;

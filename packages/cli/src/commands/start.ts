@@ -11,7 +11,7 @@ import { newCommand } from '../command.ts';
 import { asTyped } from '../command-name.ts';
 import { exitAfter } from '../exit-codes.ts';
 import type { Io, NodeSettings, OwnClientSettings, StartedNode, StopReason } from '../io.ts';
-import { takeLostPlace } from '../lost-place.ts';
+import { replaceLostVoter } from '../lost-place.ts';
 import { variableOf, withVariables } from '../option-variables.ts';
 import { definedOf, usageError } from '../parse.ts';
 import { type StartOptions, withStartOptions } from '../start/options.ts';
@@ -37,7 +37,7 @@ export function startCommand(io: Io): Command {
 
 async function runNode(io: Io, options: StartOptions, ignoredVariables: readonly string[]): Promise<void> {
   const starting = new AbortController();
-  const stopAsked = new Promise<StopReason>((resolve) => {
+  const stopRequested = new Promise<StopReason>((resolve) => {
     io.onStop((reason) => {
       starting.abort();
       resolve(reason);
@@ -65,18 +65,18 @@ async function runNode(io: Io, options: StartOptions, ignoredVariables: readonly
     logUnexpected(settings.log, error);
     throw error;
   });
-  if (node === undefined) return exitAfter(await stopAsked);
+  if (node === undefined) return exitAfter(await stopRequested);
   announce(io, node, options);
   const own = { log: settings.log, token: secrets && (() => secrets.current) };
   const schedule = await scheduleOf(io, node, own, options);
   schedule?.start();
-  if (options.replaceLost) void takeLostPlace(io, node, own, starting.signal);
+  if (options.replaceLost) void replaceLostVoter(io, node, own, starting.signal);
   const stop = async () => {
     starting.abort();
     await schedule?.stop();
     await node.stop();
   };
-  const ended = await Promise.race([stopAsked, node.failed]);
+  const ended = await Promise.race([stopRequested, node.failed]);
   if (ended instanceof Error) {
     logUnexpected(settings.log, ended);
     // The data is already durable, and the shutdown may hang on the same fault, so the wait is bounded.

@@ -7,7 +7,7 @@ import { exitAfter } from '../exit-codes.ts';
 import { printable } from '../format.ts';
 import type { Io, Screen, SessionClient, StopReason } from '../io.ts';
 import { integerOption } from '../parse.ts';
-import { pictureOf } from '../top/picture.ts';
+import { renderOverview } from '../top/picture.ts';
 
 const EVERY_MS = 1_000;
 const WIDTH_WITHOUT_TERMINAL = 160;
@@ -40,9 +40,9 @@ async function follow(io: Io, client: SessionClient, options: TopOptions, stop: 
   const { count = Number.POSITIVE_INFINITY } = options;
   // Quitting must not wait for an unresponsive node.
   const ended = new Promise<undefined>((resolve) => stop.signal.addEventListener('abort', () => resolve(undefined)));
-  const look = () => Promise.race([ask(client), ended]);
+  const poll = () => Promise.race([fetchOverview(client), ended]);
   // Poll before switching to the alternate screen, so that an error stays visible in the terminal.
-  let overview = await look();
+  let overview = await poll();
   let problem = '';
   const redraw = () => {
     if (screen !== undefined && overview !== undefined) screen.show(linesFor(io, overview, screen, problem));
@@ -50,15 +50,15 @@ async function follow(io: Io, client: SessionClient, options: TopOptions, stop: 
   const onChange = (key: string | undefined) => (key === 'q' || key === CTRL_C ? stop.abort() : redraw());
   const screen = options.json === true || overview === undefined ? undefined : io.openScreen(onChange);
   try {
-    for (let looks = 1; overview !== undefined; looks += 1) {
+    for (let polls = 1; overview !== undefined; polls += 1) {
       if (screen === undefined) io.stdout.write(textOf(overview, options));
       else redraw();
       await io.stdout.caughtUp();
-      if (looks >= count || io.stdout.isGone) return;
+      if (polls >= count || io.stdout.isGone) return;
       await sleep(EVERY_MS, undefined, { signal: stop.signal }).catch(() => undefined);
       if (stop.signal.aborted) return;
       try {
-        overview = await look();
+        overview = await poll();
         problem = '';
       } catch (error) {
         // A terminal keeps showing the last data while polling continues. A script gets an exit code instead.
@@ -74,10 +74,10 @@ async function follow(io: Io, client: SessionClient, options: TopOptions, stop: 
 /** Formats one update for a pipe or for `--json`. */
 function textOf(overview: Overview, { json }: TopOptions): string {
   if (json === true) return `${JSON.stringify(overview)}\n`;
-  return `${pictureOf(overview, { columns: WIDTH_WITHOUT_TERMINAL, hasColours: false }).join('\n')}\n\n`;
+  return `${renderOverview(overview, { columns: WIDTH_WITHOUT_TERMINAL, hasColours: false }).join('\n')}\n\n`;
 }
 
-async function ask(client: SessionClient): Promise<Overview> {
+async function fetchOverview(client: SessionClient): Promise<Overview> {
   try {
     return (await client.execute<'overview'>({ type: 'overview' })).overview;
   } catch (error) {
@@ -89,7 +89,7 @@ async function ask(client: SessionClient): Promise<Overview> {
 
 function linesFor(io: Io, overview: Overview, { columns, rows }: Screen, problem: string): readonly string[] {
   const frame = { columns, rows: problem === '' ? rows : rows - 1, hasColours: !io.env.NO_COLOR };
-  const lines = pictureOf(overview, frame);
+  const lines = renderOverview(overview, frame);
   return problem === ''
     ? lines
     : [`no response, showing stale data: ${printable(problem)}`.slice(0, columns), ...lines];

@@ -34,9 +34,9 @@ with 4 if a guard failed.
     .action(async (options: TxnOptions) => {
       const document = await readValue(io, options.file === '-' ? '-' : `@${options.file}`, { json: options.json });
       const command = commandOfTxn(readTransaction(document));
-      await sendWrite(io, options, command, (output, answer) => {
-        output.document(txnDocument(command, answer, output.wallOffsetMs));
-        if (!answer.succeeded) throw new ExitWith(exitCodes.conflict);
+      await sendWrite(io, options, command, (output, response) => {
+        output.document(txnDocument(command, response, output.wallOffsetMs));
+        if (!response.succeeded) throw new ExitWith(exitCodes.conflict);
       });
     });
 }

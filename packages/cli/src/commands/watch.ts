@@ -1,7 +1,7 @@
 /** `watch`: streams session events until it is stopped. */
 
 import { eventDocument } from '@holdfast/api-json';
-import { checkQuery, describe, formatPlace, isRequestError, parsePlace } from '@holdfast/protocol';
+import { checkQuery, describe, formatCursor, isRequestError, parseCursor } from '@holdfast/protocol';
 import { type Command, Option } from 'commander';
 import { type ClusterOptions, clusterCommand, withClient } from '../command.ts';
 import { exitAfter } from '../exit-codes.ts';
@@ -36,7 +36,7 @@ export function watchCommand(io: Io): Command {
     )
     .addOption(
       new Option('--from <place>', 'resume an earlier watch from the "next" cursor of its last event')
-        .argParser((value) => formatPlace(parsePlace(value)))
+        .argParser((value) => formatCursor(parseCursor(value)))
         .conflicts('fromRevision'),
     )
     .action(async (flags: WatchFlags) => {
@@ -77,16 +77,16 @@ export function watchCommand(io: Io): Command {
  */
 function currentWallOffset(io: Io, client: SessionClient): () => Promise<number> {
   let offsetMs = client.wallOffsetMs();
-  let askedAtMs = io.nowMs();
+  let queriedAtMs = io.nowMs();
   return async () => {
-    if (Math.abs(io.nowMs() - askedAtMs) < wallOffsetEveryMs) return offsetMs;
+    if (Math.abs(io.nowMs() - queriedAtMs) < wallOffsetEveryMs) return offsetMs;
     try {
       offsetMs = (await client.execute<'time'>({ type: 'time' }, { timeoutMs: wallOffsetEveryMs })).wallOffsetMs;
     } catch (error) {
       // Keep the last offset, for example during an election or on a node that does not support the query.
       if (!isRequestError(error)) throw error;
     }
-    askedAtMs = io.nowMs();
+    queriedAtMs = io.nowMs();
     return offsetMs;
   };
 }

@@ -48,9 +48,9 @@ export class SafeDrain {
       } catch (error) {
         await this.#removeMark();
         const mayPass =
-          error instanceof Refusal ? error.mayPass : waits && isRequestError(error) && isRetryable(error.failure);
+          error instanceof DrainRefusal ? error.mayPass : waits && isRequestError(error) && isRetryable(error.failure);
         if (!mayPass || monotonicMs() >= deadlineMs) throw error;
-        const problem = error instanceof Refusal ? error.problem : problemOf(error);
+        const problem = error instanceof DrainRefusal ? error.problem : problemOf(error);
         if (problem !== reported) report(`waiting: ${problem}`);
         reported = problem;
       }
@@ -129,7 +129,7 @@ export class SafeDrain {
     );
     const expected = otherVoters.filter((node) => waits || this.#stays(node) || node.condition === 'lagging');
     const problem = `stopping ${member.name} would leave no quorum: ${count}${reasons.join('')}`;
-    throw new Refusal(problem, expected.length > voterCount / 2);
+    throw new DrainRefusal(problem, expected.length > voterCount / 2);
   }
 
   #keepsQuorum({ otherVoters, voterCount }: Survey): boolean {
@@ -146,7 +146,7 @@ export class SafeDrain {
   readonly #hasPriority = ({ peerId }: SurveyedNode): boolean => peerId < this.#request.member.peerId;
 }
 
-class Refusal extends RequestError {
+class DrainRefusal extends RequestError {
   readonly problem: string;
   /** Whether another attempt is worthwhile. */
   readonly mayPass: boolean;

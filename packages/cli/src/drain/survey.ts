@@ -40,7 +40,7 @@ export async function survey(ports: DrainPorts, targetPeerId: string): Promise<S
     // A target that only seems to be down must still be marked.
     if (node.state === 'down' && node.peerId !== targetPeerId) return { ...node, condition: 'down' };
     const condition =
-      (await askDirectly(ports, node, status)) ?? (await askByGossip(ports, node, status, gossipedAtMs));
+      (await queryDirectly(ports, node, status)) ?? (await queryByGossip(ports, node, status, gossipedAtMs));
     return { ...node, condition };
   };
   const nodes = await Promise.all(
@@ -52,7 +52,11 @@ export async function survey(ports: DrainPorts, targetPeerId: string): Promise<S
 }
 
 /** Undefined if the node itself does not respond. */
-async function askDirectly(ports: DrainPorts, node: NodeStatus, before: ClusterStatus): Promise<Condition | undefined> {
+async function queryDirectly(
+  ports: DrainPorts,
+  node: NodeStatus,
+  before: ClusterStatus,
+): Promise<Condition | undefined> {
   const client = await ports.connectTo(node.address);
   try {
     const overview = await overviewOf(client);
@@ -73,7 +77,7 @@ async function askDirectly(ports: DrainPorts, node: NodeStatus, before: ClusterS
 }
 
 /** The fallback for an operator who can reach only one node, for example through a forwarded port. */
-async function askByGossip(
+async function queryByGossip(
   { client, monotonicMs, sleep }: DrainPorts,
   node: NodeStatus,
   before: ClusterStatus,

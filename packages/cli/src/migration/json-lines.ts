@@ -53,11 +53,11 @@ function headOf(
   type: string | undefined,
   wallOffsetMs: number,
 ): object {
-  const place = reader.keyOf(id);
-  const key = place && (textOfBytes(place.key) ?? toJson(place.key));
+  const redisKey = reader.keyOf(id);
+  const key = redisKey && (textOfBytes(redisKey.key) ?? toJson(redisKey.key));
   return {
     id,
-    database: place?.database ?? null,
+    database: redisKey?.database ?? null,
     key: key ?? null,
     type: type ?? null,
     metadata: metadataDocument(metadata, wallOffsetMs),

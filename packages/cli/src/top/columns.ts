@@ -26,7 +26,7 @@ const columns: readonly Column[] = [
   { head: 'CLOCK', weight: 6, cell: ({ clockOffsetMs }) => signed(clockOffsetMs) },
   { head: 'CLIENTS', weight: 7, cell: ({ clients }) => count(clients) },
   { head: 'MEMORY', weight: 12, cell: ({ memoryBytes }) => bytes(memoryBytes) },
-  { head: 'DISK FREE', weight: 16, cell: ({ disk, diskFreeBytes }) => roomOf(disk, diskFreeBytes) },
+  { head: 'DISK FREE', weight: 16, cell: ({ disk, diskFreeBytes }) => freeSpaceOf(disk, diskFreeBytes) },
   { head: 'VERSION', weight: 4, isText: true, cell: ({ version }) => (version === null ? null : printable(version)) },
   { head: 'BACKUP', weight: 11, isText: true, cell: backupOf },
 ];
@@ -78,7 +78,7 @@ function stateOf({ state, downSinceMs }: NodeOverview, nowMs: number): string {
   return state === 'down' && downSinceMs !== null ? `DOWN ${formatRelative(downSinceMs, nowMs)}` : state;
 }
 
-function roomOf(disk: NodeOverview['disk'], freeBytes: number | null): string | null {
+function freeSpaceOf(disk: NodeOverview['disk'], freeBytes: number | null): string | null {
   const said = disk === null || disk === 'ok' ? null : disk.toUpperCase();
   const parts = [bytes(freeBytes), said].filter((part) => part !== null);
   return parts.length === 0 ? disk : parts.join(' ');

@@ -18,12 +18,12 @@ const words = { good: 'ok', warning: 'WARNING', bad: 'BAD' } as const;
 const bars = '▁▂▃▄▅▆▇█';
 const HISTORY_WIDTH = 30;
 
-export function pictureOf(overview: Overview, frame: Frame): readonly string[] {
+export function renderOverview(overview: Overview, frame: Frame): readonly string[] {
   const { atMs, nodes, happened } = overview;
   const head = [
     ...verdictLines(overview.verdict, frame),
     '',
-    ...figures(overview, frame),
+    ...metricLines(overview, frame),
     '',
     ...nodeTable(nodes, atMs, frame.columns).map((line) => cut(line, frame)),
   ];
@@ -43,7 +43,7 @@ function verdictLines({ level, title, findings }: Verdict, frame: Frame): string
   ];
 }
 
-function figures({ clusterId, toldBy, leader, term, atMs, ...cluster }: Overview, frame: Frame): string[] {
+function metricLines({ clusterId, toldBy, leader, term, atMs, ...cluster }: Overview, frame: Frame): string[] {
   const { sessions, sessionBytes, history } = cluster;
   const now = (samples: readonly (number | null)[]) => count(samples.at(-1) ?? null) ?? '-';
   const rows = [
@@ -51,13 +51,11 @@ function figures({ clusterId, toldBy, leader, term, atMs, ...cluster }: Overview
     ['reads/s', now(history.readsPerSecond), history.readsPerSecond],
     ['writes/s', now(history.writesPerSecond), history.writesPerSecond],
   ] as const;
-  const width = Math.max(...rows.map(([, figure]) => figure.length));
+  const width = Math.max(...rows.map(([, value]) => value.length));
   const where = `cluster ${printable(clusterId)}  via ${printable(toldBy)}  leader ${printable(leader ?? 'none')}`;
   return [
     cut(`${where}  term ${term}  ${clockTime(atMs)}`, frame),
-    ...rows.map(([name, figure, samples]) =>
-      cut(`${name.padEnd(8)}  ${figure.padEnd(width)}  ${line(samples)}`, frame),
-    ),
+    ...rows.map(([name, value, samples]) => cut(`${name.padEnd(8)}  ${value.padEnd(width)}  ${line(samples)}`, frame)),
   ];
 }
 

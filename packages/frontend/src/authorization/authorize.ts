@@ -63,8 +63,8 @@ function isStaleReadById(request: Request): boolean {
 }
 
 /** Hides the session counts in a `status` response from a scoped token. */
-export function redact({ scope }: Principal, operation: Operation, answer: object): object {
-  if (scope === undefined || operation !== 'status') return answer;
-  const status = answer as ClusterStatus;
+export function redact({ scope }: Principal, operation: Operation, response: object): object {
+  if (scope === undefined || operation !== 'status') return response;
+  const status = response as ClusterStatus;
   return { ...status, nodes: status.nodes.map((node) => ({ ...node, sessions: null })) };
 }

@@ -2,7 +2,6 @@
 import {
   type Answers,
   affectedUsers,
-  answerTo,
   type ClientCommand,
   isDeletion,
   type ListedUser,
@@ -10,6 +9,7 @@ import {
   narrowToScope,
   operationCodes,
   type RequestSink,
+  responseTo,
   type Scope,
   type ScopedCommand,
 } from '@holdfast/protocol';
@@ -33,6 +33,8 @@ export async function scopedCommand(
 async function listUser(sink: RequestSink, scope: Scope, user: string, timeoutMs: number): Promise<ListedUser> {
   const filter = { ...narrowToScope(scope, {}), user };
   const query = { type: 'list', filter, limit: limits.sessionsPerUserMax, cursor: null } as const;
-  const { items, cursor } = await answerTo<Answers['list']>((target) => sink.submitQuery(query, timeoutMs, target, 0));
+  const { items, cursor } = await responseTo<Answers['list']>((target) =>
+    sink.submitQuery(query, timeoutMs, target, 0),
+  );
   return { user, ids: items.map(({ id }) => id), isComplete: cursor === null };
 }

@@ -58,7 +58,7 @@ export class Admission {
    * The write cost that a connection may start now: the rest of its equal share of the window or, if larger, its share
    * of the unused window. One write may exceed the result.
    */
-  roomOf({ inFlight }: Share): number {
+  capacityOf({ inFlight }: Share): number {
     // The leader's own writes complete soonest, so its window would grow at the expense of the followers' clients.
     const perMs = Math.max(this.#servedPerMs.value - this.#forwardedPerMs.value, this.#servedPerMs.value / 2);
     const window = Math.max(windowMin.value, perMs * sampleMs.value);

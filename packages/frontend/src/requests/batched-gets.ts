@@ -1,6 +1,6 @@
 /** A node's side of `redis-get`, which reads the keys of many GETs from one view of the state. */
 import { Threshold } from '@holdfast/base';
-import { type Answers, passingCopy, type QueryView, type RequestOf, type ViewQuery } from '@holdfast/protocol';
+import { type Answers, pooledCopy, type QueryView, type RequestOf, type ViewQuery } from '@holdfast/protocol';
 
 /** A value of this size is left to a request of its own, which the node paces by its size. */
 export const LARGE_READ_BYTES = 65_536;
@@ -14,7 +14,7 @@ export function viewOfGets({ ids, isPipeline }: RequestOf<'redis-get'>): ViewQue
     for (const id of ids) {
       const data = view.tryReadValue(id, LARGE_READ_BYTES);
       if (data === undefined) break;
-      values.push(data && passingCopy(data));
+      values.push(data && pooledCopy(data));
       sizeBytes += data?.length ?? 0;
       if (getBatchBytes.isReachedBy(sizeBytes)) break;
     }

@@ -58,24 +58,24 @@ export class IdentityPools {
   }
 
   /** The creation time of a client id. A request id may omit it. */
-  bornMs(identity: Identity): number {
-    return identity.bornMs ?? this.#ports.birthTimeMs();
+  createdMs(identity: Identity): number {
+    return identity.createdMs ?? this.#ports.birthTimeMs();
   }
 
   /**
    * Stops using a client id for new writes.
-   * @param bornMs the cluster's time, if a refusal revealed it. Otherwise the successor is created when it is needed.
+   * @param createdMs the cluster's time, if a refusal revealed it. Otherwise the successor is created when it is needed.
    */
-  retire(token: string, identity: Identity, bornMs: number | undefined): void {
+  retire(token: string, identity: Identity, createdMs: number | undefined): void {
     const identities: Identity[] = this.#pools.get(token)?.identities ?? [];
     const at = identities.indexOf(identity);
     if (at < 0) return;
-    if (bornMs === undefined) identities.splice(at, 1);
-    else identities[at] = this.#newIdentity(bornMs);
+    if (createdMs === undefined) identities.splice(at, 1);
+    else identities[at] = this.#newIdentity(createdMs);
   }
 
-  #newIdentity(bornMs = this.#ports.birthTimeMs()): PooledIdentity {
-    return new PooledIdentity(this.#ports.randomBytes(clientIdBytes), bornMs);
+  #newIdentity(createdMs = this.#ports.birthTimeMs()): PooledIdentity {
+    return new PooledIdentity(this.#ports.randomBytes(clientIdBytes), createdMs);
   }
 
   /** Creates a token's pool, and drops idle pools, such as those of revoked tokens. */

@@ -1,7 +1,7 @@
 import type { Clock } from '@holdfast/base';
 import type {
   ClientCommand,
-  EffectsAnswer,
+  EffectsResult,
   Failure,
   Operation,
   Query,
@@ -86,10 +86,10 @@ export class OutgoingRequest implements WriteSender {
     submit(nowMs);
   }
 
-  /** @param answer undefined for a missing key */
-  reply(operation: Operation, answer: Partial<EffectsAnswer> | undefined): void {
+  /** @param response undefined for a missing key */
+  reply(operation: Operation, response: Partial<EffectsResult> | undefined): void {
     const nowMs = this.#clock.monotonicMs();
-    if (answer?.outcome === 'retry') {
+    if (response?.outcome === 'retry') {
       if ('fallbackInput' in this.request && this.request.fallbackInput !== undefined)
         this.request = { ...this.request, input: this.request.fallbackInput(), fallbackInput: undefined };
       if (nowMs < this.#deferredUntilMs) this.#submit?.(nowMs);
@@ -99,8 +99,8 @@ export class OutgoingRequest implements WriteSender {
     this.onEnd?.();
     // The leader may execute only some commands, or none. The caller decodes the output, and reports their progress.
     if (this.request.type !== 'execute') for (const sender of this.senders) sender.onProgress(nowMs);
-    if (answer === undefined) this.#target.fail(0, { code: 'NOT_FOUND', id: '' });
-    else this.#target.reply(0, operation, answer);
+    if (response === undefined) this.#target.fail(0, { code: 'NOT_FOUND', id: '' });
+    else this.#target.reply(0, operation, response);
   }
 
   fail(failure: Failure): void {

@@ -45,7 +45,7 @@ export interface ProxiedWrite {
   readonly isNative?: boolean;
   readonly timeoutMs: number;
   /** @param onEnd gets the response, or nothing if the write fails */
-  start(onEnd?: (answer?: object) => void): void;
+  start(onEnd?: (response?: object) => void): void;
   /** Refuses the write. That counts as an error only for a native client, because a proxy sends the write again. */
   handBack(failure: Failure): void;
 }
@@ -56,19 +56,19 @@ export interface ProxyHandler {
   commandOf(principal: Principal, write: ProxyWrite): ProxiedCommand | Promise<ProxiedCommand>;
   /** Starts a write when it has its turn, or hands it back. */
   schedule(connection: ProxyConnection, write: ProxiedWrite): void;
-  answer(connection: ProxyConnection, query: HandledQuery, timeoutMs: number): Promise<object>;
+  respond(connection: ProxyConnection, query: HandledQuery, timeoutMs: number): Promise<object>;
   /** The first key and script of a batch, for the slow log. Undefined if decoding it again would stall the node. */
   subjectOf(principal: Principal, units: Uint8Array): Pick<RequestDescription, 'id' | 'script'> | undefined;
   onClose(connection: ProxyConnection): void;
 }
 
 /** Wraps `target` so that the response to an internal command arrives under the client's original operation `type`. */
-export function answeringAs(type: Operation, target: ReplyTarget, onEnd?: (answer?: object) => void): ReplyTarget {
+export function respondingAs(type: Operation, target: ReplyTarget, onEnd?: (response?: object) => void): ReplyTarget {
   return {
     sinceMs: target.sinceMs,
-    reply(number, _operation, answer) {
-      target.reply(number, type, answer);
-      onEnd?.(answer);
+    reply(number, _operation, response) {
+      target.reply(number, type, response);
+      onEnd?.(response);
     },
     fail(number, failure) {
       target.fail(number, failure);

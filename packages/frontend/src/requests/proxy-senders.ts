@@ -1,4 +1,4 @@
-import { PassingMap } from '@holdfast/base';
+import { TransientMap } from '@holdfast/base';
 import { timeouts, type WireRequest, type WriteSender } from '@holdfast/protocol';
 import { proposalValidity, renewalMs, Sender } from './late-writes.ts';
 import type { PauseWatch } from './pause-watch.ts';
@@ -10,7 +10,7 @@ import type { PauseWatch } from './pause-watch.ts';
 export class ProxySenders {
   readonly #pauses: PauseWatch;
   /** The writes that the proxy still waits for, by request number. */
-  readonly #awaited = new PassingMap<number, Sender>();
+  readonly #awaited = new TransientMap<number, Sender>();
   #lowestUnanswered = 0;
 
   constructor(pauses: PauseWatch) {

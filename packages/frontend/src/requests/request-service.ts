@@ -42,11 +42,11 @@ import { IdentityPools } from './identity-pool.ts';
 import type { ListenerWrite, RequestRoute } from './outgoing-request.ts';
 import { PauseWatch } from './pause-watch.ts';
 import {
-  answeringAs,
   type HandledQuery,
   type ProxiedCommand,
   type ProxiedWrite,
   type ProxyHandler,
+  respondingAs,
 } from './proxy-ports.ts';
 import { Recorder, type RecorderPorts } from './recorder.ts';
 import { Submission } from './submission.ts';
@@ -78,7 +78,7 @@ interface AttachedMember {
 }
 
 /** A native client numbers and retries its writes itself. */
-interface NativeClient extends Pick<RequestIdentity, 'clientId' | 'bornMs'> {
+interface NativeClient extends Pick<RequestIdentity, 'clientId' | 'createdMs'> {
   readonly principal: Principal;
   readonly extensions?: { readonly proxy?: unknown };
 }
@@ -236,7 +236,7 @@ export class RequestService {
         const query = admit(submission, definition, decodeQuery(operationCode, body));
         if (query.type === 'redis-get')
           this.#member.failover.submitView(viewOfGets(query), timeoutMs, submission.ofGets(query, number));
-        else if (isProxyRequest(query)) this.#answerProxy(client, query, timeoutMs, submission, number);
+        else if (isProxyRequest(query)) this.#serveProxy(client, query, timeoutMs, submission, number);
         else this.#member.local.submitQuery(query, timeoutMs, submission, number);
       } else if (definition?.kind === 'write') {
         const command = admit(submission, definition, decodeCommandBody(operationCode, body) as ClientCommand);
@@ -253,7 +253,7 @@ export class RequestService {
         // deducted.
         const marginMs = Math.min(timeouts.replyMarginMs, timeoutMs / 4);
         const lostMs = sender ? 0 : Math.max(0, this.pauses.unreadMs(submission.startedAtMs) - marginMs);
-        const identity = { clientId: client.clientId, bornMs: client.bornMs, sequence, lowestUnanswered };
+        const identity = { clientId: client.clientId, createdMs: client.createdMs, sequence, lowestUnanswered };
         const enqueue = (replacement: ProxiedCommand | undefined): void => {
           const proposed = replacement === undefined ? body : encodeCommandBody(replacement);
           const write = prepare(client.principal, identity, replacement ?? command, proposed, number);
@@ -265,7 +265,7 @@ export class RequestService {
               cost: writeCost(body.length),
               timeoutMs,
               deadlineMs: submission.startedAtMs + timeoutMs,
-              target: replacement || onEnd ? answeringAs(command.type, submission, onEnd) : submission,
+              target: replacement || onEnd ? respondingAs(command.type, submission, onEnd) : submission,
               number,
               sender,
               start: (leftMs, started) => propose(this.#member.local, write, Math.max(0, leftMs - lostMs), started),
@@ -306,11 +306,11 @@ export class RequestService {
     return this.proxies;
   }
 
-  #answerProxy(client: NativeClient, query: HandledQuery, timeoutMs: number, to: Submission, number: number): void {
+  #serveProxy(client: NativeClient, query: HandledQuery, timeoutMs: number, to: Submission, number: number): void {
     // The reads that the handler makes are counted instead.
     to.commands = 0;
-    this.#proxies.answer(client, query, timeoutMs).then(
-      (answer) => to.reply(number, query.type, answer),
+    this.#proxies.respond(client, query, timeoutMs).then(
+      (response) => to.reply(number, query.type, response),
       (error) => to.fail(number, failureOf(error)),
     );
   }

@@ -1,10 +1,9 @@
 import type { DeleteMatchingOptions, RequestOptions } from '@holdfast/client';
-import { Operations, type ReadAnswer } from '@holdfast/client/internal';
+import { Operations, type ResponseDecoder } from '@holdfast/client/internal';
 import {
   type AccessLevel,
   type Answers,
-  answerTo,
-  encodeAnswer,
+  encodeResponse,
   invalid,
   isQuick,
   isWrite,
@@ -13,6 +12,7 @@ import {
   type ReplyTarget,
   type Request,
   RequestError,
+  responseTo,
   timeouts,
   transferMs,
 } from '@holdfast/protocol';
@@ -83,19 +83,19 @@ export class Requester extends Operations {
   }
 
   /** Like `send`, with a promise. */
-  request<Answer>(request: ListenerRequest, others?: readonly Requester[]): Promise<Answer> {
-    return answerTo((target) => this.send(request, target, others));
+  request<Result>(request: ListenerRequest, others?: readonly Requester[]): Promise<Result> {
+    return responseTo((target) => this.send(request, target, others));
   }
 
   protected submit(
     request: Request,
     options: RequestOptions,
-    read: ReadAnswer,
+    read: ResponseDecoder,
     absentAsUndefined: boolean,
   ): Promise<unknown> {
     const { service, principal } = this;
     const { timeoutMs = this.defaultTimeoutMs + transferMs(payloadBytes(request)), requestId, signal } = options;
-    const answer = new Promise((resolve, reject) => {
+    const response = new Promise((resolve, reject) => {
       signal?.throwIfAborted();
       if (requestId !== undefined && !isWrite(request)) {
         throw invalid(`${request.type} is read-only and does not accept a request id`, 'omit the request id');
@@ -105,7 +105,7 @@ export class Requester extends Operations {
         reply(_number, operation, value) {
           try {
             // Encoding copies the response out of the replica's memory.
-            resolve(read(request.type, encodeAnswer(operation, value as Answers[Operation])));
+            resolve(read(request.type, encodeResponse(operation, value as Answers[Operation])));
           } catch (error) {
             reject(error);
           }
@@ -117,11 +117,11 @@ export class Requester extends Operations {
       });
       service.route.send(outgoing, timeoutMs, repeated);
     });
-    return isQuick(request.type) ? answer : this.#within(answer, timeoutMs, signal);
+    return isQuick(request.type) ? response : this.#within(response, timeoutMs, signal);
   }
 
   /** The replica enforces the deadline of writes and lookups, but does not interrupt a scan or a watch. */
-  #within(answer: Promise<unknown>, timeoutMs: number, signal: AbortSignal | undefined): Promise<unknown> {
+  #within(response: Promise<unknown>, timeoutMs: number, signal: AbortSignal | undefined): Promise<unknown> {
     return new Promise((resolve, reject) => {
       const release = (): void => {
         timer.cancel();
@@ -136,7 +136,7 @@ export class Requester extends Operations {
         giveUp(new RequestError({ code: 'TIMEOUT', timeoutMs })),
       );
       signal?.addEventListener('abort', onAbort);
-      answer.then(resolve, reject).finally(release);
+      response.then(resolve, reject).finally(release);
     });
   }
 }

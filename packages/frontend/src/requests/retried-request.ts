@@ -1,12 +1,12 @@
 import { formatRequestId } from '@holdfast/client/internal';
 import {
   backoffMs,
-  bornTooLateMs,
   type ClientCommand,
+  cachedBytesMaxOf,
+  cachedBytesOf,
+  createdInFutureMs,
   type Failure,
   isWrite,
-  keptBytesMaxOf,
-  keptBytesOf,
   mayBeApplied,
   nextStep,
   type Operation,
@@ -80,9 +80,9 @@ class RetriedRequest implements ReplyTarget {
     else this.#write(request, nowMs);
   }
 
-  reply(_number: number, operation: Operation, answer: object): void {
-    this.#ticket?.identity.answered(this.#ticket.sequence, keptBytesOf(operation as ClientCommand['type'], answer));
-    this.#outgoing.reply(operation, answer);
+  reply(_number: number, operation: Operation, response: object): void {
+    this.#ticket?.identity.complete(this.#ticket.sequence, cachedBytesOf(operation as ClientCommand['type'], response));
+    this.#outgoing.reply(operation, response);
   }
 
   fail(_number: number, failure: Failure): void {
@@ -91,7 +91,7 @@ class RetriedRequest implements ReplyTarget {
     if (failure.code === 'OVERLOADED') ticket?.identity.refused(ticket.identity.lowestUnanswered(ticket.sequence));
     const step = nextStep(failure, ticket && this);
     if (step === 'renew') {
-      this.#retireIdentity(bornTooLateMs(failure));
+      this.#retireIdentity(createdInFutureMs(failure));
       this.#retry(clockUnsettled);
     } else if (step === 'retry') {
       // A starting node's cluster time is stale, so the next attempt gets a client ID with a fresh creation time.
@@ -121,7 +121,7 @@ class RetriedRequest implements ReplyTarget {
     }
     const attemptMs = timeouts.attemptMsMax + transferMs(payloadBytes(request));
     const leftMs = Math.max(1, Math.min(this.#deadlineMs - nowMs, this.sender ? attemptMs : Number.POSITIVE_INFINITY));
-    this.#ticket ??= service.identities.begin(principal.name, keptBytesMaxOf(request), nowMs);
+    this.#ticket ??= service.identities.begin(principal.name, cachedBytesMaxOf(request), nowMs);
     if (this.#ticket === undefined) {
       this.fail(0, windowsFull);
       return;
@@ -129,7 +129,7 @@ class RetriedRequest implements ReplyTarget {
     const { identity, sequence } = this.#ticket;
     const numbered = {
       clientId: identity.clientId,
-      bornMs: service.identities.bornMs(identity),
+      createdMs: service.identities.createdMs(identity),
       sequence,
       lowestUnanswered: identity.lowestUnanswered(sequence),
     };
@@ -153,9 +153,9 @@ class RetriedRequest implements ReplyTarget {
     if (this.#ticket === undefined) return;
     const { identities } = this.#service;
     const { identity, sequence } = this.#ticket;
-    const clusterTimeMs = aheadMs === undefined ? undefined : identities.bornMs(identity) - aheadMs;
+    const clusterTimeMs = aheadMs === undefined ? undefined : identities.createdMs(identity) - aheadMs;
     identities.retire(this.#outgoing.principal.name, identity, clusterTimeMs);
-    identity.answered(sequence, 0);
+    identity.complete(sequence, 0);
     this.#ticket = undefined;
   }
 
@@ -167,10 +167,10 @@ class RetriedRequest implements ReplyTarget {
     const { identity, sequence } = this.#ticket;
     // The cluster keeps an abandoned write's reply while it has space, for a repeat by the caller.
     if (isUnknown || this.isRepeat) identity.abandon(sequence);
-    else identity.answered(sequence, 0);
-    const { clientId, bornMs } = identity;
+    else identity.complete(sequence, 0);
+    const { clientId, createdMs } = identity;
     this.#outgoing.fail(
-      isUnknown ? { code: 'OUTCOME_UNKNOWN', requestId: formatRequestId({ clientId, bornMs, sequence }) } : failure,
+      isUnknown ? { code: 'OUTCOME_UNKNOWN', requestId: formatRequestId({ clientId, createdMs, sequence }) } : failure,
     );
   }
 }

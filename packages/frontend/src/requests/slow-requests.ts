@@ -22,11 +22,11 @@ export function firstIdOf(request: Request): string | undefined {
 }
 
 /** The size of the session data and listed IDs in a response. */
-export function dataBytes(operation: Operation, answer: object): number {
-  if (operation === 'get' || operation === 'take') return (answer as Answers['get']).data.length;
-  if (isRedisBatch(operation)) return (answer as Answers['redis-read' | 'redis-write']).output?.length ?? 0;
+export function dataBytes(operation: Operation, response: object): number {
+  if (operation === 'get' || operation === 'take') return (response as Answers['get']).data.length;
+  if (isRedisBatch(operation)) return (response as Answers['redis-read' | 'redis-write']).output?.length ?? 0;
   if (operation === 'redis-get')
-    return (answer as Answers['redis-get']).values.reduce((sum, data) => sum + (data?.length ?? 0), 0);
+    return (response as Answers['redis-get']).values.reduce((sum, data) => sum + (data?.length ?? 0), 0);
   if (operation !== 'list') return 0;
-  return (answer as Answers['list']).items.reduce((sum, { id, data }) => sum + id.length + (data?.length ?? 0), 0);
+  return (response as Answers['list']).items.reduce((sum, { id, data }) => sum + id.length + (data?.length ?? 0), 0);
 }

@@ -101,14 +101,14 @@ export class Submission implements ReplyTarget, MeteredRequest {
     };
     return {
       sinceMs: this.startedAtMs,
-      reply: (_number, _operation, answer) => {
-        const { values } = answer as Answers['redis-get'];
+      reply: (_number, _operation, response) => {
+        const { values } = response as Answers['redis-get'];
         this.commands = this.reads = values.length;
         values.forEach((data, at) => {
           if (isPipeline) this.#ports.meter.countLookup(data !== null);
           else record(ids[at] as string, data?.length ?? 0, data === null ? notFound : undefined);
         });
-        (isPipeline && values.length > 0 ? this : this.#target).reply(number, 'redis-get', answer);
+        (isPipeline && values.length > 0 ? this : this.#target).reply(number, 'redis-get', response);
       },
       fail: (_number, failure) => {
         this.commands = this.reads = ids.length;
@@ -118,10 +118,10 @@ export class Submission implements ReplyTarget, MeteredRequest {
     };
   }
 
-  reply(number: number, operation: Operation, answer: object): void {
-    if (this.caller !== undefined) this.sentBytes = dataBytes(operation, answer);
-    this.#end(this.failureIn?.(answer));
-    this.#target.reply(number, operation, redact(this.principal, operation, answer));
+  reply(number: number, operation: Operation, response: object): void {
+    if (this.caller !== undefined) this.sentBytes = dataBytes(operation, response);
+    this.#end(this.failureIn?.(response));
+    this.#target.reply(number, operation, redact(this.principal, operation, response));
   }
 
   fail(number: number, failure: Failure): void {

@@ -66,8 +66,8 @@ export class WriteQueue implements Share {
   }
 
   /** A new write would start at once. */
-  get hasRoom(): boolean {
-    return this.#waiting.length === 0 && this.#ports.admission.roomOf(this) > 0;
+  get hasCapacity(): boolean {
+    return this.#waiting.length === 0 && this.#ports.admission.capacityOf(this) > 0;
   }
 
   add(write: QueuedWrite): void {
@@ -75,7 +75,7 @@ export class WriteQueue implements Share {
     // The connection may have closed while the write was being prepared.
     if (this.#isClosed) write.target.fail(write.number, closed);
     // A write with a short timeout skips the queue, which may be checked only once per sample interval.
-    else if (this.hasRoom || write.timeoutMs <= 2 * sampleMs.value) {
+    else if (this.hasCapacity || write.timeoutMs <= 2 * sampleMs.value) {
       if (write.timeoutMs < admission.latencyMs) write.target.fail(write.number, tooLate);
       else this.#start(write, write.timeoutMs);
     } else if (this.#isFull(write)) write.target.fail(write.number, full);
@@ -127,15 +127,15 @@ export class WriteQueue implements Share {
     const starting: QueuedWrite[] = [];
     const late: QueuedWrite[] = [];
     const waiting: QueuedWrite[] = [];
-    let room = admission.roomOf(this);
+    let capacity = admission.capacityOf(this);
     for (const write of this.#waiting) {
       const leftMs = write.deadlineMs - nowMs;
       const marginMs = Math.min(write.timeoutMs / 2, MARGIN_SAMPLES * sampleMs.value);
       if (leftMs <= Math.max(neededMs, marginMs)) late.push(write);
-      else if (room <= 0) waiting.push(write);
+      else if (capacity <= 0) waiting.push(write);
       else {
         starting.push(write);
-        room -= write.cost;
+        capacity -= write.cost;
       }
     }
     for (const { timeoutMs } of late) shedder.missed(Math.max(timeoutMs, defaultTimeoutMs.value));
@@ -184,9 +184,9 @@ class StartedWrite implements ReplyTarget {
     this.#target = target;
   }
 
-  reply(number: number, operation: Operation, answer: object): void {
+  reply(number: number, operation: Operation, response: object): void {
     this.#finish(true);
-    this.#target.reply(number, operation, answer);
+    this.#target.reply(number, operation, response);
   }
 
   fail(number: number, failure: Failure): void {

@@ -9,7 +9,7 @@ import type { ConnectionMeter, ListenerCounts, ListenerName } from '@holdfast/mo
 const TABLE_SHARE = 1 / 5;
 /** The share of descriptors for unfinished handshakes on the port of members and native clients. */
 const HANDSHAKE_SHARE = 1 / 16;
-const LINK_SHARE = 0.6;
+const CONNECTION_SHARE = 0.6;
 /** Descriptors set aside for the runtime, the log, snapshots, backups and peers. */
 const FIXED_DESCRIPTORS = 96;
 /** Each listener has these numbers of ordinary and reserved slots, whatever the other listeners use. */
@@ -24,7 +24,7 @@ const NATIVE_BYTES = 65_536;
 /** A node without a memory budget cannot tell how many native connections it can afford. */
 const UNBUDGETED_NATIVE_MAX = 1_000;
 /** Connections allowed above the native limit, for reserved slots and for clients that are being refused. */
-const SPARE_LINKS = 64;
+const SPARE_CONNECTIONS = 64;
 const LOG_INTERVAL_MS = 60_000;
 
 export interface ConnectionLimitsPorts {
@@ -54,7 +54,7 @@ export class ConnectionLimits {
   /** Connections to the port of members and native clients that have not finished their handshake. */
   readonly handshakesMax: number;
   /** Limits established connections to that port, clients or not. It exceeds the native listener's limit. */
-  readonly linksMax: number;
+  readonly connectionsMax: number;
   readonly #ports: ConnectionLimitsPorts;
   /** Descriptors that the listeners share. */
   readonly #sharedMax: number;
@@ -68,7 +68,10 @@ export class ConnectionLimits {
     const keptBack = FIXED_DESCRIPTORS + this.handshakesMax + LISTENERS * (GUARANTEED_SLOTS + RESERVED_SLOTS);
     this.#sharedMax = Math.floor((1 - TABLE_SHARE) * descriptorsMax) - keptBack;
     const nativeMax = this.#lowestBound(this.#nativeBound, NATIVE_BYTES, 0).max;
-    this.linksMax = Math.max(nativeMax + SPARE_LINKS, Math.min(4_096, Math.floor(LINK_SHARE * descriptorsMax)));
+    this.connectionsMax = Math.max(
+      nativeMax + SPARE_CONNECTIONS,
+      Math.min(4_096, Math.floor(CONNECTION_SHARE * descriptorsMax)),
+    );
   }
 
   /** Only memory and descriptors limit native connections, because the leader needs one for every client that writes. */

@@ -1,7 +1,7 @@
 /** `If-Match` and `If-None-Match`, as in RFC 9110 section 13. The entity tag of a session is its revision. */
 import type { IncomingHttpHeaders } from 'node:http';
 import { excerpt, invalid, isRequestError, RequestError } from '@holdfast/protocol';
-import type { Answer } from '../exchange/answer.ts';
+import type { HttpResponse } from '../exchange/answer.ts';
 import { Refusal } from '../exchange/refusal.ts';
 import type { Call, Operation } from './operation.ts';
 import type { Parameters } from './parameter.ts';
@@ -28,8 +28,8 @@ export function etagOf(revision: number): string {
  * Runs an operation under the preconditions in its headers. One that a write cannot check is refused, not ignored.
  * @throws {RequestError} VALIDATION; CONFLICT, with status 412 if a precondition fails
  */
-export async function runConditionally({ method, query = {}, run }: Operation, call: AnyCall): Promise<Answer> {
-  const { headers } = call.asked;
+export async function runConditionally({ method, query = {}, run }: Operation, call: AnyCall): Promise<HttpResponse> {
+  const { headers } = call.request;
   if (headers['if-match'] === undefined && headers['if-none-match'] === undefined) return run(call);
   if (method === 'GET') return conditionalRead(await run(call), call.id, headers);
   const match = parseTags(headers['if-match'], 'If-Match');
@@ -39,16 +39,16 @@ export async function runConditionally({ method, query = {}, run }: Operation, c
   return conditionalWrite(run, call, match, noneMatch);
 }
 
-function conditionalRead(answer: Answer, id: string, headers: IncomingHttpHeaders): Answer {
-  const { etag } = answer.headers;
-  if (typeof etag !== 'string') return answer;
+function conditionalRead(response: HttpResponse, id: string, headers: IncomingHttpHeaders): HttpResponse {
+  const { etag } = response.headers;
+  if (typeof etag !== 'string') return response;
   const currentRevision = Number(etag.slice(1, -1));
   if (!matches(parseTags(headers['if-match'], 'If-Match') ?? '*', currentRevision)) {
     throw new Refusal(412, { code: 'CONFLICT', id, currentRevision });
   }
   // Not parsed strictly: a malformed validator only costs a full response.
   const cached = headers['if-none-match'];
-  return cached === '*' || cached?.includes(etag) ? { status: 304, headers: { etag }, body: '' } : answer;
+  return cached === '*' || cached?.includes(etag) ? { status: 304, headers: { etag }, body: '' } : response;
 }
 
 /** Guards the write with one revision that satisfies the headers, and retries while the current one does too. */
@@ -57,7 +57,7 @@ async function conditionalWrite(
   call: AnyCall,
   match: Tags | undefined,
   noneMatch: Tags | undefined,
-): Promise<Answer> {
+): Promise<HttpResponse> {
   const { ifRevision, ifAbsent, ...query } = call.query as Guard;
   const { requestId, ...readOptions } = call.options;
   const guardFor = (revision: number | null): Guard => {

@@ -3,7 +3,7 @@
 import { asObject, checkShape, guardShapes, readJson, readTransaction } from '@holdfast/api-json';
 import { limits, type Shape, type Transaction, txnShapes } from '@holdfast/protocol';
 import { refused } from '../exchange/refusal.ts';
-import type { Asked } from '../exchange/route.ts';
+import type { HttpRequest } from '../exchange/route.ts';
 import { any, listOf, object, type Schema, schemaOf } from '../openapi/schema.ts';
 
 const jsonType = 'application/json';
@@ -18,19 +18,19 @@ export interface Content<T> {
   readonly schemas: Readonly<Record<string, Schema>>;
   readonly isOptional: boolean;
   /** @throws {RequestError} VALIDATION with the position of the error, TOO_LARGE */
-  readonly read: (asked: Asked) => Promise<T>;
+  readonly read: (request: HttpRequest) => Promise<T>;
 }
 
 /** The data of a session: JSON, or bytes that are kept as they are. */
 export const sessionData: Content<unknown> = {
   schemas: { [jsonType]: any, [bytesType]: { type: 'string', format: 'binary' } },
   isOptional: false,
-  async read(asked) {
-    const type = typeOf(asked);
-    if (type === bytesType) return asked.body(limits.valueBytesMax);
-    if (!jsonTypes.test(type)) throw notTaken(type, `send JSON as ${jsonType}, or bytes as ${bytesType}`);
+  async read(request) {
+    const type = typeOf(request);
+    if (type === bytesType) return request.body(limits.valueBytesMax);
+    if (!jsonTypes.test(type)) throw unsupportedFormat(type, `send JSON as ${jsonType}, or bytes as ${bytesType}`);
     const hint = `enclose a JSON string in double quotes; ${asBytes}`;
-    return readJson(await asked.body(textBytesMax), 'the data', hint, limits.valueBytesMax);
+    return readJson(await request.body(textBytesMax), 'the data', hint, limits.valueBytesMax);
   },
 };
 const asBytes = `to store raw bytes, send Content-Type: ${bytesType}`;
@@ -42,8 +42,8 @@ export function fields<T extends object>(shape: Shape, isOptional = false): Cont
   return {
     schemas: { [jsonType]: schemaOf(shape) },
     isOptional,
-    async read(asked) {
-      const bytes = await jsonBytes(asked);
+    async read(request) {
+      const bytes = await jsonBytes(request);
       if (isOptional && bytes.length === 0) return {} as T;
       const given = asObject(readJson(bytes, 'the body', hint), 'the body', hint);
       checkShape(given, shape, 'the body');
@@ -57,7 +57,7 @@ export const transaction: Content<Transaction> = {
     [jsonType]: object({ 'guards?': oneOf(guardShapes), 'then?': oneOf(txnShapes), 'else?': oneOf(txnShapes) }),
   },
   isOptional: false,
-  read: async (asked) => readTransaction(readJson(await jsonBytes(asked), 'the transaction', 'send valid JSON')),
+  read: async (request) => readTransaction(readJson(await jsonBytes(request), 'the transaction', 'send valid JSON')),
 };
 
 /** The schema of an array of objects that are discriminated by their `type` field. */
@@ -69,19 +69,19 @@ function oneOf(shapes: Readonly<Record<string, Shape>>): Schema {
   return listOf({ oneOf: each });
 }
 
-async function jsonBytes(asked: Asked): Promise<Uint8Array> {
-  const type = typeOf(asked);
-  if (!jsonTypes.test(type)) throw notTaken(type, `send JSON as ${jsonType}`);
-  return asked.body(textBytesMax);
+async function jsonBytes(request: HttpRequest): Promise<Uint8Array> {
+  const type = typeOf(request);
+  if (!jsonTypes.test(type)) throw unsupportedFormat(type, `send JSON as ${jsonType}`);
+  return request.body(textBytesMax);
 }
 
 /** Returns the media type without parameters. Rejects compressed bodies, which would be stored as is or misparsed. */
-function typeOf({ headers }: Asked): string {
+function typeOf({ headers }: HttpRequest): string {
   const encoding = headers['content-encoding'] ?? 'identity';
-  if (encoding !== 'identity') throw notTaken(`Content-Encoding ${encoding}`, 'send the body uncompressed');
+  if (encoding !== 'identity') throw unsupportedFormat(`Content-Encoding ${encoding}`, 'send the body uncompressed');
   return (headers['content-type'] ?? '').replace(/;.*/s, '').trim().toLowerCase();
 }
 
-function notTaken(what: string, hint: string): Error {
+function unsupportedFormat(what: string, hint: string): Error {
   return refused(415, `unsupported request body format: ${what}`, hint);
 }

@@ -2,8 +2,8 @@
 
 import type { RequestOptions } from '@holdfast/client';
 import type { Requester } from '@holdfast/frontend';
-import type { Answer } from '../exchange/answer.ts';
-import type { Asked, Method } from '../exchange/route.ts';
+import type { HttpResponse } from '../exchange/answer.ts';
+import type { HttpRequest, Method } from '../exchange/route.ts';
 import type { SchemaName } from '../openapi/components.ts';
 import type { Content } from './content.ts';
 import type { Parameters, Values } from './parameter.ts';
@@ -20,8 +20,8 @@ export interface Operation<P extends Parameters = Parameters, B = unknown> {
   /** Whether this is a single write, which is applied only once if retried with its request ID. Default false. */
   readonly isRepeatable?: boolean;
   /** The response schema for each media type. */
-  readonly answers: Readonly<Record<string, SchemaName | 'Bytes'>>;
-  readonly run: (call: Call<P, B>) => Promise<Answer>;
+  readonly responses: Readonly<Record<string, SchemaName | 'Bytes'>>;
+  readonly run: (call: Call<P, B>) => Promise<HttpResponse>;
 }
 
 /** A parsed and validated request. */
@@ -33,7 +33,7 @@ export interface Call<P extends Parameters, B> {
   readonly body: B;
   /** Options to pass to `requester`: the timeout, and the request ID of a retried write. */
   readonly options: RequestOptions;
-  readonly asked: Asked;
+  readonly request: HttpRequest;
 }
 
 /** Type-checks one definition, and erases its type parameters so that it fits in a list of operations. */

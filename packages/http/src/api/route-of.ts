@@ -32,20 +32,20 @@ export function routeOf(operation: Operation, backend: HttpBackend): Route {
     path,
     access: 'members',
     description: describe(operation, parameters),
-    async answer(asked) {
-      const { timeoutMs, requestId, ...given } = readQuery(asked.query, parameters);
+    async handle(request) {
+      const { timeoutMs, requestId, ...given } = readQuery(request.query, parameters);
       const { id, ...others } = given;
       if (!backend.hasStarted()) throw new RequestError({ code: 'NOT_READY', problem: 'this node is starting' });
-      const { requester } = asked;
+      const { requester } = request;
       // Authorize here, before the body is read. A deletion whose filter matches nothing would never be checked.
       if (method !== 'GET') requester.require('write', operation.name);
       const call = {
         requester,
-        id: isOfOne ? idOf(asked.parts.id, id as string | undefined) : '',
+        id: isOfOne ? idOf(request.parts.id, id as string | undefined) : '',
         query: isOfOne ? others : given,
-        body: await body?.read(asked),
+        body: await body?.read(request),
         options: { ...(timeoutMs !== undefined && { timeoutMs }), ...(requestId !== undefined && { requestId }) },
-        asked,
+        request,
       };
       return runConditionally(operation, call as Call<Parameters, unknown>);
     },

@@ -19,7 +19,7 @@ export function clusterRoutes(backend: HttpBackend): readonly Route[] {
         'Returns the status and health of the cluster; works without a quorum',
         'application/json',
       ),
-      answer({ requester }) {
+      handle({ requester }) {
         requester.require('monitor', 'overview', 'all');
         return json(backend.overview());
       },
@@ -29,7 +29,7 @@ export function clusterRoutes(backend: HttpBackend): readonly Route[] {
       path: '/v1/cluster/stream',
       access: 'members',
       description: described('followCluster', 'Streams the cluster overview once per second', 'text/event-stream'),
-      answer({ requester, signal }) {
+      handle({ requester, signal }) {
         requester.require('monitor', 'overview', 'all');
         return {
           status: 200,

@@ -1,8 +1,8 @@
 /** The OpenAPI schema of the cluster overview. */
 import type {
   ClientTraffic,
+  ClusterEvent,
   Finding,
-  Happening,
   HealthCheck,
   History,
   NodeOverview,
@@ -82,12 +82,12 @@ const history = object({
   writeP99Ms: samples('p99 write latency on the slowest node'),
 } satisfies Record<keyof History, Schema>);
 
-const happening = object({
+const clusterEvent = object({
   atMs: is(number, 'Time of the event'),
   kind: is(text, 'Category, such as `leader` or `disk`'),
   text: is(text, 'What happened'),
   detail: maybe(text, 'A duration, an address or a term'),
-} satisfies Record<keyof Happening, Schema>);
+} satisfies Record<keyof ClusterEvent, Schema>);
 
 const tokenTraffic = {
   token: is(text, 'Name of the token'),
@@ -123,7 +123,7 @@ export const overview = object({
   shards: is(listOf(integer), 'Sessions in each shard'),
   nodes: is(listOf(node), 'Cluster members'),
   history: is(history, 'Metrics for the last ten minutes'),
-  happened: is(listOf(happening), 'Recent cluster events, newest first'),
+  happened: is(listOf(clusterEvent), 'Recent cluster events, newest first'),
   writeParts: is(
     listOf(object({ name: is(text, 'Phase'), medianMs: is(number, 'Median latency') })),
     'Write latency by phase, slowest first',

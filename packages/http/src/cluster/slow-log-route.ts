@@ -8,7 +8,7 @@ export const slowLogOperation = operation({
   path: '/v1/slowlog',
   summary: 'Returns the newest slow, large and delayed requests of all nodes; works without a quorum',
   query: { limit: integer, token: text },
-  answers: { 'application/json': 'SlowLog' },
+  responses: { 'application/json': 'SlowLog' },
   async run({ requester, query: { limit = 10, token = null }, options }) {
     return json((await requester.execute<'slowlog'>({ type: 'slowlog', limit, token, reset: false }, options)).page);
   },

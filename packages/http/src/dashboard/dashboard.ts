@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import { script, style } from '#page';
-import type { Answer } from '../exchange/answer.ts';
+import type { HttpResponse } from '../exchange/answer.ts';
 import type { Route } from '../exchange/route.ts';
 
 /** Script and style are inlined, so that a load balancer cannot mix assets from nodes of different versions. */
@@ -42,7 +42,7 @@ export const dashboard: Route = {
   method: 'GET',
   path: '/',
   access: 'members',
-  answer: (): Answer => ({
+  handle: (): HttpResponse => ({
     status: 200,
     headers: {
       'content-type': 'text/html; charset=utf-8',

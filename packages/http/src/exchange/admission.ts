@@ -6,7 +6,7 @@ import { type Authenticator, type Grant, passwordCredential } from '@holdfast/fr
 import { type Failure, RequestError } from '@holdfast/protocol';
 import { Refusal } from './refusal.ts';
 
-export interface Door {
+export interface AccessPolicy {
   readonly authenticator: Authenticator;
   /** Whether a name is allowed in the Host header. IP addresses and `localhost` always are. */
   readonly isOwnName: (name: string) => boolean;
@@ -20,7 +20,10 @@ export interface Door {
  * rebinding shows as an unknown name in `Host`.
  * @throws {RequestError} NOT_AUTHORISED
  */
-export function refuseForeignPages({ headers, method }: IncomingMessage, { isOwnName, isEncrypted }: Door): void {
+export function refuseForeignPages(
+  { headers, method }: IncomingMessage,
+  { isOwnName, isEncrypted }: AccessPolicy,
+): void {
   const { host = '', origin } = headers;
   const name = nameIn(host);
   if (host !== '' && isIP(name) === 0 && name !== 'localhost' && !isOwnName(name)) {
@@ -63,7 +66,7 @@ function isOf(origin: string, host: string, isEncrypted: boolean): boolean {
 /** @throws {RequestError} NOT_AUTHORISED; NOT_READY or NO_QUORUM when the node cannot verify a token now */
 export async function admit(
   { headers, socket }: IncomingMessage,
-  { authenticator, isEncrypted, checkCertificate }: Door,
+  { authenticator, isEncrypted, checkCertificate }: AccessPolicy,
 ): Promise<Grant> {
   const [remoteAddress, remotePort] = [withoutIPv4Mapping(socket.remoteAddress), socket.remotePort ?? 0];
   const isOnLoopback = isLoopback(remoteAddress);

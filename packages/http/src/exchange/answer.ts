@@ -1,7 +1,7 @@
 import { describe, type Failure, type FailureCode, failureOf, hintFor, isRetryable } from '@holdfast/protocol';
 import { Refusal } from './refusal.ts';
 
-export interface Answer {
+export interface HttpResponse {
   readonly status: number;
   /** A header with several values is sent as one line per value. */
   readonly headers: Readonly<Record<string, string | string[]>>;
@@ -9,11 +9,11 @@ export interface Answer {
   readonly body: string | Uint8Array | AsyncIterable<string | Uint8Array>;
 }
 
-export function text(body: string, status = 200): Answer {
+export function text(body: string, status = 200): HttpResponse {
   return { status, headers: { 'content-type': 'text/plain; charset=utf-8' }, body };
 }
 
-export function json(document: unknown, status = 200): Answer {
+export function json(document: unknown, status = 200): HttpResponse {
   return { status, headers: { 'content-type': 'application/json' }, body: `${JSON.stringify(document)}\n` };
 }
 
@@ -31,7 +31,7 @@ export function errorDocument(error: unknown): { readonly error: object } {
   };
 }
 
-export function failed(error: unknown): Answer {
+export function failed(error: unknown): HttpResponse {
   const status = error instanceof Refusal ? error.status : statusOf[failureOf(error).code];
   const { headers, body } = json(errorDocument(error), status);
   return {

@@ -31,9 +31,9 @@ export class Bodies {
    * @throws {RequestError} TOO_LARGE or OVERLOADED, as soon as a limit is exceeded
    */
   async read(request: IncomingMessage, sizeBytesMax: number): Promise<Uint8Array> {
-    const told = Number(request.headers['content-length'] ?? 0);
-    if (told > sizeBytesMax) throw tooLarge('the body', told, sizeBytesMax);
-    ClientBuffers.of(request.socket)?.expectBody(told);
+    const contentLength = Number(request.headers['content-length'] ?? 0);
+    if (contentLength > sizeBytesMax) throw tooLarge('the body', contentLength, sizeBytesMax);
+    ClientBuffers.of(request.socket)?.expectBody(contentLength);
     const chunks: Buffer[] = [];
     await new Promise<void>((resolve, reject) => {
       const end = (error?: Error | null): void => {
@@ -53,7 +53,7 @@ export class Bodies {
         this.#uploads.delete(end);
         this.#uploads.add(end);
         if (sizeBytes > sizeBytesMax) end(tooLarge('the body', sizeBytes, sizeBytesMax));
-        else this.#makeRoom();
+        else this.#enforceLimit();
         this.#onChunk(chunk.length);
       };
       const stopWatching = finished(request, end);
@@ -68,7 +68,7 @@ export class Bodies {
     this.#held.delete(request);
   }
 
-  #makeRoom(): void {
+  #enforceLimit(): void {
     for (const fail of this.#uploads) {
       if (this.#heldBytes <= this.#heldBytesMax) return;
       const problem = 'the memory limit for concurrent request bodies has been reached';

@@ -19,7 +19,7 @@ export class ClientBuffers implements BufferHolder {
   readonly #socket: Socket;
   readonly #memory: MemoryBudget;
   /** The socket's `bytesRead` at the time of the last response. */
-  #answeredBytes = 0;
+  #handledBytes = 0;
   /** The size of pipelined responses that wait behind an earlier one. */
   #queuedBytes = 0;
   /** The Content-Length of the body being received. */
@@ -48,7 +48,7 @@ export class ClientBuffers implements BufferHolder {
     const { bytesRead, writableLength, writableNeedDrain } = this.#socket;
     const streamBytes = this.#chunkBytes + (this.#isStreaming && writableNeedDrain ? STALLED_STREAM_BYTES : 0);
     return (
-      Math.max(bytesRead - this.#answeredBytes, this.#announcedBytes) + writableLength + this.#queuedBytes + streamBytes
+      Math.max(bytesRead - this.#handledBytes, this.#announcedBytes) + writableLength + this.#queuedBytes + streamBytes
     );
   }
 
@@ -59,7 +59,7 @@ export class ClientBuffers implements BufferHolder {
 
   /** Call after the whole response was written. */
   onResponse(response: ServerResponse, sizeBytes: number): void {
-    this.#answeredBytes = this.#socket.bytesRead;
+    this.#handledBytes = this.#socket.bytesRead;
     this.#announcedBytes = 0;
     this.#isStreaming = false;
     this.#chunkBytes = 0;

@@ -5,15 +5,15 @@ import type { Socket } from 'node:net';
 const waiting = new WeakMap<Socket, Set<() => void>>();
 
 /** Calls `onEnd` once, when the response has been sent or can no longer be sent. */
-export function whenEnded(response: ServerResponse, tell: () => void): void {
+export function whenEnded(response: ServerResponse, onEnd: () => void): void {
   const { socket } = response.req;
-  if (response.destroyed || socket.destroyed) tell();
-  else if (response.socket !== null) response.once('close', tell);
+  if (response.destroyed || socket.destroyed) onEnd();
+  else if (response.socket !== null) response.once('close', onEnd);
   else {
     // Node.js reports a closed connection only to the active response, not to queued ones.
     const all = waitingAt(socket);
     const end = (): void => {
-      if (all.delete(end)) tell();
+      if (all.delete(end)) onEnd();
     };
     all.add(end);
     response.once('close', end);

@@ -1,7 +1,7 @@
 /** Errors in server-sent events. */
 import type { IncomingMessage } from 'node:http';
 import { isRequestError, isRetryable } from '@holdfast/protocol';
-import { type Answer, errorDocument } from './answer.ts';
+import { errorDocument, type HttpResponse } from './answer.ts';
 
 export const streamType = 'text/event-stream';
 
@@ -13,7 +13,7 @@ export function failureEvent(error: unknown): string {
  * An `EventSource` gives up on any status but 200, and reconnects when a stream ends. So a temporary failure is sent as
  * a stream that ends at once. Undefined for other callers and for permanent failures.
  */
-export function reconnectAnswer({ method, headers }: IncomingMessage, error: unknown): Answer | undefined {
+export function reconnectResponse({ method, headers }: IncomingMessage, error: unknown): HttpResponse | undefined {
   if (method !== 'GET' || headers.accept !== streamType) return undefined;
   if (!isRequestError(error) || !isRetryable(error.failure)) return undefined;
   return { status: 200, headers: { 'content-type': streamType }, body: `retry: 1000\n${failureEvent(error)}` };

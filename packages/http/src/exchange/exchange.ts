@@ -9,12 +9,12 @@ import { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import { type RequestService, Sender } from '@holdfast/frontend';
 import { failureOf, invalid } from '@holdfast/protocol';
-import { admit, type Door, refuseForeignPages } from './admission.ts';
-import { type Answer, failed, json } from './answer.ts';
+import { type AccessPolicy, admit, refuseForeignPages } from './admission.ts';
+import { failed, type HttpResponse, json } from './answer.ts';
 import { type Bodies, dropRest } from './body.ts';
 import { ClientBuffers } from './client-buffers.ts';
 import { whenEnded } from './ending.ts';
-import { reconnectAnswer } from './event-source.ts';
+import { reconnectResponse } from './event-source.ts';
 import { MeteredRequester } from './metered-requester.ts';
 import { refused } from './refusal.ts';
 import type { Method } from './route.ts';
@@ -23,7 +23,7 @@ import type { Router } from './router.ts';
 /** The dependencies shared by all requests of a listener. */
 export interface Ports {
   readonly router: Router;
-  readonly door: Door;
+  readonly accessPolicy: AccessPolicy;
   readonly requests: RequestService;
   readonly bodies: Bodies;
 }
@@ -46,44 +46,44 @@ class HttpSender extends Sender {
 
 /** Never rejects, because no caller could handle the error. */
 export async function exchange(request: IncomingMessage, response: ServerResponse, ports: Ports): Promise<void> {
-  const answer = await answerOf(request, response, ports).catch(
-    (error: unknown) => reconnectAnswer(request, error) ?? failed(error),
+  const result = await dispatch(request, response, ports).catch(
+    (error: unknown) => reconnectResponse(request, error) ?? failed(error),
   );
   ports.bodies.release(request);
   try {
     if (!request.complete) await dropRest(request);
-    await send(request, response, answer);
+    await send(request, response, result);
   } catch {
     // The client is gone, or a streamed body failed. Closing the connection signals the truncation.
     response.destroy();
   }
 }
 
-async function answerOf(
+async function dispatch(
   request: IncomingMessage,
   response: ServerResponse,
-  { router, door, requests, bodies }: Ports,
-): Promise<Answer> {
+  { router, accessPolicy, requests, bodies }: Ports,
+): Promise<HttpResponse> {
   const sender = new HttpSender(request.socket, requests);
-  refuseForeignPages(request, door);
+  refuseForeignPages(request, accessPolicy);
   const method = (request.method === 'HEAD' ? 'GET' : request.method) as Method;
   const url = request.url ?? '';
   const [path = ''] = url.split('?', 1);
   const found = router.find(method, path);
   // Authenticate before a 404 or 405 too, so that unauthenticated callers cannot discover routes.
-  const grant = 'route' in found && found.route.access === 'anyone' ? undefined : await admit(request, door);
+  const grant = 'route' in found && found.route.access === 'anyone' ? undefined : await admit(request, accessPolicy);
   const principal = grant?.principal;
   if (grant?.verifier !== undefined) {
     // Event streams and slow uploads must not outlast a revocation.
-    const unwatch = door.authenticator.watch(grant, () => request.socket.destroy());
+    const unwatch = accessPolicy.authenticator.watch(grant, () => request.socket.destroy());
     whenEnded(response, unwatch);
   }
-  if (!('route' in found)) return found.length === 0 ? notThere(path) : notTaken(method, found);
+  if (!('route' in found)) return found.length === 0 ? notFound(path) : methodNotAllowed(method, found);
   const { route, parts } = found;
   const requester = principal && new MeteredRequester(requests, principal, undefined, sender);
   let receivedBytes = 0;
   try {
-    const answer = await route.answer({
+    const result = await route.handle({
       get requester() {
         if (requester === undefined) throw new Error(`${route.path} does not authenticate its callers`);
         return requester;
@@ -102,10 +102,10 @@ async function answerOf(
         return body;
       },
     });
-    const { body } = answer;
+    const { body } = result;
     const sentBytes = typeof body === 'string' || body instanceof Uint8Array ? body.length : 0;
     requester?.finish(receivedBytes, sentBytes, undefined);
-    return answer;
+    return result;
   } catch (error) {
     requester?.finish(receivedBytes, 0, failureOf(error).code);
     throw error;
@@ -129,8 +129,8 @@ function signalOfEnd(response: ServerResponse): AbortSignal {
   return gone.signal;
 }
 
-async function send(request: IncomingMessage, response: ServerResponse, answer: Answer): Promise<void> {
-  const { status, headers, body } = answer;
+async function send(request: IncomingMessage, response: ServerResponse, result: HttpResponse): Promise<void> {
+  const { status, headers, body } = result;
   const isWhole = typeof body === 'string' || body instanceof Uint8Array;
   const sizeBytes = isWhole ? Buffer.byteLength(body) : 0;
   const buffers = ClientBuffers.of(request.socket);
@@ -155,7 +155,7 @@ async function send(request: IncomingMessage, response: ServerResponse, answer: 
   buffers?.onResponse(response, sizeBytes);
 }
 
-function notThere(path: string): Answer {
+function notFound(path: string): HttpResponse {
   const hint = `${hintAt(path)}see GET /v1/openapi.json for the available endpoints`;
   return json({ error: { code: 'NOT_FOUND', message: `no endpoint matches ${path}`, hint, retryable: false } }, 404);
 }
@@ -166,9 +166,9 @@ function hintAt(path: string): string {
   return /^\/v1\/sessions\/[^/]+\/.+/.test(path) ? 'encode a slash in an id as %2F; ' : '';
 }
 
-function notTaken(method: string, methods: readonly Method[]): Answer {
-  const answer = failed(
+function methodNotAllowed(method: string, methods: readonly Method[]): HttpResponse {
+  const result = failed(
     refused(405, `method ${method} is not allowed for this endpoint`, `use ${methods.join(' or ')}`),
   );
-  return { ...answer, headers: { ...answer.headers, allow: methods.join(', ') } };
+  return { ...result, headers: { ...result.headers, allow: methods.join(', ') } };
 }

@@ -14,7 +14,7 @@ const long = [
 ] as const;
 const other = ['400 Bad Request', 'malformed HTTP/1.1 request', 'use an HTTP/1.1 client on this port'] as const;
 
-export function answerMalformed({ code = '' }: Error & { readonly code?: string }, socket: Duplex): void {
+export function rejectMalformed({ code = '' }: Error & { readonly code?: string }, socket: Duplex): void {
   const isHttp = code.startsWith('HPE_') || code === 'ERR_HTTP_REQUEST_TIMEOUT';
   if (!socket.writable || !isHttp) {
     socket.destroy();

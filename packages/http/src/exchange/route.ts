@@ -1,6 +1,6 @@
 import type { IncomingHttpHeaders } from 'node:http';
 import type { Requester } from '@holdfast/frontend';
-import type { Answer } from './answer.ts';
+import type { HttpResponse } from './answer.ts';
 
 /** `anyone` needs no authentication. `members` needs a token, unless local callers are exempt. */
 type Access = 'anyone' | 'members';
@@ -14,7 +14,7 @@ export interface Route {
   /** The OpenAPI operation object. Required for routes under `/v1/`. */
   readonly description?: Description;
   /** Handles the request. A thrown error becomes an error response. */
-  readonly answer: (asked: Asked) => Answer | Promise<Answer>;
+  readonly handle: (request: HttpRequest) => HttpResponse | Promise<HttpResponse>;
 }
 
 export interface Description {
@@ -25,7 +25,7 @@ export interface Description {
   readonly [member: string]: unknown;
 }
 
-export interface Asked {
+export interface HttpRequest {
   /** Submits requests with the caller's rights. Not available on routes for `anyone`. */
   readonly requester: Requester;
   /** The decoded path parameters. */

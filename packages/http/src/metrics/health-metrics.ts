@@ -12,7 +12,7 @@ export const healthMetrics: readonly Metric[] = [
     'holdfast_reload_failed',
     '1 while a secret, key or certificate on disk is unusable, by file.',
     ({ meters }) =>
-      reloadProblems(meters.facts.current).flatMap(([file, problem]) =>
+      reloadProblems(meters.info.current).flatMap(([file, problem]) =>
         sample(problem !== undefined, { file: file.toLowerCase().replace(' ', '_') }),
       ),
   ),
@@ -45,7 +45,7 @@ export const healthMetrics: readonly Metric[] = [
     'holdfast_advertised_address_reachable',
     '1 if this node can open a TCP connection to the advertised address of a running member, including its own.',
     ({ meters }) => {
-      const { reachableAddresses = [], unreachableAddresses = [] } = meters.facts.current;
+      const { reachableAddresses = [], unreachableAddresses = [] } = meters.info.current;
       const addresses = new Set([...reachableAddresses, ...unreachableAddresses]);
       return [...addresses].flatMap((address) => sample(reachableAddresses.includes(address), { address }));
     },
@@ -54,7 +54,7 @@ export const healthMetrics: readonly Metric[] = [
     'holdfast_node_slow',
     '1 if this node was much slower than its peers within the last minute, by cause: disk, cpu or network.',
     ({ meters }) => {
-      const { slowCause } = meters.facts.current;
+      const { slowCause } = meters.info.current;
       return slowCauses.flatMap((cause) => sample(cause === slowCause, { cause }));
     },
   ),
@@ -68,7 +68,7 @@ export const healthMetrics: readonly Metric[] = [
 function certificateTime(name: string, bound: 'NotBefore' | 'NotAfter', event: string): Metric {
   return nodeGauge(name, `Unix time at which the TLS certificate of the listener ${event}.`, ({ meters }) =>
     (['http', 'redis'] as const).flatMap((listener) => {
-      const timeMs = meters.facts.current[`${listener}Certificate${bound}Ms`];
+      const timeMs = meters.info.current[`${listener}Certificate${bound}Ms`];
       return timeMs === undefined ? [] : sample(timeMs / 1_000, { listener });
     }),
   );

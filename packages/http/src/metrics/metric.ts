@@ -1,7 +1,7 @@
 import { boundsMs, type Durations, type Gauges, type MemberGauges, type Meters } from '@holdfast/monitoring';
 
 /** The inputs from which all metrics of one scrape are read. */
-export interface Look {
+export interface Scrape {
   readonly meters: Meters;
   readonly gauges: Gauges;
 }
@@ -22,7 +22,7 @@ export interface Metric {
   /** The HELP text, written for readers who do not know Holdfast. */
   readonly help: string;
   /** Returns no samples while the value is unknown. */
-  readonly read: (look: Look) => readonly Sample[];
+  readonly read: (scrape: Scrape) => readonly Sample[];
 }
 
 /** Null and undefined mean that the value is currently unknown. */
@@ -30,8 +30,8 @@ type Value = number | boolean | null | undefined;
 /** One value, or several that are told apart by their labels. */
 export type Reading = Value | readonly Sample[];
 
-export function metric(type: Metric['type'], name: string, help: string, read: (look: Look) => Reading): Metric {
-  return { name, help, type, read: (look) => samplesOf(read(look)) };
+export function metric(type: Metric['type'], name: string, help: string, read: (scrape: Scrape) => Reading): Metric {
+  return { name, help, type, read: (scrape) => samplesOf(read(scrape)) };
 }
 
 function samplesOf(reading: Reading): readonly Sample[] {
@@ -43,7 +43,7 @@ export function counter(name: string, help: string, read: (meters: Meters) => Re
 }
 
 /** A gauge that is available from the start of the process. */
-export function nodeGauge(name: string, help: string, read: (look: Look) => Reading): Metric {
+export function nodeGauge(name: string, help: string, read: (scrape: Scrape) => Reading): Metric {
   return metric('gauge', name, help, read);
 }
 

@@ -15,7 +15,7 @@ export function metrics(backend: MetricsBackend): Route {
     method: 'GET',
     path: '/metrics',
     access: 'anyone',
-    answer: async () => ({ status: 200, headers: { 'content-type': contentType }, body: page.text() }),
+    handle: async () => ({ status: 200, headers: { 'content-type': contentType }, body: page.text() }),
   };
 }
 
@@ -31,7 +31,7 @@ export class MetricsPage {
 
   text(): string {
     // Read the gauges once, so that all metrics describe the same moment.
-    const look = { meters: this.#backend.meters, gauges: this.#backend.gauges() };
-    return this.#metrics.map((metric) => formatMetric(metric, metric.read(look))).join('\n');
+    const scrape = { meters: this.#backend.meters, gauges: this.#backend.gauges() };
+    return this.#metrics.map((metric) => formatMetric(metric, metric.read(scrape))).join('\n');
   }
 }

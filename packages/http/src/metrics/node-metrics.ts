@@ -51,7 +51,7 @@ const requests: readonly Metric[] = [
   nodeGauge(
     'holdfast_connected_proxies',
     'Proxies with at least one connection to this node. A proxy that writes is also connected to the leader.',
-    ({ meters }) => meters.facts.current.proxies?.length,
+    ({ meters }) => meters.info.current.proxies?.length,
   ),
   gauge(
     'holdfast_waiting_write_bytes',
@@ -202,7 +202,7 @@ const backups: readonly Metric[] = [
   nodeGauge(
     'holdfast_offsite_copy_max_age_seconds',
     'Age at which that copy is overdue. Absent before the first report, and 0 after backup report --forget.',
-    ({ meters: { offsite } }) => offsite.facts.offsiteReportedAtMs && seconds(offsite.current?.staleAfterMs ?? 0),
+    ({ meters: { offsite } }) => offsite.info.offsiteReportedAtMs && seconds(offsite.current?.staleAfterMs ?? 0),
   ),
 ];
 

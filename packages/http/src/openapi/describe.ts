@@ -9,7 +9,7 @@ const bytes: Schema = { type: 'string', format: 'binary' };
 
 /** @param parameters all of the operation's query parameters */
 export function describe(operation: Operation, parameters: Parameters): Description {
-  const { name, method, summary, path, body, answers } = operation;
+  const { name, method, summary, path, body, responses } = operation;
   const isOfOne = path.includes('{id}');
   const isRead = isOfOne && method === 'GET';
   return {
@@ -34,7 +34,7 @@ export function describe(operation: Operation, parameters: Parameters): Descript
         ...(isOfOne && { headers: { ETag: etag } }),
         content: contentOf(
           Object.fromEntries(
-            Object.entries(answers).map(([type, schema]) => [type, schema === 'Bytes' ? bytes : ref(schema)]),
+            Object.entries(responses).map(([type, schema]) => [type, schema === 'Bytes' ? bytes : ref(schema)]),
           ),
         ),
       },

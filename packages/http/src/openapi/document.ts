@@ -23,7 +23,7 @@ export function withDocument(routes: readonly Route[]): readonly Route[] {
         default: { $ref: '#/components/responses/Failed' },
       },
     },
-    answer: () => document,
+    handle: () => document,
   };
   const all = [...routes, own];
   const document = json(documentOf(all));

@@ -5,12 +5,12 @@ import type { Route } from '../exchange/route.ts';
 /** Liveness and readiness probes, for load balancers and supervisors. */
 export function probes(backend: HttpBackend): readonly Route[] {
   return [
-    { method: 'GET', path: '/livez', access: 'anyone', answer: () => text('ok\n') },
+    { method: 'GET', path: '/livez', access: 'anyone', handle: () => text('ok\n') },
     {
       method: 'GET',
       path: '/readyz',
       access: 'anyone',
-      answer: async ({ query }) => {
+      handle: async ({ query }) => {
         const probe = query.get('probe') ?? 'write';
         if (probe !== 'read' && probe !== 'write') return text('probe must be read or write\n', 400);
         const voter = query.get('voter') ?? 'false';

@@ -3,7 +3,7 @@
 import { eventDocument } from '@holdfast/api-json';
 import type { WatchApi, WatchEvent } from '@holdfast/client';
 import type { RequestService } from '@holdfast/frontend';
-import { formatPlace, invalid, parsePlace, RequestError } from '@holdfast/protocol';
+import { formatCursor, invalid, parseCursor, RequestError } from '@holdfast/protocol';
 import { operation } from '../api/operation.ts';
 import { flag, integer, text } from '../api/parameter.ts';
 import { errorDocument } from '../exchange/answer.ts';
@@ -24,35 +24,35 @@ export const events = operation({
   path: '/v1/events',
   summary: 'Streams session events, starting now or from an earlier position',
   query: { id: text, prefix: text, user: text, touches: flag, from: text, fromRevision: integer },
-  answers: { [streamType]: 'Event', [linesType]: 'Event' },
-  async run({ requester, query: { from: fromQuery, fromRevision, ...filter }, options, asked }) {
+  responses: { [streamType]: 'Event', [linesType]: 'Event' },
+  async run({ requester, query: { from: fromQuery, fromRevision, ...filter }, options, request }) {
     // A reconnecting browser repeats the original URL, so Last-Event-ID takes precedence.
-    const from = asked.headers['last-event-id']?.toString() || fromQuery;
-    const { signal } = asked;
-    const place = placeOf(from, fromQuery, fromRevision);
+    const from = request.headers['last-event-id']?.toString() || fromQuery;
+    const { signal } = request;
+    const cursor = cursorOf(from, fromQuery, fromRevision);
     // Check the cursor before streaming, so that compacted events are reported by an HTTP status.
-    if (place !== undefined)
-      await requester.execute<'watch'>({ type: 'watch', from: place, filter, waitMs: 0 }, options);
-    takeSeat(requester.service, signal);
-    const watch = requester.watch({ ...filter, ...(place && { from: formatPlace(place) }), ...options, signal });
+    if (cursor !== undefined)
+      await requester.execute<'watch'>({ type: 'watch', from: cursor, filter, waitMs: 0 }, options);
+    reserveStream(requester.service, signal);
+    const watch = requester.watch({ ...filter, ...(cursor && { from: formatCursor(cursor) }), ...options, signal });
     await watch.begin();
-    const isLines = /\b(x-ndjson|jsonl|json)\b/.test(asked.headers.accept ?? '');
+    const isLines = /\b(x-ndjson|jsonl|json)\b/.test(request.headers.accept ?? '');
     const headers = { 'content-type': isLines ? linesType : streamType, 'x-accel-buffering': 'no' };
     return { status: 200, headers, body: eventStream(watch, isLines, () => wallOffsetOf(requester)) };
   },
 });
 
 /** @throws {RequestError} VALIDATION */
-function placeOf(from: string | undefined, fromQuery: string | undefined, fromRevision: number | undefined) {
+function cursorOf(from: string | undefined, fromQuery: string | undefined, fromRevision: number | undefined) {
   if (fromQuery !== undefined && fromRevision !== undefined) {
     throw invalid('from and fromRevision are mutually exclusive', 'specify only one of them');
   }
-  if (from !== undefined) return parsePlace(from);
+  if (from !== undefined) return parseCursor(from);
   return fromRevision === undefined ? undefined : { revision: fromRevision, order: 0 };
 }
 
 /** @throws {RequestError} OVERLOADED */
-function takeSeat(service: RequestService, signal: AbortSignal): void {
+function reserveStream(service: RequestService, signal: AbortSignal): void {
   const taken = listeners.get(service) ?? 0;
   if (taken >= LISTENERS_MAX) {
     throw new RequestError({

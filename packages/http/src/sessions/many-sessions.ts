@@ -31,7 +31,7 @@ export const manySessions: readonly Operation[] = [
     path,
     summary: 'Lists the sessions that match all filters, one page at a time',
     query: { ...filter, limit: integer, cursor: text, withData: flag },
-    answers: { 'application/json': 'Page' },
+    responses: { 'application/json': 'Page' },
     async run({ requester, query: { limit, cursor = null, withData = false, ...filter }, options }) {
       const page = await requester.list(inLogTime(filter, wallOffsetOf(requester)), {
         ...(limit !== undefined && { limit }),
@@ -52,7 +52,7 @@ export const manySessions: readonly Operation[] = [
     path: '/v1/count',
     summary: 'Counts the sessions that match all filters, or all sessions if there is no filter',
     query: filter,
-    answers: { 'application/json': 'Count' },
+    responses: { 'application/json': 'Count' },
     run: async ({ requester, query, options }) =>
       json({ count: await requester.count(inLogTime(query, wallOffsetOf(requester)), options) }),
   }),
@@ -62,7 +62,7 @@ export const manySessions: readonly Operation[] = [
     path,
     summary: 'Deletes the sessions that match all filters; use `user` alone to log a user out everywhere',
     query: filter,
-    answers: { 'application/json': 'Deleted' },
+    responses: { 'application/json': 'Deleted' },
     async run({ requester, query, options }) {
       if (Object.keys(query).length === 0 || query.prefix === '') {
         throw invalid(
@@ -85,7 +85,7 @@ export const manySessions: readonly Operation[] = [
     summary: 'Deletes up to 1,000 sessions by id; ids that do not exist are ignored',
     body: fields<{ readonly ids: readonly string[] }>(txnShapes.delete ?? {}),
     isRepeatable: true,
-    answers: { 'application/json': 'Deleted' },
+    responses: { 'application/json': 'Deleted' },
     run: async ({ requester, body: { ids }, options }) => json({ deleted: await requester.delete(ids, options) }),
   }),
   operation({
@@ -95,7 +95,7 @@ export const manySessions: readonly Operation[] = [
     summary: 'Changes several sessions in one atomic transaction',
     body: transaction,
     isRepeatable: true,
-    answers: { 'application/json': 'TxnAnswer' },
+    responses: { 'application/json': 'TxnAnswer' },
     async run({ requester, body, options }) {
       const command = txnCommand(body);
       return json(txnDocument(command, await requester.execute<'txn'>(command, options), wallOffsetOf(requester)));
@@ -106,7 +106,7 @@ export const manySessions: readonly Operation[] = [
     method: 'GET',
     path: '/v1/stats',
     summary: 'Returns exact totals, session counts per shard and storage engine statistics',
-    answers: { 'application/json': 'Stats' },
+    responses: { 'application/json': 'Stats' },
     run: async ({ requester, options }) => json(await requester.stats(options)),
   }),
   operation({
@@ -114,7 +114,7 @@ export const manySessions: readonly Operation[] = [
     method: 'POST',
     path: '/v1/cleanup',
     summary: 'Removes expired sessions now; by default this also runs automatically every 10 seconds',
-    answers: { 'application/json': 'Cleanup' },
+    responses: { 'application/json': 'Cleanup' },
     run: async ({ requester, options }) => json(await requester.cleanup(options)),
   }),
 ];

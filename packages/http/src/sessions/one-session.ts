@@ -15,7 +15,7 @@ import { type Operation, operation } from '../api/operation.ts';
 import { choice, flag, integer, text, texts } from '../api/parameter.ts';
 import { json } from '../exchange/answer.ts';
 import { save } from './save.ts';
-import { changedAnswer, sessionAnswer } from './session-answer.ts';
+import { metadataResponse, sessionResponse } from './session-answer.ts';
 import { userLimitOf } from './user-limit.ts';
 
 const path = '/v1/sessions/{id}';
@@ -36,9 +36,9 @@ export const oneSession: readonly Operation[] = [
     path,
     summary: 'Reads a session and records the access',
     query: { stale: flag },
-    answers: session,
-    run: async ({ requester, id, query: { stale = false }, options, asked }) =>
-      sessionAnswer(await requester.execute<'get'>({ type: 'get', id, stale }, options), asked),
+    responses: session,
+    run: async ({ requester, id, query: { stale = false }, options, request }) =>
+      sessionResponse(await requester.execute<'get'>({ type: 'get', id, stale }, options), request),
   }),
   operation({
     name: 'storeSession',
@@ -58,10 +58,14 @@ export const oneSession: readonly Operation[] = [
     },
     body: sessionData,
     isRepeatable: true,
-    answers: changed,
+    responses: changed,
     async run({ requester, id, query: { tag: tags = [], userLimit, whenFull, ...settings }, body, options }) {
       const limit = userLimitOf(userLimit, whenFull);
-      return changedAnswer(requester, id, await requester.store(id, body, { ...settings, ...limit, tags, ...options }));
+      return metadataResponse(
+        requester,
+        id,
+        await requester.store(id, body, { ...settings, ...limit, tags, ...options }),
+      );
     },
   }),
   operation({
@@ -72,9 +76,9 @@ export const oneSession: readonly Operation[] = [
     query: { ifRevision: integer },
     body: fields<FieldChanges>(shapeOf('patch')),
     isRepeatable: true,
-    answers: changed,
+    responses: changed,
     async run({ requester, id, query: { ifRevision }, body, options }) {
-      return changedAnswer(
+      return metadataResponse(
         requester,
         id,
         await requester.execute<'patch'>(patchCommand(id, body, ifRevision), options),
@@ -88,7 +92,7 @@ export const oneSession: readonly Operation[] = [
     summary: 'Deletes a session; succeeds even if it does not exist',
     query: { ifRevision: integer },
     isRepeatable: true,
-    answers: { 'application/json': 'Deleted' },
+    responses: { 'application/json': 'Deleted' },
     async run({ requester, id, query: { ifRevision: revision }, options }) {
       if (revision === undefined) return json({ deleted: await requester.delete(id, options) });
       const command = { type: 'delete-unchanged', sessions: [{ id, revision }] } as const;
@@ -104,9 +108,9 @@ export const oneSession: readonly Operation[] = [
     path: `${path}/metadata`,
     summary: "Returns a session's metadata without recording an access",
     query: { stale: flag },
-    answers: changed,
+    responses: changed,
     async run({ requester, id, query: { stale = false }, options }) {
-      return changedAnswer(requester, id, await requester.execute<'meta'>({ type: 'meta', id, stale }, options));
+      return metadataResponse(requester, id, await requester.execute<'meta'>({ type: 'meta', id, stale }, options));
     },
   }),
   operation({
@@ -115,7 +119,7 @@ export const oneSession: readonly Operation[] = [
     path: `${path}/members`,
     summary: 'Returns one page of a hash, set, list, sorted set or stream without recording an access',
     query: { offset: integer, limit: integer, stale: flag },
-    answers: { 'application/json': 'MemberPage' },
+    responses: { 'application/json': 'MemberPage' },
     async run({ requester, id, query: { offset = 0, limit = 50, stale = false }, options }) {
       const query = { type: 'read-members', id, offset, limit, stale } as const;
       return json(await readMembersDocument(query, (each) => requester.execute<'read-members'>(each, options)));
@@ -131,11 +135,11 @@ export const oneSession: readonly Operation[] = [
       true,
     ),
     isRepeatable: true,
-    answers: changed,
+    responses: changed,
     async run({ requester, id, body, options }) {
       const metadata = await requester.touch(id, { ...body, ...options });
       if (metadata === undefined) throw new RequestError({ code: 'NOT_FOUND', id });
-      return changedAnswer(requester, id, metadata);
+      return metadataResponse(requester, id, metadata);
     },
   }),
   operation({
@@ -144,9 +148,9 @@ export const oneSession: readonly Operation[] = [
     path: `${path}/persist`,
     summary: "Removes a session's TTL; its maximum lifetime still applies",
     isRepeatable: true,
-    answers: changed,
+    responses: changed,
     async run({ requester, id, options }) {
-      return changedAnswer(requester, id, await requester.execute<'persist'>({ type: 'persist', id }, options));
+      return metadataResponse(requester, id, await requester.execute<'persist'>({ type: 'persist', id }, options));
     },
   }),
   save,
@@ -157,11 +161,11 @@ export const oneSession: readonly Operation[] = [
     summary: 'Increments a numeric top-level field; a missing field starts at 0',
     body: fields<IncrementSettings & { readonly field: string }>(shapeOf('increment')),
     isRepeatable: true,
-    answers: { 'application/json': 'Incremented' },
+    responses: { 'application/json': 'Incremented' },
     async run({ requester, id, body: { field, ...settings }, options }) {
       const command = incrementCommand(id, field, settings);
       const { value, metadata } = await requester.execute<'increment'>(command, options);
-      return changedAnswer(requester, id, metadata, { field, value });
+      return metadataResponse(requester, id, metadata, { field, value });
     },
   }),
   operation({
@@ -171,9 +175,9 @@ export const oneSession: readonly Operation[] = [
     summary: 'Moves a session to a new id and invalidates the old one, typically after login',
     body: fields<{ readonly newId: string }>(shapeOf('regenerate')),
     isRepeatable: true,
-    answers: changed,
+    responses: changed,
     async run({ requester, id, body: { newId }, options }) {
-      return changedAnswer(
+      return metadataResponse(
         requester,
         newId,
         await requester.execute<'regenerate'>({ type: 'regenerate', id, newId }, options),
@@ -186,8 +190,8 @@ export const oneSession: readonly Operation[] = [
     path: `${path}/take`,
     summary: 'Atomically reads and deletes a session, so that only one caller receives it',
     isRepeatable: true,
-    answers: session,
-    run: async ({ requester, id, options, asked }) =>
-      sessionAnswer(await requester.execute<'take'>({ type: 'take', id }, options), asked),
+    responses: session,
+    run: async ({ requester, id, options, request }) =>
+      sessionResponse(await requester.execute<'take'>({ type: 'take', id }, options), request),
   }),
 ];

@@ -2,7 +2,7 @@ import { type ConflictPolicy, type FieldChanges, invalid, type UserLimit } from 
 import { fields } from '../api/content.ts';
 import { operation } from '../api/operation.ts';
 import { json } from '../exchange/answer.ts';
-import { changedAnswer } from './session-answer.ts';
+import { metadataResponse } from './session-answer.ts';
 
 interface Save extends FieldChanges {
   readonly baseRevision: number;
@@ -33,7 +33,7 @@ export const save = operation({
     'userLimit?': 'user limit',
   }),
   isRepeatable: true,
-  answers: { 'application/json': 'Saved' },
+  responses: { 'application/json': 'Saved' },
   async run({ requester, id, body, options }) {
     const { baseRevision, set, unset, conflict = 'merge', user, tags, userLimit, ...ends } = body;
     const labels = { ...(user !== undefined && { user }), ...(tags && { tags }), ...(userLimit && { userLimit }) };
@@ -49,7 +49,7 @@ export const save = operation({
       },
     );
     if (metadata === null) return json({ id, saved: false, conflicts, metadata });
-    return changedAnswer(requester, id, metadata, { saved: true, conflicts });
+    return metadataResponse(requester, id, metadata, { saved: true, conflicts });
   },
 });
 

@@ -7,12 +7,12 @@ import type { AxeResults } from 'axe-core';
 import type { Browser, Page } from 'playwright-core';
 import { describeInBrowser } from '../../../../e2e/src/browser.ts';
 import { nodeOf, overviewOf, silentNode, slowEntryOf, trafficOf } from './documents.ts';
-import { ToldPort, type ToldSession } from './told-port.ts';
+import { StubServer, type StubSession } from './told-port.ts';
 
 const markup = '"><img src=x onerror="document.title=1"><script>document.title=1</script>&amp;';
 const axe = readFile(createRequire(import.meta.url).resolve('axe-core/axe.min.js'), 'utf8');
 
-function sessionOf(id: string, user: string | null): ToldSession {
+function sessionOf(id: string, user: string | null): StubSession {
   const time = new Date().toISOString();
   const times = { createdAt: time, lastAccessedAt: time, expiresAt: null, ttlMs: null, lifetimeMs: null };
   return {
@@ -24,11 +24,11 @@ function sessionOf(id: string, user: string | null): ToldSession {
 
 describeInBrowser('the dashboard', function (browser: () => Browser) {
   this.timeout(60_000);
-  let port: ToldPort;
+  let port: StubServer;
   let page: Page;
 
   beforeEach(async () => {
-    port = await ToldPort.open(overviewOf());
+    port = await StubServer.open(overviewOf());
     page = await browser().newPage();
   });
   afterEach(async () => {

@@ -5,9 +5,9 @@ import type { AddressInfo } from 'node:net';
 import { setTimeout as pause } from 'node:timers/promises';
 import type { Overview, SlowEntry } from '@holdfast/protocol';
 import { dashboard } from '../../src/dashboard/dashboard.ts';
-import { type Answer, failed, json } from '../../src/exchange/answer.ts';
+import { failed, type HttpResponse, json } from '../../src/exchange/answer.ts';
 
-export interface ToldSession {
+export interface StubSession {
   readonly id: string;
   readonly data: unknown;
   readonly metadata: { readonly user: string | null } & Readonly<Record<string, unknown>>;
@@ -15,10 +15,10 @@ export interface ToldSession {
 
 const TOLD_EVERY_MS = 200;
 
-export class ToldPort implements AsyncDisposable {
+export class StubServer implements AsyncDisposable {
   /** If this is an error, the node responds with it. */
   overview: Overview | Error;
-  sessions: readonly ToldSession[] = [];
+  sessions: readonly StubSession[] = [];
   slowLog: readonly SlowEntry[] = [];
   readonly #server = createServer((request, response) => void this.#exchange(request, response));
 
@@ -26,8 +26,8 @@ export class ToldPort implements AsyncDisposable {
     this.overview = overview;
   }
 
-  static async open(overview: Overview | Error): Promise<ToldPort> {
-    const port = new ToldPort(overview);
+  static async open(overview: Overview | Error): Promise<StubServer> {
+    const port = new StubServer(overview);
     await once(port.#server.listen(0, '127.0.0.1'), 'listening');
     return port;
   }
@@ -40,7 +40,7 @@ export class ToldPort implements AsyncDisposable {
     const { pathname, searchParams } = new URL(request.url ?? '', this.origin);
     const stream = { '/v1/cluster/stream': () => this.overview, '/v1/events': () => this.#event() }[pathname];
     if (stream === undefined || this.overview instanceof Error) {
-      const { status, headers, body } = await this.#answer(request.method ?? '', pathname, searchParams);
+      const { status, headers, body } = await this.#respond(request.method ?? '', pathname, searchParams);
       response.writeHead(status, headers).end(body);
       return;
     }
@@ -52,8 +52,8 @@ export class ToldPort implements AsyncDisposable {
     response.end();
   }
 
-  #answer(method: string, path: string, query: URLSearchParams): Answer | Promise<Answer> {
-    if (path === '/') return dashboard.answer(undefined as never);
+  #respond(method: string, path: string, query: URLSearchParams): HttpResponse | Promise<HttpResponse> {
+    if (path === '/') return dashboard.handle(undefined as never);
     if (this.overview instanceof Error) return failed(this.overview);
     if (path === '/v1/cluster') return json(this.overview);
     if (path === '/v1/slowlog') return json({ entries: this.slowLog, total: this.slowLog.length, missing: ['n3'] });

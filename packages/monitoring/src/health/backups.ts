@@ -1,6 +1,6 @@
 import { formatDuration } from '@holdfast/base';
 import { isStalled } from '@holdfast/protocol';
-import { type Check, type Found, notice, warning } from './check.ts';
+import { type Check, notice, type TitledFinding, warning } from './check.ts';
 import { isUp, type JudgedCluster, type JudgedNode } from './cluster.ts';
 import { duration, keyOption } from './wording.ts';
 
@@ -24,10 +24,10 @@ export const backups: Check = {
   ],
 };
 
-function failures(node: JudgedNode, atMs: number): Found[] {
+function failures(node: JudgedNode, atMs: number): TitledFinding[] {
   const { name, backup } = node;
   if (backup === null) return [];
-  const found: Found[] = [];
+  const found: TitledFinding[] = [];
   const add = (code: string, text: string) => found.push(warning(code, 'backups need attention', text));
   if (isStalled(backup, atMs)) {
     const stalled = duration(atMs - (backup.runningMs ?? atMs));
@@ -43,7 +43,7 @@ function failures(node: JudgedNode, atMs: number): Found[] {
 }
 
 /** One node takes each backup for the whole cluster, so the latest on any node counts. */
-function overdue({ atMs, nodes }: JudgedCluster): Found[] {
+function overdue({ atMs, nodes }: JudgedCluster): TitledFinding[] {
   const scheduled = nodes.filter(({ backupEveryMs }) => backupEveryMs !== null);
   if (scheduled.length === 0) return [];
   const everyMs = Math.min(...scheduled.flatMap(({ backupEveryMs }) => backupEveryMs ?? []));
@@ -55,10 +55,10 @@ function overdue({ atMs, nodes }: JudgedCluster): Found[] {
   return [warning('backup-old', 'backups are overdue', text, `holdfast backup create DIR${keyOption(nodes)}`)];
 }
 
-function offsite({ atMs, offsiteBackup }: JudgedCluster): Found[] {
+function offsite({ atMs, offsiteBackup }: JudgedCluster): TitledFinding[] {
   if (!offsiteBackup) return [];
   const { copiedAtMs, problem, staleAfterMs } = offsiteBackup;
-  const found: Found[] = [];
+  const found: TitledFinding[] = [];
   if (problem !== null) {
     const text = `The last run of the off-site backup job failed: ${problem}. The job's log has the details.`;
     found.push(warning('offsite-backup-failed', 'the off-site backup failed', text));
@@ -72,7 +72,7 @@ function offsite({ atMs, offsiteBackup }: JudgedCluster): Found[] {
   return found;
 }
 
-function unscheduled({ nodes, offsiteBackup }: JudgedCluster): Found[] {
+function unscheduled({ nodes, offsiteBackup }: JudgedCluster): TitledFinding[] {
   const schedules = (node: JudgedNode) => node.backup !== null || node.backupEveryMs !== null;
   if (!nodes.some(isUp) || nodes.some(schedules) || offsiteBackup) return [];
   const text = `No ${nodes.every(isUp) ? '' : 'running '}node takes scheduled backups, and no off-site job has reported since the cluster started. Set up or run that job, or set --backup-dir and --backup-every.`;

@@ -1,4 +1,4 @@
-import { type Check, type Found, reportsFacts, warning } from './check.ts';
+import { type Check, reportsInfo, type TitledFinding, warning } from './check.ts';
 import type { JudgedNode } from './cluster.ts';
 import { duration } from './wording.ts';
 
@@ -16,7 +16,7 @@ interface Served {
 
 export const certificates: Check = {
   name: 'certificates',
-  covers: reportsFacts,
+  covers: reportsInfo,
   summary({ atMs, nodes }) {
     const served = nodes.flatMap(servedBy);
     if (served.length === 0) return 'none configured';
@@ -31,19 +31,19 @@ export function expiryWarningMs(lifetimeMs: number): number {
   return Math.min(EXPIRING_MS_MAX, EXPIRING_SHARE * lifetimeMs);
 }
 
-function servedBy({ name, facts }: JudgedNode): Served[] {
+function servedBy({ name, info }: JudgedNode): Served[] {
   return (['http', 'redis'] as const).flatMap((listener) => {
-    const notBeforeMs = facts?.[`${listener}CertificateNotBeforeMs`];
-    const notAfterMs = facts?.[`${listener}CertificateNotAfterMs`];
+    const notBeforeMs = info?.[`${listener}CertificateNotBeforeMs`];
+    const notAfterMs = info?.[`${listener}CertificateNotAfterMs`];
     if (notBeforeMs === undefined || notAfterMs === undefined) return [];
-    const [label, remedy] = facts?.[`${listener}CertificateIsClientCa`]
+    const [label, remedy] = info?.[`${listener}CertificateIsClientCa`]
       ? [`A CA in --${listener}-client-ca on ${name}`, 'Replace it, or remove it if no client needs it']
       : [`The ${listeners[listener]} certificate on ${name}`, 'Replace the certificate and key files'];
     return [{ label, remedy, notBeforeMs, notAfterMs }];
   });
 }
 
-function validity({ label, remedy, notBeforeMs, notAfterMs }: Served, atMs: number): Found[] {
+function validity({ label, remedy, notBeforeMs, notAfterMs }: Served, atMs: number): TitledFinding[] {
   const advice = `${remedy}; no restart is needed.`;
   const invalid = (text: string) => [warning('certificate-invalid', 'a TLS certificate is invalid', text)];
   if (atMs > notAfterMs) return invalid(`${label} expired ${duration(atMs - notAfterMs)} ago. ${advice}`);

@@ -2,7 +2,7 @@ import type { CheckFinding } from '@holdfast/protocol';
 import type { JudgedCluster, JudgedNode } from './cluster.ts';
 
 /** A finding, with the cluster's headline for when it is the most severe one. */
-export interface Found extends CheckFinding {
+export interface TitledFinding extends CheckFinding {
   readonly title: string;
 }
 
@@ -13,24 +13,24 @@ export interface Check {
   readonly covers?: (node: JudgedNode, cluster: JudgedCluster) => boolean;
   /** What was measured, healthy or not. Called only if a running node is covered. */
   readonly summary: (cluster: JudgedCluster) => string;
-  readonly findings: (cluster: JudgedCluster) => readonly Found[];
+  readonly findings: (cluster: JudgedCluster) => readonly TitledFinding[];
 }
 
 /** A finding that means that requests fail. */
-export function bad(code: string, title: string, text: string, command: string | null = null): Found {
+export function bad(code: string, title: string, text: string, command: string | null = null): TitledFinding {
   return { level: 'bad', code, title, text, command };
 }
 
 /** The cluster serves, but an operator should act. @param problem completes "Available, but" */
-export function warning(code: string, problem: string, text: string, command: string | null = null): Found {
+export function warning(code: string, problem: string, text: string, command: string | null = null): TitledFinding {
   return { level: 'warning', code, title: `Available, but ${problem}`, text, command };
 }
 
 /** A risk that may be intended. It is listed with its check and does not affect the verdict. */
-export function notice(code: string, text: string, command: string | null = null): Found {
+export function notice(code: string, text: string, command: string | null = null): TitledFinding {
   return { level: 'notice', code, title: '', text, command };
 }
 
-export function reportsFacts({ facts }: JudgedNode): boolean {
-  return facts !== null;
+export function reportsInfo({ info }: JudgedNode): boolean {
+  return info !== null;
 }

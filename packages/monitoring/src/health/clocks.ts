@@ -1,4 +1,4 @@
-import { type Check, type Found, notice, warning } from './check.ts';
+import { type Check, notice, type TitledFinding, warning } from './check.ts';
 import { isUp, isVoter, type JudgedCluster, type JudgedNode } from './cluster.ts';
 import { isIsolated } from './network.ts';
 import { duration, milliseconds } from './wording.ts';
@@ -37,7 +37,7 @@ export const clocks: Check = {
 };
 
 /** Runs on a client, because the members cannot notice that all their clocks are wrong. */
-export function clientClockFinding(clientAheadMs: number, nodes: readonly Released[]): Found | undefined {
+export function clientClockFinding(clientAheadMs: number, nodes: readonly Released[]): TitledFinding | undefined {
   if (Math.abs(clientAheadMs) < CLIENT_CLOCK_OFF_MS) return undefined;
   const text =
     `The cluster's time is ${distance(-clientAheadMs)}, compared with this machine. Applications that set absolute ` +
@@ -53,7 +53,7 @@ function howToCorrect(nodes: readonly Released[]): string {
   return `Upgrade all nodes first, because before release 0.6.0 a correction can end every session. Then enable ${steps}`;
 }
 
-function clusterTimeOff(aheadMs: number): Found {
+function clusterTimeOff(aheadMs: number): TitledFinding {
   const text =
     `The cluster's time is ${distance(aheadMs)}, compared with the members' clocks, so PEXPIREAT and the like are wrong by ` +
     'that much. It follows them within a minute. If it does not, finish the upgrade to state machine version 5.';
@@ -61,7 +61,7 @@ function clusterTimeOff(aheadMs: number): Found {
 }
 
 /** Without a majority, the cluster's time may be that of the wrong clock, and the right one then looks wrong. */
-function disagreement(cluster: JudgedCluster): Found[] {
+function disagreement(cluster: JudgedCluster): TitledFinding[] {
   const voters = cluster.nodes.filter(isVoter);
   const errorsMs = voters.filter(isUp).flatMap((node) => errorMsOf(node, cluster) ?? []);
   const isMajority = ({ length }: readonly number[]): boolean => length > voters.length / 2;
@@ -74,8 +74,8 @@ function disagreement(cluster: JudgedCluster): Found[] {
   return [warning('clocks-disagree', 'no majority of the clocks agrees', text, enableNtp)];
 }
 
-function endedByStart({ facts }: JudgedNode): Found[] {
-  const { startDowntimeMs, startEndedSessions, startRevision } = facts ?? {};
+function endedByStart({ info }: JudgedNode): TitledFinding[] {
+  const { startDowntimeMs, startEndedSessions, startRevision } = info ?? {};
   if (startDowntimeMs === undefined) return [];
   const text =
     `The cluster's last start, at revision ${startRevision}, counted ${rounded(startDowntimeMs)} as downtime, which ended ` +
@@ -84,8 +84,8 @@ function endedByStart({ facts }: JudgedNode): Found[] {
 }
 
 /** A node's clock minus the cluster's time. Older nodes do not report it, and are compared with the median clock. */
-function errorMsOf({ facts, clockOffsetMs }: JudgedNode, { nodes }: JudgedCluster): number | undefined {
-  if (facts?.clockErrorMs !== undefined || clockOffsetMs === null) return facts?.clockErrorMs;
+function errorMsOf({ info, clockOffsetMs }: JudgedNode, { nodes }: JudgedCluster): number | undefined {
+  if (info?.clockErrorMs !== undefined || clockOffsetMs === null) return info?.clockErrorMs;
   return clockOffsetMs - median(nodes.flatMap((node) => node.clockOffsetMs ?? []));
 }
 

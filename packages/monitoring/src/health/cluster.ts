@@ -1,6 +1,6 @@
 /** The input of the health rules. */
 import type { BackupStatus, ClusterStatus, NodeOverview, OffsiteBackup, QuotaInfo } from '@holdfast/protocol';
-import type { NodeFacts } from '../facts.ts';
+import type { NodeInfo } from '../facts.ts';
 
 export interface JudgedCluster {
   /** The wall clock time of the reporting node. */
@@ -51,7 +51,7 @@ export interface JudgedNode extends Pick<NodeOverview, Reported> {
   /** The process at the address of a member that is down: a node with another key, or the member still loading its data. */
   readonly occupant: 'other-node' | 'starting' | null;
   /** Null while the node is down or has not reported yet. */
-  readonly facts: NodeFacts | null;
+  readonly info: NodeInfo | null;
 }
 
 /** Builds partial input from `status`, for callers that may not read the overview. */
@@ -70,7 +70,7 @@ export function judgedStatus({ leader, nodes }: ClusterStatus, atMs: number): Ju
     drainedUntilMs: null,
     backupEveryMs: null,
     occupant: null,
-    facts: null,
+    info: null,
   };
   return { atMs, leader, sessionBytes: 0, nodes: nodes.map((node) => ({ ...unknown, ...node })) };
 }

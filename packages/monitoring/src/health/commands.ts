@@ -1,21 +1,21 @@
 /** Reports commands from the last hour that can never succeed. The cluster itself is not at fault. */
-import { type Check, type Found, notice } from './check.ts';
+import { type Check, notice, type TitledFinding } from './check.ts';
 import type { JudgedCluster, JudgedNode } from './cluster.ts';
 import { listed, names } from './wording.ts';
 
 export const commands: Check = {
   name: 'commands',
-  covers: ({ facts }) => facts?.unsupportedCommands !== undefined,
+  covers: ({ info }) => info?.unsupportedCommands !== undefined,
   summary: (cluster) => `unsupported Redis commands in the last hour: ${namesIn(cluster).length || 'none'}`,
   findings: (cluster) => [...unsupported(cluster), ...cluster.nodes.flatMap(abortedScript)],
 };
 
 function namesIn({ nodes }: JudgedCluster): string[] {
-  return [...new Set(nodes.flatMap(({ facts }) => facts?.unsupportedCommands ?? []))].sort();
+  return [...new Set(nodes.flatMap(({ info }) => info?.unsupportedCommands ?? []))].sort();
 }
 
-function unsupported(cluster: JudgedCluster): Found[] {
-  const where = cluster.nodes.filter(({ facts }) => facts?.unsupportedCommands?.length);
+function unsupported(cluster: JudgedCluster): TitledFinding[] {
+  const where = cluster.nodes.filter(({ info }) => info?.unsupportedCommands?.length);
   if (where.length === 0) return [];
   const text =
     `Clients sent ${listed(namesIn(cluster))}, which Holdfast does not support. A job queue that needs such a command can ` +
@@ -24,10 +24,10 @@ function unsupported(cluster: JudgedCluster): Found[] {
 }
 
 /** Skipped in the first minute after an abort, when the CPU check reports the script. */
-function abortedScript({ name, facts }: JudgedNode): Found[] {
-  if (facts?.lastAbortedScript === undefined || facts.abortedScripts) return [];
+function abortedScript({ name, info }: JudgedNode): TitledFinding[] {
+  if (info?.lastAbortedScript === undefined || info.abortedScripts) return [];
   const text =
-    `In the last hour, ${name} aborted ${facts.lastAbortedScript} for exceeding a limit. It wrote nothing, so a cache ` +
+    `In the last hour, ${name} aborted ${info.lastAbortedScript} for exceeding a limit. It wrote nothing, so a cache ` +
     'that it should have cleared is stale. Make it do less in one call.';
   return [notice('script-aborted-earlier', text, 'holdfast slowlog')];
 }

@@ -1,4 +1,4 @@
-import { type Check, type Found, warning } from './check.ts';
+import { type Check, type TitledFinding, warning } from './check.ts';
 import type { JudgedNode } from './cluster.ts';
 import { percent } from './wording.ts';
 
@@ -6,20 +6,20 @@ const HIGH_SHARE = 0.8;
 
 export const connections: Check = {
   name: 'connections',
-  covers: ({ facts }) => facts?.connectionsMax !== undefined,
+  covers: ({ info }) => info?.connectionsMax !== undefined,
   summary: ({ nodes }) => `up to ${percent(Math.max(...nodes.map(shareOf)))} of a limit used`,
   findings: ({ nodes }) => nodes.flatMap(nearLimit),
 };
 
-function shareOf({ facts }: JudgedNode): number {
-  const { connectionsOpen = 0, connectionsMax } = facts ?? {};
+function shareOf({ info }: JudgedNode): number {
+  const { connectionsOpen = 0, connectionsMax } = info ?? {};
   return connectionsMax === undefined ? 0 : connectionsOpen / Math.max(1, connectionsMax);
 }
 
-function nearLimit(node: JudgedNode): Found[] {
-  const { connectionsListener, connectionsOpen, connectionsMax, connectionsRejected = 0 } = node.facts ?? {};
+function nearLimit(node: JudgedNode): TitledFinding[] {
+  const { connectionsListener, connectionsOpen, connectionsMax, connectionsRejected = 0 } = node.info ?? {};
   if (shareOf(node) < HIGH_SHARE && connectionsRejected === 0) return [];
-  const descriptors = node.facts?.descriptorsMax;
+  const descriptors = node.info?.descriptorsMax;
   const advice =
     'Look for a client that leaks connections' +
     (descriptors === undefined ? '.' : `, and check the file descriptor limit (${descriptors}).`);

@@ -1,5 +1,5 @@
-import type { NodeFacts } from '../facts.ts';
-import { type Check, type Found, notice, warning } from './check.ts';
+import type { NodeInfo } from '../facts.ts';
+import { type Check, notice, type TitledFinding, warning } from './check.ts';
 import type { JudgedCluster, JudgedNode } from './cluster.ts';
 import { slowNodes } from './slow-nodes.ts';
 import { milliseconds, percent } from './wording.ts';
@@ -15,10 +15,10 @@ const SLOWLOG = 'holdfast slowlog';
 
 export const cpu: Check = {
   name: 'cpu',
-  covers: ({ facts }) => facts?.busyShare !== undefined,
+  covers: ({ info }) => info?.busyShare !== undefined,
   summary({ nodes }) {
-    const highest = (fact: 'busyShare' | 'eventLoopDelayP99Ms') =>
-      Math.max(...nodes.map(({ facts }) => facts?.[fact] ?? 0));
+    const highest = (field: 'busyShare' | 'eventLoopDelayP99Ms') =>
+      Math.max(...nodes.map(({ info }) => info?.[field] ?? 0));
     return `up to ${percent(highest('busyShare'))} busy, p99 event loop delay up to ${milliseconds(highest('eventLoopDelayP99Ms'))}`;
   },
   findings: (cluster) =>
@@ -29,12 +29,12 @@ export const cpu: Check = {
 };
 
 /** Whether requests wait for the node's thread. */
-export function isShortOfCpu({ busyShare = 0, eventLoopDelayP99Ms = 0 }: NodeFacts): boolean {
+export function isShortOfCpu({ busyShare = 0, eventLoopDelayP99Ms = 0 }: NodeInfo): boolean {
   return busyShare >= BUSY_SHARE || eventLoopDelayP99Ms >= DELAY_MS;
 }
 
-function abortedScripts({ name, facts }: JudgedNode): Found[] {
-  const { abortedScripts: count = 0, lastAbortedScript } = facts ?? {};
+function abortedScripts({ name, info }: JudgedNode): TitledFinding[] {
+  const { abortedScripts: count = 0, lastAbortedScript } = info ?? {};
   if (count === 0) return [];
   const text =
     `${name} aborted ${count === 1 ? 'a script' : `${count} scripts`} in the last minute for exceeding a CPU time or ` +
@@ -42,8 +42,8 @@ function abortedScripts({ name, facts }: JudgedNode): Found[] {
   return [warning('scripts-aborted', 'scripts are being aborted', text, SLOWLOG)];
 }
 
-function slowCommands({ name, facts }: JudgedNode): Found[] {
-  const { slowExecutionShare = 0, costliestCommand } = facts ?? {};
+function slowCommands({ name, info }: JudgedNode): TitledFinding[] {
+  const { slowExecutionShare = 0, costliestCommand } = info ?? {};
   if (slowExecutionShare < SLOW_EXECUTION_SHARE) return [];
   const culprit = costliestCommand === undefined ? '' : `, above all ${costliestCommand}`;
   const text =
@@ -52,9 +52,9 @@ function slowCommands({ name, facts }: JudgedNode): Found[] {
   return [warning('slow-commands', 'slow commands delay other requests', text, SLOWLOG)];
 }
 
-function saturation({ name, facts, cpuShortSinceMs }: JudgedNode, { atMs }: JudgedCluster): Found[] {
-  if (facts === null || !isShortOfCpu(facts)) return [];
-  const { busyShare = 0, cpuShare = busyShare, eventLoopDelayP99Ms = 0, traffic = [] } = facts;
+function saturation({ name, info, cpuShortSinceMs }: JudgedNode, { atMs }: JudgedCluster): TitledFinding[] {
+  if (info === null || !isShortOfCpu(info)) return [];
+  const { busyShare = 0, cpuShare = busyShare, eventLoopDelayP99Ms = 0, traffic = [] } = info;
   const measured = `${name} is ${percent(busyShare)} busy, with a p99 event loop delay of ${milliseconds(eventLoopDelayP99Ms)}.`;
   const [top] = traffic.toSorted((a, b) => b.requestsPerSecond - a.requestsPerSecond);
   const isStarved = cpuShare < STARVED_SHARE * busyShare;

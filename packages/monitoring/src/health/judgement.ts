@@ -2,7 +2,7 @@
 import type { HealthCheck, Verdict } from '@holdfast/protocol';
 import { backups } from './backups.ts';
 import { certificates } from './certificates.ts';
-import type { Check, Found } from './check.ts';
+import type { Check, TitledFinding } from './check.ts';
 import { clientClockFinding, clocks, type Released } from './clocks.ts';
 import { isUp, isVoter, type JudgedCluster, quorumOf } from './cluster.ts';
 import { commands } from './commands.ts';
@@ -77,7 +77,7 @@ export function withClientClock(
   };
 }
 
-function verdictOf({ nodes }: JudgedCluster, found: readonly Found[]): Verdict {
+function verdictOf({ nodes }: JudgedCluster, found: readonly TitledFinding[]): Verdict {
   const findings = found.flatMap(({ code, level, text, command }) =>
     level === 'notice' ? [] : [{ code, level, text, command }],
   );
@@ -90,7 +90,7 @@ function verdictOf({ nodes }: JudgedCluster, found: readonly Found[]): Verdict {
 }
 
 /** A check passes only if it had data from every running node. */
-function resultOf(check: Check, cluster: JudgedCluster, found: readonly Found[]): HealthCheck {
+function resultOf(check: Check, cluster: JudgedCluster, found: readonly TitledFinding[]): HealthCheck {
   const up = cluster.nodes.filter(isUp);
   const uncovered = up.filter((node) => check.covers?.(node, cluster) === false);
   const hasData = uncovered.length < up.length;
@@ -103,6 +103,6 @@ function resultOf(check: Check, cluster: JudgedCluster, found: readonly Found[])
   };
 }
 
-function bySeverity(left: Found, right: Found): number {
+function bySeverity(left: TitledFinding, right: TitledFinding): number {
   return severity[left.level] - severity[right.level];
 }

@@ -1,4 +1,4 @@
-import { type Check, type Found, warning } from './check.ts';
+import { type Check, type TitledFinding, warning } from './check.ts';
 import { isUp, isVoter, type JudgedCluster, type JudgedNode } from './cluster.ts';
 import { argument, duration, nameAndAddress } from './wording.ts';
 
@@ -16,14 +16,14 @@ export const members: Check = {
     [lag, learner, drained].flatMap((rule) => cluster.nodes.filter(isUp).flatMap((node) => rule(node, cluster))),
 };
 
-function lag({ name, fallsBehindSinceMs: sinceMs }: JudgedNode, { atMs }: JudgedCluster): Found[] {
+function lag({ name, fallsBehindSinceMs: sinceMs }: JudgedNode, { atMs }: JudgedCluster): TitledFinding[] {
   if (sinceMs === null || atMs - sinceMs < FALLS_BEHIND_AFTER_MS) return [];
   const text = `Replication lag on ${name} has been growing for ${duration(atMs - sinceMs)}. Check its CPU, disk and network.`;
   return [warning('node-behind', 'a node is lagging', text)];
 }
 
 /** Promotion is automatic unless a voter of the same name is down: only an operator knows if this is its replacement. */
-function learner(node: JudgedNode, { atMs, nodes }: JudgedCluster): Found[] {
+function learner(node: JudgedNode, { atMs, nodes }: JudgedCluster): TitledFinding[] {
   if (node.role !== 'learner') return [];
   const problem = 'a learner is waiting for promotion';
   const namesake = nodes.find((other) => isVoter(other) && other.name === node.name && !isUp(other));
@@ -37,7 +37,7 @@ function learner(node: JudgedNode, { atMs, nodes }: JudgedCluster): Found[] {
   return [warning('learner-waits', problem, text, `holdfast promote ${argument(node)}`)];
 }
 
-function drained(node: JudgedNode, { atMs }: JudgedCluster): Found[] {
+function drained(node: JudgedNode, { atMs }: JudgedCluster): TitledFinding[] {
   const { name, drainedUntilMs } = node;
   if (drainedUntilMs === null || drainedUntilMs <= atMs) return [];
   const text = `${name} is drained for another ${duration(drainedUntilMs - atMs)}. Stop it, or cancel the drain.`;

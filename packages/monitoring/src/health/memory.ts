@@ -1,5 +1,5 @@
 import { formatBytes } from '@holdfast/base';
-import { bad, type Check, type Found, notice, warning } from './check.ts';
+import { bad, type Check, notice, type TitledFinding, warning } from './check.ts';
 import type { JudgedNode } from './cluster.ts';
 import { percent } from './wording.ts';
 
@@ -16,13 +16,13 @@ export const memory: Check = {
   covers: (node) => memoryShare(node) !== undefined,
   summary: ({ nodes }) =>
     `up to ${percent(Math.max(...nodes.flatMap((node) => memoryShare(node) ?? [])))} of the limit used`,
-  findings: ({ nodes }) => nodes.flatMap((node) => (node.facts?.memoryStep === undefined ? unmanaged : budget)(node)),
+  findings: ({ nodes }) => nodes.flatMap((node) => (node.info?.memoryStep === undefined ? unmanaged : budget)(node)),
 };
 
-function budget(node: JudgedNode): Found[] {
-  const { memoryStep, memoryBudgetBytes = 0, memoryLimitBytes = Infinity, disconnectedClients = 0 } = node.facts ?? {};
+function budget(node: JudgedNode): TitledFinding[] {
+  const { memoryStep, memoryBudgetBytes = 0, memoryLimitBytes = Infinity, disconnectedClients = 0 } = node.info ?? {};
   const usage = `${node.name} uses ${percent(memoryShare(node) ?? 0)} of its ${formatBytes(memoryBudgetBytes)} memory budget`;
-  const found: Found[] = [];
+  const found: TitledFinding[] = [];
   if (memoryStep === 'refusing-writes') {
     const text = `${usage}, so the cluster refuses writes that add data. Reads and deletes still work. ${advice(node)}`;
     found.push(bad('no-memory', 'Out of memory: sessions cannot be stored', text));
@@ -37,7 +37,7 @@ function budget(node: JudgedNode): Found[] {
     const text = `--max-memory on ${node.name} exceeds its ${formatBytes(memoryLimitBytes)} of memory, so the kernel may kill it. Lower the option.`;
     found.push(notice('memory-overcommitted', text));
   }
-  if ((node.facts?.sessionMemoryLimitBytes ?? 0) > (2 / 3) * memoryBudgetBytes) {
+  if ((node.info?.sessionMemoryLimitBytes ?? 0) > (2 / 3) * memoryBudgetBytes) {
     const text = `--session-memory on ${node.name} is capped at two thirds of its ${formatBytes(memoryBudgetBytes)} memory budget. Lower the option, or raise --max-memory.`;
     found.push(notice('memory-overcommitted', text));
   }
@@ -49,8 +49,8 @@ function budget(node: JudgedNode): Found[] {
   return found;
 }
 
-function advice({ facts }: JudgedNode): string {
-  const { tombstones = 0, tombstoneMemoryBytes = 0, memoryUsedBytes = 0 } = facts ?? {};
+function advice({ info }: JudgedNode): string {
+  const { tombstones = 0, tombstoneMemoryBytes = 0, memoryUsedBytes = 0 } = info ?? {};
   const usage = `Tombstones of deleted keys (${tombstones}) take ${formatBytes(tombstoneMemoryBytes)}`;
   if (tombstoneMemoryBytes > TOMBSTONE_SHARE_MAX * memoryUsedBytes) {
     return `${usage}, normally for seven days, and deleting keys adds more. Raise --max-memory. If the node has --backend memory, replace it with one that keeps them on disk.`;
@@ -58,8 +58,8 @@ function advice({ facts }: JudgedNode): string {
   return `Delete sessions, or raise --max-memory.${tombstones > 0 ? ` ${usage}.` : ''}`;
 }
 
-function unmanaged(node: JudgedNode): Found[] {
-  const { memoryLimitBytes, sessionMemoryLimitBytes = 0 } = node.facts ?? {};
+function unmanaged(node: JudgedNode): TitledFinding[] {
+  const { memoryLimitBytes, sessionMemoryLimitBytes = 0 } = node.info ?? {};
   if (memoryLimitBytes === undefined) return [];
   const limit = `${formatBytes(memoryLimitBytes)} memory limit. Add memory or lower --session-memory.`;
   const share = memoryShare(node) ?? 0;
@@ -70,8 +70,8 @@ function unmanaged(node: JudgedNode): Found[] {
   return [notice('memory-overcommitted', `The session cache on ${node.name} can exhaust its ${limit}`)];
 }
 
-function memoryShare({ facts }: JudgedNode): number | undefined {
-  const used = facts?.memoryUsedBytes ?? facts?.anonymousMemoryBytes;
-  const limit = facts?.memoryBudgetBytes ?? facts?.memoryLimitBytes;
+function memoryShare({ info }: JudgedNode): number | undefined {
+  const used = info?.memoryUsedBytes ?? info?.anonymousMemoryBytes;
+  const limit = info?.memoryBudgetBytes ?? info?.memoryLimitBytes;
   return used === undefined || limit === undefined ? undefined : used / limit;
 }

@@ -1,4 +1,4 @@
-import { type Check, type Found, warning } from './check.ts';
+import { type Check, type TitledFinding, warning } from './check.ts';
 import { isUp, type JudgedCluster, type JudgedNode } from './cluster.ts';
 import { slowNodes } from './slow-nodes.ts';
 import { milliseconds, names } from './wording.ts';
@@ -14,8 +14,8 @@ export const network: Check = {
   findings: ({ nodes }) => [...packetLoss(nodes), ...unreachableAddresses(nodes), ...slowNodes(nodes, 'network')],
 };
 
-function packetLoss(nodes: readonly JudgedNode[]): Found[] {
-  const reports = (from: JudgedNode, to: JudgedNode) => from.facts?.largePacketsLostWith?.includes(to.name);
+function packetLoss(nodes: readonly JudgedNode[]): TitledFinding[] {
+  const reports = (from: JudgedNode, to: JudgedNode) => from.info?.largePacketsLostWith?.includes(to.name);
   const paths = nodes
     .map((node) => ({ node, peers: nodes.filter((peer) => reports(node, peer) || reports(peer, node)) }))
     .filter(({ peers }) => peers.length > 0);
@@ -25,7 +25,7 @@ function packetLoss(nodes: readonly JudgedNode[]): Found[] {
   const where = isOne
     ? `between ${worst.node.name} and ${worst.peers.length > 1 ? 'its peers ' : ''}${names(worst.peers)}`
     : `among ${names(paths.map(({ node }) => node))}`;
-  const out = nodes.filter(({ name }) => nodes.some(({ facts }) => facts?.outOfService?.includes(name)));
+  const out = nodes.filter(({ name }) => nodes.some(({ info }) => info?.outOfService?.includes(name)));
   const text =
     `Large packets are lost ${where}, while small ones arrive, so larger writes time out. ` +
     (out.length === 0 ? '' : `Out of service until this ends: ${names(out)}. `) +
@@ -33,7 +33,7 @@ function packetLoss(nodes: readonly JudgedNode[]): Found[] {
   return [warning('large-packets-lost', 'large packets are lost', text)];
 }
 
-function unreachableAddresses(nodes: readonly JudgedNode[]): Found[] {
+function unreachableAddresses(nodes: readonly JudgedNode[]): TitledFinding[] {
   return nodes.filter(isUp).flatMap((node) => {
     const failed = failingToReach(node, nodes);
     if (failed.length === 0) return [];
@@ -44,8 +44,8 @@ function unreachableAddresses(nodes: readonly JudgedNode[]): Found[] {
 
 /** A node's probe of itself counts only if no peer has succeeded: behind NAT, it may be unable to reach its own address. */
 function failingToReach(node: JudgedNode, nodes: readonly JudgedNode[]): readonly JudgedNode[] {
-  const failed = nodes.filter(({ facts }) => facts?.unreachableAddresses?.includes(node.address));
-  const isReached = nodes.some(({ facts }) => facts?.reachableAddresses?.includes(node.address));
+  const failed = nodes.filter(({ info }) => info?.unreachableAddresses?.includes(node.address));
+  const isReached = nodes.some(({ info }) => info?.reachableAddresses?.includes(node.address));
   return isReached ? failed.filter((other) => other !== node) : failed;
 }
 

@@ -1,5 +1,5 @@
 import { splitHostPort } from '@holdfast/base';
-import { bad, type Check, type Found, notice, warning } from './check.ts';
+import { bad, type Check, notice, type TitledFinding, warning } from './check.ts';
 import { isUp, isVoter, type JudgedCluster, type JudgedNode, quorumOf } from './cluster.ts';
 import { argument, duration, keyOption, listed, nameAndAddress, names } from './wording.ts';
 
@@ -37,7 +37,7 @@ function hasQuorum({ leader, nodes }: JudgedCluster): boolean {
   return leader !== null || voters.filter(isUp).length >= quorumOf(voters.length);
 }
 
-function availability(cluster: JudgedCluster, voters: readonly JudgedNode[]): Found[] {
+function availability(cluster: JudgedCluster, voters: readonly JudgedNode[]): TitledFinding[] {
   if (voters.length === 0) {
     const text = 'This node has not received the cluster state yet. Wait, or query another node.';
     return [bad('no-state', 'This node is starting', text)];
@@ -48,7 +48,7 @@ function availability(cluster: JudgedCluster, voters: readonly JudgedNode[]): Fo
   return [bad('no-leader', 'No leader: reads and writes are unavailable', text)];
 }
 
-function noQuorum(voters: readonly JudgedNode[]): Found {
+function noQuorum(voters: readonly JudgedNode[]): TitledFinding {
   const up = voters.filter(isUp).length;
   const needed = quorumOf(voters.length);
   const restartable = voters.filter((node) => !isUp(node) && node.occupant !== 'other-node');
@@ -62,7 +62,7 @@ function noQuorum(voters: readonly JudgedNode[]): Found {
   return bad('no-majority', 'No quorum: reads and writes are unavailable', text, RECOVER);
 }
 
-function margin(voters: readonly JudgedNode[], down: readonly JudgedNode[]): Found[] {
+function margin(voters: readonly JudgedNode[], down: readonly JudgedNode[]): TitledFinding[] {
   const [first] = voters;
   const up = voters.length - down.length;
   if (first === undefined || voters.length < 2 || up !== quorumOf(voters.length)) return [];
@@ -79,7 +79,7 @@ function margin(voters: readonly JudgedNode[], down: readonly JudgedNode[]): Fou
   return [warning('no-spare', problem, `${text} ${advice}`, remove)];
 }
 
-function nodeDown(node: JudgedNode, atMs: number, canChangeMembers: boolean): Found {
+function nodeDown(node: JudgedNode, atMs: number, canChangeMembers: boolean): TitledFinding {
   const since = node.downSinceMs === null ? 'is down' : `has been down for ${duration(atMs - node.downSinceMs)}`;
   // No command is offered: one without the node's options would start it without its token.
   const found = (advice: string) =>
@@ -93,14 +93,14 @@ function nodeDown(node: JudgedNode, atMs: number, canChangeMembers: boolean): Fo
   return found(`Restart it with its usual options, or check the network.${removal}`);
 }
 
-function layout(voters: readonly JudgedNode[]): Found[] {
+function layout(voters: readonly JudgedNode[]): TitledFinding[] {
   const [first] = voters;
   if (first === undefined) return [];
   if (voters.length === 1) {
     const text = 'A single node has no redundancy. Add two nodes for production.';
     return [notice('single-node', text, joinCommand(first, voters))];
   }
-  const found: Found[] = [];
+  const found: TitledFinding[] = [];
   if (voters.length > 2 && voters.length % 2 === 0) {
     const text = `${voters.length} voters tolerate no more failures than ${voters.length - 1}. Add or remove one.`;
     found.push(notice('even-voters', text));
@@ -116,8 +116,8 @@ function layout(voters: readonly JudgedNode[]): Found[] {
 
 /** A new node must be no less protected than the members. Unless they report otherwise, they have a token. */
 function joinCommand(member: JudgedNode, nodes: readonly JudgedNode[]): string {
-  const token = nodes.some(({ facts }) => facts?.rootSecretFingerprints?.length !== 0) ? ' --token-file FILE' : '';
-  const auth = nodes.some(({ facts }) => facts?.authAlways !== false) ? ' --auth always' : '';
+  const token = nodes.some(({ info }) => info?.rootSecretFingerprints?.length !== 0) ? ' --token-file FILE' : '';
+  const auth = nodes.some(({ info }) => info?.authAlways !== false) ? ' --auth always' : '';
   return `holdfast start --data DIR --join ${argument(member)}${token}${auth}${keyOption(nodes)}`;
 }
 

@@ -1,6 +1,6 @@
 import { formatBytes } from '@holdfast/base';
 import { describeScope, type QuotaInfo, quotaCeiling } from '@holdfast/protocol';
-import { type Check, type Found, warning } from './check.ts';
+import { type Check, type TitledFinding, warning } from './check.ts';
 import { percent } from './wording.ts';
 
 const HIGH_SHARE = 0.9;
@@ -42,7 +42,7 @@ function limitsOf(quota: QuotaInfo): Limit[] {
 }
 
 /** A scope that evicts is meant to stay full. */
-function nearLimit(quota: QuotaInfo): Found[] {
+function nearLimit(quota: QuotaInfo): TitledFinding[] {
   const limits = limitsOf(quota);
   const full = limits.find(({ isFull }) => isFull);
   const high = quota.evictAfterMs === null ? limits.find(({ used, max }) => used >= HIGH_SHARE * max) : undefined;

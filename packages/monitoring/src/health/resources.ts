@@ -1,7 +1,7 @@
 /** Disk space and fsync latency. */
 
 import { formatBytes } from '@holdfast/base';
-import { bad, type Check, type Found, notice, warning } from './check.ts';
+import { bad, type Check, notice, type TitledFinding, warning } from './check.ts';
 import { isUp, isVoter, type JudgedCluster, type JudgedNode, quorumOf } from './cluster.ts';
 import { slowNodes } from './slow-nodes.ts';
 import { duration, milliseconds, names } from './wording.ts';
@@ -19,7 +19,7 @@ export const disk: Check = {
   findings: (cluster) => [...noSpace(cluster), ...cluster.nodes.flatMap((node) => diskSpace(node, cluster))],
 };
 
-function noSpace({ leader, nodes }: JudgedCluster): Found[] {
+function noSpace({ leader, nodes }: JudgedCluster): TitledFinding[] {
   const hasSpace = (node: JudgedNode) => node.disk === null || node.disk === 'ok';
   const voters = nodes.filter(isVoter);
   const short = voters.filter((node) => !hasSpace(node));
@@ -29,7 +29,7 @@ function noSpace({ leader, nodes }: JudgedCluster): Found[] {
   return [bad('no-space', 'Out of disk space: sessions cannot be stored', text)];
 }
 
-function diskSpace({ name, disk: state, diskFreeBytes }: JudgedNode, { sessionBytes }: JudgedCluster): Found[] {
+function diskSpace({ name, disk: state, diskFreeBytes }: JudgedNode, { sessionBytes }: JudgedCluster): TitledFinding[] {
   const advice = 'Free space or grow the volume; do not delete files in the data directory.';
   if (state === 'full') return [warning('disk-full', 'a disk is full', `The disk on ${name} is full. ${advice}`)];
   if (state === 'low') {
@@ -52,8 +52,8 @@ export const fsync: Check = {
     return `p99 latency up to ${milliseconds(Math.max(...latenciesMs))}`;
   },
   findings: ({ atMs, nodes }) => [
-    ...nodes.flatMap(({ name, fsyncP99Ms, diskSlowSinceMs, facts }) => {
-      const { fsyncRunningMs = 0 } = facts ?? {};
+    ...nodes.flatMap(({ name, fsyncP99Ms, diskSlowSinceMs, info }) => {
+      const { fsyncRunningMs = 0 } = info ?? {};
       if (fsyncRunningMs >= FSYNC_STALLED_MS) {
         const text = `An fsync on ${name} has not returned for ${duration(fsyncRunningMs)}. Check the disk.`;
         return [warning('disk-stalled', 'a disk is not responding', text, 'iostat -x 5')];

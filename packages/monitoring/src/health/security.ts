@@ -1,21 +1,19 @@
-import type { NodeFacts } from '../facts.ts';
-import { type Check, type Found, notice, reportsFacts, warning } from './check.ts';
+import type { NodeInfo } from '../facts.ts';
+import { type Check, notice, reportsInfo, type TitledFinding, warning } from './check.ts';
 import type { JudgedCluster, JudgedNode } from './cluster.ts';
 import { names } from './wording.ts';
 
 export const security: Check = {
   name: 'security',
-  covers: reportsFacts,
+  covers: reportsInfo,
   summary: ({ nodes }) =>
-    nodes.some(({ facts }) => facts?.authAlways === false)
-      ? 'local callers need no token'
-      : 'a token is always required',
+    nodes.some(({ info }) => info?.authAlways === false) ? 'local callers need no token' : 'a token is always required',
   findings: (cluster) => [...differingSecrets(cluster), ...risks(cluster)],
 };
 
-function risks({ nodes }: JudgedCluster): Found[] {
-  const where = (fact: keyof NodeFacts, value: boolean) => names(nodes.filter(({ facts }) => facts?.[fact] === value));
-  const found: Found[] = [];
+function risks({ nodes }: JudgedCluster): TitledFinding[] {
+  const where = (field: keyof NodeInfo, value: boolean) => names(nodes.filter(({ info }) => info?.[field] === value));
+  const found: TitledFinding[] = [];
   const open = where('authAlways', false);
   if (open) {
     const text = `On ${open}, local programs and proxies have all rights without a token. Start nodes with --token-file and --auth always.`;
@@ -34,9 +32,9 @@ function risks({ nodes }: JudgedCluster): Found[] {
   return found;
 }
 
-function differingSecrets({ nodes }: JudgedCluster): Found[] {
-  const reporting = nodes.filter(({ facts }) => facts?.rootSecretFingerprints !== undefined);
-  const secretsOf = ({ facts }: JudgedNode) => facts?.rootSecretFingerprints ?? [];
+function differingSecrets({ nodes }: JudgedCluster): TitledFinding[] {
+  const reporting = nodes.filter(({ info }) => info?.rootSecretFingerprints !== undefined);
+  const secretsOf = ({ info }: JudgedNode) => info?.rootSecretFingerprints ?? [];
   const lacking = (secret: string) => reporting.filter((node) => !secretsOf(node).includes(secret));
   const [outliers = []] = reporting
     .flatMap(secretsOf)

@@ -1,34 +1,34 @@
-import { type NodeFacts, reloadProblems } from '../facts.ts';
-import { type Check, type Found, notice, reportsFacts, warning } from './check.ts';
+import { type NodeInfo, reloadProblems } from '../facts.ts';
+import { type Check, notice, reportsInfo, type TitledFinding, warning } from './check.ts';
 import type { JudgedCluster, JudgedNode } from './cluster.ts';
 import { names } from './wording.ts';
 
 export const settings: Check = {
   name: 'settings',
-  covers: reportsFacts,
+  covers: reportsInfo,
   summary: (cluster) => `${riskySettings(cluster).length || 'none'} to review`,
   findings: riskySettings,
 };
 
-function failedReloads({ name, facts }: JudgedNode): Found[] {
-  return reloadProblems(facts ?? {}).flatMap(([file, problem]) => {
+function failedReloads({ name, info }: JudgedNode): TitledFinding[] {
+  return reloadProblems(info ?? {}).flatMap(([file, problem]) => {
     if (problem === undefined) return [];
     const text = `${name} cannot reload its ${file}: ${problem}. It still uses the previous contents, and may fail to restart. Correct the file or its owner; no restart is needed.`;
     return warning('reload-failed', 'a node cannot reload a file', text);
   });
 }
 
-function ignoredSettings(nodes: readonly JudgedNode[]): Found[] {
-  return [...new Set(nodes.flatMap(({ facts }) => facts?.ignoredSettings ?? []))].map((problem) => {
-    const affected = names(nodes.filter(({ facts }) => facts?.ignoredSettings?.includes(problem)));
+function ignoredSettings(nodes: readonly JudgedNode[]): TitledFinding[] {
+  return [...new Set(nodes.flatMap(({ info }) => info?.ignoredSettings ?? []))].map((problem) => {
+    const affected = names(nodes.filter(({ info }) => info?.ignoredSettings?.includes(problem)));
     const text = `On ${affected}, ${problem}. Restart once the setting is correct.`;
     return warning('setting-ignored', 'a setting is not in effect', text);
   });
 }
 
-function riskySettings({ nodes }: JudgedCluster): Found[] {
+function riskySettings({ nodes }: JudgedCluster): TitledFinding[] {
   /** Names of the nodes that report this value; empty if none does. */
-  const where = (fact: keyof NodeFacts, value: boolean) => names(nodes.filter(({ facts }) => facts?.[fact] === value));
+  const where = (field: keyof NodeInfo, value: boolean) => names(nodes.filter(({ info }) => info?.[field] === value));
   const found = [...nodes.flatMap(failedReloads), ...ignoredSettings(nodes)];
 
   const [leased, unleased] = [where('leaseReads', true), where('leaseReads', false)];
@@ -40,15 +40,15 @@ function riskySettings({ nodes }: JudgedCluster): Found[] {
       "Lease reads can return stale data if the leader's clock stops. Disable them if virtual machines may be paused or migrated.";
     found.push(notice('lease-reads', text));
   }
-  const timeouts = [...new Set(nodes.flatMap(({ facts }) => facts?.electionTimeoutMs ?? []))];
+  const timeouts = [...new Set(nodes.flatMap(({ info }) => info?.electionTimeoutMs ?? []))];
   if (timeouts.length > 1) {
-    const using = (timeoutMs: number) => names(nodes.filter(({ facts }) => facts?.electionTimeoutMs === timeoutMs));
+    const using = (timeoutMs: number) => names(nodes.filter(({ info }) => info?.electionTimeoutMs === timeoutMs));
     const each = timeouts.map((timeoutMs) => `${timeoutMs} ms on ${using(timeoutMs)}`).join('; ');
     const text = `The election timeout is ${each}, which causes needless elections. Use the same --election-timeout on all nodes.`;
     found.push(warning('settings-differ', 'node settings are inconsistent', text));
   }
-  const [first, ...others] = nodes.filter(({ facts }) => facts?.redisCaches !== undefined);
-  const differing = names(others.filter(({ facts }) => facts?.redisCaches !== first?.facts?.redisCaches));
+  const [first, ...others] = nodes.filter(({ info }) => info?.redisCaches !== undefined);
+  const differing = names(others.filter(({ info }) => info?.redisCaches !== first?.info?.redisCaches));
   if (differing) {
     const text = `--redis-cache on ${differing} differs from that on ${first?.name}, and only the leader's is in effect. Use the same setting on all nodes.`;
     found.push(warning('settings-differ', 'node settings are inconsistent', text));

@@ -1,5 +1,5 @@
 import type { SlowCause } from '@holdfast/protocol';
-import { type Found, warning } from './check.ts';
+import { type TitledFinding, warning } from './check.ts';
 import type { JudgedNode } from './cluster.ts';
 import { milliseconds } from './wording.ts';
 
@@ -10,22 +10,22 @@ const causes: Readonly<Record<SlowCause, { part: string; advice: string; command
 };
 
 /** The nodes that are much slower than their peers for this cause, which decides the check that lists them. */
-export function slowNodes(nodes: readonly JudgedNode[], cause: SlowCause): Found[] {
+export function slowNodes(nodes: readonly JudgedNode[], cause: SlowCause): TitledFinding[] {
   const { part, advice, command } = causes[cause];
   return nodes
-    .filter(({ facts }) => facts?.slowCause === cause)
+    .filter(({ info }) => info?.slowCause === cause)
     .map((node) => {
-      const { name, facts } = node;
-      const verb = facts?.slowNow === true ? 'is' : 'was';
-      const wait = milliseconds(facts?.slowWaitMs ?? 0);
+      const { name, info } = node;
+      const verb = info?.slowNow === true ? 'is' : 'was';
+      const wait = milliseconds(info?.slowWaitMs ?? 0);
       const text = `${name} ${verb} much slower than its peers because of its ${part}, with delays of about ${wait}. ${reactionOf(node)} ${advice}`;
       return warning('node-slow', `the ${part} of ${name} ${verb} slow`, text, command);
     });
 }
 
-function reactionOf({ role, facts }: JudgedNode): string {
-  if (facts?.slowNow !== true) return 'That ended within the last minute.';
-  if (facts.slowAvoided !== true) return 'It is not avoided, because it runs with --slow-node-policy report.';
+function reactionOf({ role, info }: JudgedNode): string {
+  if (info?.slowNow !== true) return 'That ended within the last minute.';
+  if (info.slowAvoided !== true) return 'It is not avoided, because it runs with --slow-node-policy report.';
   if (role !== 'leader') return 'Proxies and native clients are advised to use other nodes until it recovers.';
   return 'It still leads: no other voter can take over now, or three transfers within five minutes have not helped.';
 }

@@ -1,5 +1,5 @@
 import { expiryWarningMs } from './certificates.ts';
-import { type Check, type Found, notice, warning } from './check.ts';
+import { type Check, notice, type TitledFinding, warning } from './check.ts';
 import type { TokenLifetime } from './cluster.ts';
 import { duration } from './wording.ts';
 
@@ -19,7 +19,7 @@ export const tokens: Check = {
   findings: ({ atMs, tokens: expiring = [] }) => expiring.flatMap((token) => expiry(token, atMs)),
 };
 
-function expiry({ name, createdAtMs, expiresAtMs }: TokenLifetime, atMs: number): Found[] {
+function expiry({ name, createdAtMs, expiresAtMs }: TokenLifetime, atMs: number): TitledFinding[] {
   const leftMs = expiresAtMs - atMs;
   if (leftMs > Math.max(EXPIRING_MS_MIN, expiryWarningMs(expiresAtMs - createdAtMs))) return [];
   const advice = 'Give its clients a new token, then revoke it.';

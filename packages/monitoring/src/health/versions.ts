@@ -1,4 +1,4 @@
-import { type Check, type Found, warning } from './check.ts';
+import { type Check, type TitledFinding, warning } from './check.ts';
 import { isUp, type JudgedCluster } from './cluster.ts';
 import { listed, names } from './wording.ts';
 
@@ -18,13 +18,13 @@ function runningVersions({ nodes }: JudgedCluster): readonly string[] {
 }
 
 function runtimes({ nodes }: JudgedCluster): ReadonlySet<string> {
-  return new Set(nodes.filter(isUp).flatMap(({ facts }) => facts?.runtime ?? []));
+  return new Set(nodes.filter(isUp).flatMap(({ info }) => info?.runtime ?? []));
 }
 
 /** Such as `2 proxies of 0.5.0 on 10.0.0.7 and 10.0.0.8`. A proxy may be connected to several nodes. */
 function proxyVersions({ nodes }: JudgedCluster): string[] {
   const hostsByVersion = new Map<string, Map<string, string>>();
-  for (const proxy of nodes.filter(isUp).flatMap(({ facts }) => facts?.proxies ?? [])) {
+  for (const proxy of nodes.filter(isUp).flatMap(({ info }) => info?.proxies ?? [])) {
     const [version = '', host = '', id = ''] = proxy.split(' ');
     hostsByVersion.set(version, (hostsByVersion.get(version) ?? new Map()).set(id, host));
   }
@@ -36,7 +36,7 @@ function proxyVersions({ nodes }: JudgedCluster): string[] {
   }).sort();
 }
 
-function mixedVersions(cluster: JudgedCluster): Found[] {
+function mixedVersions(cluster: JudgedCluster): TitledFinding[] {
   const all = runningVersions(cluster);
   if (all.length < 2) return [];
   const up = cluster.nodes.filter(isUp);
@@ -47,12 +47,12 @@ function mixedVersions(cluster: JudgedCluster): Found[] {
 
 /** Takes the highest reported version, because a node that is catching up still reports an earlier one. */
 function activeVersion({ nodes }: JudgedCluster): number {
-  return Math.max(0, ...nodes.map(({ facts }) => facts?.machineVersion ?? 0));
+  return Math.max(0, ...nodes.map(({ info }) => info?.machineVersion ?? 0));
 }
 
-function heldUpgrade(cluster: JudgedCluster): Found[] {
+function heldUpgrade(cluster: JudgedCluster): TitledFinding[] {
   const current = activeVersion(cluster);
-  const holders = cluster.nodes.filter(({ facts }) => facts?.holdUpgrade && (facts.machineVersionMax ?? 0) > current);
+  const holders = cluster.nodes.filter(({ info }) => info?.holdUpgrade && (info.machineVersionMax ?? 0) > current);
   if (holders.length === 0 || current < fullServiceVersion) return [];
   const text =
     `The upgrade is held at state machine version ${current} by ${names(holders)}: rollback is possible, and features ` +
@@ -61,10 +61,10 @@ function heldUpgrade(cluster: JudgedCluster): Found[] {
 }
 
 /** In a rolling upgrade, the members that are up are covered by the other findings. */
-function waitingUpgrade(cluster: JudgedCluster): Found[] {
+function waitingUpgrade(cluster: JudgedCluster): TitledFinding[] {
   const current = activeVersion(cluster);
-  const reports = cluster.nodes.flatMap(({ facts }) =>
-    facts?.machineVersion === current && facts.upgradeWaitsFor !== undefined ? [facts.upgradeWaitsFor] : [],
+  const reports = cluster.nodes.flatMap(({ info }) =>
+    info?.machineVersion === current && info.upgradeWaitsFor !== undefined ? [info.upgradeWaitsFor] : [],
   );
   const awaited = cluster.nodes.filter(({ name }) => reports.length > 0 && reports.every((one) => one.includes(name)));
   const isLimited = current < fullServiceVersion;

@@ -19,7 +19,7 @@ export function argument({ address }: JudgedNode): string {
 
 /** The option that a suggested command needs to write sessions to disk, if any node encrypts its data. */
 export function keyOption(nodes: readonly JudgedNode[]): string {
-  return nodes.some(({ facts }) => facts?.encryptedAtRest === true) ? ' --encryption-key-file KEYS' : '';
+  return nodes.some(({ info }) => info?.encryptedAtRest === true) ? ' --encryption-key-file KEYS' : '';
 }
 
 /** One unit, rounded down: `41 s`, `12 min`, `3 h`, `2 days`. */

@@ -1,6 +1,6 @@
 /** Whether writes succeed, whatever the cause if they do not. */
-import type { NodeFacts } from '../facts.ts';
-import { bad, type Check, type Found, notice, warning } from './check.ts';
+import type { NodeInfo } from '../facts.ts';
+import { bad, type Check, notice, type TitledFinding, warning } from './check.ts';
 import type { JudgedCluster } from './cluster.ts';
 import { memory } from './memory.ts';
 import { disk } from './resources.ts';
@@ -15,7 +15,7 @@ const CLIENTS = 'holdfast clients';
 
 export const writes: Check = {
   name: 'writes',
-  covers: ({ facts }) => facts?.writesDone !== undefined,
+  covers: ({ info }) => info?.writesDone !== undefined,
   summary(cluster) {
     if (cluster.storeRefusal !== undefined) return 'writes that add data are refused';
     const { done, refused, timedOut } = totalsOf(cluster);
@@ -28,17 +28,17 @@ export const writes: Check = {
  * A fallback: the disk and memory checks name the cause, but need reports from other nodes, which may be late or
  * missing.
  */
-function refusal(cluster: JudgedCluster): Found[] {
+function refusal(cluster: JudgedCluster): TitledFinding[] {
   if ([disk, memory].some((check) => check.findings(cluster).some(({ level }) => level === 'bad'))) return [];
   const text = `The cluster refuses to store sessions: ${cluster.storeRefusal}.`;
   return [bad('stores-refused', 'Sessions cannot be stored', text)];
 }
 
-function failures(cluster: JudgedCluster): Found[] {
+function failures(cluster: JudgedCluster): TitledFinding[] {
   const { done, refused, timedOut } = totalsOf(cluster);
   // The quorum check explains failures while there is no leader.
   if (cluster.leader === null) return [];
-  const shedding = cluster.nodes.filter(({ facts }) => facts?.requestsShed);
+  const shedding = cluster.nodes.filter(({ info }) => info?.requestsShed);
   const shed = sumOf(cluster, 'requestsShed');
   if (done > 0 && shed >= Math.max(FAILURES_MIN, FAILED_SHARE * (done + shed))) {
     const text =
@@ -48,7 +48,7 @@ function failures(cluster: JudgedCluster): Found[] {
   }
   const failed = refused + timedOut;
   if (failed < Math.max(FAILURES_MIN, FAILED_SHARE * (done + failed))) return saturation(cluster);
-  const where = names(cluster.nodes.filter(({ facts }) => facts?.writesRefused || facts?.writesTimedOut));
+  const where = names(cluster.nodes.filter(({ info }) => info?.writesRefused || info?.writesTimedOut));
   const counts = `Of ${done + failed} writes in the last 10 s, ${refused} were refused and ${timedOut} timed out, on ${where}.`;
   const [advice, command] =
     refused >= timedOut
@@ -60,7 +60,7 @@ function failures(cluster: JudgedCluster): Found[] {
 }
 
 /** A native client sheds load in its own queue, where no node can count it. */
-function saturation(cluster: JudgedCluster): Found[] {
+function saturation(cluster: JudgedCluster): TitledFinding[] {
   const pending = sumOf(cluster, 'writesPending');
   if (pending < SATURATED_WRITES) return [];
   const text =
@@ -74,6 +74,6 @@ function totalsOf(cluster: JudgedCluster): Record<'done' | 'refused' | 'timedOut
   return { done, refused, timedOut: sumOf(cluster, 'writesTimedOut') };
 }
 
-function sumOf({ nodes }: JudgedCluster, fact: Extract<keyof NodeFacts, `writes${string}` | 'requestsShed'>): number {
-  return nodes.reduce((total, { facts }) => total + (facts?.[fact] ?? 0), 0);
+function sumOf({ nodes }: JudgedCluster, field: Extract<keyof NodeInfo, `writes${string}` | 'requestsShed'>): number {
+  return nodes.reduce((total, { info }) => total + (info?.[field] ?? 0), 0);
 }

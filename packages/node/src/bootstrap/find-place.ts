@@ -7,16 +7,16 @@ import type { Agreement } from '@holdfast/storage';
 import type { JoinReply } from '../membership/join-protocol.ts';
 import { sleep } from '../rpc/timeout.ts';
 import { unlessAborted } from '../start/serving.ts';
-import { type AskAroundPorts, askAround, type Found, nodeAt } from './ask-around.ts';
-import { refuseMistakes } from './mistakes.ts';
+import { nodeAt, type PollNodesPorts, type PollResult, pollNodes } from './ask-around.ts';
+import { refuseConflicts } from './mistakes.ts';
 import { type Candidate, decide, type Neighbour, type Step } from './rules.ts';
-import { WaitingNote, whatIsMissing } from './waiting.ts';
+import { WaitLogger, waitReason } from './waiting.ts';
 
 /** The shortest pause between polls. Other nodes need time to see a change and react. */
 const pauseMsMin = 100;
 const pauseMsMax = 1_000;
 
-export interface FindPlaceOptions extends AskAroundPorts {
+export interface FindClusterOptions extends PollNodesPorts {
   /** The `--join` addresses of all nodes, including this one. */
   readonly names: readonly string[];
   /** How many empty nodes must find each other to bootstrap a cluster. */
@@ -24,10 +24,10 @@ export interface FindPlaceOptions extends AskAroundPorts {
   /** This node; replaced when its agreement changes. */
   readonly self: Candidate;
   /** Persists an agreement, or deletes it if null. Only then may other nodes see the change. */
-  readonly promise: (agreement: Agreement | null) => Promise<void>;
+  readonly saveAgreement: (agreement: Agreement | null) => Promise<void>;
   readonly propose: () => Pick<Agreement, 'clusterId' | 'shards'>;
   /** Requests to join through the members at these addresses. @throws {RequestError} */
-  readonly join: (places: readonly string[]) => Promise<JoinReply>;
+  readonly join: (endpoints: readonly string[]) => Promise<JoinReply>;
   readonly clock: Clock;
   readonly log: Logger;
   /** Receives what this node is waiting for, after each poll. */
@@ -40,57 +40,58 @@ export interface FindPlaceOptions extends AskAroundPorts {
  * @returns the agreement with the other initial members, or an existing member's join response
  * @throws {RequestError} NOT_READY when `signal` aborts; VALIDATION for an error that waiting cannot fix
  */
-export async function findPlace(options: FindPlaceOptions): Promise<Agreement | JoinReply> {
-  const { names, expect, promise, propose, join, clock, log, signal } = options;
-  const note = new WaitingNote(clock, log);
+export async function findCluster(options: FindClusterOptions): Promise<Agreement | JoinReply> {
+  const { names, expect, saveAgreement, propose, join, clock, log, signal } = options;
+  const note = new WaitLogger(clock, log);
   let { self } = options;
   let pauseMs = pauseMsMin;
   for (;;) {
-    const askedAtMs = clock.monotonicMs();
-    const found = await unlessAborted(askAround(names, options), signal);
-    const tookMs = clock.monotonicMs() - askedAtMs;
-    refuseMistakes(self, found);
+    const polledAtMs = clock.monotonicMs();
+    const found = await unlessAborted(pollNodes(names, options), signal);
+    const tookMs = clock.monotonicMs() - polledAtMs;
+    refuseConflicts(self, found);
     const others = neighboursIn(found);
     const step = decide({ self, others, isComplete: isComplete(found) }, expect, propose);
     if (step.kind === 'found') return step.agreement;
     if (step.kind === 'promise') {
-      await promise(step.agreement);
+      await saveAgreement(step.agreement);
       self = { ...self, agreement: step.agreement };
       pauseMs = pauseMsMin;
       continue;
     }
     const joined = step.kind === 'join' ? await tryToJoin(step, found, join) : undefined;
     if (joined !== undefined && 'nodeId' in joined) return joined;
-    const waiting = joined?.problem ?? whatIsMissing(self, others, found, expect);
+    const waiting = joined?.problem ?? waitReason(self, others, found, expect);
     options.onWaiting?.(waiting);
-    const isNews = joined === undefined ? note.tell(waiting) : note.tell(waiting, 0);
+    const isChanged = joined === undefined ? note.report(waiting) : note.report(waiting, 0);
     // Back off after a slow poll: on a busy machine, polls must not starve the nodes that are still starting.
-    pauseMs = Math.min(pauseMsMax, Math.max(isNews ? pauseMsMin : 2 * pauseMs, 2 * tookMs));
+    pauseMs = Math.min(pauseMsMax, Math.max(isChanged ? pauseMsMin : 2 * pauseMs, 2 * tookMs));
     await unlessAborted(sleep(clock, pauseMs), signal);
   }
 }
 
-function neighboursIn(found: readonly Found[]): Neighbour[] {
+function neighboursIn(found: readonly PollResult[]): Neighbour[] {
   const byKey = new Map<string, Neighbour>();
-  for (const { who } of found) if (who !== 'self' && 'peerId' in who) byKey.set(who.peerId, who);
+  for (const { node: polled } of found) if (polled !== 'self' && 'peerId' in polled) byKey.set(polled.peerId, polled);
   return [...byKey.values()];
 }
 
 /** Whether each name led to a distinct node. After a node moves, its name may briefly lead to another node. */
-function isComplete(found: readonly Found[]): boolean {
-  const nodes = new Set(found.flatMap(({ who }) => nodeAt(who) ?? []));
+function isComplete(found: readonly PollResult[]): boolean {
+  const nodes = new Set(found.flatMap(({ node: polled }) => nodeAt(polled) ?? []));
   return nodes.size === new Set(found.map(({ name }) => name)).size;
 }
 
 /** Returns a retryable failure as a problem, because the cluster may lack a quorum only temporarily. */
 async function tryToJoin(
   { clusterId }: Extract<Step, { kind: 'join' }>,
-  found: readonly Found[],
-  join: FindPlaceOptions['join'],
+  found: readonly PollResult[],
+  join: FindClusterOptions['join'],
 ): Promise<JoinReply | { readonly problem: string }> {
-  const isThere = ({ who }: Found) => who !== 'self' && 'clusterId' in who && who.clusterId === clusterId;
+  const isThere = ({ node: polled }: PollResult) =>
+    polled !== 'self' && 'clusterId' in polled && polled.clusterId === clusterId;
   try {
-    return await join(found.filter(isThere).map(({ place }) => place));
+    return await join(found.filter(isThere).map(({ endpoint }) => endpoint));
   } catch (error) {
     if (!(error instanceof RequestError) || !isRetryable(error.failure)) throw error;
     return { problem: `waiting to join cluster ${clusterId}: ${describe(error.failure)}` };

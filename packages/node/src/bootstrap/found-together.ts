@@ -7,8 +7,8 @@ import { defaults } from '../config.ts';
 import type { JoinReply } from '../membership/join-protocol.ts';
 import { qualifiedClusterId } from '../recovery/epoch.ts';
 import type { StartContext } from '../start/context.ts';
-import { findPlace } from './find-place.ts';
-import { openFoundingDoor } from './founding-door.ts';
+import { findCluster } from './find-place.ts';
+import { startBootstrapServer } from './founding-door.ts';
 import { checkExpect } from './mistakes.ts';
 import { type Candidate, isSame } from './rules.ts';
 
@@ -16,7 +16,7 @@ import { type Candidate, isSame } from './rules.ts';
 const JOIN_ATTEMPT_MS = 10_000;
 
 /** The fields of a node record that describe the cluster and the node's membership. */
-export type Place = Pick<
+export type ClusterMembership = Pick<
   NodeRecord,
   'clusterId' | 'epoch' | 'nodeId' | 'shards' | 'members' | 'configurationIndex' | 'founders'
 >;
@@ -26,60 +26,60 @@ export type Place = Pick<
  * @param keep persists the membership, before other nodes can see it
  * @throws {RequestError} VALIDATION, NOT_AUTHORISED, NOT_READY when the signal aborts
  */
-export async function foundTogether(
-  { platform, config, directory, host, door, rootSecrets }: StartContext,
+export async function bootstrapCluster(
+  { platform, config, directory, host, listener, rootSecrets }: StartContext,
   expect: number,
   own: Pick<Candidate, 'name' | 'nonce' | 'address'>,
   join: (addresses: readonly string[], timeoutMs: number) => Promise<JoinReply>,
-  keep: (place: Place) => Promise<NodeRecord>,
+  keep: (membership: ClusterMembership) => Promise<NodeRecord>,
 ): Promise<NodeRecord> {
-  const { clock, placesOf, randomBytes, instruments } = platform;
+  const { clock, resolveAddress, randomBytes, instruments } = platform;
   const { join: names, log, signal, shards = defaults.shards } = config;
   const token = () => rootSecrets()[0];
   checkExpect(expect, names);
   const { peerId } = host;
   const kept = await directory.readAgreement();
   // If the key was replaced or deleted, this is a different node, which the stored agreement does not bind.
-  const agreement = kept?.founders.some((founder) => isSame(founder, { ...own, peerId })) ? kept : null;
+  const agreement = kept?.founders.some((initialMember) => isSame(initialMember, { ...own, peerId })) ? kept : null;
   const machineVersion = (instruments?.storage?.versions ?? builtInVersions).max;
   const self = { ...own, peerId, machineVersion, agreement };
-  let standing: Candidate | { readonly clusterId: string } = self;
-  openFoundingDoor({ host, clock, token, standing: () => standing });
-  const found = await findPlace({
+  let state: Candidate | { readonly clusterId: string } = self;
+  startBootstrapServer({ host, clock, token, state: () => state });
+  const found = await findCluster({
     host,
     clock,
     token,
-    placesOf,
+    resolveAddress,
     address: own.address,
-    lastAt: new Map(),
+    lastPeerIds: new Map(),
     names: [...new Set(names)],
     expect,
     self,
-    promise: async (next) => {
+    saveAgreement: async (next) => {
       await directory.writeAgreement(next);
-      standing = { ...self, agreement: next };
+      state = { ...self, agreement: next };
     },
     propose: () => ({ clusterId: Buffer.from(randomBytes(8)).toString('hex'), shards }),
-    join: (places) => join(places, JOIN_ATTEMPT_MS),
+    join: (endpoints) => join(endpoints, JOIN_ATTEMPT_MS),
     log,
-    onWaiting: (waiting) => door.explain(waiting),
+    onWaiting: (waiting) => listener.explain(waiting),
     signal,
   });
-  const record = await keep('founders' in found ? placeIn(found, self) : found);
-  standing = { clusterId: qualifiedClusterId(record) };
+  const record = await keep('founders' in found ? membershipIn(found, self) : found);
+  state = { clusterId: qualifiedClusterId(record) };
   await directory.writeAgreement(null);
   return record;
 }
 
-function placeIn({ clusterId, shards, founders }: Agreement, self: Candidate): Place {
-  const nodeId = founders.find((founder) => isSame(founder, self))?.nodeId;
+function membershipIn({ clusterId, shards, founders: initialMembers }: Agreement, self: Candidate): ClusterMembership {
+  const nodeId = initialMembers.find((initialMember) => isSame(initialMember, self))?.nodeId;
   if (nodeId === undefined) throw new Error('this node is not a member of its own bootstrap agreement');
-  const members = founders.map(({ nodeId, peerId, address, name }) => ({ nodeId, peerId, address, name }));
-  return { clusterId, nodeId, shards, members, configurationIndex: 1, founders };
+  const members = initialMembers.map(({ nodeId, peerId, address, name }) => ({ nodeId, peerId, address, name }));
+  return { clusterId, nodeId, shards, members, configurationIndex: 1, founders: initialMembers };
 }
 
 /** Other nodes may rely on a stored agreement, so bootstrapping alone could create a second cluster. */
-export async function refuseToFoundAlone(directory: DataDirectory): Promise<void> {
+export async function refuseLoneBootstrap(directory: DataDirectory): Promise<void> {
   const agreement = await directory.readAgreement();
   if (agreement === null) return;
   const whom = agreement.founders.map(({ name, address }) => `${name} (${address})`).join(', ');

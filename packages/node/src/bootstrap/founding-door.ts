@@ -1,28 +1,34 @@
-import { proof, RequestError } from '@holdfast/protocol';
+import { computeAuthCode, RequestError } from '@holdfast/protocol';
 import type { Clock } from '@holdfast/replica';
 import type { Host } from '@holdfast/transport';
 import { RpcServer } from '../rpc/server.ts';
-import { foundingPoll, foundingProofParts, foundingProtocol, isProved, type Standing } from './founding-protocol.ts';
+import {
+  type BootstrapState,
+  bootstrapAuthParts,
+  bootstrapPoll,
+  bootstrapProtocol,
+  isAuthenticated,
+} from './founding-protocol.ts';
 
-export interface FoundingDoorPorts {
+export interface BootstrapServerPorts {
   readonly host: Host;
   readonly clock: Clock;
   readonly token: () => Uint8Array | undefined;
   /** This node's bootstrap state, as persisted on disk. */
-  readonly standing: () => Standing;
+  readonly state: () => BootstrapState;
 }
 
 /** Serves read-only bootstrap polls, from before this node belongs to a cluster until its process ends. */
-export function openFoundingDoor({ host, clock, token: currentToken, standing }: FoundingDoorPorts): void {
-  new RpcServer(foundingProtocol, {
+export function startBootstrapServer({ host, clock, token: currentToken, state }: BootstrapServerPorts): void {
+  new RpcServer(bootstrapProtocol, {
     host,
     clock,
-    handle({ proof: given }, stream) {
+    handle({ authCode: given }, stream) {
       const token = currentToken();
       const ends = [stream.channel.remote.peerId, host.peerId] as const;
-      if (!isProved(token, given, foundingProofParts('asker', ...ends))) throw otherToken(token, given);
-      const own = token === undefined ? null : proof(token, ...foundingProofParts('answerer', ...ends));
-      stream.send(foundingPoll.response, { ...standing(), proof: own });
+      if (!isAuthenticated(token, given, bootstrapAuthParts('asker', ...ends))) throw otherToken(token, given);
+      const own = token === undefined ? null : computeAuthCode(token, ...bootstrapAuthParts('answerer', ...ends));
+      stream.send(bootstrapPoll.response, { ...state(), authCode: own });
     },
   }).start();
 }

@@ -1,6 +1,6 @@
 /** Configuration errors that waiting cannot fix. They abort the start at once. */
 import { invalid } from '@holdfast/protocol';
-import type { Found } from './ask-around.ts';
+import type { PollResult } from './ask-around.ts';
 import type { Candidate } from './rules.ts';
 
 /**
@@ -24,12 +24,12 @@ export function checkExpect(expect: number, join: readonly string[]): void {
 }
 
 /** @throws {RequestError} VALIDATION */
-export function refuseMistakes(self: Candidate, found: readonly Found[]): void {
+export function refuseConflicts(self: Candidate, found: readonly PollResult[]): void {
   const clusters = new Map<string, string>();
   const nodes = new Map<string, string>();
-  for (const { name, place, who } of found) {
-    if (who !== 'self' && 'problem' in who) continue;
-    const peerId = who === 'self' ? self.peerId : who.peerId;
+  for (const { name, endpoint, node: polled } of found) {
+    if (polled !== 'self' && 'problem' in polled) continue;
+    const peerId = polled === 'self' ? self.peerId : polled.peerId;
     if ((nodes.get(name) ?? peerId) !== peerId) {
       throw invalid(
         `${name} resolves to more than one node`,
@@ -37,10 +37,10 @@ export function refuseMistakes(self: Candidate, found: readonly Found[]): void {
       );
     }
     nodes.set(name, peerId);
-    if (who === 'self') continue;
-    if ('clusterId' in who) clusters.set(who.clusterId, place);
+    if (polled === 'self') continue;
+    if ('clusterId' in polled) clusters.set(polled.clusterId, endpoint);
     // If two nodes conflict, only the one with the higher peer ID fails.
-    else if (who.peerId < self.peerId) refuseTwin(self, who, place);
+    else if (polled.peerId < self.peerId) refuseDuplicate(self, polled, endpoint);
   }
   const [one, other] = [...clusters];
   if (one === undefined || other === undefined) return;
@@ -48,11 +48,11 @@ export function refuseMistakes(self: Candidate, found: readonly Found[]): void {
   throw invalid(problem, 'list only nodes of the same cluster in --join');
 }
 
-function refuseTwin(self: Candidate, { name, address }: Candidate, place: string): void {
+function refuseDuplicate(self: Candidate, { name, address }: Candidate, endpoint: string): void {
   if (name === self.name) {
-    throw invalid(`the node at ${place} is also named ${name}`, 'use a unique --name for each node, or omit it');
+    throw invalid(`the node at ${endpoint} is also named ${name}`, 'use a unique --name for each node, or omit it');
   }
   if (address === self.address) {
-    throw invalid(`the node at ${place} also advertises ${address}`, 'give each node its own --advertise HOST:PORT');
+    throw invalid(`the node at ${endpoint} also advertises ${address}`, 'give each node its own --advertise HOST:PORT');
   }
 }

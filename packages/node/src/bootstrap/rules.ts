@@ -17,10 +17,10 @@
  * and reports that. A wiped node forgets its agreement, but has a new identity, which no old agreement names. If N
  * equals the number of names, a second cluster requires that every member has lost its disk.
  */
-import type { Agreement, Founder } from '@holdfast/storage';
+import type { Agreement, InitialMember } from '@holdfast/storage';
 
 /** A node without data. */
-export interface Candidate extends Omit<Founder, 'nodeId'> {
+export interface Candidate extends Omit<InitialMember, 'nodeId'> {
   /** Null if the node is free to enter an agreement. */
   readonly agreement: Agreement | null;
 }
@@ -63,13 +63,13 @@ export function decide(
   const candidates = others.filter((other) => 'nonce' in other);
   if (agreement === null) return whenFree(self, candidates, expect, propose);
   const partners = agreement.founders
-    .filter((founder) => !isSame(founder, self))
-    .map((founder) => wordOf(founder, agreement, candidates, isComplete));
+    .filter((initialMember) => !isSame(initialMember, self))
+    .map((initialMember) => positionOf(initialMember, agreement, candidates, isComplete));
   if (agreement.isWithdrawn) {
-    const isOver = partners.every((word) => word !== 'agrees' && word !== 'silent');
+    const isOver = partners.every((position) => position !== 'agrees' && position !== 'silent');
     return isOver ? { kind: 'promise', agreement: null } : { kind: 'wait' };
   }
-  if (partners.every((word) => word === 'agrees')) return { kind: 'found', agreement };
+  if (partners.every((position) => position === 'agrees')) return { kind: 'found', agreement };
   if (!partners.includes('left')) return { kind: 'wait' };
   return { kind: 'promise', agreement: { ...agreement, isWithdrawn: true } };
 }
@@ -82,36 +82,39 @@ function whenFree(
 ): Step {
   const [invitation] = others
     .flatMap(({ agreement }) => (agreement === null || agreement.isWithdrawn ? [] : [agreement]))
-    .filter(({ founders }) => founders.some((founder) => isSame(founder, self)))
+    .filter(({ founders: initialMembers }) => initialMembers.some((initialMember) => isSame(initialMember, self)))
     .sort((left, right) => (left.clusterId < right.clusterId ? -1 : 1));
   if (invitation !== undefined) return { kind: 'promise', agreement: invitation };
   const free = [self, ...others.filter(({ agreement }) => agreement === null)].sort(byKey);
   if (free.length < expect || free[0] !== self) return { kind: 'wait' };
-  const founders = free
+  const initialMembers = free
     .slice(0, expect)
     .map(({ agreement: _, ...one }, index) => ({ nodeId: FIRST_ID + index, ...one }));
-  return { kind: 'promise', agreement: { ...propose(), founders, isWithdrawn: false } };
+  return { kind: 'promise', agreement: { ...propose(), founders: initialMembers, isWithdrawn: false } };
 }
 
 /**
  * An initial member's position on the agreement. `left`: the member will never complete it. `open`: the member may not
  * have seen it yet. `silent`: the member did not respond.
  */
-function wordOf(
-  founder: Founder,
+function positionOf(
+  initialMember: InitialMember,
   { clusterId }: Agreement,
   candidates: readonly Candidate[],
   isComplete: boolean,
 ): 'agrees' | 'open' | 'left' | 'silent' {
-  const found = candidates.find(({ peerId }) => peerId === founder.peerId);
+  const found = candidates.find(({ peerId }) => peerId === initialMember.peerId);
   if (found === undefined) return isComplete ? 'left' : 'silent';
-  if (!isSame(found, founder)) return 'left';
+  if (!isSame(found, initialMember)) return 'left';
   if (found.agreement === null) return 'open';
   return found.agreement.clusterId === clusterId && !found.agreement.isWithdrawn ? 'agrees' : 'left';
 }
 
 /** A wiped node has a new nonce and counts as a different node, even if it kept its key. */
-export function isSame(left: Pick<Founder, 'peerId' | 'nonce'>, right: Pick<Founder, 'peerId' | 'nonce'>): boolean {
+export function isSame(
+  left: Pick<InitialMember, 'peerId' | 'nonce'>,
+  right: Pick<InitialMember, 'peerId' | 'nonce'>,
+): boolean {
   return left.peerId === right.peerId && left.nonce === right.nonce;
 }
 

@@ -2,19 +2,19 @@
 
 import type { Logger } from '@holdfast/base';
 import type { Clock } from '@holdfast/replica';
-import { type Found, nodeAt } from './ask-around.ts';
+import { nodeAt, type PollResult } from './ask-around.ts';
 import { type Candidate, isSame, type Neighbour } from './rules.ts';
 
 /** Shorter waits are not logged: they are normal while all nodes start at about the same time. */
 const QUIET_MS = 2_000;
 
 /** Logs the reason for waiting, once per change. */
-export class WaitingNote {
+export class WaitLogger {
   readonly #clock: Clock;
   readonly #log: Logger;
   #text = '';
   #sinceMs = 0;
-  #told = '';
+  #logged = '';
 
   constructor(clock: Clock, log: Logger) {
     this.#clock = clock;
@@ -25,27 +25,27 @@ export class WaitingNote {
    * @param quietMs how long the reason must persist before it is logged; 0 if the wait was long already
    * @returns whether the reason differs from the previous call's
    */
-  tell(text: string, quietMs = QUIET_MS): boolean {
+  report(text: string, quietMs = QUIET_MS): boolean {
     const nowMs = this.#clock.monotonicMs();
-    const isNews = text !== this.#text;
-    if (isNews) this.#sinceMs = nowMs;
+    const isChanged = text !== this.#text;
+    if (isChanged) this.#sinceMs = nowMs;
     this.#text = text;
-    if (text !== this.#told && nowMs - this.#sinceMs >= quietMs) {
-      this.#told = text;
+    if (text !== this.#logged && nowMs - this.#sinceMs >= quietMs) {
+      this.#logged = text;
       this.#log('warn', text);
     }
-    return isNews;
+    return isChanged;
   }
 }
 
-export function whatIsMissing(
+export function waitReason(
   { agreement, ...self }: Candidate,
   others: readonly Neighbour[],
-  found: readonly Found[],
+  found: readonly PollResult[],
   expect: number,
 ): string {
-  const silent = found.flatMap(({ place, who }) =>
-    who !== 'self' && 'problem' in who ? [`${place} (${who.problem})`] : [],
+  const silent = found.flatMap(({ endpoint, node: polled }) =>
+    polled !== 'self' && 'problem' in polled ? [`${endpoint} (${polled.problem})`] : [],
   );
   const notReached = silent.length === 0 ? '' : `; unreachable: ${silent.join(', ')}`;
   const advice = notReached.includes('uses a different token')
@@ -53,7 +53,7 @@ export function whatIsMissing(
     : '';
   const problems = `${notReached}${advice}${namesakes(found)}`;
   if (agreement !== null) {
-    const partners = agreement.founders.filter((founder) => !isSame(founder, self));
+    const partners = agreement.founders.filter((initialMember) => !isSame(initialMember, self));
     const missing = partners.filter(({ peerId }) => !others.some((other) => other.peerId === peerId));
     const whom = (missing.length > 0 ? missing : partners)
       .map(({ name, address }) => `${name} (${address})`)
@@ -66,15 +66,15 @@ export function whatIsMissing(
 }
 
 /** Describes names that resolve to the same node, because they may hide another node. */
-function namesakes(found: readonly Found[]): string {
+function namesakes(found: readonly PollResult[]): string {
   const names = new Map<string, string>();
-  let told = '';
-  for (const { name, who } of found) {
-    const node = nodeAt(who);
+  let text = '';
+  for (const { name, node: polled } of found) {
+    const node = nodeAt(polled);
     if (node === undefined) continue;
     const first = names.get(node) ?? name;
     names.set(node, first);
-    if (first !== name) told += `; ${first} and ${name} resolve to the same node`;
+    if (first !== name) text += `; ${first} and ${name} resolve to the same node`;
   }
-  return told;
+  return text;
 }

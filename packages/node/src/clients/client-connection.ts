@@ -1,7 +1,7 @@
 /** One client's channel: the handshake, then frames of requests in and frames of replies out. */
 
 import type { Logger } from '@holdfast/base';
-import { PassingMap, Threshold } from '@holdfast/base';
+import { Threshold, TransientMap } from '@holdfast/base';
 import {
   type BufferHolder,
   type ConnectionSlot,
@@ -37,7 +37,7 @@ import {
 import type { Clock, Timer } from '@holdfast/replica';
 import type { Channel } from '@holdfast/transport';
 import { type AcceptedClient, ClientHandshake, type HandshakePorts } from './client-handshake.ts';
-import { encodeAnswerWithin } from './size-limits.ts';
+import { encodeResponseWithin } from './size-limits.ts';
 
 const handshakeTimeoutMs = 5_000;
 /** Limits the memory that an unauthenticated client can use. A hello has a few hundred bytes. */
@@ -85,7 +85,7 @@ export class ClientConnection implements ReplyTarget, BufferHolder {
   #timer: Timer | undefined;
   readonly #delayedRefusals = new Set<Timer>();
   /** Sizes of the unanswered requests, by number. */
-  readonly #open = new PassingMap<number, number>();
+  readonly #open = new TransientMap<number, number>();
   #openBytes = 0;
   readonly #writes: WriteQueue;
   /** Set if the client is a proxy. */
@@ -155,7 +155,7 @@ export class ClientConnection implements ReplyTarget, BufferHolder {
     this.#channel.abort(new Error('the node is low on memory'));
   }
 
-  reply(number: number, operation: Operation, answer: object): void {
+  reply(number: number, operation: Operation, response: object): void {
     if (!this.#settle(number)) return;
     if (this.#isOverfull(operation)) {
       const failure = { code: 'OVERLOADED', problem: 'the client is not reading replies fast enough' } as const;
@@ -164,7 +164,7 @@ export class ClientConnection implements ReplyTarget, BufferHolder {
     }
     let body: Uint8Array;
     try {
-      body = encodeAnswerWithin(this.#frameBytesMax, operation, answer);
+      body = encodeResponseWithin(this.#frameBytesMax, operation, response);
     } catch (error) {
       this.#push({ number, ok: false, failure: failureOf(error) });
       return;
@@ -176,7 +176,7 @@ export class ClientConnection implements ReplyTarget, BufferHolder {
     if (this.#settle(number)) this.#push({ number, ok: false, failure });
   }
 
-  tellLeader(address: string | null): void {
+  sendLeader(address: string | null): void {
     if (this.#state === 'open') this.#channel.send(encodeLeader(address));
   }
 
@@ -281,7 +281,7 @@ export class ClientConnection implements ReplyTarget, BufferHolder {
    */
   #delayingRefusal({ timeoutMs }: WireRequest): ReplyTarget {
     return {
-      reply: (number, operation, answer) => this.reply(number, operation, answer),
+      reply: (number, operation, response) => this.reply(number, operation, response),
       fail: (number, failure) => {
         if (failure.code !== 'NO_QUORUM' || this.#state === 'closed') return this.fail(number, failure);
         const timer = this.#ports.clock.after(Math.min(timeoutMs, timeouts.requestMs), () => {
@@ -295,7 +295,7 @@ export class ClientConnection implements ReplyTarget, BufferHolder {
 
   /** Each write of a proxy belongs to another Redis connection, so each gets the share that such a connection would. */
   #queueOf({ extensions }: AcceptedClient, { sequence }: WireRequest): WriteQueue {
-    const needsOwnShare = extensions.proxy !== undefined && sequence > 0 && !this.#writes.hasRoom;
+    const needsOwnShare = extensions.proxy !== undefined && sequence > 0 && !this.#writes.hasCapacity;
     return needsOwnShare ? this.#ports.requests.newWriteQueue() : this.#writes;
   }
 

@@ -8,9 +8,9 @@ const starting = 'this node is starting';
  * Accepts native clients as soon as the node is reachable. Reading the log takes a while, and until then clients get
  * NOT_READY, so that they retry or use another node.
  */
-export class ClientDoor {
+export class ClientListener {
   #problem = starting;
-  #serve = (channel: Channel): void => turnAway(channel, { code: 'NOT_READY', problem: this.#problem });
+  #serve = (channel: Channel): void => refuseClient(channel, { code: 'NOT_READY', problem: this.#problem });
 
   constructor(host: Host) {
     // Clients authenticate with a token, so they need no peer ID.
@@ -29,7 +29,7 @@ export class ClientDoor {
 }
 
 /** Refuses a client before its handshake, with the reason. */
-export function turnAway(channel: Channel, failure: Failure): void {
+export function refuseClient(channel: Channel, failure: Failure): void {
   channel.send(encodeErrorFrame(failure));
   void channel.close();
 }

@@ -4,7 +4,7 @@ import type { ListenerSlots } from '@holdfast/frontend';
 import { type Advice, definitionOfCode, type Failure, isProxyRequest } from '@holdfast/protocol';
 import type { Channel, Host } from '@holdfast/transport';
 import { ClientConnection, type ClientConnectionPorts } from './client-connection.ts';
-import { type ClientDoor, turnAway } from './client-door.ts';
+import { type ClientListener, refuseClient } from './client-door.ts';
 
 const TIMER_MS_MAX = 2 ** 31 - 1;
 const stopping: Failure = { code: 'NOT_READY', problem: 'this node is stopping' };
@@ -20,7 +20,7 @@ function isForOperators(operationCode: number): boolean {
 export interface ClientHandlerOptions
   extends Omit<ClientConnectionPorts, 'onClose' | 'selfPeerId' | 'restriction' | 'advice'> {
   readonly host: Pick<Host, 'peerId'>;
-  readonly door: ClientDoor;
+  readonly listener: ClientListener;
 }
 
 /**
@@ -47,7 +47,7 @@ export class ClientHandler {
   }
 
   start(): void {
-    this.#options.door.open((channel) => this.accept(channel));
+    this.#options.listener.open((channel) => this.accept(channel));
   }
 
   get connections(): number {
@@ -76,7 +76,7 @@ export class ClientHandler {
   /** Announces the new leader, so that clients can send their writes there. */
   leaderChanged(): void {
     const { leader } = this.#options.welcome();
-    for (const connection of this.#connections) connection.tellLeader(leader);
+    for (const connection of this.#connections) connection.sendLeader(leader);
   }
 
   /**
@@ -126,7 +126,7 @@ export class ClientHandler {
 
   accept(channel: Channel): void {
     if (this.#isClosed) {
-      turnAway(channel, stopping);
+      refuseClient(channel, stopping);
       return;
     }
     const problem = `this node has reached its limit of ${this.#slots.max} client connections`;

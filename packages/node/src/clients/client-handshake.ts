@@ -10,23 +10,23 @@ import {
 } from '@holdfast/frontend';
 import {
   type Advice,
+  decodeAuthCode,
   decodeAuthenticate,
   decodeHello,
-  decodeProof,
   type Extensions,
   encodeChallenge,
   encodeWelcome,
+  type HandshakeTranscript,
   type Hello,
-  handshakeProof,
+  handshakeAuthCode,
   invalid,
-  isSameProof,
-  nodeProof,
+  isSameAuthCode,
+  nodeAuthCode,
   nonceBytes,
   offersExtended,
-  type ProvenHandshake,
   protocolVersion,
   RequestError,
-  verifyClientProof,
+  verifyClientAuthCode,
   type Welcome,
 } from '@holdfast/protocol';
 import type { Channel } from '@holdfast/transport';
@@ -47,7 +47,7 @@ export interface HandshakePorts {
 export interface AcceptedClient {
   /** An `identify` frame replaces these two. */
   clientId: Uint8Array;
-  bornMs: number;
+  createdMs: number;
   readonly principal: Principal;
   /** Empty after a basic handshake. */
   readonly extensions: Extensions;
@@ -105,21 +105,21 @@ export class ClientHandshake {
   }
 
   /** The client authenticates first, and learns nothing about the members or the secret until it has. */
-  #extended(hello: Hello, transcript: ProvenHandshake): void {
+  #extended(hello: Hello, transcript: HandshakeTranscript): void {
     const { clusterId, nodeNonce: nonce } = transcript;
     this.#channel.send(encodeChallenge({ clusterId, nonce }));
     this.#next = (frame) => {
-      const { proofs, extensions } = decodeAuthenticate(frame);
-      const credentials = proofs.map(
-        ({ tokenName, proof }): Credential => ({
+      const { authCodes, extensions } = decodeAuthenticate(frame);
+      const credentials = authCodes.map(
+        ({ tokenName, authCode }): Credential => ({
           tokenName,
-          matches: (verifier) => verifyClientProof(verifier, proof, transcript),
+          matches: (verifier) => verifyClientAuthCode(verifier, authCode, transcript),
         }),
       );
       // A proxy takes an accepted handshake as a confirmation of the token.
       const caller = { ...this.#caller, acceptsUnconfirmed: extensions.proxy === undefined };
       this.#authenticate(caller, credentials, ({ principal, verifier }) => {
-        const proof = verifier === undefined ? null : nodeProof(verifier, transcript);
+        const authCode = verifier === undefined ? null : nodeAuthCode(verifier, transcript);
         const { wallMs } = extensions;
         const welcome = this.#ports.welcome(Number.isFinite(wallMs) ? Math.floor(Number(wallMs)) : undefined);
         const offered = {
@@ -129,14 +129,16 @@ export class ClientHandshake {
         };
         const advice = extensions.adviceNotices === true ? this.#ports.advice() : null;
         const about = { ...welcome, extensions: { ...welcome.extensions, ...offered, ...(advice && { advice }) } };
-        this.#channel.send(encodeWelcome({ protocolVersion, clusterId, ...about, nonce, tokenRequired: false, proof }));
+        this.#channel.send(
+          encodeWelcome({ protocolVersion, clusterId, ...about, nonce, tokenRequired: false, authCode }),
+        );
         this.#events.onAccepted({ ...identityOf(hello, about.logTimeMs), principal, extensions });
       });
     };
   }
 
   /** The node proves itself first, so only the current root secret can be used. */
-  #basic(hello: Hello, transcript: ProvenHandshake): void {
+  #basic(hello: Hello, transcript: HandshakeTranscript): void {
     const { clusterId, nodeNonce: nonce } = transcript;
     const { authenticator, welcome } = this.#ports;
     const [secret] = authenticator.rootSecrets;
@@ -145,12 +147,12 @@ export class ClientHandshake {
       this.#events.onAccepted({ ...identityOf(hello, about.logTimeMs), principal, extensions: {} });
     const tokenRequired = secret !== undefined && authenticator.anonymous(this.#caller) === undefined;
     if (!tokenRequired) this.#authenticate(this.#caller, [], accept);
-    const proof = secret === undefined ? null : handshakeProof(secret, 'node', transcript);
-    this.#channel.send(encodeWelcome({ protocolVersion, clusterId, ...about, nonce, tokenRequired, proof }));
+    const authCode = secret === undefined ? null : handshakeAuthCode(secret, 'node', transcript);
+    this.#channel.send(encodeWelcome({ protocolVersion, clusterId, ...about, nonce, tokenRequired, authCode }));
     // A local client may send an auth code although none is required; a wrong code is still refused.
     this.#next = (frame) => {
-      const given = decodeProof(frame);
-      const isValid = secret !== undefined && isSameProof(given, handshakeProof(secret, 'client', transcript));
+      const given = decodeAuthCode(frame);
+      const isValid = secret !== undefined && isSameAuthCode(given, handshakeAuthCode(secret, 'client', transcript));
       this.#authenticate(this.#caller, [isValid ? passwordCredential(secret) : invalidCredential], accept);
     };
   }
@@ -170,9 +172,9 @@ export class ClientHandshake {
   }
 }
 
-function identityOf({ clientId, bornMs }: Hello, logTimeMs: number): Pick<AcceptedClient, 'clientId' | 'bornMs'> {
+function identityOf({ clientId, createdMs }: Hello, logTimeMs: number): Pick<AcceptedClient, 'clientId' | 'createdMs'> {
   // Copied: a view would keep the frame alive as long as the connection.
-  return { clientId: new Uint8Array(clientId), bornMs: bornMs ?? logTimeMs };
+  return { clientId: new Uint8Array(clientId), createdMs: createdMs ?? logTimeMs };
 }
 
 function unexpectedFrame(): never {

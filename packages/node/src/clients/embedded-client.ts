@@ -7,7 +7,7 @@ import { localChannel } from './local-channel.ts';
 export type EmbeddedClientOptions = Omit<ClientOptions, 'nodes' | 'host' | 'clusterId' | 'token'>;
 
 /** How embedded clients reach one incarnation of a node. */
-export interface ClientEntrance {
+export interface LocalEndpoint {
   readonly host: Host;
   /** The node's advertised address. */
   readonly address: string;
@@ -38,12 +38,12 @@ class EmbeddedClient extends Client {
  */
 export class EmbeddedClients {
   readonly #clusterId: string;
-  readonly #entrance: () => ClientEntrance | undefined;
+  readonly #endpoint: () => LocalEndpoint | undefined;
   readonly #clients = new Set<Client>();
 
-  constructor(clusterId: string, entrance: () => ClientEntrance | undefined) {
+  constructor(clusterId: string, endpoint: () => LocalEndpoint | undefined) {
     this.#clusterId = clusterId;
-    this.#entrance = entrance;
+    this.#endpoint = endpoint;
   }
 
   /** @throws {RequestError} NOT_READY while the node restarts */
@@ -62,12 +62,12 @@ export class EmbeddedClients {
     await Promise.all([...this.#clients].map((client) => client.close()));
   }
 
-  #current(): ClientEntrance {
-    const entrance = this.#entrance();
-    if (entrance === undefined) {
+  #current(): LocalEndpoint {
+    const endpoint = this.#endpoint();
+    if (endpoint === undefined) {
       throw new RequestError({ code: 'NOT_READY', problem: 'this node is rebuilding its storage engine' });
     }
-    return entrance;
+    return endpoint;
   }
 
   #host({ peerId, address: ownAddress }: Host, address: string): Host {

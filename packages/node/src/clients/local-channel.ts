@@ -102,10 +102,10 @@ class LocalChannel implements Channel {
   #schedule(): void {
     if (this.#isScheduled || this.#isClosed) return;
     this.#isScheduled = true;
-    atTurnEnd(() => this.#handOut());
+    atTurnEnd(() => this.#deliver());
   }
 
-  #handOut(): void {
+  #deliver(): void {
     this.#isScheduled = false;
     while (!this.#isPaused && !this.#isClosed && this.#onFrame !== undefined) {
       const frame = this.#frames.shift();

@@ -3,13 +3,13 @@ import { formatAddress, parseAddress } from '@holdfast/transport';
 import { names, slowLookupMs } from '@holdfast/transport/names';
 
 /** Resolves an address to the addresses to dial. */
-export type PlacesOf = (address: string) => Promise<readonly string[]>;
+export type ResolveAddress = (address: string) => Promise<readonly string[]>;
 
 /**
  * If a DNS name covers several nodes, as a headless Kubernetes service does, returns an address for each, possibly
  * including this node. Otherwise returns the name itself, because its IP address may change.
  */
-export const placesOf: PlacesOf = async (address) => {
+export const resolveAddress: ResolveAddress = async (address) => {
   try {
     const { host, port, peerId } = parseAddress(address);
     const found = await names.resolve(host);
@@ -26,10 +26,10 @@ export const placesOf: PlacesOf = async (address) => {
  * Like `resolveAddress`, but returns a name unresolved if its lookup is slow, so that one name does not delay the
  * others. The lookup continues, and the caller's next round uses its result.
  */
-export const promptPlacesOf: PlacesOf = (address) =>
+export const resolvePromptly: ResolveAddress = (address) =>
   new Promise((resolve) => {
     const timer = setTimeout(() => resolve([address]), 2 * slowLookupMs);
-    void placesOf(address)
+    void resolveAddress(address)
       .then(resolve)
       .finally(() => clearTimeout(timer));
   });

@@ -3,7 +3,7 @@ import {
   type Answers,
   checkLegacyLimits,
   decodeCommandBody,
-  encodeAnswer,
+  encodeResponse,
   type Failure,
   failureOf,
   frameHeadBytes,
@@ -42,16 +42,16 @@ function failureIn(check: () => void): Failure | undefined {
  * is alone on its page, and is sent without data.
  * @throws {RequestError} TOO_LARGE
  */
-export function encodeAnswerWithin(frameBytesMax: number, operation: Operation, answer: object): Uint8Array {
-  const body = encodeAnswer(operation, answer as Answers[Operation]);
+export function encodeResponseWithin(frameBytesMax: number, operation: Operation, response: object): Uint8Array {
+  const body = encodeResponse(operation, response as Answers[Operation]);
   if (body.length <= frameBytesMax - frameHeadBytes - replyHeadBytes) return body;
   if (operation === 'list') {
-    const page = answer as Answers['list'];
-    return encodeAnswer(operation, { ...page, items: page.items.map((item) => ({ ...item, data: null })) });
+    const page = response as Answers['list'];
+    return encodeResponse(operation, { ...page, items: page.items.map((item) => ({ ...item, data: null })) });
   }
   if (operation === 'watch') {
-    const page = answer as Answers['watch'];
-    return encodeAnswer(operation, { ...page, events: page.events.map((event) => ({ ...event, data: null })) });
+    const page = response as Answers['watch'];
+    return encodeResponse(operation, { ...page, events: page.events.map((event) => ({ ...event, data: null })) });
   }
   throw tooLarge('the response', body.length, frameBytesMax);
 }

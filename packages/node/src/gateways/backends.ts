@@ -37,9 +37,9 @@ export function sharedRedisState({ clock, random }: Platform, current: CurrentNo
   return new SharedState(
     {
       clock,
-      reachable: () => current.member?.redisPeers.linked() ?? [],
+      reachable: () => current.member?.redisPeers.connectedPeers() ?? [],
       request: (nodeId, body) =>
-        current.member?.redisPeers.askState(nodeId, body) ?? Promise.reject(new Error(starting)),
+        current.member?.redisPeers.queryState(nodeId, body) ?? Promise.reject(new Error(starting)),
     },
     random,
   );

@@ -18,9 +18,9 @@ import {
   infoText,
   limitRedisMemory,
   MasterNames,
-  type PortFacts,
+  type PortContext,
   ProxyService,
-  portFacts,
+  portContext,
   type RedisPort,
   SentinelPort,
   type SharedState,
@@ -54,7 +54,7 @@ export class Gateways {
   #isClosing = false;
   #http: HttpPort | undefined;
   #redis: RedisPort | undefined;
-  #redisFacts: PortFacts | undefined;
+  #redisInfo: PortContext | undefined;
   #sentinel: SentinelPort | undefined;
   #caches: CacheKeeper | undefined;
 
@@ -81,7 +81,7 @@ export class Gateways {
     this.requests.pauses.start();
     this.authenticator = createAuthenticator(clock, config, meters, this.requests.audit);
     for (const problem of config.ignoredSettings ?? []) this.reportIgnored(problem);
-    meters.facts.provide('settings', () => ({
+    meters.info.provide('settings', () => ({
       ignoredSettings: [...this.#ignoredSettings, ...(config.changedSettings?.() ?? [])],
       tokenFileProblem: this.#tokenFileProblem,
     }));
@@ -131,7 +131,7 @@ export class Gateways {
       hasStarted: () => this.#current.node !== undefined,
     };
     if (http !== undefined) {
-      const listen = http.listen ?? besides(nodeListen);
+      const listen = http.listen ?? defaultHttpAddress(nodeListen);
       const names = [...(http.names ?? []), ...(advertised === undefined ? [] : [hostOf(advertised)])];
       const subject = httpBackend(this.#platform, backend, this.#current, this.meters);
       this.#http = await HttpPort.open({ ...http, listen, names }, subject);
@@ -151,15 +151,15 @@ export class Gateways {
       },
     };
     if (redis === undefined) {
-      this.#redisFacts = portFacts(subject, statistics);
-      this.requests.proxies = new ProxyService(this.#redisFacts, subject.cluster);
+      this.#redisInfo = portContext(subject, statistics);
+      this.requests.proxies = new ProxyService(this.#redisInfo, subject.cluster);
       return;
     }
     const port = await this.#platform.openRedisPort(redis, subject, statistics);
-    this.#redisFacts = port.facts;
-    this.requests.proxies = new ProxyService(port.facts, subject.cluster);
+    this.#redisInfo = port.context;
+    this.requests.proxies = new ProxyService(port.context, subject.cluster);
     this.#redis = port;
-    this.meters.facts.provide('redis-listener', () => ({
+    this.meters.info.provide('redis-listener', () => ({
       redisAddress: redis.advertise ?? reachedAt(port.address, advertised ?? nodeListen),
       redisCertificateNotBeforeMs: port.certificate?.validity.notBeforeMs,
       redisCertificateNotAfterMs: port.certificate?.validity.notAfterMs,
@@ -197,7 +197,7 @@ export class Gateways {
         if (this.#sentinel !== undefined && !this.#isClosing) void this.#redis?.sendClientsAway(this.#graceMs);
       },
       shared: this.#shared,
-      info: (requester, args) => (this.#redisFacts === undefined ? '' : infoText(this.#redisFacts, requester, args)),
+      info: (requester, args) => (this.#redisInfo === undefined ? '' : infoText(this.#redisInfo, requester, args)),
     };
   }
 
@@ -327,7 +327,7 @@ function hostOf(address: string): string {
 }
 
 /** The default HTTP address: loopback at the node's port plus 1,000, so that nodes on one machine do not collide. */
-function besides(nodeListen: string): string {
+function defaultHttpAddress(nodeListen: string): string {
   const { port } = splitHostPort(nodeListen);
   if (port === 0) return '127.0.0.1:0';
   return `127.0.0.1:${port + (port > 64_535 ? -1_000 : 1_000)}`;

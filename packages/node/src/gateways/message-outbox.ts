@@ -7,22 +7,22 @@ import type { PeerQueries } from '../rpc/peer-query.ts';
 const BATCH_BYTES = 262_144;
 const OVERHEAD_BYTES = 256;
 /** How long to retry without a connection. A member that has just started may serve proxies before it connects. */
-const UNLINKED_RETRY_MS = 2_000;
+const DISCONNECTED_RETRY_MS = 2_000;
 /** How long to retry while connected, because queries to a very busy member time out. */
-const LINKED_RETRY_MS = 10_000;
+const CONNECTED_RETRY_MS = 10_000;
 const RETRY_EVERY_MS = 100;
 
 export interface OutboxPorts {
   readonly clock: Clock;
   readonly queries: PeerQueries;
-  readonly isLinkUp: (nodeId: NodeId) => boolean;
+  readonly isPeerConnected: (nodeId: NodeId) => boolean;
 }
 
 interface Batch {
   readonly messages: NumberedPublication[];
   readonly atMs: number;
   sizeBytes: number;
-  isSealed: boolean;
+  isClosed: boolean;
   readonly onDone: (() => void)[];
 }
 
@@ -45,7 +45,7 @@ export class MessageOutbox {
   add(publication: NumberedPublication): void {
     if (this.#sizeBytes > this.#bytesMax || this.#isClosed) return;
     let batch = this.#batches.at(-1);
-    if (batch === undefined || batch.isSealed || batch.sizeBytes > BATCH_BYTES) batch = this.#newBatch();
+    if (batch === undefined || batch.isClosed || batch.sizeBytes > BATCH_BYTES) batch = this.#newBatch();
     const sizeBytes = OVERHEAD_BYTES + publication.channel.length + publication.message.length;
     batch.messages.push(publication);
     batch.sizeBytes += sizeBytes;
@@ -55,7 +55,7 @@ export class MessageOutbox {
   /** Resolves when the messages so far have arrived, or are lost. It does not wait for a member that is down. */
   async flush(): Promise<void> {
     const last = this.#batches.at(-1);
-    if (last === undefined || !this.#ports.isLinkUp(this.#nodeId)) return;
+    if (last === undefined || !this.#ports.isPeerConnected(this.#nodeId)) return;
     await new Promise<void>((resolve) => last.onDone.push(resolve));
   }
 
@@ -67,22 +67,23 @@ export class MessageOutbox {
 
   #newBatch(): Batch {
     const atMs = this.#ports.clock.monotonicMs();
-    const batch: Batch = { messages: [], atMs, sizeBytes: 0, isSealed: false, onDone: [] };
+    const batch: Batch = { messages: [], atMs, sizeBytes: 0, isClosed: false, onDone: [] };
     if (this.#batches.push(batch) === 1) queueMicrotask(() => void this.#run());
     return batch;
   }
 
   async #run(): Promise<void> {
-    const { clock, isLinkUp } = this.#ports;
+    const { clock, isPeerConnected } = this.#ports;
     for (let batch = this.#batches[0]; batch !== undefined; batch = this.#batches[0]) {
-      batch.isSealed = true;
-      const isLinked = isLinkUp(this.#nodeId);
-      if (isLinked && (await this.#send(batch))) this.#remove(1);
+      batch.isClosed = true;
+      const isConnected = isPeerConnected(this.#nodeId);
+      if (isConnected && (await this.#send(batch))) this.#remove(1);
       else if (this.#isClosed) this.#remove(this.#batches.length);
-      else if (clock.monotonicMs() - batch.atMs > (isLinked ? LINKED_RETRY_MS : UNLINKED_RETRY_MS)) this.#remove(1);
+      else if (clock.monotonicMs() - batch.atMs > (isConnected ? CONNECTED_RETRY_MS : DISCONNECTED_RETRY_MS))
+        this.#remove(1);
       else {
         // Newer messages must not expire with these.
-        (this.#batches.at(-1) as Batch).isSealed = true;
+        (this.#batches.at(-1) as Batch).isClosed = true;
         await new Promise<void>((resolve) => clock.after(RETRY_EVERY_MS, resolve));
       }
     }
@@ -97,7 +98,7 @@ export class MessageOutbox {
 
   /** Resolves to false if the batch should be sent again. */
   #send({ messages }: Batch): Promise<boolean> {
-    return this.#ports.queries.ask(this.#nodeId, { kind: 'publish-numbered', messages }).then(
+    return this.#ports.queries.query(this.#nodeId, { kind: 'publish-numbered', messages }).then(
       () => true,
       () => false,
     );

@@ -39,7 +39,7 @@ export class RedisPeers {
     this.#ports = ports;
     this.#queries = queries;
     this.#own = own;
-    if (own !== undefined) queries.handle('redis-state', ({ body }, from) => own.shared.answer(from, body));
+    if (own !== undefined) queries.handle('redis-state', ({ body }, from) => own.shared.respond(from, body));
     queries.handle('redis-port', () => own?.offer() ?? null);
     queries.handle('flush-messages', () => this.#flush().then(() => ({})));
     queries.handle('publish-numbered', ({ messages }, from) => {
@@ -51,17 +51,17 @@ export class RedisPeers {
   }
 
   /** The other members that can be reached now. */
-  linked(): readonly NodeId[] {
-    return this.#ports.peers().filter(this.#ports.isLinkUp);
+  connectedPeers(): readonly NodeId[] {
+    return this.#ports.peers().filter(this.#ports.isPeerConnected);
   }
 
-  askState(nodeId: NodeId, body: Uint8Array): Promise<Uint8Array> {
-    return this.#queries.ask(nodeId, { kind: 'redis-state', body });
+  queryState(nodeId: NodeId, body: Uint8Array): Promise<Uint8Array> {
+    return this.#queries.query(nodeId, { kind: 'redis-state', body });
   }
 
   async otherPorts(): Promise<readonly OtherPort[]> {
-    const ask = (nodeId: NodeId) => this.#queries.ask(nodeId, { kind: 'redis-port' }).catch(() => null);
-    const ports = await Promise.all(this.linked().map(ask));
+    const queryPort = (nodeId: NodeId) => this.#queries.query(nodeId, { kind: 'redis-port' }).catch(() => null);
+    const ports = await Promise.all(this.connectedPeers().map(queryPort));
     return ports.filter((port) => port !== null);
   }
 
@@ -74,10 +74,12 @@ export class RedisPeers {
   }
 
   async flushOthers(): Promise<void> {
-    await Promise.allSettled(this.linked().map((nodeId) => this.#queries.ask(nodeId, { kind: 'flush-messages' })));
+    await Promise.allSettled(
+      this.connectedPeers().map((nodeId) => this.#queries.query(nodeId, { kind: 'flush-messages' })),
+    );
   }
 
-  onLinkDown(nodeId: NodeId): void {
+  onPeerDown(nodeId: NodeId): void {
     if (this.#senders.delete(nodeId)) this.#own?.shared.backlog.noteGap();
   }
 

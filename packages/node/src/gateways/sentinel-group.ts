@@ -30,10 +30,10 @@ export interface SentinelGroupPorts {
   readonly clock: Clock;
   readonly log: Logger;
   readonly selfNodeId: NodeId;
-  readonly queries: Pick<PeerQueries, 'ask' | 'handle'>;
+  readonly queries: Pick<PeerQueries, 'query' | 'handle'>;
   readonly voters: () => readonly NodeId[];
   /** The other members that this node has a connection to. */
-  readonly linked: () => readonly NodeId[];
+  readonly connectedPeers: () => readonly NodeId[];
   readonly own: OwnListeners | undefined;
 }
 
@@ -96,7 +96,7 @@ export class SentinelGroup {
   async exchange(): Promise<void> {
     if (this.#timer === undefined || this.#isClosed) return;
     this.#decide();
-    await Promise.all(this.#ports.linked().map((nodeId) => this.#send(nodeId, this.#report())));
+    await Promise.all(this.#ports.connectedPeers().map((nodeId) => this.#send(nodeId, this.#report())));
   }
 
   #schedule(): void {
@@ -106,9 +106,9 @@ export class SentinelGroup {
   #tick(): void {
     this.#timer = undefined;
     this.#schedule();
-    const linked = this.#ports.linked();
+    const connected = this.#ports.connectedPeers();
     for (const [nodeId, peer] of this.#peers) {
-      if (!linked.includes(nodeId)) this.#peers.delete(nodeId);
+      if (!connected.includes(nodeId)) this.#peers.delete(nodeId);
       peer.silentTicks += 1;
       peer.ticksSinceSent += 1;
     }
@@ -131,7 +131,7 @@ export class SentinelGroup {
     this.#ports.own?.refreshSentinel();
     const report = this.#report();
     const text = JSON.stringify(report);
-    for (const nodeId of this.#ports.linked()) {
+    for (const nodeId of this.#ports.connectedPeers()) {
       const { requests, sent, silentTicks, ticksSinceSent } = this.#peer(nodeId);
       const isDue = sent !== text || Math.min(silentTicks, ticksSinceSent) >= REPORT_EVERY_TICKS;
       if (isDue && requests === 0) void this.#send(nodeId, report);
@@ -143,7 +143,7 @@ export class SentinelGroup {
     peer.sent = JSON.stringify(report);
     peer.ticksSinceSent = 0;
     peer.requests += 1;
-    const response = await this.#ports.queries.ask(nodeId, { kind: 'redis-endpoints', ...report }).catch(() => {});
+    const response = await this.#ports.queries.query(nodeId, { kind: 'redis-endpoints', ...report }).catch(() => {});
     peer.requests -= 1;
     if (response === undefined) return;
     this.#receive(nodeId, response);
@@ -202,7 +202,7 @@ export class SentinelGroup {
 
   #heard(): Map<NodeId, SentinelReport> {
     const heard = new Map<NodeId, SentinelReport>();
-    for (const nodeId of this.#ports.linked()) {
+    for (const nodeId of this.#ports.connectedPeers()) {
       const peer = this.#peers.get(nodeId);
       if (peer?.report !== undefined && peer.silentTicks < DOWN_AFTER_TICKS) heard.set(nodeId, peer.report);
     }

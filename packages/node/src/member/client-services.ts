@@ -5,7 +5,7 @@ import { qualifiedClusterId } from '../recovery/epoch.ts';
 import { Failover } from '../requests/failover.ts';
 import { Forwarding } from '../requests/forwarding.ts';
 import { readThrough } from '../requests/readiness.ts';
-import { Reception } from '../requests/reception.ts';
+import { RequestRouter } from '../requests/reception.ts';
 import { tokenSourceOf } from '../requests/token-source.ts';
 import { ClusterSlowLog } from '../status/cluster-slow-log.ts';
 import type { ClusterServices } from './cluster-services.ts';
@@ -20,7 +20,7 @@ export class ClientServices {
 
   constructor(context: MemberContext, network: PeerNetwork, cluster: ClusterServices, overview: () => Overview) {
     const { parts, replica, log, notReady } = context;
-    const { identity, host, door, authenticator } = parts;
+    const { identity, host, listener, authenticator } = parts;
     const { clock, soon, randomBytes } = parts.environment;
     const { view, check, administration } = cluster;
     const slowLog = new ClusterSlowLog({
@@ -30,7 +30,7 @@ export class ClientServices {
       nodes: () => view.nodes(),
     });
     const reportBackup = (report: BackupReportQuery) => parts.environment.meters.offsite.record(report, clock.wallMs());
-    const reception = new Reception({
+    const router = new RequestRouter({
       replica,
       view,
       check,
@@ -49,14 +49,14 @@ export class ClientServices {
       directory,
       clusterId: qualifiedClusterId(identity),
       connectedPeers: () => network.connectedPeers(),
-      local: reception,
+      local: router,
       queueScale: parts.environment.memory?.queueScale,
     });
     const hasPeers = (): boolean => directory.size > 1;
     const failover = new Failover({
       clock,
       log,
-      local: reception,
+      local: router,
       remote: this.#forwarding,
       isEnabled: () => notReady() === undefined && hasPeers(),
       probe: (timeoutMs) => readThrough(replica, timeoutMs),
@@ -66,11 +66,11 @@ export class ClientServices {
     parts.requests.admission.takeForwardedCount = () => replica.takeForwardedCount();
     parts.requests.pauses.onCaughtUp = () => replica.resumeWrites();
     const birthTimeMs = (): number => replica.clusterClock.nowMs();
-    parts.requests.attach({ local: reception, failover, state: replica.requests, birthTimeMs });
+    parts.requests.attach({ local: router, failover, state: replica.requests, birthTimeMs });
     authenticator.useTokens(tokenSourceOf(context, failover));
     this.native = new ClientHandler({
       host,
-      door,
+      listener,
       clock,
       soon,
       clusterId: identity.clusterId,
@@ -80,7 +80,7 @@ export class ClientServices {
       log,
       welcome: (clientWallMs) => ({
         name: identity.name,
-        logTimeMs: clientBirthTimeMs(context, clientWallMs),
+        logTimeMs: clientCreationTimeMs(context, clientWallMs),
         leader: directory.get(replica.raft.lead)?.address ?? null,
         members: directory.members(),
         extensions: {
@@ -109,7 +109,7 @@ export class ClientServices {
  * The creation time for a native client's ID. The cluster refuses an ID that is too old or from the future, and a write
  * with an unknown outcome cannot change IDs. A starting node's clock may be wrong, so the client's clock caps it.
  */
-function clientBirthTimeMs({ replica, isServing }: MemberContext, clientWallMs: number | undefined): number {
+function clientCreationTimeMs({ replica, isServing }: MemberContext, clientWallMs: number | undefined): number {
   const { clusterClock, machine } = replica;
   const nowMs = clusterClock.nowMs();
   const confirmedMs = clientWallMs === undefined ? 0 : clientWallMs - clusterClock.wallOffsetMs;

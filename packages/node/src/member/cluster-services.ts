@@ -1,18 +1,18 @@
 import { Administration } from '../membership/administration.ts';
-import { Admission } from '../membership/admission.ts';
+import { MemberAdmission } from '../membership/admission.ts';
 import { ConsistencyCheck } from '../membership/consistency-check.ts';
 import { joinServer } from '../membership/join-server.ts';
 import { MajorityWatch } from '../membership/majority-watch.ts';
 import { qualifiedClusterId } from '../recovery/epoch.ts';
 import { ClusterView } from '../status/cluster-view.ts';
-import { Happenings } from '../status/happenings.ts';
+import { ClusterEvents } from '../status/happenings.ts';
 import { NodeDescriptors } from '../status/node-descriptors.ts';
 import type { MemberContext } from './context.ts';
 import type { PeerNetwork } from './peer-network.ts';
 
 /** Manages the cluster: status, joins, membership changes, quorum monitoring and consistency checks. */
 export class ClusterServices {
-  readonly happenings: Happenings;
+  readonly clusterEvents: ClusterEvents;
   readonly majority: MajorityWatch;
   readonly joins: ReturnType<typeof joinServer>;
   readonly view: ClusterView;
@@ -29,25 +29,25 @@ export class ClusterServices {
     const { identity, host, authenticator } = parts;
     const { clock, randomBytes } = parts.environment;
     const { nodeId: selfNodeId, clusterId } = identity;
-    const { directory, queries, isLinkUp } = network;
+    const { directory, queries, isPeerConnected } = network;
     const { raft, commands } = replica;
     const machine = () => replica.machine;
-    const common = { clock, log, clusterId, selfNodeId, raft, machine, commands, directory, queries, isLinkUp };
+    const common = { clock, log, clusterId, selfNodeId, raft, machine, commands, directory, queries, isPeerConnected };
 
-    const happenings = new Happenings(clock, log);
-    this.happenings = happenings;
+    const clusterEvents = new ClusterEvents(clock, log);
+    this.clusterEvents = clusterEvents;
     this.majority = new MajorityWatch({
       ...common,
-      happenings,
+      clusterEvents,
       appliedIndex: () => machine().appliedIndex,
       voters: () => machine().conf.voters,
       otherClusterAt: (address) => network.finder.otherClusterAt(address),
     });
-    const admission = new Admission({
+    const admission = new MemberAdmission({
       ...common,
       epoch: identity.epoch,
       membership: replica.membership,
-      isReachable: (id) => id === selfNodeId || isLinkUp(id),
+      isReachable: (id) => id === selfNodeId || isPeerConnected(id),
     });
     this.joins = joinServer({
       ...common,
@@ -60,7 +60,7 @@ export class ClusterServices {
     this.view = new ClusterView({
       ...common,
       self: identity,
-      diskRoom: () => replica.diskRoom,
+      diskState: () => replica.diskState,
       backupStatus: parts.backupStatus,
       descriptors: () => this.descriptors,
     });
@@ -68,7 +68,7 @@ export class ClusterServices {
       ...common,
       clusterId: qualifiedClusterId(identity),
       gossip: host.gossip,
-      isOtherProcess: (nodeId, bootCounter) => network.links.isOtherProcess(nodeId, bootCounter),
+      isOtherProcess: (nodeId, bootCounter) => network.connections.isOtherProcess(nodeId, bootCounter),
       own: () => this.view.descriptor(),
     });
     this.check = new ConsistencyCheck({
@@ -78,10 +78,10 @@ export class ClusterServices {
     });
     this.administration = new Administration({
       replica,
-      isReachable: isLinkUp,
+      isReachable: isPeerConnected,
       canLead,
       members: () => this.view.members(),
-      happenings,
+      clusterEvents,
       queries,
       drainHere,
     });

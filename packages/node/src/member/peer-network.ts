@@ -5,11 +5,11 @@ import { MemberDirectory } from '../membership/member-directory.ts';
 import { MemberFinder } from '../membership/member-finder.ts';
 import { isOldMember, refuseOldCallers } from '../membership/old-releases.ts';
 import type { PeerRefusal } from '../raft-transport/peer-handshake.ts';
-import { PeerLinks } from '../raft-transport/peer-links.ts';
+import { PeerConnections } from '../raft-transport/peer-links.ts';
 import { qualifiedClusterId, superseded } from '../recovery/epoch.ts';
 import { confirmByMembers, PeerQueries } from '../rpc/peer-query.ts';
 import { fetchEntries } from '../snapshots/entry-fetch.ts';
-import { membersToAsk } from '../snapshots/members-to-ask.ts';
+import { fetchSources } from '../snapshots/members-to-ask.ts';
 import { fetchSnapshot } from '../snapshots/snapshot-download.ts';
 import { SnapshotServer } from '../snapshots/snapshot-server.ts';
 import type { MemberContext } from './context.ts';
@@ -17,12 +17,12 @@ import type { MemberContext } from './context.ts';
 /** Connects the replica to the other members: addresses, Raft messages, peer queries and snapshot transfer. */
 export class PeerNetwork {
   readonly directory = new MemberDirectory();
-  readonly links: PeerLinks;
+  readonly connections: PeerConnections;
   readonly queries: PeerQueries;
   readonly finder: MemberFinder;
   readonly fetchState: ReplicaParts['peers']['fetchState'];
   readonly fetchEntries: ReplicaParts['peers']['fetchEntries'];
-  readonly isLinkUp = (nodeId: NodeId): boolean => this.links.isUp(nodeId);
+  readonly isPeerConnected = (nodeId: NodeId): boolean => this.connections.isUp(nodeId);
   readonly #context: MemberContext;
   readonly #snapshots: SnapshotServer;
   readonly #onDuplicate: (refusedBy: NodeId) => void;
@@ -33,17 +33,17 @@ export class PeerNetwork {
     const { raft, trust } = replica;
     const { clock, random } = parts.environment;
     const { nodeId, clusterId, epoch, address } = parts.identity;
-    const { directory, isLinkUp } = this;
+    const { directory, isPeerConnected } = this;
     const self = { ...trust.claim, clusterId, nodeId, epoch, address };
     const common = { host: parts.host, clock, random, self, directory, log };
 
     const queries = new PeerQueries({ ...common, clusterId: qualifiedClusterId(self) });
     this.queries = queries;
     this.#onDuplicate = duplicateCheck(context, queries);
-    this.links = new PeerLinks({
+    this.connections = new PeerConnections({
       ...common,
       tap: parts.instruments?.raftTap,
-      facts: () => replica.frameFacts(),
+      frameInfo: () => replica.frameInfo(),
       isStalled: (id) => id === raft.lead && replica.isLeaderStalled,
       isOld: (member, signal) => isOldMember({ ...common, signal }, member),
       confirm: confirmByMembers(queries, directory, nodeId),
@@ -59,11 +59,11 @@ export class PeerNetwork {
       ...common,
       raft,
       queries,
-      isLinkUp,
+      isPeerConnected,
       onSuperseded: (at) => trust.onExpelled(superseded(at)),
     });
 
-    const sources = (lead: NodeId) => membersToAsk({ directory, selfNodeId: nodeId, isLinkUp, random }, lead);
+    const sources = (lead: NodeId) => fetchSources({ directory, selfNodeId: nodeId, isPeerConnected, random }, lead);
     this.fetchState = (wanted) => fetchSnapshot(common, sources(wanted.lead), wanted);
     this.fetchEntries = (after, indexMax) => fetchEntries(queries, sources(raft.lead), { ...after, indexMax });
     queries.handle('log-entries', ({ indexMax, ...after }) => ({
@@ -78,29 +78,29 @@ export class PeerNetwork {
   }
 
   connectedPeers(): NodeId[] {
-    return this.peers().filter(this.isLinkUp);
+    return this.peers().filter(this.isPeerConnected);
   }
 
-  start(onLinkDown: (nodeId: NodeId) => void): void {
+  start(onPeerDown: (nodeId: NodeId) => void): void {
     const { replica } = this.#context;
-    this.links.onMessages = (from, messages, facts) => {
-      replica.onMessages(from, messages, facts);
+    this.connections.onMessages = (from, messages, info) => {
+      replica.onMessages(from, messages, info);
       let sizeBytes = 0;
       for (const { entries } of messages) for (const { data } of entries) sizeBytes += data.length;
       if (sizeBytes > 0) this.#context.parts.environment.memory?.allocated(sizeBytes);
     };
-    this.links.onUnreachable = (nodeId) => replica.onUnreachable(nodeId);
-    this.links.onRefused = (by, refusal) => this.#onRefused(by, refusal);
-    this.links.onLinkDown = (nodeId) => {
-      onLinkDown(nodeId);
+    this.connections.onUnreachable = (nodeId) => replica.onUnreachable(nodeId);
+    this.connections.onRefused = (by, refusal) => this.#onRefused(by, refusal);
+    this.connections.onPeerDown = (nodeId) => {
+      onPeerDown(nodeId);
       replica.clusterClock.forgetPeer(nodeId);
-      replica.onLinkDown(nodeId);
+      replica.onPeerDown(nodeId);
     };
     const { gossip } = this.#context.parts.host;
     const restrictGossip = () => gossip?.setPeers(this.directory.members().map(({ peerId }) => peerId));
     this.directory.subscribe(restrictGossip);
     restrictGossip();
-    this.links.start();
+    this.connections.start();
     const { parts, log } = this.#context;
     refuseOldCallers({ host: parts.host, clock: parts.environment.clock }, this.directory, log);
     this.#snapshots.start();
@@ -112,7 +112,7 @@ export class PeerNetwork {
     this.finder.close();
     await this.#snapshots.close();
     this.queries.close();
-    this.links.close();
+    this.connections.close();
   }
 
   /** Handles refusals based on the peer's record of this node, which may stop the node. Other refusals are transient. */

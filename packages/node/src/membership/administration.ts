@@ -1,9 +1,9 @@
 import { formatDuration } from '@holdfast/base';
 import { type Answers, type DrainQuery, invalid, type MembersQuery, RequestError } from '@holdfast/protocol';
 import { NONE, type NodeId } from '@holdfast/raft';
-import { bestHeir, type Replica, type TransferOutcome } from '@holdfast/replica';
+import { bestTransferTarget, type Replica, type TransferOutcome } from '@holdfast/replica';
 import type { PeerQueries } from '../rpc/peer-query.ts';
-import type { Happenings } from '../status/happenings.ts';
+import type { ClusterEvents } from '../status/happenings.ts';
 
 const TIMEOUT_MS = 4_000;
 
@@ -12,8 +12,8 @@ export interface AdministrationPorts {
   readonly isReachable: (nodeId: NodeId) => boolean;
   readonly canLead?: (nodeId: NodeId) => boolean;
   readonly members: () => Answers['members'];
-  readonly happenings: Pick<Happenings, 'tell'>;
-  readonly queries: Pick<PeerQueries, 'ask'>;
+  readonly clusterEvents: Pick<ClusterEvents, 'record'>;
+  readonly queries: Pick<PeerQueries, 'query'>;
   /** Drains this node. */
   readonly drainHere: (forMs: number) => void;
 }
@@ -57,24 +57,24 @@ export class Administration {
    * @throws {RequestError} VALIDATION if the node is not a member
    */
   async drain({ nodeId, forMs }: DrainQuery): Promise<Answers['drain']> {
-    const { replica, queries, drainHere, happenings } = this.#ports;
+    const { replica, queries, drainHere, clusterEvents } = this.#ports;
     const member = replica.machine.member(nodeId);
     if (member === undefined)
       throw invalid(`node ${nodeId} is not a member`, 'specify an id shown by holdfast members');
     if (nodeId === replica.raft.id) drainHere(forMs);
-    else await queries.ask(nodeId, { kind: 'drain', forMs });
+    else await queries.query(nodeId, { kind: 'drain', forMs });
     const how =
       forMs === 0
         ? 'is accepting requests again'
         : `is drained for ${formatDuration(forMs)} in preparation for shutdown`;
-    happenings.tell('info', 'admin', `${member.name} ${how}`, null);
+    clusterEvents.record('info', 'admin', `${member.name} ${how}`, null);
     return { node: member.name };
   }
 
   async #report<T>(done: string, change: Promise<T>): Promise<T> {
-    const answer = await change;
-    this.#ports.happenings.tell('info', 'admin', done, null);
-    return answer;
+    const response = await change;
+    this.#ports.clusterEvents.record('info', 'admin', done, null);
+    return response;
   }
 
   async #stepDown(wanted: NodeId | null): Promise<Answers['step-down']> {
@@ -86,7 +86,7 @@ export class Administration {
     if (wanted !== null && !machine.conf.voters.includes(wanted)) {
       throw invalid(`${this.#nameOf(wanted)} is not a voter`, 'choose a voter shown by holdfast status');
     }
-    const to = wanted ?? bestHeir(raft.status(), isReachable, canLead);
+    const to = wanted ?? bestTransferTarget(raft.status(), isReachable, canLead);
     if (to === undefined)
       throw invalid('no other voter is available to become leader', 'start or add a voter; see holdfast status');
     const outcome = await replica.transferLeadership(to);

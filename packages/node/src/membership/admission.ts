@@ -12,9 +12,9 @@ import type { Member, MemberDirectory } from './member-directory.ts';
 
 const TIMEOUT_MS = 5_000;
 /** How long a joiner's name stays reserved. Until it connects, it could be mistaken for a lost member. */
-const LINK_WITHIN_MS = 3_000;
+const CONNECT_WITHIN_MS = 3_000;
 
-export interface AdmissionPorts {
+export interface MemberAdmissionPorts {
   readonly clusterId: string;
   readonly epoch: number;
   readonly raft: RawNode;
@@ -29,12 +29,12 @@ export interface AdmissionPorts {
 }
 
 /** Admits a new node: allocates an ID through the log, then adds the node as a learner. Idempotent. */
-export class Admission {
-  readonly #ports: AdmissionPorts;
+export class MemberAdmission {
+  readonly #ports: MemberAdmissionPorts;
   /** The most recent joiner for each name. */
-  readonly #lately = new Map<string, { readonly peerId: string; readonly atMs: number }>();
+  readonly #recentJoiners = new Map<string, { readonly peerId: string; readonly atMs: number }>();
 
-  constructor(ports: AdmissionPorts) {
+  constructor(ports: MemberAdmissionPorts) {
     this.#ports = ports;
     ports.queries.handle('allocate-member', (request) => this.#admitHere(request));
   }
@@ -47,7 +47,7 @@ export class Admission {
     this.#refuseConflicts(request);
     if (raft.lead === NONE)
       throw new RequestError({ code: 'NO_QUORUM', problem: 'the cluster currently has no leader' });
-    return queries.ask(raft.lead, { kind: 'allocate-member', ...request }).catch((error: unknown) => {
+    return queries.query(raft.lead, { kind: 'allocate-member', ...request }).catch((error: unknown) => {
       if (!isUnknownCaller(error)) throw error;
       // The leader has refused this node, not the joiner, who must try its next address.
       const problem = 'the node that was asked to admit this one has been removed from the cluster';
@@ -127,15 +127,16 @@ export class Admission {
   #refuseTakenName({ name, peerId }: JoinRequest): void {
     const { machine, clock, isReachable } = this.#ports;
     const nowMs = clock.monotonicMs();
-    for (const [other, { atMs }] of this.#lately) if (nowMs - atMs > LINK_WITHIN_MS) this.#lately.delete(other);
+    for (const [other, { atMs }] of this.#recentJoiners)
+      if (nowMs - atMs > CONNECT_WITHIN_MS) this.#recentJoiners.delete(other);
     const namesakes = othersOfName(machine(), name, peerId);
     const running = namesakes.find(({ nodeId }) => isReachable(nodeId));
     if (running !== undefined) throw takenName(running);
-    const joining = this.#lately.get(name);
+    const joining = this.#recentJoiners.get(name);
     if (joining !== undefined && joining.peerId !== peerId) {
       throw new RequestError({ code: 'NOT_READY', problem: `another node named ${name} is joining` });
     }
-    this.#lately.set(name, { peerId, atMs: nowMs });
+    this.#recentJoiners.set(name, { peerId, atMs: nowMs });
   }
 }
 

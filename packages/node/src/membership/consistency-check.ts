@@ -75,7 +75,7 @@ export class ConsistencyCheck {
     const { selfNodeId, queries } = this.#ports;
     try {
       if (nodeId === selfNodeId) return await this.ownHashesAt(index);
-      const { shardHashes } = await queries.ask(nodeId, { kind: 'hashes-at', index });
+      const { shardHashes } = await queries.query(nodeId, { kind: 'hashes-at', index });
       return shardHashes;
     } catch (error) {
       if (isRequestError(error) && error.code === 'CORRUPT') throw error;

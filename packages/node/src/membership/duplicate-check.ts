@@ -8,14 +8,14 @@ import type { PeerQueries } from '../rpc/peer-query.ts';
  */
 export function duplicateCheck(
   { parts, replica, isServing }: MemberContext,
-  queries: Pick<PeerQueries, 'ask'>,
+  queries: Pick<PeerQueries, 'query'>,
 ): (refusedBy: NodeId) => void {
   const { nodeId, peerId } = parts.identity;
   let isChecking = false;
 
   async function check(refusedBy: NodeId): Promise<void> {
-    const question = { kind: 'confirm-member', nodeId, peerId } as const;
-    const other = await queries.ask(refusedBy, question).catch(() => null);
+    const query = { kind: 'confirm-member', nodeId, peerId } as const;
+    const other = await queries.query(refusedBy, query).catch(() => null);
     if (other === null) return;
     const { address } = other.member;
     // Of two processes that both serve, the copy is the one that remembers the address of the other.

@@ -1,11 +1,19 @@
 /** The joiner's side of a join: tries the given addresses until a member grants a node ID. */
 
-import { type Failure, invalid, isRetryable, problemOf, proof, RequestError, verifyProof } from '@holdfast/protocol';
+import {
+  computeAuthCode,
+  type Failure,
+  invalid,
+  isRetryable,
+  problemOf,
+  RequestError,
+  verifyAuthCode,
+} from '@holdfast/protocol';
 import type { NodeId } from '@holdfast/raft';
 import type { Clock, CopyGuard } from '@holdfast/replica';
 import { builtInVersions } from '@holdfast/sessions';
 import type { Host } from '@holdfast/transport';
-import type { PlacesOf } from '../clients/places.ts';
+import type { ResolveAddress } from '../clients/places.ts';
 import { connect, isUnsupported } from '../rpc/client.ts';
 import { KeyInUseError } from '../rpc/envelope.ts';
 import type { RpcStream } from '../rpc/stream.ts';
@@ -14,8 +22,8 @@ import {
   challengeBytes,
   type JoinReply,
   joinAdmission,
+  joinAuthParts,
   joinHandshake,
-  joinProofParts,
   joinProtocol,
 } from './join-protocol.ts';
 import { refuseOldNode } from './old-releases.ts';
@@ -26,7 +34,7 @@ export interface JoinOptions {
   /** Members to ask, in this order; `host:port` or multiaddr. */
   readonly addresses: readonly string[];
   /** By default, addresses are dialed as given. */
-  readonly placesOf?: PlacesOf;
+  readonly resolveAddress?: ResolveAddress;
   readonly name: string;
   /** `host:port` under which the members can dial this node. */
   readonly advertise: string;
@@ -60,27 +68,27 @@ export interface JoinOptions {
  */
 export function requestJoin(host: Host, options: JoinOptions): Promise<JoinReply> {
   const { clock, timeoutMs = 30_000 } = options;
-  return withTimeout(clock, timeoutMs, options.signal, (signal) => askAll(host, { ...options, signal }));
+  return withTimeout(clock, timeoutMs, options.signal, (signal) => tryAll(host, { ...options, signal }));
 }
 
 type Attempt = JoinOptions & { readonly signal: AbortSignal };
 
-async function askAll(host: Host, options: Attempt): Promise<JoinReply> {
-  const { addresses, placesOf = async (address) => [address], clock, signal, unreachableMs = 5_000 } = options;
+async function tryAll(host: Host, options: Attempt): Promise<JoinReply> {
+  const { addresses, resolveAddress = async (address) => [address], clock, signal, unreachableMs = 5_000 } = options;
   if (addresses.length === 0)
     throw invalid('there is no address to join', 'specify a running member with --join HOST:PORT');
   const startedAtMs = clock.monotonicMs();
   for (;;) {
     const failures: Failure[] = [];
     // Addresses are tried in the order in which their names resolve, so that a slow name comes last.
-    const places: string[] = [];
-    await Promise.all(addresses.map(async (address) => places.push(...(await placesOf(address)))));
-    for (const address of places) {
+    const endpoints: string[] = [];
+    await Promise.all(addresses.map(async (address) => endpoints.push(...(await resolveAddress(address)))));
+    for (const address of endpoints) {
       try {
-        return await askOne(host, address, options);
+        return await tryAddress(host, address, options);
       } catch (error) {
         // The addresses may cover all nodes, including this one, which is then skipped.
-        const isPassed = error instanceof SelfError && places.length > 1;
+        const isPassed = error instanceof SelfError && endpoints.length > 1;
         const failure = error instanceof RequestError && !isPassed ? error.failure : unreachable(address, error);
         if (error instanceof SelfError) await options.copyGuard?.check([address]);
         if (error instanceof KeyInUseError) await options.copyGuard?.check([error.address]);
@@ -97,7 +105,7 @@ async function askAll(host: Host, options: Attempt): Promise<JoinReply> {
   }
 }
 
-async function askOne(host: Host, address: string, options: Attempt, useNextSecret = false): Promise<JoinReply> {
+async function tryAddress(host: Host, address: string, options: Attempt, useNextSecret = false): Promise<JoinReply> {
   if (address === host.address || address === options.advertise) throw isSelf(address);
   const stream = await connect({ ...options, host }, joinProtocol, { address }).catch(async (error: unknown) => {
     if (isUnsupported(error)) await refuseOldNode({ ...options, host }, { address });
@@ -106,16 +114,16 @@ async function askOne(host: Host, address: string, options: Attempt, useNextSecr
   try {
     if (stream.channel.remote.peerId === host.peerId) throw isSelf(address);
     await refuseOldNode({ ...options, host }, { address, peerId: stream.channel.remote.peerId });
-    return await converse(host, address, stream, options, useNextSecret);
+    return await exchangeJoin(host, address, stream, options, useNextSecret);
   } catch (error) {
     if (useNextSecret || !(error instanceof OtherSecretError)) throw error;
-    return askOne(host, address, options, true);
+    return tryAddress(host, address, options, true);
   } finally {
     void stream.close();
   }
 }
 
-async function converse(
+async function exchangeJoin(
   host: Host,
   address: string,
   stream: RpcStream,
@@ -123,18 +131,20 @@ async function converse(
   useNextSecret: boolean,
 ): Promise<JoinReply> {
   const own = randomBytes(challengeBytes);
-  const answer = await stream.call(joinHandshake, { challenge: own, hasToken: token !== undefined, useNextSecret });
-  if (clusterId !== undefined && answer.clusterId !== clusterId) {
-    throw new RequestError({ code: 'WRONG_CLUSTER', expected: clusterId, actual: answer.clusterId });
+  const response = await stream.call(joinHandshake, { challenge: own, hasToken: token !== undefined, useNextSecret });
+  if (clusterId !== undefined && response.clusterId !== clusterId) {
+    throw new RequestError({ code: 'WRONG_CLUSTER', expected: clusterId, actual: response.clusterId });
   }
   const peers = { joiner: host.peerId, member: stream.channel.remote.peerId };
-  const challenges = { joiner: own, member: answer.challenge };
-  let ownProof: Uint8Array | null = null;
+  const challenges = { joiner: own, member: response.challenge };
+  let ownAuthCode: Uint8Array | null = null;
   if (token !== undefined) {
     // Verify the member first: a node without the token is in the wrong cluster, and must not get our auth code.
-    const theirs = answer.proof ?? new Uint8Array(0);
-    const parts = joinProofParts('member', peers, answer.clusterId, challenges);
-    const shared = [token, nextToken].find((secret) => secret !== undefined && verifyProof(secret, theirs, ...parts));
+    const theirs = response.authCode ?? new Uint8Array(0);
+    const parts = joinAuthParts('member', peers, response.clusterId, challenges);
+    const shared = [token, nextToken].find(
+      (secret) => secret !== undefined && verifyAuthCode(secret, theirs, ...parts),
+    );
     if (shared === undefined) {
       throw new OtherSecretError({
         code: 'NOT_AUTHORISED',
@@ -142,18 +152,18 @@ async function converse(
         hint: 'check --token-file and the address: all nodes of a cluster share one secret',
       });
     }
-    ownProof = proof(shared, ...joinProofParts('joiner', peers, answer.clusterId, challenges));
+    ownAuthCode = computeAuthCode(shared, ...joinAuthParts('joiner', peers, response.clusterId, challenges));
   }
   const reply = await stream.call(joinAdmission, {
-    proof: ownProof,
+    authCode: ownAuthCode,
     nonce,
     name,
     address: advertise,
     formerNodeId,
     machineVersion: builtInVersions.max,
   });
-  if (reply.clusterId !== answer.clusterId) {
-    throw new RequestError({ code: 'WRONG_CLUSTER', expected: answer.clusterId, actual: reply.clusterId });
+  if (reply.clusterId !== response.clusterId) {
+    throw new RequestError({ code: 'WRONG_CLUSTER', expected: response.clusterId, actual: reply.clusterId });
   }
   return reply;
 }

@@ -63,7 +63,7 @@ export interface JoinHello {
  * The input of a join's auth code: the sender's side, both peer IDs, the cluster and both challenges. A code is
  * therefore valid for only one direction of one stream.
  */
-export function joinProofParts(
+export function joinAuthParts(
   side: 'joiner' | 'member',
   peers: { readonly joiner: string; readonly member: string },
   clusterId: string,
@@ -128,13 +128,13 @@ export const joinHandshake = {
   response: message(
     'the join response',
     frameBytesMax,
-    ok(members({ clusterId: text, challenge, tokenRequired: boolean, proof: bytesOrNull })),
+    ok(members({ clusterId: text, challenge, tokenRequired: boolean, authCode: bytesOrNull })),
   ),
   timeoutMs: 5_000,
 };
 
-export const joinAdmission: Method<Joiner & { readonly proof: Uint8Array | null }, JoinReply> = {
-  request: message('the join request', frameBytesMax, withJoiner({ proof: bytesOrNull })),
+export const joinAdmission: Method<Joiner & { readonly authCode: Uint8Array | null }, JoinReply> = {
+  request: message('the join request', frameBytesMax, withJoiner({ authCode: bytesOrNull })),
   response: joinReply,
   // The member may have to wait for an election and for log entries to commit.
   timeoutMs: 20_000,

@@ -8,7 +8,7 @@ import {
   invalidCredential,
   passwordCredential,
 } from '@holdfast/frontend';
-import { problemOf, proof, RequestError, verifyProof } from '@holdfast/protocol';
+import { computeAuthCode, problemOf, RequestError, verifyAuthCode } from '@holdfast/protocol';
 import type { Clock } from '@holdfast/replica';
 import type { Host, Remote } from '@holdfast/transport';
 import { RpcServer } from '../rpc/server.ts';
@@ -19,8 +19,8 @@ import {
   type JoinReply,
   type JoinRequest,
   joinAdmission,
+  joinAuthParts,
   joinHandshake,
-  joinProofParts,
   joinProtocol,
 } from './join-protocol.ts';
 
@@ -70,14 +70,16 @@ export function joinServer(options: JoinServerOptions): RpcServer<JoinHello> {
     if (!hello.hasToken) await authenticator.authenticate(caller, []);
     const challenges = { joiner: hello.challenge, member: randomBytes(challengeBytes) };
     const peers = { joiner: peerId, member: host.peerId };
-    const ownProof = tokenRequired ? proof(token, ...joinProofParts('member', peers, clusterId, challenges)) : null;
+    const ownAuthCode = tokenRequired
+      ? computeAuthCode(token, ...joinAuthParts('member', peers, clusterId, challenges))
+      : null;
     const { member: challenge } = challenges;
-    stream.send(joinHandshake.response, { clusterId, challenge, tokenRequired, proof: ownProof });
-    const { proof: given, ...joiner } = await stream.receive(joinAdmission.request, joinProtocol.requestTimeoutMs);
+    stream.send(joinHandshake.response, { clusterId, challenge, tokenRequired, authCode: ownAuthCode });
+    const { authCode: given, ...joiner } = await stream.receive(joinAdmission.request, joinProtocol.requestTimeoutMs);
     const credentials: Credential[] = [];
     if (tokenRequired) {
       const isValid =
-        given !== null && verifyProof(token, given, ...joinProofParts('joiner', peers, clusterId, challenges));
+        given !== null && verifyAuthCode(token, given, ...joinAuthParts('joiner', peers, clusterId, challenges));
       credentials.push(isValid ? passwordCredential(token) : invalidCredential);
     }
     const { principal } = await authenticator.authenticate(caller, credentials);

@@ -1,7 +1,7 @@
 import type { Logger } from '@holdfast/base';
 import { type LogIndex, NONE, type NodeId } from '@holdfast/raft';
 import type { Clock, Timer } from '@holdfast/replica';
-import type { Happenings } from '../status/happenings.ts';
+import type { ClusterEvents } from '../status/happenings.ts';
 import type { MemberDirectory } from './member-directory.ts';
 
 /** The quorum counts as lost after this long without a leader. An election is shorter. */
@@ -13,13 +13,13 @@ const HELP =
 export interface MajorityWatchPorts {
   readonly clock: Clock;
   readonly log: Logger;
-  readonly happenings: Pick<Happenings, 'tell'>;
+  readonly clusterEvents: Pick<ClusterEvents, 'record'>;
   readonly selfNodeId: NodeId;
   readonly raft: { readonly lead: NodeId; readonly commitIndex: LogIndex };
   readonly appliedIndex: () => LogIndex;
   readonly voters: () => readonly NodeId[];
   readonly directory: Pick<MemberDirectory, 'get'>;
-  readonly isLinkUp: (nodeId: NodeId) => boolean;
+  readonly isPeerConnected: (nodeId: NodeId) => boolean;
   /** The ID of the foreign cluster whose node responds at this address, if any. */
   readonly otherClusterAt: (address: string) => string | undefined;
 }
@@ -30,12 +30,12 @@ export interface MajorityWatchPorts {
  */
 export class MajorityWatch {
   readonly #ports: MajorityWatchPorts;
-  #told = '';
-  #progressToldAtMs = Number.NEGATIVE_INFINITY;
+  #logged = '';
+  #progressLoggedAtMs = Number.NEGATIVE_INFINITY;
   #isServing = false;
   #timer: Timer | undefined;
   #lostAtMs = 0;
-  #isLossTold = false;
+  #isLossReported = false;
 
   constructor(ports: MajorityWatchPorts) {
     this.#ports = ports;
@@ -43,38 +43,38 @@ export class MajorityWatch {
 
   /** False as soon as too many connections are down, or after three seconds without a leader. An election is shorter. */
   get hasQuorum(): boolean {
-    return !this.#isLossTold && this.#isConnected;
+    return !this.#isLossReported && this.#isConnected;
   }
 
   /** The leader is lost and too many connections are down, so neither an election nor a peer can end the outage soon. */
   get isCutOff(): boolean {
-    return this.#isLossTold && !this.#isConnected;
+    return this.#isLossReported && !this.#isConnected;
   }
 
   get #isFollowing(): boolean {
-    const { selfNodeId, raft, isLinkUp } = this.#ports;
-    return raft.lead !== NONE && raft.lead !== selfNodeId && isLinkUp(raft.lead);
+    const { selfNodeId, raft, isPeerConnected } = this.#ports;
+    return raft.lead !== NONE && raft.lead !== selfNodeId && isPeerConnected(raft.lead);
   }
 
   get #isConnected(): boolean {
-    const { selfNodeId, voters, isLinkUp } = this.#ports;
+    const { selfNodeId, voters, isPeerConnected } = this.#ports;
     if (this.#isFollowing) return true;
-    return voters().filter((id) => id === selfNodeId || isLinkUp(id)).length > voters().length / 2;
+    return voters().filter((id) => id === selfNodeId || isPeerConnected(id)).length > voters().length / 2;
   }
 
   /** Logs why startup is slow. The same reason is not repeated. */
-  tellStart(): void {
+  reportSlowStart(): void {
     const { raft, appliedIndex, voters } = this.#ports;
     const { length } = voters();
     if (length > 0 && raft.lead !== NONE && raft.commitIndex > appliedIndex()) {
-      this.#tellProgress(raft.commitIndex - appliedIndex());
+      this.#reportProgress(raft.commitIndex - appliedIndex());
       return;
     }
     let waiting = `waiting for a majority of ${length} voters; ${this.#reason()}`;
     if (length === 0) waiting = 'waiting for a snapshot from another member';
     else if (this.#isFollowing) waiting = 'catching up with the leader; a snapshot can take minutes';
-    if (waiting !== this.#told) this.#ports.log('warn', waiting);
-    this.#told = waiting;
+    if (waiting !== this.#logged) this.#ports.log('warn', waiting);
+    this.#logged = waiting;
   }
 
   /** Call it when startup has completed. */
@@ -89,10 +89,10 @@ export class MajorityWatch {
     if (raft.lead !== NONE) {
       this.#timer?.cancel();
       this.#timer = undefined;
-      if (this.#isLossTold) this.#tellReturn(raft.lead);
+      if (this.#isLossReported) this.#reportReturn(raft.lead);
     } else if (this.#timer === undefined) {
-      if (!this.#isLossTold) this.#lostAtMs = clock.monotonicMs();
-      this.#timer = clock.after(LOST_AFTER_MS, () => this.#tellLoss());
+      if (!this.#isLossReported) this.#lostAtMs = clock.monotonicMs();
+      this.#timer = clock.after(LOST_AFTER_MS, () => this.#reportLoss());
     }
   }
 
@@ -101,33 +101,33 @@ export class MajorityWatch {
   }
 
   /** Logs replay progress. After a crash under heavy load, replay takes minutes, and a restart would begin it again. */
-  #tellProgress(entriesLeft: number): void {
+  #reportProgress(entriesLeft: number): void {
     const { clock, log } = this.#ports;
-    if (clock.monotonicMs() - this.#progressToldAtMs < PROGRESS_EVERY_MS) return;
-    this.#progressToldAtMs = clock.monotonicMs();
-    this.#told = `replaying the log: ${entriesLeft} entries remaining; the node will be ready when replay completes`;
-    log('warn', this.#told);
+    if (clock.monotonicMs() - this.#progressLoggedAtMs < PROGRESS_EVERY_MS) return;
+    this.#progressLoggedAtMs = clock.monotonicMs();
+    this.#logged = `replaying the log: ${entriesLeft} entries remaining; the node will be ready when replay completes`;
+    log('warn', this.#logged);
   }
 
-  #tellLoss(): void {
-    this.#isLossTold = true;
+  #reportLoss(): void {
+    this.#isLossReported = true;
     const text = `quorum lost: reads and writes are refused; ${this.#reason()}`;
-    this.#ports.happenings.tell('warn', 'majority', text, null, { majority: false });
+    this.#ports.clusterEvents.record('warn', 'majority', text, null, { majority: false });
   }
 
-  #tellReturn(lead: NodeId): void {
-    const { clock, happenings, directory } = this.#ports;
-    this.#isLossTold = false;
+  #reportReturn(lead: NodeId): void {
+    const { clock, clusterEvents, directory } = this.#ports;
+    this.#isLossReported = false;
     const seconds = Math.round((clock.monotonicMs() - this.#lostAtMs) / 1_000);
     const leader = directory.get(lead)?.name ?? `node ${lead}`;
     const text = `quorum restored after ${seconds} s; the leader is ${leader}`;
-    happenings.tell('warn', 'majority', text, `${seconds} s`, { majority: true, leader, seconds });
+    clusterEvents.record('warn', 'majority', text, `${seconds} s`, { majority: true, leader, seconds });
   }
 
   #reason(): string {
-    const { selfNodeId, raft, voters, directory, isLinkUp, otherClusterAt } = this.#ports;
+    const { selfNodeId, raft, voters, directory, isPeerConnected, otherClusterAt } = this.#ports;
     const missing = voters()
-      .filter((id) => id !== selfNodeId && !isLinkUp(id))
+      .filter((id) => id !== selfNodeId && !isPeerConnected(id))
       .map((id) => directory.get(id) ?? { name: `node ${id}`, address: 'unknown address' })
       .map(({ name, address }) => {
         const other = otherClusterAt(address);

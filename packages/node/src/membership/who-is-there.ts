@@ -5,7 +5,7 @@ import { withStream } from '../rpc/client.ts';
 import { peerQueryProtocol, queryMethods } from '../rpc/peer-query.ts';
 
 /** The node at an address. The connection authenticates its peer ID, but its cluster ID is self-reported. */
-export interface Answerer {
+export interface Responder {
   readonly peerId: string;
   /** In the format of `qualifiedClusterId`. */
   readonly clusterId: string;
@@ -16,10 +16,10 @@ export interface Answerer {
  * @param clusterId this node's qualified cluster ID
  * @returns undefined if no running node responds, or if the address leads to this node
  */
-export function whoIsAt(
+export function identifyPeer(
   address: string,
   { host, clock, clusterId }: { readonly host: Host; readonly clock: Clock; readonly clusterId: string },
-): Promise<Answerer | undefined> {
+): Promise<Responder | undefined> {
   const query = { kind: 'confirm-member', nodeId: 0, peerId: host.peerId } as const;
   return withStream({ host, clock }, peerQueryProtocol, { address }, async (stream) => {
     const { peerId } = stream.channel.remote;

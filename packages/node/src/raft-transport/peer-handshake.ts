@@ -63,14 +63,14 @@ const hello = members<PeerHello>({
   ...claim,
   address: textOrNull,
 });
-const answer = variants<PeerWelcome | PeerRefusal, string>(
+const response = variants<PeerWelcome | PeerRefusal, string>(
   { welcome: members<PeerWelcome>(claim), refused: choice(...refusals) },
   (value) => (typeof value === 'string' ? 'refused' : 'welcome'),
 );
 
 export const peerHandshake: Method<PeerHello, PeerWelcome | PeerRefusal> = {
   request: message('the peer handshake', frameBytesMax, versioned('hello', 2, hello)),
-  response: message('the peer handshake', frameBytesMax, answer),
+  response: message('the peer handshake', frameBytesMax, response),
   timeoutMs: 3_000,
 };
 

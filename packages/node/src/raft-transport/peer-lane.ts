@@ -128,11 +128,11 @@ export class PeerLane {
     this.#abortDial = new AbortController();
     const { signal } = this.#abortDial;
     let stream: RpcStream;
-    let answer: PeerWelcome | PeerRefusal;
+    let response: PeerWelcome | PeerRefusal;
     try {
       stream = await connect({ host, clock, signal }, laneProtocol(this.name), this.#member);
-      [answer] = await Promise.all([stream.call(peerHandshake, hello()), checkPeer(signal)]);
-      if (typeof answer === 'string') void stream.close();
+      [response] = await Promise.all([stream.call(peerHandshake, hello()), checkPeer(signal)]);
+      if (typeof response === 'string') void stream.close();
       else this.#channel = stream.detach();
     } catch (error) {
       // This aborts the signal, and with it the stream.
@@ -141,8 +141,8 @@ export class PeerLane {
     }
     if (signal.aborted) return;
     this.#abortDial = undefined;
-    if (typeof answer === 'string') this.#refused(answer);
-    else this.#opened(stream.channel, answer);
+    if (typeof response === 'string') this.#refused(response);
+    else this.#opened(stream.channel, response);
   }
 
   #refused(refusal: PeerRefusal): void {

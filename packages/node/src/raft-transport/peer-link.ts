@@ -18,7 +18,7 @@ import { PeerLane, type PeerLanePorts } from './peer-lane.ts';
 /** An open incoming control lane silent for this long is dead: its sender sends at least once a second. */
 const silenceMsMax = 4_000;
 
-export interface PeerLinkPorts extends Pick<PeerLanePorts, 'host' | 'clock' | 'random' | 'log'> {
+export interface PeerConnectionPorts extends Pick<PeerLanePorts, 'host' | 'clock' | 'random' | 'log'> {
   readonly selfNodeId: NodeId;
   readonly epoch: number;
   readonly hello: (to: NodeId) => PeerHello;
@@ -31,10 +31,10 @@ export interface PeerLinkPorts extends Pick<PeerLanePorts, 'host' | 'clock' | 'r
   readonly admit?: (nodeId: NodeId, peer: PeerClaim) => PeerRefusal | undefined;
 }
 
-export class PeerLink {
+export class PeerConnection {
   /** Whether the last dial found the peer's release too old. No lane is open to or from such a peer. */
   isOld = false;
-  readonly #ports: PeerLinkPorts;
+  readonly #ports: PeerConnectionPorts;
   #member: Member;
   readonly #lanes: Readonly<Record<LaneName, PeerLane>>;
   readonly #incoming = new Map<LaneName, Channel>();
@@ -44,7 +44,7 @@ export class PeerLink {
   #announced: 'up' | 'down' | 'nothing' = 'nothing';
   #closed = false;
 
-  constructor(member: Member, ports: PeerLinkPorts) {
+  constructor(member: Member, ports: PeerConnectionPorts) {
     this.#member = member;
     this.#ports = ports;
     this.#lanes = { control: this.#makeLane('control'), append: this.#makeLane('append') };

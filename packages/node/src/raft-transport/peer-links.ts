@@ -7,7 +7,7 @@ import {
   type Clock,
   encodedMessageBytes,
   encodeMessages,
-  type FrameFacts,
+  type FrameInfo,
   frameHeaderBytes,
   messagesPerFrameMax,
   type PeerClaim,
@@ -26,7 +26,7 @@ import {
   type PeerRefusal,
   peerHandshake,
 } from './peer-handshake.ts';
-import { PeerLink, type PeerLinkPorts } from './peer-link.ts';
+import { PeerConnection, type PeerConnectionPorts } from './peer-link.ts';
 
 /** A control lane that is idle for this long sends an empty frame, as a keep-alive and to carry clock readings. */
 const keepAliveMs = 1_000;
@@ -50,7 +50,7 @@ export interface RaftTap {
   received(from: NodeId, messages: readonly Message[], deliver: (messages: readonly Message[]) => void): void;
 }
 
-export interface PeerLinksOptions extends Pick<PeerLinkPorts, 'isOld'> {
+export interface PeerConnectionsOptions extends Pick<PeerConnectionPorts, 'isOld'> {
   readonly tap?: RaftTap | undefined;
   readonly host: Host;
   readonly clock: Clock;
@@ -59,7 +59,7 @@ export interface PeerLinksOptions extends Pick<PeerLinkPorts, 'isOld'> {
   readonly self: PeerIdentity;
   readonly directory: MemberDirectory;
   /** The header fields of every frame: this node's clock readings and the state that it has acknowledged. */
-  readonly facts: () => FrameFacts;
+  readonly frameInfo: () => FrameInfo;
   /** Whether that node has announced a stall. With a long election timeout, a stall can outlast the silence limit. */
   readonly isStalled?: (nodeId: NodeId) => boolean;
   readonly log: Logger;
@@ -80,9 +80,9 @@ export interface PeerLinksOptions extends Pick<PeerLinkPorts, 'isOld'> {
  * bounded. Messages may be lost but are never altered, and keep their order within one channel. Callbacks run from
  * network events, except those that `send` triggers.
  */
-export class PeerLinks {
-  readonly #options: PeerLinksOptions;
-  readonly #links = new Map<NodeId, PeerLink>();
+export class PeerConnections {
+  readonly #options: PeerConnectionsOptions;
+  readonly #connections = new Map<NodeId, PeerConnection>();
   readonly #sentAtMs = new Map<NodeId, number>();
   readonly #servers: readonly RpcServer<PeerHello>[];
   /** The last refusal of each peer ID. A refused peer keeps redialing, but is logged only once. */
@@ -93,20 +93,20 @@ export class PeerLinks {
   #closed = false;
 
   /** Receives the messages of one frame; none for a keep-alive. */
-  onMessages: (from: NodeId, messages: readonly Message[], facts: FrameFacts) => void = () => {};
+  onMessages: (from: NodeId, messages: readonly Message[], info: FrameInfo) => void = () => {};
   /** Both lanes to that peer are open. */
-  onLinkUp: (nodeId: NodeId) => void = () => {};
+  onPeerUp: (nodeId: NodeId) => void = () => {};
   /**
    * A channel with that peer closed, as it does milliseconds after the peer's process dies. Not repeated until a
    * channel opens or delivers a frame.
    */
-  onLinkDown: (nodeId: NodeId) => void = () => {};
+  onPeerDown: (nodeId: NodeId) => void = () => {};
   /** Messages to that peer were dropped. Called from within `send`. */
   onUnreachable: (nodeId: NodeId) => void = () => {};
   /** That member refused this node. `REMOVED` means that this node is no longer a member. */
   onRefused: (nodeId: NodeId, refusal: PeerRefusal) => void = () => {};
 
-  constructor(options: PeerLinksOptions) {
+  constructor(options: PeerConnectionsOptions) {
     this.#options = options;
     this.#servers = laneNames.map(
       (lane) =>
@@ -122,20 +122,20 @@ export class PeerLinks {
     const { host, directory } = this.#options;
     for (const server of this.#servers) server.start();
     host.onPeerDisconnect = (peerId) => this.#disconnected(peerId);
-    this.#unsubscribe = directory.subscribe(() => this.#follow());
-    this.#follow();
+    this.#unsubscribe = directory.subscribe(() => this.#syncMembers());
+    this.#syncMembers();
     this.#keepAlive();
   }
 
   /** Messages can be sent to that node now. */
   isUp(nodeId: NodeId): boolean {
-    return this.#links.get(nodeId)?.isUp === true;
+    return this.#connections.get(nodeId)?.isUp === true;
   }
 
   /** Whether that node is connected under another boot counter. */
   isOtherProcess(nodeId: NodeId, bootCounter: number): boolean {
-    const link = this.#links.get(nodeId);
-    return link?.isHeard === true && link.bootCounter !== bootCounter;
+    const connection = this.#connections.get(nodeId);
+    return connection?.isHeard === true && connection.bootCounter !== bootCounter;
   }
 
   /**
@@ -147,9 +147,9 @@ export class PeerLinks {
     this.#options.tap?.sent(messages);
     const unreachable = new Set<NodeId>();
     for (const [to, lanes] of groupByPeer(messages)) {
-      const link = this.#links.get(to);
+      const connection = this.#connections.get(to);
       for (const lane of laneNames) {
-        if (lanes[lane].length > 0 && !this.#sendLane(link, lane, lanes[lane])) unreachable.add(to);
+        if (lanes[lane].length > 0 && !this.#sendLane(connection, lane, lanes[lane])) unreachable.add(to);
       }
       if (lanes.control.length > 0) this.#sentAtMs.set(to, this.#options.clock.monotonicMs());
     }
@@ -161,11 +161,11 @@ export class PeerLinks {
     this.#timer?.cancel();
     this.#unsubscribe?.();
     for (const server of this.#servers) server.close();
-    for (const link of this.#links.values()) link.close();
-    this.#links.clear();
+    for (const connection of this.#connections.values()) connection.close();
+    this.#connections.clear();
   }
 
-  #sendLane(link: PeerLink | undefined, lane: LaneName, messages: readonly Message[]): boolean {
+  #sendLane(connection: PeerConnection | undefined, lane: LaneName, messages: readonly Message[]): boolean {
     let sent = true;
     let batch: Message[] = [];
     let size = frameHeaderBytes;
@@ -182,59 +182,64 @@ export class PeerLinks {
         batch.length > 0 &&
         (size + messageSize > legacyLimits.frameBytesMax || batch.length === messagesPerFrameMax)
       ) {
-        sent = this.#sendFrame(link, lane, batch, size) && sent;
+        sent = this.#sendFrame(connection, lane, batch, size) && sent;
         batch = [];
         size = frameHeaderBytes;
       }
       batch.push(message);
       size += messageSize;
     }
-    return this.#sendFrame(link, lane, batch, size) && sent;
+    return this.#sendFrame(connection, lane, batch, size) && sent;
   }
 
-  #sendFrame(link: PeerLink | undefined, lane: LaneName, messages: readonly Message[], sizeBytes: number): boolean {
-    if (link === undefined) return false;
-    const header = { epoch: this.#options.self.epoch, ...this.#options.facts() };
-    return link.send(lane, encodeMessages(header, messages), sizeBytes);
+  #sendFrame(
+    connection: PeerConnection | undefined,
+    lane: LaneName,
+    messages: readonly Message[],
+    sizeBytes: number,
+  ): boolean {
+    if (connection === undefined) return false;
+    const header = { epoch: this.#options.self.epoch, ...this.#options.frameInfo() };
+    return connection.send(lane, encodeMessages(header, messages), sizeBytes);
   }
 
-  #follow(): void {
+  #syncMembers(): void {
     const { directory, self } = this.#options;
-    for (const [nodeId, link] of this.#links) {
+    for (const [nodeId, connection] of this.#connections) {
       if (directory.get(nodeId) !== undefined) continue;
-      this.#links.delete(nodeId);
+      this.#connections.delete(nodeId);
       this.#sentAtMs.delete(nodeId);
-      link.close();
-      this.onLinkDown(nodeId);
+      connection.close();
+      this.onPeerDown(nodeId);
     }
     for (const member of directory.members()) {
       if (member.nodeId === self.nodeId) continue;
-      const link = this.#links.get(member.nodeId) ?? this.#addLink(member);
-      link.moveTo(member);
+      const connection = this.#connections.get(member.nodeId) ?? this.#addConnection(member);
+      connection.moveTo(member);
     }
   }
 
-  #addLink(member: Member): PeerLink {
+  #addConnection(member: Member): PeerConnection {
     const { self } = this.#options;
-    const link = new PeerLink(member, {
+    const connection = new PeerConnection(member, {
       ...this.#options,
       selfNodeId: self.nodeId,
       epoch: self.epoch,
       hello: (to) => this.#hello(to),
       onMessages: (from, messages, header) => this.#received(from, messages, header),
-      onUp: (id) => this.onLinkUp(id),
-      onDown: (id) => this.onLinkDown(id),
+      onUp: (id) => this.onPeerUp(id),
+      onDown: (id) => this.onPeerDown(id),
       onRefused: (id, refusal) => this.onRefused(id, refusal),
     });
-    this.#links.set(member.nodeId, link);
-    link.connect();
-    return link;
+    this.#connections.set(member.nodeId, connection);
+    connection.connect();
+    return connection;
   }
 
-  #received(from: NodeId, messages: readonly Message[], facts: FrameFacts): void {
+  #received(from: NodeId, messages: readonly Message[], info: FrameInfo): void {
     const { tap } = this.#options;
-    if (tap === undefined) this.onMessages(from, messages, facts);
-    else tap.received(from, messages, (delivered) => this.#closed || this.onMessages(from, delivered, facts));
+    if (tap === undefined) this.onMessages(from, messages, info);
+    else tap.received(from, messages, (delivered) => this.#closed || this.onMessages(from, delivered, info));
   }
 
   #hello(to: NodeId): PeerHello {
@@ -253,16 +258,16 @@ export class PeerLinks {
     const { self, directory } = this.#options;
     const { remote } = stream.channel;
     const refusal = await this.#judge(hello, remote.peerId);
-    const link = this.#links.get(hello.from);
+    const connection = this.#connections.get(hello.from);
     if (this.#closed) return;
-    if (refusal !== undefined || link === undefined) {
+    if (refusal !== undefined || connection === undefined) {
       this.#noteRefusal(lane, remote, refusal ?? 'NOT_A_MEMBER');
       stream.send(peerHandshake.response, refusal ?? 'NOT_A_MEMBER');
       return;
     }
     this.#refusals.delete(remote.peerId);
     stream.send(peerHandshake.response, { ...self, configurationIndex: directory.configurationIndex });
-    link.accept(lane, stream.detach(), hello.bootCounter);
+    connection.accept(lane, stream.detach(), hello.bootCounter);
     if (hello.address !== null) directory.observeAddress(hello.from, hello.address);
   }
 
@@ -276,13 +281,13 @@ export class PeerLinks {
     if (directory.get(hello.from) === undefined) await confirm?.(hello.from, peerId);
     const member = directory.get(hello.from);
     if (member === undefined || member.peerId !== peerId || hello.from === self.nodeId) return 'NOT_A_MEMBER';
-    const link = this.#links.get(hello.from);
+    const connection = this.#connections.get(hello.from);
     // An upgraded peer may have a new address, at which the next dial must check it.
-    if (link?.isOld === true && hello.address !== null) directory.observeAddress(hello.from, hello.address);
-    if (link?.isOld === true) return 'UPGRADE_REQUIRED';
+    if (connection?.isOld === true && hello.address !== null) directory.observeAddress(hello.from, hello.address);
+    if (connection?.isOld === true) return 'UPGRADE_REQUIRED';
     // A restart at the same address does not wait for the old connection to time out.
-    const refusal = admit?.(hello.from, hello, link?.isHeard === true && hello.address !== member.address);
-    return refusal ?? (hello.bootCounter < (link?.bootCounter ?? 0) ? 'STALE_BOOT' : undefined);
+    const refusal = admit?.(hello.from, hello, connection?.isHeard === true && hello.address !== member.address);
+    return refusal ?? (hello.bootCounter < (connection?.bootCounter ?? 0) ? 'STALE_BOOT' : undefined);
   }
 
   #noteRefusal(lane: LaneName, { peerId, address }: Remote, refusal: PeerRefusal): void {
@@ -295,18 +300,18 @@ export class PeerLinks {
   #disconnected(peerId: string): void {
     const member = this.#options.directory.byPeerId(peerId);
     if (member === undefined) return;
-    this.#links.get(member.nodeId)?.dropAll(new PeerError('CLOSED', 'the connection was lost'));
+    this.#connections.get(member.nodeId)?.dropAll(new PeerError('CLOSED', 'the connection was lost'));
   }
 
   #keepAlive(): void {
     const nowMs = this.#options.clock.monotonicMs();
     // After a pause of this process, the peers' frames are still unread, so their silence proves nothing.
-    const stoodStill = nowMs - this.#aliveAtMs > 2 * keepAliveMs;
+    const wasPaused = nowMs - this.#aliveAtMs > 2 * keepAliveMs;
     this.#aliveAtMs = nowMs;
-    for (const [nodeId, link] of this.#links) {
-      if (!stoodStill && this.#options.isStalled?.(nodeId) !== true) link.checkSilence(nowMs);
+    for (const [nodeId, connection] of this.#connections) {
+      if (!wasPaused && this.#options.isStalled?.(nodeId) !== true) connection.checkSilence(nowMs);
       if (nowMs - (this.#sentAtMs.get(nodeId) ?? Number.NEGATIVE_INFINITY) < keepAliveMs) continue;
-      if (this.#sendFrame(link, 'control', [], frameHeaderBytes)) this.#sentAtMs.set(nodeId, nowMs);
+      if (this.#sendFrame(connection, 'control', [], frameHeaderBytes)) this.#sentAtMs.set(nodeId, nowMs);
     }
     this.#timer = this.#options.clock.after(keepAliveMs, () => this.#keepAlive());
   }

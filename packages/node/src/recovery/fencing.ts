@@ -1,9 +1,9 @@
 import { invalid } from '@holdfast/protocol';
 import type { KnownMember, NodeRecord } from '@holdfast/storage';
 import { createHost } from '@holdfast/transport';
-import { placesOf } from '../clients/places.ts';
+import { resolveAddress } from '../clients/places.ts';
 import { addressesIn } from '../membership/known-members.ts';
-import { whoIsAt } from '../membership/who-is-there.ts';
+import { identifyPeer } from '../membership/who-is-there.ts';
 import { systemClock } from '../system-clock.ts';
 import { compareEpoch, qualifiedClusterId, superseded } from './epoch.ts';
 
@@ -15,16 +15,16 @@ import { compareEpoch, qualifiedClusterId, superseded } from './epoch.ts';
  */
 export async function refuseUnfenced(record: NodeRecord, members: readonly KnownMember[]): Promise<void> {
   const known = new Set([...addressesIn(record), ...members.map(({ address }) => address)]);
-  const addresses = new Set((await Promise.all([...known].map(placesOf))).flat());
+  const addresses = new Set((await Promise.all([...known].map(resolveAddress))).flat());
   const host = await createHost({});
   const probe = async (address: string) => {
-    const node = await whoIsAt(address, { host, clock: systemClock, clusterId: qualifiedClusterId(record) });
+    const node = await identifyPeer(address, { host, clock: systemClock, clusterId: qualifiedClusterId(record) });
     return { address, relation: node && compareEpoch(node.clusterId, record) };
   };
-  const answers = await Promise.all([...addresses].map(probe)).finally(() => host.close());
-  const recovered = answers.find(({ relation }) => relation === 'newer');
+  const responses = await Promise.all([...addresses].map(probe)).finally(() => host.close());
+  const recovered = responses.find(({ relation }) => relation === 'newer');
   if (recovered !== undefined) throw superseded(recovered.address);
-  const running = answers.filter(({ relation }) => relation === 'same').map(({ address }) => address);
+  const running = responses.filter(({ relation }) => relation === 'same').map(({ address }) => address);
   if (running.length === 0) return;
   throw invalid(
     `the cluster is still running at ${running.join(', ')}; nothing was changed`,

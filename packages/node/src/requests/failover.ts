@@ -68,7 +68,7 @@ export class Failover implements FailoverSink {
     const forwarded: ReplyTarget = {
       sinceMs: target.sinceMs,
       sender: target.sender,
-      reply: (_number, operation, answer) => target.reply(number, operation, answer),
+      reply: (_number, operation, response) => target.reply(number, operation, response),
       // A peer also returns OVERLOADED when it cannot queue the reply to a write that it has applied.
       fail: (_number, failure) => target.fail(number, isSent && failure.code === 'OVERLOADED' ? unknown : failure),
     };
@@ -118,7 +118,7 @@ export class Failover implements FailoverSink {
     return {
       sinceMs: target.sinceMs,
       sender: target.sender,
-      reply: (number, operation, answer) => target.reply(number, operation, answer),
+      reply: (number, operation, response) => target.reply(number, operation, response),
       fail: (number, failure) => {
         if (!isUnavailable(failure) || !this.#ports.isEnabled()) target.fail(number, failure);
         else void this.#failOver(failure.code).then(() => target.fail(number, failure));

@@ -24,7 +24,7 @@ import {
 
 const unknown: Failure = { code: 'OUTCOME_UNKNOWN', requestId: '' };
 const unconfirmed: Failure = { code: 'NOT_READY', problem: 'the write waited too long; nothing was written' };
-const unanswered: Failure = {
+const noResponse: Failure = {
   code: 'NOT_READY',
   problem: 'this node cannot serve requests, and its peer did not answer',
 };
@@ -100,12 +100,12 @@ export class ForwardingConnection implements RequestSink, ReplyTarget {
       timeoutMs,
       scope: scopeOfQuery(query),
     };
-    this.#send(request, isQuick(query.type) ? unanswered : { code: 'TIMEOUT', timeoutMs }, target, number);
+    this.#send(request, isQuick(query.type) ? noResponse : { code: 'TIMEOUT', timeoutMs }, target, number);
   }
 
-  reply(id: number, operation: Operation, answer: object): void {
+  reply(id: number, operation: Operation, response: object): void {
     const pending = this.#take(id);
-    pending?.target.reply(pending.number, operation, answer);
+    pending?.target.reply(pending.number, operation, response);
   }
 
   fail(id: number, failure: Failure): void {

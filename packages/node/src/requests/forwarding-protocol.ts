@@ -1,11 +1,11 @@
 /** `/holdfast/forward/1`: requests that one member has authorized, and another submits to its replica. */
 import {
   type Answers,
-  decodeAnswer,
   decodeFailure,
   decodeQuery,
-  encodeAnswer,
+  decodeResponse,
   encodeFailure,
+  encodeResponse,
   type Failure,
   limits,
   type Operation,
@@ -56,7 +56,7 @@ export interface ForwardedRequest {
 
 const identity = members<RequestIdentity>({
   clientId: bytes,
-  bornMs: integer,
+  createdMs: integer,
   sequence: integer,
   lowestUnanswered: integer,
 });
@@ -130,10 +130,10 @@ function validUntil(untilMs: number): WriteSender {
   return { validity: (nowMs) => (nowMs < untilMs ? untilMs : 'never') };
 }
 
-export function encodeReply(number: number, operation: Operation, answer: object): Uint8Array {
+export function encodeReply(number: number, operation: Operation, response: object): Uint8Array {
   // The encoded result of a Redis execution omits a long output, so the output is sent separately.
-  const output = 'output' in answer && answer.output instanceof Uint8Array ? answer.output : null;
-  const body = encodeAnswer(operation, answer as Answers[Operation]);
+  const output = 'output' in response && response.output instanceof Uint8Array ? response.output : null;
+  const body = encodeResponse(operation, response as Answers[Operation]);
   // A node of 0.6.0 discards the reply to a query with a scope unless `isScoped` is set.
   return replyFrame.encode({ number, operation, body, output, isScoped: true });
 }
@@ -155,6 +155,6 @@ export function deliverReply(frame: Uint8Array, target: ReplyTarget): void {
     target.fail(number, decodeFailure(body));
     return;
   }
-  const answer = decodeAnswer(operation as Operation, body);
-  target.reply(number, operation as Operation, output ? { ...answer, output } : answer);
+  const response = decodeResponse(operation as Operation, body);
+  target.reply(number, operation as Operation, output ? { ...response, output } : response);
 }

@@ -90,12 +90,12 @@ export class Forwarding {
     if (!this.#admit(channel)) return;
     const queuedBytesMax = this.#queuedBytesMax;
     const target: ReplyTarget = {
-      reply: (number, operation, answer) => {
+      reply: (number, operation, response) => {
         try {
           // The sender treats OVERLOADED for a submitted write as an unknown outcome, and retries.
-          const share = operation === 'get' && (answer as Session).data.length >= LARGE_BYTES ? LARGE_SHARE : 1;
+          const share = operation === 'get' && (response as Session).data.length >= LARGE_BYTES ? LARGE_SHARE : 1;
           if (channel.queuedBytes > share * queuedBytesMax) channel.send(encodeRefusal(number, congested));
-          else channel.send(encodeReply(number, operation, answer));
+          else channel.send(encodeReply(number, operation, response));
         } catch (error) {
           channel.send(encodeRefusal(number, { code: 'INTERNAL', problem: problemOf(error) }));
         }

@@ -1,10 +1,10 @@
 import type { Probe } from '@holdfast/http';
-import { answerTo, describe, type Failure, type RequestError, type Verdict } from '@holdfast/protocol';
+import { describe, type Failure, type RequestError, responseTo, type Verdict } from '@holdfast/protocol';
 import type { Health } from '@holdfast/redis';
 import type { Clock, Replica } from '@holdfast/replica';
 
 /** A probe's timeout, and how long its result is reused. Load balancers poll about once a second. */
-const LOOK_MS = 1_000;
+const PROBE_MS = 1_000;
 /** An application's request may span several commands, as from taking a session's lock to releasing it. */
 const DRAIN_GRACE_MS = 5_000;
 
@@ -28,9 +28,11 @@ export interface ReadinessPorts {
 /** A linearizable read. It needs no log entry, so it does not depend on free disk space. */
 export function readThrough({ requests }: Pick<Replica, 'requests'>, timeoutMs: number): Promise<void> {
   const query = { type: 'get', id: 'holdfast:readiness-probe', stale: false } as const;
-  return answerTo<void>((target) => requests.submitQuery(query, timeoutMs, target, 0)).catch((error: RequestError) => {
-    if (error.code !== 'NOT_FOUND') throw error;
-  });
+  return responseTo<void>((target) => requests.submitQuery(query, timeoutMs, target, 0)).catch(
+    (error: RequestError) => {
+      if (error.code !== 'NOT_FOUND') throw error;
+    },
+  );
 }
 
 /** Whether requests should be sent to this node: only if a probe through it takes less than a second. */
@@ -84,14 +86,14 @@ export class Readiness {
     const recent = this.#recent.get(probe);
     if (recent !== undefined && nowMs < recent.untilMs) return recent.problem;
     const problem = this.#run(probe);
-    this.#recent.set(probe, { untilMs: nowMs + LOOK_MS, problem });
+    this.#recent.set(probe, { untilMs: nowMs + PROBE_MS, problem });
     return problem;
   }
 
   async #run(probe: Probe): Promise<string | undefined> {
     const { commit, read, verdict } = this.#ports;
     try {
-      await (probe === 'write' ? commit : read)(LOOK_MS);
+      await (probe === 'write' ? commit : read)(PROBE_MS);
       return undefined;
     } catch {
       const { level, title } = verdict();

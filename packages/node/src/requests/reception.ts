@@ -4,7 +4,7 @@ import {
   type ClusterQuery,
   type Failure,
   hasLegacyLimits,
-  isAlwaysAnswered,
+  isAlwaysServed,
   isClusterQuery,
   isProxyRequest,
   type Overview,
@@ -27,7 +27,7 @@ import type { ClusterView } from '../status/cluster-view.ts';
 const COMMAND_TIMEOUT_MS = 5_000;
 const onlyForClients: Failure = { code: 'NOT_SUPPORTED', problem: 'this operation needs a native connection' };
 
-export interface ReceptionPorts {
+export interface RequestRouterPorts {
   readonly replica: Pick<Replica, 'requests' | 'notReady' | 'machine'>;
   readonly view: ClusterView;
   readonly check: ConsistencyCheck;
@@ -40,10 +40,10 @@ export interface ReceptionPorts {
 }
 
 /** Routes client requests on this node: serves queries about the cluster, and passes the rest to the replica. */
-export class Reception implements RequestSink {
-  readonly #ports: ReceptionPorts;
+export class RequestRouter implements RequestSink {
+  readonly #ports: RequestRouterPorts;
 
-  constructor(ports: ReceptionPorts) {
+  constructor(ports: RequestRouterPorts) {
     this.#ports = ports;
   }
 
@@ -63,15 +63,15 @@ export class Reception implements RequestSink {
 
   submitQuery(query: Query, timeoutMs: number, reply: ReplyTarget, replyNumber: number): void {
     const { replica, notReady } = this.#ports;
-    const failure = isAlwaysAnswered(query)
+    const failure = isAlwaysServed(query)
       ? undefined
       : (notReady() ?? (this.#hasLegacyLimits() ? legacyQueryFailure(query) : undefined));
     if (failure !== undefined) reply.fail(replyNumber, failure);
     else if (isProxyRequest(query)) reply.fail(replyNumber, onlyForClients);
     else if (!isClusterQuery(query)) replica.requests.submitQuery(query, timeoutMs, reply, replyNumber);
     else {
-      this.#answer(query).then(
-        (answer) => reply.reply(replyNumber, query.type, answer),
+      this.#respond(query).then(
+        (response) => reply.reply(replyNumber, query.type, response),
         (error) => reply.fail(replyNumber, failureOf(error)),
       );
     }
@@ -89,7 +89,7 @@ export class Reception implements RequestSink {
     return hasLegacyLimits(replica.machine.version) && replica.notReady === undefined;
   }
 
-  async #answer(query: ClusterQuery): Promise<Answers[ClusterQuery['type']]> {
+  async #respond(query: ClusterQuery): Promise<Answers[ClusterQuery['type']]> {
     const { replica, view, check, administration, overview, slowLog } = this.#ports;
     if (query.type === 'status') return view.status();
     if (query.type === 'overview') return { overview: overview() };

@@ -1,10 +1,10 @@
 import type { TokenSource } from '@holdfast/frontend';
 import {
   type Answers,
-  answerTo,
   type Failure,
   RequestError,
   type RequestSink,
+  responseTo,
   type TokenInfo,
   timeouts,
 } from '@holdfast/protocol';
@@ -42,7 +42,7 @@ export function tokenSourceOf({ replica }: MemberContext, failover: Failover): T
 }
 
 async function listIds(sink: RequestSink): Promise<Set<string>> {
-  const { items } = await answerTo<Answers['list-tokens']>((target) =>
+  const { items } = await responseTo<Answers['list-tokens']>((target) =>
     sink.submitQuery({ type: 'list-tokens' }, timeouts.tokenSyncMs, target, 0),
   );
   return new Set(items.map(idOf));

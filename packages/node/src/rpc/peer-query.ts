@@ -112,7 +112,7 @@ export class PeerQueries {
    * @throws {RequestError} the peer's refusal, which is VALIDATION if its release lacks the query; UNREACHABLE if
    * nothing was sent; TIMEOUT if no response came in time or the stream broke
    */
-  async ask<K extends QueryKind>(nodeId: NodeId, query: Query<K>): Promise<ResponseOf<K>> {
+  async query<K extends QueryKind>(nodeId: NodeId, query: Query<K>): Promise<ResponseOf<K>> {
     return this.#call(this.#member(nodeId), query);
   }
 
@@ -120,7 +120,7 @@ export class PeerQueries {
    * Like `query`, but on a new connection, which closes afterwards. The timeout restarts after the handshake, whose
    * round trips to a distant peer take most of it.
    */
-  async askSeparately<K extends QueryKind>(nodeId: NodeId, query: Query<K>): Promise<ResponseOf<K>> {
+  async querySeparately<K extends QueryKind>(nodeId: NodeId, query: Query<K>): Promise<ResponseOf<K>> {
     return this.#call(this.#member(nodeId), query, true);
   }
 
@@ -181,21 +181,21 @@ export function confirmByMembers(
   const pending = new Map<string, Promise<boolean>>();
   return (nodeId, peerId) => {
     const key = `${nodeId} ${peerId}`;
-    const asked = pending.get(key);
-    if (asked !== undefined) return asked;
+    const inFlight = pending.get(key);
+    if (inFlight !== undefined) return inFlight;
     const votes = directory
       .members()
       .filter((member) => member.nodeId !== selfNodeId && member.peerId !== peerId)
       .map(async (member) => {
-        const found = await queries.ask(member.nodeId, { kind: 'confirm-member', nodeId, peerId });
+        const found = await queries.query(member.nodeId, { kind: 'confirm-member', nodeId, peerId });
         const isRight = found !== null && found.member.nodeId === nodeId && found.member.peerId === peerId;
         if (!isRight || !directory.addProvisional(found.member, found.configurationIndex)) throw new Error('no');
         return true;
       });
-    const answer = Promise.any(votes)
+    const response = Promise.any(votes)
       .catch(() => false)
       .finally(() => pending.delete(key));
-    pending.set(key, answer);
-    return answer;
+    pending.set(key, response);
+    return response;
   };
 }

@@ -6,7 +6,7 @@ import { type Logger, Threshold } from '@holdfast/base';
 import type { Meters } from '@holdfast/monitoring';
 import type { SlowCause } from '@holdfast/protocol';
 import type { NodeId } from '@holdfast/raft';
-import { bestHeir, type Replica } from '@holdfast/replica';
+import { bestTransferTarget, type Replica } from '@holdfast/replica';
 import { HandOverLimit } from './hand-over-limit.ts';
 import { LatencyMonitor, type LatencyMonitorPorts } from './latency-monitor.ts';
 import { type OwnWaits, type Slowness, slownessOf } from './slow-rule.ts';
@@ -45,12 +45,12 @@ export class SlowNode {
       ...ports,
       leadership: () => ({
         // A leader without disk space would hand leadership back.
-        canLead: !this.#isSlow && isReady() && replica.diskRoom === 'ok',
+        canLead: !this.#isSlow && isReady() && replica.diskState === 'ok',
         handOversAtMs: this.#limit.timesMs,
       }),
       onMeasured: (own) => this.#judge(own),
     });
-    meters.facts.provide('slow-node', () => {
+    meters.info.provide('slow-node', () => {
       const last = this.#last;
       if (last === undefined || clock.monotonicMs() - last.atMs > REPORTED_FOR_MS) return {};
       return { slowCause: last.cause, slowWaitMs: last.waitMs, slowNow: this.#isSlow, slowAvoided: isAvoided };
@@ -99,7 +99,10 @@ export class SlowNode {
   async #handOver(candidates: readonly NodeId[]): Promise<void> {
     const { replica, log, directory, electionTimeoutMs } = this.#ports;
     const nearMs = Math.min(...candidates.map(this.roundTripMs)) + NEAR_MS;
-    const target = bestHeir(replica.raft.status(), (id) => candidates.includes(id) && this.roundTripMs(id) <= nearMs);
+    const target = bestTransferTarget(
+      replica.raft.status(),
+      (id) => candidates.includes(id) && this.roundTripMs(id) <= nearMs,
+    );
     if (target === undefined || !this.#limit.take(replica.clusterClock.nowMs())) return;
     log('warn', 'transferring leadership because this node is slow', { to: directory.get(target)?.name ?? target });
     const outcome = await replica.transferLeadership(target, electionTimeoutMs);

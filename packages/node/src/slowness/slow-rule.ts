@@ -57,8 +57,8 @@ export function slownessOf(
   };
   // TCP repairs a loss much sooner on a busy connection than on a quiet one, so the limit applies to the mean.
   const faster = others.filter((from) => excessOf(from) >= LIMIT_SHARE_MIN);
-  const meanOf = (figure: (from: NodeId) => number): number =>
-    faster.reduce((sum, from) => sum + figure(from), 0) / faster.length;
+  const meanOf = (measure: (from: NodeId) => number): number =>
+    faster.reduce((sum, from) => sum + measure(from), 0) / faster.length;
   if (faster.length < quorum || meanOf(excessOf) < (self.wasSlow ? 0.5 : 1)) return undefined;
   const pingMs = meanOf(ownDelayMs);
   return { cause: causeOf(self, pingMs), waitMs: Math.round(self.diskMs + pingMs), faster };

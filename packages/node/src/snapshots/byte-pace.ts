@@ -4,7 +4,7 @@ import type { Clock } from '@holdfast/replica';
 const BURST_MS = 250;
 
 /** Limits the combined bytes per second of all its callers. */
-export class BytePace {
+export class RateLimiter {
   readonly #clock: Clock;
   readonly #bytesPerMs: number;
   /** The time at which the rate limit covers all bytes sent so far. */

@@ -11,19 +11,19 @@ import type { RequestOf } from '../rpc/queries.ts';
  * @throws {RequestError} BACKUP_GAP, naming those that did not answer
  */
 export async function fetchEntries(
-  queries: Pick<PeerQueries, 'ask'>,
+  queries: Pick<PeerQueries, 'query'>,
   members: readonly Member[],
-  question: RequestOf<'log-entries'>,
+  query: RequestOf<'log-entries'>,
 ): Promise<readonly LogEntry[]> {
   const silent: string[] = [];
   for (const { nodeId, name } of members) {
     try {
-      return (await queries.ask(nodeId, { kind: 'log-entries', ...question })).entries;
+      return (await queries.query(nodeId, { kind: 'log-entries', ...query })).entries;
     } catch (error) {
       const isGone = error instanceof RequestError && error.code === 'BACKUP_GAP';
       if (!isGone) silent.push(name);
     }
   }
   const others = silent.length === 0 ? '' : `; no response from ${silent.join(', ')}`;
-  throw gap(`no member still has log entry ${question.index + 1}, which the incremental backup needs${others}`);
+  throw gap(`no member still has log entry ${query.index + 1}, which the incremental backup needs${others}`);
 }

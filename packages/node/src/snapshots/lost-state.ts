@@ -1,9 +1,9 @@
 import type { Logger } from '@holdfast/base';
-import type { Clock, IncomingState } from '@holdfast/replica';
+import type { Clock, IncomingSnapshot } from '@holdfast/replica';
 import { type KnownMember, type NodeRecord, StorageError } from '@holdfast/storage';
 import type { Host } from '@holdfast/transport';
 import { addressesIn } from '../membership/known-members.ts';
-import { whoIsAt } from '../membership/who-is-there.ts';
+import { identifyPeer } from '../membership/who-is-there.ts';
 import { qualifiedClusterId } from '../recovery/epoch.ts';
 import { sleep } from '../rpc/timeout.ts';
 import { fetchSnapshot } from './snapshot-download.ts';
@@ -30,7 +30,7 @@ export async function fetchLostState(
   ports: LostStatePorts,
   record: Pick<NodeRecord, 'clusterId' | 'epoch' | 'nodeId' | 'members' | 'addresses'>,
   indexMin: number,
-  take: (state: IncomingState) => Promise<void>,
+  take: (state: IncomingSnapshot) => Promise<void>,
 ): Promise<void> {
   const { host, clock, log, signal = new AbortController().signal } = ports;
   const { clusterId, epoch = 0, nodeId, members } = record;
@@ -46,24 +46,24 @@ export async function fetchLostState(
     } catch (error) {
       if (error instanceof StorageError) throw error;
       if (others.length === 0 || signal.aborted || isLastAttempt) throw error;
-      others = await found([...others.slice(1), ...others.slice(0, 1)], ports, record);
+      others = await locate([...others.slice(1), ...others.slice(0, 1)], ports, record);
       await sleep(clock, FETCH_AGAIN_MS);
     }
   }
 }
 
 /** Probes all known addresses, and returns the members with their addresses updated. */
-async function found(
+async function locate(
   members: readonly KnownMember[],
   { host, clock, join }: LostStatePorts,
   record: Pick<NodeRecord, 'clusterId' | 'epoch' | 'members' | 'addresses'>,
 ): Promise<KnownMember[]> {
-  const places = new Map<string, string>();
+  const endpoints = new Map<string, string>();
   const clusterId = qualifiedClusterId(record);
-  const look = async (address: string) => {
-    const answerer = await whoIsAt(address, { host, clock, clusterId });
-    if (answerer?.clusterId === clusterId) places.set(answerer.peerId, address);
+  const probe = async (address: string) => {
+    const responder = await identifyPeer(address, { host, clock, clusterId });
+    if (responder?.clusterId === clusterId) endpoints.set(responder.peerId, address);
   };
-  await Promise.all([...new Set([...addressesIn(record), ...join])].map(look));
-  return members.map((member) => ({ ...member, address: places.get(member.peerId) ?? member.address }));
+  await Promise.all([...new Set([...addressesIn(record), ...join])].map(probe));
+  return members.map((member) => ({ ...member, address: endpoints.get(member.peerId) ?? member.address }));
 }

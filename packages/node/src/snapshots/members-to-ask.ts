@@ -1,18 +1,21 @@
 import type { NodeId } from '@holdfast/raft';
 import type { Member, MemberDirectory } from '../membership/member-directory.ts';
 
-interface Reached {
+interface FetchSourcesPorts {
   readonly directory: MemberDirectory;
   readonly selfNodeId: NodeId;
-  readonly isLinkUp: (nodeId: NodeId) => boolean;
+  readonly isPeerConnected: (nodeId: NodeId) => boolean;
   /** 0 <= x < 1. */
   readonly random: () => number;
 }
 
 /** The members to fetch a snapshot or entries from: connected members from a random start, then the leader. */
-export function membersToAsk({ directory, selfNodeId, isLinkUp, random }: Reached, lead: NodeId): readonly Member[] {
+export function fetchSources(
+  { directory, selfNodeId, isPeerConnected, random }: FetchSourcesPorts,
+  lead: NodeId,
+): readonly Member[] {
   const others = directory.members().filter(({ nodeId }) => nodeId !== selfNodeId && nodeId !== lead);
-  const reachable = others.filter(({ nodeId }) => isLinkUp(nodeId));
+  const reachable = others.filter(({ nodeId }) => isPeerConnected(nodeId));
   const first = Math.floor(random() * reachable.length);
   const leader = lead === selfNodeId ? undefined : directory.get(lead);
   return [...reachable.slice(first), ...reachable.slice(0, first), ...(leader === undefined ? [] : [leader])];

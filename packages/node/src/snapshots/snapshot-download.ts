@@ -2,7 +2,7 @@ import { crc32 } from 'node:zlib';
 import type { Logger } from '@holdfast/base';
 import { problemOf } from '@holdfast/protocol';
 import type { NodeId, SnapshotMeta } from '@holdfast/raft';
-import { type Clock, type IncomingState, PeerError, type WantedState } from '@holdfast/replica';
+import { type Clock, type IncomingSnapshot, PeerError, type SnapshotWanted } from '@holdfast/replica';
 import type { Host } from '@holdfast/transport';
 import type { Member } from '../membership/member-directory.ts';
 import { connect } from '../rpc/client.ts';
@@ -40,8 +40,8 @@ export interface SnapshotDownloadOptions {
 export async function fetchSnapshot(
   options: SnapshotDownloadOptions,
   sources: readonly Member[],
-  wanted: Pick<WantedState, 'indexMin' | 'signal'>,
-): Promise<IncomingState & { readonly from: NodeId }> {
+  wanted: Pick<SnapshotWanted, 'indexMin' | 'signal'>,
+): Promise<IncomingSnapshot & { readonly from: NodeId }> {
   let refusal = new PeerError('CLOSED', 'no member is available to send a snapshot');
   for (const source of sources) {
     const download = new SnapshotDownload(options, source, wanted.indexMin, wanted.signal);

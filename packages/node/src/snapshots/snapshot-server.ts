@@ -1,12 +1,12 @@
 import type { Logger } from '@holdfast/base';
 import { problemOf, RequestError } from '@holdfast/protocol';
 import type { LogIndex, NodeId } from '@holdfast/raft';
-import { type Clock, PeerError, type ServedState, type Timer } from '@holdfast/replica';
+import { type Clock, PeerError, type ServedSnapshot, type Timer } from '@holdfast/replica';
 import type { Host } from '@holdfast/transport';
 import type { Member, MemberDirectory } from '../membership/member-directory.ts';
 import { RpcServer } from '../rpc/server.ts';
 import type { RpcStream } from '../rpc/stream.ts';
-import { BytePace } from './byte-pace.ts';
+import { RateLimiter } from './byte-pace.ts';
 import { type SnapshotRequest, snapshotOffer, snapshotProtocol } from './snapshot-frames.ts';
 import { SnapshotUpload } from './snapshot-upload.ts';
 
@@ -23,7 +23,7 @@ export interface SnapshotServerOptions {
   readonly self: { readonly clusterId: string; readonly nodeId: NodeId; readonly epoch: number };
   readonly directory: MemberDirectory;
   /** Takes a snapshot of the local state that includes every entry up to `indexMin`. */
-  readonly serve: (indexMin: LogIndex) => Promise<ServedState>;
+  readonly serve: (indexMin: LogIndex) => Promise<ServedSnapshot>;
   /** Bytes a second over all transfers; 0 for no limit. */
   readonly bytesPerSecond: number;
   readonly log: Logger;
@@ -33,7 +33,7 @@ export interface SnapshotServerOptions {
 export class SnapshotServer {
   readonly #options: SnapshotServerOptions;
   readonly #server: RpcServer<SnapshotRequest, 'members'>;
-  readonly #pace: BytePace;
+  readonly #limiter: RateLimiter;
   readonly #uploads = new Map<number, SnapshotUpload>();
   readonly #lingering = new Map<number, Timer>();
   /** The number of requested snapshots that the state machine has not provided yet. */
@@ -42,7 +42,7 @@ export class SnapshotServer {
 
   constructor(options: SnapshotServerOptions) {
     this.#options = options;
-    this.#pace = new BytePace(options.clock, options.bytesPerSecond);
+    this.#limiter = new RateLimiter(options.clock, options.bytesPerSecond);
     this.#server = new RpcServer(snapshotProtocol, {
       ...options,
       checkRecipient: (request) => this.#checkRecipient(request),
@@ -86,7 +86,7 @@ export class SnapshotServer {
     this.#lingering.delete(id);
     try {
       stream.send(snapshotOffer.response, { transferId: id, meta: state.meta });
-      await upload.sendOn(stream, chunks, this.#pace);
+      await upload.sendOn(stream, chunks, this.#limiter);
       await this.#end(upload);
     } catch (error) {
       const isBroken = error instanceof PeerError && (error.code === 'CLOSED' || error.code === 'STALLED');

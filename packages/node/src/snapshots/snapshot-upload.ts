@@ -1,8 +1,8 @@
 import { crc32 } from 'node:zlib';
 import type { NodeId } from '@holdfast/raft';
-import { PeerError, type ServedState } from '@holdfast/replica';
+import { PeerError, type ServedSnapshot } from '@holdfast/replica';
 import type { RpcStream } from '../rpc/stream.ts';
-import type { BytePace } from './byte-pace.ts';
+import type { RateLimiter } from './byte-pace.ts';
 import { chunkHead, snapshotFooter, snapshotFrames, snapshotReceived } from './snapshot-frames.ts';
 
 /** Bytes of chunks that may wait in the stream. */
@@ -19,7 +19,7 @@ const STALL_MS = 30_000;
 export class SnapshotUpload {
   readonly id: number;
   readonly to: NodeId;
-  readonly state: ServedState;
+  readonly state: ServedSnapshot;
   readonly #chunks: AsyncIterator<Uint8Array>;
   readonly #window: Uint8Array[] = [];
   /** Number of the first chunk in the window; those before have arrived. */
@@ -31,7 +31,7 @@ export class SnapshotUpload {
   #streaming: Promise<void> = Promise.resolve();
   #stream: RpcStream | undefined;
 
-  constructor(id: number, to: NodeId, state: ServedState) {
+  constructor(id: number, to: NodeId, state: ServedSnapshot) {
     this.id = id;
     this.to = to;
     this.state = state;
@@ -47,11 +47,11 @@ export class SnapshotUpload {
    * Aborts any earlier stream, and sends the chunks after the first `from`. Resolves when the receiver has them all.
    * @throws {PeerError} REFUSED if `from` is outside the retained window; STALLED; CLOSED
    */
-  sendOn(stream: RpcStream, from: number, pace: BytePace): Promise<void> {
+  sendOn(stream: RpcStream, from: number, limiter: RateLimiter): Promise<void> {
     this.#stream?.abort(new PeerError('CLOSED', 'the snapshot transfer moved to another stream'));
     this.#stream = stream;
     const streaming = this.#streaming
-      .then(() => this.#send(stream, from, pace))
+      .then(() => this.#send(stream, from, limiter))
       .finally(() => {
         if (this.#stream === stream) this.#stream = undefined;
       });
@@ -69,20 +69,20 @@ export class SnapshotUpload {
     await this.state.release();
   }
 
-  async #send(stream: RpcStream, from: number, pace: BytePace): Promise<void> {
+  async #send(stream: RpcStream, from: number, limiter: RateLimiter): Promise<void> {
     if (this.#isReleased || from < this.#received || from > this.#received + this.#window.length) {
       throw new PeerError('REFUSED', `cannot resume the snapshot transfer at chunk ${from}`);
     }
-    this.#note(from);
-    const hear = (frame: Uint8Array) => this.#note(snapshotReceived.decode(frame));
+    this.#acknowledge(from);
+    const receiveAck = (frame: Uint8Array) => this.#acknowledge(snapshotReceived.decode(frame));
     for (let next = from; ; next += 1) {
-      for (let frame = stream.take(); frame !== undefined; frame = stream.take()) hear(frame);
+      for (let frame = stream.take(); frame !== undefined; frame = stream.take()) receiveAck(frame);
       while (this.#window.length >= WINDOW_CHUNKS && next === this.#received + this.#window.length) {
-        hear(await stream.next(STALL_MS));
+        receiveAck(await stream.next(STALL_MS));
       }
       const chunk = this.#window[next - this.#received] ?? (await this.#read());
       if (chunk === undefined) break;
-      await pace.spend(chunk.length);
+      await limiter.spend(chunk.length);
       stream.sendBytes(chunkHead, chunk);
       await stream.drained(QUEUED_BYTES_MAX, STALL_MS);
     }
@@ -91,7 +91,7 @@ export class SnapshotUpload {
     for (;;) {
       const frame = await stream.next(STALL_MS);
       if (frame[0] === snapshotFrames.done) return;
-      hear(frame);
+      receiveAck(frame);
     }
   }
 
@@ -109,7 +109,7 @@ export class SnapshotUpload {
     return value;
   }
 
-  #note(received: number): void {
+  #acknowledge(received: number): void {
     if (received > this.#received + this.#window.length)
       throw new PeerError('MALFORMED', `unexpected acknowledgement of chunk ${received}`);
     this.#window.splice(0, Math.max(0, received - this.#received));

@@ -2,7 +2,7 @@
 import { isLoopback, splitHostPort } from '@holdfast/base';
 import { type AuditLog, Authenticator } from '@holdfast/frontend';
 import type { Meters } from '@holdfast/monitoring';
-import { invalid, proof } from '@holdfast/protocol';
+import { computeAuthCode, invalid } from '@holdfast/protocol';
 import type { Clock } from '@holdfast/replica';
 import type { NodeConfig } from '../config.ts';
 
@@ -13,7 +13,7 @@ const DISTINCT_BYTES_MIN = 6;
 export function createAuthenticator(
   clock: Clock,
   config: NodeConfig,
-  { facts }: Meters,
+  { info }: Meters,
   audit: AuditLog,
 ): Authenticator {
   const { token, nextToken, auth: mode = 'remote', staleReadGraceMs = 0, redis, log } = config;
@@ -37,7 +37,7 @@ export function createAuthenticator(
   const redisPlaintext =
     redis !== undefined && redis.certificateFile === undefined && !isLoopback(splitHostPort(redis.listen).host);
   if (redisPlaintext) log('warn', 'Redis clients send tokens and data unencrypted; use --redis-cert and --redis-key');
-  facts.provide('authentication', () => ({
+  info.provide('authentication', () => ({
     authAlways: mode === 'always',
     rootSecretFingerprints: authenticator.rootSecrets.map(fingerprintOf),
     rootSecretWeak: authenticator.rootSecrets.some(isWeak),
@@ -66,5 +66,5 @@ function isWeak(secret: Uint8Array): boolean {
 
 /** Lets members compare their secrets. */
 function fingerprintOf(secret: Uint8Array): string {
-  return Buffer.from(proof(secret, 'fingerprint')).toString('hex', 0, 4);
+  return Buffer.from(computeAuthCode(secret, 'fingerprint')).toString('hex', 0, 4);
 }

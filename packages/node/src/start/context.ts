@@ -1,7 +1,7 @@
 import type { CopyGuard } from '@holdfast/replica';
 import type { DataDirectory } from '@holdfast/storage';
 import type { Host } from '@holdfast/transport';
-import type { ClientDoor } from '../clients/client-door.ts';
+import type { ClientListener } from '../clients/client-door.ts';
 import type { NodeConfig } from '../config.ts';
 import type { Platform } from '../platform.ts';
 import type { NameAndAddress } from './name-and-address.ts';
@@ -15,7 +15,7 @@ export interface StartContext {
   readonly host: Host;
   /** The node's advertised address. */
   readonly address: string;
-  readonly door: ClientDoor;
+  readonly listener: ClientListener;
   readonly chosen: NameAndAddress;
   /** The current root secrets, which may be reloaded while the node waits for its peers. */
   readonly rootSecrets: () => readonly Uint8Array[];

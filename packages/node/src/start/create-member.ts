@@ -5,7 +5,7 @@ import { defaults, type NodeConfig } from '../config.ts';
 import type { Gateways } from '../gateways/gateways.ts';
 import { Member } from '../member.ts';
 import { addressesIn, type KnownMembers } from '../membership/known-members.ts';
-import { processFacts } from '../status/process-facts.ts';
+import { processInfo } from '../status/process-facts.ts';
 import { version } from '../version.ts';
 import type { StartContext } from './context.ts';
 
@@ -13,7 +13,7 @@ import type { StartContext } from './context.ts';
 const DELETION_RESERVE_BYTES = 48 * 1_048_576;
 
 export function createMember(
-  { platform, config, copyGuard, host, address, door }: StartContext,
+  { platform, config, copyGuard, host, address, listener }: StartContext,
   record: NodeRecord,
   ports: StorageBootPorts,
   stored: Stored,
@@ -22,8 +22,8 @@ export function createMember(
 ): Member {
   const { clusterId, epoch = 0, nodeId, nonce, name, bootCounter } = record;
   const { encryptionKeyFile } = config;
-  const { clock, random, randomBytes, soon, placesOf, canConnect, instruments } = platform;
-  gateways.meters.facts.provide('process', processFacts(platform, config));
+  const { clock, random, randomBytes, soon, resolveAddress, canConnect, instruments } = platform;
+  gateways.meters.info.provide('process', processInfo(platform, config));
   const { memory } = gateways.requests.resources;
   if (record.backend === 'memory') memory.reserve(DELETION_RESERVE_BYTES);
   return new Member({
@@ -47,7 +47,7 @@ export function createMember(
     instruments,
     host,
     copyGuard,
-    door,
+    listener,
     requests: gateways.requests,
     knownMembers: record.members,
     knownAtIndex: record.configurationIndex,
@@ -55,7 +55,7 @@ export function createMember(
     addresses: {
       given: config.join,
       remembered: addressesIn(record),
-      placesOf,
+      resolveAddress,
       onFound: (address) => knownMembers.noteAddress(address),
     },
     authenticator: gateways.authenticator,

@@ -4,16 +4,16 @@ import { RequestError } from '@holdfast/protocol';
 import type { Clock } from '@holdfast/replica';
 import { StorageError } from '@holdfast/storage';
 import { EmbeddedClients } from '../clients/embedded-client.ts';
-import type { NodeLife, ServingNode } from '../running-node.ts';
+import type { NodeIncarnation, ServingNode } from '../running-node.ts';
 
 /** If the engine needs more repairs than this within the span, the disk is unreliable and the node fails. */
 const REPAIRS_MAX = 3;
 const REPAIRS_SPAN_MS = 600_000;
 /** How often a node with a full disk tries to restart. */
-const ROOM_RETRY_MS = 2_000;
+const NO_SPACE_RETRY_MS = 2_000;
 
 /** Gives up when the signal aborts. */
-type Start = (signal: AbortSignal | undefined) => Promise<NodeLife>;
+type Start = (signal: AbortSignal | undefined) => Promise<NodeIncarnation>;
 
 interface RepairOptions {
   readonly clock: Clock;
@@ -32,9 +32,9 @@ interface RepairOptions {
 export async function startRepairing(start: Start, options: RepairOptions): Promise<ServingNode> {
   const repairs = new EngineRepairs(start, options);
   const stopping = new AbortController();
-  let current: NodeLife | undefined = await repairs.start(options.signal);
-  const { entrance: _, ...first } = current;
-  const clients = new EmbeddedClients(first.clusterId, () => current?.entrance);
+  let current: NodeIncarnation | undefined = await repairs.start(options.signal);
+  const { endpoint: _, ...first } = current;
+  const clients = new EmbeddedClients(first.clusterId, () => current?.endpoint);
   let repair = Promise.resolve();
   let fail: (error: Error) => void;
   const failed = new Promise<Error>((resolve) => {
@@ -43,15 +43,15 @@ export async function startRepairing(start: Start, options: RepairOptions): Prom
   watch(current);
 
   async function stopCurrent(): Promise<void> {
-    const life = current;
+    const incarnation = current;
     current = undefined;
-    await life?.stop();
+    await incarnation?.stop();
   }
 
-  function watch(life: NodeLife): void {
-    current = life;
-    void life.failed.then((error) => {
-      if (!stopping.signal.aborted && repairs.begins(error)) repair = startAgain(error);
+  function watch(incarnation: NodeIncarnation): void {
+    current = incarnation;
+    void incarnation.failed.then((error) => {
+      if (!stopping.signal.aborted && repairs.allowsRestart(error)) repair = startAgain(error);
       else fail(error);
     });
   }
@@ -93,20 +93,20 @@ class EngineRepairs {
   }
 
   /** Starts again if the start itself finds damage. */
-  async start(signal: AbortSignal | undefined): Promise<NodeLife> {
+  async start(signal: AbortSignal | undefined): Promise<NodeIncarnation> {
     for (;;) {
       try {
         return await this.#start(signal);
       } catch (error) {
-        if (!(error instanceof Error) || isFull(error) || !this.begins(error)) throw error;
+        if (!(error instanceof Error) || isFull(error) || !this.allowsRestart(error)) throw error;
       }
     }
   }
 
   /** Restarts after a recoverable failure. Waits while the disk is full. */
-  async startAgain(failure: Error, signal: AbortSignal): Promise<NodeLife> {
+  async startAgain(failure: Error, signal: AbortSignal): Promise<NodeIncarnation> {
     for (let why: unknown = failure; ; ) {
-      if (isFull(why)) await pause(this.#clock, ROOM_RETRY_MS, signal);
+      if (isFull(why)) await pause(this.#clock, NO_SPACE_RETRY_MS, signal);
       try {
         return await this.start(signal);
       } catch (error) {
@@ -117,7 +117,7 @@ class EngineRepairs {
   }
 
   /** Whether a restart can fix this failure and is within the limit. If so, logs the restart. */
-  begins(failure: Error): boolean {
+  allowsRestart(failure: Error): boolean {
     if (isFull(failure)) {
       this.#log(
         'error',

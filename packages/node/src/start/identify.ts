@@ -2,22 +2,22 @@
 
 import { RequestError } from '@holdfast/protocol';
 import { checkBackend, type NodeRecord } from '@holdfast/storage';
-import { foundTogether, type Place, refuseToFoundAlone } from '../bootstrap/found-together.ts';
+import { bootstrapCluster, type ClusterMembership, refuseLoneBootstrap } from '../bootstrap/found-together.ts';
 import { defaults } from '../config.ts';
 import { requestJoin } from '../membership/join-client.ts';
-import { whoIsAt } from '../membership/who-is-there.ts';
+import { identifyPeer } from '../membership/who-is-there.ts';
 import { compareEpoch, qualifiedClusterId, superseded } from '../recovery/epoch.ts';
 import { refuseRivalRecovery } from '../recovery/rivals.ts';
 import type { StartContext } from './context.ts';
 import { backendName } from './start-checks.ts';
 
 const JOIN_TIMEOUT_MS = 30_000;
-const FOUNDER_ID = 1;
+const FIRST_NODE_ID = 1;
 
 /** Takes the identity from the stored record, a bootstrap or a join, and persists it before Raft starts. */
 export async function identify(context: StartContext, known: NodeRecord | undefined): Promise<NodeRecord> {
   const { platform, config, directory, copyGuard, host, address, chosen, rootSecrets } = context;
-  const { clock, placesOf, randomBytes } = platform;
+  const { clock, resolveAddress, randomBytes } = platform;
   const randomHex = (count: number) => Buffer.from(randomBytes(count)).toString('hex');
   const advertise = chosen.advertise ?? null;
   // Stores the bound port, so that a node started on port 0 keeps it.
@@ -48,7 +48,7 @@ export async function identify(context: StartContext, known: NodeRecord | undefi
   const join = (addresses: readonly string[], timeoutMs: number) =>
     requestJoin(host, {
       addresses,
-      placesOf,
+      resolveAddress,
       copyGuard,
       name,
       advertise: address,
@@ -60,16 +60,17 @@ export async function identify(context: StartContext, known: NodeRecord | undefi
       signal: config.signal,
       timeoutMs,
     });
-  const keep = async (place: Place): Promise<NodeRecord> => {
-    const record = { ...start, ...place };
+  const keep = async (endpoint: ClusterMembership): Promise<NodeRecord> => {
+    const record = { ...start, ...endpoint };
     await directory.writeNode(record);
     return record;
   };
-  if (config.expect !== undefined) return foundTogether(context, config.expect, { name, nonce, address }, join, keep);
+  if (config.expect !== undefined)
+    return bootstrapCluster(context, config.expect, { name, nonce, address }, join, keep);
   if (config.join.length > 0) return keep(await join(config.join, JOIN_TIMEOUT_MS));
-  await refuseToFoundAlone(directory);
+  await refuseLoneBootstrap(directory);
   const shards = config.shards ?? defaults.shards;
-  return keep({ clusterId: randomHex(8), nodeId: FOUNDER_ID, shards, members: [], configurationIndex: 0 });
+  return keep({ clusterId: randomHex(8), nodeId: FIRST_NODE_ID, shards, members: [], configurationIndex: 0 });
 }
 
 /**
@@ -77,16 +78,16 @@ export async function identify(context: StartContext, known: NodeRecord | undefi
  * because a restart must not depend on peers. They are probed again later.
  */
 async function refuseOtherCluster({ platform, config, host }: StartContext, known: NodeRecord): Promise<void> {
-  const { clock, placesOf } = platform;
+  const { clock, resolveAddress } = platform;
   const clusterId = qualifiedClusterId(known);
   const ports = { host, clock, clusterId };
-  const places = (await Promise.all(config.join.map(placesOf))).flat();
-  const answers = places.map(async (address) => ({ address, answerer: await whoIsAt(address, ports) }));
-  for (const { address, answerer } of await Promise.all(answers)) {
-    if (answerer === undefined) continue;
-    const relation = compareEpoch(answerer.clusterId, known);
+  const endpoints = (await Promise.all(config.join.map(resolveAddress))).flat();
+  const responses = endpoints.map(async (address) => ({ address, answerer: await identifyPeer(address, ports) }));
+  for (const { address, answerer: responder } of await Promise.all(responses)) {
+    if (responder === undefined) continue;
+    const relation = compareEpoch(responder.clusterId, known);
     if (relation === 'newer') throw superseded(address);
     if (relation !== 'unrelated') continue;
-    throw new RequestError({ code: 'WRONG_CLUSTER', expected: clusterId, actual: answerer.clusterId });
+    throw new RequestError({ code: 'WRONG_CLUSTER', expected: clusterId, actual: responder.clusterId });
   }
 }

@@ -23,7 +23,7 @@ export class KeyProbe {
   }
 
   /** Must be called as soon as this process listens. */
-  answerOn(host: Host): void {
+  serveOn(host: Host): void {
     serveProbe({ host, clock: this.#platform.clock }, protocol, this.#processId);
   }
 

@@ -15,16 +15,16 @@ export function watchLock(directory: DataDirectory, clock: Clock): LockWatch {
   let isStopped = false;
   let stopTimer = () => {};
   const lost = new Promise<Error>((resolve) => {
-    const look = () =>
-      directory.checkLock().then(lookLater, (error: Error) => {
+    const poll = () =>
+      directory.checkLock().then(pollLater, (error: Error) => {
         if (!isStopped) resolve(error);
       });
-    const lookLater = () => {
+    const pollLater = () => {
       if (isStopped) return;
-      const timer = clock.after(CHECK_MS, () => void look());
+      const timer = clock.after(CHECK_MS, () => void poll());
       stopTimer = () => timer.cancel();
     };
-    lookLater();
+    pollLater();
   });
   return {
     lost,

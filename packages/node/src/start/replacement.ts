@@ -21,7 +21,7 @@ import {
   StorageError,
 } from '@holdfast/storage';
 import type { Host } from '@holdfast/transport';
-import type { PlacesOf } from '../clients/places.ts';
+import type { ResolveAddress } from '../clients/places.ts';
 import type { NodeConfig } from '../config.ts';
 import { requestJoin } from '../membership/join-client.ts';
 import { addressesIn } from '../membership/known-members.ts';
@@ -38,7 +38,7 @@ export interface SelfReplacementPorts {
   readonly config: Pick<NodeConfig, 'join' | 'token' | 'nextToken' | 'signal' | 'log'>;
   readonly copyGuard: CopyGuard;
   readonly clock: Clock;
-  readonly placesOf: PlacesOf;
+  readonly resolveAddress: ResolveAddress;
   readonly randomBytes: (count: number) => Uint8Array;
 }
 
@@ -78,7 +78,7 @@ export class SelfReplacement {
   }
 
   /** A recorded loss that peers reported, and that the data itself does not show. */
-  async toldLoss(): Promise<DataLoss | undefined> {
+  async reportedLoss(): Promise<DataLoss | undefined> {
     const { disk, directory } = this.#ports;
     const begun = await readReplacement(disk, directory);
     return begun?.cause === 'rolled-back' ? begun : undefined;
@@ -96,14 +96,14 @@ export class SelfReplacement {
    * @throws {RequestError} CORRUPT if no quorum granted an ID; the data is left unchanged
    */
   async replace(known: NodeRecord, loss: DataLoss, host: Host, address: string): Promise<NodeRecord> {
-    const { disk, directory, config, clock, randomBytes, placesOf } = this.#ports;
+    const { disk, directory, config, clock, randomBytes, resolveAddress } = this.#ports;
     const addresses = this.#addresses(known, host, address);
     if (addresses.length === 0) throw alone(loss);
     const begun = await this.#begin(known, loss);
     config.log('warn', 'this node has lost its data; requesting to rejoin the cluster', { problem: loss.problem });
     const reply = await requestJoin(host, {
       addresses,
-      placesOf,
+      resolveAddress,
       copyGuard: this.#ports.copyGuard,
       name: known.name,
       advertise: address,

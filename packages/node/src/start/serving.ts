@@ -31,12 +31,12 @@ export async function untilServing(ports: ServingPorts, signal: AbortSignal): Pr
     isCommitted = await ports.commit(timeoutMs);
     return isCommitted;
   };
-  const tell = () => {
+  const reportWait = () => {
     // After a commit, the node waits only for its promotion, so there is no missing peer to report.
     if (!isCommitted) ports.onLong();
-    long = ports.clock.after(SILENCE_MAX_MS, tell);
+    long = ports.clock.after(SILENCE_MAX_MS, reportWait);
   };
-  let long = ports.clock.after(SILENCE_MAX_MS, tell);
+  let long = ports.clock.after(SILENCE_MAX_MS, reportWait);
   try {
     await unlessAborted(attempts({ ...ports, commit }, signal), signal);
   } finally {

@@ -6,7 +6,7 @@ import type { Member } from '../membership/member-directory.ts';
 import { dial, isUnsupported } from '../rpc/client.ts';
 import { peerQueryProtocol } from '../rpc/peer-query.ts';
 import type { SeenNode } from './cluster-view.ts';
-import type { ProcessFigures } from './own-figures.ts';
+import type { ProcessInfo } from './own-figures.ts';
 
 const HEALTHY_EVERY_MS = 30_000;
 const FAILING_EVERY_MS = 5_000;
@@ -19,7 +19,7 @@ export interface AddressProbesPorts {
   readonly clock: Clock;
   readonly meters: Meters;
   readonly host: Pick<Host, 'dial'>;
-  readonly process: ProcessFigures;
+  readonly process: ProcessInfo;
 }
 
 interface Probe {
@@ -44,7 +44,7 @@ export class AddressProbes {
     const addresses = (matches: (probe: Probe) => boolean) => [
       ...new Set([...this.#probes.values()].filter(matches).map(({ member }) => member.address)),
     ];
-    ports.meters.facts.provide('addresses', () => ({
+    ports.meters.info.provide('addresses', () => ({
       reachableAddresses: addresses(({ failures }) => failures === 0),
       unreachableAddresses: addresses(({ failures = 0 }) => failures >= FAILURES_MIN),
     }));

@@ -1,9 +1,9 @@
-import { isShortOfCpu, type JudgedNode, type NodeFacts } from '@holdfast/monitoring';
+import { isShortOfCpu, type JudgedNode, type NodeInfo } from '@holdfast/monitoring';
 import type { History } from '@holdfast/protocol';
 import type { NodeId } from '@holdfast/raft';
 import type { Clock } from '@holdfast/replica';
 import type { SeenNode } from './cluster-view.ts';
-import type { HeardFigures } from './figures-exchange.ts';
+import type { MetricsReport } from './figures-exchange.ts';
 import { LagWatch } from './lag-watch.ts';
 import { RateHistory } from './rate-history.ts';
 import { SAMPLE_EVERY_MS, SampleRing } from './sample-ring.ts';
@@ -15,15 +15,15 @@ const CAUGHT_UP_ENTRIES = 64;
 const SLOW_FSYNC_MS = 250;
 
 /** A member, with its metrics if they are current. */
-export interface Figured extends SeenNode {
-  readonly heard: HeardFigures | undefined;
-  readonly facts: NodeFacts | null;
+export interface MeasuredNode extends SeenNode {
+  readonly report: MetricsReport | undefined;
+  readonly info: NodeInfo | null;
 }
 
 type Latency = 'readP99Ms' | 'writeP99Ms';
 
 /** Keeps the history of the cluster's metrics, and the time at which each node's conditions began. */
-export class ClusterMemory {
+export class ClusterHistory {
   readonly #clock: Clock;
   readonly #lag = new LagWatch();
   readonly #waitsToVote = new Since();
@@ -62,24 +62,26 @@ export class ClusterMemory {
   }
 
   /** Called every second. */
-  look(nodes: readonly Figured[], sessions: number): void {
+  poll(nodes: readonly MeasuredNode[], sessions: number): void {
     const [monotonicMs, wallMs] = [this.#clock.monotonicMs(), this.#clock.wallMs()];
     const up = nodes.filter(({ isUp }) => isUp);
     const behind = new Map<NodeId, number>();
-    for (const { member, role, heard, facts } of up) {
-      const entries = heard?.behind ?? null;
+    for (const { member, role, report, info } of up) {
+      const entries = report?.behind ?? null;
       if (entries !== null) behind.set(member.nodeId, entries);
       const hasCaughtUp = entries !== null && entries <= CAUGHT_UP_ENTRIES;
       this.#waitsToVote.note(member.nodeId, role === 'learner' && hasCaughtUp, wallMs);
-      this.#diskSlow.note(member.nodeId, (heard?.figures.fsyncP99Ms ?? 0) >= SLOW_FSYNC_MS, wallMs);
-      this.#cpuShort.note(member.nodeId, isShortOfCpu(facts ?? {}), wallMs);
+      this.#diskSlow.note(member.nodeId, (report?.metrics.fsyncP99Ms ?? 0) >= SLOW_FSYNC_MS, wallMs);
+      this.#cpuShort.note(member.nodeId, isShortOfCpu(info ?? {}), wallMs);
     }
     const isUp = (nodeId: NodeId) => up.some(({ member }) => member.nodeId === nodeId);
     this.#waitsToVote.keep(isUp);
     this.#diskSlow.keep(isUp);
     this.#cpuShort.keep(isUp);
-    this.#lag.look(behind, { monotonicMs, wallMs });
-    const reports = new Map(up.flatMap(({ member, heard }) => (heard === undefined ? [] : [[member.nodeId, heard]])));
+    this.#lag.poll(behind, { monotonicMs, wallMs });
+    const reports = new Map(
+      up.flatMap(({ member, report }) => (report === undefined ? [] : [[member.nodeId, report]])),
+    );
     for (const rate of [this.#reads, this.#writes, this.#redisCommands]) rate.record(reports, monotonicMs);
     this.#samples.set(monotonicMs, {
       sessions,
@@ -89,7 +91,7 @@ export class ClusterMemory {
   }
 }
 
-function slowest(nodes: readonly Figured[], latency: Latency): number | null {
-  const reported = nodes.flatMap(({ heard }) => heard?.figures[latency] ?? []);
+function slowest(nodes: readonly MeasuredNode[], latency: Latency): number | null {
+  const reported = nodes.flatMap(({ report }) => report?.metrics[latency] ?? []);
   return reported.length === 0 ? null : Math.max(...reported);
 }

@@ -8,21 +8,21 @@ import type { MemberIdentity } from '../member/identity.ts';
 import type { MemberDirectory } from '../membership/member-directory.ts';
 import { qualifiedClusterId } from '../recovery/epoch.ts';
 import { AddressProbes, type AddressProbesPorts } from './address-probes.ts';
-import { ClusterMemory, type Figured } from './cluster-memory.ts';
+import { ClusterHistory, type MeasuredNode } from './cluster-memory.ts';
 import { type ClusterView, nodeStatus } from './cluster-view.ts';
 import { ClusterWatch } from './cluster-watch.ts';
-import { FiguresExchange, type HeardFigures } from './figures-exchange.ts';
-import type { Happenings } from './happenings.ts';
-import type { NodeFigures } from './node-figures.ts';
-import { OwnFigures, type OwnFiguresPorts, rounded } from './own-figures.ts';
-import { PeerFacts, type PeerFactsPorts } from './peer-facts.ts';
+import { MetricsExchange, type MetricsReport } from './figures-exchange.ts';
+import type { ClusterEvents } from './happenings.ts';
+import type { NodeMetrics } from './node-figures.ts';
+import { OwnMetrics, type OwnMetricsPorts, rounded } from './own-figures.ts';
+import { PeerInfo, type PeerInfoPorts } from './peer-facts.ts';
 import { tokenLifetimes } from './token-lifetimes.ts';
 
-const LOOK_EVERY_MS = 1_000;
+const POLL_EVERY_MS = 1_000;
 /** Rates are computed and metrics published on every second poll. */
-const LOOKS_PER_TELLING = 2;
+const POLLS_PER_PUBLISH = 2;
 
-export interface ClusterOverviewPorts extends OwnFiguresPorts, PeerFactsPorts, AddressProbesPorts {
+export interface ClusterOverviewPorts extends OwnMetricsPorts, PeerInfoPorts, AddressProbesPorts {
   readonly self: MemberIdentity;
   readonly replica: Pick<Replica, 'machine' | 'diskFreeBytes' | 'storeRefusal' | 'clusterClock'>;
   readonly log: Logger;
@@ -30,7 +30,7 @@ export interface ClusterOverviewPorts extends OwnFiguresPorts, PeerFactsPorts, A
   readonly directory: MemberDirectory;
   readonly raft: { readonly lead: NodeId; readonly term: number; readonly commitIndex: number };
   readonly view: ClusterView;
-  readonly happenings: Happenings;
+  readonly clusterEvents: ClusterEvents;
   readonly isServing: () => boolean;
   /** The round trip to another node, and its clock's offset from this node's. */
   readonly distance: (nodeId: NodeId) => Pick<NodeOverview, 'roundTripMs' | 'clockOffsetMs'>;
@@ -41,39 +41,39 @@ const here = { roundTripMs: null, clockOffsetMs: 0 };
 /** Builds the cluster overview from this node's own view, its peers' reports and the recorded history. */
 export class ClusterOverview {
   readonly #ports: ClusterOverviewPorts;
-  readonly #figures: OwnFigures;
-  readonly #exchange: FiguresExchange;
+  readonly #metrics: OwnMetrics;
+  readonly #exchange: MetricsExchange;
   readonly #watch: ClusterWatch;
-  readonly #memory: ClusterMemory;
-  readonly #peerFacts: PeerFacts;
+  readonly #history: ClusterHistory;
+  readonly #peerInfo: PeerInfo;
   readonly #addresses: AddressProbes;
   readonly #load: LoadSampler;
-  #looks = 0;
+  #polls = 0;
   #timer: Timer | undefined;
 
   constructor(ports: ClusterOverviewPorts) {
     this.#ports = ports;
     const { self, raft, view } = ports;
-    this.#figures = new OwnFigures(ports);
-    this.#exchange = new FiguresExchange({
+    this.#metrics = new OwnMetrics(ports);
+    this.#exchange = new MetricsExchange({
       ...ports,
       clusterId: qualifiedClusterId(self),
       bootCounter: self.bootCounter,
       commitIndex: () => raft.commitIndex,
-      own: () => this.#figures.current,
+      own: () => this.#metrics.current,
     });
-    this.#peerFacts = new PeerFacts(ports);
+    this.#peerInfo = new PeerInfo(ports);
     this.#addresses = new AddressProbes(ports);
     this.#load = new LoadSampler(ports.meters, ports.clock, ports.log);
-    ports.meters.facts.provide('load', () => this.#load.facts);
-    ports.meters.facts.provide('offsite', () => ports.meters.offsite.facts);
-    this.#memory = new ClusterMemory(ports.clock);
+    ports.meters.info.provide('load', () => this.#load.info);
+    ports.meters.info.provide('offsite', () => ports.meters.offsite.info);
+    this.#history = new ClusterHistory(ports.clock);
     this.#watch = new ClusterWatch({ ...ports, nodes: () => view.nodes() });
   }
 
   start(): void {
     this.#exchange.start();
-    this.#remember();
+    this.#poll();
   }
 
   close(): void {
@@ -81,7 +81,7 @@ export class ClusterOverview {
   }
 
   leaderChanged(): void {
-    this.#watch.look();
+    this.#watch.poll();
   }
 
   /** Publishes this node's metrics now, after a change that peers should see soon. */
@@ -103,7 +103,7 @@ export class ClusterOverview {
     return this.#health(this.#nodes()).verdict;
   }
 
-  #health(nodes: readonly Figured[]): Health {
+  #health(nodes: readonly MeasuredNode[]): Health {
     const { clock, replica } = this.#ports;
     const { storeRefusal } = replica;
     return judge({
@@ -119,8 +119,8 @@ export class ClusterOverview {
   }
 
   /** Works at any time, even without a quorum. */
-  look(): Overview {
-    const { clock, self, raft, replica, happenings } = this.#ports;
+  build(): Overview {
+    const { clock, self, raft, replica, clusterEvents } = this.#ports;
     const { totalSessions, totalSizeBytes, shardDistribution } = replica.machine.stats();
     const nodes = this.#nodes();
     return {
@@ -134,16 +134,16 @@ export class ClusterOverview {
       sessionBytes: totalSizeBytes,
       shards: Object.values(shardDistribution),
       nodes: nodes.map((node) => this.#nodeOverview(node)),
-      history: this.#memory.history,
-      happened: happenings.list,
+      history: this.#history.history,
+      happened: clusterEvents.list,
       offsiteBackup: this.#ports.meters.offsite.current,
-      writeParts: writePartsOf(nodes.find(({ role }) => role === 'leader')?.heard),
-      ...mergeTraffic(nodes.flatMap(({ facts }) => facts?.traffic ?? [])),
+      writeParts: writePartsOf(nodes.find(({ role }) => role === 'leader')?.report),
+      ...mergeTraffic(nodes.flatMap(({ info }) => info?.traffic ?? [])),
     };
   }
 
   /** The leader's name. Null as soon as it is cut off from a quorum, which Raft notices up to a second later. */
-  #leader(nodes: readonly Figured[]): string | null {
+  #leader(nodes: readonly MeasuredNode[]): string | null {
     const { self, raft } = this.#ports;
     const leader = nodes.find(({ member }) => member.nodeId === raft.lead);
     if (leader === undefined) return null;
@@ -152,32 +152,32 @@ export class ClusterOverview {
     return isCutOff && (!leader.isUp || leader.member.nodeId === self.nodeId) ? null : leader.member.name;
   }
 
-  #nodes(): readonly Figured[] {
+  #nodes(): readonly MeasuredNode[] {
     const { self, view, raft, clock, meters } = this.#ports;
     return view.nodes().map((node) => {
       const { nodeId } = node.member;
       if (nodeId !== self.nodeId) {
-        return { ...node, heard: this.#exchange.of(nodeId), facts: node.isUp ? this.#peerFacts.of(nodeId) : null };
+        return { ...node, report: this.#exchange.of(nodeId), info: node.isUp ? this.#peerInfo.of(nodeId) : null };
       }
-      const { current: figures } = this.#figures;
-      const behind = Math.max(0, raft.commitIndex - (figures.appliedIndex ?? 0));
-      return { ...node, heard: { figures, behind, atMs: clock.monotonicMs() }, facts: meters.facts.current };
+      const { current: metrics } = this.#metrics;
+      const behind = Math.max(0, raft.commitIndex - (metrics.appliedIndex ?? 0));
+      return { ...node, report: { metrics, behind, atMs: clock.monotonicMs() }, info: meters.info.current };
     });
   }
 
-  #lastReport({ member, heard }: Figured): NodeFigures | undefined {
-    return heard?.figures ?? this.#exchange.lastOf(member.nodeId);
+  #lastReport({ member, report }: MeasuredNode): NodeMetrics | undefined {
+    return report?.metrics ?? this.#exchange.lastOf(member.nodeId);
   }
 
-  #nodeOverview(node: Figured): NodeOverview {
+  #nodeOverview(node: MeasuredNode): NodeOverview {
     const { self, raft, distance } = this.#ports;
-    const { member, role, isUp, descriptor, heard, facts } = node;
+    const { member, role, isUp, descriptor, report, info } = node;
     const { lag, disk } = nodeStatus(node, raft.commitIndex);
     const isSelf = member.nodeId === self.nodeId;
     const { roundTripMs, clockOffsetMs } = isSelf ? here : distance(member.nodeId);
     // The last report of a node that is down is stale.
-    const now = isUp ? heard : undefined;
-    const figures = now?.figures;
+    const now = isUp ? report : undefined;
+    const metrics = now?.metrics;
     return {
       name: member.name,
       address: member.address,
@@ -187,68 +187,68 @@ export class ClusterOverview {
       downSinceMs: isUp ? null : this.#watch.down.of(member.nodeId),
       behind: now?.behind ?? lag,
       roundTripMs: isUp ? rounded(roundTripMs) : null,
-      fsyncP99Ms: figures?.fsyncP99Ms ?? null,
-      memoryBytes: figures?.memoryBytes ?? null,
-      diskFreeBytes: figures?.diskFreeBytes ?? null,
+      fsyncP99Ms: metrics?.fsyncP99Ms ?? null,
+      memoryBytes: metrics?.memoryBytes ?? null,
+      diskFreeBytes: metrics?.diskFreeBytes ?? null,
       disk,
       clockOffsetMs: isUp ? rounded(clockOffsetMs) : null,
       version: descriptor?.version ?? null,
-      startedAtMs: figures?.startedAtMs ?? null,
-      clients: figures?.clients ?? null,
-      readsPerSecond: figures?.readsPerSecond ?? null,
-      writesPerSecond: figures?.writesPerSecond ?? null,
-      readP99Ms: figures?.readP99Ms ?? null,
-      writeP99Ms: figures?.writeP99Ms ?? null,
+      startedAtMs: metrics?.startedAtMs ?? null,
+      clients: metrics?.clients ?? null,
+      readsPerSecond: metrics?.readsPerSecond ?? null,
+      writesPerSecond: metrics?.writesPerSecond ?? null,
+      readP99Ms: metrics?.readP99Ms ?? null,
+      writeP99Ms: metrics?.writeP99Ms ?? null,
       backupAtMs: descriptor?.backup?.timeMs ?? null,
       backupProblem: descriptor?.backup?.problem ?? null,
-      redis: facts?.redisAddress ?? null,
-      redisClients: figures?.redisClients ?? null,
-      redisCommandsPerSecond: figures?.redisCommandsPerSecond ?? null,
-      proxies: facts?.proxies?.length ?? null,
-      slow: slowCauses.find((cause) => cause === facts?.slowCause) ?? null,
-      busyShare: facts?.busyShare ?? null,
-      eventLoopDelayP99Ms: rounded(facts?.eventLoopDelayP99Ms ?? null),
-      errorsPerSecond: rounded(facts?.traffic?.reduce((sum, client) => sum + client.errorsPerSecond, 0) ?? null),
+      redis: info?.redisAddress ?? null,
+      redisClients: metrics?.redisClients ?? null,
+      redisCommandsPerSecond: metrics?.redisCommandsPerSecond ?? null,
+      proxies: info?.proxies?.length ?? null,
+      slow: slowCauses.find((cause) => cause === info?.slowCause) ?? null,
+      busyShare: info?.busyShare ?? null,
+      eventLoopDelayP99Ms: rounded(info?.eventLoopDelayP99Ms ?? null),
+      errorsPerSecond: rounded(info?.traffic?.reduce((sum, client) => sum + client.errorsPerSecond, 0) ?? null),
     };
   }
 
-  #judged(node: Figured): JudgedNode {
+  #judged(node: MeasuredNode): JudgedNode {
     const { nodeId } = node.member;
     const backup = node.descriptor?.backup ?? null;
     const last = this.#lastReport(node);
     return {
       ...this.#nodeOverview(node),
-      ...this.#memory.sinceOf(nodeId),
+      ...this.#history.sinceOf(nodeId),
       drainedUntilMs: last?.drainedUntilMs ?? null,
       occupant: this.#addresses.occupantOf(nodeId),
-      facts: node.facts,
+      info: node.info,
       // Stale gossip is no evidence of a stalled backup.
       backup: backup === null || node.isFresh ? backup : { ...backup, runningMs: null },
       backupEveryMs: last?.backupEveryMs ?? null,
     };
   }
 
-  #remember(): void {
+  #poll(): void {
     const { clock, replica, self } = this.#ports;
-    this.#looks += 1;
-    this.#watch.look();
+    this.#polls += 1;
+    this.#watch.poll();
     this.#load.sample();
-    if (this.#looks % LOOKS_PER_TELLING === 1) {
-      this.#figures.count();
+    if (this.#polls % POLLS_PER_PUBLISH === 1) {
+      this.#metrics.count();
       this.#exchange.publish();
     }
     const nodes = this.#nodes();
-    this.#peerFacts.poll(nodes.filter(({ member, isUp }) => isUp && member.nodeId !== self.nodeId));
+    this.#peerInfo.poll(nodes.filter(({ member, isUp }) => isUp && member.nodeId !== self.nodeId));
     this.#addresses.poll(nodes);
-    this.#memory.look(nodes, replica.machine.stats().totalSessions);
-    this.#timer = clock.after(LOOK_EVERY_MS, () => this.#remember());
+    this.#history.poll(nodes, replica.machine.stats().totalSessions);
+    this.#timer = clock.after(POLL_EVERY_MS, () => this.#poll());
   }
 }
 
 /** The phases of a write on the leader, longest first. */
-function writePartsOf(leader: HeardFigures | undefined): Overview['writeParts'] {
+function writePartsOf(leader: MetricsReport | undefined): Overview['writeParts'] {
   if (leader === undefined) return [];
-  const { waitingMs, networkMs, diskMs, applyingMs } = leader.figures;
+  const { waitingMs, networkMs, diskMs, applyingMs } = leader.metrics;
   const parts = [
     { name: 'queueing', medianMs: waitingMs },
     { name: 'network round trip', medianMs: networkMs },

@@ -7,7 +7,7 @@ import type { SeenNode } from './cluster-view.ts';
 export interface ClusterSlowLogPorts {
   readonly self: { readonly nodeId: NodeId; readonly name: string };
   readonly slowLog: SlowLog;
-  readonly queries: Pick<PeerQueries, 'ask' | 'handle'>;
+  readonly queries: Pick<PeerQueries, 'query' | 'handle'>;
   readonly nodes: () => readonly SeenNode[];
 }
 
@@ -26,7 +26,7 @@ export class ClusterSlowLog {
   async read(selection: Selection): Promise<SlowLogPage> {
     const { self, nodes } = this.#ports;
     const peers = nodes().filter(({ member }) => member.nodeId !== self.nodeId);
-    const pages = [...(await Promise.all(peers.map((peer) => this.#ask(peer, selection)))), this.#own(selection)];
+    const pages = [...(await Promise.all(peers.map((peer) => this.#query(peer, selection)))), this.#own(selection)];
     return {
       entries: newest(
         pages.flatMap((page) => page?.entries ?? []),
@@ -47,10 +47,12 @@ export class ClusterSlowLog {
     return { entries: newest(entries, limit), total: entries.length };
   }
 
-  async #ask({ member, isUp }: SeenNode, { limit, token, reset }: Selection): Promise<NodePage | undefined> {
+  async #query({ member, isUp }: SeenNode, { limit, token, reset }: Selection): Promise<NodePage | undefined> {
     if (!isUp) return undefined;
     try {
-      return JSON.parse((await this.#ports.queries.ask(member.nodeId, { kind: 'slowlog', limit, token, reset })).json);
+      return JSON.parse(
+        (await this.#ports.queries.query(member.nodeId, { kind: 'slowlog', limit, token, reset })).json,
+      );
     } catch {
       // The member is unreachable.
       return undefined;

@@ -1,4 +1,4 @@
-import type { BackupStatus, ClusterStatus, DiskRoom, MemberInfo, NodeStatus } from '@holdfast/protocol';
+import type { BackupStatus, ClusterStatus, DiskState, MemberInfo, NodeStatus } from '@holdfast/protocol';
 import type { ConfState, NodeId, RawNode } from '@holdfast/raft';
 import type { Clock } from '@holdfast/replica';
 import type { SessionMachine } from '@holdfast/sessions';
@@ -20,7 +20,7 @@ export interface ClusterViewPorts {
   readonly self: Omit<MemberIdentity, 'epoch' | 'nonce'>;
   readonly raft: RawNode;
   readonly machine: () => SessionMachine;
-  readonly diskRoom: () => DiskRoom;
+  readonly diskState: () => DiskState;
   readonly backupStatus: () => BackupStatus | null;
   readonly clock: Clock;
   readonly directory: MemberDirectory;
@@ -37,7 +37,7 @@ export class ClusterView {
 
   /** The status that this node reports about itself. */
   descriptor(): NodeDescriptor {
-    const { self, raft, machine, clock, diskRoom, backupStatus } = this.#ports;
+    const { self, raft, machine, clock, diskState, backupStatus } = this.#ports;
     return {
       nodeId: self.nodeId,
       name: self.name,
@@ -48,7 +48,7 @@ export class ClusterView {
       appliedIndex: machine().appliedIndex,
       term: raft.term,
       sessions: machine().stats().totalSessions,
-      disk: diskRoom(),
+      disk: diskState(),
       backup: backupStatus(),
       wallMs: clock.wallMs(),
       bootCounter: self.bootCounter,

@@ -1,25 +1,25 @@
-import type { BackupStatus, DiskRoom } from '@holdfast/protocol';
+import type { BackupStatus, DiskState } from '@holdfast/protocol';
 import { NONE, type NodeId } from '@holdfast/raft';
 import type { Clock } from '@holdfast/replica';
 import type { SeenNode } from './cluster-view.ts';
-import type { Happenings } from './happenings.ts';
+import type { ClusterEvents } from './happenings.ts';
 import { Since } from './since.ts';
 
 /** Shorter disconnections are not reported. */
-const DOWN_TOLD_AFTER_MS = 2_000;
+const DOWN_REPORTED_AFTER_MS = 2_000;
 /** A backup this recent counts as just completed, rather than as found at startup. */
 const NEW_BACKUP_MS = 60_000;
 
 export interface ClusterWatchPorts {
   readonly clock: Clock;
-  readonly happenings: Happenings;
+  readonly clusterEvents: ClusterEvents;
   readonly raft: { readonly lead: NodeId; readonly term: number };
   readonly nodes: () => readonly SeenNode[];
   /** False during startup, when newly seen state must not cause warnings. */
   readonly isServing: () => boolean;
 }
 
-const roomSaid: Readonly<Record<DiskRoom, string>> = {
+const diskStateTexts: Readonly<Record<DiskState, string>> = {
   ok: 'has free space again',
   low: 'is nearly full',
   full: 'is full',
@@ -30,7 +30,7 @@ export class ClusterWatch {
   readonly #ports: ClusterWatchPorts;
   /** Since when each node has been down, in wall clock time. */
   readonly down = new Since();
-  readonly #downTold = new Since();
+  readonly #downReported = new Since();
   /** Nodes that have been seen up. Only they are reported as unreachable, because startup logs the others. */
   readonly #met = new Since();
   #seen: ReadonlyMap<NodeId, SeenNode> = new Map();
@@ -42,7 +42,7 @@ export class ClusterWatch {
   }
 
   /** Called every second, and whenever another node leads. */
-  look(): void {
+  poll(): void {
     const { nodes, isServing } = this.#ports;
     const seen = new Map(nodes().map((node) => [node.member.nodeId, node]));
     for (const [nodeId, node] of seen) {
@@ -50,21 +50,21 @@ export class ClusterWatch {
       this.#compareUp(node, before);
       // During startup, changes come from replaying old log entries.
       if (!isServing() || this.#seen.size === 0) continue;
-      if (before === undefined) this.#tellMember('info', node, 'joined');
+      if (before === undefined) this.#reportMember('info', node, 'joined');
       else this.#compare(node, before);
     }
     for (const [nodeId, node] of this.#seen) {
       if (seen.has(nodeId) || !isServing()) continue;
       const hasNamesake = [...seen.values()].some(({ member }) => member.name === node.member.name);
-      this.#tellMember('warn', node, hasNamesake ? 'was replaced by a node of the same name' : 'was removed');
+      this.#reportMember('warn', node, hasNamesake ? 'was replaced by a node of the same name' : 'was removed');
     }
-    for (const since of [this.down, this.#downTold, this.#met]) since.keep((nodeId) => seen.has(nodeId));
+    for (const since of [this.down, this.#downReported, this.#met]) since.keep((nodeId) => seen.has(nodeId));
     this.#seen = seen;
     this.#compareLeader();
   }
 
   #compareLeader(): void {
-    const { raft, clock, happenings, isServing } = this.#ports;
+    const { raft, clock, clusterEvents, isServing } = this.#ports;
     const { lead: nodeId, term } = raft;
     const nowMs = clock.monotonicMs();
     if (nodeId === NONE) {
@@ -81,7 +81,7 @@ export class ClusterWatch {
     const name = this.#nameOf(nodeId);
     const fields = { leader: name, term };
     if (before === undefined) {
-      happenings.tell('info', 'leader', `${name} became leader`, `term ${term}`, fields);
+      clusterEvents.record('info', 'leader', `${name} became leader`, `term ${term}`, fields);
       return;
     }
     const was = this.#nameOf(before.nodeId);
@@ -90,7 +90,7 @@ export class ClusterWatch {
       before.nodeId === nodeId ? ' again' : isSilent ? ` after ${was} became unreachable` : `, replacing ${was}`;
     const pause = pauseMs === 0 ? '' : `; no leader for ${pauseMs} ms`;
     const level = isServing() ? 'warn' : 'info';
-    happenings.tell(level, 'leader', `${name} became leader${why}${pause}`, `term ${term}`, {
+    clusterEvents.record(level, 'leader', `${name} became leader${why}${pause}`, `term ${term}`, {
       ...fields,
       before: was,
       pauseMs,
@@ -105,50 +105,50 @@ export class ClusterWatch {
     this.down.note(nodeId, !node.isUp, nowMs);
     if (node.isUp) {
       this.#met.note(nodeId, true, nowMs);
-      if (this.#downTold.of(nodeId) !== null) {
+      if (this.#downReported.of(nodeId) !== null) {
         const seconds = Math.round((nowMs - (downSinceMs ?? nowMs)) / 1_000);
-        this.#tellMember('warn', node, `is reachable again after ${seconds} s`);
+        this.#reportMember('warn', node, `is reachable again after ${seconds} s`);
       } else if ((node.descriptor?.bootCounter ?? 0) > (before?.descriptor?.bootCounter ?? Number.POSITIVE_INFINITY)) {
-        this.#tellMember('warn', node, 'restarted');
+        this.#reportMember('warn', node, 'restarted');
       }
-      this.#downTold.note(nodeId, false, nowMs);
+      this.#downReported.note(nodeId, false, nowMs);
       return;
     }
-    const isNews = this.#met.of(nodeId) !== null && this.#downTold.of(nodeId) === null;
-    if (!isNews || downSinceMs === null || nowMs - downSinceMs < DOWN_TOLD_AFTER_MS) return;
-    this.#downTold.note(nodeId, true, nowMs);
-    this.#tellMember('warn', node, 'is unreachable');
+    const isChanged = this.#met.of(nodeId) !== null && this.#downReported.of(nodeId) === null;
+    if (!isChanged || downSinceMs === null || nowMs - downSinceMs < DOWN_REPORTED_AFTER_MS) return;
+    this.#downReported.note(nodeId, true, nowMs);
+    this.#reportMember('warn', node, 'is unreachable');
   }
 
   #compare(node: SeenNode, before: SeenNode): void {
-    const { happenings } = this.#ports;
+    const { clusterEvents } = this.#ports;
     const { name } = node.member;
-    if (before.role === 'learner' && node.role !== 'learner') this.#tellMember('info', node, 'was promoted to voter');
+    if (before.role === 'learner' && node.role !== 'learner') this.#reportMember('info', node, 'was promoted to voter');
     const [disk, diskBefore] = [node.descriptor?.disk, before.descriptor?.disk];
     if (disk !== undefined && diskBefore !== undefined && disk !== diskBefore) {
       // Not logged here, because the affected node logs the change.
-      happenings.tell(null, 'disk', `the disk on ${name} ${roomSaid[disk]}`, null);
+      clusterEvents.record(null, 'disk', `the disk on ${name} ${diskStateTexts[disk]}`, null);
     }
     this.#compareBackup(name, node.descriptor?.backup ?? null, before.descriptor?.backup ?? null);
   }
 
   /** Records backup events without logging them, because the node that takes the backup does. */
   #compareBackup(name: string, backup: BackupStatus | null, before: BackupStatus | null): void {
-    const { happenings, clock } = this.#ports;
+    const { clusterEvents, clock } = this.#ports;
     if (backup === null || before === null) return;
     const { timeMs, problem } = backup;
     if (timeMs !== null && timeMs !== before.timeMs) {
       const isNew = before.runningMs !== null || clock.wallMs() - timeMs < NEW_BACKUP_MS;
-      if (isNew) happenings.tell(null, 'backup', `${name} completed a backup`, null);
+      if (isNew) clusterEvents.record(null, 'backup', `${name} completed a backup`, null);
     }
     if (problem !== null && problem !== before.problem) {
-      happenings.tell(null, 'backup', `a backup on ${name} failed: ${problem}`, null);
+      clusterEvents.record(null, 'backup', `a backup on ${name} failed: ${problem}`, null);
     }
   }
 
-  #tellMember(level: 'info' | 'warn', { member }: SeenNode, what: string): void {
+  #reportMember(level: 'info' | 'warn', { member }: SeenNode, what: string): void {
     const { name, address } = member;
-    this.#ports.happenings.tell(level, 'member', `${name} ${what}`, address, { member: name, address });
+    this.#ports.clusterEvents.record(level, 'member', `${name} ${what}`, address, { member: name, address });
   }
 
   #nameOf(nodeId: NodeId): string {

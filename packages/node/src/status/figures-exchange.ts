@@ -2,12 +2,12 @@ import type { NodeId } from '@holdfast/raft';
 import type { Clock } from '@holdfast/replica';
 import type { Gossip } from '@holdfast/transport';
 import type { MemberDirectory } from '../membership/member-directory.ts';
-import { decodeFigures, encodeFigures, type FiguresMessage, type NodeFigures } from './node-figures.ts';
+import { decodeMetrics, encodeMetrics, type MetricsMessage, type NodeMetrics } from './node-figures.ts';
 
 /** Three publishing intervals. */
 const STALE_AFTER_MS = 6_000;
 
-export interface FiguresExchangePorts {
+export interface MetricsExchangePorts {
   readonly clock: Clock;
   /** Undefined on a host without gossip: then only this node is known. */
   readonly gossip: Gossip | undefined;
@@ -15,12 +15,12 @@ export interface FiguresExchangePorts {
   readonly bootCounter: number;
   readonly directory: MemberDirectory;
   readonly commitIndex: () => number;
-  readonly own: () => NodeFigures;
+  readonly own: () => NodeMetrics;
 }
 
 /** A node's latest metrics report. */
-export interface HeardFigures {
-  readonly figures: NodeFigures;
+export interface MetricsReport {
+  readonly metrics: NodeMetrics;
   /** How many entries the sender was behind this node's commit index when the report arrived. */
   readonly behind: number | null;
   /** When it was received, by the monotonic clock. */
@@ -31,13 +31,13 @@ export interface HeardFigures {
  * Gossips this node's metrics, and keeps each peer's newest report as soft state. Only reports signed with a member's
  * key are accepted.
  */
-export class FiguresExchange {
-  readonly #ports: FiguresExchangePorts;
+export class MetricsExchange {
+  readonly #ports: MetricsExchangePorts;
   readonly #topic: string;
-  readonly #heard = new Map<NodeId, HeardFigures & { readonly message: FiguresMessage }>();
+  readonly #reports = new Map<NodeId, MetricsReport & { readonly message: MetricsMessage }>();
   #sequence = 0;
 
-  constructor(ports: FiguresExchangePorts) {
+  constructor(ports: MetricsExchangePorts) {
     this.#ports = ports;
     this.#topic = `/holdfast/${ports.clusterId}/figures`;
   }
@@ -47,42 +47,42 @@ export class FiguresExchange {
   }
 
   /** The last report of a node, however old: only for values that do not change by themselves. */
-  lastOf(nodeId: NodeId): NodeFigures | undefined {
-    return this.#heard.get(nodeId)?.figures;
+  lastOf(nodeId: NodeId): NodeMetrics | undefined {
+    return this.#reports.get(nodeId)?.metrics;
   }
 
   /** Undefined unless the node has reported recently. */
-  of(nodeId: NodeId): HeardFigures | undefined {
-    const heard = this.#heard.get(nodeId);
-    return heard !== undefined && this.#ports.clock.monotonicMs() - heard.atMs <= STALE_AFTER_MS ? heard : undefined;
+  of(nodeId: NodeId): MetricsReport | undefined {
+    const report = this.#reports.get(nodeId);
+    return report !== undefined && this.#ports.clock.monotonicMs() - report.atMs <= STALE_AFTER_MS ? report : undefined;
   }
 
   publish(): void {
     const { gossip, directory, bootCounter, own } = this.#ports;
-    for (const nodeId of this.#heard.keys()) if (directory.get(nodeId) === undefined) this.#heard.delete(nodeId);
+    for (const nodeId of this.#reports.keys()) if (directory.get(nodeId) === undefined) this.#reports.delete(nodeId);
     this.#sequence += 1;
-    gossip?.publish(this.#topic, encodeFigures({ bootCounter, sequence: this.#sequence, figures: own() }));
+    gossip?.publish(this.#topic, encodeMetrics({ bootCounter, sequence: this.#sequence, metrics: own() }));
   }
 
   #receive(bytes: Uint8Array, from: string): void {
     const { directory, commitIndex, clock } = this.#ports;
     const member = directory.byPeerId(from);
     if (member === undefined) return;
-    let message: FiguresMessage;
+    let message: MetricsMessage;
     try {
-      message = decodeFigures(bytes);
+      message = decodeMetrics(bytes);
     } catch {
       return; // The message is malformed or has another format. Soft state is safe to drop.
     }
-    const last = this.#heard.get(member.nodeId);
+    const last = this.#reports.get(member.nodeId);
     if (last !== undefined && !isNewer(message, last.message)) return;
-    const { figures } = message;
-    const behind = figures.appliedIndex === null ? null : Math.max(0, commitIndex() - figures.appliedIndex);
-    this.#heard.set(member.nodeId, { message, figures, behind, atMs: clock.monotonicMs() });
+    const { metrics } = message;
+    const behind = metrics.appliedIndex === null ? null : Math.max(0, commitIndex() - metrics.appliedIndex);
+    this.#reports.set(member.nodeId, { message, metrics, behind, atMs: clock.monotonicMs() });
   }
 }
 
-function isNewer(message: FiguresMessage, last: FiguresMessage): boolean {
+function isNewer(message: MetricsMessage, last: MetricsMessage): boolean {
   const boots = message.bootCounter - last.bootCounter;
   return boots > 0 || (boots === 0 && message.sequence > last.sequence);
 }

@@ -13,7 +13,7 @@ export class LagWatch {
   #comparedAtMs = Number.NEGATIVE_INFINITY;
 
   /** Ignores calls within `COMPARED_EVERY_MS` of the last comparison. */
-  look(behind: ReadonlyMap<NodeId, number>, { monotonicMs, wallMs }: { monotonicMs: number; wallMs: number }): void {
+  poll(behind: ReadonlyMap<NodeId, number>, { monotonicMs, wallMs }: { monotonicMs: number; wallMs: number }): void {
     if (monotonicMs - this.#comparedAtMs < COMPARED_EVERY_MS) return;
     for (const [nodeId, entries] of behind) {
       const before = this.#compared.get(nodeId) ?? Number.POSITIVE_INFINITY;

@@ -16,7 +16,7 @@ export interface MemberMeterPorts {
   readonly view: ClusterView;
   /** Infinite if it is not known. */
   readonly roundTripMs: (nodeId: NodeId) => number;
-  readonly isLinkUp: (nodeId: NodeId) => boolean;
+  readonly isPeerConnected: (nodeId: NodeId) => boolean;
   readonly clients: Pick<ClientHandler, 'connections' | 'proxies' | 'openRequests' | 'waitingReplyBytes'>;
   readonly backupStatus: () => BackupStatus | null;
   readonly backupEveryMs: number | undefined;
@@ -32,12 +32,12 @@ export class MemberMeter {
   constructor(ports: MemberMeterPorts) {
     this.#ports = ports;
     const { meters } = ports;
-    meters.facts.provide('clock', () => ({ clockErrorMs: this.#clockErrorMs() }));
-    meters.facts.provide('tombstones', () => {
+    meters.info.provide('clock', () => ({ clockErrorMs: this.#clockErrorMs() }));
+    meters.info.provide('tombstones', () => {
       const { count, memoryBytes } = ports.replica.machine.tombstoneUsage;
       return { tombstones: count, tombstoneMemoryBytes: memoryBytes };
     });
-    meters.facts.provide('proxies', () => ({ proxies: ports.clients.proxies }));
+    meters.info.provide('proxies', () => ({ proxies: ports.clients.proxies }));
   }
 
   start(): void {
@@ -52,11 +52,11 @@ export class MemberMeter {
   }
 
   gauges(): MemberGauges {
-    const { self, replica, view, clients, backupStatus, backupEveryMs, isServing, isLinkUp } = this.#ports;
+    const { self, replica, view, clients, backupStatus, backupEveryMs, isServing, isPeerConnected } = this.#ports;
     const { connections, openRequests, waitingReplyBytes } = clients;
     const { items } = view.members();
     const voters = items.filter(({ role }) => role === 'voter');
-    const isUp = (id: NodeId) => id === self.nodeId || isLinkUp(id);
+    const isUp = (id: NodeId) => id === self.nodeId || isPeerConnected(id);
     return {
       ...replica.gauges(),
       name: self.name,
@@ -96,7 +96,7 @@ export class MemberMeter {
   }
 
   #peer({ nodeId, name }: MemberInfo): PeerGauges {
-    return { name, isUp: this.#ports.isLinkUp(nodeId), ...this.distance(nodeId) };
+    return { name, isUp: this.#ports.isPeerConnected(nodeId), ...this.distance(nodeId) };
   }
 
   /** The round trip to another member, and its clock's offset from this node's. */

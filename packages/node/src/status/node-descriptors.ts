@@ -1,6 +1,6 @@
 /** Nodes gossip their status, so that any node can report on the whole cluster. */
 
-import { type BackupStatus, backupStatus, type DiskRoom, parts } from '@holdfast/protocol';
+import { type BackupStatus, backupStatus, type DiskState, parts } from '@holdfast/protocol';
 import type { NodeId } from '@holdfast/raft';
 import type { Clock, Timer } from '@holdfast/replica';
 import type { Gossip } from '@holdfast/transport';
@@ -29,7 +29,7 @@ export interface NodeDescriptor {
   readonly appliedIndex: number;
   readonly term: number;
   readonly sessions: number;
-  readonly disk: DiskRoom;
+  readonly disk: DiskState;
   /** Null if the node takes no scheduled backups. */
   readonly backup: BackupStatus | null;
   readonly wallMs: number;
@@ -53,12 +53,12 @@ export interface NodeDescriptorsOptions {
   readonly directory: MemberDirectory;
   /** This node's descriptor as of now. */
   readonly own: () => NodeDescriptor;
-  readonly isLinkUp: (nodeId: NodeId) => boolean;
+  readonly isPeerConnected: (nodeId: NodeId) => boolean;
   /** A copy of a connected member signs with the same key, and must not redirect its address. */
   readonly isOtherProcess: (nodeId: NodeId, bootCounter: number) => boolean;
 }
 
-interface Heard {
+interface ReceivedDescriptor {
   readonly descriptor: NodeDescriptor;
   readonly sequence: number;
   atMs: number;
@@ -71,7 +71,7 @@ interface Heard {
 export class NodeDescriptors {
   readonly #options: NodeDescriptorsOptions;
   readonly #topic: string;
-  readonly #heard = new Map<NodeId, Heard>();
+  readonly #reports = new Map<NodeId, ReceivedDescriptor>();
   #sequence = 0;
   #isClosed = false;
   #publishedAtMs = Number.NEGATIVE_INFINITY;
@@ -87,7 +87,7 @@ export class NodeDescriptors {
     const { gossip, directory } = this.#options;
     gossip?.subscribe(this.#topic, (message, from) => this.#receive(message, from));
     this.#unsubscribe = directory.subscribe(() => {
-      for (const nodeId of this.#heard.keys()) if (directory.get(nodeId) === undefined) this.#heard.delete(nodeId);
+      for (const nodeId of this.#reports.keys()) if (directory.get(nodeId) === undefined) this.#reports.delete(nodeId);
     });
     this.#publish();
   }
@@ -109,21 +109,26 @@ export class NodeDescriptors {
   }
 
   /** After a lost connection, the node's earlier gossip no longer shows that it is up. */
-  linkDown(nodeId: NodeId): void {
-    const heard = this.#heard.get(nodeId);
-    if (heard !== undefined) heard.atMs = Number.NEGATIVE_INFINITY;
+  peerDown(nodeId: NodeId): void {
+    const report = this.#reports.get(nodeId);
+    if (report !== undefined) report.atMs = Number.NEGATIVE_INFINITY;
   }
 
   /** All members in ascending id, this node among them. */
   list(): NodeView[] {
-    const { clock, directory, isLinkUp, own } = this.#options;
+    const { clock, directory, isPeerConnected, own } = this.#options;
     const nowMs = clock.monotonicMs();
     const self = own();
     return directory.members().map((member) => {
       if (member.nodeId === self.nodeId) return { member, descriptor: self, isFresh: true, isUp: true };
-      const heard = this.#heard.get(member.nodeId);
-      const isHeard = heard !== undefined && nowMs - heard.atMs <= heardMs;
-      return { member, descriptor: heard?.descriptor, isFresh: isHeard, isUp: isHeard || isLinkUp(member.nodeId) };
+      const report = this.#reports.get(member.nodeId);
+      const isHeard = report !== undefined && nowMs - report.atMs <= heardMs;
+      return {
+        member,
+        descriptor: report?.descriptor,
+        isFresh: isHeard,
+        isUp: isHeard || isPeerConnected(member.nodeId),
+      };
     });
   }
 
@@ -149,15 +154,15 @@ export class NodeDescriptors {
     const { descriptor, sequence } = decoded;
     if (descriptor.peerId !== from || descriptor.nodeId !== member.nodeId) return;
     if (this.#options.isOtherProcess(member.nodeId, descriptor.bootCounter)) return;
-    const last = this.#heard.get(member.nodeId);
+    const last = this.#reports.get(member.nodeId);
     if (last !== undefined && !isNewer(descriptor, sequence, last)) return;
-    this.#heard.set(member.nodeId, { descriptor, sequence, atMs: clock.monotonicMs() });
+    this.#reports.set(member.nodeId, { descriptor, sequence, atMs: clock.monotonicMs() });
     // Gossip reveals the new address of a node that has moved.
     directory.observeAddress(member.nodeId, descriptor.address);
   }
 }
 
-function isNewer(descriptor: NodeDescriptor, sequence: number, last: Heard): boolean {
+function isNewer(descriptor: NodeDescriptor, sequence: number, last: ReceivedDescriptor): boolean {
   const boots = descriptor.bootCounter - last.descriptor.bootCounter;
   return boots > 0 || (boots === 0 && sequence > last.sequence);
 }

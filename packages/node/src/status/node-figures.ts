@@ -5,7 +5,7 @@ const format = 1;
 const messageBytesMax = 4_096;
 
 /** A value is null if the node does not know it, or its release does not report it. */
-export interface NodeFigures extends Readonly<Record<(typeof numbers)[number], number | null>> {
+export interface NodeMetrics extends Readonly<Record<(typeof numbers)[number], number | null>> {
   /** `host:port` of the node's HTTP listener. */
   readonly http: string | null;
 }
@@ -39,24 +39,24 @@ const numbers = [
   'redisClients',
 ] as const;
 
-export interface FiguresMessage {
+export interface MetricsMessage {
   readonly bootCounter: number;
   readonly sequence: number;
-  readonly figures: NodeFigures;
+  readonly metrics: NodeMetrics;
 }
 
-export function encodeFigures({ bootCounter, sequence, figures }: FiguresMessage): Uint8Array {
-  return encodeArray([format, bootCounter, sequence, figures.http, ...numbers.map((name) => figures[name])]);
+export function encodeMetrics({ bootCounter, sequence, metrics }: MetricsMessage): Uint8Array {
+  return encodeArray([format, bootCounter, sequence, metrics.http, ...numbers.map((name) => metrics[name])]);
 }
 
 /** Ignores fields that later releases append. @throws {RequestError} VALIDATION for a malformed message */
-export function decodeFigures(message: Uint8Array): FiguresMessage {
+export function decodeMetrics(message: Uint8Array): MetricsMessage {
   const what = 'the node metrics';
   const fields = new Fields(decodeArray(message.length > messageBytesMax ? new Uint8Array(0) : message, what), what);
   if (fields.integer('format') !== format) throw fields.wrong('format', `${format}`);
   const [bootCounter, sequence] = [fields.integer('bootCounter'), fields.integer('sequence')];
   const http = fields.textOrNull('http');
-  const figures: Partial<Record<(typeof numbers)[number], number | null>> = {};
-  for (const name of numbers) figures[name] = fields.left === 0 || fields.skipNull() ? null : fields.number(name);
-  return { bootCounter, sequence, figures: { http, ...(figures as Omit<NodeFigures, 'http'>) } };
+  const metrics: Partial<Record<(typeof numbers)[number], number | null>> = {};
+  for (const name of numbers) metrics[name] = fields.left === 0 || fields.skipNull() ? null : fields.number(name);
+  return { bootCounter, sequence, metrics: { http, ...(metrics as Omit<NodeMetrics, 'http'>) } };
 }

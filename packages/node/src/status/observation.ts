@@ -9,16 +9,16 @@ import { Readiness, readThrough } from '../requests/readiness.ts';
 import type { PeerQueries } from '../rpc/peer-query.ts';
 import { ClusterOverview } from './cluster-overview.ts';
 import { type ClusterView, isVoter } from './cluster-view.ts';
-import type { Happenings } from './happenings.ts';
+import type { ClusterEvents } from './happenings.ts';
 import { MemberMeter } from './member-meter.ts';
 
 export interface ObservationPorts extends MemberContext {
   readonly directory: MemberDirectory;
   readonly view: ClusterView;
-  readonly happenings: Happenings;
+  readonly clusterEvents: ClusterEvents;
   readonly queries: PeerQueries;
   readonly clients: ClientHandler;
-  readonly isLinkUp: (nodeId: NodeId) => boolean;
+  readonly isPeerConnected: (nodeId: NodeId) => boolean;
   readonly roundTripMs: (nodeId: NodeId) => number;
   readonly hasQuorum: () => boolean;
 }
@@ -85,7 +85,7 @@ export class Observation {
   }
 
   overview(): Overview {
-    return this.#overview.look();
+    return this.#overview.build();
   }
 
   gauges(): MemberGauges {

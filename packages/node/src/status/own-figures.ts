@@ -1,9 +1,9 @@
 import type { Meters } from '@holdfast/monitoring';
 import type { Clock, Replica } from '@holdfast/replica';
-import type { NodeFigures } from './node-figures.ts';
+import type { NodeMetrics } from './node-figures.ts';
 
 /** Information that the hosting process supplies to a member. */
-export interface ProcessFigures {
+export interface ProcessInfo {
   /** `host:port` of the HTTP listener; null without one. */
   readonly http: () => string | null;
   readonly memoryBytes: () => number;
@@ -13,10 +13,10 @@ export interface ProcessFigures {
   readonly backupEveryMs: number | undefined;
 }
 
-export interface OwnFiguresPorts {
+export interface OwnMetricsPorts {
   readonly clock: Clock;
   readonly meters: Meters;
-  readonly process: ProcessFigures;
+  readonly process: ProcessInfo;
   readonly replica: Pick<Replica, 'machine' | 'diskFreeBytes'>;
   readonly clients: { readonly connections: number };
   readonly drainedUntilMs: () => number | null;
@@ -30,13 +30,13 @@ interface Counted {
 }
 
 /** Computes this node's own metrics. */
-export class OwnFigures {
-  readonly #ports: OwnFiguresPorts;
+export class OwnMetrics {
+  readonly #ports: OwnMetricsPorts;
   readonly #startedAtMs: number;
   #counted: Counted;
   #countedBefore: Counted;
 
-  constructor(ports: OwnFiguresPorts) {
+  constructor(ports: OwnMetricsPorts) {
     this.#ports = ports;
     this.#startedAtMs = ports.clock.wallMs();
     this.#counted = this.#countedNow();
@@ -49,11 +49,11 @@ export class OwnFigures {
     this.#counted = this.#countedNow();
   }
 
-  get current(): NodeFigures {
+  get current(): NodeMetrics {
     const { meters, process, replica, clients, drainedUntilMs } = this.#ports;
     const { requests, logSyncs, writeParts } = meters;
     const { reads, writes, redisCommands } = this.#countedNow();
-    const hasRedis = meters.facts.current.redisAddress !== undefined;
+    const hasRedis = meters.info.current.redisAddress !== undefined;
     return {
       readsPerSecond: this.#rate('reads'),
       writesPerSecond: this.#rate('writes'),

@@ -25,10 +25,10 @@ const TIMEOUTS = ['OUTCOME_UNKNOWN', 'TIMEOUT', 'NO_QUORUM'] as const;
 export interface PacketLossPorts {
   readonly clock: Clock;
   readonly log: Logger;
-  readonly meters: Pick<Meters, 'facts'> & { readonly requests: Pick<Meters['requests'], 'failedWrites'> };
+  readonly meters: Pick<Meters, 'info'> & { readonly requests: Pick<Meters['requests'], 'failedWrites'> };
   readonly self: Pick<Member, 'nodeId' | 'name'>;
   readonly directory: Pick<MemberDirectory, 'members'>;
-  readonly queries: Pick<PeerQueries, 'askSeparately' | 'handle'>;
+  readonly queries: Pick<PeerQueries, 'querySeparately' | 'handle'>;
 }
 
 type Outcome = 'passed' | 'dropped' | 'unreachable';
@@ -53,7 +53,7 @@ export class PacketLoss {
       this.#reports.set(from, { isOutOfService, untilMs: clock.monotonicMs() + REPORT_LIFETIME_MS });
       return { hasWorkingPath: await this.#hasWorkingPath(from) };
     });
-    meters.facts.provide('packet-loss', () => {
+    meters.info.provide('packet-loss', () => {
       const reporting = this.#peers().filter(
         ({ nodeId }) => clock.monotonicMs() < (this.#reports.get(nodeId)?.untilMs ?? 0),
       );
@@ -97,17 +97,17 @@ export class PacketLoss {
     await Promise.all(exchanges);
     this.#failures = failures;
     if (hasPassed || failures.size === 0) this.#setOutOfService(false);
-    const answers = await Promise.all(this.#lossy().map(({ nodeId }) => this.#report(nodeId)));
+    const responses = await Promise.all(this.#lossy().map(({ nodeId }) => this.#report(nodeId)));
     if (hasPassed) return;
     // Without any answer, the node stays as it is.
-    if (answers.includes(true)) this.#setOutOfService(true);
-    else if (answers.includes(false)) this.#setOutOfService(false);
+    if (responses.includes(true)) this.#setOutOfService(true);
+    else if (responses.includes(false)) this.#setOutOfService(false);
   }
 
   /** A dropped packet blocks its TCP connection for good, so each exchange has a connection of its own. */
   async #exchange(nodeId: NodeId): Promise<Outcome> {
     try {
-      await this.#ports.queries.askSeparately(nodeId, { kind: 'echo', padding: PADDING });
+      await this.#ports.queries.querySeparately(nodeId, { kind: 'echo', padding: PADDING });
       return 'passed';
     } catch (error) {
       // TIMEOUT means that the handshake's small packets got through.
@@ -118,7 +118,7 @@ export class PacketLoss {
   /** @returns whether that peer can exchange large messages with a third member, or undefined if it did not answer */
   async #report(nodeId: NodeId): Promise<boolean | undefined> {
     const query = { kind: 'packet-loss', isOutOfService: this.#isOutOfService } as const;
-    return (await this.#ports.queries.askSeparately(nodeId, query).catch(() => undefined))?.hasWorkingPath;
+    return (await this.#ports.queries.querySeparately(nodeId, query).catch(() => undefined))?.hasWorkingPath;
   }
 
   #hasWorkingPath(except: NodeId): Promise<boolean> {

@@ -1,4 +1,4 @@
-import { type Meters, type NodeFacts, parseFacts } from '@holdfast/monitoring';
+import { type Meters, type NodeInfo, parseNodeInfo } from '@holdfast/monitoring';
 import type { NodeId } from '@holdfast/raft';
 import type { Clock } from '@holdfast/replica';
 import type { PeerQueries } from '../rpc/peer-query.ts';
@@ -7,31 +7,31 @@ import type { SeenNode } from './cluster-view.ts';
 const POLL_EVERY_MS = 5_000;
 const STALE_AFTER_MS = 3 * POLL_EVERY_MS;
 
-export interface PeerFactsPorts {
+export interface PeerInfoPorts {
   readonly clock: Clock;
   readonly meters: Meters;
-  readonly queries: Pick<PeerQueries, 'ask' | 'handle'>;
+  readonly queries: Pick<PeerQueries, 'query' | 'handle'>;
 }
 
 interface Polled {
   readonly bootCounter: number | undefined;
   dueAtMs: number;
-  last?: { readonly facts: NodeFacts; readonly atMs: number };
+  last?: { readonly info: NodeInfo; readonly atMs: number };
 }
 
 /** Polls the other members' `NodeInfo`. It describes security settings, so it uses peer queries and not gossip. */
-export class PeerFacts {
-  readonly #ports: PeerFactsPorts;
+export class PeerInfo {
+  readonly #ports: PeerInfoPorts;
   #polled = new Map<NodeId, Polled>();
 
-  constructor(ports: PeerFactsPorts) {
+  constructor(ports: PeerInfoPorts) {
     this.#ports = ports;
-    ports.queries.handle('facts', () => ({ json: JSON.stringify(ports.meters.facts.current) }));
+    ports.queries.handle('facts', () => ({ json: JSON.stringify(ports.meters.info.current) }));
   }
 
-  of(nodeId: NodeId): NodeFacts | null {
+  of(nodeId: NodeId): NodeInfo | null {
     const last = this.#polled.get(nodeId)?.last;
-    return last !== undefined && this.#ports.clock.monotonicMs() - last.atMs <= STALE_AFTER_MS ? last.facts : null;
+    return last !== undefined && this.#ports.clock.monotonicMs() - last.atMs <= STALE_AFTER_MS ? last.info : null;
   }
 
   /** Called every second with the peers that are up. Info from before a restart is discarded. */
@@ -52,9 +52,9 @@ export class PeerFacts {
     const { clock, meters, queries } = this.#ports;
     polled.dueAtMs = clock.monotonicMs() + POLL_EVERY_MS;
     try {
-      const { json } = await queries.ask(nodeId, { kind: 'facts' });
-      polled.last = { facts: parseFacts(json), atMs: clock.monotonicMs() };
-      meters.offsite.adopt(polled.last.facts);
+      const { json } = await queries.query(nodeId, { kind: 'facts' });
+      polled.last = { info: parseNodeInfo(json), atMs: clock.monotonicMs() };
+      meters.offsite.adopt(polled.last.info);
     } catch {
       // The peer is unreachable. The health checks report the missing data.
     }

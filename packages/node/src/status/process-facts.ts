@@ -1,4 +1,4 @@
-import type { NodeFacts } from '@holdfast/monitoring';
+import type { NodeInfo } from '@holdfast/monitoring';
 import { electionTimeoutMs } from '@holdfast/replica';
 import type { NodeConfig } from '../config.ts';
 import type { Platform } from '../platform.ts';
@@ -7,13 +7,13 @@ import type { Platform } from '../platform.ts';
 const CACHE_MS = 1_000;
 
 /** Memory use and settings, for the health rules. */
-export function processFacts({ clock, process }: Platform, config: NodeConfig): () => NodeFacts {
-  let facts: NodeFacts = {};
+export function processInfo({ clock, process }: Platform, config: NodeConfig): () => NodeInfo {
+  let info: NodeInfo = {};
   let staleAtMs = Number.NEGATIVE_INFINITY;
   return () => {
-    if (clock.monotonicMs() < staleAtMs) return facts;
+    if (clock.monotonicMs() < staleAtMs) return info;
     staleAtMs = clock.monotonicMs() + CACHE_MS;
-    facts = {
+    info = {
       runtime: process.runtime,
       anonymousMemoryBytes: process.anonymousMemoryBytes(),
       memoryLimitBytes: process.machineMemoryBytes(),
@@ -28,6 +28,6 @@ export function processFacts({ clock, process }: Platform, config: NodeConfig): 
       diskReserveDisabled: config.diskReserveBytes === 0,
       cleanupDisabled: config.cleanupIntervalMs === 0,
     };
-    return facts;
+    return info;
   };
 }

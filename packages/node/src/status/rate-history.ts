@@ -1,5 +1,5 @@
 import type { NodeId } from '@holdfast/raft';
-import type { HeardFigures } from './figures-exchange.ts';
+import type { MetricsReport } from './figures-exchange.ts';
 import { SAMPLE_EVERY_MS, SampleRing } from './sample-ring.ts';
 
 type Counter = 'reads' | 'writes' | 'redisCommands';
@@ -19,7 +19,7 @@ interface Share {
 export class RateHistory {
   readonly #counter: Counter;
   readonly #intervals = new SampleRing<Map<NodeId, Share>>();
-  #previous: ReadonlyMap<NodeId, HeardFigures> = new Map();
+  #previous: ReadonlyMap<NodeId, MetricsReport> = new Map();
 
   constructor(counter: Counter) {
     this.#counter = counter;
@@ -36,11 +36,11 @@ export class RateHistory {
   }
 
   /** Called every second with the latest report of each node. */
-  record(reports: ReadonlyMap<NodeId, HeardFigures>, nowMs: number): void {
+  record(reports: ReadonlyMap<NodeId, MetricsReport>, nowMs: number): void {
     const shares = this.#intervals.get(nowMs) ?? new Map<NodeId, Share>();
     this.#intervals.set(nowMs, shares);
     for (const [nodeId, report] of reports) {
-      const lastPerSecond = report.figures[`${this.#counter}PerSecond`] ?? null;
+      const lastPerSecond = report.metrics[`${this.#counter}PerSecond`] ?? null;
       if (lastPerSecond === null) continue;
       if (!shares.has(nodeId)) shares.set(nodeId, { count: 0, coveredMs: 0, lastPerSecond });
       const previous = this.#previous.get(nodeId);
@@ -51,10 +51,10 @@ export class RateHistory {
   }
 
   /** Undefined across a restart. */
-  #increasePerMs(previous: HeardFigures, report: HeardFigures): number | undefined {
-    const before = previous.figures[`${this.#counter}Total`] ?? null;
-    const after = report.figures[`${this.#counter}Total`] ?? null;
-    if (before === null || after === null || previous.figures.startedAtMs !== report.figures.startedAtMs)
+  #increasePerMs(previous: MetricsReport, report: MetricsReport): number | undefined {
+    const before = previous.metrics[`${this.#counter}Total`] ?? null;
+    const after = report.metrics[`${this.#counter}Total`] ?? null;
+    if (before === null || after === null || previous.metrics.startedAtMs !== report.metrics.startedAtMs)
       return undefined;
     return (after - before) / (report.atMs - previous.atMs);
   }

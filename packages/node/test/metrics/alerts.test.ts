@@ -25,12 +25,12 @@ describe('the alerts', function () {
     cluster.assertFiring([]);
 
     problem = 'no such directory';
-    cluster.node(3).machine.trouble.hang();
-    cluster.node(4).machine.trouble.isLow = true;
+    cluster.node(3).machine.diskHealth.hang();
+    cluster.node(4).machine.diskHealth.isLow = true;
     cluster.shortOfMemory.add(cluster.node(4));
     cluster.node(2).machine.clock.jump(5_000);
     await cluster.reboot(cluster.node(2));
-    cluster.node(2).machine.trouble.slowMs = 800;
+    cluster.node(2).machine.diskHealth.slowMs = 800;
     await cluster.pass(7);
     cluster.assertFiring([
       ['HoldfastBackupFailed', { instance: 'm1' }],

@@ -23,7 +23,7 @@ describe('how a member stands', () => {
         clusterClock: { peerOffsetMs: () => undefined },
       },
       view: { members: () => ({ items }) },
-      isLinkUp: (nodeId: number) => nodeId === 4,
+      isPeerConnected: (nodeId: number) => nodeId === 4,
       roundTripMs: () => 1,
       clients: {},
       backupStatus: () => null,

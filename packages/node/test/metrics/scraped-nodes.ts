@@ -44,10 +44,10 @@ export class ScrapedNodes {
 }
 
 export async function scrape(http: string | undefined): Promise<string> {
-  const answer = await fetch(`http://${http}/metrics`);
-  assert.equal(answer.status, 200);
-  assert.match(answer.headers.get('content-type') ?? '', /^text\/plain; version=0\.0\.4/);
-  return answer.text();
+  const response = await fetch(`http://${http}/metrics`);
+  assert.equal(response.status, 200);
+  assert.match(response.headers.get('content-type') ?? '', /^text\/plain; version=0\.0\.4/);
+  return response.text();
 }
 
 /** Returns NaN for a missing series. @param series its name and labels, as on the metrics page */

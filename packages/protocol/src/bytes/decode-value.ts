@@ -2,7 +2,7 @@
 import { invalid } from '../errors.ts';
 import { limits } from '../limits/limits.ts';
 import { scan } from './pack.ts';
-import { deeperKey, originalText, signByte } from './stored-text.ts';
+import { deeperKey, ESCAPE_BYTE, originalText } from './stored-text.ts';
 import { Unpacker } from './unpack.ts';
 
 export const valueLimits = { depthMax: limits.valueDepthMax, itemsMax: limits.valueItemsMax, anyValue: true };
@@ -47,17 +47,17 @@ function decodePacked(bytes: Uint8Array, packings: number): unknown {
 /** Adds maps, dates and bigints, and reverses `stored-text.ts`. The result shares no memory with the bytes. */
 class ValueUnpacker extends Unpacker {
   readonly #packings: number;
-  readonly #mayHaveSigns: boolean;
+  readonly #mayHaveEscapes: boolean;
 
   constructor(bytes: Uint8Array, packings: number) {
     super(bytes);
     this.#packings = packings;
-    this.#mayHaveSigns = bytes.includes(signByte);
+    this.#mayHaveEscapes = bytes.includes(ESCAPE_BYTE);
   }
 
   protected override text(sizeBytes: number): string {
     const text = super.text(sizeBytes);
-    return this.#mayHaveSigns ? originalText(text) : text;
+    return this.#mayHaveEscapes ? originalText(text) : text;
   }
 
   protected override binary(sizeBytes: number): Uint8Array {
@@ -79,7 +79,7 @@ class ValueUnpacker extends Unpacker {
   }
 
   protected override map(size: number): unknown {
-    const packed = size === 1 && this.#mayHaveSigns ? this.#packedValue() : undefined;
+    const packed = size === 1 && this.#mayHaveEscapes ? this.#packedValue() : undefined;
     if (packed !== undefined) return decodePacked(packed, this.#packings + 1);
     const object: Record<string, unknown> = {};
     /** Replaces `object` from the first key that is `__proto__` or not a string. */

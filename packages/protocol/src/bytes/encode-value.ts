@@ -126,9 +126,9 @@ function copyOfFields(value: object, level: number): object {
   return names.length > objectFieldsMax ? new Map(Object.entries(copy)) : copy;
 }
 
-function within(error: unknown, place: string | number): Unstorable {
+function within(error: unknown, segment: string | number): Unstorable {
   const refused = unstorable(error);
-  refused.path.push(place);
+  refused.path.push(segment);
   return refused;
 }
 

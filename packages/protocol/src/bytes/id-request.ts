@@ -1,6 +1,6 @@
 import { setText, textAt, uint16At } from './in-place.ts';
 import type { Codec } from './parts.ts';
-import { passingBytes } from './passing-bytes.ts';
+import { pooledBytes } from './passing-bytes.ts';
 import { utf8Bytes } from './text.ts';
 
 /** MessagePack type bytes. */
@@ -29,7 +29,7 @@ function write(id: string, setting: Setting): Uint8Array | undefined {
   const idBytes = utf8Bytes(id);
   if (idBytes > 0xff || (setting !== null && typeof setting !== 'boolean')) return undefined;
   const from = idBytes <= shortTextBytesMax ? 2 : 3;
-  const bytes = passingBytes(from + idBytes + 1);
+  const bytes = pooledBytes(from + idBytes + 1);
   bytes[0] = tokens.pair;
   bytes[1] = from === 2 ? tokens.shortText + idBytes : tokens.text8;
   bytes[2] = idBytes;

@@ -8,7 +8,7 @@ import { checkItems } from '../limits/check-items.ts';
 import { limits } from '../limits/limits.ts';
 import { textAt } from './in-place.ts';
 import { type ParseCount, readLength, scan, scanValue } from './pack.ts';
-import { passingBytes } from './passing-bytes.ts';
+import { pooledBytes } from './passing-bytes.ts';
 
 /** One level less than session data may have: the map around the fields is a level too. */
 const fieldLimits = { depthMax: limits.valueDepthMax - 1, itemsMax: limits.valueItemsMax, anyValue: true };
@@ -91,7 +91,7 @@ function join(head: readonly number[], parts: readonly Uint8Array[], sizeBytesMa
     const what = 'the session data with these fields';
     throw tooLarge(what, sizeBytes, sizeBytesMax);
   }
-  const joined = passingBytes(sizeBytes);
+  const joined = pooledBytes(sizeBytes);
   let at = 0;
   for (const byte of head) joined[at++] = byte;
   for (const part of parts) {

@@ -148,10 +148,10 @@ function body<T>(part: Part<T>, packLimits?: PackLimits): Codec<T> {
 }
 
 /** Higher than the default, because pages of sessions and events hold many small values. */
-const answerLimits: PackLimits = { depthMax: 5, itemsMax: limits.listLimitMax * 32 };
+const responseLimits: PackLimits = { depthMax: 5, itemsMax: limits.listLimitMax * 32 };
 
-export function answer<A extends object>(parts: { readonly [K in keyof A]-?: Part<A[K]> }): Codec<A> {
-  return body(members(parts), answerLimits);
+export function response<A extends object>(parts: { readonly [K in keyof A]-?: Part<A[K]> }): Codec<A> {
+  return body(members(parts), responseLimits);
 }
 
 /** The codec of a request body. */

@@ -5,7 +5,7 @@ let pool = new ArrayBuffer(0);
 let used = poolBytes;
 
 /** Zeroed bytes for short-lived use. Small arrays share a pool, because each allocation costs a microsecond. */
-export function passingBytes(sizeBytes: number): Uint8Array {
+export function pooledBytes(sizeBytes: number): Uint8Array {
   if (sizeBytes > poolBytes / 4) return new Uint8Array(sizeBytes);
   // A negative or fractional size would make later allocations overlap.
   if (sizeBytes >>> 0 !== sizeBytes) throw new RangeError(`${sizeBytes} is not a valid byte count`);
@@ -19,8 +19,8 @@ export function passingBytes(sizeBytes: number): Uint8Array {
   return new Uint8Array(pool, used - sizeBytes, sizeBytes);
 }
 
-export function passingCopy(bytes: Uint8Array): Uint8Array {
-  const copy = passingBytes(bytes.length);
+export function pooledCopy(bytes: Uint8Array): Uint8Array {
+  const copy = pooledBytes(bytes.length);
   copy.set(bytes);
   return copy;
 }

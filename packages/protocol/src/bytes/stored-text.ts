@@ -6,38 +6,38 @@
  */
 
 const replacementCharacter = '\ufffd';
-const nothing = `${replacementCharacter}\u{10e000}`;
-const signsFrom = 0x10_0000;
+const EMPTY_ESCAPE = `${replacementCharacter}\u{10e000}`;
+const ESCAPE_BASE = 0x10_0000;
 /** A byte that occurs in every escape and rarely elsewhere. Data without it needs no unescaping. */
-export const signByte = 0xf4;
+export const ESCAPE_BYTE = 0xf4;
 
 /** The only key of a wrapper object whose value is an encoded subtree that would exceed the depth limit. */
-export const deeperKey = nothing;
+export const deeperKey = EMPTY_ESCAPE;
 
 /** Matches lone surrogates, and characters that would be mistaken for the second half of an escape. */
-const unsound = /\p{Surrogate}|(?<=\ufffd)[\u{10d800}-\u{10e000}]/gu;
-const signs = /\ufffd([\u{10d800}-\u{10e000}])/gu;
+const needsEscape = /\p{Surrogate}|(?<=\ufffd)[\u{10d800}-\u{10e000}]/gu;
+const escapes = /\ufffd([\u{10d800}-\u{10e000}])/gu;
 
 export function storedText(text: string): string {
-  return text.isWellFormed() && !text.includes(replacementCharacter) ? text : text.replace(unsound, signsOf);
+  return text.isWellFormed() && !text.includes(replacementCharacter) ? text : text.replace(needsEscape, escapesOf);
 }
 
 /** Escapes a field name, including `__proto__`, which nodes and msgpackr treat specially. Non-strings are refused later. */
 export function storedName(name: string): string {
   if (typeof name !== 'string') return name;
-  return name === '__proto__' ? name + nothing : storedText(name);
+  return name === '__proto__' ? name + EMPTY_ESCAPE : storedText(name);
 }
 
 export function originalText(stored: string): string {
-  return stored.replace(signs, (sign, character: string) =>
-    sign === nothing ? '' : String.fromCharCode((character.codePointAt(0) ?? 0) - signsFrom),
+  return stored.replace(escapes, (sequence, character: string) =>
+    sequence === EMPTY_ESCAPE ? '' : String.fromCharCode((character.codePointAt(0) ?? 0) - ESCAPE_BASE),
   );
 }
 
-function signsOf(character: string): string {
+function escapesOf(character: string): string {
   let text = '';
   for (let at = 0; at < character.length; at += 1) {
-    text += replacementCharacter + String.fromCodePoint(signsFrom + character.charCodeAt(at));
+    text += replacementCharacter + String.fromCodePoint(ESCAPE_BASE + character.charCodeAt(at));
   }
   return text;
 }

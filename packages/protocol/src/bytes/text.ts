@@ -28,11 +28,11 @@ export function excerpt(text: string, charactersMax = 40): string {
  * @param path field names and array indexes, outermost first
  */
 export function fieldPath(path: readonly (string | number)[]): string {
-  const places = path.map((place, i) => {
-    if (typeof place === 'number') return `[${place}]`;
-    if (!/^[\p{ID_Start}$_][\p{ID_Continue}$]*$/u.test(place) || place.length > 40) return `[${excerpt(place)}]`;
-    return i === 0 ? place : `.${place}`;
+  const segments = path.map((segment, i) => {
+    if (typeof segment === 'number') return `[${segment}]`;
+    if (!/^[\p{ID_Start}$_][\p{ID_Continue}$]*$/u.test(segment) || segment.length > 40) return `[${excerpt(segment)}]`;
+    return i === 0 ? segment : `.${segment}`;
   });
-  if (places.length > 12) places.splice(6, places.length - 12, '…');
-  return places.join('');
+  if (segments.length > 12) segments.splice(6, segments.length - 12, '…');
+  return segments.join('');
 }

@@ -56,7 +56,7 @@ export function encodeBatch(header: BatchHeader, commands: readonly BatchCommand
     at += commandHeadBytes;
     if (identity !== undefined) {
       payload.set(identity.clientId, at);
-      view.setFloat64(at + 16, identity.bornMs);
+      view.setFloat64(at + 16, identity.createdMs);
       view.setFloat64(at + 24, identity.sequence);
       view.setFloat64(at + 32, identity.lowestUnanswered);
       at += identityBytes;
@@ -116,7 +116,7 @@ export function decodeBatch(
     if (flags === withIdentity) {
       if (at + identityBytes > payload.length) throw damaged('it ends too early');
       // Consecutive commands of one client share one view of its ID.
-      if (clientId === undefined || !standsAt(clientId, payload, at)) clientId = payload.subarray(at, at + 16);
+      if (clientId === undefined || !matchesAt(clientId, payload, at)) clientId = payload.subarray(at, at + 16);
       identity = readIdentity(clientId, view, at);
       at += identityBytes;
     } else if (flags !== 0) {
@@ -151,19 +151,19 @@ function readHeader(view: DataView): BatchHeader {
   return header;
 }
 
-function standsAt(piece: Uint8Array, bytes: Uint8Array, at: number): boolean {
-  for (let i = 0; i < piece.length; i += 1) if (piece[i] !== bytes[at + i]) return false;
+function matchesAt(expected: Uint8Array, bytes: Uint8Array, at: number): boolean {
+  for (let i = 0; i < expected.length; i += 1) if (expected[i] !== bytes[at + i]) return false;
   return true;
 }
 
 function readIdentity(clientId: Uint8Array, view: DataView, at: number): RequestIdentity {
   const identity = {
     clientId,
-    bornMs: view.getFloat64(at + 16),
+    createdMs: view.getFloat64(at + 16),
     sequence: view.getFloat64(at + 24),
     lowestUnanswered: view.getFloat64(at + 32),
   };
-  if (!isCount(identity.bornMs) || !isCount(identity.sequence) || !isCount(identity.lowestUnanswered)) {
+  if (!isCount(identity.createdMs) || !isCount(identity.sequence) || !isCount(identity.lowestUnanswered)) {
     throw damaged('a request id contains an invalid number');
   }
   return identity;

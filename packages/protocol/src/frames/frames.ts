@@ -4,7 +4,7 @@
  */
 
 import { malformed } from '../bytes/pack.ts';
-import { passingBytes } from '../bytes/passing-bytes.ts';
+import { pooledBytes } from '../bytes/passing-bytes.ts';
 import { tooLarge, unsupportedFormat } from '../errors.ts';
 import { limits } from '../limits/limits.ts';
 import { decodeFailure, encodeFailure } from './failure-codec.ts';
@@ -177,7 +177,7 @@ class ItemWriter {
     if (total > limits.frameBytesMax || count > limits.itemsPerFrameMax) {
       throw tooLarge(`a frame of ${count} ${kind}`, total, limits.frameBytesMax);
     }
-    this.#buffer = passingBytes(gathered);
+    this.#buffer = pooledBytes(gathered);
     this.#view = new DataView(this.#buffer.buffer, this.#buffer.byteOffset, gathered);
     this.#headBytes = headBytes;
     this.#view.setUint8(0, frameKinds[kind]);

@@ -3,10 +3,10 @@
  * stretching: only verifiers of tokens are stored, and a token has 256 random bits.
  */
 import { createHash } from 'node:crypto';
-import { isSameProof, proof } from './proof.ts';
+import { computeAuthCode, isSameAuthCode } from './proof.ts';
 
 /** The values that both ends of a handshake know, and that an auth code covers. */
-export interface ProvenHandshake {
+export interface HandshakeTranscript {
   readonly clusterId: string;
   /** Both peer IDs are those that the encrypted connection authenticated. */
   readonly clientPeerId: string;
@@ -22,33 +22,41 @@ export interface Verifier {
 }
 
 export function verifierOf(secret: Uint8Array): Verifier {
-  return { storedKey: storedKeyOf(secret), serverKey: proof(secret, 'Server Key') };
+  return { storedKey: storedKeyOf(secret), serverKey: computeAuthCode(secret, 'Server Key') };
 }
 
 export function storedKeyOf(secret: Uint8Array): Uint8Array {
   return sha256(clientKeyOf(secret));
 }
 
-export function clientProof(secret: Uint8Array, handshake: ProvenHandshake): Uint8Array {
-  return xor(clientKeyOf(secret), handshakeProof(storedKeyOf(secret), 'client', handshake));
+export function clientAuthCode(secret: Uint8Array, handshake: HandshakeTranscript): Uint8Array {
+  return xor(clientKeyOf(secret), handshakeAuthCode(storedKeyOf(secret), 'client', handshake));
 }
 
-export function verifyClientProof({ storedKey }: Verifier, given: Uint8Array, handshake: ProvenHandshake): boolean {
-  return isSameProof(sha256(xor(given, handshakeProof(storedKey, 'client', handshake))), storedKey);
+export function verifyClientAuthCode(
+  { storedKey }: Verifier,
+  given: Uint8Array,
+  handshake: HandshakeTranscript,
+): boolean {
+  return isSameAuthCode(sha256(xor(given, handshakeAuthCode(storedKey, 'client', handshake))), storedKey);
 }
 
-export function nodeProof({ serverKey }: Verifier, handshake: ProvenHandshake): Uint8Array {
-  return handshakeProof(serverKey, 'node', handshake);
+export function nodeAuthCode({ serverKey }: Verifier, handshake: HandshakeTranscript): Uint8Array {
+  return handshakeAuthCode(serverKey, 'node', handshake);
 }
 
 /** Signs the handshake for one side. In the basic handshake this is the whole auth code, and `key` is the root secret. */
-export function handshakeProof(key: Uint8Array, side: 'client' | 'node', handshake: ProvenHandshake): Uint8Array {
+export function handshakeAuthCode(
+  key: Uint8Array,
+  side: 'client' | 'node',
+  handshake: HandshakeTranscript,
+): Uint8Array {
   const { clusterId, clientPeerId, nodePeerId, clientNonce, nodeNonce } = handshake;
-  return proof(key, side, clusterId, clientPeerId, nodePeerId, clientNonce, nodeNonce);
+  return computeAuthCode(key, side, clusterId, clientPeerId, nodePeerId, clientNonce, nodeNonce);
 }
 
 function clientKeyOf(secret: Uint8Array): Uint8Array {
-  return proof(secret, 'Client Key');
+  return computeAuthCode(secret, 'Client Key');
 }
 
 function sha256(bytes: Uint8Array): Uint8Array {

@@ -41,7 +41,7 @@ const noncePart = exactly(nonceBytes, 'the nonce');
 const helloPart = parts.members<Hello>({
   protocolVersion: versionPart,
   clientId: clientIdPart,
-  bornMs: parts.integerOrNull,
+  createdMs: parts.integerOrNull,
   clusterId: parts.textOrNull,
   nonce: noncePart,
 });
@@ -68,8 +68,8 @@ export function decodeChallenge(bytes: Uint8Array): Challenge {
   return { clusterId: fields.text('clusterId'), nonce: noncePart.read(fields, 'nonce') };
 }
 
-export function encodeAuthenticate({ proofs, extensions }: Authenticate): Uint8Array {
-  const packed = proofs.map(({ tokenName, proof }) => [tokenName, proof]);
+export function encodeAuthenticate({ authCodes, extensions }: Authenticate): Uint8Array {
+  const packed = authCodes.map(({ tokenName, authCode }) => [tokenName, authCode]);
   return frame('authenticate', encodeArray([packed, Object.entries(extensions)]));
 }
 
@@ -78,15 +78,15 @@ export function decodeAuthenticate(bytes: Uint8Array): Authenticate {
   const fields = open(bytes, 'authenticate');
   const list = fields.list('proofs');
   if (list.left > credentialsMax) throw fields.wrong('proofs', `a list of at most ${credentialsMax}`);
-  const proofs = Array.from({ length: list.left }, () => {
+  const authCodes = Array.from({ length: list.left }, () => {
     const item = list.list('a proof');
     const tokenName = item.textOrNull('tokenName');
     if (tokenName !== null && !isTokenName(tokenName)) throw item.wrong('tokenName', 'a token name');
-    return { tokenName, proof: exactly(nonceBytes, 'the proof').read(item, 'proof') };
+    return { tokenName, authCode: exactly(nonceBytes, 'the proof').read(item, 'proof') };
   });
   const extensions = readExtensions(fields);
   fields.end();
-  return { proofs, extensions };
+  return { authCodes, extensions };
 }
 
 function readExtensions(fields: Fields): Extensions {
@@ -110,7 +110,7 @@ const welcomePart = parts.members<Welcome>({
   members: parts.rows(parts.members({ name: parts.text, address: parts.text, peerId: parts.text }), 'a member'),
   nonce: noncePart,
   tokenRequired: parts.boolean,
-  proof: parts.bytesOrNull,
+  authCode: parts.bytesOrNull,
   extensions: parts.trailing({ write: (value, to) => void to.push(Object.entries(value)), read: readExtensions }),
 });
 
@@ -124,12 +124,12 @@ export function decodeWelcome(bytes: Uint8Array): Welcome {
 }
 
 /** The client's reply to a welcome that requires a token. */
-export function encodeProof(proof: Uint8Array): Uint8Array {
-  return frame('proof', encodeArray([proof]));
+export function encodeAuthCode(authCode: Uint8Array): Uint8Array {
+  return frame('proof', encodeArray([authCode]));
 }
 
 /** @throws {RequestError} UPGRADE_REQUIRED, VALIDATION */
-export function decodeProof(bytes: Uint8Array): Uint8Array {
+export function decodeAuthCode(bytes: Uint8Array): Uint8Array {
   return decode(bytes, 'proof', parts.bytes);
 }
 
@@ -195,8 +195,8 @@ export function decodeCancel(bytes: Uint8Array): number {
   return number;
 }
 
-type ClientId = Pick<RequestIdentity, 'clientId' | 'bornMs'>;
-const identifyPart = parts.members<ClientId>({ clientId: clientIdPart, bornMs: parts.integer });
+type ClientId = Pick<RequestIdentity, 'clientId' | 'createdMs'>;
+const identifyPart = parts.members<ClientId>({ clientId: clientIdPart, createdMs: parts.integer });
 
 /** Replaces the client ID of the hello for all later writes. Only for a node that sent the extension `identifyFrames`. */
 export function encodeIdentify(id: ClientId): Uint8Array {
@@ -205,9 +205,9 @@ export function encodeIdentify(id: ClientId): Uint8Array {
 
 /** @throws {RequestError} UPGRADE_REQUIRED, VALIDATION */
 export function decodeIdentify(bytes: Uint8Array): ClientId {
-  const { clientId, bornMs } = decode(bytes, 'identify', identifyPart);
+  const { clientId, createdMs } = decode(bytes, 'identify', identifyPart);
   // Copied, because a view would keep the whole receive buffer alive.
-  return { clientId: new Uint8Array(clientId), bornMs };
+  return { clientId: new Uint8Array(clientId), createdMs };
 }
 
 /** The last frame on a channel, which says why the sender closes it. */

@@ -5,7 +5,7 @@ import { createHash, createHmac, timingSafeEqual } from 'node:crypto';
  * HMAC-SHA-256 over the parts, each prefixed with its length so that the input is unambiguous. Callers name the
  * direction (`client`, `node`) in the first part, which prevents reflection attacks.
  */
-export function proof(token: Uint8Array, ...parts: readonly (Uint8Array | string)[]): Uint8Array {
+export function computeAuthCode(token: Uint8Array, ...parts: readonly (Uint8Array | string)[]): Uint8Array {
   const hmac = createHmac('sha256', createHash('sha256').update(token).digest());
   for (const part of parts) {
     const bytes = typeof part === 'string' ? Buffer.from(part, 'utf8') : part;
@@ -16,11 +16,15 @@ export function proof(token: Uint8Array, ...parts: readonly (Uint8Array | string
   return new Uint8Array(hmac.digest());
 }
 
-export function verifyProof(token: Uint8Array, given: Uint8Array, ...parts: readonly (Uint8Array | string)[]): boolean {
-  return isSameProof(given, proof(token, ...parts));
+export function verifyAuthCode(
+  token: Uint8Array,
+  given: Uint8Array,
+  ...parts: readonly (Uint8Array | string)[]
+): boolean {
+  return isSameAuthCode(given, computeAuthCode(token, ...parts));
 }
 
 /** Compares in constant time. */
-export function isSameProof(given: Uint8Array, expected: Uint8Array): boolean {
+export function isSameAuthCode(given: Uint8Array, expected: Uint8Array): boolean {
   return given.length === expected.length && timingSafeEqual(given, expected);
 }

@@ -9,7 +9,7 @@ export interface RequestIdentity {
   /** 16 random bytes that identify the client across connections. */
   readonly clientId: Uint8Array;
   /** The log time at which the client ID was created, learned from the handshake. */
-  readonly bornMs: number;
+  readonly createdMs: number;
   /** Grows by one with every write of this client; starts at 1. */
   readonly sequence: number;
   /** The lowest sequence number that the client still waits for. Cached responses below it may be discarded. */
@@ -39,7 +39,7 @@ export interface Hello {
   readonly protocolVersion: 1;
   readonly clientId: Uint8Array;
   /** When the client ID was created. Null on first contact, which means the welcome's `logTimeMs`. */
-  readonly bornMs: number | null;
+  readonly createdMs: number | null;
   /** The expected cluster, if known. A node of another cluster refuses the client. */
   readonly clusterId: string | null;
   readonly nonce: Uint8Array;
@@ -57,7 +57,7 @@ export interface Challenge {
 /** The client's reply to a challenge. */
 export interface Authenticate {
   /** An auth code for each credential of the client. `tokenName` is null for a root secret. */
-  readonly proofs: readonly { readonly tokenName: string | null; readonly proof: Uint8Array }[];
+  readonly authCodes: readonly { readonly tokenName: string | null; readonly authCode: Uint8Array }[];
   readonly extensions: Extensions;
 }
 
@@ -75,7 +75,7 @@ export interface Welcome {
   /** The client must send an auth code before any request is served. */
   readonly tokenRequired: boolean;
   /** An HMAC over both nonces, showing that the node knows the token; null without a token. */
-  readonly proof: Uint8Array | null;
+  readonly authCode: Uint8Array | null;
   /** Only in the extended handshake: earlier clients refuse the field. */
   readonly extensions?: Extensions;
 }

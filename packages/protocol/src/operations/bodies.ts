@@ -5,7 +5,7 @@ import { checkData } from '../limits/check-client.ts';
 import { checkText } from '../limits/check-values.ts';
 import { legacyLimits, limits } from '../limits/limits.ts';
 import { definitionOf, definitionOfCode } from './lookup.ts';
-import type { Answers, Command, CommandType, Operation, Query, SystemAnswers } from './table.ts';
+import type { Answers, Command, CommandType, Operation, Query, SystemResults } from './table.ts';
 
 /**
  * Encodes a command. Checks only its size as a whole; see `checkCommand` for the rest.
@@ -79,18 +79,18 @@ export function checkLegacyLimits(request: Command | Query): void {
   }
 }
 
-type AnyAnswers = Answers & SystemAnswers;
+type AnyResponses = Answers & SystemResults;
 
-export function encodeAnswer<O extends Operation | CommandType>(operation: O, answer: AnyAnswers[O]): Uint8Array {
-  return definitionOf(operation).answer.encode(answer);
+export function encodeResponse<O extends Operation | CommandType>(operation: O, response: AnyResponses[O]): Uint8Array {
+  return definitionOf(operation).answer.encode(response);
 }
 
 /**
  * Decodes the response to `operation`; a session's `data` is a view on `body`.
  * @throws {RequestError} VALIDATION
  */
-export function decodeAnswer<O extends Operation | CommandType>(operation: O, body: Uint8Array): AnyAnswers[O] {
-  return definitionOf(operation).answer.decode(body, `the answer to ${operation}`) as AnyAnswers[O];
+export function decodeResponse<O extends Operation | CommandType>(operation: O, body: Uint8Array): AnyResponses[O] {
+  return definitionOf(operation).answer.decode(body, `the answer to ${operation}`) as AnyResponses[O];
 }
 
 function checkSize(body: Uint8Array): void {

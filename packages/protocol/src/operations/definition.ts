@@ -42,7 +42,7 @@ export interface Write<R extends { readonly type: string }, A> extends Definitio
   readonly grows: boolean;
   /** The size of the response that the cluster caches for retries. Omitted if the response is always small. */
   readonly kept?: {
-    readonly bytesOf: (answer: A) => number;
+    readonly bytesOf: (response: A) => number;
     /** An upper bound; undefined if the request does not determine one. */
     readonly bytesMaxOf: (request: R) => number | undefined;
   };
@@ -57,7 +57,7 @@ export interface Query<R extends { readonly type: string }, A> extends Definitio
    */
   readonly isLinearizable: (request: R) => boolean;
   /** Whether a node serves the query even without state or a quorum. Default false. */
-  readonly isAlwaysAnswered?: boolean;
+  readonly isAlwaysServed?: boolean;
   /** Whether the query is a simple lookup, with no scan and no work by other nodes. Default false. */
   readonly isQuick?: boolean;
 }
@@ -93,4 +93,4 @@ export function systemWrite<R extends { readonly type: string }, A>(
 }
 
 export type RequestOfDefinition<D> = D extends { readonly request: Codec<infer R> } ? R : never;
-export type AnswerOfDefinition<D> = D extends { readonly answer: Codec<infer A> } ? A : never;
+export type ResponseOfDefinition<D> = D extends { readonly answer: Codec<infer A> } ? A : never;

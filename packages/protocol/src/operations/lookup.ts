@@ -68,7 +68,7 @@ export function isWrite(request: Request | Command): request is Command {
 }
 
 /** Whether a write may add data, and so needs free disk space. */
-export function needsRoom(operationCode: number): boolean {
+export function needsSpace(operationCode: number): boolean {
   const definition = byCode[operationCode];
   return definition?.kind !== 'query' && definition?.grows === true;
 }
@@ -101,13 +101,13 @@ export function idsOf(command: ClientCommand): readonly string[] {
  * The size that a response counts in the cluster's cache for retries; 0 for operations with small responses. The
  * cluster refuses writes when a client's cache is full, so clients count the same way and wait.
  */
-export function keptBytesOf(operation: Command['type'], answer: object): number {
+export function cachedBytesOf(operation: Command['type'], response: object): number {
   const definition = definitionOf(operation);
-  return definition.kind === 'write' ? (definition.kept?.bytesOf(answer) ?? 0) : 0;
+  return definition.kind === 'write' ? (definition.kept?.bytesOf(response) ?? 0) : 0;
 }
 
 /** An upper bound on the size of a command's cached response; undefined if unknown in advance, as for `take`. */
-export function keptBytesMaxOf(command: Command): number | undefined {
+export function cachedBytesMaxOf(command: Command): number | undefined {
   const definition = definitionOf(command.type);
   return definition.kind === 'write' && definition.kept !== undefined ? definition.kept.bytesMaxOf(command) : 0;
 }
@@ -133,9 +133,9 @@ export function isLinearizable(query: Query): boolean {
 }
 
 /** Whether a node serves the query even without state or a quorum. */
-export function isAlwaysAnswered(query: Query): boolean {
+export function isAlwaysServed(query: Query): boolean {
   const definition = definitionOf(query.type);
-  return definition.kind === 'query' && definition.isAlwaysAnswered === true;
+  return definition.kind === 'query' && definition.isAlwaysServed === true;
 }
 
 /** Whether a healthy node responds promptly: true for lookups and writes, false for scans. */

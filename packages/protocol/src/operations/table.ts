@@ -23,7 +23,7 @@ import { stats } from './cluster/stats.ts';
 import { status } from './cluster/status.ts';
 import { time } from './cluster/time.ts';
 import { createToken, listTokens, revokeToken } from './cluster/tokens.ts';
-import type { AnswerOfDefinition, RequestOfDefinition } from './definition.ts';
+import type { RequestOfDefinition, ResponseOfDefinition } from './definition.ts';
 import { access } from './internal/access.ts';
 import { effects, execute } from './internal/execute.ts';
 import { expire } from './internal/expire.ts';
@@ -156,7 +156,7 @@ export type OperationType = Operation | CommandType;
 export type RequestOf<T extends OperationType> = Extract<Request | SystemCommand, { readonly type: T }>;
 /** The response type of each operation. */
 export type Answers = {
-  [D in WriteDefinition | QueryDefinition as D['type']]: AnswerOfDefinition<D>;
+  [D in WriteDefinition | QueryDefinition as D['type']]: ResponseOfDefinition<D>;
 };
 /** The result of each internal command, as returned to the proposing node. */
-export type SystemAnswers = { [D in SystemWriteDefinition as D['type']]: AnswerOfDefinition<D> };
+export type SystemResults = { [D in SystemWriteDefinition as D['type']]: ResponseOfDefinition<D> };

@@ -18,7 +18,7 @@ export interface Overview {
   /** Cluster-wide samples, oldest first. */
   readonly history: History;
   /** Recent cluster events, newest first. */
-  readonly happened: readonly Happening[];
+  readonly happened: readonly ClusterEvent[];
   /** The leader's time in each phase of a write over the last minute, longest first. Empty if unknown. */
   readonly writeParts: readonly { readonly name: string; readonly medianMs: number }[];
   /** The busiest tokens and clients of all nodes, most requests first. Absent before version 0.3.0. */
@@ -152,7 +152,7 @@ export interface History {
   readonly writeP99Ms?: readonly (number | null)[];
 }
 
-export interface Happening {
+export interface ClusterEvent {
   readonly atMs: number;
   /** Such as `leader`, `member`, `majority`, `disk`, `backup`, `admin`. */
   readonly kind: string;

@@ -103,11 +103,11 @@ describe('§5.3 log replication: what a follower does', () => {
       });
       cluster.inject('MsgApp', 1, { from: 2, term: 3, index, logTerm });
       cluster.work(1);
-      const [answer] = cluster.take(2);
-      const { reject, index: answered, rejectHint, logTerm: hintTerm } = answer as Message;
-      const shown = reject ? { reject, index: answered, rejectHint, logTerm: hintTerm } : { reject, index: answered };
+      const [response] = cluster.take(2);
+      const { reject, index: responded, rejectHint, logTerm: hintTerm } = response as Message;
+      const shown = reject ? { reject, index: responded, rejectHint, logTerm: hintTerm } : { reject, index: responded };
       assert.deepEqual(shown, expected);
-      assert.equal(answer?.term, 3);
+      assert.equal(response?.term, 3);
     });
   }
 

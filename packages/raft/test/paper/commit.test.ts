@@ -134,7 +134,7 @@ describe('§5.4.2 commitment', () => {
   });
 
   // Which of the other voters answer, and whether that is enough.
-  for (const [voters, answering, isCommitted] of [
+  for (const [voters, responding, isCommitted] of [
     [1, [], true],
     [3, [], false],
     [3, [2], true],
@@ -144,11 +144,11 @@ describe('§5.4.2 commitment', () => {
     [5, [4, 5], true],
     [5, [2, 3, 4, 5], true],
   ] as const) {
-    it(`comes ${isCommitted ? '' : 'not '}with the responses of [${answering}] in a cluster of ${voters}`, () => {
+    it(`comes ${isCommitted ? '' : 'not '}with the responses of [${responding}] in a cluster of ${voters}`, () => {
       const cluster = new Cluster({ voters });
       const { raw } = cluster.elect(1);
       const { commitIndex } = raw;
-      cluster.isDelivered = ({ from, type }) => type !== 'MsgAppResp' || answering.some((id) => id === from);
+      cluster.isDelivered = ({ from, type }) => type !== 'MsgAppResp' || responding.some((id) => id === from);
       raw.propose(bytes('x'));
       cluster.settle();
       assert.equal(raw.commitIndex, commitIndex + (isCommitted ? 1 : 0));

@@ -129,7 +129,7 @@ describe('§5.2 leader election', () => {
       assert.deepEqual([raw.state, raw.term, raw.status().vote], ['StateCandidate', term, 1]);
       cluster.work(1);
       assert.deepEqual(
-        cluster.messages.map(({ type, to, term: asked }) => [type, to, asked]),
+        cluster.messages.map(({ type, to, term: requested }) => [type, to, requested]),
         [
           ['MsgVote', 2, term],
           ['MsgVote', 3, term],
@@ -139,7 +139,7 @@ describe('§5.2 leader election', () => {
   }
 
   // y: granted, n: refused, anything else: no response. The candidate's own vote comes first.
-  for (const [answers, outcome] of [
+  for (const [responses, outcome] of [
     ['y', 'StateLeader'],
     ['yyy', 'StateLeader'],
     ['yy_', 'StateLeader'],
@@ -155,14 +155,14 @@ describe('§5.2 leader election', () => {
     ['yyyn', 'StateLeader'],
     ['yynn', 'StateFollower'],
   ] as const) {
-    it(`with the responses ${answers} ends as ${outcome}`, () => {
-      const cluster = new Cluster({ voters: answers.length });
+    it(`with the responses ${responses} ends as ${outcome}`, () => {
+      const cluster = new Cluster({ voters: responses.length });
       const { raw } = cluster.node(1);
       raw.campaign();
       cluster.work(1);
-      for (const [position, answer] of [...answers].entries()) {
-        if (position === 0 || answer === '_') continue;
-        cluster.inject('MsgVoteResp', 1, { from: position + 1, term: raw.term, reject: answer === 'n' });
+      for (const [position, response] of [...responses].entries()) {
+        if (position === 0 || response === '_') continue;
+        cluster.inject('MsgVoteResp', 1, { from: position + 1, term: raw.term, reject: response === 'n' });
       }
       assert.equal(raw.state, outcome);
     });

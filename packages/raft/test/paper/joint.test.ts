@@ -92,12 +92,12 @@ describe('thesis §4.3 joint consensus', () => {
   });
 
   it('confirms reads by a majority of both halves', () => {
-    for (const [silent, isAnswered] of halves) {
+    for (const [silent, isServed] of halves) {
       const cluster = joint();
       cluster.isolate(...silent);
       cluster.node(1).raw.readIndex(1);
       cluster.settle();
-      assert.equal(cluster.node(1).reads.length === 1, isAnswered, `without ${silent}`);
+      assert.equal(cluster.node(1).reads.length === 1, isServed, `without ${silent}`);
     }
   });
 

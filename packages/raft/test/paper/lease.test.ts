@@ -24,7 +24,7 @@ function beat(cluster: Cluster, count: number): void {
 }
 
 /** Whether node 1 answers a read without hearing from anybody. */
-function answersAlone(cluster: Cluster): boolean {
+function servesLocally(cluster: Cluster): boolean {
   const { raw, reads } = cluster.node(1);
   const isDelivered = cluster.isDelivered;
   cluster.isDelivered = () => false;
@@ -37,8 +37,8 @@ function answersAlone(cluster: Cluster): boolean {
 
 describe('thesis §6.4.1 lease reads', () => {
   it('are disabled by default', () => {
-    assert.equal(answersAlone(leased({ readPolicy: 'readIndex' })), false);
-    assert.equal(answersAlone(leased()), true);
+    assert.equal(servesLocally(leased({ readPolicy: 'readIndex' })), false);
+    assert.equal(servesLocally(leased()), true);
   });
 
   it('cannot be had without check-quorum, on which they rest', () => {
@@ -55,12 +55,12 @@ describe('thesis §6.4.1 lease reads', () => {
 
   it('take a round as long as no heartbeat of this leader was confirmed', () => {
     const cluster = led();
-    assert.equal(answersAlone(cluster), false);
+    assert.equal(servesLocally(cluster), false);
     cluster.node(1).raw.readIndex(7);
     cluster.settle();
     assert(cluster.node(1).reads.some(({ context }) => context === 7));
     // That round was as good as a heartbeat.
-    assert.equal(answersAlone(cluster), true);
+    assert.equal(servesLocally(cluster), true);
   });
 
   it('end before any other node may be elected, counted from when the heartbeat was sent', () => {
@@ -69,7 +69,7 @@ describe('thesis §6.4.1 lease reads', () => {
     for (let ticks = 1; ticks <= 9; ticks++) {
       cluster.tick(1);
       cluster.settle();
-      assert.equal(answersAlone(cluster), ticks < 8, `${ticks} ticks after the last heartbeat that was confirmed`);
+      assert.equal(servesLocally(cluster), ticks < 8, `${ticks} ticks after the last heartbeat that was confirmed`);
     }
     assert.equal(cluster.node(1).raw.isLeader, true);
   });
@@ -83,22 +83,22 @@ describe('thesis §6.4.1 lease reads', () => {
     assert(heartbeat !== undefined);
     cluster.node(2).raw.step(heartbeat);
     cluster.work(2);
-    const [answer] = cluster.take(1, { type: 'MsgHeartbeatResp' });
-    assert(answer !== undefined);
+    const [response] = cluster.take(1, { type: 'MsgHeartbeatResp' });
+    assert(response !== undefined);
     beat(cluster, 7);
-    assert.equal(answersAlone(cluster), false);
-    cluster.node(1).raw.step(answer);
+    assert.equal(servesLocally(cluster), false);
+    cluster.node(1).raw.step(response);
     // The response is to the heartbeat of 7 ticks ago: that lease lasts one tick more, not eight.
-    assert.equal(answersAlone(cluster), true);
+    assert.equal(servesLocally(cluster), true);
     beat(cluster, 1);
-    assert.equal(answersAlone(cluster), false);
+    assert.equal(servesLocally(cluster), false);
   });
 
   it('need the responses of a majority of voters', () => {
     const cluster = leased({ voters: 5, learners: 2 });
     cluster.isDelivered = ({ from, to }) => [1, 2, 6, 7].includes(from) && [1, 2, 6, 7].includes(to);
     beat(cluster, 8);
-    assert.equal(answersAlone(cluster), false);
+    assert.equal(servesLocally(cluster), false);
   });
 
   it('stop while leadership is handed over, and go on when that is called off', () => {
@@ -109,9 +109,9 @@ describe('thesis §6.4.1 lease reads', () => {
     cluster.settle();
     // Node 2 lags and is not asked to campaign yet.
     raw.transferLeader(2);
-    assert.equal(answersAlone(cluster), false);
+    assert.equal(servesLocally(cluster), false);
     raw.transferLeader(1);
-    assert.equal(answersAlone(cluster), true);
+    assert.equal(servesLocally(cluster), true);
   });
 
   it('stay off for the term after a transfer, however late its target campaigns (etcd-io/raft#99)', () => {
@@ -125,7 +125,7 @@ describe('thesis §6.4.1 lease reads', () => {
     beat(cluster, 10);
     assert.equal(raw.status().leadTransferee, 0);
     assert.equal(raw.isLeader, true);
-    assert.equal(answersAlone(cluster), false);
+    assert.equal(servesLocally(cluster), false);
     // And right so: now it arrives, and the others vote at once.
     cluster.isolate(1);
     cluster.node(2).raw.step(late);
@@ -186,7 +186,7 @@ describe('thesis §6.4.1 lease reads', () => {
     assert.equal(raw.term, 5);
     raw.campaign();
     cluster.settle();
-    assert.equal(answersAlone(cluster), true);
+    assert.equal(servesLocally(cluster), true);
     assert.equal(raw.isLeader, false);
     cluster.tick(2, 10);
     raw.campaign();

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { Cluster, PRODUCT } from '../cluster.ts';
-import { answer, voter } from './voter.ts';
+import { voteResponse, voter } from './voter.ts';
 
 describe('thesis §9.6 pre-vote', () => {
   it('raises no term when the pre-candidate cannot win', () => {
@@ -48,21 +48,21 @@ describe('thesis §9.6 pre-vote', () => {
       cluster.messages.map(({ reject }) => reject),
       [false, false],
     );
-    assert.equal(answer(cluster, { from: 2 })?.reject, false);
-    assert.equal(answer(cluster, { from: 3 })?.reject, true);
+    assert.equal(voteResponse(cluster, { from: 2 })?.reject, false);
+    assert.equal(voteResponse(cluster, { from: 3 })?.reject, true);
   });
 
   it('is granted by a follower that forgot its leader, and not by one that hears it', () => {
     const cluster = new Cluster(PRODUCT);
     const { raw } = cluster.elect(1);
-    const ask = () => {
+    const request = () => {
       cluster.inject('MsgPreVote', 2, { from: 3, term: raw.term + 1, index: 99, logTerm: raw.term });
       cluster.work(2);
       return cluster.messages.pop();
     };
-    assert.equal(ask(), undefined);
+    assert.equal(request(), undefined);
     cluster.node(2).raw.forgetLeader();
-    assert.equal(ask()?.reject, false);
+    assert.equal(request()?.reject, false);
     assert.equal(cluster.node(2).raw.term, raw.term);
   });
 

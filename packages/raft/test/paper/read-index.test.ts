@@ -9,7 +9,7 @@ function heartbeatsTo(cluster: Cluster, id: number): Message[] {
 }
 
 /** Delivers heartbeats to a peer and takes its responses. */
-function answersOf(cluster: Cluster, id: number, heartbeats: readonly Message[]): Message[] {
+function responsesOf(cluster: Cluster, id: number, heartbeats: readonly Message[]): Message[] {
   for (const heartbeat of heartbeats) cluster.node(id).raw.step(heartbeat);
   cluster.work(id);
   return cluster.take(1, { type: 'MsgHeartbeatResp' });
@@ -106,7 +106,7 @@ describe('thesis §6.4 read index', () => {
     for (const context of [1, 2, 3]) raw.readIndex(context);
     const heartbeats = heartbeatsTo(cluster, 2);
     assert.equal(heartbeats.length, 3);
-    for (const answer of answersOf(cluster, 2, heartbeats.slice(1, 2))) raw.step(answer);
+    for (const response of responsesOf(cluster, 2, heartbeats.slice(1, 2))) raw.step(response);
     cluster.work(1);
     assert.deepEqual(
       reads.map(({ context }) => context),
@@ -118,16 +118,16 @@ describe('thesis §6.4 read index', () => {
     const cluster = led({ voters: 5 });
     const { raw, reads } = cluster.node(1);
     raw.readIndex(1);
-    const early = answersOf(cluster, 2, heartbeatsTo(cluster, 2));
-    for (const answer of early) raw.step(answer);
+    const early = responsesOf(cluster, 2, heartbeatsTo(cluster, 2));
+    for (const response of early) raw.step(response);
     raw.readIndex(2);
     cluster.work(1);
     cluster.messages = [];
     // The same response again and again, also as if from a second peer: a majority of five needs two responses.
     for (let repeat = 0; repeat < 5; repeat++) {
-      for (const answer of early) raw.step(answer);
+      for (const response of early) raw.step(response);
     }
-    for (const answer of early) raw.step({ ...answer, from: 3 });
+    for (const response of early) raw.step({ ...response, from: 3 });
     cluster.work(1);
     assert.deepEqual(
       reads.map(({ context }) => context),
@@ -139,11 +139,11 @@ describe('thesis §6.4 read index', () => {
     const cluster = led();
     const { raw, reads } = cluster.node(1);
     cluster.tick(1);
-    const ordinary = answersOf(cluster, 2, heartbeatsTo(cluster, 2));
+    const ordinary = responsesOf(cluster, 2, heartbeatsTo(cluster, 2));
     assert.equal(ordinary.length, 1);
     raw.readIndex(1);
     cluster.work(1);
-    for (const answer of ordinary) raw.step(answer);
+    for (const response of ordinary) raw.step(response);
     cluster.work(1);
     assert.deepEqual(reads, []);
   });
@@ -152,13 +152,13 @@ describe('thesis §6.4 read index', () => {
     const cluster = led();
     const { raw, reads } = cluster.node(1);
     raw.readIndex(9);
-    const first = answersOf(cluster, 2, heartbeatsTo(cluster, 2));
-    for (const answer of first) raw.step(answer);
+    const first = responsesOf(cluster, 2, heartbeatsTo(cluster, 2));
+    for (const response of first) raw.step(response);
     cluster.work(1);
     assert.equal(reads.length, 1);
     raw.readIndex(9);
     cluster.work(1);
-    for (const answer of first) raw.step(answer);
+    for (const response of first) raw.step(response);
     cluster.work(1);
     assert.equal(reads.length, 1);
   });
@@ -167,7 +167,7 @@ describe('thesis §6.4 read index', () => {
     const cluster = led({ learners: 1 });
     const { raw, reads } = cluster.node(1);
     raw.readIndex(1);
-    for (const answer of answersOf(cluster, 4, heartbeatsTo(cluster, 4))) raw.step(answer);
+    for (const response of responsesOf(cluster, 4, heartbeatsTo(cluster, 4))) raw.step(response);
     cluster.work(1);
     assert.deepEqual(reads, []);
   });

@@ -16,9 +16,9 @@ describe('§5.1 terms', () => {
         const term = raw.term + 3;
         // The log is not up to date, so that no vote hides the change of term behind another.
         cluster.inject(type, 1, { from: 2, term, logTerm: 1, index: 1 });
-        const isAskedToCampaign = type === 'MsgTimeoutNow';
-        assert.equal(raw.term, isAskedToCampaign ? term + 1 : term);
-        assert.equal(raw.state, isAskedToCampaign ? 'StateCandidate' : 'StateFollower');
+        const isTimeoutNow = type === 'MsgTimeoutNow';
+        assert.equal(raw.term, isTimeoutNow ? term + 1 : term);
+        assert.equal(raw.state, isTimeoutNow ? 'StateCandidate' : 'StateFollower');
         assert.equal(raw.lead, FROM_LEADER.includes(type) ? 2 : 0);
         // The term is durable before anything that was said in it leaves.
         assert.equal(cluster.processReady(1).mustSync, true);
@@ -68,8 +68,8 @@ describe('§5.1 terms', () => {
       for (const type of ['MsgApp', 'MsgHeartbeat'] as const) {
         cluster.inject(type, 1, { from: 3, term: term - 1 });
         cluster.work(1);
-        const answers = cluster.take(3).map((answer) => [answer.type, answer.term]);
-        assert.deepEqual(answers, isTold ? [['MsgAppResp', term]] : []);
+        const responses = cluster.take(3).map((response) => [response.type, response.term]);
+        assert.deepEqual(responses, isTold ? [['MsgAppResp', term]] : []);
       }
     }
   });

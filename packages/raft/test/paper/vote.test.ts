@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { Cluster } from '../cluster.ts';
-import { answer, voter } from './voter.ts';
+import { voteResponse, voter } from './voter.ts';
 
 describe('§5.4.1 election restriction: a vote', () => {
   for (const [why, candidate] of [
@@ -9,7 +9,7 @@ describe('§5.4.1 election restriction: a vote', () => {
     ['shorter, but ends in a later term', { index: 2, logTerm: 3 }],
   ] as const) {
     it(`is given to a candidate whose log is ${why}`, () => {
-      const response = answer(voter(), candidate);
+      const response = voteResponse(voter(), candidate);
       assert.deepEqual([response?.type, response?.reject, response?.term], ['MsgVoteResp', false, 4]);
     });
   }
@@ -20,29 +20,29 @@ describe('§5.4.1 election restriction: a vote', () => {
   ] as const) {
     it(`is refused to a candidate whose log is ${why}`, () => {
       const cluster = voter();
-      assert.equal(answer(cluster, candidate)?.reject, true);
+      assert.equal(voteResponse(cluster, candidate)?.reject, true);
       // The term moves on all the same, and the vote stays free for a better candidate of that term.
       assert.equal(cluster.node(1).raw.term, 4);
-      assert.equal(answer(cluster, { from: 3 })?.reject, false);
+      assert.equal(voteResponse(cluster, { from: 3 })?.reject, false);
     });
   }
 
   it('is not answered at all to a candidate of an older term', () => {
-    assert.equal(answer(voter(), { term: 2 }), undefined);
+    assert.equal(voteResponse(voter(), { term: 2 }), undefined);
   });
 
   it('is given once in a term, and again to the same candidate', () => {
     const cluster = voter();
-    assert.equal(answer(cluster, { from: 2 })?.reject, false);
-    assert.equal(answer(cluster, { from: 3 })?.reject, true);
-    assert.equal(answer(cluster, { from: 2 })?.reject, false);
+    assert.equal(voteResponse(cluster, { from: 2 })?.reject, false);
+    assert.equal(voteResponse(cluster, { from: 3 })?.reject, true);
+    assert.equal(voteResponse(cluster, { from: 2 })?.reject, false);
   });
 
   it('survives a restart', () => {
     const cluster = voter();
-    assert.equal(answer(cluster, { from: 2 })?.reject, false);
+    assert.equal(voteResponse(cluster, { from: 2 })?.reject, false);
     cluster.node(1).restart();
-    assert.equal(answer(cluster, { from: 3 })?.reject, true);
+    assert.equal(voteResponse(cluster, { from: 3 })?.reject, true);
   });
 
   it('leaves the node only after it is durable, with term and vote in the same write', () => {
@@ -63,9 +63,9 @@ describe('§5.4.1 election restriction: a vote', () => {
     ] as const) {
       const cluster = voter({ electionTicks: 10, random: () => 0 });
       // A refusal that brings it into the term: what comes after it does not begin a new one.
-      answer(cluster, { index: 4, from: 3 });
+      voteResponse(cluster, { index: 4, from: 3 });
       cluster.tick(1, 9);
-      answer(cluster, candidate);
+      voteResponse(cluster, candidate);
       cluster.tick(1);
       assert.equal(cluster.node(1).raw.state, state);
     }
@@ -77,7 +77,7 @@ describe('§5.4.1 election restriction: a vote', () => {
     cluster.work(1);
     cluster.inject('MsgHeartbeat', 1, { from: 3, term: 4 });
     assert.equal(cluster.node(1).raw.state, 'StateFollower');
-    assert.equal(answer(cluster, { from: 2, term: 4, index: 99, logTerm: 3 })?.reject, true);
+    assert.equal(voteResponse(cluster, { from: 2, term: 4, index: 99, logTerm: 3 })?.reject, true);
   });
 
   it('is given by learners too, who may not know yet that they were promoted', () => {

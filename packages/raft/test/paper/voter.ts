@@ -12,7 +12,7 @@ export function voter(options: ClusterOptions = {}): Cluster {
 }
 
 /** How node 1 answers a candidate, after its storage did the work. */
-export function answer(cluster: Cluster, candidate: Partial<Message>): Message | undefined {
+export function voteResponse(cluster: Cluster, candidate: Partial<Message>): Message | undefined {
   cluster.inject('MsgVote', 1, { from: 2, term: 4, index: 5, logTerm: 2, ...candidate });
   cluster.work(1);
   return cluster.messages.pop();

@@ -83,13 +83,13 @@ async function examine(connection: RedisConnection, scope: Scope, isEncrypted: b
   }
 
   // These commands go last, because some services disconnect a client that sends them.
-  const ask = (...command: string[]): Promise<unknown> => connection.tryCall(command).catch(() => undefined);
-  const sentinels = await ask('PUBSUB', 'NUMSUB', '__sentinel__:hello');
-  const slowLog = await ask('SLOWLOG', 'GET', '128');
-  const policy = await ask('CONFIG', 'GET', 'maxmemory-policy');
-  const keyEvents = await ask('CONFIG', 'GET', 'notify-keyspace-events');
-  const timeout = await ask('CONFIG', 'GET', 'timeout');
-  const clientAuth = isEncrypted ? await ask('CONFIG', 'GET', 'tls-auth-clients') : undefined;
+  const query = (...command: string[]): Promise<unknown> => connection.tryCall(command).catch(() => undefined);
+  const sentinels = await query('PUBSUB', 'NUMSUB', '__sentinel__:hello');
+  const slowLog = await query('SLOWLOG', 'GET', '128');
+  const policy = await query('CONFIG', 'GET', 'maxmemory-policy');
+  const keyEvents = await query('CONFIG', 'GET', 'notify-keyspace-events');
+  const timeout = await query('CONFIG', 'GET', 'timeout');
+  const clientAuth = isEncrypted ? await query('CONFIG', 'GET', 'tls-auth-clients') : undefined;
   const valueIn = (pair: unknown): string | undefined => (Array.isArray(pair) ? pair[1]?.toString() : undefined);
   const scriptMs = ([, , micros, args]: unknown[]): number =>
     /^eval/i.test(String(args)) ? Number(micros) / 1_000 : 0;

@@ -1,6 +1,6 @@
 /** Collects the IDs of changed sessions from the cluster's event history, which is the same on every node. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { type EventFilter, type EventPlace, isBefore, recoveryRevisionGap } from '@holdfast/protocol';
+import { type EventCursor, type EventFilter, isBefore, recoveryRevisionGap } from '@holdfast/protocol';
 import { type ClusterClient, currentPosition, ignoring, requestOptions } from '../cluster-client.ts';
 import { pendingMax } from '../migration.ts';
 
@@ -10,14 +10,14 @@ export type Change = 'write' | 'touch';
 /** The history is short, so it is read in the background even while a long copy runs. */
 const pollMs = 25;
 
-export class ChangeFeed {
+export class ChangeCollector {
   readonly #client: ClusterClient;
   readonly #includes: (id: string) => boolean;
   readonly #filters: readonly EventFilter[];
   /** Oldest change first. */
   readonly #pending = new Map<string, Change>();
   /** All earlier events have been seen. */
-  #position: EventPlace = { revision: 0, order: 0 };
+  #position: EventCursor = { revision: 0, order: 0 };
   #queue: Promise<unknown> = Promise.resolve();
   #isClosed = false;
   /** Set when changes may have been missed. */
@@ -74,7 +74,7 @@ export class ChangeFeed {
     this.#isClosed = true;
   }
 
-  async #read(filter: EventFilter, end: EventPlace): Promise<void> {
+  async #read(filter: EventFilter, end: EventCursor): Promise<void> {
     for (let from = this.#position; isBefore(from, end); ) {
       const query = { type: 'watch', from, filter, waitMs: 0 } as const;
       // A restore also empties the history.

@@ -6,7 +6,7 @@ import type { RedisConnection } from '../redis/connection.ts';
 import { scanKeys } from '../redis/scan.ts';
 import { countKeys } from '../redis/server.ts';
 import { databasesIn, isEverything } from '../scope.ts';
-import { ChangeFeed } from './change-feed.ts';
+import { ChangeCollector } from './change-feed.ts';
 import type { ExportContext } from './context.ts';
 import { SessionCopier } from './session-copier.ts';
 
@@ -22,7 +22,7 @@ export class Exporter {
   readonly #context: ExportContext;
   readonly #connection: RedisConnection;
   readonly #copier: SessionCopier;
-  readonly #feed: ChangeFeed;
+  readonly #feed: ChangeCollector;
   #progress = startOf('copying');
   #upToDateAtMs: number | undefined;
 
@@ -33,7 +33,7 @@ export class Exporter {
     this.#copier = new SessionCopier(context, connection, () => this.#step());
     // Only a scope within one database can belong to a scoped token, which needs these filters.
     const filters = scope.database === undefined ? [{}] : reader.filters();
-    this.#feed = new ChangeFeed(client, filters, (id) => reader.includes(id));
+    this.#feed = new ChangeCollector(client, filters, (id) => reader.includes(id));
   }
 
   async run(): Promise<SyncResult> {

@@ -40,10 +40,9 @@ function parseTcpUrl(text: string): RedisAddress {
   if (!/^\d{0,5}$/.test(path)) throw refusal('the path of the Redis URL must be a database number');
   // Some libraries read these parameters. To ignore them would copy other databases, or send the password unencrypted.
   for (const [name, value] of url.searchParams) {
-    const asksForTls = /^(ssl|tls)$/.test(name) && !/^(false|0)$/i.test(value) && url.protocol === 'redis:';
+    const wantsTls = /^(ssl|tls)$/.test(name) && !/^(false|0)$/i.test(value) && url.protocol === 'redis:';
     const selectsDatabase = /^(db|database)$/.test(name) && value !== path;
-    if (asksForTls || selectsDatabase)
-      throw invalid(`the parameter ${name} of the Redis URL is not supported`, example);
+    if (wantsTls || selectsDatabase) throw invalid(`the parameter ${name} of the Redis URL is not supported`, example);
   }
   const decoded = (part: string) => (part === '' ? undefined : decode(part));
   return {

@@ -4,7 +4,7 @@
  */
 import { formatTime } from '@holdfast/base';
 import {
-  type EventPlace,
+  type EventCursor,
   invalid,
   isBefore,
   RequestError,
@@ -24,7 +24,7 @@ const usedOnBothSides =
   'copied: stop the instances that still use Redis';
 
 interface Replay {
-  readonly end: EventPlace;
+  readonly end: EventCursor;
   /** The events that compaction has removed. Touches are retained separately, and usually go first. */
   readonly lost: 'nothing' | 'touches' | 'changes';
 }
@@ -36,11 +36,11 @@ export class ApplicationWrites {
   readonly #written = new Set<string>();
   /** The keys, by ID, that Redis still had after an application wrote them. Their copies may have lost the import's tag. */
   readonly onBothSides = new Map<string, Buffer>();
-  position: EventPlace;
+  position: EventCursor;
   /** Describes the first application write during this run. */
   change: string | undefined;
 
-  constructor(client: ClusterClient, scope: Scope, warn: (message: string) => void, position: EventPlace) {
+  constructor(client: ClusterClient, scope: Scope, warn: (message: string) => void, position: EventCursor) {
     this.#client = client;
     this.#scope = scope;
     this.#warn = warn;
@@ -117,7 +117,7 @@ export class ApplicationWrites {
   }
 
   /** Visits the application writes from `start` up to now. */
-  async #replay(start: EventPlace, visit: (event: SessionEvent) => void, touches = true): Promise<Replay> {
+  async #replay(start: EventCursor, visit: (event: SessionEvent) => void, touches = true): Promise<Replay> {
     const end = await currentPosition(this.#client);
     for (let from = start; isBefore(from, end); ) {
       const query = { type: 'watch', from, filter: { touches }, waitMs: 0 } as const;

@@ -1,6 +1,13 @@
 /** The state that an import leaves for later runs: one session per source and scope, outside all Redis databases. */
 import { createHash } from 'node:crypto';
-import { decodeStored, type EventPlace, encodeValue, formatPlace, parsePlace, storeCommand } from '@holdfast/protocol';
+import {
+  decodeStored,
+  type EventCursor,
+  encodeValue,
+  formatCursor,
+  parseCursor,
+  storeCommand,
+} from '@holdfast/protocol';
 import { databaseSign } from '@holdfast/redis/values';
 import { type ClusterClient, listSessions, requestOptions } from '../cluster-client.ts';
 import { decodeScope, encodeScope, type Scope, type StoredScope } from '../scope.ts';
@@ -18,7 +25,7 @@ export interface Checkpoint {
   /** Undefined in legacy checkpoints, which were written before version 0.2. */
   readonly source: SourceIdentity | undefined;
   /** The cluster's events before this position have been examined. */
-  readonly position: EventPlace;
+  readonly position: EventCursor;
   /** The import may have written after `position`. */
   readonly isOpen: boolean;
   /** Describes the first application write that was detected. */
@@ -45,7 +52,7 @@ export async function readCheckpoints(client: ClusterClient): Promise<Checkpoint
       checkpoints.push({
         scope: decodeScope(scope),
         source: source ?? undefined,
-        position: parsePlace(place),
+        position: parseCursor(place),
         isOpen,
         change: change ?? undefined,
       });
@@ -57,7 +64,7 @@ export async function readCheckpoints(client: ClusterClient): Promise<Checkpoint
 export async function writeCheckpoint(client: ClusterClient, checkpoint: Checkpoint): Promise<void> {
   const { scope, source = null, position, isOpen, change = null } = checkpoint;
   const id = idPrefix + hashOf(scope) + (source === null ? '' : `:${source.name}`);
-  const stored: Stored = { ...encodeScope(scope), source, place: formatPlace(position), isOpen, change };
+  const stored: Stored = { ...encodeScope(scope), source, place: formatCursor(position), isOpen, change };
   await client.execute<'store'>(storeCommand(id, encodeValue(stored), { tags: [tag] }), requestOptions);
 }
 

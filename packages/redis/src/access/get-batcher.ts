@@ -1,4 +1,4 @@
-import { PassingMap, Threshold } from '@holdfast/base';
+import { Threshold, TransientMap } from '@holdfast/base';
 import { getBatchBytes, LARGE_READ_BYTES, type Principal } from '@holdfast/frontend';
 import { type Answers, type ReplyTarget, RequestError } from '@holdfast/protocol';
 import { failed } from '../execution/dispatcher.ts';
@@ -33,7 +33,7 @@ type Values = Answers['redis-get']['values'];
  */
 export class GetBatcher {
   readonly #ports: GetBatcherPorts;
-  readonly #batches = new PassingMap<object, Batch>();
+  readonly #batches = new TransientMap<object, Batch>();
 
   constructor(ports: GetBatcherPorts) {
     this.#ports = ports;
@@ -97,7 +97,7 @@ function send({ runs, ids }: Batch): void {
 
 function targetOf(runs: readonly Run[], settle: (values: Values) => void): ReplyTarget {
   return {
-    reply: (_number, _operation, answer) => settle((answer as Answers['redis-get']).values),
+    reply: (_number, _operation, response) => settle((response as Answers['redis-get']).values),
     fail(_number, failure) {
       const error = new RequestError(failure);
       // One bad key must not fail the others, and a failover may have taken the request to an older node.

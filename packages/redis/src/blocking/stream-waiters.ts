@@ -3,7 +3,7 @@ import type { RequestService } from '@holdfast/frontend';
 import type { ClusterAccess } from '../access/cluster-access.ts';
 import { Call } from '../commands/call.ts';
 import { positionsOf, readOptions, streamProbe } from '../commands/streams/reads.ts';
-import { type Dispatcher, runBytes, runUnits } from '../execution/dispatcher.ts';
+import { type RunDispatcher, runBytes, runUnits } from '../execution/dispatcher.ts';
 import { LateWrite, OutcomeUnknown, Overloaded } from '../execution/problems.ts';
 import type { Outcome } from '../execution/unit.ts';
 import { EncodedReply, isError, type Reply, ReplyError, type Status } from '../protocol/reply.ts';
@@ -28,10 +28,10 @@ const probeName = Buffer.from(streamProbe.name);
  * or a new consumer.
  */
 export class StreamWaiters extends Waiters {
-  readonly #dispatcher: Dispatcher;
+  readonly #dispatcher: RunDispatcher;
   readonly #queries = new WeakMap<Waiter, Query>();
 
-  constructor(requests: RequestService, cluster: ClusterAccess, dispatcher: Dispatcher) {
+  constructor(requests: RequestService, cluster: ClusterAccess, dispatcher: RunDispatcher) {
     super(requests, cluster);
     this.#dispatcher = dispatcher;
   }

@@ -51,7 +51,7 @@ export class Peers {
   }
 
   /** Resolves to undefined if the peer did not respond. */
-  ask(nodeId: number, request: Request): Promise<Fields | undefined> {
+  request(nodeId: number, request: Request): Promise<Fields | undefined> {
     return this.of(nodeId)
       .request(encodeArray(request))
       .then(fieldsOf)
@@ -59,12 +59,12 @@ export class Peers {
   }
 
   /** Resolves to the first non-empty response that `suffices`, or to undefined if there is none. */
-  find(request: Request, suffices = (_answer: Fields): boolean => true): Promise<Fields | undefined> {
+  find(request: Request, suffices = (_response: Fields): boolean => true): Promise<Fields | undefined> {
     return new Promise((resolve, reject) => {
       const search = async (nodeId: number): Promise<void> => {
         const peer = this.of(nodeId);
-        const answer = peer.isSilent ? undefined : await peer.unlessSilent(this.ask(nodeId, request));
-        if (answer?.left && suffices(answer)) resolve(answer);
+        const response = peer.isSilent ? undefined : await peer.unlessSilent(this.request(nodeId, request));
+        if (response?.left && suffices(response)) resolve(response);
       };
       Promise.all(this.reachable.map(search)).then(() => resolve(undefined), reject);
     });
@@ -72,6 +72,6 @@ export class Peers {
 
   /** A silent peer gets the request too, because it may only be busy. */
   async broadcast(request: Request): Promise<void> {
-    await Promise.all(this.reachable.map((nodeId) => this.of(nodeId).unlessSilent(this.ask(nodeId, request))));
+    await Promise.all(this.reachable.map((nodeId) => this.of(nodeId).unlessSilent(this.request(nodeId, request))));
   }
 }

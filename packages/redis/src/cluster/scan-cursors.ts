@@ -39,7 +39,7 @@ export class ScanCursors {
   async find(number: number): Promise<ScanPosition | undefined> {
     const local = this.cache.get(number);
     if (local !== undefined || !Number.isSafeInteger(number)) return local;
-    const answer = await this.#peers.find(['cursor', number]);
-    return answer && { prefix: answer.integer('prefix'), cursor: answer.textOrNull('cursor') };
+    const response = await this.#peers.find(['cursor', number]);
+    return response && { prefix: response.integer('prefix'), cursor: response.textOrNull('cursor') };
   }
 }

@@ -44,8 +44,8 @@ export class ScriptCache {
 
   async fetch(sha: string): Promise<Buffer | undefined> {
     const flushes = this.#flushes;
-    const answer = isSha(sha) ? await this.#peers.find(['get-script', sha]) : undefined;
-    if (answer !== undefined && flushes === this.#flushes) this.add(answer.bytes('script'));
+    const response = isSha(sha) ? await this.#peers.find(['get-script', sha]) : undefined;
+    if (response !== undefined && flushes === this.#flushes) this.add(response.bytes('script'));
     return this.get(sha);
   }
 
@@ -54,8 +54,8 @@ export class ScriptCache {
     const missing = shas.filter((sha) => !found.has(sha) && isSha(sha));
     while (missing.length > 0) {
       const wanted = missing.splice(-shasPerRequest);
-      await this.#peers.find(['has-scripts', wanted], (answer) => {
-        for (const sha of answer.texts('shas')) found.add(sha);
+      await this.#peers.find(['has-scripts', wanted], (response) => {
+        for (const sha of response.texts('shas')) found.add(sha);
         return wanted.every((sha) => found.has(sha));
       });
     }

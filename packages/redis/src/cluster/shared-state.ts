@@ -81,12 +81,12 @@ export class SharedState {
   }
 
   /** Handles a peer's request. */
-  answer(from: number, body: Uint8Array): Uint8Array {
+  respond(from: number, body: Uint8Array): Uint8Array {
     const fields = fieldsOf(body);
-    return encodeArray(this.#answer(from, fields.choice('kind', requestKinds), fields));
+    return encodeArray(this.#respond(from, fields.choice('kind', requestKinds), fields));
   }
 
-  #answer(from: number, kind: RequestKind, fields: Fields): readonly Packed[] {
+  #respond(from: number, kind: RequestKind, fields: Fields): readonly Packed[] {
     switch (kind) {
       case 'get-script': {
         const source = this.scripts.get(fields.text('sha'));
@@ -120,7 +120,7 @@ export class SharedState {
       if (this.#feeds.has(nodeId)) continue;
       this.#feeds.set(
         nodeId,
-        new SubscriptionFeed(this.channels, (request) => this.#peers.ask(nodeId, request), this.#random),
+        new SubscriptionFeed(this.channels, (request) => this.#peers.request(nodeId, request), this.#random),
       );
     }
     return [...this.#feeds];

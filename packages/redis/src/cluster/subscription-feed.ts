@@ -8,7 +8,7 @@ const overheadBytes = 64;
 /** Sends this node's subscriber counts to one peer: first all of them, then the changes, one update at a time. */
 export class SubscriptionFeed {
   readonly #channels: Channels;
-  readonly #ask: (request: Request) => Promise<Fields | undefined>;
+  readonly #sendRequest: (request: Request) => Promise<Fields | undefined>;
   readonly #random: () => number;
   readonly #changed = { shard: new Set<string>(), named: new Set<string>(), patterns: new Set<string>() };
   #stream = 0;
@@ -18,9 +18,13 @@ export class SubscriptionFeed {
   /** The last update failed, so clients do not wait for this peer. */
   isFailing = false;
 
-  constructor(channels: Channels, ask: (request: Request) => Promise<Fields | undefined>, random: () => number) {
+  constructor(
+    channels: Channels,
+    sendRequest: (request: Request) => Promise<Fields | undefined>,
+    random: () => number,
+  ) {
     this.#channels = channels;
-    this.#ask = ask;
+    this.#sendRequest = sendRequest;
     this.#random = random;
   }
 
@@ -54,10 +58,15 @@ export class SubscriptionFeed {
       return names.map((name) => ({ kind, name }));
     });
     do {
-      const answer = await this.#ask(['subscriptions', this.#stream, this.#sequence++, ...this.#take(pending)]);
-      if (!answer?.left) {
+      const response = await this.#sendRequest([
+        'subscriptions',
+        this.#stream,
+        this.#sequence++,
+        ...this.#take(pending),
+      ]);
+      if (!response?.left) {
         this.#sequence = 0;
-        return answer === undefined ? 'failed' : 'gap';
+        return response === undefined ? 'failed' : 'gap';
       }
     } while (pending.length > 0);
     return 'applied';

@@ -33,12 +33,12 @@ export interface Named {
 }
 
 /** The positions of keys among the arguments. A negative `last` counts from the end. */
-export type KeyPlaces = readonly [first: number, last: number, step: number];
+export type KeyPositions = readonly [first: number, last: number, step: number];
 
 /** A command on specific keys: a pure function that `execution/run.ts` executes. */
 export interface KeyCommand extends Named {
   readonly kind: 'keys';
-  readonly keys: KeyPlaces;
+  readonly keys: KeyPositions;
   /** The positions of further keys, which depend on the arguments. None if those are invalid: `run` reports that. */
   readonly movableKeys?: (args: readonly Buffer[]) => readonly number[];
   /** Whether its execution time can grow with a collection's size. */
@@ -61,7 +61,7 @@ export interface KeyCommand extends Named {
   readonly inParts?: (call: Call) => Promise<Reply>;
 }
 
-export const firstKey: KeyPlaces = [1, 1, 1];
+export const firstKey: KeyPositions = [1, 1, 1];
 /** Shared fields of commands whose only key is their first argument. */
 export const readsKey = { kind: 'keys', access: 'read', keys: firstKey } as const;
 export const writesKey = { kind: 'keys', access: 'write', keys: firstKey } as const;

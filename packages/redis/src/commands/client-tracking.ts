@@ -103,12 +103,12 @@ export function caching({ tracker }: ClientSession, args: readonly Buffer[]): Re
       'ERR CLIENT CACHING can be called only when the client is in tracking mode with OPTIN or OPTOUT mode enabled',
     );
   }
-  const answer = String(args[2]).toUpperCase();
-  if (answer !== 'YES' && answer !== 'NO') throw new ReplyError(syntaxError);
-  const mode = answer === 'YES' ? 'optin' : 'optout';
+  const choice = String(args[2]).toUpperCase();
+  if (choice !== 'YES' && choice !== 'NO') throw new ReplyError(syntaxError);
+  const mode = choice === 'YES' ? 'optin' : 'optout';
   if (tracker.options.mode !== mode) {
     throw new ReplyError(
-      `ERR CLIENT CACHING ${answer} is only valid when tracking is enabled in ${mode.toUpperCase()} mode.`,
+      `ERR CLIENT CACHING ${choice} is only valid when tracking is enabled in ${mode.toUpperCase()} mode.`,
     );
   }
   tracker.isCachingSet = true;

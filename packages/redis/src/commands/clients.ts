@@ -26,7 +26,7 @@ const subcommands: Readonly<Record<string, readonly [arity: number, run: Subcomm
   caching: [3, caching],
   getredir: [2, redirectIdOf],
   trackinginfo: [2, trackingInfo],
-  maint_notifications: [-3, askForMoving],
+  maint_notifications: [-3, setMaintNotifications],
   // Every node accepts writes, so no client is ever redirected.
   capa: [-3, () => ok],
   // Accepted for compatibility, without effect.
@@ -62,7 +62,7 @@ function setInfo(session: ClientSession, args: readonly Buffer[]): Reply {
   return ok;
 }
 
-function askForMoving(session: ClientSession, args: readonly Buffer[]): Reply {
+function setMaintNotifications(session: ClientSession, args: readonly Buffer[]): Reply {
   const words = args.slice(2).join(' ').toLowerCase();
   if (!/^(off|on( moving-endpoint-type (none|(in|ex)ternal-(ip|fqdn)))?)$/.test(words))
     throw new ReplyError(syntaxError);
@@ -75,8 +75,8 @@ function typeOf({ subscriptions }: ClientSession): string {
 }
 
 /** In seconds. */
-function ageOf({ bornMs }: ClientSession): number {
-  return Math.floor((performance.now() - bornMs) / 1_000);
+function ageOf({ createdMs }: ClientSession): number {
+  return Math.floor((performance.now() - createdMs) / 1_000);
 }
 
 function userOf({ principal }: ClientSession): string {

@@ -2,21 +2,21 @@
 import { type Reply, ReplyError, Status } from '../protocol/reply.ts';
 import type { Command, ConnectionCommand } from './definition.ts';
 import { helpFor } from './help.ts';
-import { placesOf } from './key-places.ts';
+import { keyPositionsOf } from './key-places.ts';
 
 function describe(command: Command): Reply {
   const isRead = command.kind === 'keys' && command.access === 'read';
   const flags = command.kind === 'keys' ? [new Status(isRead ? 'readonly' : 'write')] : [];
   if (command.kind === 'keys' && command.blocking !== undefined) flags.push(new Status('blocking'));
   if (command.kind === 'keys' && command.movableKeys !== undefined) flags.push(new Status('movablekeys'));
-  const places = command.kind !== 'keys' || command.keys[1] === 0 ? [0, 0, 0] : command.keys;
-  return [command.name, command.arity, flags, ...places, [], [], [], []];
+  const positions = command.kind !== 'keys' || command.keys[1] === 0 ? [0, 0, 0] : command.keys;
+  return [command.name, command.arity, flags, ...positions, [], [], [], []];
 }
 
 function keysOf(all: ReadonlyMap<string, Command>, args: readonly Buffer[]): Reply {
   const command = all.get(String(args[0]).toLowerCase());
   if (command === undefined) throw new ReplyError('ERR Invalid command specified');
-  const keys = command.kind === 'keys' ? placesOf(command, args).flatMap((at) => args[at] ?? []) : [];
+  const keys = command.kind === 'keys' ? keyPositionsOf(command, args).flatMap((at) => args[at] ?? []) : [];
   if (keys.length === 0) throw new ReplyError('ERR The command has no key arguments');
   return keys;
 }
@@ -31,8 +31,8 @@ export function commandOver(all: ReadonlyMap<string, Command>): ConnectionComman
     if (subcommand === 'list') return known.map(({ name }) => name);
     if (subcommand === 'getkeys' && args.length > 2) return keysOf(all, args.slice(2));
     if (subcommand !== 'info') return helpFor(args, ['COUNT', 'LIST', 'INFO [<name>...]', 'GETKEYS <command>']);
-    const asked = names.length === 0 ? known : names.map((name) => all.get(name));
-    return asked.map((command) => (command === undefined ? null : describe(command)));
+    const requested = names.length === 0 ? known : names.map((name) => all.get(name));
+    return requested.map((command) => (command === undefined ? null : describe(command)));
   };
   return { kind: 'connection', name: 'command', access: 'monitor', arity: -1, run };
 }

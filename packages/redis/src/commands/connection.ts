@@ -61,8 +61,9 @@ interface Greeting {
 }
 
 export function greetingIn(args: readonly Buffer[]): Greeting {
-  const asked = args[1] && requireInteger(args[1], 'ERR Protocol version is not an integer or out of range');
-  if (asked !== undefined && asked !== 2n && asked !== 3n) throw new ReplyError('NOPROTO unsupported protocol version');
+  const requested = args[1] && requireInteger(args[1], 'ERR Protocol version is not an integer or out of range');
+  if (requested !== undefined && requested !== 2n && requested !== 3n)
+    throw new ReplyError('NOPROTO unsupported protocol version');
   let login: Greeting['login'];
   let name: string | undefined;
   for (let at = 2; at < args.length; ) {
@@ -76,7 +77,7 @@ export function greetingIn(args: readonly Buffer[]): Greeting {
       at += 2;
     } else throw new ReplyError(`ERR Syntax error in HELLO option '${String(args[at])}'`);
   }
-  return { version: asked === undefined ? undefined : asked === 3n ? 3 : 2, login, name };
+  return { version: requested === undefined ? undefined : requested === 3n ? 3 : 2, login, name };
 }
 
 async function hello(session: ClientSession, args: readonly Buffer[]): Promise<Reply> {
@@ -89,7 +90,7 @@ async function hello(session: ClientSession, args: readonly Buffer[]): Promise<R
   }
   if (name !== undefined) session.name = name;
   session.version = version;
-  const facts = {
+  const fields = {
     server: 'redis',
     version: helloVersion,
     proto: version,
@@ -97,7 +98,7 @@ async function hello(session: ClientSession, args: readonly Buffer[]): Promise<R
     mode: 'standalone',
     role: 'master',
   };
-  return new MapReply([...Object.entries(facts).flat(), 'modules', []]);
+  return new MapReply([...Object.entries(fields).flat(), 'modules', []]);
 }
 
 /** @throws {ReplyError} for a name that would corrupt CLIENT LIST */
@@ -127,7 +128,7 @@ function reset(session: ClientSession): Reply {
 
 const echo: ConnectionCommand['run'] = (_, args) => args[1] ?? null;
 
-const anyone = { kind: 'connection', access: 'monitor', isForAnyone: true } as const;
+const anyone = { kind: 'connection', access: 'monitor', allowsUnauthenticated: true } as const;
 
 function authenticate(session: ClientSession, user: string, password: Uint8Array): Promise<void> {
   const before = readableKeys(session.principal);

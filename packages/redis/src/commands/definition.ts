@@ -17,7 +17,7 @@ export interface ConnectionCommand extends Named {
   /** Subcommands that need another right. */
   readonly subcommandAccess?: ReadonlyMap<string, AccessLevel>;
   /** Allowed before authentication. */
-  readonly isForAnyone?: boolean;
+  readonly allowsUnauthenticated?: boolean;
   /** Allowed on a subscribed RESP2 connection. */
   readonly isForSubscribers?: boolean;
   /** The command waits for earlier commands, and later commands wait for it. */

@@ -10,7 +10,7 @@ export const stepsMax = 20_000_000;
 const stepsPerKey = 1_024;
 const stepsPerByte = 32;
 const star = 0x2a;
-const question = 0x3f;
+const QUESTION_MARK = 0x3f;
 const open = 0x5b;
 const close = 0x5d;
 const backslash = 0x5c;
@@ -37,7 +37,7 @@ export function literalStart(pattern: Buffer): Buffer {
   const start: number[] = [];
   for (let at = 0; at < pattern.length; at += 1) {
     let byte = pattern[at] ?? 0;
-    if (byte === star || byte === question || byte === open) break;
+    if (byte === star || byte === QUESTION_MARK || byte === open) break;
     if (byte === backslash && at + 1 < pattern.length) byte = pattern[++at] ?? 0;
     start.push(byte);
   }
@@ -98,7 +98,7 @@ export function matches(pattern: Buffer, key: Buffer, spend?: (steps: number) =>
 /** The offset after the pattern element at `at`, negated if the byte does not match. */
 function endOfMatch(pattern: Buffer, at: number, byte: number): number {
   const sign = pattern[at];
-  if (sign === question) return at + 1;
+  if (sign === QUESTION_MARK) return at + 1;
   if (sign === open) return endOfClass(pattern, at + 1, byte);
   const literal = sign === backslash && at + 1 < pattern.length ? at + 1 : at;
   return pattern[literal] === byte ? literal + 1 : -(literal + 1);

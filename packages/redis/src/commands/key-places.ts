@@ -10,19 +10,19 @@ export function idsOfKeys(command: KeyCommand, args: readonly Buffer[], database
   if (command.keys === firstKey && command.movableKeys === undefined && args[1] !== undefined)
     return [idOf(database, args[1])];
   const ids: string[] = [];
-  for (const at of placesOf(command, args)) {
+  for (const at of keyPositionsOf(command, args)) {
     const key = args[at];
     if (key !== undefined) ids.push(idOf(database, key));
   }
   return ids;
 }
 
-export function placesOf({ keys, movableKeys }: KeyCommand, args: readonly Buffer[]): readonly number[] {
+export function keyPositionsOf({ keys, movableKeys }: KeyCommand, args: readonly Buffer[]): readonly number[] {
   const [first, last, step] = keys;
   const end = last < 0 ? args.length + last : last;
-  const places: number[] = [];
-  for (let at = first; at <= end; at += step) places.push(at);
-  return movableKeys === undefined ? places : places.concat(movableKeys(args));
+  const positions: number[] = [];
+  for (let at = first; at <= end; at += step) positions.push(at);
+  return movableKeys === undefined ? positions : positions.concat(movableKeys(args));
 }
 
 /** Describes keys that follow a `numkeys` argument. By default, the arguments before it are keys too. */
@@ -31,9 +31,9 @@ export function countedKeys(countAt: number, leadingKeys = countAt - 1): Pick<Ke
     keys: [1, leadingKeys, 1],
     movableKeys(args) {
       const count = Number(integerIn(args[countAt] ?? Buffer.alloc(0)) ?? 0);
-      const places: number[] = [];
-      if (countAt + count < args.length) for (let i = 1; i <= count; i += 1) places.push(countAt + i);
-      return places;
+      const positions: number[] = [];
+      if (countAt + count < args.length) for (let i = 1; i <= count; i += 1) positions.push(countAt + i);
+      return positions;
     },
   };
 }

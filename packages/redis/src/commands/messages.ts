@@ -39,7 +39,7 @@ function subscribing(verb: string, kind: SubscriptionKind): ConnectionCommand {
         requireChannel(session.requester, verb, Buffer.from(name, 'latin1'));
     }
     if (kind === 'patterns') args.slice(1).forEach(checkPattern);
-    channels[kind].checkRoom(session, names);
+    channels[kind].checkCapacity(session, names);
     const add = (name: string): readonly Reply[] => {
       channels[kind].add(session, name);
       return confirmation(session, verb, kind, name);

@@ -6,7 +6,7 @@ import type { Requester } from '@holdfast/frontend';
 import type { Gauges } from '@holdfast/monitoring';
 import type { GroupTotals } from '@holdfast/protocol';
 import type { Caller } from '../access/cluster-access.ts';
-import type { ClientSession, PortFacts } from '../connection/client-session.ts';
+import type { ClientSession, PortContext } from '../connection/client-session.ts';
 import type { SubscriptionKind } from '../messages/channels.ts';
 import { type Reply, VerbatimText } from '../protocol/reply.ts';
 import { redisVersion } from '../protocol/version.ts';
@@ -20,7 +20,7 @@ const keyspaceWaitMs = 100;
 
 type Fields = Readonly<Record<string, string | number>>;
 
-const sections: Readonly<Record<string, (port: PortFacts, gauges: Gauges) => Fields>> = {
+const sections: Readonly<Record<string, (port: PortContext, gauges: Gauges) => Fields>> = {
   Server: (port) => ({
     redis_version: redisVersion,
     redis_mode: 'standalone',
@@ -55,7 +55,7 @@ const sections: Readonly<Record<string, (port: PortFacts, gauges: Gauges) => Fie
   Cluster: () => ({ cluster_enabled: 0 }),
 };
 
-function clientFields({ sessions, tracking, meters }: PortFacts): Fields {
+function clientFields({ sessions, tracking, meters }: PortContext): Fields {
   const all = [...sessions.values()];
   const largest = (buffer: 'inputBytes' | 'outputBytes'): number =>
     all.reduce((max, session) => Math.max(max, session[buffer]), 0);
@@ -71,7 +71,7 @@ function clientFields({ sessions, tracking, meters }: PortFacts): Fields {
   };
 }
 
-function memoryFields({ meters }: PortFacts, { process }: Gauges): Fields {
+function memoryFields({ meters }: PortContext, { process }: Gauges): Fields {
   const usedBytes = process.anonymousMemoryBytes ?? process.memoryBytes;
   const sizes = {
     used_memory: usedBytes,
@@ -93,7 +93,7 @@ function memoryFields({ meters }: PortFacts, { process }: Gauges): Fields {
 }
 
 /** 0 means no memory limit, as in Redis. */
-export function maxMemoryBytes({ memory: { limitBytes } }: PortFacts['meters']): number {
+export function maxMemoryBytes({ memory: { limitBytes } }: PortContext['meters']): number {
   return Number.isFinite(limitBytes) ? limitBytes : 0;
 }
 
@@ -104,7 +104,7 @@ function humanBytes(sizeBytes: number): string {
   return `${(sizeBytes / 1_024 ** power).toFixed(2)}${'BKMGTP'[power]}`;
 }
 
-function statsFields({ meter, meters, sessions, channels, tracking }: PortFacts, { member }: Gauges): Fields {
+function statsFields({ meter, meters, sessions, channels, tracking }: PortContext, { member }: Gauges): Fields {
   const distinct = (kind: SubscriptionKind): number =>
     new Set([...sessions.values()].flatMap((session) => [...channels[kind].of(session)])).size;
   const evictedByQuotas = member?.quotas.reduce((sum, { evictedTotal }) => sum + evictedTotal, 0) ?? 0;
@@ -130,7 +130,7 @@ function statsFields({ meter, meters, sessions, channels, tracking }: PortFacts,
   };
 }
 
-function commandFields({ meter }: PortFacts): Fields {
+function commandFields({ meter }: PortContext): Fields {
   const lines = [...meter.commands.values()].map(({ name, calls, totalMs, rejected, failed }) => {
     const usec = Math.round(totalMs * 1_000);
     const perCall = (usec / Math.max(1, calls)).toFixed(2);
@@ -174,7 +174,7 @@ export async function infoOnNode(
 }
 
 /** Builds INFO without waiting, as scripts require. The Keyspace section is omitted until the keys have been counted. */
-export function infoText(port: PortFacts, requester: Requester, args: readonly Buffer[]): string {
+export function infoText(port: PortContext, requester: Requester, args: readonly Buffer[]): string {
   const gauges = port.gauges();
   const parts = Object.entries(sections).flatMap(([title, fieldsOf]) =>
     isWanted(title, args) ? infoSection(title, fieldsOf(port, gauges)) : [],

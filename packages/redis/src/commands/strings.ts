@@ -1,4 +1,3 @@
-
 import { limits, textAt } from '@holdfast/protocol';
 import type { Keyspace } from '../execution/keyspace.ts';
 import { tooLong } from '../execution/problems.ts';
@@ -143,21 +142,21 @@ function getrange(keyspace: Keyspace, call: Call): Reply {
   const [first, last] = [Number(call.integer(2)), Number(call.integer(3))];
   const value = keyspace.string(call.key) ?? empty;
   if (first < 0 && last < 0 && first > last) return empty;
-  const placeOf = (at: number) => Math.max(0, at < 0 ? value.length + at : at);
+  const offsetOf = (at: number) => Math.max(0, at < 0 ? value.length + at : at);
   // A copy: a transaction would otherwise keep every version of a large value until it has replied.
-  return Buffer.from(value.subarray(placeOf(first), placeOf(last) + 1));
+  return Buffer.from(value.subarray(offsetOf(first), offsetOf(last) + 1));
 }
 
 function setrange(keyspace: Keyspace, call: Call): Reply {
   const at = Number(call.integer(2));
-  const piece = call.bytes(3);
+  const patch = call.bytes(3);
   if (at < 0) throw new ReplyError('ERR offset is out of range');
   const value = keyspace.string(call.key) ?? empty;
-  if (piece.length === 0) return value.length;
-  if (at + piece.length > lengthMax) throw new ReplyError(tooLong);
-  const changed = Buffer.alloc(Math.max(value.length, at + piece.length));
+  if (patch.length === 0) return value.length;
+  if (at + patch.length > lengthMax) throw new ReplyError(tooLong);
+  const changed = Buffer.alloc(Math.max(value.length, at + patch.length));
   changed.set(value);
-  changed.set(piece, at);
+  changed.set(patch, at);
   keyspace.set(call.key, changed);
   return changed.length;
 }

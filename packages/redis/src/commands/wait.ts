@@ -21,7 +21,7 @@ export const replicasAt: KeyCommand = {
   run: ({ view }, call) => view.leader?.replicasAt(Number(call.integer(1))) ?? 0,
 };
 
-async function askLeader(cluster: ClusterAccess, requester: Requester, index: number): Promise<number> {
+async function countReplicas(cluster: ClusterAccess, requester: Requester, index: number): Promise<number> {
   const call = new Call(requester, replicasAt, [Buffer.from(replicasAt.name), Buffer.from(String(index))], [], 0);
   const outcomes = await executeOnLeader(cluster, requester, [{ calls: [call], watched: undefined, version: 2 }]);
   const reply = outcomes[0]?.reply;
@@ -41,7 +41,7 @@ async function run(session: ClientSession, args: readonly Buffer[]): Promise<Rep
   const poll = async (): Promise<number> => {
     const found = index ?? (await port.cluster.writtenIndex(requester));
     index ??= found;
-    return askLeader(port.cluster, requester, index);
+    return countReplicas(port.cluster, requester, index);
   };
   for (
     let pollMs = pollMsMin;

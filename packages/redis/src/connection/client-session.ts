@@ -18,12 +18,12 @@ import type { Transaction } from './transaction.ts';
 /** The state of one client connection, as commands see it. */
 export interface ClientSession extends TrackedClient {
   readonly id: number;
-  readonly port: PortFacts;
+  readonly port: PortContext;
   /** The client's `host:port`. */
   readonly address: string;
   /** The server's `host:port`. */
   readonly localAddress: string;
-  readonly bornMs: number;
+  readonly createdMs: number;
   /** The time since the client last sent data. */
   readonly idleMs: number;
   /** The client awaits a reply or messages, so it does not count as idle. */
@@ -69,7 +69,7 @@ export interface ClientSession extends TrackedClient {
 }
 
 /** The state and services that all connections of a port share. */
-export interface PortFacts extends Pick<RedisBackend, 'shared' | 'cluster'>, Statistics {
+export interface PortContext extends Pick<RedisBackend, 'shared' | 'cluster'>, Statistics {
   readonly backend: RedisBackend;
   readonly channels: Channels;
   readonly changes: ChangeSource;

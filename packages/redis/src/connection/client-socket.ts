@@ -79,11 +79,11 @@ export class ClientSocket {
     const aheadBytesMax = isCongested ? pipelineBytesMax : isCatchingUp ? catchUpBytesMax : readAheadBytes;
     // After a process pause, read ahead even before AUTH is verified, to see whether the client has closed.
     const mayReadAhead = reader.isTrusted || (isCatchingUp && !isCongested);
-    const hasRoom = isStarved || (mayReadAhead && reader.waitingBytes < aheadBytesMax);
-    if (hasRoom && !this.#isReading) this.#socket.resume();
-    else if (!hasRoom) this.#socket.pause();
-    this.#isReading = hasRoom;
-    const isStalled = isCongested && !hasRoom;
+    const hasCapacity = isStarved || (mayReadAhead && reader.waitingBytes < aheadBytesMax);
+    if (hasCapacity && !this.#isReading) this.#socket.resume();
+    else if (!hasCapacity) this.#socket.pause();
+    this.#isReading = hasCapacity;
+    const isStalled = isCongested && !hasCapacity;
     if (isStalled !== this.#isStalled) this.#socket.setTimeout(isStalled ? deadlockMs : 0);
     this.#isStalled = isStalled;
   }

@@ -5,7 +5,7 @@ import { type BlockingPop, Call } from '../commands/call.ts';
 import type { Command, CommandGroup, ConnectionCommand } from '../commands/definition.ts';
 import { idsOfKeys } from '../commands/key-places.ts';
 import { commandOf, executableOf } from '../commands/table.ts';
-import type { Dispatcher } from '../execution/dispatcher.ts';
+import type { RunDispatcher } from '../execution/dispatcher.ts';
 import { Abort } from '../execution/interruptions.ts';
 import { Pipeline } from '../execution/pipeline.ts';
 import { LateWrite, OutcomeUnknown, pastKeyLimit, replyErrorOf, replyOrError, tooLong } from '../execution/problems.ts';
@@ -15,7 +15,7 @@ import type { RequestReader } from '../protocol/request-reader.ts';
 import { TrackedUnit } from '../tracking/tracked-unit.ts';
 import type { ClientSession } from './client-session.ts';
 import { CommandMeter, type MeteredCommand } from './command-meter.ts';
-import { authorize, bringsPassword, needsQuorum, noQuorum, whyNot } from './refusal.ts';
+import { authorize, bringsPassword, needsQuorum, noQuorum, refusalOf } from './refusal.ts';
 import { RepeatGuard } from './repeat-guard.ts';
 import type { ReplyQueue } from './reply-queue.ts';
 import { Transaction } from './transaction.ts';
@@ -25,7 +25,7 @@ const halfCloseMs = 250;
 
 export interface CommandRouterPorts {
   readonly requests: RequestService;
-  readonly dispatcher: Dispatcher;
+  readonly dispatcher: RunDispatcher;
   readonly waiters: Readonly<Record<'pops' | 'streams', Waiters>>;
   /** Schedules a flush of the connection, which also resumes reading. */
   readonly wake: () => void;
@@ -47,7 +47,7 @@ export class CommandRouter {
   /** Starts a command that is waiting for all earlier replies. */
   #next: (() => void) | undefined;
   #pauses = 0;
-  #unanswered = 0;
+  #pendingReplies = 0;
   /** Set while the pending commands belong to a group. Any other command waits for them. */
   #group: CommandGroup | undefined;
   /** Whether the client's last INFO arrived while the node was cut off from the quorum. */
@@ -139,18 +139,18 @@ export class CommandRouter {
     }
     this.#session.tracker?.onRequest(command?.name);
     this.#meter.received(command?.name, this.#reader.requestBytes);
-    if (this.#reader.isCut) {
+    if (this.#reader.isTruncated) {
       this.#meter.rejected();
       this.#refuse(new Abort(tooLong), this.#session.transaction);
       return;
     }
     if (this.#session.transaction !== undefined && this.#replies.length > 0)
       this.#session.transaction.isPipelined = true;
-    const refusal = whyNot(command, args, this.#session);
+    const refusal = refusalOf(command, args, this.#session);
     if (command === undefined || refusal !== undefined) {
       if (this.#session.transaction !== undefined) this.#session.transaction.isBroken = true;
       this.#meter.rejected();
-      this.#answer(new ReplyError(refusal ?? ''));
+      this.#reply(new ReplyError(refusal ?? ''));
       // As in Redis, close on an HTTP request: a web page could use one to attack a loopback port.
       if (/^(post|host:)$/i.test(name.toString('latin1'))) this.#session.close();
       return;
@@ -169,7 +169,7 @@ export class CommandRouter {
       authorize(command, args, this.#session);
       if (command.kind === 'keys') this.#bind(this.#callOf(args, command), command.bind?.(args, this.#session));
       else if (transaction !== undefined) this.#queue(transaction, command, args);
-      else if (command.kind === 'connection') this.#ask(command, args);
+      else if (command.kind === 'connection') this.#runConnectionCommand(command, args);
       else {
         const { requester, database: number, port } = this.#session;
         this.#alone(
@@ -198,11 +198,11 @@ export class CommandRouter {
   #refuse(error: unknown, transaction: Transaction | undefined): void {
     if (transaction !== undefined && error instanceof Abort) {
       transaction.addRefused(error);
-      this.#answer(queued);
+      this.#reply(queued);
       return;
     }
     if (transaction !== undefined) transaction.isBroken = true;
-    this.#answer(replyErrorOf(error, true));
+    this.#reply(replyErrorOf(error, true));
   }
 
   #callOf(args: readonly Buffer[], command = executableOf(args[0] ?? Buffer.alloc(0))): Call {
@@ -238,7 +238,7 @@ export class CommandRouter {
     const pop = this.#session.transaction === undefined ? blocking?.(call) : undefined;
     if (this.#session.transaction !== undefined) {
       this.#session.transaction.add(call, requestBytes);
-      this.#answer(queued);
+      this.#reply(queued);
     } else if (pop !== undefined) {
       this.#block(call, pop);
     } else if (inParts !== undefined && call.hasTooManyKeys) {
@@ -279,14 +279,14 @@ export class CommandRouter {
     if (this.#replies.length === 0) this.#ports.wake();
   }
 
-  #ask(command: ConnectionCommand, args: readonly Buffer[]): void {
+  #runConnectionCommand(command: ConnectionCommand, args: readonly Buffer[]): void {
     const group = groupOf(command, args);
     if (group !== undefined) {
       const start = (): void => {
         this.#group = group;
         this.#await(async () => command.run(this.#session, args), undefined, true);
       };
-      if (this.#unanswered === 0 || this.#group === group) start();
+      if (this.#pendingReplies === 0 || this.#group === group) start();
       else this.#next = start;
       return;
     }
@@ -296,10 +296,10 @@ export class CommandRouter {
       this.#alone(async () => command.run(this.#session, args));
       return;
     }
-    const answer = command.run(this.#session, args);
-    if (answer instanceof Promise) this.#await(() => answer);
-    else if (answer instanceof Transaction) this.#execute(answer);
-    else this.#answer(answer as Reply);
+    const result = command.run(this.#session, args);
+    if (result instanceof Promise) this.#await(() => result);
+    else if (result instanceof Transaction) this.#execute(result);
+    else this.#reply(result as Reply);
   }
 
   #execute(transaction: Transaction): void {
@@ -332,7 +332,7 @@ export class CommandRouter {
     if (early instanceof Promise) this.#pauseFor(early);
     if (groupOf(command, args) === 'messages') transaction.messages.add(run);
     transaction.add(early === undefined ? run : () => early, this.#reader.requestBytes);
-    this.#answer(queued);
+    this.#reply(queued);
   }
 
   /** Adds the calls to the pipeline. Their reply slot must be the last one opened. */
@@ -385,10 +385,10 @@ export class CommandRouter {
   #open(command: MeteredCommand, isAlone = false): (reply: Reply) => void {
     const slot = this.#replies.open(this.#session.version, command.queuedBytes + command.receivedBytes);
     const writes = this.#repeats.opened();
-    this.#unanswered += 1;
+    this.#pendingReplies += 1;
     return (reply) => {
-      this.#unanswered -= 1;
-      if (this.#unanswered === 0) this.#group = undefined;
+      this.#pendingReplies -= 1;
+      if (this.#pendingReplies === 0) this.#group = undefined;
       this.#repeats.settled(writes, reply);
       // Record progress here, because a command such as KEYS may run long without completing any request.
       if (isAlone && !(reply instanceof ReplyError))
@@ -402,7 +402,7 @@ export class CommandRouter {
     };
   }
 
-  #answer(reply: Reply): void {
+  #reply(reply: Reply): void {
     this.#replies.add(reply, this.#session.version, this.#meter.replied(reply));
   }
 }

@@ -11,7 +11,7 @@ import { readAheadBytes, requestBytesMax } from '../protocol/limits.ts';
 import { isError, type Push, ReplyError } from '../protocol/reply.ts';
 import type { ProtocolVersion, ReplyWriter } from '../protocol/reply-writer.ts';
 import { argumentOverheadBytes, ProtocolError } from '../protocol/request-reader.ts';
-import type { ClientSession, PortFacts } from './client-session.ts';
+import type { ClientSession, PortContext } from './client-session.ts';
 import { ClientSocket, unsentBytesMax } from './client-socket.ts';
 import { CommandRouter, type CommandRouterPorts } from './command-router.ts';
 import { Login } from './login.ts';
@@ -34,7 +34,7 @@ const abandonedPerTurn = 64;
 /** A read of this size shows a bulk load that is still being sent, whose client is not waiting for replies yet. */
 const bulkReadBytes = 16_384;
 /** A client that has not authenticated within this time is disconnected. */
-const strangerMs = 10_000;
+const AUTH_TIMEOUT_MS = 10_000;
 /** Messages have no backpressure, so a subscriber this far behind is disconnected. */
 const behindBytesMax = 32 * 1_048_576;
 /** The approximate memory overhead of a pending command, subscription or watched key. */
@@ -43,19 +43,19 @@ const overheadBytes = 512;
 export interface ConnectionPorts extends Omit<CommandRouterPorts, 'wake' | 'isClosing'> {
   /** Undefined if the connection uses no file descriptor. */
   readonly slot: ConnectionSlot | undefined;
-  readonly facts: PortFacts;
+  readonly context: PortContext;
   /** Schedules `flush` for after the current work. */
-  readonly flushSoon: (connection: Connection) => void;
+  readonly flushSoon: (connection: RespConnection) => void;
   readonly onClose: () => void;
 }
 
-export class Connection implements ClientSession, BufferHolder {
+export class RespConnection implements ClientSession, BufferHolder {
   readonly listener = 'redis';
   readonly id: number;
-  readonly port: PortFacts;
+  readonly port: PortContext;
   readonly address: string;
   readonly localAddress: string;
-  readonly bornMs = performance.now();
+  readonly createdMs = performance.now();
   readonly isNear: boolean;
   readonly watched = new Map<string, WatchedKey>();
   readonly login: Login;
@@ -91,7 +91,7 @@ export class Connection implements ClientSession, BufferHolder {
 
   constructor(id: number, socket: Socket, ports: ConnectionPorts) {
     this.id = id;
-    this.port = ports.facts;
+    this.port = ports.context;
     const wake = (): void => ports.flushSoon(this);
     const { clock, pauses } = ports.requests;
     this.lastReadAtMs = clock.monotonicMs();
@@ -107,18 +107,18 @@ export class Connection implements ClientSession, BufferHolder {
     this.isNear = isLoopback(socket.remoteAddress ?? '');
     const caller = { address: this.address, isLocal: this.isNear };
     const failIfCutOff = (): void => {
-      if (ports.facts.backend.isCutOff()) this.destroy();
+      if (ports.context.backend.isCutOff()) this.destroy();
     };
     this.login = new Login(this.port.backend.authenticator, caller, () => this.destroy(), failIfCutOff);
     ports.requests.resources.memory.addClient(this);
     if (this.principal !== undefined) return;
-    const closeIfStranger = (): void => {
+    const closeIfUnauthenticated = (): void => {
       if (this.principal === undefined) this.close();
     };
-    const timer = ports.requests.clock.after(strangerMs, () => {
+    const timer = ports.requests.clock.after(AUTH_TIMEOUT_MS, () => {
       // A proxy's local client may need no password. It stays connected while the cluster cannot confirm that.
-      if (this.login.isUndecided) this.login.decide().then(closeIfStranger, () => {});
-      else closeIfStranger();
+      if (this.login.isUndecided) this.login.decide().then(closeIfUnauthenticated, () => {});
+      else closeIfUnauthenticated();
     });
     socket.once('close', () => timer.cancel());
   }

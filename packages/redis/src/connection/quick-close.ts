@@ -4,7 +4,7 @@
  * connection is closed while idle: a close right after a reply would race with the next command.
  */
 import { type Clock, Threshold } from '@holdfast/base';
-import type { Connection } from './connection.ts';
+import type { RespConnection } from './connection.ts';
 
 const pollMs = 5;
 /** How long a connection must be idle to be closed. The requirement shrinks as the stop proceeds. */
@@ -23,7 +23,7 @@ const lingerMs = 100;
  * @param hasSockets whether any socket is open, if only for a handshake
  */
 export async function closeInPauses(
-  connections: ReadonlyMap<number, Connection>,
+  connections: ReadonlyMap<number, RespConnection>,
   hasSockets: () => boolean,
   clock: Clock,
   timeoutMs: number,
@@ -31,9 +31,9 @@ export async function closeInPauses(
   const sleep = (delayMs: number): Promise<void> => new Promise((resolve) => clock.after(delayMs, resolve));
   const startMs = clock.monotonicMs();
   const elapsedMs = (): number => clock.monotonicMs() - startMs;
-  const pausedSinceMs = new Map<Connection, number>();
+  const pausedSinceMs = new Map<RespConnection, number>();
 
-  const mayClose = (connection: Connection): boolean => {
+  const mayClose = (connection: RespConnection): boolean => {
     const { waiter, isAtRest, lastReadAtMs } = connection;
     // A blocked client gets no reply, because a null would mean that its timeout has passed.
     if (waiter?.isBlocked === true && !waiter.isPopping) return true;

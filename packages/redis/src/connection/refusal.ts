@@ -10,13 +10,13 @@ export const noAuth = 'NOAUTH Authentication required.';
 export const noQuorum = 'LOADING this node cannot reach a quorum';
 
 /** Returns the error message, or undefined if the command is allowed. */
-export function whyNot(
+export function refusalOf(
   command: Command | undefined,
   args: readonly Buffer[],
   session: ClientSession,
 ): string | undefined {
   const own = command?.kind === 'connection' ? command : undefined;
-  if (session.principal === undefined && own?.isForAnyone !== true) return noAuth;
+  if (session.principal === undefined && own?.allowsUnauthenticated !== true) return noAuth;
   if (command === undefined) return refuseUnknown(args, session);
   const { arity, name } = command;
   if (!fitsArity(arity, args)) return wrongArity(name).message;
@@ -34,7 +34,7 @@ export function authorize(command: Command, args: readonly Buffer[], session: Cl
   if (command.kind === 'database') {
     requireAccess(session.requester, command.name, command.access);
     requireDatabase(session.requester, command.name, session.database);
-  } else if (command.kind === 'connection' && command.isForAnyone !== true) {
+  } else if (command.kind === 'connection' && command.allowsUnauthenticated !== true) {
     const subcommand = command.subcommandAccess === undefined ? '' : String(args[1]).toLowerCase();
     const access = command.subcommandAccess?.get(subcommand);
     requireAccess(

@@ -1,11 +1,11 @@
-import { PassingMap, Threshold } from '@holdfast/base';
+import { Threshold, TransientMap } from '@holdfast/base';
 import type { Requester } from '@holdfast/frontend';
 import {
   describe,
-  type EffectsAnswer,
+  type EffectsResult,
   isRequestError,
   limits,
-  type RefreshAnswer,
+  type RefreshResult,
   RequestError,
 } from '@holdfast/protocol';
 import type { ClusterAccess, ReadPorts } from '../access/cluster-access.ts';
@@ -43,7 +43,7 @@ const noTime = (): number => 0;
  * go to `ClusterAccess.read`. Unconditional SETs and a single EXPIRE are proposed directly. The leader executes all
  * other runs, and logs their effects. Slow or large writes first queue in `SlowRuns`.
  */
-export class Dispatcher {
+export class RunDispatcher {
   /** Units that wait in the pipelines of all connections. */
   openUnits = 0;
   readonly #slowRuns: SlowRuns;
@@ -51,7 +51,7 @@ export class Dispatcher {
   readonly #readPorts: ReadPorts;
   readonly #soon: (run: () => void) => void;
   /** The runs for the leader that have arrived in this turn. */
-  readonly #groups = new PassingMap<string, Run[]>();
+  readonly #groups = new TransientMap<string, Run[]>();
 
   constructor(
     soon: (run: () => void) => void,
@@ -94,8 +94,8 @@ export class Dispatcher {
       };
       if (write !== undefined) {
         requester.send(write, {
-          reply: (_, __, answer) =>
-            done(stores ? oneSucceeded : [{ reply: Number((answer as RefreshAnswer).isFound) }]),
+          reply: (_, __, response) =>
+            done(stores ? oneSucceeded : [{ reply: Number((response as RefreshResult).isFound) }]),
           fail: (_, failure) => fail(new RequestError(failure)),
         });
       } else if (stores) writeEffects(requester, stores).then(() => done(units.map(() => succeeded)), fail);
@@ -202,7 +202,7 @@ export async function executeOnLeader(
     const input = cluster.encode(requester.principal, units);
     const counts = { commands: units.length, reads: units.filter(isRead).length };
     const others = units.flatMap(({ calls: [call] }) => (call && call.requester !== requester ? call.requester : []));
-    const { output } = await requester.request<EffectsAnswer>(
+    const { output } = await requester.request<EffectsResult>(
       { type: 'execute', ...counts, input, fallbackInput },
       others,
     );

@@ -1,6 +1,6 @@
 import type { Requester, RequestService, Share } from '@holdfast/frontend';
 import { ReplyError } from '../protocol/reply.ts';
-import { type Dispatcher, runBytes, runUnits } from './dispatcher.ts';
+import { type RunDispatcher, runBytes, runUnits } from './dispatcher.ts';
 import { Abort } from './interruptions.ts';
 import { HandedBack, Overloaded } from './problems.ts';
 import type { Outcome, Run, RunHistory, Unit } from './unit.ts';
@@ -44,7 +44,7 @@ export class Pipeline implements Share, RunHistory {
   inFlight = 0;
   isWaiting = false;
   lastRunMs: number | undefined;
-  readonly #dispatcher: Dispatcher;
+  readonly #dispatcher: RunDispatcher;
   readonly #service: RequestService;
   #queue: QueuedUnit[] = [];
   #run: Run | undefined;
@@ -55,7 +55,7 @@ export class Pipeline implements Share, RunHistory {
   #waitingCost = 0;
   #isAbandoned = false;
 
-  constructor(dispatcher: Dispatcher, service: RequestService) {
+  constructor(dispatcher: RunDispatcher, service: RequestService) {
     this.#dispatcher = dispatcher;
     this.#service = service;
   }
@@ -68,7 +68,7 @@ export class Pipeline implements Share, RunHistory {
   get isFull(): boolean {
     if (runUnits.isReachedBy(this.#queue.length - this.#running) || runBytes.isExceededBy(this.#waitingBytes))
       return true;
-    return this.#waitingCost > 0 && this.#waitingCost >= this.#service.admission.roomOf(this);
+    return this.#waitingCost > 0 && this.#waitingCost >= this.#service.admission.capacityOf(this);
   }
 
   add(unit: QueuedUnit): void {
@@ -89,11 +89,11 @@ export class Pipeline implements Share, RunHistory {
     const { requester } = first;
     const units = [first];
     let { sizeBytes, cost } = first;
-    const room = this.#waitingCost === 0 ? Number.POSITIVE_INFINITY : admission.roomOf(this);
+    const capacity = this.#waitingCost === 0 ? Number.POSITIVE_INFINITY : admission.capacityOf(this);
     for (const unit of this.#queue) {
       if (unit === first) continue;
       const isFull = isAlone || runUnits.isReachedBy(units.length) || runBytes.isExceededBy(sizeBytes + unit.sizeBytes);
-      if (isFull || cost >= room || unit.requester !== requester) break;
+      if (isFull || cost >= capacity || unit.requester !== requester) break;
       units.push(unit);
       sizeBytes += unit.sizeBytes;
       cost += unit.cost;
@@ -101,7 +101,7 @@ export class Pipeline implements Share, RunHistory {
     this.#running = units.length;
     this.#waitingBytes -= sizeBytes;
     this.#waitingCost -= cost;
-    this.#setWaiting(cost >= room);
+    this.#setWaiting(cost >= capacity);
     if (cost > 0) admission.start(this, cost);
     this.#run = { requester, units, sizeBytes, done: this.#onOutcomes, history: this };
     this.#dispatcher.submit(this.#run);

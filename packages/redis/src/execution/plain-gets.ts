@@ -4,7 +4,7 @@ import {
   type Failure,
   legacyLimits,
   type Operation,
-  passingCopy,
+  pooledCopy,
   type QueryView,
   type ReplyTarget,
   RequestError,
@@ -64,16 +64,16 @@ export class LocalGets implements ViewQuery, ReplyTarget {
     return outcomes;
   }
 
-  reply(_number: number, _operation: Operation, answer: object): void {
-    const outcomes = answer as Outcome[];
+  reply(_number: number, _operation: Operation, response: object): void {
+    const outcomes = response as Outcome[];
     for (const outcome of outcomes) this.#requester.service.meter.countLookup(outcome !== absent);
     this.#done(outcomes);
   }
 }
 
 /** The request metrics count a single GET like a native read. */
-function failureIn(answer: object): Failure | undefined {
-  const outcomes = answer as Outcome[];
+function failureIn(response: object): Failure | undefined {
+  const outcomes = response as Outcome[];
   return outcomes.length === 1 && outcomes[0] === absent ? notFound : undefined;
 }
 
@@ -133,7 +133,7 @@ export function outcomeOf(data: Uint8Array | null): Outcome {
 /** @param data a view of memory that the node may reuse, so the reply must copy it */
 function replyOf(data: Uint8Array): Reply {
   const headBytes = headBytesOf(data[0] ?? 0xc0);
-  if (headBytes !== undefined) return encodeBulk(data, headBytes) ?? passingCopy(data.subarray(headBytes));
+  if (headBytes !== undefined) return encodeBulk(data, headBytes) ?? pooledCopy(data.subarray(headBytes));
   // The value is a hash, a set, or a native client's value.
   try {
     return typeOf(data) === 'string' ? decodeText(data) : new ReplyError(wrongType);

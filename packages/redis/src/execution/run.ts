@@ -13,7 +13,7 @@ import { paced, waivePause } from './pacing.ts';
 import { pastByteLimit, pastKeyLimit, replyErrorOf } from './problems.ts';
 import { recordExecution } from './slow-units.ts';
 import { bulkArguments, localStallMs, requestStall, StallNoticePending, stallTicksMax } from './stalls.ts';
-import { Stopwatch } from './stopwatch.ts';
+import { LapTimer } from './stopwatch.ts';
 import { isRead, type Outcome, type Unit } from './unit.ts';
 
 /** A run starts no further unit after this long, or after using this many bytes since its first unit. */
@@ -112,7 +112,7 @@ function executeUnit({ calls, watched }: Unit, keyspace: Keyspace, clock: Clock)
   if (watched.some((key) => keyspace.hasChanged(key))) return nullList;
   const tickMs = Math.max(environment.tickMs ?? 0, tickMsMin);
   const limitMs = view.leader === undefined ? localMsMax : tickMs * (isBulk ? stallTicksMax : leaderTicksMax);
-  const watch = new Stopwatch(clock);
+  const watch = new LapTimer(clock);
   let sizeBytes = 0;
   return calls.map((call) => {
     // The slowest command does not count: one pause of the process must not fail a short transaction.

@@ -3,7 +3,7 @@ import type { Clock } from '@holdfast/base';
 export type TimeSource = Pick<Clock, 'monotonicMs' | 'cpuMs'>;
 
 /** Measures synchronous work, from its construction on. */
-export class Stopwatch {
+export class LapTimer {
   elapsedMs = 0;
   /** The longest time between two laps. It may have been a pause of the process. */
   longestLapMs = 0;

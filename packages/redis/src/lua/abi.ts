@@ -64,27 +64,27 @@ export function decodeList(bytes: Buffer): (Buffer | bigint)[] {
 }
 
 /** Bytes, or the header of a value as its length times 16 plus its tag. */
-export type Piece = Uint8Array | number;
+export type Chunk = Uint8Array | number;
 
-export function sizeOfPieces(pieces: readonly Piece[]): number {
-  return pieces.reduce<number>((sum, piece) => sum + (typeof piece === 'number' ? headerBytes : piece.length), 0);
+export function sizeOfChunks(chunks: readonly Chunk[]): number {
+  return chunks.reduce<number>((sum, chunk) => sum + (typeof chunk === 'number' ? headerBytes : chunk.length), 0);
 }
 
-export function writePieces(pieces: readonly Piece[], memory: Buffer, start: number): void {
+export function writeChunks(chunks: readonly Chunk[], memory: Buffer, start: number): void {
   let at = start;
-  for (const piece of pieces) {
-    if (typeof piece === 'number') {
-      memory[at] = piece % 16;
-      at = memory.writeUInt32LE(Math.floor(piece / 16), at + 1);
+  for (const chunk of chunks) {
+    if (typeof chunk === 'number') {
+      memory[at] = chunk % 16;
+      at = memory.writeUInt32LE(Math.floor(chunk / 16), at + 1);
     } else {
-      memory.set(piece, at);
-      at += piece.length;
+      memory.set(chunk, at);
+      at += chunk.length;
     }
   }
 }
 
 /** Returns chunks, so that a reply that repeats a large value is assembled only in the VM's bounded memory. */
-export function encodeReply(reply: Reply, isResp3: boolean, to: Piece[] = []): Piece[] {
+export function encodeReply(reply: Reply, isResp3: boolean, to: Chunk[] = []): Chunk[] {
   if (typeof reply === 'string' || reply instanceof Uint8Array) scalar(tag.bulk, reply, to);
   else if (typeof reply === 'number' || typeof reply === 'bigint')
     scalar(tag.integer, smallIntegers[Number(reply)] ?? int64(reply), to);
@@ -107,12 +107,12 @@ export function encodeReply(reply: Reply, isResp3: boolean, to: Piece[] = []): P
   return to;
 }
 
-function scalar(type: number, value: string | Uint8Array, to: Piece[]): void {
+function scalar(type: number, value: string | Uint8Array, to: Chunk[]): void {
   const bytes = typeof value === 'string' ? Buffer.from(value) : value;
   to.push(16 * bytes.length + type, bytes);
 }
 
-function list(type: number, items: readonly Reply[], isResp3: boolean, to: Piece[]): void {
+function list(type: number, items: readonly Reply[], isResp3: boolean, to: Chunk[]): void {
   to.push(16 * (type === tag.map ? items.length / 2 : items.length) + type);
   for (const item of items) encodeReply(item, isResp3, to);
 }

@@ -11,13 +11,13 @@ import { Abort, ListingNeeded } from '../execution/interruptions.ts';
 import { StallNoticePending } from '../execution/stalls.ts';
 import type { Reply } from '../protocol/reply.ts';
 import {
+  type Chunk,
   decodeArguments,
   decodeList,
   encodeArguments,
   encodeReply,
-  type Piece,
-  sizeOfPieces,
-  writePieces,
+  sizeOfChunks,
+  writeChunks,
 } from './abi.ts';
 import { instrument } from './instrument.ts';
 import { readWasmFile } from './wasm-file.ts';
@@ -76,7 +76,7 @@ export function limitLuaMemory(sizeBytes: number): void {
   if (compiled === undefined) limitMiB = Math.min(limitMiB, Math.floor(sizeBytes / 1_048_576));
 }
 
-export class Machine {
+export class LuaVm {
   /** After a trap, memory outside the images may be damaged too. */
   hasTrapped = false;
   readonly #vm: Exports;
@@ -197,9 +197,9 @@ export class Machine {
     };
   }
 
-  #return(result: number, pieces: readonly Piece[]): void {
+  #return(result: number, chunks: readonly Chunk[]): void {
     this.#host?.interrupt();
-    const [at, length] = this.#write(pieces);
+    const [at, length] = this.#write(chunks);
     this.#memory.writeUInt32LE(length, this.#memory.writeUInt32LE(at, result));
   }
 
@@ -210,11 +210,11 @@ export class Machine {
     return bytes;
   }
 
-  #write(pieces: readonly Piece[]): [at: number, length: number] {
-    const length = sizeOfPieces(pieces);
+  #write(chunks: readonly Chunk[]): [at: number, length: number] {
+    const length = sizeOfChunks(chunks);
     if (length > this.#memory.length) outOfMemory();
     const start = this.#vm.alloc(length);
-    writePieces(pieces, this.#memory, start);
+    writeChunks(chunks, this.#memory, start);
     return [start, length];
   }
 }

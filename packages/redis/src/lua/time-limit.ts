@@ -1,7 +1,7 @@
 import { Threshold } from '@holdfast/base';
 import { WorkTimeExceeded } from '../execution/interruptions.ts';
 import { stallTicksMax } from '../execution/stalls.ts';
-import { Stopwatch, type TimeSource } from '../execution/stopwatch.ts';
+import { LapTimer, type TimeSource } from '../execution/stopwatch.ts';
 import { exceed } from './machine.ts';
 
 /** The CPU time that every script gets, in Raft ticks. */
@@ -26,7 +26,7 @@ export class TimeLimit {
   readonly #requestStall: () => boolean;
   commands = 0;
   #mayStall: boolean | undefined;
-  #stopwatch: Stopwatch | undefined;
+  #stopwatch: LapTimer | undefined;
 
   constructor(clock: TimeSource, tickMs = defaultTickMs, requestStall = (): boolean => false) {
     this.#requestStall = requestStall;
@@ -35,8 +35,8 @@ export class TimeLimit {
   }
 
   /** The timer starts on first use, so that loading the VM does not count. */
-  get #watch(): Stopwatch {
-    this.#stopwatch ??= new Stopwatch(this.#clock);
+  get #watch(): LapTimer {
+    this.#stopwatch ??= new LapTimer(this.#clock);
     return this.#stopwatch;
   }
 

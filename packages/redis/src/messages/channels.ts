@@ -84,7 +84,7 @@ class Subscriptions {
   }
 
   /** @throws {ReplyError} if these subscriptions would exceed the subscriber's limits */
-  checkRoom(subscriber: Subscriber, names: readonly string[]): void {
+  checkCapacity(subscriber: Subscriber, names: readonly string[]): void {
     const own = this.of(subscriber);
     const all = [...own, ...names.filter((name) => !own.has(name))];
     if (all.length <= subscriptionsMax && all.reduce((sum, { length }) => sum + length, 0) <= subscriptionBytesMax)
@@ -167,7 +167,7 @@ export class Channels {
     isFor: (principal: Principal) => boolean,
   ): void {
     const sizeBytes = overheadBytes + channel.length + message.length;
-    const tell = ({ subscribers }: Audience, push: Push): void => {
+    const pushTo = ({ subscribers }: Audience, push: Push): void => {
       for (const subscriber of subscribers) {
         const { principal } = subscriber;
         if (principal === undefined || !hasAccess(principal, 'read') || !isFor(principal)) continue;
@@ -175,7 +175,7 @@ export class Channels {
       }
     };
     const named = (type === 'shard' ? this.shard : this.named).audiences.get(channel.toString('latin1'));
-    if (named !== undefined) tell(named, new Push([[type === 'shard' ? 'smessage' : 'message', channel, message]]));
+    if (named !== undefined) pushTo(named, new Push([[type === 'shard' ? 'smessage' : 'message', channel, message]]));
     if (type === 'shard') return;
     let [steps, totalSteps, costliestSteps] = [0, 0, 0];
     let costliest: Audience | undefined;
@@ -186,7 +186,7 @@ export class Channels {
       if (type === 'key-event' && !isAboutKeys(pattern)) continue;
       steps = 0;
       if (matches(audience.bytes, channel, spend))
-        tell(audience, new Push([['pmessage', audience.bytes, channel, message]]));
+        pushTo(audience, new Push([['pmessage', audience.bytes, channel, message]]));
       if (steps > costliestSteps) [costliest, costliestSteps] = [audience, steps];
       totalSteps += steps;
       this.matchSteps += steps;

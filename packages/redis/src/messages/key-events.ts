@@ -94,7 +94,7 @@ export class KeyEvents {
 
   async #follow(watch: Watch): Promise<void> {
     try {
-      for await (const event of watch) this.tell(event);
+      for await (const event of watch) this.notify(event);
     } catch (error) {
       if (this.#watch !== watch) return;
       this.#watch = undefined;
@@ -104,7 +104,7 @@ export class KeyEvents {
     }
   }
 
-  tell({ type, id, revision }: Pick<WatchEvent<unknown>, 'type' | 'id' | 'revision'>, isFor?: PrincipalFilter): void {
+  notify({ type, id, revision }: Pick<WatchEvent<unknown>, 'type' | 'id' | 'revision'>, isFor?: PrincipalFilter): void {
     const database = databaseOf(id);
     const key = keyOf(database, id);
     if (key === undefined) return;

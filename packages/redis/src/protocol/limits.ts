@@ -19,8 +19,8 @@ export const requestBytesMax = limits.transactionBytesMax;
 /** Replies need their own limit: a short request can name a large value a million times. */
 export const replyBytesMax = 256 * 1_048_576;
 /** Unauthenticated clients get little memory. */
-export const strangerArgumentsMax = 10;
-export const strangerArgumentBytesMax = 16_384;
+export const UNAUTHENTICATED_ARGUMENTS_MAX = 10;
+export const UNAUTHENTICATED_ARGUMENT_BYTES_MAX = 16_384;
 /** Limits a channel or pattern. It fits `__keyspace@15__:` plus the longest key. */
 export const channelBytesMax = keyBytesMax + 1_024;
 export const messageBytesMax = 8 * 1_048_576;

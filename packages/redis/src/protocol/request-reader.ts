@@ -4,8 +4,8 @@ import {
   argumentsMax,
   lineBytesMax,
   requestBytesMax,
-  strangerArgumentBytesMax,
-  strangerArgumentsMax,
+  UNAUTHENTICATED_ARGUMENT_BYTES_MAX,
+  UNAUTHENTICATED_ARGUMENTS_MAX,
 } from './limits.ts';
 
 /** Malformed input. Nothing after it can be parsed reliably, so the connection closes. */
@@ -30,7 +30,7 @@ export class RequestReader {
   /** Until this is set, the small limits for unauthenticated clients apply. */
   isTrusted = false;
   /** The last request from `next` exceeded the size limit, so only its command name was kept. */
-  isCut = false;
+  isTruncated = false;
   #bytes = nothing;
   #at = 0;
   /** The chunks received after `#bytes`. */
@@ -45,10 +45,10 @@ export class RequestReader {
   #argumentBytes = -1;
   /** The remaining bytes of an argument that is being discarded. */
   #skipBytes = 0;
-  readonly #strangerArgumentsMax: number;
+  readonly #untrustedArgumentsMax: number;
 
-  constructor(untrustedArgumentsMax = strangerArgumentsMax) {
-    this.#strangerArgumentsMax = untrustedArgumentsMax;
+  constructor(untrustedArgumentsMax = UNAUTHENTICATED_ARGUMENTS_MAX) {
+    this.#untrustedArgumentsMax = untrustedArgumentsMax;
   }
 
   push(bytes: Buffer): void {
@@ -72,7 +72,7 @@ export class RequestReader {
   get heldBytes(): number {
     const count = this.#arguments.length;
     const keptBytes = count === 0 ? 0 : Math.min(this.requestBytes - Math.max(0, this.#argumentBytes), requestBytesMax);
-    const comingBytes = this.isCut ? 0 : Math.max(0, this.#argumentBytes - this.waitingBytes);
+    const comingBytes = this.isTruncated ? 0 : Math.max(0, this.#argumentBytes - this.waitingBytes);
     return this.#bytes.length + this.#laterBytes + comingBytes + keptBytes + count * argumentOverheadBytes;
   }
 
@@ -93,18 +93,18 @@ export class RequestReader {
       const count = this.#head('mbulk count string', 'invalid multibulk length', argumentsMax);
       if (count === undefined) return undefined;
       if (count <= 0) return [];
-      if (!this.isTrusted && count > this.#strangerArgumentsMax) {
+      if (!this.isTrusted && count > this.#untrustedArgumentsMax) {
         throw new ProtocolError('unauthenticated multibulk length');
       }
       this.#argumentsLeft = count;
       this.requestBytes = 0;
-      this.isCut = false;
+      this.isTruncated = false;
     }
     while (this.#argumentsLeft > 0) if (!this.#nextArgument()) return undefined;
     const read = this.#arguments;
     this.#arguments = [];
-    if (this.isCut) read.length = Math.min(read.length, 1);
-    this.#letGo();
+    if (this.isTruncated) read.length = Math.min(read.length, 1);
+    this.#releaseBuffer();
     return read;
   }
 
@@ -116,11 +116,12 @@ export class RequestReader {
       const size = this.#head('bulk count string', 'invalid bulk length', argumentBytesMax);
       if (size === undefined) return false;
       if (size < 0) throw new ProtocolError('invalid bulk length');
-      if (!this.isTrusted && size > strangerArgumentBytesMax) throw new ProtocolError('unauthenticated bulk length');
+      if (!this.isTrusted && size > UNAUTHENTICATED_ARGUMENT_BYTES_MAX)
+        throw new ProtocolError('unauthenticated bulk length');
       this.#argumentBytes = size;
       this.requestBytes += size;
       if (this.requestBytes > requestBytesMax) {
-        this.isCut = true;
+        this.isTruncated = true;
         this.#skipBytes = size + 2;
       }
     }
@@ -179,8 +180,8 @@ export class RequestReader {
     if (words === undefined) throw new ProtocolError('unbalanced quotes in request');
     this.requestBytes = end - this.#at;
     this.#at = end + 1;
-    this.isCut = false;
-    this.#letGo();
+    this.isTruncated = false;
+    this.#releaseBuffer();
     return words;
   }
 
@@ -216,7 +217,7 @@ export class RequestReader {
   }
 
   /** Releases a fully parsed buffer, so that an idle connection holds none. */
-  #letGo(): void {
+  #releaseBuffer(): void {
     if (this.#at < this.#bytes.length) return;
     this.#bytes = nothing;
     this.#at = 0;

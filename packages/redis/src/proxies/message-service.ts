@@ -11,7 +11,7 @@ import {
 } from '@holdfast/protocol';
 import type { LocalAccess } from '../access/local-access.ts';
 import { publicationIn } from '../commands/messages.ts';
-import type { PortFacts } from '../connection/client-session.ts';
+import type { PortContext } from '../connection/client-session.ts';
 import type { Publication } from '../messages/channels.ts';
 import { checkDatabase } from './checked-units.ts';
 import { MessageStream, noPage } from './message-stream.ts';
@@ -23,12 +23,12 @@ const [publishVerb, shardVerb] = [Buffer.from('publish'), Buffer.from('spublish'
 
 /** A node's side of pub/sub through proxies. Proxies of version 0.5.0 use `receive` and `publish`. */
 export class MessageService {
-  readonly #port: PortFacts;
+  readonly #port: PortContext;
   readonly #access: LocalAccess;
   readonly #streams = new Map<ProxyConnection, MessageStream>();
   readonly #flushes = new WeakMap<ProxyConnection, Promise<void>>();
 
-  constructor(port: PortFacts, access: LocalAccess) {
+  constructor(port: PortContext, access: LocalAccess) {
     this.#port = port;
     this.#access = access;
   }

@@ -13,12 +13,12 @@ import {
 } from '@holdfast/frontend';
 import {
   type Answers,
-  answerTo,
   type Failure,
   invalid,
   type ProxyWrite,
   RequestError,
   type RequestOf,
+  responseTo,
   type StateView,
   sinceVersion,
   storesOf,
@@ -32,7 +32,7 @@ import { bindSha } from '../commands/scripts.ts';
 import { commandOf, executableOf } from '../commands/table.ts';
 import { watchedIn } from '../commands/transactions.ts';
 import { reportUnsupported } from '../commands/unsupported.ts';
-import type { ClientSession, PortFacts } from '../connection/client-session.ts';
+import type { ClientSession, PortContext } from '../connection/client-session.ts';
 import { authorize } from '../connection/refusal.ts';
 import { encodeInput, encodeOutput } from '../execution/codec.ts';
 import type { ExecutionEnvironment } from '../execution/keyspace.ts';
@@ -58,13 +58,13 @@ const notUpgraded: Failure = {
 };
 
 export class ProxyService implements ProxyHandler {
-  readonly #port: PortFacts;
+  readonly #port: PortContext;
   readonly #requests: RequestService;
   readonly #environment: ExecutionEnvironment;
   readonly #messages: MessageService;
   readonly #schedulers = new WeakMap<ProxyConnection, WriteScheduler>();
 
-  constructor(port: PortFacts, access: LocalAccess) {
+  constructor(port: PortContext, access: LocalAccess) {
     this.#port = port;
     this.#messages = new MessageService(port, access);
     this.#requests = port.backend.requests;
@@ -108,8 +108,8 @@ export class ProxyService implements ProxyHandler {
     scheduler.add(write);
   }
 
-  answer(connection: ProxyConnection, query: HandledQuery, timeoutMs: number): Promise<object> {
-    return this.#answer(connection, query, timeoutMs).catch(throwAsFailure);
+  respond(connection: ProxyConnection, query: HandledQuery, timeoutMs: number): Promise<object> {
+    return this.#respond(connection, query, timeoutMs).catch(throwAsFailure);
   }
 
   subjectOf(principal: Principal, encoded: Uint8Array): ReturnType<ProxyHandler['subjectOf']> {
@@ -123,7 +123,7 @@ export class ProxyService implements ProxyHandler {
     this.#messages.onClose(connection);
   }
 
-  async #answer(connection: ProxyConnection, query: HandledQuery, timeoutMs: number): Promise<object> {
+  async #respond(connection: ProxyConnection, query: HandledQuery, timeoutMs: number): Promise<object> {
     const { principal } = connection;
     const requester = new Requester(this.#requests, principal, timeoutMs);
     switch (query.type) {
@@ -177,7 +177,7 @@ export class ProxyService implements ProxyHandler {
     read: (view: StateView) => T,
   ): Promise<T> {
     const query: ViewQuery = { type: 'view', stale: false, commands, read };
-    return answerTo((target) => this.#requests.submitQuery(principal, query, timeoutMs, target));
+    return responseTo((target) => this.#requests.submitQuery(principal, query, timeoutMs, target));
   }
 
   #status(principal: Principal, timeoutMs: number): Promise<Answers['redis-status']> {
@@ -220,7 +220,7 @@ export class ProxyService implements ProxyHandler {
     // The filter of a watch cannot select the binary keys of a scope too, so the node filters the events itself.
     const reader = { ...localPrincipal(principal.address), role: 'read' } as const;
     const watch = { type: 'watch', from, filter: { touches: true }, waitMs } as const;
-    const { events, next } = await answerTo<Answers['watch']>((target) =>
+    const { events, next } = await responseTo<Answers['watch']>((target) =>
       this.#requests.submitQuery(reader, watch, timeoutMs, target),
     );
     const changes = events

@@ -11,7 +11,7 @@
  */
 import { Threshold, type Timer } from '@holdfast/base';
 import type { ProxiedWrite, RequestService } from '@holdfast/frontend';
-import { type EffectsAnswer, type Failure, limits, notExecuted } from '@holdfast/protocol';
+import { type EffectsResult, type Failure, limits, notExecuted } from '@holdfast/protocol';
 import { BoundedCache } from '../bounded-cache.ts';
 import { tookMsOf } from '../execution/codec.ts';
 import { isLargeValue, isSmallRun, type LeaderRun, type SlowRuns } from '../execution/slow-runs.ts';
@@ -65,16 +65,16 @@ export class WriteScheduler {
     // New scripts share a history, for the sake of clients that generate a script for each call.
     const key = script === undefined ? name : runs.hasMeasured(script) ? script : 'eval';
     const history = this.#histories.get(key) ?? { lastRunMs: undefined };
-    const record = (answer: Partial<EffectsAnswer> = {}): void => {
+    const record = (response: Partial<EffectsResult> = {}): void => {
       // A run that was refused or timed out has no measurement, and must not count as fast.
-      if (!answer.output) return;
-      runs.record(history, script, tookMsOf(answer.output));
+      if (!response.output) return;
+      runs.record(history, script, tookMsOf(response.output));
       if (history.lastRunMs !== undefined) this.#histories.set(key, history);
     };
     this.#admit(write, script ?? name, () => runs.costMs(history, script), record);
   }
 
-  #admit(write: ProxiedWrite, name: string, costMs: LeaderRun['costMs'], onEnd?: (answer?: object) => void): void {
+  #admit(write: ProxiedWrite, name: string, costMs: LeaderRun['costMs'], onEnd?: (response?: object) => void): void {
     const resultBytes = Math.min(write.runKind?.resultBytes ?? 0, limits.commandBytesMax);
     const loggedBytes = sized.has(write.operation) ? Math.max(write.sizeBytes, resultBytes) : 0;
     const { rewrittenBytes = 0 } = write;
@@ -84,8 +84,8 @@ export class WriteScheduler {
       return;
     }
     const start: LeaderRun['start'] = (finish) =>
-      this.#release(write).start((answer) => {
-        onEnd?.(answer);
+      this.#release(write).start((response) => {
+        onEnd?.(response);
         finish();
       });
     const run: LeaderRun = { sizeBytes, costMs, start, refuse: () => this.#release(write).handBack(outage) };

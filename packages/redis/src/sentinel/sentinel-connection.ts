@@ -19,7 +19,7 @@ const closeWithinMs = 1_000;
 const unsentBytesMax = 65_536;
 const subscriptionsMax = 32;
 
-export interface SentinelFacts {
+export interface SentinelContext {
   readonly authenticator: Authenticator;
   readonly view: (localHost: string) => SentinelView;
   /** Called with the name by which a client knows the master. */
@@ -31,7 +31,7 @@ export class SentinelConnection implements BufferHolder {
   readonly listener = 'sentinel';
   readonly address: string;
   readonly #socket: Socket;
-  readonly #facts: SentinelFacts;
+  readonly #context: SentinelContext;
   readonly #writer: ReplyWriter;
   /** Lettuce subscribes to all its channels in one command. */
   readonly #reader = new RequestReader(1 + subscriptionsMax);
@@ -43,20 +43,20 @@ export class SentinelConnection implements BufferHolder {
   #isAuthenticating = false;
   #version: ProtocolVersion = 2;
 
-  constructor(socket: Socket, facts: SentinelFacts, writer: ReplyWriter) {
+  constructor(socket: Socket, context: SentinelContext, writer: ReplyWriter) {
     this.#socket = socket;
-    this.#facts = facts;
+    this.#context = context;
     this.#writer = writer;
     const address = joinHostPort(withoutIPv4Mapping(socket.remoteAddress), socket.remotePort ?? 0);
     this.address = address;
-    if (facts.authenticator.mode === 'always') {
-      this.#login = new Login(facts.authenticator, { address, isLocal: false }, () => socket.destroy());
+    if (context.authenticator.mode === 'always') {
+      this.#login = new Login(context.authenticator, { address, isLocal: false }, () => socket.destroy());
       socket.once('close', () => this.#login?.close());
     }
     socket.on('data', (bytes: Buffer) => {
       if (!socket.writable) return;
       this.#reader.push(bytes);
-      this.#answerAll();
+      this.#handleAll();
     });
     socket.on('error', () => socket.destroy());
   }
@@ -103,14 +103,14 @@ export class SentinelConnection implements BufferHolder {
     }
   }
 
-  #answerAll(): void {
+  #handleAll(): void {
     try {
       while (!this.#isAuthenticating) {
         const args = this.#reader.next();
         if (args === undefined) break;
         if (this.#login !== undefined && /^(auth|hello)$/i.test(String(args[0])))
           void this.#authenticate(this.#login, args);
-        else if (args.length > 0) this.#answer(args.map(String));
+        else if (args.length > 0) this.#handle(args.map(String));
       }
     } catch (error) {
       if (!(error instanceof ProtocolError)) throw error;
@@ -126,16 +126,16 @@ export class SentinelConnection implements BufferHolder {
     const attempt = async (): Promise<void> => {
       const given = /^auth$/i.test(String(args[0])) ? loginIn(args) : greetingIn(args).login;
       if (given !== undefined) await login.authenticate(...given, 0);
-      this.#answer(args.map(String));
+      this.#handle(args.map(String));
     };
     // If this node cannot verify the token now, a closed connection sends the client to the next Sentinel.
     await attempt().catch((error: unknown) => (error instanceof ReplyError ? this.#write(error) : this.end()));
     this.#isAuthenticating = false;
     this.#socket.resume();
-    if (this.#socket.writable) this.#answerAll();
+    if (this.#socket.writable) this.#handleAll();
   }
 
-  #answer([given = '', ...args]: readonly string[]): void {
+  #handle([given = '', ...args]: readonly string[]): void {
     const name = given.toLowerCase();
     if (name === 'quit') {
       this.#write(ok);
@@ -151,8 +151,8 @@ export class SentinelConnection implements BufferHolder {
     if (name === 'hello') return this.#hello(args);
     if (name === 'ping' && this.#subscriptions > 0 && this.#version === 2) return ['pong', args[0] ?? ''];
     if (name === 'ping') return args[0] ?? new Status('PONG');
-    if (name === 'info') return new VerbatimText(sentinelInfo(this.#facts.view(this.#localHost)));
-    if (name === 'role') return ['sentinel', [this.#facts.view(this.#localHost).listedName]];
+    if (name === 'info') return new VerbatimText(sentinelInfo(this.#context.view(this.#localHost)));
+    if (name === 'role') return ['sentinel', [this.#context.view(this.#localHost).listedName]];
     if (name === 'echo') return args[0] ?? '';
     if (name === 'auth' || (name === 'client' && /^set(name|info)$/i.test(args[0] ?? ''))) return ok;
     if (name === 'client' && /^id$/i.test(args[0] ?? '')) return 1;
@@ -165,15 +165,15 @@ export class SentinelConnection implements BufferHolder {
       return new ReplyError('NOPROTO unsupported protocol version');
     }
     if (version !== undefined) this.#version = version === '3' ? 3 : 2;
-    const facts = { server: 'redis', version: redisVersion, proto: this.#version, id: 1, mode: 'sentinel' };
-    return new MapReply([...Object.entries(facts).flat(), 'modules', []]);
+    const fields = { server: 'redis', version: redisVersion, proto: this.#version, id: 1, mode: 'sentinel' };
+    return new MapReply([...Object.entries(fields).flat(), 'modules', []]);
   }
 
   #sentinel([subcommand = '', name]: readonly string[]): void {
-    const view = this.#facts.view(this.#localHost);
+    const view = this.#context.view(this.#localHost);
     if (name !== undefined && /^(get-master-addr-by-name|master)$/i.test(subcommand)) {
       this.#name = name;
-      this.#facts.onName(name);
+      this.#context.onName(name);
     }
     try {
       const reply = sentinelReply(subcommand, name ?? view.listedName, view);

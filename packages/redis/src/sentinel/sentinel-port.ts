@@ -8,7 +8,7 @@ import { problemOf, RequestError } from '@holdfast/protocol';
 import { ReplyWriter } from '../protocol/reply-writer.ts';
 import { MasterNames } from './master-names.ts';
 import { withOptionalTls } from './optional-tls.ts';
-import { SentinelConnection, type SentinelFacts } from './sentinel-connection.ts';
+import { SentinelConnection, type SentinelContext } from './sentinel-connection.ts';
 import { runIdOf, type Topology } from './topology.ts';
 
 const connectionsMax = 10_000;
@@ -36,7 +36,7 @@ export class SentinelPort {
   readonly #backend: SentinelBackend;
   readonly #connections = new Set<SentinelConnection>();
   readonly #writer = new ReplyWriter();
-  readonly #facts: SentinelFacts;
+  readonly #context: SentinelContext;
   readonly #names: MasterNames;
   #lastMaster = '0.0.0.0:0';
   /** The topology last reported to clients. */
@@ -52,7 +52,7 @@ export class SentinelPort {
     const { listedName = defaultName, names = new MasterNames() } = backend;
     this.#names = names;
     names.add(listedName);
-    this.#facts = {
+    this.#context = {
       authenticator: backend.authenticator,
       view: (localHost) => {
         const runId = runIdOf(backend.sentinelAddress() ?? this.address);
@@ -114,7 +114,7 @@ export class SentinelPort {
   }
 
   accept(socket: Socket): void {
-    const connection = new SentinelConnection(socket, this.#facts, this.#writer);
+    const connection = new SentinelConnection(socket, this.#context, this.#writer);
     this.#connections.add(connection);
     const { memory } = this.#backend.resources;
     memory.addClient(connection);

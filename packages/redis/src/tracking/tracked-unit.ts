@@ -2,7 +2,7 @@ import type { Call } from '../commands/call.ts';
 import type { ClientSession } from '../connection/client-session.ts';
 import type { Outcome, Unit } from '../execution/unit.ts';
 import { ReplyError } from '../protocol/reply.ts';
-import type { Tracker } from './tracker.ts';
+import type { ClientTracker } from './tracker.ts';
 
 /** Follows one unit of a tracking connection from the pipeline to the socket. */
 export class TrackedUnit {
@@ -11,7 +11,7 @@ export class TrackedUnit {
   readonly #session: ClientSession;
   readonly #tracksReads: boolean;
   /** Set if the unit may write. */
-  readonly #writer: Tracker | undefined;
+  readonly #writer: ClientTracker | undefined;
 
   /** @param hasClientCommand the transaction may turn on tracking or caching, which takes effect after its reads */
   constructor(session: ClientSession, calls: readonly Call[], hasClientCommand: boolean) {

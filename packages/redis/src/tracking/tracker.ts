@@ -41,7 +41,7 @@ export interface TrackedClient extends Subscriber {
   readonly waiter: { readonly isPopping: boolean } | undefined;
   readonly isEnding: boolean;
   /** Set while CLIENT TRACKING is on. */
-  tracker: Tracker | undefined;
+  tracker: ClientTracker | undefined;
   /** Like `push`, but it overtakes the replies that are missing, and is sent while the connection is ending too. */
   pushAhead(message: Push, sizeBytes: number): void;
   wake(): void;
@@ -50,12 +50,12 @@ export interface TrackedClient extends Subscriber {
 
 export interface TrackerPorts {
   readonly clock: Clock;
-  readonly table: TrackingTable<Tracker>;
+  readonly table: TrackingTable<ClientTracker>;
   /** Whether a change after this revision has been reported already, or might not be reported in time. */
   readonly isStale: (id: string, revision: number) => boolean;
 }
 
-export class Tracker {
+export class ClientTracker {
   readonly session: TrackedClient;
   options: TrackingOptions;
   /** The BCAST prefixes, as Latin-1 strings. */

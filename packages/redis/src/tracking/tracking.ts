@@ -6,7 +6,7 @@ import type { ChangeListener, ChangeSource, Gap } from '../messages/change-feed.
 import { databaseOf, keyOf } from '../values/ids.ts';
 import { PrefixIndex } from './prefix-index.ts';
 import { RecentRevisions } from './recent-revisions.ts';
-import { type TrackedClient, Tracker, type TrackingOptions } from './tracker.ts';
+import { ClientTracker, type TrackedClient, type TrackingOptions } from './tracker.ts';
 import { TrackingTable } from './tracking-table.ts';
 
 const mebibyte = 1_048_576;
@@ -17,9 +17,9 @@ const backlogMsMax = 2_000;
 
 export class Tracking implements ChangeListener {
   readonly needsExpiries = true;
-  readonly table: TrackingTable<Tracker>;
-  readonly prefixes = new PrefixIndex<Tracker>();
-  readonly trackers = new Set<Tracker>();
+  readonly table: TrackingTable<ClientTracker>;
+  readonly prefixes = new PrefixIndex<ClientTracker>();
+  readonly trackers = new Set<ClientTracker>();
   readonly #feed: ChangeSource;
   readonly #requests: RequestService;
   readonly #report: Logger;
@@ -49,7 +49,7 @@ export class Tracking implements ChangeListener {
       this.#active = { recent: new RecentRevisions(this.#feed.revision), leaveBudget };
     }
     const tracker =
-      session.tracker ?? new Tracker(session, options, { clock, table: this.table, isStale: this.#isStale });
+      session.tracker ?? new ClientTracker(session, options, { clock, table: this.table, isStale: this.#isStale });
     session.tracker = tracker;
     this.trackers.add(tracker);
     tracker.options = options;
@@ -74,7 +74,7 @@ export class Tracking implements ChangeListener {
   onChanges(changes: readonly SessionChange[]): void {
     const { state } = this.#requests;
     /** The trackers whose caches no FLUSHDB or FLUSHALL in these changes has invalidated yet. */
-    let unflushed: Tracker[] | undefined;
+    let unflushed: ClientTracker[] | undefined;
     for (const { id, revision } of changes) {
       this.#active?.recent.note(id, revision);
       if (state.causeOf(id, revision) === 'flush') {

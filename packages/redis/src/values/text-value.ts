@@ -1,6 +1,6 @@
 /** Converts between Redis strings and MessagePack. UTF-8 is stored as text, for tools to show; the rest as binary. */
 import { isUtf8 } from 'node:buffer';
-import { decodeStored, legacyLimits, limits, passingBytes, textHead } from '@holdfast/protocol';
+import { decodeStored, legacyLimits, limits, pooledBytes, textHead } from '@holdfast/protocol';
 
 /** The longest MessagePack header. It counts against the value limit for text, but not for binary. */
 const headBytesMax = 5;
@@ -18,7 +18,7 @@ export function encodeString(text: string): Uint8Array {
 }
 
 function withHead(head: readonly number[], bytes: Uint8Array): Uint8Array {
-  const value = passingBytes(head.length + bytes.length);
+  const value = pooledBytes(head.length + bytes.length);
   value.set(head);
   value.set(bytes, head.length);
   return value;

@@ -10,7 +10,7 @@ const delayMs = new Threshold('replica.commitDelayMs', 5, [1, 5]);
  * too. That saves a message and its response per peer and batch, and lets the client's reply leave first. A peer that waits
  * for a write of its own, or for a read, gets the commit index at once.
  */
-export class CommitNotes {
+export class CommitNotifier {
   readonly #clock: Clock;
   readonly #send: (messages: readonly Message[]) => void;
   readonly #held = new Map<NodeId, Message>();

@@ -1,14 +1,14 @@
 import type { Logger } from '@holdfast/base';
 import { NONE, type RaftStatus, type RawNode } from '@holdfast/raft';
-import { bestHeir } from '../members/heirs.ts';
+import { bestTransferTarget } from '../members/heirs.ts';
 import type { Clock } from '../time/clock.ts';
 
 /** The disk counts as hung once a log write takes this long. */
 const DISK_STALL_MAX_MS = 2_000;
 /** A leadership transfer is abandoned after one election timeout. */
-const HAND_OVER_MS = 500;
+const TRANSFER_TIMEOUT_MS = 500;
 /** A gap between ticks counts as at most this long, so that a paused process is not mistaken for a hung disk. */
-const LOOK_MAX_MS = 200;
+const TICK_GAP_MAX_MS = 200;
 
 export interface DiskWatchdogPorts {
   readonly clock: Clock;
@@ -28,13 +28,13 @@ export class DiskWatchdog {
   /** The start times of unfinished log writes, oldest first, on the `#runMs` clock, which skips process pauses. */
   readonly #startedAtMs: number[] = [];
   #runMs = 0;
-  #lookedAtMs: number;
+  #tickedAtMs: number;
   #isHung = false;
   #handOverUntilMs: number | undefined;
 
   constructor(ports: DiskWatchdogPorts) {
     this.#ports = ports;
-    this.#lookedAtMs = ports.clock.monotonicMs();
+    this.#tickedAtMs = ports.clock.monotonicMs();
   }
 
   /** The oldest unfinished write of the log has taken too long. */
@@ -49,24 +49,24 @@ export class DiskWatchdog {
 
   onAppended(): void {
     this.#startedAtMs.shift();
-    if (this.#isHung) this.#look();
+    if (this.#isHung) this.#check();
   }
 
   /** Called several times a second. */
   onTick(): void {
     const nowMs = this.#ports.clock.monotonicMs();
     this.#runMs = this.#runMsAt(nowMs);
-    this.#lookedAtMs = nowMs;
-    this.#look();
-    if (this.#isHung && this.#ports.raft.isLeader) this.#letOthersLead();
+    this.#tickedAtMs = nowMs;
+    this.#check();
+    if (this.#isHung && this.#ports.raft.isLeader) this.#giveUpLeadership();
     else this.#handOverUntilMs = undefined;
   }
 
   #runMsAt(nowMs: number): number {
-    return this.#runMs + Math.min(nowMs - this.#lookedAtMs, LOOK_MAX_MS);
+    return this.#runMs + Math.min(nowMs - this.#tickedAtMs, TICK_GAP_MAX_MS);
   }
 
-  #look(): void {
+  #check(): void {
     const oldest = this.#startedAtMs[0];
     const isHung = oldest !== undefined && this.#runMs - oldest >= DISK_STALL_MAX_MS;
     if (isHung === this.#isHung) return;
@@ -84,18 +84,18 @@ export class DiskWatchdog {
     }
   }
 
-  #letOthersLead(): void {
+  #giveUpLeadership(): void {
     const { raft, report } = this.#ports;
     const status = raft.status();
     const hasOthers = [...status.progress].some(([id, { isLearner }]) => id !== status.id && !isLearner);
     if (!hasOthers) return;
-    this.#handOverUntilMs ??= this.#runMs + HAND_OVER_MS;
+    this.#handOverUntilMs ??= this.#runMs + TRANSFER_TIMEOUT_MS;
     if (this.#runMs >= this.#handOverUntilMs) {
       report('warn', 'leadership transfer timed out: stepping down');
       raft.stepDown();
       return;
     }
-    const heir = status.leadTransferee === NONE ? bestHeir(status) : undefined;
-    if (heir !== undefined) raft.transferLeader(heir);
+    const transferee = status.leadTransferee === NONE ? bestTransferTarget(status) : undefined;
+    if (transferee !== undefined) raft.transferLeader(transferee);
   }
 }

@@ -17,12 +17,12 @@ import type { Log } from '@holdfast/storage';
 import type { Environment } from '../environment.ts';
 import { LeaderSilence } from '../members/leader-silence.ts';
 import { OwnPromise, type Promised } from '../members/peer-memory.ts';
-import type { FrameFacts, ReplicaSettings } from '../replica-parts.ts';
+import type { FrameInfo, ReplicaSettings } from '../replica-parts.ts';
 import type { Timer } from '../time/clock.ts';
 import type { ClusterClock } from '../time/cluster-clock.ts';
 import { isKnownEntry } from '../writes/forwarded-proposals.ts';
 import type { ProposeOutcome } from '../writes/proposals.ts';
-import { CommitNotes } from './commit-notes.ts';
+import { CommitNotifier } from './commit-notes.ts';
 import { DiskWatchdog } from './disk-watchdog.ts';
 import { HeartbeatPauses } from './heartbeat-pauses.ts';
 import { StallNotices } from './stall-notices.ts';
@@ -49,9 +49,9 @@ export interface DriverWork {
   /** This follower has not heard from its leader for an election timeout. */
   onLeaderSilent(): void;
   /** This leader is telling a peer to fetch a snapshot. If the peer installs none, `reportSnapshot` must be called. */
-  onStateNeeded(by: NodeId): void;
+  onSnapshotNeeded(by: NodeId): void;
   /** The leader says that this node needs a snapshot. Fetch it separately, and then call `onSnapshot`. */
-  onStateAnnounced(message: Message): void;
+  onSnapshotAnnounced(message: Message): void;
   /** The log now starts after this snapshot, which must replace the state machine before any entry is applied. */
   installSnapshot(snapshot: SnapshotMeta): Promise<void>;
   /** The active state machine version. No entry that needs a newer one may enter the log. */
@@ -87,7 +87,7 @@ export class Driver {
   #wasFollower = true;
   #ticker: Timer | undefined;
   #durableEndTimer: Timer | undefined;
-  readonly #notes: CommitNotes;
+  readonly #commitNotifier: CommitNotifier;
   readonly #watchdog: DiskWatchdog;
   readonly #tickMs: number;
   readonly #silence = new LeaderSilence();
@@ -102,7 +102,7 @@ export class Driver {
     this.#tickMs = settings.tickMs ?? TICK_MS;
     this.heartbeats = new HeartbeatPauses(environment, raft, () => this.wake());
     this.stalls = new StallNotices(raft, this.heartbeats);
-    this.#notes = new CommitNotes(clock, send);
+    this.#commitNotifier = new CommitNotifier(clock, send);
     this.#watchdog = new DiskWatchdog({ clock, raft, report });
   }
 
@@ -114,7 +114,7 @@ export class Driver {
 
   stop(): void {
     this.#stopped = true;
-    this.#notes.stop();
+    this.#commitNotifier.stop();
     this.#ticker?.cancel();
     this.#durableEndTimer?.cancel();
   }
@@ -125,7 +125,7 @@ export class Driver {
   }
 
   /** Handles one frame of messages from a peer. */
-  onMessages(from: NodeId, messages: readonly Message[], times: FrameFacts): void {
+  onMessages(from: NodeId, messages: readonly Message[], times: FrameInfo): void {
     this.#input(({ raft, clusterClock, work }) => {
       clusterClock.observePeerWall(from, times.wallMs);
       // Ignore the time of a peer that has missed a term: the cluster may since have restarted with another time.
@@ -134,7 +134,7 @@ export class Driver {
         clusterClock.observePeer(times.logTimeMs, timeTerm);
       for (const message of messages) {
         if (message.type === 'MsgSnap') {
-          work.onStateAnnounced(message);
+          work.onSnapshotAnnounced(message);
           continue;
         }
         if (message.type === 'MsgTimeoutNow' && this.#watchdog.isHung) continue;
@@ -142,7 +142,7 @@ export class Driver {
         if (message.type === 'MsgProp') {
           if (raft.isLeader && !message.entries.every((entry) => isKnownEntry(entry, work.activeVersion()))) continue;
           if (work.holdsForwarded(message)) continue;
-          if (raft.isLeader) this.#notes.await(from, raft.lastIndex + 1);
+          if (raft.isLeader) this.#commitNotifier.await(from, raft.lastIndex + 1);
         }
         raft.step(message);
         this.stalls.receive(message);
@@ -220,7 +220,7 @@ export class Driver {
     stampTime(payload, timeMs);
     if (!raft.propose(payload).ok) return false;
     const { originNode } = decodeBatchHeader(payload);
-    if (originNode !== raft.id) this.#notes.await(originNode, raft.lastIndex);
+    if (originNode !== raft.id) this.#commitNotifier.await(originNode, raft.lastIndex);
     this.wake();
     return true;
   }
@@ -279,7 +279,7 @@ export class Driver {
     try {
       this.#stepDownAfterSleep();
       work.flush();
-      while (raft.hasReady()) this.#carryOut(raft.ready());
+      while (raft.hasReady()) this.#handleReady(raft.ready());
     } catch (error) {
       this.#fail(error);
     }
@@ -292,16 +292,16 @@ export class Driver {
     raft.stepDown();
   }
 
-  #carryOut(ready: Ready): void {
+  #handleReady(ready: Ready): void {
     if (ready.softState !== undefined) this.#noticeRole(ready.softState);
     const outgoing: Message[] = [];
     for (const message of ready.messages) {
       if (message.to === APPEND_THREAD) this.#append(message);
       else if (message.to === APPLY_THREAD) this.#apply(message);
       else outgoing.push(this.stalls.attachTo(message));
-      if (message.type === 'MsgSnap') this.#ports.work.onStateNeeded(message.to);
+      if (message.type === 'MsgSnap') this.#ports.work.onSnapshotNeeded(message.to);
     }
-    const leaving = this.#notes.filter(outgoing);
+    const leaving = this.#commitNotifier.filter(outgoing);
     if (leaving.length > 0) this.#ports.send(leaving);
     for (const { context, index } of ready.readStates) this.#ports.work.onReadState(context, index);
   }

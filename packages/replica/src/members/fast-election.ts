@@ -38,7 +38,7 @@ export class FastElection {
     this.#ports = ports;
   }
 
-  onLinkDown(nodeId: NodeId): void {
+  onPeerDown(nodeId: NodeId): void {
     const { raft } = this.#ports;
     if (nodeId === raft.lead && raft.state === 'StateFollower') this.start();
   }

@@ -6,19 +6,20 @@ import type { NodeId, RaftStatus } from '@holdfast/raft';
  * @param isReachable whether a peer is connected; Raft itself notices a broken connection late
  * @param isPreferred other voters are chosen only if no preferred one is available
  */
-export function bestHeir(
+export function bestTransferTarget(
   { id: self, progress }: Pick<RaftStatus, 'id' | 'progress'>,
   isReachable: (nodeId: NodeId) => boolean = () => true,
   isPreferred?: (nodeId: NodeId) => boolean,
 ): NodeId | undefined {
-  const preferred = isPreferred && bestHeir({ id: self, progress }, (id) => isReachable(id) && isPreferred(id));
+  const preferred =
+    isPreferred && bestTransferTarget({ id: self, progress }, (id) => isReachable(id) && isPreferred(id));
   if (preferred !== undefined) return preferred;
-  let heir: NodeId | undefined;
+  let transferee: NodeId | undefined;
   let longest = -1;
   for (const [id, { match, isLearner, isHeard }] of progress) {
     if (id === self || isLearner || !isHeard || match <= longest || !isReachable(id)) continue;
-    heir = id;
+    transferee = id;
     longest = match;
   }
-  return heir;
+  return transferee;
 }

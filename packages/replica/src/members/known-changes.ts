@@ -22,7 +22,7 @@ export class KnownChanges {
   #inForce: LogIndex;
   #noted: LogIndex;
   /** The highest index that is noted or being noted. */
-  #asked: LogIndex;
+  #requested: LogIndex;
   readonly #heard = new Map<NodeId, LogIndex>();
 
   constructor(ports: KnownChangesPorts) {
@@ -30,7 +30,7 @@ export class KnownChanges {
     // The state at startup comes from disk, so it is already durable.
     this.#inForce = ports.machine().appliedIndex;
     this.#noted = this.#inForce;
-    this.#asked = this.#inForce;
+    this.#requested = this.#inForce;
   }
 
   /** This node durably knows all membership changes up to this index. Sent to peers in every frame. */
@@ -56,13 +56,13 @@ export class KnownChanges {
   heard(from: NodeId, noted: LogIndex): void {
     if (noted > (this.#heard.get(from) ?? 0)) this.#heard.set(from, noted);
     // The peer may wait for a majority to reach its index, even without a change. Its report can precede the entries.
-    if (noted > this.#asked && noted <= this.#ports.machine().appliedIndex) this.#note(noted);
+    if (noted > this.#requested && noted <= this.#ports.machine().appliedIndex) this.#note(noted);
   }
 
   /** Notes exactly `index`, even if more is applied. Otherwise, nodes would keep raising each other's index forever. */
   #note(index: LogIndex): void {
     const { noteCommit, onFatal } = this.#ports;
-    this.#asked = index;
+    this.#requested = index;
     noteCommit().then(() => {
       this.#noted = Math.max(this.#noted, index);
     }, onFatal);

@@ -1,6 +1,6 @@
 import type { NodeId } from '@holdfast/raft';
 import type { Core } from '../core.ts';
-import type { FrameFacts, ReplicaParts } from '../replica-parts.ts';
+import type { FrameInfo, ReplicaParts } from '../replica-parts.ts';
 import { FastElection } from './fast-election.ts';
 import { KnownChanges } from './known-changes.ts';
 import { LeadershipTransfers } from './leadership-transfers.ts';
@@ -15,8 +15,8 @@ export class Members {
   readonly transfers: LeadershipTransfers;
   readonly election: FastElection;
 
-  /** @param life a random number that identifies this start of the node */
-  constructor({ identity, environment, stored, peers }: ReplicaParts, core: Core, life: number) {
+  /** @param incarnation a random number that identifies this start of the node */
+  constructor({ identity, environment, stored, peers }: ReplicaParts, core: Core, incarnation: number) {
     const { clock, random, report } = environment;
     const { log, peerMemory, bootCounter } = stored;
     const { raft, driver, machine, onFatal } = core;
@@ -26,7 +26,7 @@ export class Members {
     const { term } = log.initialState().hardState;
     this.trust = new PeerTrust({
       file: peerMemory,
-      claim: { bootCounter, life, term, lastIndex: log.lastIndex() },
+      claim: { bootCounter, life: incarnation, term, lastIndex: log.lastIndex() },
       removedIds: () => machine().removedMemberIds,
       areMembersKnown,
       own: () => ({ term: raft.term, commit: raft.commitIndex }),
@@ -62,7 +62,7 @@ export class Members {
   }
 
   /** Records the acknowledged log position and the durable membership index from a peer's frame. */
-  heard(from: NodeId, { promised, notedIndex }: FrameFacts): void {
+  heard(from: NodeId, { promised, notedIndex }: FrameInfo): void {
     if (promised !== undefined) this.trust.heard(from, promised);
     if (notedIndex !== undefined) this.known.heard(from, notedIndex);
   }

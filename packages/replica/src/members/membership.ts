@@ -2,7 +2,7 @@ import { invalid, RequestError } from '@holdfast/protocol';
 import type { ConfChange, ConfChangeSingle, ConfState, NodeId, RawNode } from '@holdfast/raft';
 import type { MemberRecord } from '@holdfast/sessions';
 import type { Clock } from '../time/clock.ts';
-import { bestHeir } from './heirs.ts';
+import { bestTransferTarget } from './heirs.ts';
 
 /** A learner this close to the commit index follows in real time: it may become a voter. */
 const CATCH_UP_ENTRIES = 64;
@@ -25,7 +25,7 @@ export interface MembershipPorts {
 }
 
 /** A membership change that a caller waits for. */
-interface Agreement {
+interface PendingChange {
   readonly what: string;
   readonly isDone: () => boolean;
   /** Refuses a change that is unsafe. Called before every proposal, while no other change is pending. */
@@ -59,7 +59,7 @@ export class Membership {
     }
     const change = changeOf({ type: 'ConfChangeAddLearnerNode', nodeId });
     const isDone = () => isMember(this.#ports.conf(), nodeId);
-    await this.#agree({ what: `adding node ${nodeId}`, isDone, change: () => change }, timeoutMs);
+    await this.#commitChange({ what: `adding node ${nodeId}`, isDone, change: () => change }, timeoutMs);
   }
 
   /**
@@ -72,7 +72,7 @@ export class Membership {
     const change = changeOf({ type: 'ConfChangeRemoveNode', nodeId });
     const isDone = () => this.#ports.isRemoved(nodeId);
     const check = () => this.#checkLeaving(nodeId);
-    await this.#agree({ what: `removing node ${nodeId}`, isDone, check, change: () => change }, timeoutMs);
+    await this.#commitChange({ what: `removing node ${nodeId}`, isDone, check, change: () => change }, timeoutMs);
   }
 
   /**
@@ -85,7 +85,7 @@ export class Membership {
     const change = changeOf({ type: 'ConfChangeAddNode', nodeId });
     const isDone = () => this.#ports.conf().voters.includes(nodeId);
     const check = () => this.#checkCandidate(nodeId);
-    await this.#agree({ what: `promoting node ${nodeId}`, isDone, check, change: () => change }, timeoutMs);
+    await this.#commitChange({ what: `promoting node ${nodeId}`, isDone, check, change: () => change }, timeoutMs);
   }
 
   /**
@@ -113,7 +113,7 @@ export class Membership {
       if (oldId === raft.id && conf().voters.length === 1) return changeOf(add);
       return changeOf(add, { type: 'ConfChangeRemoveNode', nodeId: oldId });
     };
-    await this.#agree({ what: `replacing node ${oldId} with node ${newId}`, isDone, check, change }, timeoutMs);
+    await this.#commitChange({ what: `replacing node ${oldId} with node ${newId}`, isDone, check, change }, timeoutMs);
   }
 
   /** @throws {RequestError} VALIDATION unless that node may vote */
@@ -123,7 +123,7 @@ export class Membership {
   }
 
   /** Proposes a change until it has taken effect. Raft drops a proposal during a leadership transfer, for example. */
-  async #agree({ what, isDone, check, change }: Agreement, timeoutMs: number): Promise<void> {
+  async #commitChange({ what, isDone, check, change }: PendingChange, timeoutMs: number): Promise<void> {
     const { clock, raft, conf, areMembersKnown } = this.#ports;
     const untilMs = clock.monotonicMs() + timeoutMs;
     let submittedAtMs = Number.NEGATIVE_INFINITY;
@@ -158,13 +158,13 @@ export class Membership {
     const { raft, propose, transferLeader } = this.#ports;
     const leaves = change.changes.some(({ type, nodeId }) => type === 'ConfChangeRemoveNode' && nodeId === raft.id);
     if (!leaves) return propose(change);
-    const heir = this.#heir();
-    if (heir !== undefined) transferLeader(heir);
+    const transferee = this.#transferee();
+    if (transferee !== undefined) transferLeader(transferee);
     return false;
   }
 
-  #heir(): NodeId | undefined {
-    return bestHeir(this.#ports.raft.status(), this.#ports.isReachable);
+  #transferee(): NodeId | undefined {
+    return bestTransferTarget(this.#ports.raft.status(), this.#ports.isReachable);
   }
 
   /** On the leader, removes obsolete IDs and promotes learners. Each change takes effect before the next. */
@@ -172,7 +172,7 @@ export class Membership {
     const { raft, clock, conf } = this.#ports;
     const nowMs = clock.monotonicMs();
     if (!raft.isLeader || isJoint(conf()) || nowMs - this.#proposedAtMs < PROPOSE_AGAIN_MS) return;
-    const change = this.#dropPast() ?? this.#promoteOne();
+    const change = this.#removeObsolete() ?? this.#promoteOne();
     if (change === undefined) return;
     this.#submit(change);
     this.#proposedAtMs = nowMs;
@@ -182,14 +182,14 @@ export class Membership {
     const { learners } = this.#ports.conf();
     const nodeId = learners.find((id) => this.#mayVote(id));
     if (nodeId === undefined) return undefined;
-    const past = this.#pastOf(nodeId).map((id) => ({ type: 'ConfChangeRemoveNode', nodeId: id }) as const);
+    const past = this.#obsoleteIdsOf(nodeId).map((id) => ({ type: 'ConfChangeRemoveNode', nodeId: id }) as const);
     return changeOf({ type: 'ConfChangeAddNode', nodeId }, ...past);
   }
 
   /** Returns a change that removes an obsolete ID of a node that already votes under a newer one. */
-  #dropPast(): ConfChange | undefined {
+  #removeObsolete(): ConfChange | undefined {
     const { conf } = this.#ports;
-    const past = conf().voters.flatMap((voter) => this.#pastOf(voter));
+    const past = conf().voters.flatMap((voter) => this.#obsoleteIdsOf(voter));
     const [first] = past;
     return first === undefined ? undefined : changeOf({ type: 'ConfChangeRemoveNode', nodeId: first });
   }
@@ -197,7 +197,7 @@ export class Membership {
   #mayVote(learner: NodeId): boolean {
     const { conf } = this.#ports;
     // Never promote the obsolete ID of a node that has returned under a newer one.
-    const isPast = [...conf().voters, ...conf().learners].some((id) => this.#pastOf(id).includes(learner));
+    const isPast = [...conf().voters, ...conf().learners].some((id) => this.#obsoleteIdsOf(id).includes(learner));
     return !isPast && this.#hasCaughtUp(learner) && !this.#replacesUnreachableVoter(learner);
   }
 
@@ -208,7 +208,7 @@ export class Membership {
   }
 
   /** The members that are earlier IDs of `nodeId`. */
-  #pastOf(nodeId: NodeId): NodeId[] {
+  #obsoleteIdsOf(nodeId: NodeId): NodeId[] {
     const { conf, member } = this.#ports;
     const peerId = member(nodeId)?.peerId;
     if (peerId === undefined) return [];
@@ -258,7 +258,7 @@ export class Membership {
       const problem = `removing ${name} would lose the quorum: only ${reachable.length} of ${rest.size} voters would be reachable`;
       throw invalid(problem, 'start the unreachable voters first, or add members');
     }
-    if (nodeId === raft.id && voters.length > 1 && this.#heir() === undefined) {
+    if (nodeId === raft.id && voters.length > 1 && this.#transferee() === undefined) {
       throw invalid('no other voter is available to become leader', 'start or add a voter; see holdfast status');
     }
   }

@@ -3,7 +3,7 @@ import {
   type CollectionKind,
   collectionPageBytes,
   type LeaderView,
-  passingCopy,
+  pooledCopy,
   type QueryView,
   RequestError,
   type SessionMetadata,
@@ -73,7 +73,7 @@ export class MachineView implements QueryView {
     if (record === null) return null;
     if (withData) this.#count(record);
     const metadata = this.#metadataOf(record);
-    if (record.collectionBytes === 0) return { metadata, data: withData ? passingCopy(record.data) : undefined };
+    if (record.collectionBytes === 0) return { metadata, data: withData ? pooledCopy(record.data) : undefined };
     const collectionKind = collectionKindOf(record.data);
     if (!withData) return { metadata, data: undefined, collectionKind };
     const collection = openCollection(record.data, (pageId) => this.#readPage(pageId));

@@ -60,7 +60,7 @@ export class Queries {
   readonly #ports: QueriesPorts;
   /** Reads of sessions that are past their expiry by the leader's clock but not yet by log time. */
   #awaitingTime: WaitingRead[] = [];
-  #isTimeAsked = false;
+  #isTimeRequested = false;
   readonly #viewWaits: ViewWaits = {
     forTime: (read) => this.#awaitTime(read),
     forCounts: (read, nowMs) => this.#awaitCounts(read, nowMs),
@@ -102,7 +102,7 @@ export class Queries {
     const nowMs = this.#ports.nowMs();
     // Only a stale read may judge expiry by this node's own clock, since it promises no consistency.
     if (record !== undefined && !isLive(record, nowMs)) notFound(read, query.id);
-    else this.#answerSession(read, query, record, nowMs);
+    else this.#respondWithSession(read, query, record, nowMs);
   }
 
   /** See `LocalState.totals`. */
@@ -130,8 +130,8 @@ export class Queries {
 
   #serveOther(read: WaitingRead, query: OtherQuery, nowMs: number): void {
     const serve = (): Promise<void> =>
-      this.#answer(query, nowMs).then(
-        (answer) => read.target.reply(read.number, query.type, answer),
+      this.#execute(query, nowMs).then(
+        (response) => read.target.reply(read.number, query.type, response),
         (error) => read.target.fail(read.number, query.type === 'cleanup' ? asFailure(error) : asReadFailure(error)),
       );
     // The sessions of one user are found without a scan, and must not wait behind slow scans.
@@ -160,7 +160,7 @@ export class Queries {
     else if (readsValue(query) && !read.isCounted && record !== undefined && accesses.isFirstRead(record)) {
       accesses.count(record, nowMs);
       this.#awaitCounts(read, nowMs);
-    } else this.#answerSession(read, query, record, nowMs);
+    } else this.#respondWithSession(read, query, record, nowMs);
   }
 
   /** A session that a client has seen must not be evicted afterwards. So the read is logged first, and then runs again. */
@@ -183,8 +183,8 @@ export class Queries {
       return;
     }
     this.#awaitingTime.push(read);
-    if (this.#isTimeAsked) return;
-    this.#isTimeAsked = true;
+    if (this.#isTimeRequested) return;
+    this.#isTimeRequested = true;
     // In a microtask, so that all reads of this turn share one entry.
     queueMicrotask(() => void this.#passTime());
   }
@@ -200,7 +200,7 @@ export class Queries {
         else read.target.fail(read.number, failure);
       }
     }
-    this.#isTimeAsked = false;
+    this.#isTimeRequested = false;
   }
 
   #afterTime(read: WaitingRead): void {
@@ -208,10 +208,10 @@ export class Queries {
     const machine = this.#ports.machine();
     if (query.type === 'view') this.#ports.views.serve(read, query, machine.logTimeMs);
     if (!isSessionQuery(query)) return;
-    this.#serveSafely(read, () => this.#answerSession(read, query, machine.get(query.id), machine.logTimeMs));
+    this.#serveSafely(read, () => this.#respondWithSession(read, query, machine.get(query.id), machine.logTimeMs));
   }
 
-  #answerSession(read: WaitingRead, query: SessionQuery, record: SessionRecord | undefined, nowMs: number): void {
+  #respondWithSession(read: WaitingRead, query: SessionQuery, record: SessionRecord | undefined, nowMs: number): void {
     const { machine, accesses, pacer } = this.#ports;
     if (record === undefined || !isLive(record, machine().logTimeMs)) {
       notFound(read, query.id);
@@ -253,7 +253,7 @@ export class Queries {
     read.target.reply(read.number, 'get', session);
   }
 
-  async #answer(query: OtherQuery, nowMs: number): Promise<Answers[Operation]> {
+  async #execute(query: OtherQuery, nowMs: number): Promise<Answers[Operation]> {
     const { machine, sweeper, backups, engineStats, keys } = this.#ports;
     switch (query.type) {
       case 'keys':

@@ -33,7 +33,7 @@ export interface WaitingRead {
 
 interface Round {
   reads: WaitingRead[];
-  askedAtMs: number;
+  sentAtMs: number;
   /** The context IDs of the round's retries. */
   retries?: number[];
   /** Known once the leader confirmed; then the round waits only for apply. */
@@ -91,7 +91,7 @@ export class ReadRounds {
     const reads = this.#waiting;
     this.#context += 1;
     // Register the round first, because a sole voter confirms it within the call.
-    this.#rounds.set(this.#context, { reads, askedAtMs: this.#ports.nowMs(), confirmed: undefined });
+    this.#rounds.set(this.#context, { reads, sentAtMs: this.#ports.nowMs(), confirmed: undefined });
     this.#waiting = [];
     if (this.#ports.readIndex(this.#context)) return;
     this.#rounds.delete(this.#context);
@@ -139,9 +139,9 @@ export class ReadRounds {
     for (const [context, round] of this.#rounds) {
       const failure: Failure = round.confirmed === undefined ? unconfirmed : behind;
       round.reads = this.#expire(round.reads, nowMs, failure);
-      if (round.confirmed !== undefined || !retryAfterMs.isReachedBy(nowMs - round.askedAtMs)) continue;
+      if (round.confirmed !== undefined || !retryAfterMs.isReachedBy(nowMs - round.sentAtMs)) continue;
       if (round.reads.length === 0) this.#rounds.delete(context);
-      else this.#askAgain(round, nowMs);
+      else this.#resend(round, nowMs);
     }
     // A failure callback may submit a new read synchronously.
     const left = this.#expire(this.#waiting.splice(0), nowMs, unconfirmed);
@@ -159,9 +159,9 @@ export class ReadRounds {
 
   #mayGrow(): boolean {
     if (this.#waiting.length >= READS_WORTH_A_ROUND) return false;
-    for (const { confirmed, reads, askedAtMs } of this.#rounds.values()) {
+    for (const { confirmed, reads, sentAtMs } of this.#rounds.values()) {
       if (confirmed !== undefined) continue;
-      return reads.length >= READS_OF_LOAD && this.#ports.nowMs() - askedAtMs < GROW_MAX_MS;
+      return reads.length >= READS_OF_LOAD && this.#ports.nowMs() - sentAtMs < GROW_MAX_MS;
     }
     return false;
   }
@@ -174,16 +174,16 @@ export class ReadRounds {
       if (round.confirmed !== undefined) continue;
       rounds += 1;
       reads += round.reads.length;
-      oldestAtMs = Math.min(oldestAtMs, round.askedAtMs);
+      oldestAtMs = Math.min(oldestAtMs, round.sentAtMs);
     }
     if (rounds < ROUNDS_IN_FLIGHT_MAX) return false;
     if (rounds >= SMALL_ROUNDS_IN_FLIGHT_MAX || reads >= READS_OF_LOAD * rounds) return true;
     return !extraRoundMs.isReachedBy((this.#ports.nowMs() - oldestAtMs) / rounds);
   }
 
-  #askAgain(round: Round, nowMs: number): void {
+  #resend(round: Round, nowMs: number): void {
     const context = ++this.#context;
-    round.askedAtMs = nowMs;
+    round.sentAtMs = nowMs;
     round.retries = [...(round.retries ?? []), context];
     this.#ports.readIndex(context);
     this.#ports.wake();

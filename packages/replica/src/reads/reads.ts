@@ -2,7 +2,7 @@ import { NONE } from '@holdfast/raft';
 import type { Core } from '../core.ts';
 import type { ReplicaParts } from '../replica-parts.ts';
 import type { ReplicatedState } from '../state/replicated-state.ts';
-import type { Upkeep } from '../upkeep/upkeep.ts';
+import type { Maintenance } from '../upkeep/upkeep.ts';
 import type { Writes } from '../writes/writes.ts';
 import { PageQueue } from './page-queue.ts';
 import { Queries } from './queries.ts';
@@ -24,7 +24,7 @@ export class Reads {
     { raft, driver, clusterClock, machine }: Core,
     state: ReplicatedState,
     { commands }: Writes,
-    { accesses, sweeper }: Upkeep,
+    { accesses, sweeper }: Maintenance,
     firstContext: number,
   ) {
     const { clock } = environment;

@@ -81,9 +81,9 @@ export class ViewReads {
     view.pacer = pacer;
     view.isStallAnnounced = isStallAnnounced;
     let failure = notReady();
-    let answer = {};
+    let response = {};
     try {
-      if (failure === undefined) answer = query.read(view);
+      if (failure === undefined) response = query.read(view);
     } catch (error) {
       if (error instanceof ValueTooLargeNow) {
         pacer.postpone(read, error.sizeBytes, () => this.serve(read, query, nowMs, waits), query.ids?.[0]);
@@ -100,7 +100,7 @@ export class ViewReads {
     if (failure !== undefined) read.target.fail(read.number, failure);
     else if (view.hasFirstRead && !view.isCounted && waits.forCounts !== undefined) waits.forCounts(read, nowMs);
     else if (view.isAheadOfLog && waits.forTime !== undefined) waits.forTime(read);
-    else read.target.reply(read.number, 'get', answer);
+    else read.target.reply(read.number, 'get', response);
   }
 
   /** Runs long reads one at a time, because a stall notice covers only one of them. */

@@ -1,6 +1,6 @@
 import { type MemoryPressure, Threshold } from '@holdfast/base';
 import type { ReplyTarget } from '@holdfast/protocol';
-import { type EventPlace, type Failure, limits, RequestError, type RequestOf } from '@holdfast/protocol';
+import { type EventCursor, type Failure, limits, RequestError, type RequestOf } from '@holdfast/protocol';
 import type { SessionMachine } from '@holdfast/sessions';
 import type { Clock, Timer } from '../time/clock.ts';
 
@@ -32,7 +32,7 @@ interface Watch {
   readonly target: ReplyTarget;
   readonly number: number;
   readonly untilMs: number;
-  from: EventPlace;
+  from: EventCursor;
 }
 
 /**
@@ -44,8 +44,8 @@ export class Watches {
   readonly #waiting = new Set<Watch>();
   /** The revision up to which the waiting watchers have been notified, or are being notified. */
   #revision = 0;
-  #isTelling = false;
-  #toldBytes = 0;
+  #isNotifying = false;
+  #sentBytes = 0;
   /** Set once `sliceBytes` is used up: the watches to serve in the next turn. */
   #postponed: Watch[] | undefined;
   #timer: Timer | undefined;
@@ -69,7 +69,7 @@ export class Watches {
   #admit(watch: Watch): void {
     const { machine, clock } = this.#ports;
     const { target, number } = watch;
-    if (this.#tell(watch)) return;
+    if (this.#notify(watch)) return;
     if (this.#stopped) {
       target.fail(number, stopping);
       return;
@@ -89,11 +89,11 @@ export class Watches {
   /** Call after applying entries or installing a snapshot. */
   onApplied(): void {
     const { machine, soon } = this.#ports;
-    if (this.#waiting.size === 0 || this.#isTelling || machine().revision === this.#revision) return;
-    this.#isTelling = true;
+    if (this.#waiting.size === 0 || this.#isNotifying || machine().revision === this.#revision) return;
+    this.#isNotifying = true;
     soon(() => {
       this.#revision = machine().revision;
-      this.#tellSome([...this.#waiting]);
+      this.#notifySome([...this.#waiting]);
     });
   }
 
@@ -106,21 +106,21 @@ export class Watches {
   }
 
   /** Notifies watchers for one time slice, popping them from `watches`, and schedules the rest. */
-  #tellSome(watches: Watch[]): void {
+  #notifySome(watches: Watch[]): void {
     const { clock, soon } = this.#ports;
     const untilMs = clock.monotonicMs() + SLICE_MS;
     for (let watch = watches.pop(); watch !== undefined; watch = watches.pop()) {
-      if (this.#waiting.has(watch) && this.#tell(watch)) this.#waiting.delete(watch);
+      if (this.#waiting.has(watch) && this.#notify(watch)) this.#waiting.delete(watch);
       if (watches.length === 0 || clock.monotonicMs() < untilMs) continue;
-      soon(() => this.#tellSome(watches));
+      soon(() => this.#notifySome(watches));
       return;
     }
-    this.#isTelling = false;
+    this.#isNotifying = false;
     this.onApplied();
   }
 
   /** Sends a watcher its new events. Returns true if it got a response or was postponed. */
-  #tell(watch: Watch): boolean {
+  #notify(watch: Watch): boolean {
     const { query, target, number } = watch;
     if (this.#postponed !== undefined && !this.#stopped && this.#postponed.length < watchesMax.value) {
       this.#postponed.push(watch);
@@ -143,13 +143,13 @@ export class Watches {
 
   #spend(sizeBytes: number): void {
     this.#ports.memory?.allocated(sizeBytes);
-    this.#toldBytes += sizeBytes;
-    if (this.#postponed !== undefined || !sliceBytes.isReachedBy(this.#toldBytes)) return;
+    this.#sentBytes += sizeBytes;
+    if (this.#postponed !== undefined || !sliceBytes.isReachedBy(this.#sentBytes)) return;
     const postponed: Watch[] = [];
     this.#postponed = postponed;
     this.#ports.clock.after(0, () => {
       this.#postponed = undefined;
-      this.#toldBytes = 0;
+      this.#sentBytes = 0;
       for (const watch of postponed) this.#admit(watch);
     });
   }

@@ -15,7 +15,7 @@ export interface DowngradeOutcome {
 export async function downgrade(ports: StorageBootPorts, record: NodeRecord): Promise<DowngradeOutcome> {
   // Replay the log, because the version switch may have come after the last checkpoint.
   const survivor = await openSurvivor(ports, record, { allowsEmpty: true });
-  const { version: machineVersion, sessions } = survivor.machine.facts;
+  const { version: machineVersion, sessions } = survivor.machine.info;
   await survivor.close();
   if (machineVersion <= previousVersion) return { changed: false, machineVersion, sessions };
   throw invalid(

@@ -69,7 +69,7 @@ export async function openSalvageBase(sources: SalvageSources): Promise<SalvageB
     return install(salvage.chunks(), salvage);
   };
   const fromNothing = async () => {
-    const { index = 0, term = 0 } = options.founding ?? {};
+    const { index = 0, term = 0 } = options.bootstrap ?? {};
     return log !== undefined && isCovered({ appliedIndex: index, appliedTerm: term }, log) ? { engine } : undefined;
   };
   const covered = log === undefined || isLogShort ? [] : coveredByLog(snapshotFiles, log);

@@ -56,8 +56,13 @@ export async function openSurvivor(
     const commitIndex = Math.max(commit, machine.appliedIndex);
     await machine.restores.finish(() => false);
     if (!isVolatile && !hasRowLayout) {
-      const sealing = ports.keyring && { keyring: ports.keyring };
-      engine = await openEngine({ backend: 'disk', directory: replay, compression: ports.compression, sealing });
+      const encryption = ports.keyring && { keyring: ports.keyring };
+      engine = await openEngine({
+        backend: 'disk',
+        directory: replay,
+        compression: ports.compression,
+        sealing: encryption,
+      });
       machine = await moveState(stored, engine);
     }
     await replayLog(ports, exactReplayer(machine), stored.log, until);

@@ -10,7 +10,7 @@ const sliceEntries = new Threshold('replica.backupSliceEntries', 1_000, [1, 8]);
 const NOTHING = new Uint8Array(0);
 
 /** Identifies an entry and, by Raft's log matching property, all entries before it. */
-export interface LogPlace {
+export interface LogPosition {
   readonly index: LogIndex;
   readonly term: Term;
 }
@@ -19,7 +19,7 @@ export interface AppliedLogPorts {
   readonly log: Pick<Log, 'firstIndex' | 'term' | 'entries'>;
   readonly machine: () => Pick<SessionMachine, 'appliedIndex'>;
   /** Fetches entries from another member's `AppliedLog.serve`. @throws {RequestError} BACKUP_GAP */
-  readonly fetchEntries: (after: LogPlace, indexMax: LogIndex) => Promise<readonly LogEntry[]>;
+  readonly fetchEntries: (after: LogPosition, indexMax: LogIndex) => Promise<readonly LogEntry[]>;
 }
 
 /** Reads applied log entries for incremental backups. */
@@ -35,22 +35,22 @@ export class AppliedLog {
    * node has compacted are fetched from another member.
    * @throws {RequestError} BACKUP_GAP if no member has them, or `after` belongs to another history
    */
-  async *read(after: LogPlace, indexMax: LogIndex): AsyncGenerator<readonly LogEntry[]> {
-    let place = after;
+  async *read(after: LogPosition, indexMax: LogIndex): AsyncGenerator<readonly LogEntry[]> {
+    let position = after;
     do {
-      const slice = this.#own(place, indexMax) ?? (await this.#ports.fetchEntries(place, indexMax));
+      const slice = this.#own(position, indexMax) ?? (await this.#ports.fetchEntries(position, indexMax));
       const last = slice.at(-1);
       if (last === undefined) return;
       yield slice;
-      place = last;
-    } while (place.index < indexMax);
+      position = last;
+    } while (position.index < indexMax);
   }
 
   /**
    * Returns the next slice of entries that follow `after`, for another member.
    * @throws {RequestError} BACKUP_GAP; NOT_READY if they are not applied here yet
    */
-  serve(after: LogPlace, indexMax: LogIndex): readonly LogEntry[] {
+  serve(after: LogPosition, indexMax: LogIndex): readonly LogEntry[] {
     const appliedMax = Math.min(indexMax, this.#ports.machine().appliedIndex);
     if (after.index >= appliedMax) {
       throw new RequestError({ code: 'NOT_READY', problem: `this node has not applied entry ${after.index + 1} yet` });
@@ -61,7 +61,7 @@ export class AppliedLog {
   }
 
   /** Undefined if the local log no longer reaches back to `after`. */
-  #own(after: LogPlace, indexMax: LogIndex): readonly LogEntry[] | undefined {
+  #own(after: LogPosition, indexMax: LogIndex): readonly LogEntry[] | undefined {
     const { log } = this.#ports;
     const { index } = after;
     if (index < log.firstIndex() - 1) return undefined;

@@ -1,9 +1,9 @@
 import { Threshold } from '@holdfast/base';
-import { type Answers, type BackupPlace, type FailureReason, invalid, limits, RequestError } from '@holdfast/protocol';
-import { type LogEntry, logRangeChunks, type SessionMachine, type StateFacts } from '@holdfast/sessions';
+import { type Answers, type BackupCursor, type FailureReason, invalid, limits, RequestError } from '@holdfast/protocol';
+import { type LogEntry, logRangeChunks, type SessionMachine, type StateInfo } from '@holdfast/sessions';
 import { awaitedLater } from '@holdfast/storage';
 import type { Clock, Timer } from '../time/clock.ts';
-import { AppliedLog, type AppliedLogPorts, gap, type LogPlace } from './applied-log.ts';
+import { AppliedLog, type AppliedLogPorts, gap, type LogPosition } from './applied-log.ts';
 
 /** Limits concurrent backups. A full backup holds a view of the engine, which retains data deleted in the meantime. */
 const openMax = new Threshold('replica.openBackupsMax', 4, [1, 2]);
@@ -21,9 +21,9 @@ interface OpenBackup {
 }
 
 /** One part of a backup: the full state, or an incremental range of the log. */
-interface Link {
-  readonly place: LogPlace;
-  readonly facts: StateFacts;
+interface BackupPart {
+  readonly position: LogPosition;
+  readonly info: StateInfo;
   readonly chunks: AsyncIterable<Uint8Array>;
   readonly release: () => Promise<void>;
 }
@@ -63,7 +63,7 @@ export class Backups {
    * @param since where the previous part of the backup ends; null for a full backup
    * @throws {RequestError} OVERLOADED, NOT_READY, BACKUP_GAP
    */
-  async begin(since: BackupPlace | null): Promise<Answers['backup-begin']> {
+  async begin(since: BackupCursor | null): Promise<Answers['backup-begin']> {
     if (openMax.isReachedBy(this.#open.size + this.#changing)) {
       throw new RequestError({
         code: 'OVERLOADED',
@@ -72,16 +72,16 @@ export class Backups {
     }
     this.#changing += 1;
     try {
-      const link = await (since === null ? this.#wholeState() : this.#logSince(since));
-      if (!this.#isStopped) return this.#add(link);
-      await link.release();
+      const part = await (since === null ? this.#wholeState() : this.#logSince(since));
+      if (!this.#isStopped) return this.#add(part);
+      await part.release();
       throw new RequestError({ code: 'NOT_READY', problem: 'the node is stopping' });
     } finally {
       this.#changing -= 1;
     }
   }
 
-  #add({ place, facts, chunks, release }: Link): Answers['backup-begin'] {
+  #add({ position, info, chunks, release }: BackupPart): Answers['backup-begin'] {
     const { randomBytes, clusterId, isSealed } = this.#ports;
     const backupId = Buffer.from(randomBytes(16)).toString('hex');
     this.#open.set(backupId, {
@@ -91,25 +91,25 @@ export class Backups {
       recent: new Map(),
       timer: this.#closeLater(backupId),
     });
-    const { version: machineVersion, wallOffsetMs, ...about } = facts;
+    const { version: machineVersion, wallOffsetMs, ...about } = info;
     const offset = wallOffsetMs !== 0 && { wallOffsetMs };
-    return { backupId, clusterId, ...place, machineVersion, ...about, isSealed, ...offset };
+    return { backupId, clusterId, ...position, machineVersion, ...about, isSealed, ...offset };
   }
 
-  async #wholeState(): Promise<Link> {
+  async #wholeState(): Promise<BackupPart> {
     const { meta, about, chunks, release } = await this.#ports.machine().snapshotChunks({ withoutMembers: true });
-    return { place: { index: meta.index, term: meta.term }, facts: about, chunks, release };
+    return { position: { index: meta.index, term: meta.term }, info: about, chunks, release };
   }
 
-  async #logSince(since: BackupPlace): Promise<Link> {
+  async #logSince(since: BackupCursor): Promise<BackupPart> {
     const { machine, hashBytes } = this.#ports;
     machine().restores.refuseWhileMoving();
-    const { facts, appliedIndex: index, appliedTerm: term } = machine();
+    const { info, appliedIndex: index, appliedTerm: term } = machine();
     if (since.index > index)
       throw gap(`the cluster's log ends at entry ${index}, but the backup ends at entry ${since.index}`);
-    if (since.machineVersion !== facts.version) {
+    if (since.machineVersion !== info.version) {
       throw gap(
-        `the cluster uses state machine version ${facts.version}, but the backup uses version ${since.machineVersion}`,
+        `the cluster uses state machine version ${info.version}, but the backup uses version ${since.machineVersion}`,
       );
     }
     const slices = this.appliedLog.read(since, index);
@@ -120,8 +120,8 @@ export class Backups {
       yield first.value;
       yield* slices;
     };
-    const chunks = logRangeChunks(all(), facts.version, hashBytes);
-    return { place: { index, term }, facts, chunks, release: () => Promise.resolve() };
+    const chunks = logRangeChunks(all(), info.version, hashBytes);
+    return { position: { index, term }, info, chunks, release: () => Promise.resolve() };
   }
 
   /** @throws {RequestError} VALIDATION for a backup that is not open here, or a chunk outside the window */

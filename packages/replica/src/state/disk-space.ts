@@ -1,9 +1,9 @@
 import type { Logger } from '@holdfast/base';
-import type { DiskRoom } from '@holdfast/protocol';
+import type { DiskState } from '@holdfast/protocol';
 import type { Ballast, Disk, Log } from '@holdfast/storage';
 import type { Clock, Timer } from '../time/clock.ts';
 
-const LOOK_EVERY_MS = 500;
+const POLL_EVERY_MS = 500;
 /** Hysteresis: a low disk recovers only at this multiple of the reserve, so that its state does not flap per log segment. */
 const ENOUGH_FACTOR = 1.25;
 
@@ -26,7 +26,7 @@ export interface DiskSpacePorts {
   readonly report: Logger;
   /** Called after every poll that finds the disk low, but not full. */
   readonly onLow: () => void;
-  readonly onLook: () => void;
+  readonly onPoll: () => void;
 }
 
 /**
@@ -35,7 +35,7 @@ export interface DiskSpacePorts {
  */
 export class DiskSpace {
   readonly #ports: DiskSpacePorts;
-  #room: DiskRoom = 'ok';
+  #diskState: DiskState = 'ok';
   #freeBytes = Number.POSITIVE_INFINITY;
   #timer: Timer | undefined;
   #isStopped = false;
@@ -44,8 +44,8 @@ export class DiskSpace {
     this.#ports = ports;
   }
 
-  get room(): DiskRoom {
-    return this.#room;
+  get diskState(): DiskState {
+    return this.#diskState;
   }
 
   /** Undefined before the first poll. */
@@ -54,15 +54,15 @@ export class DiskSpace {
   }
 
   /** Whether `sizeBytes` would fit, according to the last poll. */
-  hasRoomFor(sizeBytes: number): boolean {
+  hasSpaceFor(sizeBytes: number): boolean {
     return this.#freeBytes >= sizeBytes;
   }
 
   start(): void {
     const { watched } = this.#ports;
     if (this.#isStopped || watched === undefined) return;
-    void this.#look(watched).finally(() => {
-      if (!this.#isStopped) this.#timer = this.#ports.clock.after(LOOK_EVERY_MS, () => this.start());
+    void this.#poll(watched).finally(() => {
+      if (!this.#isStopped) this.#timer = this.#ports.clock.after(POLL_EVERY_MS, () => this.start());
     });
   }
 
@@ -71,8 +71,8 @@ export class DiskSpace {
     this.#timer?.cancel();
   }
 
-  async #look({ disk, directory, ballast, reserveBytes }: DiskSpaceOptions): Promise<void> {
-    const { log, owedBytes, onLow, onLook, report } = this.#ports;
+  async #poll({ disk, directory, ballast, reserveBytes }: DiskSpaceOptions): Promise<void> {
+    const { log, owedBytes, onLow, onPoll, report } = this.#ports;
     try {
       if (log.noSpace !== undefined) {
         await ballast.release();
@@ -83,27 +83,27 @@ export class DiskSpace {
       this.#freeBytes = freeBytes;
       const isFull = log.noSpace !== undefined;
       // Besides the reserve, the disk needs space for unflushed changes, and to recreate a released ballast.
-      const enough = this.#room === 'ok' ? reserveBytes : reserveBytes * ENOUGH_FACTOR;
+      const enough = this.#diskState === 'ok' ? reserveBytes : reserveBytes * ENOUGH_FACTOR;
       const unflushedBytes = owedBytes();
       const neededBytes = enough + (ballast.isHeld ? 0 : ballast.sizeBytes) + unflushedBytes;
-      const facts = { directory, freeBytes, neededBytes, reserveBytes, unflushedBytes };
-      this.#note(isFull ? 'full' : freeBytes < neededBytes ? 'low' : 'ok', facts);
-      if (this.#room === 'ok' && !ballast.isHeld) await ballast.hold();
+      const info = { directory, freeBytes, neededBytes, reserveBytes, unflushedBytes };
+      this.#note(isFull ? 'full' : freeBytes < neededBytes ? 'low' : 'ok', info);
+      if (this.#diskState === 'ok' && !ballast.isHeld) await ballast.hold();
     } catch (error) {
       report('debug', 'failed to determine free disk space', { problem: String(error) });
     }
     if (this.#isStopped) return;
-    if (this.#room === 'low') onLow();
-    onLook();
+    if (this.#diskState === 'low') onLow();
+    onPoll();
   }
 
-  #note(room: DiskRoom, facts: Readonly<Record<string, string | number>>): void {
+  #note(diskState: DiskState, info: Readonly<Record<string, string | number>>): void {
     const { report } = this.#ports;
-    if (room === this.#room) return;
-    this.#room = room;
-    const fields = { event: 'disk', disk: room, ...facts };
-    if (room === 'ok') report('warn', 'the disk has free space again', fields);
-    else if (room === 'low')
+    if (diskState === this.#diskState) return;
+    this.#diskState = diskState;
+    const fields = { event: 'disk', disk: diskState, ...info };
+    if (diskState === 'ok') report('warn', 'the disk has free space again', fields);
+    else if (diskState === 'low')
       report('warn', 'the disk is nearly full: free space must cover the reserve plus unflushed data', fields);
     else report('error', 'the disk is full: cannot allocate the next log file', fields);
   }

@@ -1,26 +1,26 @@
 /** The initial state of a cluster that several nodes bootstrap together. */
 import type { SnapshotMeta } from '@holdfast/raft';
 import { SessionMachine } from '@holdfast/sessions';
-import { type Founder, type NodeRecord, noCompression, openEngine, SnapshotFiles } from '@holdfast/storage';
+import { type InitialMember, type NodeRecord, noCompression, openEngine, SnapshotFiles } from '@holdfast/storage';
 import type { StorageBootPorts } from './storage-boot-ports.ts';
 
 /**
  * Saves the initial state as an ordinary snapshot, so that later starts need no special case. Each initial member
  * computes the same one. All of them vote from the first entry on, so a majority of them has every write.
  */
-export async function keepFoundingState(
+export async function saveBootstrapState(
   { disk, directory, compression, keyring, randomBytes, hashBytes, yieldTurn }: StorageBootPorts,
   { clusterId, shards }: NodeRecord,
-  founders: readonly Founder[],
+  initialMembers: readonly InitialMember[],
 ): Promise<SnapshotMeta> {
-  const voters = founders.map(({ nodeId }) => nodeId);
+  const voters = initialMembers.map(({ nodeId }) => nodeId);
   const conf = { voters, votersOutgoing: [], learners: [], learnersNext: [], autoLeave: false };
-  const founding = { index: 1, term: 1, conf, members: founders };
+  const bootstrap = { index: 1, term: 1, conf, members: initialMembers };
   const envelope = { compression: compression ?? noCompression, keyring, randomBytes };
   const files = await SnapshotFiles.open(disk, directory.snapshotDirectory, clusterId, envelope);
   const engine = await openEngine({ backend: 'memory', directory: directory.engineDirectory });
   try {
-    const machine = await SessionMachine.open(engine, { shards, hashBytes, yieldTurn, founding });
+    const machine = await SessionMachine.open(engine, { shards, hashBytes, yieldTurn, bootstrap });
     const { meta, chunks, release } = await machine.snapshotChunks();
     // An interrupted start may already have saved the snapshot.
     if (files.newest() === undefined) await files.keep(meta, chunks);

@@ -114,7 +114,7 @@ export class KeyRotation {
     await engine.renewKey((count) => {
       if (this.#isStopped) throw new Error('the node is stopping');
       // Stop early, because an engine that runs out of space must be reopened. The next rotation does the rest.
-      if (!keeper.hasRoom) throw new Error('the disk is nearly full; free some disk space, then retry the rotation');
+      if (!keeper.hasSpace) throw new Error('the disk is nearly full; free some disk space, then retry the rotation');
       records = count;
       this.#state = { phase: 'state', records, problem: null };
     });
@@ -122,7 +122,7 @@ export class KeyRotation {
     for (let pauseMs = RETRY_AFTER_MS; !this.#isStopped; pauseMs = Math.min(pauseMs * 2, RETRY_AFTER_MS_MAX)) {
       // Repeated in case there was no space for a new log file.
       log.renewKey();
-      if (keeper.hasRoom && (await keeper.checkpoint())) await engine.forgetOlderKeys();
+      if (keeper.hasSpace && (await keeper.checkpoint())) await engine.forgetOlderKeys();
       if (this.#isDone()) break;
       await this.#pause(pauseMs);
     }

@@ -100,7 +100,7 @@ export class LogRetention {
 
   async #compactForFollowers(index: LogIndex): Promise<void> {
     const { log, machine, logKeepBytes, followerIndex } = this.#ports;
-    const forData = Math.min(machine().facts.sizeBytes / 2, FOLLOWER_BYTES_MAX);
+    const forData = Math.min(machine().info.sizeBytes / 2, FOLLOWER_BYTES_MAX);
     await log.compact(Math.min(index, followerIndex()));
     await log.compact(index, Math.max(FOLLOWER_FACTOR * logKeepBytes, forData));
   }

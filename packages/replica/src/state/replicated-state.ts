@@ -1,4 +1,4 @@
-import type { DiskRoom, Failure } from '@holdfast/protocol';
+import type { DiskState, Failure } from '@holdfast/protocol';
 import type { Entry, SnapshotMeta } from '@holdfast/raft';
 import type { Applied, SessionMachine } from '@holdfast/sessions';
 import type { Core } from '../core.ts';
@@ -23,7 +23,7 @@ export interface StateListener {
   /** A snapshot from another member has replaced the state machine. */
   onReplaced(machine: SessionMachine): void;
   /** Called after each poll of the free disk space. */
-  onRoom(): void;
+  onDiskPoll(): void;
 }
 
 /** Wires up the components that apply entries, write checkpoints, verify stored data, and serve snapshots and backups. */
@@ -80,8 +80,8 @@ export class ReplicatedState {
       log,
       owedBytes: () => this.#keeper.owedBytes,
       report,
-      onLow: () => this.#keeper.makeRoom(),
-      onLook: () => listener.onRoom(),
+      onLow: () => this.#keeper.freeSpace(),
+      onPoll: () => listener.onDiskPoll(),
     });
     const isSendingState = () => this.backups.isActive || this.snapshotSender.isServing;
     this.#scrubber = new Scrubber({ machine, engine, isSendingState, clock, report, onFatal });
@@ -92,8 +92,8 @@ export class ReplicatedState {
       ...settings,
       nodeId: identity.nodeId,
       machine,
-      hasRoomFor: (sizeBytes) => this.#space.hasRoomFor(sizeBytes),
-      isDiskLow: () => this.#space.room !== 'ok',
+      hasSpaceFor: (sizeBytes) => this.#space.hasSpaceFor(sizeBytes),
+      isDiskLow: () => this.#space.diskState !== 'ok',
       isMemoryWanted: () => this.#cache.isEmptying,
       followerIndex: () => Math.min(...[...raft.status().progress.values()].map(({ match }) => match)),
       onFatal,
@@ -151,8 +151,8 @@ export class ReplicatedState {
     });
   }
 
-  get room(): DiskRoom {
-    return this.#space.room;
+  get diskState(): DiskState {
+    return this.#space.diskState;
   }
 
   get diskFreeBytes(): number | undefined {
@@ -206,7 +206,7 @@ export class ReplicatedState {
   }
 
   /** Writes the applied state to the engine, unless `abandon` says that it cannot be trusted. */
-  async keep({ abandon }: { abandon: boolean }): Promise<void> {
+  async close({ abandon }: { abandon: boolean }): Promise<void> {
     if (this.#replay !== 'opening') await this.#replay?.close();
     await this.keys.stop();
     if (abandon) await this.#keeper.abandon();

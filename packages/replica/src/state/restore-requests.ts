@@ -1,5 +1,4 @@
 import {
-  answerTo,
   decodeCommandBody,
   encodeCommandBody,
   type Failure,
@@ -10,6 +9,7 @@ import {
   RequestError,
   type RequestIdentity,
   type RestoreCommitCommand,
+  responseTo,
   sinceVersion,
 } from '@holdfast/protocol';
 import type { SessionMachine } from '@holdfast/sessions';
@@ -82,7 +82,9 @@ export class RestoreRequests {
     const body = encodeCommandBody({ type: 'restore-copy', restoreId });
     while (machine().restores.needsRecheck && nowMs() < deadlineMs) {
       const leftMs = deadlineMs - nowMs();
-      await answerTo((target) => proposals.submit(undefined, operationCodes['restore-copy'], body, leftMs, target, 0));
+      await responseTo((target) =>
+        proposals.submit(undefined, operationCodes['restore-copy'], body, leftMs, target, 0),
+      );
     }
   }
 
@@ -90,7 +92,7 @@ export class RestoreRequests {
   async #checkCommit(command: RestoreCommitCommand, deadlineMs: number): Promise<RestoreCommitCommand> {
     const { reads, machine } = this.#ports;
     const { restoreId } = command;
-    await answerTo((target) =>
+    await responseTo((target) =>
       reads.submit({ query: { type: 'restore-status', restoreId }, deadlineMs, target, number: 0 }),
     ).catch((error: unknown) => {
       throw failureOf(error).code === 'TIMEOUT' ? new RequestError(noQuorum) : error;

@@ -6,7 +6,7 @@ import { type Engine, noCompression, type SnapshotFiles } from '@holdfast/storag
 import type { StateKeeper } from './state-keeper.ts';
 
 /** A request to fetch a snapshot from any member. */
-export interface WantedState {
+export interface SnapshotWanted {
   /** The snapshot must include every entry up to this index. */
   readonly indexMin: LogIndex;
   /** The leader is tried last, because it is the busiest member. */
@@ -15,7 +15,7 @@ export interface WantedState {
 }
 
 /** A snapshot that is being received. */
-export interface IncomingState {
+export interface IncomingSnapshot {
   readonly meta: SnapshotMeta;
   /** Throws if the transfer cannot be completed. */
   readonly chunks: AsyncIterable<Uint8Array>;
@@ -32,7 +32,7 @@ export interface SnapshotReceiverPorts {
   readonly keeper: StateKeeper;
   readonly raft: { readonly term: Term; readonly commitIndex: LogIndex };
   /** Fetches a snapshot from a member, which need not be the leader. */
-  readonly fetchState: (wanted: WantedState) => Promise<IncomingState>;
+  readonly fetchState: (wanted: SnapshotWanted) => Promise<IncomingSnapshot>;
   /** Passes Raft a snapshot that is durable on this node. */
   readonly step: (message: Message) => void;
   readonly report: Logger;

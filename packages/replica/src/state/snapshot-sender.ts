@@ -3,10 +3,10 @@ import type { SessionMachine } from '@holdfast/sessions';
 import { PeerError } from '../peer-codec.ts';
 import type { Clock, Timer } from '../time/clock.ts';
 import type { AppliedWaiters } from './applied-waiters.ts';
-import type { IncomingState } from './snapshot-receiver.ts';
+import type { IncomingSnapshot } from './snapshot-receiver.ts';
 
 /** A snapshot that is being sent, read from a frozen view of the state. */
-export interface ServedState extends IncomingState {
+export interface ServedSnapshot extends IncomingSnapshot {
   readonly release: () => Promise<void>;
 }
 
@@ -28,7 +28,7 @@ export interface SnapshotSenderPorts {
 export class SnapshotSender {
   readonly #ports: SnapshotSenderPorts;
   readonly #announcements = new Map<NodeId, Timer>();
-  readonly #served = new Set<ServedState>();
+  readonly #served = new Set<ServedSnapshot>();
 
   constructor(ports: SnapshotSenderPorts) {
     this.#ports = ports;
@@ -54,7 +54,7 @@ export class SnapshotSender {
    * @throws {PeerError} BUSY while the local state is being replaced
    * @throws {RequestError} TIMEOUT if this node does not reach `indexMin` in time
    */
-  async serve(indexMin: LogIndex): Promise<ServedState> {
+  async serve(indexMin: LogIndex): Promise<ServedSnapshot> {
     const { machine, waiters, isReplacing } = this.#ports;
     await waiters.wait(indexMin, SERVE_WAIT_MS);
     if (isReplacing()) throw new PeerError('BUSY', 'this node is installing a snapshot');

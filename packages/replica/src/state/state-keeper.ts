@@ -13,13 +13,13 @@ const DIRTY_BYTES_MAX = 512 * 1_048_576;
 /** Disk space needed per changed byte: changes are written with their events, and compaction needs as much again. */
 const ENGINE_WRITE_FACTOR = 2;
 /** Extra disk space for the engine's own log. */
-const ENGINE_ROOM_BYTES = 8 * 1_048_576;
+const ENGINE_LOG_BYTES = 8 * 1_048_576;
 
 export interface StateKeeperPorts extends CheckpointPacePorts, LogRetentionPorts {
   readonly engine: Engine;
   readonly snapshotFiles: SnapshotFiles;
   /** Whether the disk has that much free space. */
-  readonly hasRoomFor: (sizeBytes: number) => boolean;
+  readonly hasSpaceFor: (sizeBytes: number) => boolean;
   /** Whether writes are being refused for lack of disk space. */
   readonly isDiskLow: () => boolean;
   /** Whether memory waits to be freed by a checkpoint. */
@@ -56,7 +56,7 @@ export class StateKeeper {
 
   /** Call with every machine that replaces the first, so that it writes only what fits on the disk. */
   watch(machine: SessionMachine): void {
-    machine.flushOnlyIf((extraBytes) => this.#hasRoomFor(extraBytes));
+    machine.flushOnlyIf((extraBytes) => this.#hasSpaceFor(extraBytes));
   }
 
   start(): void {
@@ -85,12 +85,12 @@ export class StateKeeper {
   }
 
   /** An engine that runs out of space must be reopened, so no write begins that might not fit. */
-  get hasRoom(): boolean {
-    return this.#hasRoomFor(0);
+  get hasSpace(): boolean {
+    return this.#hasSpaceFor(0);
   }
 
   /** Frees what it can on a disk that is nearly full. */
-  makeRoom(): void {
+  freeSpace(): void {
     void this.#retention.releaseSpares();
     if (this.#retention.canShrink) this.#inBackground(() => this.#checkpoint('forced'));
   }
@@ -132,7 +132,7 @@ export class StateKeeper {
     try {
       await this.exclusively(() => this.#checkpoint('routine'));
     } catch (error) {
-      if (!isNoRoom(error)) throw error;
+      if (!isNoSpace(error)) throw error;
     }
   }
 
@@ -144,9 +144,9 @@ export class StateKeeper {
     await this.#last;
   }
 
-  #hasRoomFor(extraBytes: number): boolean {
-    const { engine, hasRoomFor } = this.#ports;
-    return engine.kind === 'memory' || hasRoomFor(this.owedBytes + extraBytes + ENGINE_ROOM_BYTES);
+  #hasSpaceFor(extraBytes: number): boolean {
+    const { engine, hasSpaceFor } = this.#ports;
+    return engine.kind === 'memory' || hasSpaceFor(this.owedBytes + extraBytes + ENGINE_LOG_BYTES);
   }
 
   #tick(): void {
@@ -163,7 +163,7 @@ export class StateKeeper {
 
   /** Runs `work` and one step of block compaction, unless other background work is running. */
   #inBackground(work: () => Promise<unknown>): void {
-    if (this.#isBusy || this.#isStopped || !this.hasRoom) return;
+    if (this.#isBusy || this.#isStopped || !this.hasSpace) return;
     const { machine, report, onFatal } = this.#ports;
     this.#isBusy = true;
     void this.exclusively(async () => {
@@ -172,7 +172,7 @@ export class StateKeeper {
         if (!this.#isStopped) await machine().compact(this.#rest);
       } catch (error) {
         if (this.#isStopped) return;
-        if (isNoRoom(error)) report('warn', 'failed to write the state to disk', { problem: problemOf(error) });
+        if (isNoSpace(error)) report('warn', 'failed to write the state to disk', { problem: problemOf(error) });
         else onFatal(error);
       } finally {
         this.#isBusy = false;
@@ -242,13 +242,13 @@ export class StateKeeper {
   async #removeSnapshotFiles({ index }: SnapshotMeta, urgency: Urgency): Promise<void> {
     const { log, machine, snapshotFiles, logKeepBytes } = this.#ports;
     // Keep a small snapshot while the log reaches back to it, because together they can rebuild a damaged engine.
-    const keepsUsable = urgency === 'routine' && machine().facts.sizeBytes < logKeepBytes;
+    const keepsUsable = urgency === 'routine' && machine().info.sizeBytes < logKeepBytes;
     await snapshotFiles.removeOlderThan(keepsUsable ? Math.min(index, log.firstIndex() - 1) : index);
     await snapshotFiles.removeOfOlderKeys(index);
   }
 }
 
 /** Such a failure is harmless: the write left nothing behind, and the log still has the changes. */
-function isNoRoom(error: unknown): boolean {
+function isNoSpace(error: unknown): boolean {
   return (error instanceof StorageError || error instanceof RequestError) && error.code === 'NO_SPACE';
 }

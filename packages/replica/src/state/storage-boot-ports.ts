@@ -2,7 +2,7 @@ import type { Logger } from '@holdfast/base';
 import type { LogIndex } from '@holdfast/raft';
 import type { MachineVersions, SessionMachineOptions } from '@holdfast/sessions';
 import type { Compression, DataDirectory, Disk, Engine, EngineOptions, Keyring, LogOptions } from '@holdfast/storage';
-import type { IncomingState } from './snapshot-receiver.ts';
+import type { IncomingSnapshot } from './snapshot-receiver.ts';
 
 /** The dependencies and options for opening or creating a node's storage. */
 export interface StorageBootPorts {
@@ -32,7 +32,7 @@ export interface StorageBootPorts {
    * Fetches a snapshot that includes `indexMin` and passes it to `take`, for a node that has lost its state but not its
    * log. Tries each member in turn, and rejects if all fail. Default: no member is available.
    */
-  readonly fetchState?: (indexMin: LogIndex, take: (state: IncomingState) => Promise<void>) => Promise<void>;
+  readonly fetchState?: (indexMin: LogIndex, take: (state: IncomingSnapshot) => Promise<void>) => Promise<void>;
   /** Logs events such as the rebuild of an unusable engine. */
   readonly report?: Logger;
   /** The size of a log file. Default: as in `LogOptions`. */

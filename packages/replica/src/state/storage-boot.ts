@@ -21,12 +21,12 @@ import {
 } from '@holdfast/storage';
 import { PeerMemoryFile } from '../members/peer-memory-file.ts';
 import { convertEngine, settleConversion } from './conversion.ts';
-import { keepFoundingState } from './founding-state.ts';
-import type { IncomingState } from './snapshot-receiver.ts';
+import { saveBootstrapState } from './founding-state.ts';
+import type { IncomingSnapshot } from './snapshot-receiver.ts';
 import type { StorageBootPorts } from './storage-boot-ports.ts';
 
 /** The initial state of a cluster that one node starts: node 1 alone, as if from a snapshot at index 1. */
-const founding: SnapshotMeta = {
+const bootstrap: SnapshotMeta = {
   index: 1,
   term: 1,
   conf: { voters: [1], votersOutgoing: [], learners: [], learnersNext: [], autoLeave: false },
@@ -37,7 +37,7 @@ const nothing: SnapshotMeta = {
   term: 0,
   conf: { voters: [], votersOutgoing: [], learners: [], learnersNext: [], autoLeave: false },
 };
-const FOUNDER_ID = 1;
+const FIRST_NODE_ID = 1;
 
 export interface Stored {
   readonly log: Log;
@@ -60,9 +60,9 @@ type OpenedState = Pick<Stored, 'engine' | 'machine' | 'isConverted'>;
  */
 export async function createLog(ports: StorageBootPorts, record: NodeRecord): Promise<void> {
   const { disk, directory } = ports;
-  const { founders } = record;
-  const alone = record.nodeId === FOUNDER_ID ? founding : nothing;
-  const base = founders === undefined ? alone : await keepFoundingState(ports, record, founders);
+  const { founders: initialMembers } = record;
+  const alone = record.nodeId === FIRST_NODE_ID ? bootstrap : nothing;
+  const base = initialMembers === undefined ? alone : await saveBootstrapState(ports, record, initialMembers);
   const hardState = { term: base.term, vote: 0, commit: base.index };
   if (await Log.exists(disk, directory.logDirectory)) return refuseUsedLog(ports, record, base);
   const log = await Log.create(disk, { ...logOptions(ports, record), base, hardState });
@@ -115,7 +115,7 @@ export function machineOptionsOf(ports: StorageBootPorts, record: NodeRecord): S
     hashBytes,
     cursorSecret: record.clusterId,
     yieldTurn,
-    founding: record.nodeId === FOUNDER_ID ? founding : nothing,
+    bootstrap: record.nodeId === FIRST_NODE_ID ? bootstrap : nothing,
     ...(versions === undefined ? {} : { versions }),
     ...(sessionMemoryBytes === undefined ? {} : { memoryBytes: sessionMemoryBytes }),
     ...ports.machineOptions,
@@ -130,11 +130,11 @@ async function openState(
   options: SessionMachineOptions,
 ): Promise<OpenedState> {
   const { directory, compression = noCompression, keyring, yieldTurn } = ports;
-  const sealing = keyring === undefined ? undefined : { keyring, secretParts };
+  const encryption = keyring === undefined ? undefined : { keyring, secretParts };
   const { backend } = record;
-  const engineOptions = { backend, directory: directory.engineDirectory, compression, sealing, yieldTurn };
+  const engineOptions = { backend, directory: directory.engineDirectory, compression, sealing: encryption, yieldTurn };
   if (isStored(engineOptions)) await settleConversion(ports, engineOptions);
-  const kept = await openKept(ports, engineOptions, log, options);
+  const kept = await openExisting(ports, engineOptions, log, options);
   return kept ?? rebuild(ports, engineOptions, log, snapshotFiles, options);
 }
 
@@ -205,7 +205,7 @@ async function fill(
 async function fetchedState(
   fetchState: NonNullable<StorageBootPorts['fetchState']>,
   log: Log,
-  stage: (state: IncomingState) => Promise<() => Promise<SessionMachine>>,
+  stage: (state: IncomingSnapshot) => Promise<() => Promise<SessionMachine>>,
 ): Promise<SessionMachine> {
   const indexMin = log.firstIndex() - 1;
   let kept: { readonly meta: SnapshotMeta; readonly complete: () => Promise<SessionMachine> } | undefined;
@@ -215,12 +215,12 @@ async function fetchedState(
     kept = { meta, complete: await stage({ meta, chunks }) };
   });
   if (kept === undefined) throw new Error('no snapshot was installed');
-  if (log.term(kept.meta.index) !== kept.meta.term) await beginBehind(log, kept.meta);
+  if (log.term(kept.meta.index) !== kept.meta.term) await restartLogAfter(log, kept.meta);
   return kept.complete();
 }
 
 /** Restarts the log after a snapshot. A snapshot holds committed entries, so conflicting ones were never committed. */
-function beginBehind(log: Log, snapshot: SnapshotMeta): Promise<void> {
+function restartLogAfter(log: Log, snapshot: SnapshotMeta): Promise<void> {
   const { term, vote } = log.initialState().hardState;
   const promised = snapshot.term > term ? { term: snapshot.term, vote: 0 } : { term, vote };
   const hardState = { ...promised, commit: snapshot.index };
@@ -249,7 +249,7 @@ export function coveredByLog(snapshotFiles: SnapshotFiles, log: Log): SnapshotMe
 }
 
 /** Opens the existing engine. Closes it and returns undefined if it is unreadable, or the log does not continue from it. */
-async function openKept(
+async function openExisting(
   ports: StorageBootPorts,
   engineOptions: EngineOptions,
   log: Log,

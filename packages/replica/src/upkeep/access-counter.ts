@@ -22,7 +22,7 @@ export interface AccessCounterPorts {
   readonly clock: Clock;
   readonly commands: SystemCommands;
   /** Creates a client identity for this node, so that its counts are applied exactly once. */
-  readonly newIdentity: () => { readonly clientId: Uint8Array; readonly bornMs: number };
+  readonly newIdentity: () => { readonly clientId: Uint8Array; readonly createdMs: number };
   readonly onError: (error: unknown) => void;
   /** The time between flushes. Default: a second. */
   readonly intervalMs?: number;
@@ -43,7 +43,7 @@ export class AccessCounter {
   #flush: Promise<void> | undefined;
   #timer: Timer | undefined;
   #flushedAtMs = Number.NEGATIVE_INFINITY;
-  #identity: { readonly clientId: Uint8Array; readonly bornMs: number } | undefined;
+  #identity: { readonly clientId: Uint8Array; readonly createdMs: number } | undefined;
   #sequence = 0;
   #failures = 0;
   #stopped = false;

@@ -1,7 +1,7 @@
 import { formatDuration, type Logger, Threshold } from '@holdfast/base';
-import type { NodeFacts } from '@holdfast/monitoring';
+import type { NodeInfo } from '@holdfast/monitoring';
 import type { ClusterClock, ClusterStart } from '../time/cluster-clock.ts';
-import { PeriodicTask, type UpkeepPorts } from './periodic-task.ts';
+import { type MaintenancePorts, PeriodicTask } from './periodic-task.ts';
 
 const POLL_EVERY_MS = 500;
 const COMMAND_TIMEOUT_MS = 5_000;
@@ -18,7 +18,7 @@ const REPORTED_SESSIONS = 100;
 /** `doctor` repeats the warning about ended sessions for this long. */
 const REPEATED_MS = 3_600_000;
 
-interface ClockStepsPorts extends UpkeepPorts {
+interface ClockStepsPorts extends MaintenancePorts {
   readonly clusterClock: ClusterClock;
   readonly report: Logger;
 }
@@ -27,7 +27,7 @@ interface ClockStepsPorts extends UpkeepPorts {
 export class ClockSteps extends PeriodicTask {
   readonly #ports: ClockStepsPorts;
   #polls = 0;
-  #warned: { readonly facts: NodeFacts; readonly untilMs: number } | undefined;
+  #warned: { readonly info: NodeInfo; readonly untilMs: number } | undefined;
 
   constructor(ports: ClockStepsPorts) {
     super(ports.clock, POLL_EVERY_MS);
@@ -35,9 +35,9 @@ export class ClockSteps extends PeriodicTask {
   }
 
   /** The downtime and expired sessions of a recent cluster restart, if this node was its first leader. */
-  get facts(): NodeFacts {
+  get info(): NodeInfo {
     return this.#warned !== undefined && this.#ports.clock.monotonicMs() < this.#warned.untilMs
-      ? this.#warned.facts
+      ? this.#warned.info
       : {};
   }
 
@@ -104,8 +104,8 @@ export class ClockSteps extends PeriodicTask {
     const ended = await machine.count({ expiresBefore: startedAtMs + 1 }, stoppedAtMs);
     if (!isLong && ended < REPORTED_SESSIONS) return;
     if (ended > 0) {
-      const facts = { startDowntimeMs: downtimeMs, startEndedSessions: ended, startRevision: revision };
-      this.#warned = { facts, untilMs: this.#ports.clock.monotonicMs() + REPEATED_MS };
+      const info = { startDowntimeMs: downtimeMs, startEndedSessions: ended, startRevision: revision };
+      this.#warned = { info, untilMs: this.#ports.clock.monotonicMs() + REPEATED_MS };
     }
     const message = `by the members' clocks, this start counts ${rounded(downtimeMs)} as downtime, which ends ${ended} of ${sessions} sessions`;
     const advice = '. If the cluster was not down for that long, see "After a wrong clock" in docs/operating/clocks.md';

@@ -1,4 +1,4 @@
-import { PeriodicTask, type UpkeepPorts } from './periodic-task.ts';
+import { type MaintenancePorts, PeriodicTask } from './periodic-task.ts';
 
 const INTERVAL_MS = 500;
 const COMMAND_TIMEOUT_MS = 5_000;
@@ -7,9 +7,9 @@ const PAGES_PER_COMMAND = 256;
 
 /** On the leader, frees the pages of deleted and trimmed collections, one bounded command at a time. */
 export class PageSweeper extends PeriodicTask {
-  readonly #ports: UpkeepPorts;
+  readonly #ports: MaintenancePorts;
 
-  constructor(ports: UpkeepPorts) {
+  constructor(ports: MaintenancePorts) {
     super(ports.clock, INTERVAL_MS);
     this.#ports = ports;
   }

@@ -2,7 +2,7 @@ import type { SessionMachine } from '@holdfast/sessions';
 import type { Clock, Timer } from '../time/clock.ts';
 import type { SystemCommands } from '../writes/system-commands.ts';
 
-export interface UpkeepPorts {
+export interface MaintenancePorts {
   readonly clock: Clock;
   readonly machine: () => SessionMachine;
   readonly commands: SystemCommands;

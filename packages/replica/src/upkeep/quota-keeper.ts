@@ -2,7 +2,7 @@ import type { Logger } from '@holdfast/base';
 import { describeScope, problemOf } from '@holdfast/protocol';
 import type { Quota, SessionMachine } from '@holdfast/sessions';
 import type { Timer } from '../time/clock.ts';
-import type { UpkeepPorts } from './periodic-task.ts';
+import type { MaintenancePorts } from './periodic-task.ts';
 import { type EvictorPorts, QuotaEvictor } from './quota-evictor.ts';
 import type { Sweeper } from './sweeper.ts';
 
@@ -19,7 +19,7 @@ const PAUSE_FACTOR = 4;
 const IDLE_PAUSE_FACTOR = 100;
 const IDLE_PAUSE_MS = 1_000;
 
-interface QuotaKeeperPorts extends EvictorPorts, UpkeepPorts {
+interface QuotaKeeperPorts extends EvictorPorts, MaintenancePorts {
   readonly sweeper: Sweeper;
   readonly report: Logger;
 }
@@ -27,7 +27,7 @@ interface QuotaKeeperPorts extends EvictorPorts, UpkeepPorts {
 type Task = 'count' | 'sweep' | 'search' | 'evict' | 'report';
 
 /** The state of the leader's tasks for one quota. Times are monotonic. */
-interface Upkeep {
+interface QuotaTasks {
   readonly quota: Readonly<Quota>;
   readonly evictor: QuotaEvictor;
   /** When each task may run again; infinite while it is running. */
@@ -38,7 +38,7 @@ interface Upkeep {
 /** On the leader, counts the existing sessions of new quotas, and frees space in full ones by sweeping and evicting. */
 export class QuotaKeeper {
   readonly #ports: QuotaKeeperPorts;
-  #upkeeps = new WeakMap<Readonly<Quota>, Upkeep>();
+  #tasks = new WeakMap<Readonly<Quota>, QuotaTasks>();
   #timer: Timer | undefined;
   #isStopped = false;
 
@@ -51,7 +51,7 @@ export class QuotaKeeper {
     const { clock, machine, isLeader } = this.#ports;
     const isEvicting = isLeader() && machine().quotas.all.some(({ limits }) => limits.evictAfterMs !== null);
     this.#timer = clock.after(isEvicting ? INTERVAL_MS : IDLE_INTERVAL_MS, () => {
-      if (!isLeader()) this.#upkeeps = new WeakMap();
+      if (!isLeader()) this.#tasks = new WeakMap();
       else if (!machine().restores.isMoving) for (const quota of machine().quotas.all) this.#check(machine(), quota);
       this.start();
     });
@@ -64,49 +64,49 @@ export class QuotaKeeper {
 
   #check(machine: SessionMachine, quota: Readonly<Quota>): void {
     const { clock, commands, sweeper, nowMs, report } = this.#ports;
-    const upkeep = this.#upkeepOf(machine, quota);
+    const tasks = this.#tasksOf(machine, quota);
     const { countingSince } = quota;
     if (countingSince !== null) {
-      this.#run(upkeep, 'count', async () => {
+      this.#run(tasks, 'count', async () => {
         await commands.run(await machine.quotas.findBaseline(quota, countingSince), { timeoutMs: COMMAND_TIMEOUT_MS });
         return 0;
       });
     }
     if (!quota.isNearlyFull) return;
-    this.#run(upkeep, 'sweep', () => sweeper.catchUp(nowMs()).then(() => SWEEP_INTERVAL_MS));
+    this.#run(tasks, 'sweep', () => sweeper.catchUp(nowMs()).then(() => SWEEP_INTERVAL_MS));
     if (quota.limits.evictAfterMs === null) return;
-    const { evictor } = upkeep;
-    const isEmpty = !evictor.hasCandidates && (quota.isExceeded || clock.monotonicMs() >= upkeep.idleSearchMs);
-    if (isEmpty || evictor.isRunningLow) this.#run(upkeep, 'search', () => this.#search(upkeep));
+    const { evictor } = tasks;
+    const isEmpty = !evictor.hasCandidates && (quota.isExceeded || clock.monotonicMs() >= tasks.idleSearchMs);
+    if (isEmpty || evictor.isRunningLow) this.#run(tasks, 'search', () => this.#search(tasks));
     if (!quota.isExceeded || !evictor.hasCandidates) return;
-    this.#run(upkeep, 'evict', () => evictor.evict().then(() => 0));
-    this.#run(upkeep, 'report', async () => {
+    this.#run(tasks, 'evict', () => evictor.evict().then(() => 0));
+    this.#run(tasks, 'report', async () => {
       const fields = { scope: describeScope(quota.limits), evictedTotal: quota.evictedTotal };
       report('warn', 'quota exceeded; evicting anonymous sessions that were never read', fields);
       return REPORT_INTERVAL_MS;
     });
   }
 
-  async #search(upkeep: Upkeep): Promise<number> {
+  async #search(tasks: QuotaTasks): Promise<number> {
     const { clock } = this.#ports;
     const startedMs = clock.monotonicMs();
-    const isEnough = await upkeep.evictor.search();
+    const isEnough = await tasks.evictor.search();
     const tookMs = clock.monotonicMs() - startedMs;
-    upkeep.idleSearchMs = startedMs + Math.max(IDLE_PAUSE_MS, IDLE_PAUSE_FACTOR * tookMs);
+    tasks.idleSearchMs = startedMs + Math.max(IDLE_PAUSE_MS, IDLE_PAUSE_FACTOR * tookMs);
     return isEnough ? 0 : PAUSE_FACTOR * tookMs;
   }
 
-  #upkeepOf(machine: SessionMachine, quota: Readonly<Quota>): Upkeep {
-    let upkeep = this.#upkeeps.get(quota);
-    if (upkeep === undefined) {
-      upkeep = { quota, evictor: new QuotaEvictor(machine, quota, this.#ports), dueMs: new Map(), idleSearchMs: 0 };
-      this.#upkeeps.set(quota, upkeep);
+  #tasksOf(machine: SessionMachine, quota: Readonly<Quota>): QuotaTasks {
+    let tasks = this.#tasks.get(quota);
+    if (tasks === undefined) {
+      tasks = { quota, evictor: new QuotaEvictor(machine, quota, this.#ports), dueMs: new Map(), idleSearchMs: 0 };
+      this.#tasks.set(quota, tasks);
     }
-    return upkeep;
+    return tasks;
   }
 
   /** Starts a task if it is due. @param action resolves to the pause before the next run */
-  #run({ quota, dueMs }: Upkeep, task: Task, action: () => Promise<number>): void {
+  #run({ quota, dueMs }: QuotaTasks, task: Task, action: () => Promise<number>): void {
     const { clock, isLeader, report } = this.#ports;
     if (clock.monotonicMs() < (dueMs.get(task) ?? 0)) return;
     dueMs.set(task, Number.POSITIVE_INFINITY);

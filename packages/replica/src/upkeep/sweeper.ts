@@ -1,5 +1,5 @@
 import type { Meters } from '@holdfast/monitoring';
-import { PeriodicTask, type UpkeepPorts } from './periodic-task.ts';
+import { type MaintenancePorts, PeriodicTask } from './periodic-task.ts';
 
 const COMMAND_TIMEOUT_MS = 5_000;
 /** Other requests wait while a command is applied, so commands are small. */
@@ -12,7 +12,7 @@ const BATCHES_PER_SEARCH = 10;
 const MASS_BATCH_FACTOR = 2.5;
 const MASS_IN_FLIGHT = 2;
 
-export interface SweeperPorts extends UpkeepPorts {
+export interface SweeperPorts extends MaintenancePorts {
   /** Log time now. */
   readonly nowMs: () => number;
   /** Interval of the leader's periodic sweeps; 0 disables them. */

@@ -12,7 +12,7 @@ import { Sweeper } from './sweeper.ts';
 import { VersionSwitch } from './version-switch.ts';
 
 /** The background tasks that propose entries: read counts, expiry sweeps, evictions, version upgrades and clock steps. */
-export class Upkeep {
+export class Maintenance {
   readonly accesses: ReadCounter;
   readonly sweeper: Sweeper;
   readonly clockSteps: ClockSteps;
@@ -29,7 +29,7 @@ export class Upkeep {
       {
         clock,
         commands,
-        newIdentity: () => ({ clientId: randomBytes(16), bornMs: nowMs() }),
+        newIdentity: () => ({ clientId: randomBytes(16), createdMs: nowMs() }),
         onError: (error) => report('warn', 'failed to record access counts', { problem: problemOf(error) }),
       },
       machine,
@@ -51,8 +51,8 @@ export class Upkeep {
       hasLeader: () => raft.lead !== NONE,
     });
     this.#tasks = [this.sweeper, pages, quotas, this.clockSteps, this.versions];
-    meters.facts.provide('downtime', () => this.clockSteps.facts);
-    meters.facts.provide('upgrade', () => ({
+    meters.info.provide('downtime', () => this.clockSteps.info);
+    meters.info.provide('upgrade', () => ({
       machineVersion: machine().version,
       machineVersionMax: machine().versions.max,
       holdUpgrade: settings.holdUpgrade === true,

@@ -1,6 +1,6 @@
 import type { Logger } from '@holdfast/base';
 import { firstVersion, oldestPeerVersion } from '@holdfast/sessions';
-import { PeriodicTask, type UpkeepPorts } from './periodic-task.ts';
+import { type MaintenancePorts, PeriodicTask } from './periodic-task.ts';
 
 const POLL_EVERY_MS = 1_000;
 const COMMAND_TIMEOUT_MS = 5_000;
@@ -8,7 +8,7 @@ const SETTLE_POLL_MS = 20;
 /** After this long a node starts anyway, and the periodic poll does the rest. */
 const SETTLE_TIMEOUT_MS = 5_000;
 
-export interface VersionSwitchPorts extends UpkeepPorts {
+export interface VersionSwitchPorts extends MaintenancePorts {
   readonly nodeId: number;
   readonly isHeld: boolean;
   readonly hasLeader: () => boolean;

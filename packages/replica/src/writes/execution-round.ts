@@ -173,14 +173,14 @@ export class ExecutionRound {
         const nowMs = this.#ports.clock.monotonicMs();
         this.#longestMs = Math.max(this.#longestMs, nowMs - this.#executedAtMs);
         this.#executedAtMs = nowMs;
-        const hasRoom = !roundBytes.isReachedBy(this.#sizeBytes) || encoded.length <= SMALL_SHARE * roundBytes.value;
+        const hasSpace = !roundBytes.isReachedBy(this.#sizeBytes) || encoded.length <= SMALL_SHARE * roundBytes.value;
         this.#sizeBytes += encoded.length;
         const announced = this.#flushesOf(effects);
         const sizeBytes = announced.reduce(
           (sum, { body }) => sum + COMMAND_OVERHEAD_BYTES + body.length,
           encoded.length,
         );
-        if (hasRoom && sizeBytes <= freeBytes && !effects.isDeferred) {
+        if (hasSpace && sizeBytes <= freeBytes && !effects.isDeferred) {
           flushes.push(...announced);
           this.#lastEffects = effects.operations;
           this.#position += 1;

@@ -1,4 +1,4 @@
-import { PassingMap, Threshold } from '@holdfast/base';
+import { Threshold, TransientMap } from '@holdfast/base';
 import { changedIdsOf, decodeBatch, decodeCommandBody, hashedLengthMax, isRequestError } from '@holdfast/protocol';
 import type { LogIndex, RawNode } from '@holdfast/raft';
 
@@ -23,7 +23,7 @@ export class PendingWrites {
   timeMs = 0;
   readonly #raft: Pick<RawNode, 'term' | 'lastIndex'>;
   #entries: PendingEntry[] = [];
-  readonly #lastIndexByKey = new PassingMap<string, LogIndex>();
+  readonly #lastIndexByKey = new TransientMap<string, LogIndex>();
   #term = 0;
   /** Up to here, each entry is applied, in `#entries`, or at or before the barrier. */
   #knownIndex = 0;

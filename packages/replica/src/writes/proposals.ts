@@ -252,7 +252,7 @@ export class Proposals {
     const nowMs = this.#ports.nowMs();
     this.#enqueuePostponed();
     for (const batch of [...this.#queue, ...this.#inFlight.values()]) {
-      if (batch.earliestDeadlineMs <= nowMs) this.#answerLate(batch, nowMs);
+      if (batch.earliestDeadlineMs <= nowMs) this.#expireWaiters(batch, nowMs);
     }
     this.#queue = this.#queue.filter((batch) => batch.waiters.some(isWaiting) || this.#drop(batch));
     for (const batch of this.#inFlight.values()) {
@@ -268,7 +268,8 @@ export class Proposals {
   close(): void {
     this.#isClosed = true;
     this.#enqueuePostponed();
-    for (const batch of [...this.#queue, ...this.#inFlight.values()]) this.#answerLate(batch, Number.POSITIVE_INFINITY);
+    for (const batch of [...this.#queue, ...this.#inFlight.values()])
+      this.#expireWaiters(batch, Number.POSITIVE_INFINITY);
     this.#queue = [];
     this.#inFlight.clear();
   }
@@ -282,8 +283,8 @@ export class Proposals {
     if (this.#inFlight.size === 0 || !this.#ports.isBusy()) return false;
     if (this.#inFlight.size >= BUSY_BATCHES_IN_FLIGHT_MAX) return true;
     if (this.#queue.length > 1) return false;
-    const underWay = this.#pending.commands - batch.commands.length;
-    const isSmall = underWay >= COMMANDS_OF_LOAD && batch.commands.length < underWay;
+    const inFlight = this.#pending.commands - batch.commands.length;
+    const isSmall = inFlight >= COMMANDS_OF_LOAD && batch.commands.length < inFlight;
     return isSmall && this.#ports.nowMs() - batch.openedAtMs < GROW_MAX_MS;
   }
 
@@ -292,7 +293,7 @@ export class Proposals {
     // Read log time first, so that a pause between the two readings can only make the expiry earlier.
     const [logTimeMs, nowMs] = [this.#ports.logTimeMs(), this.#ports.nowMs()];
     const expiresAtMs = consultSenders(batch, nowMs, this.#leaderSinceMs, this.#postponed);
-    if (batch.proposedAtMs === undefined && batch.waiters.includes(undefined)) this.#removeAnswered(batch);
+    if (batch.proposedAtMs === undefined && batch.waiters.includes(undefined)) this.#removeCompleted(batch);
     if (expiresAtMs === 'later') {
       batch.resendAtMs = nowMs;
       return 'postponed';
@@ -356,7 +357,7 @@ export class Proposals {
     }
   }
 
-  #answerLate(batch: Batch, nowMs: number): void {
+  #expireWaiters(batch: Batch, nowMs: number): void {
     let earliestDeadlineMs = Number.POSITIVE_INFINITY;
     for (const [position, waiter] of batch.waiters.entries()) {
       if (waiter === undefined) continue;
@@ -372,14 +373,14 @@ export class Proposals {
       else waiter.target.fail(waiter.number, lateFailure(batch, position));
     }
     batch.earliestDeadlineMs = earliestDeadlineMs;
-    if (batch.proposedAtMs === undefined) this.#removeAnswered(batch);
+    if (batch.proposedAtMs === undefined) this.#removeCompleted(batch);
   }
 
   /**
    * Removes the commands without a waiter from a batch never proposed: their callers may have been told that nothing
    * was written.
    */
-  #removeAnswered(batch: Batch): void {
+  #removeCompleted(batch: Batch): void {
     const { commands, waiters } = batch;
     batch.commands = commands.filter((command, position) => {
       if (waiters[position] !== undefined) return true;

@@ -1,14 +1,14 @@
-import { type DiskRoom, type Failure, needsRoom, sinceVersion } from '@holdfast/protocol';
+import { type DiskState, type Failure, needsSpace, sinceVersion } from '@holdfast/protocol';
 import { type ConfState, NONE, type NodeId, type RaftStatus } from '@holdfast/raft';
-import { bestHeir } from '../members/heirs.ts';
+import { bestTransferTarget } from '../members/heirs.ts';
 import type { Clock } from '../time/clock.ts';
 
 /** A leader that is low on disk space accepts data for this long while it tries to transfer leadership. */
-const HAND_OVER_MS = 2_000;
+const TRANSFER_TIMEOUT_MS = 2_000;
 
 /** The state of a node's disk space and memory, which it reports in every frame. */
-export interface ToldRoom {
-  readonly disk: DiskRoom;
+export interface ResourceStatus {
+  readonly disk: DiskState;
   /** The sender is the leader, and refuses writes that add data. */
   readonly refusesStores: boolean;
   /** The sender's memory is exhausted or, if it is the leader, that of any reachable member. */
@@ -19,7 +19,7 @@ export interface StoreGatePorts {
   readonly clock: Clock;
   readonly raft: { readonly id: NodeId; readonly lead: NodeId; readonly isLeader: boolean; status(): RaftStatus };
   readonly conf: () => ConfState;
-  readonly ownRoom: () => DiskRoom;
+  readonly ownDiskState: () => DiskState;
   readonly lacksMemory: () => boolean;
   readonly version: () => number;
   readonly isReachable: (nodeId: NodeId) => boolean;
@@ -36,7 +36,7 @@ export interface StoreGatePorts {
  */
 export class StoreGate {
   readonly #ports: StoreGatePorts;
-  readonly #heard = new Map<NodeId, ToldRoom>();
+  readonly #peerStatus = new Map<NodeId, ResourceStatus>();
   readonly #withoutMemory = new Set<NodeId>();
   #refuses = false;
   #handsOverSinceMs: number | undefined;
@@ -45,58 +45,59 @@ export class StoreGate {
     this.#ports = ports;
   }
 
-  get told(): ToldRoom {
-    const { ownRoom, version, raft } = this.#ports;
-    const disk = ownRoom();
+  get status(): ResourceStatus {
+    const { ownDiskState, version, raft } = this.#ports;
+    const disk = ownDiskState();
     if (!this.#lacksMemory()) return { disk, refusesStores: this.#refuses };
     if (version() >= sinceVersion.lacksMemory) return { disk, refusesStores: this.#refuses, lacksMemory: true };
     return { disk: disk === 'ok' ? 'low' : disk, refusesStores: raft.isLeader };
   }
 
-  heard(from: NodeId, told: ToldRoom): void {
-    const before = this.#heard.get(from);
-    this.#heard.set(from, told);
-    if (told.lacksMemory === true) this.#withoutMemory.add(from);
+  heard(from: NodeId, status: ResourceStatus): void {
+    const before = this.#peerStatus.get(from);
+    this.#peerStatus.set(from, status);
+    if (status.lacksMemory === true) this.#withoutMemory.add(from);
     else if (before?.lacksMemory === true) this.#withoutMemory.delete(from);
-    if (before?.disk !== told.disk) this.look();
+    if (before?.disk !== status.disk) this.update();
   }
 
   forget(nodeId: NodeId): void {
     this.#withoutMemory.delete(nodeId);
-    if (this.#heard.delete(nodeId)) this.look();
+    if (this.#peerStatus.delete(nodeId)) this.update();
   }
 
   /** Why this operation is refused now; undefined if it is allowed. */
   refusal(operationCode: number): Failure | undefined {
     const { raft } = this.#ports;
     if (this.#lacksMemory() || this.#withoutMemory.has(raft.lead))
-      return needsRoom(operationCode) ? noMemory : undefined;
-    const refuses = raft.isLeader ? this.#refuses : this.#heard.get(raft.lead)?.refusesStores === true;
-    return refuses && needsRoom(operationCode) ? noSpace : undefined;
+      return needsSpace(operationCode) ? noMemory : undefined;
+    const refuses = raft.isLeader ? this.#refuses : this.#peerStatus.get(raft.lead)?.refusesStores === true;
+    return refuses && needsSpace(operationCode) ? noSpace : undefined;
   }
 
   /** Call periodically, and whenever the local disk state or the leader may have changed. */
-  look(): void {
-    const { raft, conf, clock, ownRoom, isReachable } = this.#ports;
+  update(): void {
+    const { raft, conf, clock, ownDiskState, isReachable } = this.#ports;
     const { voters } = conf();
-    const lacksRoom = (id: NodeId) => (id === raft.id ? ownRoom() : (this.#heard.get(id)?.disk ?? 'ok')) !== 'ok';
-    if (!raft.isLeader || !voters.some(lacksRoom)) {
+    const lacksSpace = (id: NodeId) =>
+      (id === raft.id ? ownDiskState() : (this.#peerStatus.get(id)?.disk ?? 'ok')) !== 'ok';
+    if (!raft.isLeader || !voters.some(lacksSpace)) {
       this.#refuses = false;
       this.#handsOverSinceMs = undefined;
       return;
     }
     const isUp = (id: NodeId) => id === raft.id || isReachable(id);
-    const withRoom = voters.filter((id) => isUp(id) && !lacksRoom(id));
-    const hasMajority = withRoom.length > voters.length / 2;
-    if (!hasMajority || !lacksRoom(raft.id)) {
+    const withSpace = voters.filter((id) => isUp(id) && !lacksSpace(id));
+    const hasMajority = withSpace.length > voters.length / 2;
+    if (!hasMajority || !lacksSpace(raft.id)) {
       this.#refuses = !hasMajority;
       this.#handsOverSinceMs = undefined;
       return;
     }
     const nowMs = clock.monotonicMs();
     this.#handsOverSinceMs ??= nowMs;
-    this.#refuses = nowMs - this.#handsOverSinceMs >= HAND_OVER_MS;
-    this.#handOver((id) => withRoom.includes(id));
+    this.#refuses = nowMs - this.#handsOverSinceMs >= TRANSFER_TIMEOUT_MS;
+    this.#handOver((id) => withSpace.includes(id));
   }
 
   #lacksMemory(): boolean {
@@ -109,8 +110,8 @@ export class StoreGate {
   #handOver(mayLead: (id: NodeId) => boolean): void {
     const { raft, transferLeader } = this.#ports;
     const status = raft.status();
-    const heir = status.leadTransferee === NONE ? bestHeir(status, mayLead) : undefined;
-    if (heir !== undefined) transferLeader(heir);
+    const transferee = status.leadTransferee === NONE ? bestTransferTarget(status, mayLead) : undefined;
+    if (transferee !== undefined) transferLeader(transferee);
   }
 }
 

@@ -4,8 +4,8 @@ import {
   type ReplyTarget,
   RequestError,
   type RequestIdentity,
-  type SystemAnswers,
   type SystemCommand,
+  type SystemResults,
 } from '@holdfast/protocol';
 import type { Applied } from '@holdfast/sessions';
 import type { Proposals } from './proposals.ts';
@@ -27,13 +27,13 @@ export class SystemCommands {
   run<C extends SystemCommand>(
     command: C,
     { timeoutMs, identity, onApplied }: { timeoutMs: number; identity?: RequestIdentity; onApplied?: () => void },
-  ): Promise<SystemAnswers[C['type']]> {
+  ): Promise<SystemResults[C['type']]> {
     const body = encodeCommandBody(command);
     return new Promise((resolve, reject) => {
       const target: ReplyTarget = {
-        reply: (_number, _operation, answer) => {
+        reply: (_number, _operation, response) => {
           onApplied?.();
-          resolve(answer as SystemAnswers[C['type']]);
+          resolve(response as SystemResults[C['type']]);
         },
         fail: (_number, failure) => reject(new RequestError(failure)),
       };

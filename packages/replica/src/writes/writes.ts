@@ -16,20 +16,20 @@ export class Writes {
   readonly gate: StoreGate;
   readonly load: EventLoopLoad;
 
-  /** @param life identifies this start of the node, so that entries proposed by an earlier start match no waiting request */
+  /** @param incarnation identifies this start of the node, so that entries proposed by an earlier start match no waiting request */
   constructor(
     { identity, environment, peers, executor = noExecutor }: ReplicaParts,
     core: Core,
-    life: number,
+    incarnation: number,
     {
-      ownRoom,
+      ownDiskState,
       transferLeader,
       committedAtMs,
       awaitedMembers,
       accesses,
       isReady,
     }: Pick<SequencerPorts, 'accesses' | 'isReady'> &
-      Pick<StoreGatePorts, 'ownRoom' | 'transferLeader'> &
+      Pick<StoreGatePorts, 'ownDiskState' | 'transferLeader'> &
       Pick<ProposalsPorts, 'committedAtMs' | 'awaitedMembers'>,
   ) {
     const { clock, meters, report } = environment;
@@ -40,7 +40,7 @@ export class Writes {
     const { versions } = machine();
     this.load = new EventLoopLoad(clock);
     this.proposals = new Proposals({
-      self: { nodeId: identity.nodeId, incarnation: life },
+      self: { nodeId: identity.nodeId, incarnation },
       nowMs: () => clock.monotonicMs(),
       logTimeMs: () => core.clusterClock.nowMs(),
       isBusy: () => this.load.isBusy,
@@ -60,7 +60,7 @@ export class Writes {
       clock,
       raft,
       conf: () => machine().conf,
-      ownRoom,
+      ownDiskState,
       lacksMemory: () => environment.memory?.isExhausted === true,
       version: () => machine().version,
       isReachable: peers.isReachable,

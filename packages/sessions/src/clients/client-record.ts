@@ -1,16 +1,16 @@
 /** The deduplication record of one client, and its encoding in the system table. */
 import { decodeArray, Fields } from '@holdfast/protocol';
 import { PackWriter } from '../pack-writer.ts';
-import { KeptReplies } from './kept-replies.ts';
+import { CachedReplies } from './kept-replies.ts';
 import { decodeReply } from './reply-codec.ts';
 
 export interface Client {
-  readonly bornMs: number;
+  readonly createdMs: number;
   /** The log time of its last applied write. */
   lastUsedMs: number;
   /** The client has received all replies below this sequence number, so they are forgotten. */
   lowestUnanswered: number;
-  readonly replies: KeptReplies;
+  readonly replies: CachedReplies;
 }
 
 /** Sums of these properties of `CachedReplies`, over all clients in memory. */
@@ -35,11 +35,11 @@ export function idOf(name: string): Uint8Array {
 }
 
 /** An array of three numbers, followed by three values for each reply. */
-export function encodeClient({ bornMs, lastUsedMs, lowestUnanswered, replies }: Client): Uint8Array {
+export function encodeClient({ createdMs, lastUsedMs, lowestUnanswered, replies }: Client): Uint8Array {
   replies.trim();
   const to = new PackWriter(replies.sizeBytes + clientHeadBytes);
   to.array(3 + 3 * replies.count);
-  for (const value of [bornMs, lastUsedMs, lowestUnanswered]) to.integer(value);
+  for (const value of [createdMs, lastUsedMs, lowestUnanswered]) to.integer(value);
   replies.writeTo(to);
   return to.bytes.subarray(0, to.length);
 }
@@ -47,10 +47,10 @@ export function encodeClient({ bornMs, lastUsedMs, lowestUnanswered, replies }: 
 export function decodeClient(value: Uint8Array): Client {
   const fields = new Fields(decodeArray(value, 'a client of the dedupe table'), 'a client of the dedupe table');
   const client: Client = {
-    bornMs: fields.integer('bornMs'),
+    createdMs: fields.integer('createdMs'),
     lastUsedMs: fields.integer('lastUsedMs'),
     lowestUnanswered: fields.integer('lowestUnanswered'),
-    replies: new KeptReplies(),
+    replies: new CachedReplies(),
   };
   while (fields.left > 0) {
     const sequence = fields.integer('sequence');

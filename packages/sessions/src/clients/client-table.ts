@@ -23,14 +23,14 @@
  * 5. Whether a write is applied depends neither on where its client is nor on which bodies were dropped.
  */
 import { invariant, Threshold } from '@holdfast/base';
-import { bornTooLate, type Failure, limits, type RequestIdentity, sinceVersion } from '@holdfast/protocol';
+import { createdInFuture, type Failure, limits, type RequestIdentity, sinceVersion } from '@holdfast/protocol';
 import type { EngineWrite } from '@holdfast/storage';
 import type { Table } from '@holdfast/tables';
 import { clientKey } from '../engine/keys.ts';
 import type { MachineState } from '../machine-state.ts';
 import type { Reply } from '../types.ts';
 import { type Client, decodeClient, encodeClient, idOf, nameOf, type ReplyTotals } from './client-record.ts';
-import { KeptReplies, largeReplyBytes } from './kept-replies.ts';
+import { CachedReplies, largeReplyBytes } from './kept-replies.ts';
 import { LongOutputs } from './long-outputs.ts';
 import { SpilledClients } from './spilled-clients.ts';
 import { isTemporaryRefusal } from './temporary-refusals.ts';
@@ -45,8 +45,8 @@ interface ClientWrite {
 }
 
 /** How far a client's creation time may exceed the entry's time. It comes from a node whose clock may run ahead. */
-export const bornAheadMs = 60_000;
-const forgottenAfterMs = limits.clientIdleMs + bornAheadMs;
+export const CREATED_AHEAD_MS = 60_000;
+const forgottenAfterMs = limits.clientIdleMs + CREATED_AHEAD_MS;
 
 /** The memory overhead of a client, excluding its replies. */
 const clientOverheadBytes = 512;
@@ -140,12 +140,17 @@ export class ClientTable {
     const inMemory = this.#clients.get(name);
     const known = inMemory ?? (isVersion3 ? undefined : this.#spilled.get(clientId, timeMs));
     const stored = known?.replies.get(sequence);
-    const kept = this.#unlessTemporary(stored);
-    if (kept !== undefined) return this.#longOutputs.complete(name, sequence, kept);
+    const cached = this.#unlessTemporary(stored);
+    if (cached !== undefined) return this.#longOutputs.complete(name, sequence, cached);
     const failure = this.#check(identity, known, timeMs);
     if (failure !== undefined) return { ok: false, failure };
 
-    const client = known ?? { bornMs: identity.bornMs, lastUsedMs: 0, lowestUnanswered: 0, replies: new KeptReplies() };
+    const client = known ?? {
+      createdMs: identity.createdMs,
+      lastUsedMs: 0,
+      lowestUnanswered: 0,
+      replies: new CachedReplies(),
+    };
     const lowestUnanswered = Math.max(client.lowestUnanswered, identity.lowestUnanswered);
     let problem = refuseBeyondWindow(sequence, lowestUnanswered);
     if (!isVersion3) {
@@ -175,8 +180,8 @@ export class ClientTable {
   replyTo({ clientId, sequence }: RequestIdentity): Reply | undefined {
     const name = nameOf(clientId);
     const client = this.#clients.get(name) ?? this.#spilled.get(clientId, this.#state.logTimeMs);
-    const kept = this.#unlessTemporary(client?.replies.get(sequence));
-    return kept && this.#longOutputs.complete(name, sequence, kept);
+    const cached = this.#unlessTemporary(client?.replies.get(sequence));
+    return cached && this.#longOutputs.complete(name, sequence, cached);
   }
 
   /** Version 3 caches temporary refusals. After an upgrade they are ignored, so that retries can succeed. */
@@ -187,8 +192,8 @@ export class ClientTable {
   /** Why a request that has no reply must not run, if so. */
   #check(identity: RequestIdentity, known: Client | undefined, timeMs: number): Failure | undefined {
     if (known === undefined) {
-      if (identity.bornMs < timeMs - limits.clientIdleMs) return { code: 'CLIENT_EXPIRED' };
-      if (identity.bornMs > timeMs + bornAheadMs) return bornTooLate(identity.bornMs - timeMs);
+      if (identity.createdMs < timeMs - limits.clientIdleMs) return { code: 'CLIENT_EXPIRED' };
+      if (identity.createdMs > timeMs + CREATED_AHEAD_MS) return createdInFuture(identity.createdMs - timeMs);
       const problem =
         this.#state.version < sinceVersion.spilledClients ? refuseNewClient(this.#clients.size) : undefined;
       if (problem !== undefined) return { code: 'OVERLOADED', problem };

@@ -24,7 +24,7 @@ const writer = new PackWriter(4_096);
  * values: `largeBytesOf` the reply, sequence number, operation code (0 for a failure) and body. The last three are
  * stored.
  */
-export class KeptReplies {
+export class CachedReplies {
   #bytes: Uint8Array = new Uint8Array(0);
   /** The range of `#bytes` that holds replies. */
   #start = 0;
@@ -36,8 +36,8 @@ export class KeptReplies {
   #droppableBytes = 0;
 
   /** @param bytes the `bytes` of another instance */
-  static copyOf(bytes: Uint8Array): KeptReplies {
-    const replies = new KeptReplies();
+  static copyOf(bytes: Uint8Array): CachedReplies {
+    const replies = new CachedReplies();
     replies.#bytes = copyOf(bytes);
     while (replies.#end < bytes.length) {
       replies.#largeBytes += replies.#open(replies.#end);
@@ -77,7 +77,7 @@ export class KeptReplies {
   get(sequence: number): Reply | undefined {
     // The fast path for a new request that arrives in order.
     if (this.#count === 0 || sequence > this.#last) return undefined;
-    this.#open(this.#placeOf(sequence));
+    this.#open(this.#offsetOf(sequence));
     if (reader.integer() !== sequence) return undefined;
     const code = reader.integer();
     // Copy the body, because the buffer is reused.
@@ -96,7 +96,7 @@ export class KeptReplies {
     let at = this.#end;
     if (this.#count === 0 || sequence > this.#last) this.#last = sequence;
     else {
-      at = this.#placeOf(sequence);
+      at = this.#offsetOf(sequence);
       this.#open(at);
       invariant(reader.integer() > sequence, 'a write has one reply');
       this.#bytes.copyWithin(at + sizeBytes, at, this.#end);
@@ -162,13 +162,13 @@ export class KeptReplies {
 
   /** The reply with this sequence must be a failure. */
   removeFailure(sequence: number): void {
-    const at = this.#placeOf(sequence);
+    const at = this.#offsetOf(sequence);
     this.#largeBytes -= this.#open(at);
     invariant(reader.integer() === sequence && !skipBody(), 'only a kept failure is removed');
     this.#bytes.copyWithin(at, reader.at, this.#end);
     this.#end -= reader.at - at;
     this.#count -= 1;
-    for (let next = this.#start; next < this.#end; next = behindReply()) {
+    for (let next = this.#start; next < this.#end; next = skipReply()) {
       this.#open(next);
       this.#last = reader.integer();
     }
@@ -196,7 +196,7 @@ export class KeptReplies {
       this.#open(at);
       const from = reader.at;
       reader.integer();
-      at = behindReply();
+      at = skipReply();
       to.append(this.#bytes, from, at);
     }
   }
@@ -225,12 +225,12 @@ export class KeptReplies {
   }
 
   /** The offset of the first reply with this sequence number or a higher one. */
-  #placeOf(sequence: number): number {
+  #offsetOf(sequence: number): number {
     let at = this.#start;
     while (at < this.#end) {
       this.#open(at);
       if (reader.integer() >= sequence) break;
-      at = behindReply();
+      at = skipReply();
     }
     return at;
   }
@@ -249,7 +249,7 @@ function skipBody(): boolean {
 }
 
 /** Skips the rest of the reply whose sequence number was just read, and returns its end offset. */
-function behindReply(): number {
+function skipReply(): number {
   reader.skip();
   reader.skip();
   return reader.at;

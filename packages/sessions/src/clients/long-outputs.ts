@@ -1,5 +1,5 @@
 import { Threshold } from '@holdfast/base';
-import { type EffectsAnswer, keptOutputBytesMax, limits } from '@holdfast/protocol';
+import { CACHED_OUTPUT_BYTES_MAX, type EffectsResult, limits } from '@holdfast/protocol';
 import type { Reply } from '../types.ts';
 
 const bytesMax = new Threshold('sessions.longOutputBytes', 16 * 1_048_576, [512, 16_384]);
@@ -34,13 +34,13 @@ export class LongOutputs {
   /** Keeps the output of a write that was just applied, if the output is long. */
   add(client: string, sequence: number, reply: Reply, timeMs: number): void {
     const output = appliedEffects(reply)?.output;
-    if (!output || output.length <= keptOutputBytesMax || output.length > OUTPUT_BYTES_MAX) return;
+    if (!output || output.length <= CACHED_OUTPUT_BYTES_MAX || output.length > OUTPUT_BYTES_MAX) return;
     // A view would keep the whole log entry in memory.
-    const kept = { client, sequence, timeMs, bytes: new Uint8Array(output) };
-    this.#all.add(kept);
-    this.#byClient.set(client, (this.#byClient.get(client) ?? new Map<number, LongOutput>()).set(sequence, kept));
+    const cached = { client, sequence, timeMs, bytes: new Uint8Array(output) };
+    this.#all.add(cached);
+    this.#byClient.set(client, (this.#byClient.get(client) ?? new Map<number, LongOutput>()).set(sequence, cached));
     this.#sizeBytes += output.length + OVERHEAD_BYTES;
-    if (isLarge(kept)) this.#evict([...this.#all].filter((other) => other !== kept && isLarge(other)));
+    if (isLarge(cached)) this.#evict([...this.#all].filter((other) => other !== cached && isLarge(other)));
     this.#evict(this.#all);
   }
 
@@ -61,9 +61,9 @@ export class LongOutputs {
   acknowledge(client: string, lowestUnanswered: number): void {
     if (this.#sizeBytes === 0) return;
     // Outputs are in log order. If a retry has put one out of sequence, it is removed once the earlier ones are.
-    for (const kept of this.#byClient.get(client)?.values() ?? []) {
-      if (kept.sequence >= lowestUnanswered) break;
-      this.#remove(kept);
+    for (const cached of this.#byClient.get(client)?.values() ?? []) {
+      if (cached.sequence >= lowestUnanswered) break;
+      this.#remove(cached);
     }
   }
 
@@ -75,12 +75,12 @@ export class LongOutputs {
     }
   }
 
-  #remove(kept: LongOutput): void {
-    const own = this.#byClient.get(kept.client);
-    own?.delete(kept.sequence);
-    if (own?.size === 0) this.#byClient.delete(kept.client);
-    this.#all.delete(kept);
-    this.#sizeBytes -= kept.bytes.length + OVERHEAD_BYTES;
+  #remove(cached: LongOutput): void {
+    const own = this.#byClient.get(cached.client);
+    own?.delete(cached.sequence);
+    if (own?.size === 0) this.#byClient.delete(cached.client);
+    this.#all.delete(cached);
+    this.#sizeBytes -= cached.bytes.length + OVERHEAD_BYTES;
   }
 }
 
@@ -88,7 +88,7 @@ function isLarge({ bytes }: LongOutput): boolean {
   return bytes.length > LARGE_SHARE * bytesMax.value;
 }
 
-function appliedEffects(reply: Reply): EffectsAnswer | undefined {
-  const answer = reply.ok && reply.operation === 'effects' ? (reply.answer as EffectsAnswer) : undefined;
+function appliedEffects(reply: Reply): EffectsResult | undefined {
+  const answer = reply.ok && reply.operation === 'effects' ? (reply.answer as EffectsResult) : undefined;
   return answer?.outcome === 'applied' ? answer : undefined;
 }

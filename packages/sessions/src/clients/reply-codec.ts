@@ -1,13 +1,13 @@
 /** Encodes the cached replies of the deduplication table. */
 import {
   type CommandType,
-  decodeAnswer,
+  cachedBytesOf,
   decodeFailure,
-  encodeAnswer,
+  decodeResponse,
   encodeFailure,
+  encodeResponse,
   type Failure,
   isQueryCode,
-  keptBytesOf,
   legacyLimits,
   operationCodes,
   operationOf,
@@ -36,7 +36,7 @@ export function writeReply(to: PackWriter, reply: Reply): void {
   const { operation, answer } = reply;
   to.integer(operationCodes[operation]);
   // The cast is safe: each command returns the result type of its own operation.
-  to.binary(encodeAnswer(operation, answer as never));
+  to.binary(encodeResponse(operation, answer as never));
 }
 
 /**
@@ -49,12 +49,12 @@ export function decodeReply(code: number, body: Uint8Array): Reply {
   if (operation === undefined || isQueryCode(code)) {
     throw unsupportedFormat(`a cached reply has unknown operation code ${code}`);
   }
-  return { ok: true, operation, answer: decodeAnswer(operation, body) };
+  return { ok: true, operation, answer: decodeResponse(operation, body) };
 }
 
 /** The size estimate by which state machine version 3 limits cached replies. */
 export function largeBytesOf(reply: Reply): number {
-  return reply.ok ? keptBytesOf(reply.operation, reply.answer) : 0;
+  return reply.ok ? cachedBytesOf(reply.operation, reply.answer) : 0;
 }
 
 /** Truncates a long session ID to keep the cached failure small. The retrying client knows the full ID. */

@@ -3,7 +3,7 @@ import { keyOf, type Table } from '@holdfast/tables';
 import { PackReader } from '../pack-reader.ts';
 import { PackWriter } from '../pack-writer.ts';
 import type { Client } from './client-record.ts';
-import { KeptReplies } from './kept-replies.ts';
+import { CachedReplies } from './kept-replies.ts';
 
 const expiryBytes = 8;
 const reader = new PackReader();
@@ -27,16 +27,16 @@ export class SpilledClients {
     if (value === undefined || viewOf(value).getFloat64(0) <= timeMs) return undefined;
     reader.open(value, expiryBytes);
     return {
-      bornMs: reader.integer(),
+      createdMs: reader.integer(),
       lastUsedMs: reader.integer(),
       lowestUnanswered: reader.integer(),
-      replies: KeptReplies.copyOf(value.subarray(reader.at)),
+      replies: CachedReplies.copyOf(value.subarray(reader.at)),
     };
   }
 
-  put(clientId: Uint8Array, { bornMs, lastUsedMs, lowestUnanswered, replies }: Client, expiresAtMs: number): void {
+  put(clientId: Uint8Array, { createdMs, lastUsedMs, lowestUnanswered, replies }: Client, expiresAtMs: number): void {
     writer.length = expiryBytes;
-    for (const value of [bornMs, lastUsedMs, lowestUnanswered]) writer.integer(value);
+    for (const value of [createdMs, lastUsedMs, lowestUnanswered]) writer.integer(value);
     writer.append(replies.bytes);
     viewOf(writer.bytes).setFloat64(0, expiresAtMs);
     this.#table.set(keyOf(clientId), writer.bytes.subarray(0, writer.length));

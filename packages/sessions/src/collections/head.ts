@@ -4,7 +4,7 @@
  */
 
 import { viewOf } from '@holdfast/base';
-import { type CollectionKind, collectionKinds, knownKinds, passingBytes } from '@holdfast/protocol';
+import { type CollectionKind, collectionKinds, knownKinds, pooledBytes } from '@holdfast/protocol';
 import { firstEntry, Page, pageTypes } from './page.ts';
 
 export const headAt = { kind: 8, pageBytes: 9, nextPage: 11, nextSequence: 19, roots: 27 } as const;
@@ -45,7 +45,7 @@ export function newHead(id: number, kind: CollectionKind, pageBytes: number): He
 
 export function encodeHead(head: Head): Uint8Array {
   const roots = [head.garbage, head.members, head.index];
-  const data = passingBytes(roots.reduce<number>((sum, { end }) => sum + 2 + end, headAt.roots));
+  const data = pooledBytes(roots.reduce<number>((sum, { end }) => sum + 2 + end, headAt.roots));
   const view = viewOf(data);
   view.setFloat64(0, head.id);
   view.setUint8(headAt.kind, collectionKinds.indexOf(head.kind));

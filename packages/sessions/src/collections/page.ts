@@ -8,7 +8,7 @@
  */
 
 import { viewOf } from '@holdfast/base';
-import { passingBytes } from '@holdfast/protocol';
+import { pooledBytes } from '@holdfast/protocol';
 
 export const pageTypes = { positional: 0, scored: 1, hashed: 2, branch: 3, overflow: 4 } as const;
 export const firstEntry = 1;
@@ -56,7 +56,7 @@ export class Page {
     this.isBranch = this.type === pageTypes.branch;
     this.#headerBytes = entryHeaderBytes[this.type] ?? 0;
     this.end = data.length;
-    this.buffer = passingBytes(data.length + spareBytes);
+    this.buffer = pooledBytes(data.length + spareBytes);
     this.buffer.set(data);
     this.#view = viewOf(this.buffer);
   }
@@ -211,12 +211,12 @@ export class Page {
   }
 
   insertChild(at: number, child: Child): void {
-    this.#makeRoom(at, childBytes);
+    this.#openGap(at, childBytes);
     this.setChild(at, child);
   }
 
   insertEntry(at: number, { hash, score, name, value }: Entry<Uint8Array | Child>): void {
-    this.#makeRoom(at, this.#headerBytes + storedBytes(name) + storedBytes(value));
+    this.#openGap(at, this.#headerBytes + storedBytes(name) + storedBytes(value));
     if (this.type === pageTypes.hashed) this.#view.setUint32(at + 4, hash);
     if (this.type !== pageTypes.positional) this.#view.setFloat64(at + this.#headerBytes - 8, score);
     this.#setPart(at, parts.name, name);
@@ -232,7 +232,7 @@ export class Page {
   /** Moves the entries of another page, from `from` on, to the end of this one. */
   takeFrom(other: Page, from: number): void {
     const at = this.end;
-    this.#makeRoom(at, other.end - from);
+    this.#openGap(at, other.end - from);
     this.buffer.set(other.buffer.subarray(from, other.end), at);
     other.remove(from, other.end);
   }
@@ -249,9 +249,9 @@ export class Page {
     this.#view.setUint32(start + 8, content.bytes);
   }
 
-  #makeRoom(at: number, sizeBytes: number): void {
+  #openGap(at: number, sizeBytes: number): void {
     if (this.end + sizeBytes > this.buffer.length) {
-      const larger = passingBytes(Math.ceil(1.5 * (this.end + sizeBytes)));
+      const larger = pooledBytes(Math.ceil(1.5 * (this.end + sizeBytes)));
       larger.set(this.buffer);
       this.buffer = larger;
       this.#view = viewOf(larger);

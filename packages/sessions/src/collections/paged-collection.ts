@@ -10,7 +10,7 @@ import {
   type CollectionMember,
   invalid,
   type MemberChange,
-  passingCopy,
+  pooledCopy,
   streamRowOverheadBytes,
   streamRowScore,
 } from '@holdfast/protocol';
@@ -190,7 +190,7 @@ export class PagedCollection implements Collection {
   }
 
   #copy(leaf: Page, at: number, part: Part): Uint8Array {
-    return leaf.lengthOf(at, part) === 0 ? none : passingCopy(this.pager.content(leaf, at, part));
+    return leaf.lengthOf(at, part) === 0 ? none : pooledCopy(this.pager.content(leaf, at, part));
   }
 }
 

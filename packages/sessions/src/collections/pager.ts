@@ -1,4 +1,4 @@
-import { corrupt, passingBytes, type RequestError } from '@holdfast/protocol';
+import { corrupt, pooledBytes, type RequestError } from '@holdfast/protocol';
 import type { Head } from './head.ts';
 import { type Child, childBytes, overflowChild, Page, type Part, pageTypes } from './page.ts';
 import { pageId } from './record-ids.ts';
@@ -59,7 +59,7 @@ export class Pager {
   /** Moves a long name or value to an overflow page. */
   inlineOrOverflow(content: Uint8Array): Uint8Array | Child {
     if (content.length <= this.head.pageBytes / 4) return content;
-    const data = passingBytes(1 + content.length);
+    const data = pooledBytes(1 + content.length);
     data[0] = pageTypes.overflow;
     data.set(content, 1);
     const number = this.head.nextPage++;

@@ -48,7 +48,7 @@ export class TreeCheck {
     let unrestorable: string | undefined;
     const visit = (row: Row): undefined => {
       // A row in memory includes its overflow (large data that is stored as a separate row). A stored row does not.
-      const end = row.end - (row.place === 0 ? 0 : overflowBytesOf(table.format, row));
+      const end = row.end - (row.address === 0 ? 0 : overflowBytesOf(table.format, row));
       const overflow = end < row.end ? row.bytes.subarray(end, row.end) : view.overflowOf(row);
       unrestorable ??= restoreProblemOf(Object.assign(storedRow, row, { end }), overflow, item, this.#hashBytes);
       unrestorable ??= fieldsProblemOf(row);

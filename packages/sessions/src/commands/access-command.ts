@@ -66,7 +66,7 @@ function count(
   idHash: number,
 ): boolean {
   const record = records.getByBytes(accesses, accesses.idFrom(row), accesses.after(row), idHash);
-  work.charge(lookupBytes + (record === undefined ? 0 : 2 * records.table.entries.valueBytesOf(record.place)));
+  work.charge(lookupBytes + (record === undefined ? 0 : 2 * records.table.entries.valueBytesOf(record.address)));
   if (record === undefined || record.createdRevision !== accesses.createdRevision(row)) return false;
   if (!isLive(record, times.timeMs)) return false;
   const lastAccessedAt = Math.max(record.lastAccessedAt, accesses.lastAccessedAt(row));

@@ -1,4 +1,4 @@
-import type { Answers, CommandType, Failure, ScopedCommand, SystemAnswers } from '@holdfast/protocol';
+import type { Answers, CommandType, Failure, ScopedCommand, SystemResults } from '@holdfast/protocol';
 import type { PageStore } from '../collections/hidden-records.ts';
 import type { Reclaimer } from '../collections/reclaimer.ts';
 import type { RecentChanges } from '../events/recent-changes.ts';
@@ -59,7 +59,7 @@ export function peekLive({ changes, times }: Context, id: string): SessionRecord
   return record !== undefined && isLive(record, times.timeMs) ? record : undefined;
 }
 
-export function done<C extends CommandType>(operation: C, answer: (Answers & SystemAnswers)[C]): Reply {
+export function done<C extends CommandType>(operation: C, answer: (Answers & SystemResults)[C]): Reply {
   return { ok: true, operation, answer };
 }
 

@@ -1,8 +1,8 @@
 import { RequestError, type SessionMetadata } from '@holdfast/protocol';
 import { QuotaCharge } from '../quotas/quota-charge.ts';
-import { isApart } from '../records/record-codec.ts';
+import { hasOverflowRow } from '../records/record-codec.ts';
 import { isLive, metadataOf, withData } from '../records/session-record.ts';
-import type { Roster } from '../records/user-rosters.ts';
+import type { UserIndex } from '../records/user-rosters.ts';
 import type { SessionRecord } from '../types.ts';
 import type { Context } from './context.ts';
 import { eventDataBytes, type SessionChanges, type Step } from './session-changes.ts';
@@ -37,8 +37,8 @@ export class Draft implements SessionChanges {
     return last === undefined ? this.#context.changes.peek(id, idHash) : last.after;
   }
 
-  rosterOf(user: string): Roster {
-    const { ids, untracked } = this.#context.changes.rosterOf(user);
+  userIndexOf(user: string): UserIndex {
+    const { ids, untracked } = this.#context.changes.userIndexOf(user);
     const drafted = new Set(ids);
     for (const { before, after } of this.#steps) {
       if (before?.user === user) drafted.delete(before.id);
@@ -84,7 +84,7 @@ export class Draft implements SessionChanges {
     const { after: replaced } = last;
     last.isReplaced = true;
     // The data of a collection is its head, which the reclaimer reads.
-    if (!isApart(replaced) || replaced.collectionBytes > 0) return;
+    if (!hasOverflowRow(replaced) || replaced.collectionBytes > 0) return;
     const isEnded = step.after === undefined || !isLive(replaced, this.#context.times.timeMs);
     if (isEnded && !eventDataBytes.isExceededBy(this.#endedBytes + replaced.sizeBytes)) {
       this.#endedBytes += replaced.sizeBytes;

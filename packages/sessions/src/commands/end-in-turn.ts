@@ -13,7 +13,7 @@ const endedBytesMax = new Threshold('sessions.endedBytes', limits.endedBytesPerC
  * @param end removes the session of one item, if it exists, and returns the size of its data
  * @returns the number of items left unprocessed
  */
-export function endInTurn<T>(
+export function removeWithinBudget<T>(
   { isAtomic, work }: Context,
   items: readonly T[],
   end: (item: T, at: number) => number,
@@ -30,13 +30,13 @@ export function endInTurn<T>(
 }
 
 /** Removes sessions by ID, within the same bounds. Expired sessions are removed too, but not counted as deleted. */
-export function removeInTurn(
+export function removeByIds(
   context: Context,
   ids: readonly string[],
 ): { readonly deleted: number; readonly left: number } {
   const { changes, times } = context;
   let deleted = 0;
-  const left = endInTurn(context, ids, (id) => {
+  const left = removeWithinBudget(context, ids, (id) => {
     const record = changes.peek(id, hashId(id));
     if (record === undefined) return 0;
     if (isLive(record, times.timeMs)) deleted += 1;

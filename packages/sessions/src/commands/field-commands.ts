@@ -17,7 +17,7 @@ import { type Context, conflict, done, getLive, notFound, refused } from './cont
 import { allChanged, revisionOfField, withChanged } from './field-revisions.ts';
 import { type Fields, parseFields } from './parse-fields.ts';
 import { revise } from './session-changes.ts';
-import { makeRoom } from './user-commands.ts';
+import { enforceUserLimit } from './user-commands.ts';
 
 /** By field: its new value, undefined where it is removed. */
 type FieldChanges = ReadonlyMap<string, Uint8Array | undefined>;
@@ -46,7 +46,7 @@ export function runSave(context: Context, command: RequestOf<'save'>): Reply {
   const fields = parseFields(context, record);
   const wanted = wantedBy(command.set, command.unset);
   if (policy === 'last-write')
-    for (const name of fields.places.keys()) if (!wanted.has(name)) wanted.set(name, undefined);
+    for (const name of fields.spans.keys()) if (!wanted.has(name)) wanted.set(name, undefined);
   const changed = differing(fields, wanted);
   const seen = new Map(ownChanges.map(({ field, revision }) => [field, revision]));
   const history = { fields: record.fields, fieldsRevision: record.fieldsRevision, fieldsHash: record.fieldsHash };
@@ -58,13 +58,13 @@ export function runSave(context: Context, command: RequestOf<'save'>): Reply {
   const after = withFields(context, record, fields, changed);
 
   const { user, tags, userLimit } = labels ?? { user: record.user, tags: record.tags, userLimit: null };
-  const refusal = makeRoom(context, id, record.user, user, userLimit);
+  const refusal = enforceUserLimit(context, id, record.user, user, userLimit);
   if (refusal !== undefined) return refusal;
   const labelsHash = labels === null ? record.labelsHash : hashLabels(user, tags);
   const ttlMs = command.ttlMs ?? record.ttlMs;
   const lifetimeMs = command.lifetimeMs ?? record.lifetimeMs;
-  const isSameLife = ttlMs === record.ttlMs && lifetimeMs === record.lifetimeMs;
-  const isTouch = changed.size === 0 && isSameLife && isSameLabels(record, user, tags);
+  const isSameExpiry = ttlMs === record.ttlMs && lifetimeMs === record.lifetimeMs;
+  const isTouch = changed.size === 0 && isSameExpiry && isSameLabels(record, user, tags);
   after.expiresAt = expiryFrom(timeMs, ttlMs, record.createdAt, lifetimeMs);
   after.ttlMs = ttlMs;
   after.lifetimeMs = lifetimeMs;
@@ -82,8 +82,8 @@ export function runIncrement(context: Context, command: RequestOf<'increment'>):
   const record = getLive(context, id);
   if (record === undefined) return command.create ? createCounter(context, command) : notFound(id);
   const fields = parseFields(context, record);
-  const place = fields.places.get(field);
-  const current = place === undefined ? 0 : decodeNumber(fields.data.subarray(place.valueStart, place.end));
+  const span = fields.spans.get(field);
+  const current = span === undefined ? 0 : decodeNumber(fields.data.subarray(span.valueStart, span.end));
   const value = current === undefined ? Number.NaN : current + by;
   if (!isCountable(value)) return refused(notCountable(field));
   const changed = differing(fields, new Map([[field, encodeNumber(value)]]));
@@ -132,11 +132,11 @@ function wantedBy(set: readonly FieldValue[], unset: readonly string[]): Map<str
 }
 
 /** The requested changes that differ from the current values. */
-function differing({ data, places }: Fields, wanted: FieldChanges): FieldChanges {
+function differing({ data, spans }: Fields, wanted: FieldChanges): FieldChanges {
   const changes = new Map<string, Uint8Array | undefined>();
   for (const [name, value] of wanted) {
-    const place = places.get(name);
-    const current = place === undefined ? undefined : data.subarray(place.valueStart, place.end);
+    const span = spans.get(name);
+    const current = span === undefined ? undefined : data.subarray(span.valueStart, span.end);
     const isSame = value === undefined || current === undefined ? value === current : isSameValue(current, value);
     if (!isSame) changes.set(name, value);
   }
@@ -153,7 +153,7 @@ function withFields(
   const after = plain(record);
   after.lastAccessedAt = Math.max(after.lastAccessedAt, times.timeMs);
   if (changed.size === 0) return after;
-  after.data = spliceFields(fields.data, fields.places, changed, limitsAt(state.version).valueBytesMax);
+  after.data = spliceFields(fields.data, fields.spans, changed, limitsAt(state.version).valueBytesMax);
   after.sizeBytes = after.data.length;
   // A hash that was stored as a tree becomes one value again.
   after.collectionBytes = 0;

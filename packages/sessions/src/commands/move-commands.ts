@@ -16,8 +16,8 @@ export function runRegenerate({ state, changes, times }: Context, { id, newId }:
   const record = changes.get(id, hashId(id));
   if (record === undefined || !isLive(record, timeMs)) return notFound(id);
   const idHash = hashId(newId);
-  const there = changes.peek(newId, idHash);
-  if (there !== undefined && isLive(there, timeMs)) return conflict(newId, there.revision);
+  const existing = changes.peek(newId, idHash);
+  if (existing !== undefined && isLive(existing, timeMs)) return conflict(newId, existing.revision);
   const revision = state.revision + 1;
   changes.remove(record);
   const moved = plain(record);
@@ -28,7 +28,7 @@ export function runRegenerate({ state, changes, times }: Context, { id, newId }:
   moved.lastAccessedAt = Math.max(record.lastAccessedAt, timeMs);
   moved.createdRevision = revision;
   moved.revision = revision;
-  return done('regenerate', changes.put(there, moved));
+  return done('regenerate', changes.put(existing, moved));
 }
 
 export function runTake({ changes, pages, times, work }: Context, { id }: RequestOf<'take'>): Reply {

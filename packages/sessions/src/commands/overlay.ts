@@ -60,7 +60,7 @@ export class Overlay implements SessionChanges {
   }
 
   get(id: string, idHash = hashId(id)): SessionRecord | undefined {
-    return this.changed.has(id) ? this.changed.get(id) : this.#context.records.look(id, idHash);
+    return this.changed.has(id) ? this.changed.get(id) : this.#context.records.evictAndGet(id, idHash);
   }
 
   peek(id: string, idHash: number): SessionRecord | undefined {
@@ -68,9 +68,9 @@ export class Overlay implements SessionChanges {
   }
 
   readonly readPage: ReadPage = (id) =>
-    this.#pages.has(id) ? this.#pages.get(id) : this.#context.records.look(id, hashId(id))?.data;
+    this.#pages.has(id) ? this.#pages.get(id) : this.#context.records.evictAndGet(id, hashId(id))?.data;
 
-  rosterOf(): never {
+  userIndexOf(): never {
     throw new Error('effects have no user limits');
   }
 

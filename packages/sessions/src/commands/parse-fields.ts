@@ -9,7 +9,7 @@ const fieldBytes = 4 * parseBytes;
 
 export interface Fields {
   readonly data: Uint8Array;
-  readonly places: ReadonlyMap<string, MapField>;
+  readonly spans: ReadonlyMap<string, MapField>;
 }
 
 /**
@@ -20,7 +20,7 @@ export function parseFields({ pages, work }: Context, record: SessionRecord): Fi
   const data = requireNativeData(record, pages.read);
   const count = { fields: 0, values: memberCountOf(record, pages.read) };
   try {
-    return { data, places: readFields(data, count) };
+    return { data, spans: readFields(data, count) };
   } finally {
     work.charge(record.collectionBytes + fieldBytes * count.fields + parseBytes * count.values);
   }

@@ -9,7 +9,7 @@ import type { MachineState } from '../machine-state.ts';
 import { LazyRecords } from '../records/lazy-records.ts';
 import type { RecordStore } from '../records/record-store.ts';
 import { isLive, logicalBytes, metadataOf } from '../records/session-record.ts';
-import type { Roster, UserRosters } from '../records/user-rosters.ts';
+import type { UserIndex, UserIndexes } from '../records/user-rosters.ts';
 import type { MissedDeletions } from '../restore/missed-deletions.ts';
 import type { Tombstones } from '../restore/tombstones.ts';
 import type { SessionRecord } from '../types.ts';
@@ -28,7 +28,7 @@ export interface SessionChanges {
   /** Like `get`, for a command that does not use the data, and is not charged for it. */
   peek(id: string, idHash: number): SessionRecord | undefined;
   /** The sessions of a user, including expired ones. */
-  rosterOf(user: string): Roster;
+  userIndexOf(user: string): UserIndex;
   /**
    * @param before the result of `get` for this ID
    * @param isTouch only timestamps changed
@@ -61,7 +61,7 @@ export interface AppliedChangesPorts {
   readonly work: WorkMeter;
   readonly state: MachineState;
   readonly records: RecordStore;
-  readonly rosters: UserRosters;
+  readonly userIndexes: UserIndexes;
   readonly events: EventLog;
   readonly recent: RecentChanges;
   readonly tombstones: Tombstones;
@@ -106,10 +106,10 @@ export class AppliedChanges implements SessionChanges {
     return this.#records.get(id, idHash);
   }
 
-  rosterOf(user: string): Roster {
-    const roster = this.#ports.rosters.get(user);
-    this.#ports.work.charge(roster.ids.reduce((sum, id) => sum + parseBytes + id.length, 0));
-    return roster;
+  userIndexOf(user: string): UserIndex {
+    const userIndex = this.#ports.userIndexes.get(user);
+    this.#ports.work.charge(userIndex.ids.reduce((sum, id) => sum + parseBytes + id.length, 0));
+    return userIndex;
   }
 
   put(before: SessionRecord | undefined, after: SessionRecord, isTouch = false): SessionMetadata {
@@ -140,7 +140,7 @@ export class AppliedChanges implements SessionChanges {
     state.quotas.count(after, 1);
     this.#ports.reclaimer.replaced(before, after);
     if (!isReplaced) this.#records.write(before, after);
-    this.#moveInRosters(after.id, before?.user ?? null, after.user);
+    this.#moveInUserIndexes(after.id, before?.user ?? null, after.user);
 
     this.#ports.recent.journal?.push({ id: after.id, revision });
     const metadata = metadataOf(after);
@@ -172,7 +172,7 @@ export class AppliedChanges implements SessionChanges {
     this.#ports.recent.journal?.push({ id: before.id, revision: state.revision + 1 });
     this.#ports.reclaimer.replaced(before, undefined);
     this.#records.write(before, undefined);
-    this.#moveInRosters(before.id, before.user, null);
+    this.#moveInUserIndexes(before.id, before.user, null);
     const isDeleted = isLive(before, times.timeMs);
     this.#ended(isDeleted ? 'delete' : 'expire', before, state.revision + 1);
   }
@@ -180,14 +180,14 @@ export class AppliedChanges implements SessionChanges {
   /** Charges the move of a session between users. Null means no user, or that the session does not exist. */
   chargeMove(from: string | null, to: string | null): void {
     if (from === to) return;
-    const { rosters, work } = this.#ports;
-    work.chargeRoster(from, rosters);
-    work.chargeRoster(to, rosters);
+    const { userIndexes, work } = this.#ports;
+    work.chargeUserIndex(from, userIndexes);
+    work.chargeUserIndex(to, userIndexes);
   }
 
-  #moveInRosters(id: string, from: string | null, to: string | null): void {
+  #moveInUserIndexes(id: string, from: string | null, to: string | null): void {
     this.chargeMove(from, to);
-    this.#ports.rosters.move(id, from, to);
+    this.#ports.userIndexes.move(id, from, to);
   }
 
   #ended(type: 'delete' | 'expire', record: SessionRecord, revision: number): void {

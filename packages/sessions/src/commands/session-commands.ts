@@ -6,10 +6,10 @@ import { groupLength } from '../records/record-store.ts';
 import { expiryAfterTouch, expiryFrom, isLive, logicalBytes, withTimes } from '../records/session-record.ts';
 import type { Reply, SessionRecord } from '../types.ts';
 import { type Context, conflict, done, getLive, notFound } from './context.ts';
-import { endInTurn, removeInTurn } from './end-in-turn.ts';
+import { removeByIds, removeWithinBudget } from './end-in-turn.ts';
 import { allChanged } from './field-revisions.ts';
 import { revise } from './session-changes.ts';
-import { makeRoom } from './user-commands.ts';
+import { enforceUserLimit } from './user-commands.ts';
 
 /** @param collectionBytes if the data is the head of a collection, its size */
 export function runStore(context: Context, command: RequestOf<'store'>, collectionBytes = 0): Reply {
@@ -24,7 +24,7 @@ export function runStore(context: Context, command: RequestOf<'store'>, collecti
 
   const keepsLabels = command.keepTtl && live !== undefined;
   const { user, tags, ttlMs, lifetimeMs } = keepsLabels ? live : command;
-  const refusal = makeRoom(context, id, live?.user ?? null, user, command.userLimit);
+  const refusal = enforceUserLimit(context, id, live?.user ?? null, user, command.userLimit);
   if (refusal !== undefined) return refusal;
 
   const revision = state.revision + 1;
@@ -73,16 +73,16 @@ export function runTouch(context: Context, command: RequestOf<'touch'>, isChange
 }
 
 export function runDelete(context: Context, { ids }: RequestOf<'delete'>): Reply {
-  return done('delete', removeInTurn(context, ids));
+  return done('delete', removeByIds(context, ids));
 }
 
 export function runExpire(context: Context, command: ExpireCommand): Reply {
   const { state, changes, times, contents } = context;
-  const { records, rosters } = contents.live;
+  const { records, userIndexes } = contents.live;
   let removed = 0;
-  rosters.expectRemovals(command.ids.length);
+  userIndexes.expectRemovals(command.ids.length);
   const hashes = command.ids.map(hashId);
-  const left = endInTurn(context, command.ids, (id, at) => {
+  const left = removeWithinBudget(context, command.ids, (id, at) => {
     if (at % groupLength === 0) records.table.prefetch(hashes.slice(at, at + groupLength), true);
     const record = changes.peek(id, hashes[at] as number);
     if (record === undefined || isLive(record, times.timeMs)) return 0;

@@ -43,9 +43,9 @@ function holds(context: Context, guard: Guard): boolean {
 /** Whether the field has this value. False if the data is not a map of fields. */
 function hasField(context: Context, record: SessionRecord, field: string, value: Uint8Array): boolean {
   try {
-    const { data, places } = parseFields(context, record);
-    const place = places.get(field);
-    return place !== undefined && isSameValue(data.subarray(place.valueStart, place.end), value);
+    const { data, spans } = parseFields(context, record);
+    const span = spans.get(field);
+    return span !== undefined && isSameValue(data.subarray(span.valueStart, span.end), value);
   } catch (error) {
     if (error instanceof RequestError && error.code === 'VALIDATION') return false;
     throw error;

@@ -3,10 +3,10 @@
 import { isInScope, type RequestOf, sinceVersion, type UserLimit } from '@holdfast/protocol';
 import { hashId } from '../hash.ts';
 import { logicalBytes } from '../records/session-record.ts';
-import type { Roster } from '../records/user-rosters.ts';
+import type { UserIndex } from '../records/user-rosters.ts';
 import type { Reply, SessionRecord } from '../types.ts';
 import { type Context, done, peekLive, refused } from './context.ts';
-import { endInTurn, removeInTurn } from './end-in-turn.ts';
+import { removeByIds, removeWithinBudget } from './end-in-turn.ts';
 import { lookupBytes } from './work-meter.ts';
 
 /** An extra charge that limits a transaction to about 30,000 lookups, like a log entry. All may go to disk. */
@@ -19,7 +19,7 @@ type Age = Pick<SessionRecord, 'id' | 'createdRevision'>;
  * @param from the session's current user, if any
  * @returns the refusal, or undefined if the session may be assigned
  */
-export function makeRoom(
+export function enforceUserLimit(
   context: Context,
   id: string,
   from: string | null,
@@ -40,7 +40,7 @@ export function makeRoom(
   if (surplus <= 0) return undefined;
   if (limit.whenFull === 'reject') return refused({ code: 'USER_LIMIT', user: to, sessionsMax: limit.sessions });
   const oldest = live.sort(byAge).slice(0, surplus);
-  removeInTurn(
+  removeByIds(
     { ...context, isAtomic: true },
     oldest.map((each) => each.id),
   );
@@ -50,7 +50,7 @@ export function makeRoom(
 export function runDeleteByUser(context: Context, { user }: RequestOf<'delete-by-user'>): Reply {
   const { ids, untracked } = sessionsOf(context, user);
   const isAtomic = context.state.version >= sinceVersion.atomicRevocation;
-  const { deleted, left } = removeInTurn({ ...context, isAtomic }, ids);
+  const { deleted, left } = removeByIds({ ...context, isAtomic }, ids);
   return done('delete-by-user', { deleted, left: untracked + left });
 }
 
@@ -58,14 +58,14 @@ export function runDeleteByUser(context: Context, { user }: RequestOf<'delete-by
 export function runRevokeSessions(context: Context, { user, prefix }: RequestOf<'revoke-sessions'>): Reply {
   const { ids, untracked } = sessionsOf(context, user);
   const matching = ids.filter((id) => id.startsWith(prefix));
-  const { deleted } = removeInTurn({ ...context, isAtomic: true }, matching);
+  const { deleted } = removeByIds({ ...context, isAtomic: true }, matching);
   return done('revoke-sessions', { deleted, left: untracked });
 }
 
 export function runDeleteUnchanged(context: Context, { sessions }: RequestOf<'delete-unchanged'>): Reply {
   let deleted = 0;
   let changed = 0;
-  const left = endInTurn(context, sessions, ({ id, revision }) => {
+  const left = removeWithinBudget(context, sessions, ({ id, revision }) => {
     const record = peekLive(context, id);
     if (record === undefined) return 0;
     if (record.revision !== revision) {
@@ -83,11 +83,11 @@ export function runDeleteUnchanged(context: Context, { sessions }: RequestOf<'de
  * The user's sessions that the command may see. Sessions outside the token's scope can fill the user index and leave
  * those inside untracked. The IDs listed in the command are then used as well.
  */
-function sessionsOf({ changes, scope }: Context, user: string): Roster {
-  const roster = changes.rosterOf(user);
-  if (scope === undefined) return roster;
-  const tracked = roster.ids.filter((id) => isInScope(scope, id));
-  if (roster.untracked === 0) return { ids: tracked, untracked: 0 };
+function sessionsOf({ changes, scope }: Context, user: string): UserIndex {
+  const userIndex = changes.userIndexOf(user);
+  if (scope === undefined) return userIndex;
+  const tracked = userIndex.ids.filter((id) => isInScope(scope, id));
+  if (userIndex.untracked === 0) return { ids: tracked, untracked: 0 };
   const listed = scope.users.find((each) => each.user === user);
   const current = listed?.ids.filter((id) => changes.peek(id, hashId(id))?.user === user) ?? [];
   return { ids: [...new Set([...tracked, ...current])], untracked: listed?.isComplete === true ? 0 : 1 };

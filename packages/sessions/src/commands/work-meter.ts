@@ -6,7 +6,7 @@ import { Threshold } from '@holdfast/base';
 import { limits, type RequestError, sinceVersion, tooLarge } from '@holdfast/protocol';
 import { utf8 } from '../bytes.ts';
 import type { MachineState } from '../machine-state.ts';
-import type { UserRosters } from '../records/user-rosters.ts';
+import type { UserIndexes } from '../records/user-rosters.ts';
 import type { SessionRecord } from '../types.ts';
 
 export const commandWorkBytes = new Threshold('sessions.commandWorkBytes', limits.commandWorkBytesMax, [8_192, 65_536]);
@@ -15,7 +15,7 @@ export const lookupBytes = 1_024;
 /** The charge for parsing one value, member or ID, which costs far more than copying its bytes. */
 export const parseBytes = 64;
 /** Searching and shifting a user's list of sessions in memory costs this many times less than reading its bytes. */
-const rosterEditDivisor = 8;
+const USER_INDEX_EDIT_DIVISOR = 8;
 
 /** The charge for writing a record. */
 export function writtenBytesOf({ id, sizeBytes, fields }: SessionRecord): number {
@@ -46,12 +46,12 @@ export class WorkMeter {
   }
 
   /** A user's list of sessions is loaded once and then changed in place, so an entry pays in full only once. */
-  chargeRoster(user: string | null, { table }: UserRosters): void {
+  chargeUserIndex(user: string | null, { table }: UserIndexes): void {
     if (user === null) return;
     const sizeBytes = table.get(utf8(user))?.length ?? 0;
     const isLoaded = this.#chargedUsers.has(user);
     this.#chargedUsers.add(user);
-    this.charge(isLoaded ? Math.floor(sizeBytes / rosterEditDivisor) : 2 * sizeBytes);
+    this.charge(isLoaded ? Math.floor(sizeBytes / USER_INDEX_EDIT_DIVISOR) : 2 * sizeBytes);
   }
 
   /** @throws {RequestError} TOO_LARGE, only within `bounded` */

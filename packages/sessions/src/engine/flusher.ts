@@ -20,7 +20,7 @@ export interface FlusherPorts {
 /** Runs checkpoints and compaction steps one at a time. After a failure nothing more is written. */
 export class Flusher {
   /** Whether the disk has space for the unflushed changes and `extraBytes`. A full disk is fatal to the engine. */
-  hasRoom: (extraBytes: number) => boolean = () => true;
+  hasSpace: (extraBytes: number) => boolean = () => true;
   readonly #ports: FlusherPorts;
   #flushedIndex: LogIndex;
   #flushedProgress: string;
@@ -46,7 +46,7 @@ export class Flusher {
     const { store } = this.#ports;
     if (this.#isClosed || this.#failure !== undefined) return false;
     const sizeBytes = store.compactionBytes(store.dirtyBytes === 0);
-    return (sizeBytes > 0 && this.hasRoom(sizeBytes)) || (store.hasGarbage && this.hasRoom(0));
+    return (sizeBytes > 0 && this.hasSpace(sizeBytes)) || (store.hasGarbage && this.hasSpace(0));
   }
 
   /**
@@ -106,7 +106,7 @@ export class Flusher {
     const { appliedIndex } = state;
     const progress = progressOf(state);
     if (appliedIndex === this.#flushedIndex && progress === this.#flushedProgress && !store.hasChanges) return;
-    if (!this.hasRoom(0)) throw noRoom();
+    if (!this.hasSpace(0)) throw noSpace();
     // All parts are frozen in this turn, so they belong to one applied index.
     await this.#orFail(store.checkpoint(state, [events.beginWrite(), staging.beginWrite(), clients.beginWrite()]));
     staging.endWrite();
@@ -117,8 +117,8 @@ export class Flusher {
 
   async #compact(isIdle: boolean): Promise<void> {
     const { store } = this.#ports;
-    if (!this.hasRoom(0)) return;
-    const fits = this.hasRoom(store.compactionBytes(isIdle));
+    if (!this.hasSpace(0)) return;
+    const fits = this.hasSpace(store.compactionBytes(isIdle));
     await this.#orFail(store.compact(isIdle, () => !fits || this.#isClosed || this.#urgentJobs > 0));
   }
 
@@ -137,7 +137,7 @@ function progressOf({ restore, misses }: MachineState): string {
   return [restore?.phase, restore?.moved, misses.salvageRevision, misses.doubtedRevision, misses.doubtedIndex].join();
 }
 
-function noRoom(): RequestError {
+function noSpace(): RequestError {
   const problem = 'this node does not have enough disk space to flush its state for a snapshot';
   return new RequestError({ code: 'NO_SPACE', problem });
 }

@@ -33,9 +33,9 @@ const tombstoneWeight = 3;
 /** In the order of the root record. `system` holds clients, events and the chunks of a restore. */
 const tableNames = [
   'sessions',
-  'rosters',
+  'userIndexes',
   'stagedSessions',
-  'stagedRosters',
+  'stagedUserIndexes',
   'tombstones',
   'system',
   'spilledClients',
@@ -98,10 +98,10 @@ export class TableStore {
     const plain = { partitions: 1 };
     this.#specs = {
       sessions: [sessions, 1],
-      rosters: [plain, 1 / 16],
+      userIndexes: [plain, 1 / 16],
       stagedSessions: [sessions, 0],
       // A restore visits users in random order, so each miss reads a block.
-      stagedRosters: [plain, 1 / 3],
+      stagedUserIndexes: [plain, 1 / 3],
       tombstones: [tombstoneFormat, 0],
       system: [plain, 0],
       spilledClients: [spilledClientFormat, 0],
@@ -152,8 +152,8 @@ export class TableStore {
   }
 
   /** Frees and evicts entries. No heap address or value may be held across this call. */
-  tidy(): void {
-    for (const name of tableNames) this.tables[name].entries.tidy();
+  freeMemory(): void {
+    for (const name of tableNames) this.tables[name].entries.freeMemory();
   }
 
   /** Replaces a table in constant time. Open views and a running checkpoint keep the old one. */

@@ -1,7 +1,7 @@
 /** One event as bytes: `[revision, order, type, id, timeMs, [metadata…], last data or null]`. */
 import {
+  type EventCursor,
   type EventFilter,
-  type EventPlace,
   eventTypes,
   isInScope,
   legacyLimits,
@@ -111,7 +111,7 @@ export function readDataBytes(from: PackReader): number {
   return from.skip() + excessOf(idBytes);
 }
 
-export function readPlace(from: PackReader): EventPlace {
+export function readCursor(from: PackReader): EventCursor {
   from.array();
   return { revision: from.integer(), order: from.integer() };
 }

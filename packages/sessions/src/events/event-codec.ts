@@ -2,7 +2,7 @@
 
 import {
   decodeArray,
-  type EventPlace,
+  type EventCursor,
   encodeArray,
   eventTypes,
   Fields,
@@ -15,7 +15,7 @@ import { eventHeadsKey, eventKinds, rangeOf } from '../engine/keys.ts';
 /** The stored event log. */
 export interface LoadedEvents {
   /** The positions from which changes and touches, respectively, are complete. */
-  readonly keptFrom: readonly [EventPlace, EventPlace];
+  readonly keptFrom: readonly [EventCursor, EventCursor];
   readonly changes: readonly StoredPage[];
   readonly touches: readonly StoredPage[];
 }
@@ -48,11 +48,11 @@ function decodeEvent(fields: Fields): SessionEvent {
 }
 
 /** Encodes `LoadedEvents.keptFrom`. */
-export function encodeHeads(keptFrom: readonly [EventPlace, EventPlace]): Uint8Array {
+export function encodeHeads(keptFrom: readonly [EventCursor, EventCursor]): Uint8Array {
   return encodeArray(keptFrom.flatMap(({ revision, order }) => [revision, order]));
 }
 
-function readPlace(fields: Fields): EventPlace {
+function readCursor(fields: Fields): EventCursor {
   return { revision: fields.integer('revision'), order: fields.integer('order') };
 }
 
@@ -61,7 +61,7 @@ export async function loadEvents(system: TableView, pacer: Pacer): Promise<Loade
   const heads = system.get(eventHeadsKey())?.value;
   if (heads === undefined) return undefined;
   const fields = new Fields(decodeArray(heads, 'the event log'), 'the event log');
-  const keptFrom = [readPlace(fields), readPlace(fields)] as const;
+  const keptFrom = [readCursor(fields), readCursor(fields)] as const;
   const changes = await loadPages(system, eventKinds.change, pacer);
   return { keptFrom, changes, touches: await loadPages(system, eventKinds.touch, pacer) };
 }

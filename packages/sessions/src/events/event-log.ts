@@ -1,8 +1,8 @@
 import { Threshold } from '@holdfast/base';
 import {
+  type EventCursor,
   type EventFilter,
   type EventPage,
-  type EventPlace,
   isBefore,
   RequestError,
   type SessionEvent,
@@ -41,7 +41,7 @@ export class EventLog {
    * @param loaded the stored events; without them, the log begins after `revision`
    */
   constructor(revision: number, loaded: LoadedEvents | undefined) {
-    const start = behind(revision);
+    const start = cursorAfterRevision(revision);
     const [changesFrom, touchesFrom] = loaded?.keptFrom ?? [start, start];
     this.#changes = new EventRing(eventKinds.change, changesFrom, keptEvents);
     this.#touches = new EventRing(eventKinds.touch, touchesFrom, keptTouches);
@@ -66,12 +66,12 @@ export class EventLog {
    * @param revision the state's current revision
    * @throws {RequestError} COMPACTED if events at or after `from` were dropped
    */
-  read(from: EventPlace, filter: EventFilter, bounds: EventPageBounds, revision: number): EventPage {
+  read(from: EventCursor, filter: EventFilter, bounds: EventPageBounds, revision: number): EventPage {
     const rings = filter.touches === true ? [this.#changes, this.#touches] : [this.#changes];
     const gaps = rings.map((ring) => ring.keptFrom).filter((keptFrom) => isBefore(from, keptFrom));
     if (gaps.length > 0) throw new RequestError({ code: 'COMPACTED', revision: Math.max(...gaps.map(wholeRevision)) });
     const parts = rings.map((ring) => ring.read(from, filter, bounds));
-    let next = behind(revision);
+    let next = cursorAfterRevision(revision);
     // End the page where the first ring stopped reading, so that none of its events is skipped.
     for (const part of parts) if (part.next !== undefined && isBefore(part.next, next)) next = part.next;
     const found = parts.flatMap((part) => part.events).filter((event) => isBefore(event, next));
@@ -92,8 +92,8 @@ export class EventLog {
 
   /** Drops all events. The log then begins after `revision`. */
   restart(revision: number): void {
-    this.#changes.restart(behind(revision));
-    this.#touches.restart(behind(revision));
+    this.#changes.restart(cursorAfterRevision(revision));
+    this.#touches.restart(cursorAfterRevision(revision));
   }
 
   /** The writes that persist all changes since the last call. Later changes do not affect them. */
@@ -117,11 +117,11 @@ export class EventLog {
 }
 
 /** The position of the first event of the next revision. */
-function behind(revision: number): EventPlace {
+function cursorAfterRevision(revision: number): EventCursor {
   return { revision: revision + 1, order: 0 };
 }
 
 /** The first revision whose events all lie at or after this position. */
-function wholeRevision({ revision, order }: EventPlace): number {
+function wholeRevision({ revision, order }: EventCursor): number {
   return order === 0 ? revision : revision + 1;
 }

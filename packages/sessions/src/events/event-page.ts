@@ -1,7 +1,7 @@
-import type { EventPlace, SessionEvent } from '@holdfast/protocol';
+import type { EventCursor, SessionEvent } from '@holdfast/protocol';
 import { PackReader } from '../pack-reader.ts';
 import { PackWriter } from '../pack-writer.ts';
-import { dataBytesOf, readDataBytes, readEvent, readPlace, writeEvent } from './event-bytes.ts';
+import { dataBytesOf, readCursor, readDataBytes, readEvent, writeEvent } from './event-bytes.ts';
 
 /** The limits of one page. Never lower them, because stored pages must fit when they are loaded. */
 const pageEvents = 128;
@@ -65,8 +65,8 @@ export class EventPage {
     return readEvent(this.#at(position));
   }
 
-  placeAt(position: number): EventPlace {
-    return readPlace(this.#at(position));
+  cursorAt(position: number): EventCursor {
+    return readCursor(this.#at(position));
   }
 
   /** The event's charge against the byte limit of the event log. */

@@ -1,5 +1,5 @@
 import { firstWhere, Threshold } from '@holdfast/base';
-import { type EventFilter, type EventPlace, isBefore, placeAfter, type SessionEvent } from '@holdfast/protocol';
+import { cursorAfter, type EventCursor, type EventFilter, isBefore, type SessionEvent } from '@holdfast/protocol';
 import type { EngineWrite } from '@holdfast/storage';
 import { eventKey } from '../engine/keys.ts';
 import { dataBytesOf, matcherOf, sizeOf } from './event-bytes.ts';
@@ -26,22 +26,22 @@ export class EventRing {
   #count = 0;
   #dataBytes = 0;
   /** The value of `keptFrom` when the last whole page was dropped. */
-  #keptFrom: EventPlace;
+  #keptFrom: EventCursor;
   /** Keys of pages of which every event was dropped. */
   #emptied: Uint8Array[] = [];
 
-  constructor(kind: number, keptFrom: EventPlace, countMax: Threshold) {
+  constructor(kind: number, keptFrom: EventCursor, countMax: Threshold) {
     this.#kind = kind;
     this.#keptFrom = keptFrom;
     this.#countMax = countMax;
   }
 
   /** The position from which no event is missing. */
-  get keptFrom(): EventPlace {
+  get keptFrom(): EventCursor {
     const [oldest] = this.#pages;
     // Computed on demand, because in a full ring it changes with every event.
     if (oldest === undefined || oldest.dropped === 0) return this.#keptFrom;
-    return placeAfter(oldest.placeAt(oldest.dropped - 1));
+    return cursorAfter(oldest.cursorAt(oldest.dropped - 1));
   }
 
   /** Copies the event, and keeps no reference to it. */
@@ -54,7 +54,7 @@ export class EventRing {
       const isOverData =
         dataBytesMax.isExceededBy(this.#dataBytes) &&
         mayPushOut > 0 &&
-        oldest.placeAt(oldest.dropped).revision < event.revision;
+        oldest.cursorAt(oldest.dropped).revision < event.revision;
       if (!this.#countMax.isExceededBy(this.#count) && !isOverData) return;
       mayPushOut -= this.#dropFirst(oldest);
     }
@@ -79,21 +79,21 @@ export class EventRing {
    * to continue, or undefined at the end of the ring.
    */
   read(
-    from: EventPlace,
+    from: EventCursor,
     filter: EventFilter,
     bounds: { readonly events: number; readonly bytes: number },
-  ): { readonly events: SessionEvent[]; readonly next: EventPlace | undefined } {
+  ): { readonly events: SessionEvent[]; readonly next: EventCursor | undefined } {
     const matches = matcherOf(filter);
     const events: SessionEvent[] = [];
     let bytes = 0;
     for (const page of this.#pages.slice(this.#pageOf(from))) {
-      const start = firstWhere(page.dropped, page.count, (at) => !isBefore(page.placeAt(at), from));
+      const start = firstWhere(page.dropped, page.count, (at) => !isBefore(page.cursorAt(at), from));
       for (let at = start; at < page.count; at += 1) {
-        if (events.length >= bounds.events) return { events, next: page.placeAt(at) };
+        if (events.length >= bounds.events) return { events, next: page.cursorAt(at) };
         if (!page.isMatch(at, matches)) continue;
         const event = page.eventAt(at);
         bytes += sizeOf(event);
-        if (events.length > 0 && bytes > bounds.bytes) return { events, next: page.placeAt(at) };
+        if (events.length > 0 && bytes > bounds.bytes) return { events, next: page.cursorAt(at) };
         events.push(event);
       }
     }
@@ -115,7 +115,7 @@ export class EventRing {
   }
 
   /** Drops all events. The next one must be at or after `keptFrom`. */
-  restart(keptFrom: EventPlace): void {
+  restart(keptFrom: EventCursor): void {
     for (const page of this.#pages) if (page.written !== undefined) this.#emptied.push(page.key);
     this.#pages = [];
     this.#count = 0;
@@ -149,7 +149,7 @@ export class EventRing {
     this.#count -= 1;
     this.#dataBytes -= dataBytes;
     if (page.dropped === page.count) {
-      this.#keptFrom = placeAfter(page.placeAt(at));
+      this.#keptFrom = cursorAfter(page.cursorAt(at));
       this.#pages.shift();
       if (page.written !== undefined) this.#emptied.push(page.key);
     }
@@ -157,11 +157,11 @@ export class EventRing {
   }
 
   /** The index of the last page that begins at or before this position, or 0 if there is none. */
-  #pageOf(place: EventPlace): number {
+  #pageOf(cursor: EventCursor): number {
     const { length } = this.#pages;
     const behind = firstWhere(0, length, (at) => {
       const page = this.#pages[at];
-      return page !== undefined && isBefore(place, page.placeAt(page.dropped));
+      return page !== undefined && isBefore(cursor, page.cursorAt(page.dropped));
     });
     return Math.max(0, behind - 1);
   }

@@ -11,12 +11,12 @@ const kinds = {
   data: 5,
   state: 16,
   client: 17,
-  roster: 18,
+  userIndex: 18,
   events: 19,
   staged: 22,
   tombstone: 23,
 } as const;
-const secretKinds: readonly unknown[] = [kinds.session, kinds.data, kinds.roster, kinds.tombstone];
+const secretKinds: readonly unknown[] = [kinds.session, kinds.data, kinds.userIndex, kinds.tombstone];
 export const prefixBytes = 3;
 export const stateKey = startOf(kinds.state);
 
@@ -24,7 +24,7 @@ export const stateKey = startOf(kinds.state);
 export const rowRanges = {
   sessions: { from: Uint8Array.of(0, 0), to: Uint8Array.of(0x80, 0) },
   clients: rangeOf(kinds.client),
-  rosters: rangeOf(kinds.roster),
+  userIndexes: rangeOf(kinds.userIndex),
   events: rangeOf(kinds.events, 3),
   staged: rangeOf(kinds.staged),
   tombstones: rangeOf(kinds.tombstone),

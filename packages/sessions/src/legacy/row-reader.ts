@@ -47,9 +47,9 @@ export function rowSnapshot(
   };
 
   async function* contents(): AsyncGenerator<Item[]> {
-    for await (const { key, value } of readRows(engine, rowRanges.rosters)) {
+    for await (const { key, value } of readRows(engine, rowRanges.userIndexes)) {
       const user = key.subarray(prefixBytes);
-      yield item(itemKinds.roster, Uint8Array.of(user.length >>> 8, user.length), user, value);
+      yield item(itemKinds.userIndex, Uint8Array.of(user.length >>> 8, user.length), user, value);
     }
     const total = state.counters.totalSessions();
     let sessions = 0;
@@ -74,7 +74,7 @@ export function rowSnapshot(
       yield item(itemKinds.tombstone, value, key.subarray(prefixBytes));
     }
     if (!isClearing) yield* contents();
-    yield item(itemKinds.seal, encodeArray([hash, ...state.counters.export()]));
+    yield item(itemKinds.trailer, encodeArray([hash, ...state.counters.export()]));
   }
   return toChunks(items());
 }

@@ -1,6 +1,6 @@
 import type { RequestOf } from '@holdfast/protocol';
 import { type Context, done } from '../commands/context.ts';
-import { endInTurn } from '../commands/end-in-turn.ts';
+import { removeWithinBudget } from '../commands/end-in-turn.ts';
 import { hashId } from '../hash.ts';
 import { logicalBytes } from '../records/session-record.ts';
 import type { Reply } from '../types.ts';
@@ -25,7 +25,7 @@ export function runEvict(context: Context, command: RequestOf<'evict'>): Reply {
   const { state, changes, applied, times } = context;
   const quota = state.quotas.get(command);
   let evicted = 0;
-  const left = endInTurn(context, command.ids, (id) => {
+  const left = removeWithinBudget(context, command.ids, (id) => {
     if (quota === undefined || !quota.hasExcess || !quota.covers(id)) return 0;
     const record = changes.peek(id, hashId(id));
     if (record === undefined || !quota.mayEvict(record, times.timeMs)) return 0;

@@ -7,7 +7,7 @@
  * snapshots omit them, and the state's hashes cover reads only once they are in a record.
  */
 import type { AccessRow, AccessRows } from '@holdfast/protocol';
-import { marks, type Place, type Row, type Table } from '@holdfast/tables';
+import { type Address, marks, type Row, type Table } from '@holdfast/tables';
 import { utf8OfId } from '../bytes.ts';
 import type { SessionReads, SessionRecord } from '../types.ts';
 import { headAt } from './record-codec.ts';
@@ -41,9 +41,9 @@ export class AccessTable {
   readonly readsOf: ReadsOf = (record) => {
     const { entries } = this.table;
     const { bytes, view, length } = utf8OfId(record.id);
-    const place = this.table.find(record.idHash, bytes, view, 0, length);
-    if (place === 0) return undefined;
-    return readsIn(entries.slabOf(place).view, entries.valueAt(place), record.createdRevision);
+    const address = this.table.find(record.idHash, bytes, view, 0, length);
+    if (address === 0) return undefined;
+    return readsIn(entries.slabOf(address).view, entries.valueAt(address), record.createdRevision);
   };
 
   /** Adds the reads of one row of an `access` command. */
@@ -55,8 +55,8 @@ export class AccessTable {
     const found = table.find(idHash, accesses.bytes, accesses.view, from, to);
     const known =
       found === 0 ? undefined : readsIn(entries.slabOf(found).view, entries.valueAt(found), createdRevision);
-    let place: Place;
-    if (known !== undefined) place = table.edit(found);
+    let address: Address;
+    if (known !== undefined) address = table.edit(found);
     else {
       // A row with another `createdRevision` means that the key was recreated. Only then is the session loaded, to see
       // which is current.
@@ -67,15 +67,15 @@ export class AccessTable {
       const mayExist =
         session === 0 ? found === 0 && sessions.stored.has(idHash) : isAt(sessions, session, createdRevision);
       if (!mayExist) return;
-      place = table.make(idHash, accesses.bytes, to - from, accessValueBytes, from);
+      address = table.make(idHash, accesses.bytes, to - from, accessValueBytes, from);
     }
-    const { view } = entries.slabOf(place);
-    const valueAt = entries.valueAt(place);
+    const { view } = entries.slabOf(address);
+    const valueAt = entries.valueAt(address);
     const count = Math.min((known?.accessCount ?? 0) + accesses.count(row), Number.MAX_SAFE_INTEGER);
     view.setFloat64(valueAt + at.createdRevision, createdRevision);
     view.setFloat64(valueAt + at.count, count);
     view.setFloat64(valueAt + at.lastAccessedAt, Math.max(known?.lastAccessedAt ?? 0, accesses.lastAccessedAt(row)));
-    if (known === undefined) table.insert(place, entries.find(idHash, accesses.view, to - from, from));
+    if (known === undefined) table.insert(address, entries.find(idHash, accesses.view, to - from, from));
   }
 
   /** Deletes the row of a session that is being replaced or removed. */
@@ -85,8 +85,8 @@ export class AccessTable {
   }
 }
 
-function isAt({ entries }: Table, session: Place, createdRevision: number): boolean {
-  if (entries.hasMark(session, marks.gone)) return false;
+function isAt({ entries }: Table, session: Address, createdRevision: number): boolean {
+  if (entries.hasMark(session, marks.deleted)) return false;
   return createdRevisionAt(entries.slabOf(session).view, entries.valueAt(session)) === createdRevision;
 }
 

@@ -2,11 +2,11 @@ import type { TableStore } from '../engine/table-store.ts';
 import type { MachineState } from '../machine-state.ts';
 import { AccessTable } from './access-table.ts';
 import { RecordStore } from './record-store.ts';
-import { UserRosters } from './user-rosters.ts';
+import { UserIndexes } from './user-rosters.ts';
 
 interface Generation {
   readonly records: RecordStore;
-  readonly rosters: UserRosters;
+  readonly userIndexes: UserIndexes;
 }
 
 /** The sessions that are served, and those that a restore is staging. Switching takes constant time. */
@@ -17,30 +17,33 @@ export class Contents {
   readonly #accesses: AccessTable;
 
   constructor(store: TableStore, state: Pick<MachineState, 'version'>) {
-    const { sessions, rosters, stagedSessions, stagedRosters } = store.tables;
+    const { sessions, userIndexes, stagedSessions, stagedUserIndexes } = store.tables;
     this.#store = store;
     this.#accesses = new AccessTable(store.tables.accesses);
-    this.live = { records: new RecordStore(sessions, state, this.#accesses), rosters: new UserRosters(rosters) };
-    this.staged = { records: new RecordStore(stagedSessions, state), rosters: new UserRosters(stagedRosters) };
+    this.live = {
+      records: new RecordStore(sessions, state, this.#accesses),
+      userIndexes: new UserIndexes(userIndexes),
+    };
+    this.staged = { records: new RecordStore(stagedSessions, state), userIndexes: new UserIndexes(stagedUserIndexes) };
   }
 
   promoteStaged(): void {
     const store = this.#store;
     store.replace('sessions', store.tables.stagedSessions);
-    store.replace('rosters', store.tables.stagedRosters);
+    store.replace('userIndexes', store.tables.stagedUserIndexes);
     store.replace('accesses');
     this.clearStaged();
   }
 
   clearStaged(): void {
     this.#store.replace('stagedSessions');
-    this.#store.replace('stagedRosters');
+    this.#store.replace('stagedUserIndexes');
     this.#rebind();
   }
 
   clearLive(): void {
     this.#store.replace('sessions');
-    this.#store.replace('rosters');
+    this.#store.replace('userIndexes');
     this.#store.replace('accesses');
     this.#rebind();
   }
@@ -49,8 +52,8 @@ export class Contents {
     const { tables } = this.#store;
     this.live.records.table = tables.sessions;
     this.#accesses.table = tables.accesses;
-    this.live.rosters.table = tables.rosters;
+    this.live.userIndexes.table = tables.userIndexes;
     this.staged.records.table = tables.stagedSessions;
-    this.staged.rosters.table = tables.stagedRosters;
+    this.staged.userIndexes.table = tables.stagedUserIndexes;
   }
 }

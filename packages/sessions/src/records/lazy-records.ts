@@ -1,12 +1,12 @@
 /** Lets commands read large sessions without loading them into the cache, where they would stay until the next eviction. */
 
 import { viewOf } from '@holdfast/base';
-import { passingCopy } from '@holdfast/protocol';
+import { pooledCopy } from '@holdfast/protocol';
 import { checkedOverflow, marks, overflowBytesOf, Row } from '@holdfast/tables';
 import { utf8OfId } from '../bytes.ts';
 import { lookupBytes, type WorkMeter } from '../commands/work-meter.ts';
 import type { SessionRecord } from '../types.ts';
-import { isApart } from './record-codec.ts';
+import { hasOverflowRow } from './record-codec.ts';
 import type { RecordStore } from './record-store.ts';
 import { StoredRecord } from './stored-record.ts';
 
@@ -21,7 +21,7 @@ class ColdRecord extends StoredRecord {
   constructor(id: string, row: Row, hasLegacyFields: boolean, read: (record: ColdRecord) => Uint8Array) {
     // A copy, so that a long list of these records does not hold a block for each.
     const head = new Row();
-    head.bytes = passingCopy(row.value);
+    head.bytes = pooledCopy(row.value);
     head.view = viewOf(head.bytes);
     super(id, row.hash, row.partition, 0, head, 0, hasLegacyFields);
     this.head = head;
@@ -29,7 +29,7 @@ class ColdRecord extends StoredRecord {
   }
 
   override get data(): Uint8Array {
-    return isApart(this) ? this.#read(this) : super.data;
+    return hasOverflowRow(this) ? this.#read(this) : super.data;
   }
 }
 
@@ -58,9 +58,9 @@ export class LazyRecords {
     const { table, hasLegacyFields } = this.#records;
     const { entries, stored, format } = table;
     const { bytes, view, length } = utf8OfId(id);
-    let place = entries.find(idHash, view, length);
+    let address = entries.find(idHash, view, length);
     this.#work?.charge(lookupBytes);
-    if (place === 0) {
+    if (address === 0) {
       const row = stored.find(idHash, bytes, 0, length);
       if (row === undefined) return undefined;
       const rowBytes = row.end - row.valueAt;
@@ -70,26 +70,26 @@ export class LazyRecords {
         this.#work?.charge(rowBytes + overflowBytes - cold.sizeBytes);
         return cold;
       }
-      place = table.load(row);
+      address = table.load(row);
     }
-    if (entries.hasMark(place, marks.gone)) return undefined;
-    entries.mark(place, marks.used);
-    const record = this.#records.recordAt(place, id, idHash);
-    this.#work?.charge(entries.valueBytesOf(place) - record.sizeBytes);
+    if (entries.hasMark(address, marks.deleted)) return undefined;
+    entries.mark(address, marks.used);
+    const record = this.#records.recordAt(address, id, idHash);
+    this.#work?.charge(entries.valueBytesOf(address) - record.sizeBytes);
     return record;
   }
 
   /** @param before what `get` returned for the same ID */
   write(before: SessionRecord | undefined, after: SessionRecord | undefined): void {
     const cold = before instanceof ColdRecord ? before : undefined;
-    const isUncached = cold !== undefined && this.#placeOf(cold) === 0;
+    const isUncached = cold !== undefined && this.#addressOf(cold) === 0;
     if (after !== undefined) this.#records.put(after, cold === undefined ? before : undefined);
     else if (before !== undefined) this.#records.remove(before);
     if (!isUncached) return;
     // These marks save the checkpoint from reading the old data, and from rewriting it after a touch.
     const sameOverflow = after !== undefined && this.#origins.get(after.data) === cold ? marks.sameOverflow : 0;
-    const overflow = isApart(cold) ? marks.storedOverflow | sameOverflow : 0;
-    this.#records.table.entries.mark(this.#placeOf(cold), marks.stored | overflow);
+    const overflow = hasOverflowRow(cold) ? marks.storedOverflow | sameOverflow : 0;
+    this.#records.table.entries.mark(this.#addressOf(cold), marks.stored | overflow);
   }
 
   endCommand(): void {
@@ -107,7 +107,7 @@ export class LazyRecords {
     return data;
   };
 
-  #placeOf({ id, idHash }: SessionRecord): number {
+  #addressOf({ id, idHash }: SessionRecord): number {
     const { view, length } = utf8OfId(id);
     return this.#records.table.entries.find(idHash, view, length);
   }

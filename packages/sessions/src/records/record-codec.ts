@@ -41,7 +41,7 @@ export interface ViewedBytes {
 /** Data up to this size is stored inline. Larger data has a separate row, which touches do not rewrite. */
 const inlineDataBytesMax = 1_024;
 
-export function isApart({ sizeBytes }: Pick<SessionRecord, 'sizeBytes'>): boolean {
+export function hasOverflowRow({ sizeBytes }: Pick<SessionRecord, 'sizeBytes'>): boolean {
   return sizeBytes > inlineDataBytesMax;
 }
 
@@ -70,7 +70,7 @@ export function writeHead(record: SessionHead, { bytes, view }: ViewedBytes, sta
     (expiresAt === null ? 0 : headFlags.expires) |
       (ttlMs === null ? 0 : headFlags.ttl) |
       (user === null ? 0 : headFlags.user) |
-      (isApart(record) ? headFlags.apart : 0) |
+      (hasOverflowRow(record) ? headFlags.apart : 0) |
       (record.collectionBytes > 0 ? headFlags.collection : 0) |
       (lifetimeMs === null ? 0 : headFlags.lifetime),
   );

@@ -1,11 +1,11 @@
 import { invariant } from '@holdfast/base';
 import { sinceVersion } from '@holdfast/protocol';
-import { marks, type Place, type Table } from '@holdfast/tables';
+import { type Address, marks, type Table } from '@holdfast/tables';
 import { utf8OfId } from '../bytes.ts';
 import type { MachineState } from '../machine-state.ts';
 import type { SessionRecord } from '../types.ts';
 import type { AccessTable } from './access-table.ts';
-import { headAt, headBytesOf, isApart, type ViewedBytes, writeHead } from './record-codec.ts';
+import { hasOverflowRow, headAt, headBytesOf, type ViewedBytes, writeHead } from './record-codec.ts';
 import { recordHeadAt, StoredRecord, writePreface } from './stored-record.ts';
 
 /** How many sessions to prefetch together. More would leave the processor's L1 cache before they are used. */
@@ -53,22 +53,22 @@ export class RecordStore {
   }
 
   /** Invalidates all records that were returned so far. Not allowed while a log entry is applied. */
-  tidy(): void {
-    this.accesses?.table.entries.tidy();
-    this.table.entries.tidy();
+  freeMemory(): void {
+    this.accesses?.table.entries.freeMemory();
+    this.table.entries.freeMemory();
   }
 
   /** The session as applied, even if it has expired. Valid until the next `freeMemory`. */
   get(id: string, idHash: number): StoredRecord | undefined {
     const { bytes, view, length } = utf8OfId(id);
-    const place = this.table.find(idHash, bytes, view, 0, length);
-    return place === 0 ? undefined : this.recordAt(place, id, idHash).including(this.accesses?.readsOf);
+    const address = this.table.find(idHash, bytes, view, 0, length);
+    return address === 0 ? undefined : this.recordAt(address, id, idHash).including(this.accesses?.readsOf);
   }
 
   /** Like `get`, for an encoded ID. The `id` of the result is empty, and it ignores the access table. */
   getByBytes({ bytes, view }: ViewedBytes, from: number, to: number, idHash: number): StoredRecord | undefined {
-    const place = this.table.find(idHash, bytes, view, from, to);
-    return place === 0 ? undefined : this.recordAt(place, '', idHash);
+    const address = this.table.find(idHash, bytes, view, from, to);
+    return address === 0 ? undefined : this.recordAt(address, '', idHash);
   }
 
   /** Speeds up the next lookups of these hashes. @param withReads their read counts will be needed too */
@@ -78,8 +78,8 @@ export class RecordStore {
   }
 
   /** Like `get`, between log entries. It also evicts, so that a read-only workload stays within the budget. */
-  look(id: string, idHash: number): StoredRecord | undefined {
-    if (this.table.entries.hasNew || this.accesses?.table.entries.hasNew) this.tidy();
+  evictAndGet(id: string, idHash: number): StoredRecord | undefined {
+    if (this.table.entries.hasNew || this.accesses?.table.entries.hasNew) this.freeMemory();
     return this.get(id, idHash);
   }
 
@@ -88,19 +88,19 @@ export class RecordStore {
     const { entries } = this.table;
     const { id, idHash, data } = record;
     const { bytes, view, length } = utf8OfId(id);
-    const isFound = before instanceof StoredRecord && before.id === id && entries.isCurrent(before.place);
-    const old = isFound ? before.place : entries.find(idHash, view, length);
+    const isFound = before instanceof StoredRecord && before.id === id && entries.isCurrent(before.address);
+    const old = isFound ? before.address : entries.find(idHash, view, length);
     const headBytes = headBytesOf(record);
-    const place = this.table.make(idHash, bytes, length, recordHeadAt + headBytes + record.sizeBytes);
-    const slab = entries.slabOf(place);
-    const start = entries.valueAt(place);
+    const address = this.table.make(idHash, bytes, length, recordHeadAt + headBytes + record.sizeBytes);
+    const slab = entries.slabOf(address);
+    const start = entries.valueAt(address);
     writePreface(slab, start, record, headBytes);
     const dataAt = writeHead(record, slab, start + recordHeadAt);
     invariant(dataAt === start + recordHeadAt + headBytes, 'the head of a record does not have its computed size');
     invariant(data.length === record.sizeBytes, 'the data of a record does not have its declared size');
     slab.bytes.set(data, dataAt);
-    const mayShareData = isApart(record) && old !== 0 && !entries.hasMark(old, marks.gone);
-    this.table.insert(place, old, mayShareData && this.recordAt(old, id, idHash).isData(data));
+    const mayShareData = hasOverflowRow(record) && old !== 0 && !entries.hasMark(old, marks.deleted);
+    this.table.insert(address, old, mayShareData && this.recordAt(old, id, idHash).isData(data));
     this.accesses?.remove(record);
   }
 
@@ -112,17 +112,17 @@ export class RecordStore {
   /** Counts reads in the session's own row, in place if possible. */
   countAccess(record: StoredRecord, lastAccessedAt: number, accessCount: number): void {
     const { entries } = this.table;
-    const place = this.table.edit(record.place);
-    const { view } = entries.slabOf(place);
-    const head = entries.valueAt(place) + recordHeadAt;
+    const address = this.table.edit(record.address);
+    const { view } = entries.slabOf(address);
+    const head = entries.valueAt(address) + recordHeadAt;
     view.setFloat64(head + headAt.lastAccessedAt, lastAccessedAt);
     view.setFloat64(head + headAt.accessCount, accessCount);
   }
 
-  recordAt(place: Place, id: string, idHash: number): StoredRecord {
+  recordAt(address: Address, id: string, idHash: number): StoredRecord {
     const { entries, format } = this.table;
     const shard = idHash % format.partitions;
-    const slab = entries.slabOf(place);
-    return new StoredRecord(id, idHash, shard, place, slab, entries.valueAt(place), this.hasLegacyFields);
+    const slab = entries.slabOf(address);
+    return new StoredRecord(id, idHash, shard, address, slab, entries.valueAt(address), this.hasLegacyFields);
   }
 }

@@ -1,5 +1,5 @@
 /** A row of the session table. Its value is: u32 hash of labels, u32 hash of fields, u32 head length, head, data. */
-import type { Place, Row } from '@holdfast/tables';
+import type { Address, Row } from '@holdfast/tables';
 import { textOf } from '../bytes.ts';
 import type { FieldRevision, SessionReads, SessionRecord } from '../types.ts';
 import { fieldRangeIn, hasOverflowed, readFieldRevisions, readLegacyFieldRevisions } from './field-history.ts';
@@ -18,7 +18,7 @@ export class StoredRecord implements SessionRecord {
   readonly id: string;
   readonly idHash: number;
   readonly shard: number;
-  readonly place: Place;
+  readonly address: Address;
   readonly #slab: ViewedBytes;
   readonly #start: number;
   readonly #head: number;
@@ -36,7 +36,7 @@ export class StoredRecord implements SessionRecord {
     id: string,
     idHash: number,
     shard: number,
-    place: Place,
+    address: Address,
     slab: ViewedBytes,
     start: number,
     hasLegacyFields = false,
@@ -44,7 +44,7 @@ export class StoredRecord implements SessionRecord {
     this.id = id;
     this.idHash = idHash;
     this.shard = shard;
-    this.place = place;
+    this.address = address;
     this.#slab = slab;
     this.#start = start;
     this.#hasLegacyFields = hasLegacyFields;
@@ -187,8 +187,8 @@ export class StoredRecord implements SessionRecord {
 }
 
 /** Valid as long as the row's bytes are. Its `data` must not be used if the row has an overflow. */
-export function recordOf({ bytes, view, hash, partition, place, valueAt }: Row, id: string): StoredRecord {
-  return new StoredRecord(id, hash, partition, place, { bytes, view }, valueAt);
+export function recordOf({ bytes, view, hash, partition, address, valueAt }: Row, id: string): StoredRecord {
+  return new StoredRecord(id, hash, partition, address, { bytes, view }, valueAt);
 }
 
 /** Writes the two hashes and the head length with which a row's value begins. */

@@ -5,18 +5,18 @@
 
 import { copyBytes, invariant } from '@holdfast/base';
 import { limits } from '@holdfast/protocol';
-import { hashIdAt, type Key, type Place, type Table } from '@holdfast/tables';
+import { type Address, hashIdAt, type Key, type Table } from '@holdfast/tables';
 import { textOf, utf8, utf8OfId } from '../bytes.ts';
 
 /** The sessions of one user, in the order in which they were added. */
-export interface Roster {
+export interface UserIndex {
   /** At most `limits.sessionsPerUserMax`. */
   readonly ids: readonly string[];
   /** The number of further sessions. Limits and deletions by user cannot find them. */
   readonly untracked: number;
 }
 
-export const rosterAt = { untracked: 0, count: 4, ids: 6 } as const;
+export const userIndexAt = { untracked: 0, count: 4, ids: 6 } as const;
 export const idLengthBytes = 2;
 const retainedBytesPerRemoval = 1_024;
 /**
@@ -24,11 +24,11 @@ const retainedBytesPerRemoval = 1_024;
  * it.
  */
 const retainedFactorMax = 4;
-const empty: Roster = { ids: [], untracked: 0 };
+const empty: UserIndex = { ids: [], untracked: 0 };
 
 /** The number of sessions in an encoded index, tracked or not. */
-export function rosteredCount(view: DataView, start: number): number {
-  return view.getUint32(start + rosterAt.untracked) + view.getUint16(start + rosterAt.count);
+export function indexedCount(view: DataView, start: number): number {
+  return view.getUint32(start + userIndexAt.untracked) + view.getUint16(start + userIndexAt.count);
 }
 
 function hasKeyAt(view: DataView, from: number, key: Key): boolean {
@@ -38,7 +38,7 @@ function hasKeyAt(view: DataView, from: number, key: Key): boolean {
   return at === key.length;
 }
 
-export class UserRosters {
+export class UserIndexes {
   /** Replaced by a restore. */
   table: Table;
 
@@ -47,8 +47,8 @@ export class UserRosters {
   }
 
   /** Frees and evicts entries. */
-  tidy(): void {
-    this.table.entries.tidy();
+  freeMemory(): void {
+    this.table.entries.freeMemory();
   }
 
   /** An expiry visits users in random order. So that it reads each block once, blocks stay until the next checkpoint. */
@@ -58,18 +58,18 @@ export class UserRosters {
     stored.retainedBytesMax = Math.min(wantedBytes, retainedFactorMax * entries.memoryBytes);
   }
 
-  get(user: string): Roster {
-    const place = this.#find(user);
-    if (place === 0) return empty;
-    const { bytes, view } = this.table.entries.slabOf(place);
-    const start = this.table.entries.valueAt(place);
+  get(user: string): UserIndex {
+    const address = this.#find(user);
+    if (address === 0) return empty;
+    const { bytes, view } = this.table.entries.slabOf(address);
+    const start = this.table.entries.valueAt(address);
     const ids: string[] = [];
-    for (let at = start + rosterAt.ids, left = view.getUint16(start + rosterAt.count); left > 0; left -= 1) {
+    for (let at = start + userIndexAt.ids, left = view.getUint16(start + userIndexAt.count); left > 0; left -= 1) {
       const from = at + idLengthBytes;
       at = from + view.getUint16(at);
       ids.push(textOf(bytes, from, at));
     }
-    return { ids, untracked: view.getUint32(start + rosterAt.untracked) };
+    return { ids, untracked: view.getUint32(start + userIndexAt.untracked) };
   }
 
   /** Moves a session between users. Null means no user, or that the session does not exist. */
@@ -82,19 +82,19 @@ export class UserRosters {
   #add(user: string, id: string): void {
     const { entries } = this.table;
     const old = this.#find(user);
-    const count = old === 0 ? 0 : entries.slabOf(old).view.getUint16(entries.valueAt(old) + rosterAt.count);
+    const count = old === 0 ? 0 : entries.slabOf(old).view.getUint16(entries.valueAt(old) + userIndexAt.count);
     if (count >= limits.sessionsPerUserMax) {
       this.#countUntracked(old, 1);
       return;
     }
     const key = utf8OfId(id);
     invariant(key.length <= 0xffff, 'the length of an ID fits into 16 bits');
-    const oldBytes = old === 0 ? rosterAt.ids : entries.valueBytesOf(old);
+    const oldBytes = old === 0 ? userIndexAt.ids : entries.valueBytesOf(old);
     const sizeBytes = oldBytes + idLengthBytes + key.length;
-    const place = old === 0 ? this.#create(user, sizeBytes) : this.table.edit(old, sizeBytes);
-    const { bytes, view } = entries.slabOf(place);
-    const start = entries.valueAt(place);
-    view.setUint16(start + rosterAt.count, count + 1);
+    const address = old === 0 ? this.#create(user, sizeBytes) : this.table.edit(old, sizeBytes);
+    const { bytes, view } = entries.slabOf(address);
+    const start = entries.valueAt(address);
+    view.setUint16(start + userIndexAt.count, count + 1);
     view.setUint16(start + oldBytes, key.length);
     copyBytes(key.bytes, 0, key.length, bytes, start + oldBytes + idLengthBytes);
   }
@@ -103,47 +103,47 @@ export class UserRosters {
     const { entries } = this.table;
     const old = this.#find(user);
     invariant(old !== 0, "a session is in its user's index");
-    if (rosteredCount(entries.slabOf(old).view, entries.valueAt(old)) === 1) {
+    if (indexedCount(entries.slabOf(old).view, entries.valueAt(old)) === 1) {
       this.table.set(utf8(user), undefined);
       return;
     }
-    const place = this.table.edit(old);
-    const { bytes, view } = entries.slabOf(place);
-    const start = entries.valueAt(place);
-    const end = start + entries.valueBytesOf(place);
+    const address = this.table.edit(old);
+    const { bytes, view } = entries.slabOf(address);
+    const start = entries.valueAt(address);
+    const end = start + entries.valueBytesOf(address);
     const key = utf8OfId(id);
-    for (let at = start + rosterAt.ids, next = at; at < end; at = next) {
+    for (let at = start + userIndexAt.ids, next = at; at < end; at = next) {
       next = at + idLengthBytes + view.getUint16(at);
       // IDs tend to share a prefix, so the last byte is compared first.
       if (bytes[next - 1] !== key.bytes[key.length - 1]) continue;
       if (next - at - idLengthBytes !== key.length || !hasKeyAt(view, at + idLengthBytes, key)) continue;
       bytes.copyWithin(at, next, end);
-      view.setUint16(start + rosterAt.count, view.getUint16(start + rosterAt.count) - 1);
-      this.table.edit(place, end - start - (next - at));
+      view.setUint16(start + userIndexAt.count, view.getUint16(start + userIndexAt.count) - 1);
+      this.table.edit(address, end - start - (next - at));
       return;
     }
-    this.#countUntracked(place, -1);
+    this.#countUntracked(address, -1);
   }
 
-  #countUntracked(old: Place, change: 1 | -1): void {
-    const place = this.table.edit(old);
-    const { view } = this.table.entries.slabOf(place);
-    const at = this.table.entries.valueAt(place) + rosterAt.untracked;
+  #countUntracked(old: Address, change: 1 | -1): void {
+    const address = this.table.edit(old);
+    const { view } = this.table.entries.slabOf(address);
+    const at = this.table.entries.valueAt(address) + userIndexAt.untracked;
     invariant(view.getUint32(at) + change >= 0, "a session is in its user's index");
     view.setUint32(at, view.getUint32(at) + change);
   }
 
-  #create(user: string, sizeBytes: number): Place {
+  #create(user: string, sizeBytes: number): Address {
     const { entries } = this.table;
     const { bytes, view, length } = utf8(user);
     const hash = hashIdAt(view, 0, length);
-    const place = this.table.make(hash, bytes, length, sizeBytes);
-    entries.slabOf(place).view.setUint32(entries.valueAt(place) + rosterAt.untracked, 0);
-    this.table.insert(place, entries.find(hash, view, length));
-    return place;
+    const address = this.table.make(hash, bytes, length, sizeBytes);
+    entries.slabOf(address).view.setUint32(entries.valueAt(address) + userIndexAt.untracked, 0);
+    this.table.insert(address, entries.find(hash, view, length));
+    return address;
   }
 
-  #find(user: string): Place {
+  #find(user: string): Address {
     const { bytes, view, length } = utf8(user);
     return this.table.find(hashIdAt(view, 0, length), bytes, view, 0, length);
   }

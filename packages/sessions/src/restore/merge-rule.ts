@@ -43,7 +43,7 @@ export class MergeRule {
     if (this.hasTombstone(session, () => session.createdAt)) return 'deleted';
     // The ID may have been used again after a missed deletion, which must outlast the new session.
     const mayBeMissed = !isTaken || existing.createdRevision > this.#ports.state.misses.sinceRevision;
-    if (mayBeMissed && this.entombIfMissed(session) && !isTaken) return 'deleted';
+    if (mayBeMissed && this.tombstoneIfMissed(session) && !isTaken) return 'deleted';
     if (existing === undefined) return 'restored';
     if (isTaken && this.#restore.mode === 'merge') return 'skipped';
     if (this.#hasEndedEarly(session, existing)) return 'deleted';
@@ -65,7 +65,7 @@ export class MergeRule {
    * Whether the session was deleted while it was missing. If so, it gets an ordinary tombstone, which keeps it from a
    * later restore after the record of missed deletions is discarded.
    */
-  entombIfMissed(session: SessionRecord): boolean {
+  tombstoneIfMissed(session: SessionRecord): boolean {
     const { state, misses, marks, tombstones } = this.#ports;
     const { id, user, createdAt } = session;
     const counts = (deletion: MissedDeletion): boolean => this.#counts(deletion, session);

@@ -76,8 +76,8 @@ export class MissedDeletions {
   }
 
   /** Frees and evicts entries. */
-  tidy(): void {
-    this.#store.tables.misses.entries.tidy();
+  freeMemory(): void {
+    this.#store.tables.misses.entries.freeMemory();
   }
 
   addId(id: string): void {

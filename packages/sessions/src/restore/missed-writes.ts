@@ -52,7 +52,7 @@ function recordAtVersion5(context: Context, command: Command, scope: Scope | nul
   // Set while a restore is being staged, which may hold these sessions already.
   const { changedIds } = state.counters;
   const staged = (changedIds === undefined ? [] : revocations).flatMap(({ user, prefix }) =>
-    contents.staged.rosters.get(user).ids.filter((id) => id.startsWith(prefix)),
+    contents.staged.userIndexes.get(user).ids.filter((id) => id.startsWith(prefix)),
   );
   const ids = [...namedIds(command), ...staged].filter((id) => changes.peek(id, hashId(id)) === undefined);
   marks.add(ids, revocations);

@@ -61,8 +61,8 @@ async function tryFlush(ports: RestoreMoverPorts): Promise<boolean> {
 
 function moveChunk(ports: RestoreMoverPorts, restore: RestoreState): void {
   const { engine, state, contents, staging, tombstones, misses, hashBytes } = ports;
-  const { records, rosters } = contents.live;
-  for (const part of [records, rosters, tombstones, misses]) part.tidy();
+  const { records, userIndexes } = contents.live;
+  for (const part of [records, userIndexes, tombstones, misses]) part.freeMemory();
   const chunk = staging.get(restore.moved);
   if (chunk === undefined) throw engine.reportDamage(`chunk ${restore.moved} of a restore is missing`);
   const target = new RestoreTarget(ports, restore, restore.timeMs);

@@ -4,7 +4,15 @@ import { viewOf } from '@holdfast/base';
 import { hiddenIdByte, utf8Copy } from '../bytes.ts';
 import { collectionIdOf, renumbered } from '../collections/record-ids.ts';
 import type { HashBytes } from '../hash.ts';
-import { headAt, headBytesOf, headFlags, isApart, labelsAt, labelsEnd, writeHead } from '../records/record-codec.ts';
+import {
+  hasOverflowRow,
+  headAt,
+  headBytesOf,
+  headFlags,
+  labelsAt,
+  labelsEnd,
+  writeHead,
+} from '../records/record-codec.ts';
 import { decodeSessionItem } from '../snapshots/snapshot-items.ts';
 import { countSessions, itemIdAt, sessionBatches } from '../snapshots/snapshot-sessions.ts';
 import type { SessionRecord } from '../types.ts';
@@ -128,7 +136,7 @@ export function encodeItem(record: SessionRecord): Uint8Array {
   const bytes = new Uint8Array(itemIdAt + id.length + headBytes + record.sizeBytes);
   const view = viewOf(bytes);
   view.setUint16(0, id.length);
-  view.setUint32(2, headBytes + (isApart(record) ? 0 : record.sizeBytes));
+  view.setUint32(2, headBytes + (hasOverflowRow(record) ? 0 : record.sizeBytes));
   bytes.set(id, itemIdAt);
   writeHead(record, { bytes, view }, itemIdAt + id.length);
   bytes.set(record.data, bytes.length - record.sizeBytes);

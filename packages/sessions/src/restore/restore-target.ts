@@ -5,7 +5,7 @@ import { renumbered } from '../collections/record-ids.ts';
 import { allChanged } from '../commands/field-revisions.ts';
 import { LazyRecords } from '../records/lazy-records.ts';
 import type { WritableRecord } from '../records/session-record.ts';
-import type { UserRosters } from '../records/user-rosters.ts';
+import type { UserIndexes } from '../records/user-rosters.ts';
 import type { SessionRecord } from '../types.ts';
 import { MergeRule, type RestorePorts, type Verdict } from './merge-rule.ts';
 import type { GenerationCounters, RestoreState } from './restore-state.ts';
@@ -13,7 +13,7 @@ import type { GenerationCounters, RestoreState } from './restore-state.ts';
 interface RestoreTargetPorts extends Pick<RestorePorts, 'hashBytes'> {
   readonly restore: RestoreState;
   readonly totals: GenerationCounters;
-  readonly rosters: UserRosters;
+  readonly userIndexes: UserIndexes;
 }
 
 /** The live or staged generation that receives a backup's records. Changes cause no events or tombstones. */
@@ -27,9 +27,9 @@ export class RestoreTarget {
   /** @param staged the counters of the staged generation, if that is the target */
   constructor(ports: RestorePorts, restore: RestoreState, timeMs: number, staged?: GenerationCounters) {
     const { state, contents, hashBytes } = ports;
-    const { records, rosters } = staged === undefined ? contents.live : contents.staged;
+    const { records, userIndexes } = staged === undefined ? contents.live : contents.staged;
     const totals = staged ?? state;
-    this.#ports = { restore, totals, rosters, hashBytes };
+    this.#ports = { restore, totals, userIndexes, hashBytes };
     this.rule = new MergeRule(ports, restore, timeMs);
     this.records = new LazyRecords(records);
     this.reclaimer = new Reclaimer(new HiddenRecords(totals, records, hashBytes));
@@ -74,10 +74,10 @@ export class RestoreTarget {
   }
 
   replace(before: SessionRecord | undefined, after: SessionRecord | undefined): void {
-    const { totals, rosters } = this.#ports;
+    const { totals, userIndexes } = this.#ports;
     const record = after ?? before;
     if (record === undefined) return;
-    rosters.move(record.id, before?.user ?? null, after?.user ?? null);
+    userIndexes.move(record.id, before?.user ?? null, after?.user ?? null);
     if (before !== undefined) totals.counters.remove(before);
     if (after !== undefined) totals.counters.add(after);
     this.records.write(before, after);

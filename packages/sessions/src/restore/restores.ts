@@ -73,7 +73,7 @@ export class Restores {
   withhold(ids: readonly string[], doubtful: 'all' | number): void {
     const { revision, logTimeMs, version } = this.#ports.state;
     const { tombstones } = this.#ports;
-    const tombstone = tombstones.lasting(revision + recoveryRevisionGap, logTimeMs);
+    const tombstone = tombstones.longLived(revision + recoveryRevisionGap, logTimeMs);
     for (const id of ids) tombstones.set({ id, idHash: hashId(id) }, tombstone, version);
     this.#record.doubt(doubtful);
   }

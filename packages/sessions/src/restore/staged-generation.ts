@@ -49,7 +49,7 @@ export class StagedGeneration {
         group.map(({ idHash }) => idHash),
         true,
       );
-      staged.rosters.table.prefetch(
+      staged.userIndexes.table.prefetch(
         group.map(({ user }) => hashId(user ?? '')),
         true,
       );
@@ -83,12 +83,12 @@ export class StagedGeneration {
   recheck(id: string): void {
     const staged = this.#target.records.get(id, hashId(id));
     if (staged?.revision !== this.#restore.revision || isHiddenId(id)) return;
-    if (this.#target.rule.entombIfMissed(staged)) this.#supersede(id, staged.idHash, undefined);
+    if (this.#target.rule.tombstoneIfMissed(staged)) this.#supersede(id, staged.idHash, undefined);
   }
 
   /** Rechecks a user's staged sessions. The user index is bounded, so any that it omits require a full scan. */
   recheckUser(user: string, work: WorkMeter): void {
-    const { ids, untracked } = this.#ports.contents.staged.rosters.get(user);
+    const { ids, untracked } = this.#ports.contents.staged.userIndexes.get(user);
     work.charge(lookupBytes * ids.length);
     for (const id of ids) this.recheck(id);
     if (untracked > 0) this.recheckAll();

@@ -55,8 +55,8 @@ export class Tombstones {
   }
 
   /** Frees and evicts entries. */
-  tidy(): void {
-    this.#table.entries.tidy();
+  freeMemory(): void {
+    this.#table.entries.freeMemory();
   }
 
   /** Records that an expiry was shortened, since a backup may hold the longer one. An expiry in the past is a deletion. */
@@ -96,7 +96,7 @@ export class Tombstones {
   }
 
   /** For a salvage. The expiry of a lost session is unknown, so this tombstone outlasts any backup. */
-  lasting(revision: number, timeMs: number): Tombstone {
+  longLived(revision: number, timeMs: number): Tombstone {
     return { revision, untilMs: timeMs + salvageRetentionMs, deletedAt: timeMs + 1 };
   }
 

@@ -72,14 +72,14 @@ export class Version5Marks {
 
   beginSalvage(): void {
     const { revision, logTimeMs } = this.#state;
-    const mark = this.#tombstones.lasting(revision + recoveryRevisionGap, logTimeMs);
+    const mark = this.#tombstones.longLived(revision + recoveryRevisionGap, logTimeMs);
     this.#setSalvage({ ...mark, deletedAt: Number.POSITIVE_INFINITY });
   }
 
   doubt(doubtful: 'all' | number): void {
     const { revision, logTimeMs, version } = this.#state;
     const keep = (id: string, at: number) =>
-      this.#tombstones.set({ id, idHash: hashId(id) }, this.#tombstones.lasting(at, logTimeMs), version);
+      this.#tombstones.set({ id, idHash: hashId(id) }, this.#tombstones.longLived(at, logTimeMs), version);
     if (doubtful === 'all') keep(markIds.doubtedRevision, revision + recoveryRevisionGap);
     else if (doubtful > this.#revisionOf(markIds.doubtedIndex)) keep(markIds.doubtedIndex, doubtful);
   }

@@ -11,7 +11,7 @@ import { type HashBytes, hashId } from '../hash.ts';
 import { decodeState, type MachineState } from '../machine-state.ts';
 import { isAccessOf } from '../records/access-table.ts';
 import { tombstoneBytes } from '../restore/tombstones.ts';
-import { writeFixedItem, writeRosterItem, writeRowItem, writeSessionItem } from '../snapshots/row-items.ts';
+import { writeFixedItem, writeRowItem, writeSessionItem, writeUserIndexItem } from '../snapshots/row-items.ts';
 import { type ItemBytes, itemKinds } from '../snapshots/snapshot-items.ts';
 import { loadReadableSegment, SetDamage } from './readable-segments.ts';
 import { unlessDamaged } from './unless-damaged.ts';
@@ -80,7 +80,7 @@ export class Checkpoint {
 
   /** The readable rows as snapshot items, without an unfinished restore. A session whose data is lost does not decode. */
   *items(): Generator<ItemBytes> {
-    const { tombstones, misses, spilledClients, rosters, sessions, accesses } = this.#store.tables;
+    const { tombstones, misses, spilledClients, userIndexes, sessions, accesses } = this.#store.tables;
     const buffer = new ByteBuffer();
     const item = (kind: number, write: typeof writeSessionItem, row: Row, overflow?: Uint8Array): ItemBytes => {
       buffer.length = 0;
@@ -98,7 +98,7 @@ export class Checkpoint {
       yield item(kind, writeFixedItem, row);
     }
     for (const row of this.#rowsOf(misses.stored)) yield item(itemKinds.missedDeletions, writeRowItem, row);
-    for (const row of this.#rowsOf(rosters.stored)) yield item(itemKinds.roster, writeRosterItem, row);
+    for (const row of this.#rowsOf(userIndexes.stored)) yield item(itemKinds.userIndex, writeUserIndexItem, row);
     for (const row of this.#rowsOf(sessions.stored)) {
       const findIn = (set: RunSet) => unlessDamaged(() => set.find(row.hash, row.bytes, row.keyAt, row.valueAt));
       const access = findIn(accesses.stored);

@@ -1,6 +1,6 @@
 /** Rebuilds the directory of a segment of sessions from its blocks, in which each record states its own length. */
 import { type Block, Directory, DirectoryBuilder, hashIdAt, keyLengthBytes, Row, type RunSet } from '@holdfast/tables';
-import { headAt, isApart, labelsAt, recordFormat } from '../records/record-codec.ts';
+import { hasOverflowRow, headAt, labelsAt, recordFormat } from '../records/record-codec.ts';
 import { recordHeadAt } from '../records/stored-record.ts';
 import { unlessDamaged } from './unless-damaged.ts';
 
@@ -49,7 +49,7 @@ function rowsIn(block: Block | undefined): Row[] | undefined {
     if (head + labelsAt > bytes.length || bytes[head] !== recordFormat) return undefined;
     const sizeBytes = view.getUint32(head + headAt.sizeBytes);
     // The length of the head directly precedes it.
-    at = head + view.getUint32(head - 4) + (isApart({ sizeBytes }) ? 0 : sizeBytes);
+    at = head + view.getUint32(head - 4) + (hasOverflowRow({ sizeBytes }) ? 0 : sizeBytes);
     if (at > bytes.length) return undefined;
     rows.push(Object.assign(new Row(), { bytes, view, keyAt, valueAt, end: at, hash: hashIdAt(view, keyAt, valueAt) }));
   }

@@ -7,12 +7,12 @@ import {
   type BatchCommand,
   type ClientCommand,
   type Command,
+  cachedBytesMaxOf,
   type Effect,
   type EffectsCommand,
   type Failure,
   type KeyRead,
-  keptBytesMaxOf,
-  needsRoom,
+  needsSpace,
   sinceVersion,
 } from '@holdfast/protocol';
 import type { Engine } from '@holdfast/storage';
@@ -21,7 +21,7 @@ import { namedIds, unwrapped } from '../commands/named-ids.ts';
 import { lookupBytes } from '../commands/work-meter.ts';
 import type { CommandFilter } from '../entry-applier.ts';
 import type { LoaderOptions } from '../machine-loader.ts';
-import { UserRosters } from '../records/user-rosters.ts';
+import { UserIndexes } from '../records/user-rosters.ts';
 import { SessionMachine } from '../session-machine.ts';
 import type { LogEntry, SessionMachineOptions, SessionRecord } from '../types.ts';
 import { type LoggedWrite, loggedWrite, namedUsers } from './logged-writes.ts';
@@ -44,7 +44,7 @@ export class LossyReplay {
   /** The modes of the restores that have begun, by ID. */
   readonly openRestores = new Map<string, 'merge' | 'replace'>();
   readonly #salvage: Salvage;
-  readonly #rosters: UserRosters;
+  readonly #userIndexes: UserIndexes;
   readonly #drift: RevisionDrift;
   readonly #clients: LostClients | undefined;
   /** Users whose session indexes may be wrong. */
@@ -65,11 +65,16 @@ export class LossyReplay {
   #sessionBytesMax: number;
   readonly #uncounted = { sessions: 0, sizeBytes: 0, workBytes: 0 };
 
-  private constructor(machine: SessionMachine, rosters: UserRosters, salvage: Salvage, applied: Iterable<LogEntry>) {
+  private constructor(
+    machine: SessionMachine,
+    userIndexes: UserIndexes,
+    salvage: Salvage,
+    applied: Iterable<LogEntry>,
+  ) {
     const { survivingClients, restore } = salvage;
     this.machine = machine;
     this.#salvage = salvage;
-    this.#rosters = rosters;
+    this.#userIndexes = userIndexes;
     this.#drift = new RevisionDrift(machine);
     this.#clients = survivingClients && new LostClients(survivingClients, machine.logTimeMs, applied);
     this.#doubtfulUsers = new Set(salvage.lostIdsByUser.keys());
@@ -93,11 +98,14 @@ export class LossyReplay {
     salvage: Salvage,
     logUpTo: (index: number) => Iterable<LogEntry>,
   ): Promise<LossyReplay> {
-    let rosters: UserRosters | undefined;
-    const loader: LoaderOptions = { ...options, onLoaded: ({ tables }) => (rosters = new UserRosters(tables.rosters)) };
+    let userIndexes: UserIndexes | undefined;
+    const loader: LoaderOptions = {
+      ...options,
+      onLoaded: ({ tables }) => (userIndexes = new UserIndexes(tables.userIndexes)),
+    };
     const machine = await SessionMachine.open(engine, loader);
-    if (rosters === undefined) throw new Error('the engine holds no checkpoint');
-    return new LossyReplay(machine, rosters, salvage, logUpTo(machine.appliedIndex));
+    if (userIndexes === undefined) throw new Error('the engine holds no checkpoint');
+    return new LossyReplay(machine, userIndexes, salvage, logUpTo(machine.appliedIndex));
   }
 
   apply(entry: LogEntry): void {
@@ -113,12 +121,12 @@ export class LossyReplay {
     const { machine } = this;
     const command = unwrapped(logged.operationCode, logged.body);
     const isOfLostClient = logged.identity !== undefined && this.#clients?.includes(logged.identity) === true;
-    const identity = isOfLostClient ? { ...logged.identity, bornMs: machine.logTimeMs } : logged.identity;
+    const identity = isOfLostClient ? { ...logged.identity, createdMs: machine.logTimeMs } : logged.identity;
     if (command === undefined || (identity !== undefined && machine.replyTo(identity) !== undefined)) {
       if (command?.type === 'effects' && command.operations.length > 0) this.#areEffectsInStep = false;
       return run(decoded, identity);
     }
-    if (this.#skipsUpkeep(command)) return run(skipped, identity);
+    if (this.#skipsMaintenance(command)) return run(skipped, identity);
     if (command.type === 'expire') {
       if (this.#drift.max > 0 || command.ids.some((id) => this.#isDoubtful(id))) this.#drift.widen();
       return run({ ...command, ids: command.ids.filter((id) => !this.#isDoubtful(id)) }, identity);
@@ -146,7 +154,7 @@ export class LossyReplay {
   };
 
   /** Whether to skip the command as part of a restore, or as maintenance that may take a revision but changes no session. */
-  #skipsUpkeep(command: Command): boolean {
+  #skipsMaintenance(command: Command): boolean {
     const countsInSessions = this.machine.version < sinceVersion.accessTable || this.openRestores.size > 0;
     if (command.type === 'reclaim' || (command.type === 'access' && countsInSessions)) this.#drift.widen();
     else if (command.type === 'restore-begin') this.openRestores.set(command.restoreId, command.mode);
@@ -210,7 +218,7 @@ export class LossyReplay {
   #mayHitLimit({ operationCode, body }: BatchCommand, ids: readonly string[], workBytes: number): boolean {
     const uncounted = this.#uncounted;
     if (entryWorkBytes.isReachedBy(2 * workBytes + uncounted.workBytes)) return true;
-    if (uncounted.sessions === 0 || !needsRoom(operationCode)) return false;
+    if (uncounted.sessions === 0 || !needsSpace(operationCode)) return false;
     const addedBytes = uncounted.sizeBytes + body.length + ids.length * (this.#sizeOf(ids) + lookupBytes);
     return this.machine.quotas.all.some(
       ({ covers, limits, sessions, sizeBytes }) =>
@@ -223,13 +231,13 @@ export class LossyReplay {
   #skip(logged: BatchCommand, command: Command, ids: readonly string[], users: readonly string[]): void {
     const doubted = new Set(ids);
     for (const user of users) {
-      const roster = this.#rosters.get(user);
-      for (const id of roster.ids) doubted.add(id);
-      if (roster.untracked > 0) this.#droppedUsers.add(user);
+      const userIndex = this.#userIndexes.get(user);
+      for (const id of userIndex.ids) doubted.add(id);
+      if (userIndex.untracked > 0) this.#droppedUsers.add(user);
     }
     this.#doubt(logged, command, [...doubted]);
     // A large reply defers the later writes of its client.
-    if (keptBytesMaxOf(command) === undefined) this.#uncounted.workBytes = Number.POSITIVE_INFINITY;
+    if (cachedBytesMaxOf(command) === undefined) this.#uncounted.workBytes = Number.POSITIVE_INFINITY;
     if (command.type === 'effects') {
       this.#doubtfulRound = command.dependencies?.round;
       this.#areEffectsInStep = false;

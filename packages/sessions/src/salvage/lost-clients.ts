@@ -1,6 +1,6 @@
 import { decodeBatch, limits, type RequestIdentity } from '@holdfast/protocol';
 import { nameOf } from '../clients/client-record.ts';
-import { bornAheadMs } from '../clients/client-table.ts';
+import { CREATED_AHEAD_MS } from '../clients/client-table.ts';
 import type { LogEntry } from '../types.ts';
 
 /** What the readable log shows of a client. */
@@ -18,13 +18,13 @@ interface Seen {
 export class LostClients {
   readonly #surviving: ReadonlySet<string>;
   /** No client that was created later can have been in the checkpoint. */
-  readonly #bornMsMax: number;
+  readonly #createdMsMax: number;
   readonly #seen = new Map<string, Seen>();
 
   /** @param applied the readable entries that the checkpoint includes */
   constructor(surviving: ReadonlySet<string>, checkpointTimeMs: number, applied: Iterable<LogEntry>) {
     this.#surviving = surviving;
-    this.#bornMsMax = checkpointTimeMs + bornAheadMs;
+    this.#createdMsMax = checkpointTimeMs + CREATED_AHEAD_MS;
     for (const { payload } of applied) {
       const { header, commands } = decodeBatch(payload);
       for (const { identity } of commands) {
@@ -35,8 +35,8 @@ export class LostClients {
     }
   }
 
-  includes({ bornMs, clientId }: RequestIdentity): boolean {
-    return bornMs <= this.#bornMsMax && !this.#surviving.has(nameOf(clientId));
+  includes({ createdMs, clientId }: RequestIdentity): boolean {
+    return createdMs <= this.#createdMsMax && !this.#surviving.has(nameOf(clientId));
   }
 
   /** A write is new if the log does not have it yet, and it was sent after the reply to a write that the log has. */

@@ -4,7 +4,7 @@ import { viewOf } from '@holdfast/base';
 import { decodeArray, encodeArray, Fields, limits } from '@holdfast/protocol';
 import { textOf, utf8Copy } from '../bytes.ts';
 import { hashId } from '../hash.ts';
-import type { Roster } from '../records/user-rosters.ts';
+import type { UserIndex } from '../records/user-rosters.ts';
 import type { SessionRecord } from '../types.ts';
 
 /** The difference between a user's actual sessions and those in the index. */
@@ -21,7 +21,7 @@ interface Rebuilt {
   readonly sessions: Map<string, number>;
 }
 
-function decodeRosterItem(item: Uint8Array): Roster & { readonly user: string } {
+function decodeUserIndexItem(item: Uint8Array): UserIndex & { readonly user: string } {
   const what = 'a per-user index';
   const userEnd = 2 + viewOf(item).getUint16(0);
   const packLimits = { depthMax: 2, itemsMax: limits.sessionsPerUserMax + 8 };
@@ -31,7 +31,7 @@ function decodeRosterItem(item: Uint8Array): Roster & { readonly user: string } 
 }
 
 /** Needs two passes over all kept sessions and indexes: the `count…` methods, then `findBroken`, then `collect…`. */
-export class RosterRepair {
+export class UserIndexRepair {
   /** Whether any broken index had sessions that it counted but did not list. */
   hasUntracked = false;
   readonly #balances = new Map<string, Balance>();
@@ -41,8 +41,8 @@ export class RosterRepair {
     if (user !== null) this.#count(user, 1, idHash);
   }
 
-  countRoster(item: Uint8Array): void {
-    const { user, ids, untracked } = decodeRosterItem(item);
+  countIndex(item: Uint8Array): void {
+    const { user, ids, untracked } = decodeUserIndexItem(item);
     const hashSum = ids.reduce((sum, id) => sum + hashId(id), 0);
     this.#count(user, -ids.length - untracked, -hashSum).hasUntracked = untracked > 0;
   }
@@ -62,8 +62,8 @@ export class RosterRepair {
   }
 
   /** @returns whether the index will be replaced */
-  collectRoster(item: Uint8Array): boolean {
-    const { user, ids, untracked } = decodeRosterItem(item);
+  collectIndex(item: Uint8Array): boolean {
+    const { user, ids, untracked } = decodeUserIndexItem(item);
     const rebuilt = this.#broken.get(user);
     if (rebuilt === undefined) return false;
     rebuilt.listedIds = ids;

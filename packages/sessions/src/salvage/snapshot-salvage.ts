@@ -11,8 +11,8 @@ import { decodeState, encodeState, type MachineState } from '../machine-state.ts
 import { ShardCounters } from '../records/shard-counters.ts';
 import { CollectionCheck } from '../restore/collection-check.ts';
 import type { RestoreState } from '../restore/restore-state.ts';
-import { ItemWriter } from '../snapshots/item-writer.ts';
-import { sealedItems } from '../snapshots/sealed-items.ts';
+import { SnapshotItemWriter } from '../snapshots/item-writer.ts';
+import { verifiedItems } from '../snapshots/sealed-items.ts';
 import {
   chunkBytesMax,
   damagedSnapshot,
@@ -25,7 +25,7 @@ import type { SessionRecord } from '../types.ts';
 import type { Checkpoint } from './checkpoint-reader.ts';
 import { withSoundFields } from './field-repair.ts';
 import type { UnreadableRange } from './readable-segments.ts';
-import { RosterRepair } from './roster-repair.ts';
+import { UserIndexRepair } from './roster-repair.ts';
 import { unlessDamaged } from './unless-damaged.ts';
 
 export interface DroppedSession {
@@ -70,7 +70,7 @@ const rewrittenKinds: readonly number[] = [
   itemKinds.state,
   itemKinds.staged,
   itemKinds.stagedSession,
-  itemKinds.stagedRoster,
+  itemKinds.stagedUserIndex,
 ];
 export const unreadable = 'its record is in a damaged block';
 
@@ -88,7 +88,7 @@ export function mayBeLost({ lostHashes }: Salvage, id: string): boolean {
  * @throws {RequestError} CORRUPT if the snapshot itself fails its checksum, UPGRADE_REQUIRED
  */
 export async function salvageSnapshot(read: () => AsyncIterable<Uint8Array>, hashBytes: HashBytes): Promise<Salvage> {
-  const items = () => sealedItems(preambles.state, read(), hashBytes);
+  const items = () => verifiedItems(preambles.state, read(), hashBytes);
   for await (const { kind, payload } of items()) {
     if (kind === itemKinds.state) return salvage(decodeState(payload), items, hashBytes);
   }
@@ -109,7 +109,7 @@ export async function salvageCheckpoint(
     ...salvaged,
     ranges,
     lostHashes: areHashesKnown ? new Set([...droppedHashes, ...hashes]) : undefined,
-    areUsersKnown: salvaged.areUsersKnown && !checkpoint.damageOf('rosters').isFound,
+    areUsersKnown: salvaged.areUsersKnown && !checkpoint.damageOf('userIndexes').isFound,
     tombstones: checkpoint.damageOf('tombstones').rows + checkpoint.damageOf('misses').rows,
     systemRecords: systemTables.reduce((sum, table) => sum + checkpoint.damageOf(table).rows, 0),
     survivingClients: checkpoint.survivingClients(),
@@ -131,7 +131,7 @@ async function salvage(
   /** Reads the source. A visitor returns true to omit an item. */
   const visit = async (
     onSession: (record: SessionRecord | undefined, item: Uint8Array) => unknown,
-    onRoster: (item: Uint8Array) => unknown = () => false,
+    onUserIndex: (item: Uint8Array) => unknown = () => false,
   ): Promise<void> => {
     let position = 0;
     for await (const { kind, payload } of read()) {
@@ -140,7 +140,7 @@ async function salvage(
       if (omitted.has(position)) continue;
       if (kind === itemKinds.session && onSession(decode(withSoundFields(payload, decode)), payload) === true)
         omitted.add(position);
-      if (kind === itemKinds.roster && onRoster(payload) === true) omitted.add(position);
+      if (kind === itemKinds.userIndex && onUserIndex(payload) === true) omitted.add(position);
     }
   };
   const drop = (id: string, problem: string): true => {
@@ -157,25 +157,25 @@ async function salvage(
     });
   while (collections.endPass());
   const counters = new ShardCounters(shards);
-  const rosters = new RosterRepair();
+  const userIndexes = new UserIndexRepair();
   await visit(
     (record) => {
       if (record === undefined) throw damagedSnapshot('it changed while it was read');
       const problem = collections.problemOf(record);
       if (problem !== undefined) return drop(record.id, problem);
       counters.add(record);
-      return rosters.countSession(record);
+      return userIndexes.countSession(record);
     },
-    (item) => rosters.countRoster(item),
+    (item) => userIndexes.countIndex(item),
   );
-  if (rosters.findBroken()) {
+  if (userIndexes.findBroken()) {
     await visit(
-      (record) => record && rosters.collectSession(record),
-      (item) => rosters.collectRoster(item),
+      (record) => record && userIndexes.collectSession(record),
+      (item) => userIndexes.collectIndex(item),
     );
   }
   const missing = state.counters.totalSessions() - counters.totalSessions();
-  const lostIdsByUser = rosters.missingIds();
+  const lostIdsByUser = userIndexes.missingIds();
   const listedIds = missing > problems.size ? [...lostIdsByUser.values()].flat() : [];
   for (const id of listedIds) if (!problems.has(id)) drop(id, unreadable);
 
@@ -183,7 +183,7 @@ async function salvage(
   const misses = { ...state.misses, recheckFrom: null };
   const salvaged = { ...state, counters, misses, restore: restore === undefined ? state.restore : null };
   async function* chunks(): AsyncGenerator<Uint8Array> {
-    const writer = new ItemWriter(hashBytes);
+    const writer = new SnapshotItemWriter(hashBytes);
     writer.add(itemKinds.preamble, encodePreamble(preambles.state, state.version));
     writer.add(itemKinds.state, encodeState(salvaged));
     let [position, bufferedBytes] = [0, 0];
@@ -196,8 +196,8 @@ async function salvage(
       bufferedBytes = 0;
       yield* writer.takeChunks();
     }
-    for (const item of rosters.rebuiltItems()) writer.add(itemKinds.roster, item);
-    writer.add(itemKinds.seal, encodeArray([writer.hash, ...counters.export()]));
+    for (const item of userIndexes.rebuiltItems()) writer.add(itemKinds.userIndex, item);
+    writer.add(itemKinds.trailer, encodeArray([writer.hash, ...counters.export()]));
     yield* writer.takeChunks(true);
   }
   return {
@@ -207,7 +207,7 @@ async function salvage(
     lostHashes: missing > problems.size ? undefined : new Set([...problems.keys()].map((id) => hashId(id))),
     lostBytes: state.counters.totalBytes() - counters.totalBytes(),
     lostIdsByUser,
-    areUsersKnown: !rosters.hasUntracked,
+    areUsersKnown: !userIndexes.hasUntracked,
     tombstones: 0,
     systemRecords: 0,
     restore,

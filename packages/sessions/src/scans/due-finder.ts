@@ -1,4 +1,4 @@
-import { endOfGroup, marks, never, Pacer, type Place, type Segment, type Table } from '@holdfast/tables';
+import { type Address, endOfGroup, marks, never, Pacer, type Segment, type Table } from '@holdfast/tables';
 import { textOf } from '../bytes.ts';
 import type { RecordStore } from '../records/record-store.ts';
 import { expiryOf } from '../records/session-format.ts';
@@ -49,9 +49,9 @@ export class DueFinder {
     const nowMs = () => this.#nowMs;
     for (const list of table.changes.lists) {
       const expiryAt = (position: number): number => {
-        const place = position < list.length ? list.at(position) : 0;
-        if (place === 0 || entries.hasMark(place, marks.gone)) return never;
-        return expiryOf(entries.slabOf(place).view, entries.valueAt(place));
+        const address = position < list.length ? list.at(position) : 0;
+        if (address === 0 || entries.hasMark(address, marks.deleted)) return never;
+        return expiryOf(entries.slabOf(address).view, entries.valueAt(address));
       };
       for (const position of list.bounds.scan(nowMs, expiryAt)) {
         yield position === endOfGroup ? undefined : textOf(entries.keyOf(list.at(position)));
@@ -67,29 +67,29 @@ export class DueFinder {
   /** The ID of a stored row, unless a change hides the row. */
   #unchangedId(table: Table, segment: Segment, ordinal: number): string | undefined {
     const { entries, changes } = table;
-    let place = entryByHash(table, segment.directory.hashOf(ordinal));
-    if (place === 0) {
+    let address = entryByHash(table, segment.directory.hashOf(ordinal));
+    if (address === 0) {
       const { hash, bytes, view, keyAt, valueAt } = segment.rowAt(ordinal);
       this.#pacer.spend(0, bytes.length / 2);
-      place = entries.find(hash, view, valueAt - keyAt, keyAt);
-      if (place === 0) return textOf(bytes, keyAt, valueAt);
+      address = entries.find(hash, view, valueAt - keyAt, keyAt);
+      if (address === 0) return textOf(bytes, keyAt, valueAt);
     }
     // While an entry is being written, this row may already be its copy, which must keep its expiry.
     const isCurrent =
-      !changes.isFresh(place) &&
-      !entries.hasMark(place, marks.gone) &&
-      expiryOf(entries.slabOf(place).view, entries.valueAt(place)) === segment.directory.expiryOf(ordinal);
-    if (isCurrent) return textOf(entries.keyOf(place));
+      !changes.isFresh(address) &&
+      !entries.hasMark(address, marks.deleted) &&
+      expiryOf(entries.slabOf(address).view, entries.valueAt(address)) === segment.directory.expiryOf(ordinal);
+    if (isCurrent) return textOf(entries.keyOf(address));
     segment.directory.clearExpiry(ordinal);
     return undefined;
   }
 }
 
 /** The cached entry of the stored row with this hash, if it can be identified without reading the key. Otherwise 0. */
-function entryByHash({ entries, changes, stored }: Table, hash: number): Place {
-  const place = entries.only(hash);
-  if (place === 0 || stored.onlyLocation(hash) === 0) return 0;
+function entryByHash({ entries, changes, stored }: Table, hash: number): Address {
+  const address = entries.only(hash);
+  if (address === 0 || stored.onlyLocation(hash) === 0) return 0;
   const isStored =
-    !entries.hasMark(place, marks.changed) || (!changes.isWriting && entries.hasMark(place, marks.stored));
-  return isStored ? place : 0;
+    !entries.hasMark(address, marks.changed) || (!changes.isWriting && entries.hasMark(address, marks.stored));
+  return isStored ? address : 0;
 }

@@ -15,11 +15,11 @@ import { hiddenIdByte, prefixEnd, textOf, utf8Copy } from '../bytes.ts';
 import { nativeData } from '../collections/native-data.ts';
 import { hashId, shardOf } from '../hash.ts';
 import { readsIn } from '../records/access-table.ts';
-import { isApart, type SessionHead } from '../records/record-codec.ts';
+import { hasOverflowRow, type SessionHead } from '../records/record-codec.ts';
 import type { RecordStore } from '../records/record-store.ts';
 import { logicalBytes, metadataOf, plain } from '../records/session-record.ts';
 import { type ReadsOf, recordOf, StoredRecord } from '../records/stored-record.ts';
-import type { UserRosters } from '../records/user-rosters.ts';
+import type { UserIndexes } from '../records/user-rosters.ts';
 import type { SessionReads } from '../types.ts';
 import { decodeCursor, encodeCursor } from './cursor.ts';
 import { filtersByAccess, matches } from './list-filter.ts';
@@ -36,7 +36,7 @@ const lookupCost = 16;
 
 export interface ListerOptions {
   readonly records: RecordStore;
-  readonly rosters: UserRosters;
+  readonly userIndexes: UserIndexes;
   readonly shards: number;
   /** Cursors made with another secret are rejected. */
   readonly cursorSecret: string;
@@ -98,17 +98,17 @@ export class Lister {
     query: Query,
     use: (found: Slices, view: TableView, pacer: Pacer) => Promise<Result>,
   ): Promise<Result> {
-    const { records, rosters, shards, yieldTurn } = this.#options;
+    const { records, userIndexes, shards, yieldTurn } = this.#options;
     const { shard, user } = query.filter;
     if (shard !== undefined && shard >= shards) throw noShard(shard, shards);
     // A read-only workload must evict too.
-    rosters.tidy();
-    const roster = user === undefined ? undefined : rosters.get(user);
+    userIndexes.freeMemory();
+    const userIndex = user === undefined ? undefined : userIndexes.get(user);
     const views = { sessions: records.table.openView(), accesses: records.accesses?.table.openView() };
     const pacer = new Pacer(yieldTurn, records.table.stored.io.options.batchBytes);
     try {
       const found =
-        roster?.untracked === 0 ? lookUp(views, roster.ids, shards, query, pacer) : scan(views, query, pacer);
+        userIndex?.untracked === 0 ? lookUp(views, userIndex.ids, shards, query, pacer) : scan(views, query, pacer);
       return await use(found, views.sessions, pacer);
     } finally {
       views.sessions.close();
@@ -174,7 +174,7 @@ function listedData(view: TableView, head: SessionHead): Uint8Array | null {
     const row = view.get(utf8Copy(id));
     return row && (view.overflowOf(row) ?? recordOf(row, id).data);
   };
-  const data = head instanceof StoredRecord && !isApart(head) ? head.data : read(head.id);
+  const data = head instanceof StoredRecord && !hasOverflowRow(head) ? head.data : read(head.id);
   invariant(data !== undefined, 'a view does not change');
   return nativeData({ data: copyOf(data), collectionBytes: head.collectionBytes }, read);
 }

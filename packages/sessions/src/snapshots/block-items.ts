@@ -5,15 +5,15 @@
 import { copyOf, viewOf } from '@holdfast/base';
 import { type BlockIo, Directory, isSet, type Pacer, Row, Run, type RunSet, type SegmentView } from '@holdfast/tables';
 import type { CheckpointView, TableStore } from '../engine/table-store.ts';
-import type { ItemWriter } from './item-writer.ts';
+import type { SnapshotItemWriter } from './item-writer.ts';
 import { damagedSnapshot, itemKinds } from './snapshot-items.ts';
 
 /** A `run` item names its table by an index into this list. The system table is omitted: its events are not replicated. */
 const blockTables = [
   'sessions',
-  'rosters',
+  'userIndexes',
   'stagedSessions',
-  'stagedRosters',
+  'stagedUserIndexes',
   'tombstones',
   'spilledClients',
   'accesses',
@@ -25,7 +25,7 @@ const countBytes = 4;
 /** Yields after each slice. @param auditOf returns the check for a table's live rows, if it has one */
 export async function* writeBlockItems(
   { tables }: CheckpointView,
-  writer: ItemWriter,
+  writer: SnapshotItemWriter,
   pacer: Pacer,
   auditOf: (table: BlockTable) => ((row: Row) => void) | undefined,
 ): AsyncGenerator<void> {
@@ -41,7 +41,7 @@ export async function* writeBlockItems(
 
 async function* writeSegment(
   { segment, live }: SegmentView,
-  writer: ItemWriter,
+  writer: SnapshotItemWriter,
   pacer: Pacer,
   audit: ((row: Row) => void) | undefined,
 ): AsyncGenerator<void> {

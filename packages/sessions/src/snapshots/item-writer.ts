@@ -5,7 +5,7 @@ import { chunkBytesMax, itemHeadBytes } from './snapshot-items.ts';
 const chunkBytes = new Threshold('sessions.snapshotChunkBytes', chunkBytesMax, [512, 4_096]);
 
 /** Encodes snapshot items directly into a buffer, and cuts it into chunks. */
-export class ItemWriter {
+export class SnapshotItemWriter {
   /** The running checksum of all payloads. */
   hash = 0;
   readonly #buffer = new ByteBuffer();

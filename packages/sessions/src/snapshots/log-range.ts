@@ -8,7 +8,7 @@ import { type BatchCommand, decodeBatch, encodeArray, encodeBatch, operationCode
 import type { LogIndex, Term } from '@holdfast/raft';
 import type { HashBytes } from '../hash.ts';
 import type { LogEntry } from '../types.ts';
-import { sealedItems } from './sealed-items.ts';
+import { verifiedItems } from './sealed-items.ts';
 import { damagedSnapshot, type Item, itemKinds, toChunks } from './snapshot-items.ts';
 import { encodePreamble, preambles } from './snapshot-preamble.ts';
 
@@ -39,7 +39,7 @@ export function logRangeChunks(
       for (const { parts } of entries) for (const part of parts) hash = hashBytes(part, hash) >>> 0;
       yield entries;
     }
-    yield [{ kind: itemKinds.seal, parts: [encodeArray([hash])] }];
+    yield [{ kind: itemKinds.trailer, parts: [encodeArray([hash])] }];
   }
   return toChunks(items());
 }
@@ -55,7 +55,7 @@ export async function* readLogRange(
   hashBytes: HashBytes,
 ): AsyncGenerator<LogEntry> {
   let index = after;
-  for await (const { kind, payload } of sealedItems(preambles.log, chunks, hashBytes)) {
+  for await (const { kind, payload } of verifiedItems(preambles.log, chunks, hashBytes)) {
     if (kind !== itemKinds.entry) throw damagedSnapshot(`a log range contains unexpected items of kind ${kind}`);
     const entry = readEntry(payload);
     if (entry.index !== index + 1) throw damagedSnapshot(`entry ${entry.index} is out of order after entry ${index}`);

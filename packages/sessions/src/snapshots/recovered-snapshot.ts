@@ -7,7 +7,7 @@ import { MemberTable } from '../member-table.ts';
 import { ShardCounters } from '../records/shard-counters.ts';
 import type { MissState } from '../restore/miss-state.ts';
 import type { MemberRecord } from '../types.ts';
-import { sealedItems } from './sealed-items.ts';
+import { verifiedItems } from './sealed-items.ts';
 import { damagedSnapshot, type Item, itemKinds, toChunks } from './snapshot-items.ts';
 import { encodePreamble, preambles } from './snapshot-preamble.ts';
 
@@ -18,7 +18,7 @@ interface RecoveredState {
   readonly dropSessions: boolean;
 }
 
-const sessionKinds: readonly number[] = [itemKinds.session, itemKinds.roster, itemKinds.access];
+const sessionKinds: readonly number[] = [itemKinds.session, itemKinds.userIndex, itemKinds.access];
 
 /**
  * Everything that `recovered` does not name is kept, so a retried write is still applied once and tokens stay valid.
@@ -36,7 +36,7 @@ export function recoveredSnapshot(
   };
   async function* items(): AsyncGenerator<Item[]> {
     let state: MachineState | undefined;
-    for await (const { kind, payload } of sealedItems(preambles.state, chunks, hashBytes)) {
+    for await (const { kind, payload } of verifiedItems(preambles.state, chunks, hashBytes)) {
       if (kind === itemKinds.state) {
         state = rewrite(decodeState(payload), recovered);
         yield [
@@ -48,7 +48,7 @@ export function recoveredSnapshot(
       }
     }
     if (state === undefined) throw damagedSnapshot('the state record is missing');
-    yield [item(itemKinds.seal, encodeArray([hash, ...state.counters.export()]))];
+    yield [item(itemKinds.trailer, encodeArray([hash, ...state.counters.export()]))];
   }
   return toChunks(items());
 }

@@ -6,9 +6,9 @@ import { hashIdAt, mix, pointToEntry, Row, type Table } from '@holdfast/tables';
 import { hiddenIdByte } from '../bytes.ts';
 import { foldNumber, type HashBytes } from '../hash.ts';
 import { nameLengthsIn } from '../records/field-history.ts';
-import { headAt, headFlags, isApart, labelsAt, recordFormat } from '../records/record-codec.ts';
+import { hasOverflowRow, headAt, headFlags, labelsAt, recordFormat } from '../records/record-codec.ts';
 import { recordHeadAt, writePreface } from '../records/stored-record.ts';
-import { idLengthBytes, rosterAt } from '../records/user-rosters.ts';
+import { idLengthBytes, userIndexAt } from '../records/user-rosters.ts';
 import { damagedSnapshot } from './snapshot-items.ts';
 
 /** MessagePack headers: the short form and its limit, then the forms with 8, 16 and 32 bits. */
@@ -31,13 +31,13 @@ export function writeSessionItem(out: ByteBuffer, { bytes, keyAt, valueAt, end }
 }
 
 /** u16 user length, user, and `[untracked, [ID, ...]]` in MessagePack. */
-export function writeRosterItem(out: ByteBuffer, { bytes, view, keyAt, valueAt, end }: Row): void {
+export function writeUserIndexItem(out: ByteBuffer, { bytes, view, keyAt, valueAt, end }: Row): void {
   out.uint16(valueAt - keyAt);
   out.append(bytes, keyAt, valueAt);
   writeHeader(out, array, 2);
-  writeHeader(out, integer, view.getUint32(valueAt + rosterAt.untracked));
-  writeHeader(out, array, view.getUint16(valueAt + rosterAt.count));
-  for (let at = valueAt + rosterAt.ids; at < end; ) {
+  writeHeader(out, integer, view.getUint32(valueAt + userIndexAt.untracked));
+  writeHeader(out, array, view.getUint16(valueAt + userIndexAt.count));
+  for (let at = valueAt + userIndexAt.ids; at < end; ) {
     const from = at + idLengthBytes;
     at = from + view.getUint16(at);
     writeHeader(out, text, at - from);
@@ -76,7 +76,7 @@ function writeHeader(out: ByteBuffer, { short, shortMax, long }: Header, value: 
 export class ItemLoader {
   readonly #hashBytes: HashBytes;
   readonly #row = new Row();
-  readonly #roster = new ByteBuffer();
+  readonly #userIndex = new ByteBuffer();
   /** The whole buffer behind the item, which many items share. */
   #bytes: Uint8Array = new Uint8Array(0);
   #view: DataView = new DataView(this.#bytes.buffer);
@@ -110,7 +110,7 @@ export class ItemLoader {
     const apart = (flags & headFlags.apart) !== 0;
     if (
       this.#at !== this.#end ||
-      apart !== isApart({ sizeBytes }) ||
+      apart !== hasOverflowRow({ sizeBytes }) ||
       head + valueBytes !== (apart ? data : this.#end)
     ) {
       throw this.#damaged('does not have its declared size');
@@ -124,24 +124,24 @@ export class ItemLoader {
     return this.#insert(table, row);
   }
 
-  roster(table: Table, item: Uint8Array): Row {
+  userIndex(table: Table, item: Uint8Array): Row {
     const userBytes = this.#begin(item, 'a per-user index').getUint16(this.#take(2));
     const user = this.#text(userBytes);
-    const roster = this.#roster;
-    roster.length = 0;
+    const userIndex = this.#userIndex;
+    userIndex.length = 0;
     if (this.#header(array) !== 2) throw this.#damaged('is malformed');
-    roster.uint32(this.#header(integer));
+    userIndex.uint32(this.#header(integer));
     const count = this.#header(array);
-    roster.uint16(count);
+    userIndex.uint16(count);
     for (let left = count; left > 0; left -= 1) {
       const idBytes = this.#header(text);
       if (idBytes > limits.idBytesMax) throw this.#damaged('is malformed');
-      roster.uint16(idBytes);
-      roster.append(this.#bytes, this.#text(idBytes), this.#at);
+      userIndex.uint16(idBytes);
+      userIndex.append(this.#bytes, this.#text(idBytes), this.#at);
     }
     if (this.#at !== this.#end || count > limits.sessionsPerUserMax) throw this.#damaged('is malformed');
-    const row = this.#make(table, user, userBytes, roster.length);
-    copyBytes(roster.bytes, 0, roster.length, row.bytes, row.valueAt);
+    const row = this.#make(table, user, userBytes, userIndex.length);
+    copyBytes(userIndex.bytes, 0, userIndex.length, row.bytes, row.valueAt);
     return this.#insert(table, row);
   }
 
@@ -243,7 +243,7 @@ export class ItemLoader {
   }
 
   #insert(table: Table, row: Row): Row {
-    table.insert(row.place, 0);
+    table.insert(row.address, 0);
     return row;
   }
 

@@ -8,40 +8,40 @@ import { checkPreamble } from './snapshot-preamble.ts';
  * @param magic the string with which the preamble must begin
  * @throws {RequestError} CORRUPT, UPGRADE_REQUIRED
  */
-export async function* sealedBatches(
+export async function* verifiedBatches(
   magic: string,
   chunks: AsyncIterable<Uint8Array>,
   hashBytes: (bytes: Uint8Array, seed: number) => number,
 ): AsyncGenerator<ItemBytes[]> {
   let hash = 0;
   let isOpened = false;
-  let isSealed = false;
+  let hasTrailer = false;
   for await (const items of itemBatches(chunks)) {
     const contents: ItemBytes[] = [];
     for (const item of items) {
       const { kind, payload } = item;
-      if (isSealed) throw damagedSnapshot('unexpected items after the checksum trailer');
+      if (hasTrailer) throw damagedSnapshot('unexpected items after the checksum trailer');
       if (!isOpened) {
         if (kind !== itemKinds.preamble) throw damagedSnapshot('invalid header');
         decoded(() => checkPreamble(magic, payload, builtInVersions));
         isOpened = true;
-      } else if (kind === itemKinds.seal) {
-        const sealed = decoded(() =>
+      } else if (kind === itemKinds.trailer) {
+        const expectedHash = decoded(() =>
           new Fields(decodeArray(payload, 'the checksum trailer'), 'the checksum trailer').integer('hash'),
         );
-        if (sealed !== hash) throw damagedSnapshot('checksum mismatch');
-        isSealed = true;
+        if (expectedHash !== hash) throw damagedSnapshot('checksum mismatch');
+        hasTrailer = true;
       } else contents.push(item);
       hash = hashBytes(payload, hash) >>> 0;
     }
     yield contents;
   }
-  if (!isSealed) throw damagedSnapshot('it is truncated');
+  if (!hasTrailer) throw damagedSnapshot('it is truncated');
 }
 
 /** Like `verifiedBatches`, one item at a time. */
-export async function* sealedItems(...parameters: Parameters<typeof sealedBatches>): AsyncGenerator<ItemBytes> {
-  for await (const items of sealedBatches(...parameters)) yield* items;
+export async function* verifiedItems(...parameters: Parameters<typeof verifiedBatches>): AsyncGenerator<ItemBytes> {
+  for await (const items of verifiedBatches(...parameters)) yield* items;
 }
 
 /** Reports undecodable bytes as damage. */

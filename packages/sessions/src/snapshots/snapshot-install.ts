@@ -62,7 +62,7 @@ async function load(
         installation = new Installation(engine, decodeState(payload, versions), options);
       } else if (installation === undefined) {
         throw damagedSnapshot('the state record is not the first item');
-      } else if (kind === itemKinds.seal) {
+      } else if (kind === itemKinds.trailer) {
         installation.check(payload, hash);
         hasTrailer = true;
       } else installation.add(kind, payload);
@@ -95,10 +95,10 @@ class Installation {
   add(kind: number, payload: Uint8Array): void {
     const { tables, pacer } = this.store;
     pacer.spend(1, payload.length);
-    for (const { sessions, rosters, sessionKind, rosterKind, audit } of this.#generations) {
+    for (const { sessions, userIndexes, sessionKind, userIndexKind, audit } of this.#generations) {
       if (kind === sessionKind) audit.session(this.#loader.session(tables[sessions], payload));
-      if (kind === rosterKind) audit.roster(this.#loader.roster(tables[rosters], payload));
-      if (kind === sessionKind || kind === rosterKind) return;
+      if (kind === userIndexKind) audit.userIndex(this.#loader.userIndex(tables[userIndexes], payload));
+      if (kind === sessionKind || kind === userIndexKind) return;
     }
     if (kind === itemKinds.block) this.#blocks.block(payload);
     else if (kind === itemKinds.segment) this.#blocks.segment(payload);
@@ -128,7 +128,7 @@ class Installation {
   /** Call between batches of items. */
   async catchUp(): Promise<void> {
     const { store } = this;
-    store.tidy();
+    store.freeMemory();
     if (store.dirtyBytes >= bufferedSegments * store.io.options.segmentBytes) await store.spill();
     if (store.io.isFull) await store.io.send();
     if (store.pacer.spend(0)) await store.pacer.pause();

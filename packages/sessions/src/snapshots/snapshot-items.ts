@@ -16,13 +16,13 @@ export const itemKinds = {
   state: 2,
   client: 3,
   session: 4,
-  seal: 5,
-  roster: 6,
+  trailer: 5,
+  userIndex: 6,
   staged: 7,
   tombstone: 8,
   entry: 9,
   stagedSession: 10,
-  stagedRoster: 11,
+  stagedUserIndex: 11,
   spilledClient: 12,
   timedTombstone: 13,
   /** The row of the access table for the session in the next item. */
@@ -68,10 +68,10 @@ export async function* toChunks(slices: AsyncIterable<readonly Item[]>): AsyncGe
           continue;
         }
         for (let at = 0; at < part.length; ) {
-          const piece = part.subarray(at, at + chunkBytesMax - used);
-          chunk.set(piece, used);
-          used += piece.length;
-          at += piece.length;
+          const fragment = part.subarray(at, at + chunkBytesMax - used);
+          chunk.set(fragment, used);
+          used += fragment.length;
+          at += fragment.length;
           if (used < chunkBytesMax) continue;
           yield chunk;
           chunk = new Uint8Array(chunkBytesMax);
@@ -103,13 +103,13 @@ export async function* itemBatches(chunks: AsyncIterable<Uint8Array>): AsyncGene
       }
       if (headBytes < itemHeadBytes) break;
       if (length > itemBytesMax) throw damagedSnapshot(`invalid item size: ${length} bytes`);
-      const piece = new Uint8Array(buffer, byteOffset + at, Math.min(length - filled, chunk.length - at));
-      at += piece.length;
-      if (piece.length < length) partial ??= new Uint8Array(length);
-      partial?.set(piece, filled);
-      filled += piece.length;
+      const fragment = new Uint8Array(buffer, byteOffset + at, Math.min(length - filled, chunk.length - at));
+      at += fragment.length;
+      if (fragment.length < length) partial ??= new Uint8Array(length);
+      partial?.set(fragment, filled);
+      filled += fragment.length;
       if (filled < length) break;
-      items.push({ kind, payload: partial ?? piece });
+      items.push({ kind, payload: partial ?? fragment });
       partial = undefined;
       headBytes = 0;
       length = 0;

@@ -2,10 +2,10 @@ import { compareBytes, copyOf, viewOf } from '@holdfast/base';
 import { unsupportedFormat } from '@holdfast/protocol';
 import { hiddenIdByte } from '../bytes.ts';
 import type { HashBytes } from '../hash.ts';
-import { decodeState, factsOf, type StateFacts } from '../machine-state.ts';
+import { decodeState, infoOf, type StateInfo } from '../machine-state.ts';
 import { accessValueBytes, readsIn } from '../records/access-table.ts';
 import { headAt, labelsAt } from '../records/record-codec.ts';
-import { sealedBatches, sealedItems } from './sealed-items.ts';
+import { verifiedBatches, verifiedItems } from './sealed-items.ts';
 import { damagedSnapshot, itemKinds } from './snapshot-items.ts';
 import { preambles } from './snapshot-preamble.ts';
 
@@ -23,7 +23,7 @@ export async function* sessionBatches(
   hashBytes: HashBytes,
 ): AsyncGenerator<Uint8Array[]> {
   let access: Uint8Array | undefined;
-  for await (const items of sealedBatches(preambles.state, chunks, hashBytes)) {
+  for await (const items of verifiedBatches(preambles.state, chunks, hashBytes)) {
     const batch: Uint8Array[] = [];
     for (const { kind, payload } of items) {
       if (kind === itemKinds.session) batch.push(access === undefined ? payload : withReads(payload, access));
@@ -53,9 +53,9 @@ function withReads(item: Uint8Array, access: Uint8Array): Uint8Array {
 }
 
 /** Reads only the beginning of a snapshot. @throws {RequestError} CORRUPT, UPGRADE_REQUIRED */
-export async function snapshotFacts(chunks: AsyncIterable<Uint8Array>, hashBytes: HashBytes): Promise<StateFacts> {
-  for await (const { kind, payload } of sealedItems(preambles.state, chunks, hashBytes)) {
-    if (kind === itemKinds.state) return factsOf(decodeState(payload));
+export async function snapshotInfo(chunks: AsyncIterable<Uint8Array>, hashBytes: HashBytes): Promise<StateInfo> {
+  for await (const { kind, payload } of verifiedItems(preambles.state, chunks, hashBytes)) {
+    if (kind === itemKinds.state) return infoOf(decodeState(payload));
   }
   throw damagedSnapshot('the state record is missing');
 }

@@ -5,7 +5,7 @@ import { keyPrefixBytes, Pacer, type Row } from '@holdfast/tables';
 import { clientRange, stagedRange } from '../engine/keys.ts';
 import type { CheckpointView } from '../engine/table-store.ts';
 import type { HashBytes } from '../hash.ts';
-import { decodeState, encodeState, factsOf, type MachineState, type StateFacts } from '../machine-state.ts';
+import { decodeState, encodeState, infoOf, type MachineState, type StateInfo } from '../machine-state.ts';
 import { MemberTable } from '../member-table.ts';
 import { isAccessOf } from '../records/access-table.ts';
 import { isMoving, isStaged } from '../restore/restore-state.ts';
@@ -13,8 +13,8 @@ import { tombstoneBytes, tombstoneExpiryOf } from '../restore/tombstones.ts';
 import { TokenTable } from '../token-table.ts';
 import type { MachineVersions } from '../versions.ts';
 import { type BlockTable, writeBlockItems } from './block-items.ts';
-import { ItemWriter } from './item-writer.ts';
-import { writeFixedItem, writeRosterItem, writeRowItem, writeSessionItem } from './row-items.ts';
+import { SnapshotItemWriter } from './item-writer.ts';
+import { writeFixedItem, writeRowItem, writeSessionItem, writeUserIndexItem } from './row-items.ts';
 import { itemKinds } from './snapshot-items.ts';
 import { encodePreamble, preambles } from './snapshot-preamble.ts';
 import { generationsOf } from './state-audit.ts';
@@ -30,7 +30,7 @@ export interface SnapshotOptions {
 
 export interface StateSnapshot {
   readonly meta: SnapshotMeta;
-  readonly about: StateFacts;
+  readonly about: StateInfo;
   /** At most 256 KiB each. */
   readonly chunks: AsyncIterable<Uint8Array>;
   readonly release: () => Promise<void>;
@@ -60,15 +60,15 @@ export function takeSnapshot(view: CheckpointView, ports: ReadingPorts, options:
     state.tokens = new TokenTable();
   }
   async function* chunks(): AsyncGenerator<Uint8Array> {
-    const writer = new ItemWriter(ports.hashBytes);
+    const writer = new SnapshotItemWriter(ports.hashBytes);
     writer.add(itemKinds.preamble, encodePreamble(preambles.state, state.version));
     writer.add(itemKinds.state, encodeState(state));
     const read = options.prefersBlocks && state.version >= sinceVersion.blockSnapshots ? readBlocks : readRows;
     for await (const _slice of read(view, state, ports, writer)) yield* writer.takeChunks();
-    writer.add(itemKinds.seal, encodeArray([writer.hash, ...state.counters.export()]));
+    writer.add(itemKinds.trailer, encodeArray([writer.hash, ...state.counters.export()]));
     yield* writer.takeChunks(true);
   }
-  return { meta, about: factsOf(state), chunks: chunks(), release: async () => view.close() };
+  return { meta, about: infoOf(state), chunks: chunks(), release: async () => view.close() };
 }
 
 /** Reads and checks everything that a snapshot would, then closes the view. @throws {StorageError} `ENGINE_DAMAGED` */
@@ -87,7 +87,7 @@ async function* readRows(
   { tables }: CheckpointView,
   state: MachineState,
   ports: ReadingPorts,
-  writer?: ItemWriter,
+  writer?: SnapshotItemWriter,
 ): AsyncGenerator<unknown> {
   const pacer = new Pacer(ports.yieldTurn, ports.sliceBytes);
   const generations = generationsOf(state);
@@ -100,10 +100,10 @@ async function* readRows(
   yield* tables.spilledClients.scan({}, pacer, (row) =>
     writer?.add(itemKinds.spilledClient, row.bytes.subarray(row.keyAt, row.end)),
   );
-  for (const { rosters, rosterKind, audit } of generations) {
-    yield* tables[rosters].scan({}, pacer, (row) => {
-      audit.roster(row);
-      emit(rosterKind, writeRosterItem, row);
+  for (const { userIndexes, userIndexKind, audit } of generations) {
+    yield* tables[userIndexes].scan({}, pacer, (row) => {
+      audit.userIndex(row);
+      emit(userIndexKind, writeUserIndexItem, row);
     });
   }
   if (isStaged(state.restore)) yield* tables.system.scan(stagedRange, pacer, systemItem(itemKinds.staged, writer));
@@ -133,14 +133,14 @@ async function* readBlocks(
   view: CheckpointView,
   state: MachineState,
   ports: ReadingPorts,
-  writer: ItemWriter,
+  writer: SnapshotItemWriter,
 ): AsyncGenerator<unknown> {
   const { tables } = view;
   const pacer = new Pacer(ports.yieldTurn, ports.sliceBytes);
   const generations = generationsOf(state);
   const audits = new Map<BlockTable, (row: Row) => void>();
-  for (const { sessions, rosters, audit } of generations) {
-    audits.set(rosters, (row) => audit.roster(row));
+  for (const { sessions, userIndexes, audit } of generations) {
+    audits.set(userIndexes, (row) => audit.userIndex(row));
     audits.set(sessions, (row) => {
       const overflow = tables[sessions].overflowOf(row);
       if (overflow !== undefined) pacer.spend(8, overflow.length);
@@ -153,11 +153,15 @@ async function* readBlocks(
   if (isStaged(state.restore)) yield* tables.system.scan(stagedRange, pacer, systemItem(itemKinds.staged, writer));
 }
 
-function readClients(tables: CheckpointView['tables'], pacer: Pacer, writer?: ItemWriter): AsyncGenerator<unknown> {
+function readClients(
+  tables: CheckpointView['tables'],
+  pacer: Pacer,
+  writer?: SnapshotItemWriter,
+): AsyncGenerator<unknown> {
   return tables.system.scan(clientRange, pacer, systemItem(itemKinds.client, writer));
 }
 
-function systemItem(kind: number, writer: ItemWriter | undefined): (row: Row) => void {
+function systemItem(kind: number, writer: SnapshotItemWriter | undefined): (row: Row) => void {
   return (row) => writer?.add(kind, row.bytes.subarray(row.keyAt + keyPrefixBytes, row.end));
 }
 

@@ -6,16 +6,16 @@ import { headFlags } from '../records/record-codec.ts';
 import { hasFlag } from '../records/session-format.ts';
 import { ShardCounters } from '../records/shard-counters.ts';
 import { recordOf } from '../records/stored-record.ts';
-import { rosteredCount } from '../records/user-rosters.ts';
+import { indexedCount } from '../records/user-rosters.ts';
 import { isMoving } from '../restore/restore-state.ts';
 import { itemKinds } from './snapshot-items.ts';
 
 /** The tables of one generation of sessions, and the kinds of their snapshot items. */
 interface AuditedGeneration {
   readonly sessions: 'sessions' | 'stagedSessions';
-  readonly rosters: 'rosters' | 'stagedRosters';
+  readonly userIndexes: 'userIndexes' | 'stagedUserIndexes';
   readonly sessionKind: number;
-  readonly rosterKind: number;
+  readonly userIndexKind: number;
   readonly audit: StateAudit;
 }
 
@@ -23,17 +23,17 @@ interface AuditedGeneration {
 export function generationsOf({ counters, restore }: MachineState): AuditedGeneration[] {
   const live: AuditedGeneration = {
     sessions: 'sessions',
-    rosters: 'rosters',
+    userIndexes: 'userIndexes',
     sessionKind: itemKinds.session,
-    rosterKind: itemKinds.roster,
+    userIndexKind: itemKinds.userIndex,
     audit: new StateAudit(counters, !isMoving(restore)),
   };
   if (!restore?.generation) return [live];
   const staged: AuditedGeneration = {
     sessions: 'stagedSessions',
-    rosters: 'stagedRosters',
+    userIndexes: 'stagedUserIndexes',
     sessionKind: itemKinds.stagedSession,
-    rosterKind: itemKinds.stagedRoster,
+    userIndexKind: itemKinds.stagedUserIndex,
     audit: new StateAudit(restore.generation.counters, false),
   };
   return [live, staged];
@@ -45,7 +45,7 @@ class StateAudit {
   readonly #found: ShardCounters;
   readonly #collections: CollectionAudit | undefined;
   #sessionsOfUsers = 0;
-  #rostered = 0;
+  #indexed = 0;
 
   /** @param hasWholeCollections false while a restore is still adding pages */
   constructor(expected: ShardCounters, hasWholeCollections: boolean) {
@@ -63,8 +63,8 @@ class StateAudit {
     if (isHidden || collectionBytes > 0) this.#collections?.add({ id, collectionBytes, data: overflow ?? record.data });
   }
 
-  roster({ view, valueAt }: Row): void {
-    this.#rostered += rosteredCount(view, valueAt);
+  userIndex({ view, valueAt }: Row): void {
+    this.#indexed += indexedCount(view, valueAt);
   }
 
   /** Call after the last row. */
@@ -73,8 +73,8 @@ class StateAudit {
     if (!found.equals(expected)) {
       return `state hash mismatch: found ${found.totalSessions()} sessions (${found.totalBytes()} bytes), expected ${expected.totalSessions()} (${expected.totalBytes()} bytes)`;
     }
-    if (this.#rostered !== this.#sessionsOfUsers) {
-      return `${this.#sessionsOfUsers} sessions have a user, but the per-user indexes list ${this.#rostered}`;
+    if (this.#indexed !== this.#sessionsOfUsers) {
+      return `${this.#sessionsOfUsers} sessions have a user, but the per-user indexes list ${this.#indexed}`;
     }
     return this.#collections?.problem();
   }

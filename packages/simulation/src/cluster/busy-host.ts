@@ -13,7 +13,7 @@ const STEPS_PER_STALL = [1, 1, 16, 128];
 /** Timers up to this long only yield to the event loop. */
 const YIELD_MS_MAX = 1;
 
-interface Surroundings {
+interface Dependencies {
   readonly scheduler: Scheduler;
   readonly profile: Profile;
   readonly random: { readonly host: Random };
@@ -22,12 +22,12 @@ interface Surroundings {
 
 /** All processes share one slow processor: computing takes virtual time, and code that yields resumes late. */
 export class BusyHost {
-  readonly #world: Surroundings;
+  readonly #world: Dependencies;
   #restsUntilMs = 0;
   #stepsLeft = 0;
   #stepMs = 0;
 
-  constructor(world: Surroundings) {
+  constructor(world: Dependencies) {
     this.#world = world;
   }
 

@@ -64,8 +64,8 @@ export class Cluster {
   /** Ends every process, so that nothing of this run goes on. */
   stop(): void {
     for (const machine of this.machines) {
-      machine.life?.end();
-      machine.life = undefined;
+      machine.incarnation?.end();
+      machine.incarnation = undefined;
       machine.node = undefined;
     }
     for (const proxy of this.proxies) proxy.end();

@@ -1,5 +1,5 @@
 import { MemoryDisk } from '@holdfast/storage';
-import { DiskTrouble } from '../disk/disk-trouble.ts';
+import { DiskHealth } from '../disk/disk-trouble.ts';
 import type { World } from '../world/world.ts';
 import { MachineClock } from './machine-clock.ts';
 
@@ -11,7 +11,7 @@ export class Hardware {
   /** The machine's host name, and the name of its node. */
   readonly name: string;
   readonly disk: MemoryDisk;
-  readonly trouble: DiskTrouble;
+  readonly diskHealth: DiskHealth;
   readonly clock: MachineClock;
   /** Newest version of the state machine that its program can run. */
   version: number;
@@ -24,8 +24,8 @@ export class Hardware {
   constructor(world: World, name: string) {
     this.name = name;
     this.version = world.profile.firstVersion;
-    this.trouble = new DiskTrouble(world.random.disk);
-    this.disk = new MemoryDisk(this.trouble.options);
+    this.diskHealth = new DiskHealth(world.random.disk);
+    this.disk = new MemoryDisk(this.diskHealth.options);
     this.clock = new MachineClock(world.scheduler);
     this.#dns = world.network.dns;
     this.ip = world.unusedIp();

@@ -15,7 +15,7 @@ import { countLogged } from '../world/counts.ts';
 import type { World } from '../world/world.ts';
 import { judgeExit } from './exits.ts';
 import { Hardware } from './hardware.ts';
-import { Life } from './life.ts';
+import { Incarnation } from './life.ts';
 import { type Member, RunningNode } from './node.ts';
 import { configOf, DATA_DIRECTORY, platformOf } from './platform.ts';
 
@@ -44,7 +44,7 @@ export class Machine extends Hardware {
   member: Member | undefined;
   /** Known before `member`, from the first start on. */
   peerId: string | undefined;
-  life: Life | undefined;
+  incarnation: Incarnation | undefined;
   /** Undefined until a start has opened the storage, and while nothing runs. */
   node: RunningNode | undefined;
   /** What `startNode` resolved with; undefined until then. */
@@ -69,7 +69,7 @@ export class Machine extends Hardware {
     super(world, name);
     this.#world = world;
     this.#machines = machines;
-    this.trouble.onSync = () => world.triggers.fire('sync', name);
+    this.diskHealth.onSync = () => world.triggers.fire('sync', name);
   }
 
   get who(): string {
@@ -83,46 +83,47 @@ export class Machine extends Hardware {
         ? undefined
         : this.#world.checker.mirror(this.node.member.nodeId),
     );
-    this.trouble.onStep = (operation, path) => check.onStep(operation, path);
+    this.diskHealth.onStep = (operation, path) => check.onStep(operation, path);
   }
 
   /** Starts a process without waiting for it to serve. */
   start(): void {
-    const startArguments = this.life === undefined && !this.clock.isAsleep ? this.service?.() : undefined;
+    const startArguments = this.incarnation === undefined && !this.clock.isAsleep ? this.service?.() : undefined;
     if (startArguments === undefined) return;
     const world = this.#world;
-    const life = this.#newLife();
+    const incarnation = this.#newIncarnation();
     // All simulated nodes share this cache, and a miss takes virtual time. A new process has compiled nothing.
     lua.images.clear();
-    const log: Logger = (level, message, fields) => life.isAlive && this.#log(level, message, fields);
+    const log: Logger = (level, message, fields) => incarnation.isAlive && this.#log(level, message, fields);
     const machineNameOf = (id: NodeId) => this.#machines().find(({ member }) => member?.nodeId === id)?.name;
-    const platform = platformOf(world, this, life, {
-      raftTap: raftTap(world, { name: this.name, life }, machineNameOf, () => this.member?.nodeId ?? NONE),
-      onMember: (internals) => life.isAlive && this.#onMember(internals, life),
+    const platform = platformOf(world, this, incarnation, {
+      raftTap: raftTap(world, { name: this.name, incarnation }, machineNameOf, () => this.member?.nodeId ?? NONE),
+      onMember: (internals) => incarnation.isAlive && this.#onMember(internals, incarnation),
       onListening: (peerId) => {
-        if (life.isAlive) this.peerId = peerId;
+        if (incarnation.isAlive) this.peerId = peerId;
       },
       onRedisPort: (port) => {
-        if (life.isAlive) this.redisPort = port;
+        if (incarnation.isAlive) this.redisPort = port;
       },
       report: (level, message, fields) => {
         log(level, message, fields);
-        if (level === 'error' && life.isAlive) this.#engineIsDamaged(`${message} ${JSON.stringify(fields ?? {})}`);
+        if (level === 'error' && incarnation.isAlive)
+          this.#engineIsDamaged(`${message} ${JSON.stringify(fields ?? {})}`);
       },
     });
     world.trace.line(this.who, () => `starts on ${this.name} at ${this.address} ${JSON.stringify(startArguments)}`);
     const run = async (): Promise<never> => {
       const config = { ...configOf(world, this), ...startArguments, log, ...this.config };
       const node = await startNodeOn(this.adapt(platform), config);
-      if (life.isAlive) this.serving = node;
+      if (incarnation.isAlive) this.serving = node;
       throw await node.failed;
     };
-    run().catch((error: unknown) => life.isAlive && this.#exited(error));
+    run().catch((error: unknown) => incarnation.isAlive && this.#exited(error));
   }
 
   /** Ends the process and cuts the power: what was not synced may be lost or torn. */
   crash(): void {
-    if (this.life === undefined) return;
+    if (this.incarnation === undefined) return;
     this.#world.trace.line(this.who, () => 'crashes, power cut');
     this.disk.crash(this.#world.random.disk.next);
     this.#end(true);
@@ -130,7 +131,7 @@ export class Machine extends Hardware {
 
   /** Ends the process; what it wrote stays in the system's cache. */
   kill(): void {
-    if (this.life === undefined) return;
+    if (this.incarnation === undefined) return;
     this.#world.trace.line(this.who, () => 'is killed');
     this.disk.kill();
     this.#end(false);
@@ -138,32 +139,32 @@ export class Machine extends Hardware {
 
   /** Shuts the node down in order, as SIGTERM does. Resolves when the process has ended, in whichever way. */
   async stop(): Promise<void> {
-    const { life, serving } = this;
-    if (life === undefined || serving === undefined) return this.kill();
+    const { incarnation, serving } = this;
+    if (incarnation === undefined || serving === undefined) return this.kill();
     this.#world.trace.line(this.who, () => 'is told to stop');
     this.serving = undefined;
     const stop = () =>
       serving.stop().then(
-        () => life.isAlive && this.kill(),
-        (error: unknown) => life.isAlive && this.#exited(error),
+        () => incarnation.isAlive && this.kill(),
+        (error: unknown) => incarnation.isAlive && this.#exited(error),
       );
     await new Promise<void>((resolve) => {
       this.onDeath(resolve);
-      life.enter(() => void stop());
+      incarnation.enter(() => void stop());
     });
   }
 
   /** Suspends the machine. Returns a function that wakes it. */
   sleep(): () => void {
-    const { clock, life } = this;
+    const { clock, incarnation } = this;
     if (clock.isAsleep) return () => {};
     this.#world.trace.line(this.who, () => 'falls asleep');
     clock.fallAsleep();
-    life?.pause();
+    incarnation?.pause();
     return () => {
       this.#world.trace.line(this.who, () => 'wakes');
       clock.wake();
-      life?.resume();
+      incarnation?.resume();
       this.start();
     };
   }
@@ -211,17 +212,17 @@ export class Machine extends Hardware {
   damageEngine(
     damage = (engine: Stored['engine']): unknown => engine.reportDamage('a block has a wrong checksum'),
   ): void {
-    const { node, life } = this;
+    const { node, incarnation } = this;
     if (node === undefined) return;
     this.isSuspect = true;
     this.#isEngineDamaged = true;
-    life?.enter(() => damage(node.stored.engine));
+    incarnation?.enter(() => damage(node.stored.engine));
   }
 
   /** Uninstalls the node and empties its disk, which destroys the member's identity. */
   clear({ keepsKey = false } = {}): void {
     this.crash();
-    this.trouble.heal();
+    this.diskHealth.heal();
     this.#hasPredecessor ||= this.peerId !== undefined;
     this.service = undefined;
     this.member = undefined;
@@ -240,7 +241,7 @@ export class Machine extends Hardware {
     if (this.#isRolledBack && node !== undefined && node.replica.raft.lead !== NONE) {
       // A peer that has not reconnected yet may still detect the rollback.
       const peers = this.#machines().flatMap((other) => (other === this ? [] : (other.member ?? [])));
-      if (peers.every(({ nodeId }) => node.isLinkUp(nodeId))) this.#isRolledBack = false;
+      if (peers.every(({ nodeId }) => node.isPeerConnected(nodeId))) this.#isRolledBack = false;
     }
     return this.isSuspect || this.isMarked || this.#isRolledBack;
   }
@@ -252,19 +253,19 @@ export class Machine extends Hardware {
   }
 
   describe(): string {
-    const { life, node, clock } = this;
+    const { incarnation, node, clock } = this;
     const offsetMs = Math.round(clock.wallErrorMs);
-    const place = `${this.name} ${this.who} (wall ${offsetMs >= 0 ? '+' : ''}${offsetMs} ms)`;
-    if (life === undefined) return `${place} down`;
-    if (node === undefined) return `${place} starting${this.trouble.isHung ? ', disk hung' : ''}`;
+    const label = `${this.name} ${this.who} (wall ${offsetMs >= 0 ? '+' : ''}${offsetMs} ms)`;
+    if (incarnation === undefined) return `${label} down`;
+    if (node === undefined) return `${label} starting${this.diskHealth.isHung ? ', disk hung' : ''}`;
     const { raft, machine } = node.replica;
     const { voters, votersOutgoing, learners } = machine.conf;
     return (
-      `${place} ${raft.state} term ${raft.term} lead ${raft.lead} commit ${raft.commitIndex} applied ${machine.appliedIndex} ` +
+      `${label} ${raft.state} term ${raft.term} lead ${raft.lead} commit ${raft.commitIndex} applied ${machine.appliedIndex} ` +
       `log ${node.stored.log.firstIndex()}..${node.stored.log.lastIndex()} voters ${voters} ` +
       `${votersOutgoing.length > 0 ? `leaving ${votersOutgoing} ` : ''}${learners.length > 0 ? `learners ${learners} ` : ''}` +
       `${node.isServing() ? '' : 'not serving '}` +
-      `${life.isPaused ? (clock.isAsleep ? 'ASLEEP ' : 'PAUSED ') : ''}${this.trouble.isHung ? 'disk hung ' : ''}${this.trouble.isFull ? 'disk full' : ''}`
+      `${incarnation.isPaused ? (clock.isAsleep ? 'ASLEEP ' : 'PAUSED ') : ''}${this.diskHealth.isHung ? 'disk hung ' : ''}${this.diskHealth.isFull ? 'disk full' : ''}`
     ).trim();
   }
 
@@ -272,7 +273,7 @@ export class Machine extends Hardware {
     return this.#wasTampered || this.#isEngineDamaged;
   }
 
-  #newLife(): Life {
+  #newIncarnation(): Incarnation {
     const world = this.#world;
     const crashAt = this.crashAtNextStart;
     const crash = (): void => {
@@ -282,20 +283,20 @@ export class Machine extends Hardware {
       if (isStarting) world.counts[this.member === undefined ? 'crashesBeforeJoining' : 'crashesInStart'] += 1;
       world.scheduler.after(world.random.nemesis.between(0, RESTART_MS), () => this.start());
     };
-    const life = new Life(world.scheduler, () => world.touched.add(this), crash);
-    if (crashAt !== undefined) life.crashAtEffect(crashAt);
+    const incarnation = new Incarnation(world.scheduler, () => world.touched.add(this), crash);
+    if (crashAt !== undefined) incarnation.crashAtEffect(crashAt);
     this.crashAtNextStart = undefined;
-    this.life = life;
-    this.trouble.life = life;
-    this.trouble.hasRefused = false;
-    return life;
+    this.incarnation = incarnation;
+    this.diskHealth.incarnation = incarnation;
+    this.diskHealth.hasRefused = false;
+    return incarnation;
   }
 
-  #onMember(internals: MemberInternals, life: Life): void {
+  #onMember(internals: MemberInternals, incarnation: Incarnation): void {
     const { counts, trace } = this.#world;
     const { identity, replica, stored } = internals;
     const previous = this.member;
-    const node = new RunningNode(this.#world, internals, life, this, this.#mayHaveLostData);
+    const node = new RunningNode(this.#world, internals, incarnation, this, this.#mayHaveLostData);
     if (previous === undefined) counts[replica.machine.appliedIndex === 0 ? 'joins' : 'bootstraps'] += 1;
     else if (previous.nodeId !== identity.nodeId) {
       this.#world.identities.replaced(previous, identity);
@@ -310,7 +311,7 @@ export class Machine extends Hardware {
     const { raft, machine } = replica;
     trace.line(this.who, () => `runs: term ${raft.term} commit ${raft.commitIndex} applied ${machine.appliedIndex}`);
     void stored.engine.failed.then(({ code, message }) => {
-      if (code === 'ENGINE_DAMAGED' && life.isAlive) this.#engineIsDamaged(message);
+      if (code === 'ENGINE_DAMAGED' && incarnation.isAlive) this.#engineIsDamaged(message);
     });
     // The process goes on if it can repair itself.
     void replica.failed.then((error) => {
@@ -346,7 +347,7 @@ export class Machine extends Hardware {
     this.exit = error;
     world.trace.line(this.who, () => `stops: ${problemOf(error)}`);
     const violation = judgeExit(this.who, error, {
-      hasDiskRefused: this.trouble.hasRefused,
+      hasDiskRefused: this.diskHealth.hasRefused,
       wasTampered: this.#mayHaveLostData,
       isRemoved: member !== undefined && world.checker.isRemoved(member.nodeId),
       isJoining: member === undefined,
@@ -368,14 +369,14 @@ export class Machine extends Hardware {
   }
 
   #end(isPowerCut: boolean): void {
-    const { life } = this;
-    life?.end();
+    const { incarnation } = this;
+    incarnation?.end();
     this.#world.model.followRestore();
-    this.life = undefined;
+    this.incarnation = undefined;
     this.node = undefined;
     this.serving = undefined;
     this.redisPort = undefined;
-    if (life !== undefined) this.#world.network.leave(life, isPowerCut);
+    if (incarnation !== undefined) this.#world.network.leave(incarnation, isPowerCut);
     const watchers = [...this.#deathWatch];
     this.#deathWatch.clear();
     for (const run of watchers) run();

@@ -4,13 +4,13 @@ import type { Replica } from '@holdfast/replica';
 import type { Seen } from '../invariants/checker.ts';
 import { watchCopies } from '../invariants/copies.ts';
 import { checkLease } from '../invariants/leases.ts';
-import { watchAnswers } from '../invariants/one-answer.ts';
+import { watchResponses } from '../invariants/one-answer.ts';
 import { watchRemovals } from '../invariants/reachable-quorum.ts';
 import type { Violation } from '../invariants/violation.ts';
 import { watchExecutions } from '../model/ledger.ts';
 import type { TriggerKind } from '../world/triggers.ts';
 import type { World } from '../world/world.ts';
-import type { Life } from './life.ts';
+import type { Incarnation } from './life.ts';
 import type { MachineClock } from './machine-clock.ts';
 
 /** A node's identity. A machine that loses its disk gets a new one. */
@@ -24,10 +24,10 @@ export class RunningNode {
   readonly authenticator: MemberInternals['authenticator'];
   readonly requests: MemberInternals['requests'];
   readonly observation: MemberInternals['observation'];
-  readonly isLinkUp: MemberInternals['isLinkUp'];
+  readonly isPeerConnected: MemberInternals['isPeerConnected'];
   readonly isServing: MemberInternals['isServing'];
   readonly #world: World;
-  readonly #life: Life;
+  readonly #incarnation: Incarnation;
   readonly #fire: (kind: TriggerKind) => void;
   readonly #seen: Seen;
   #lead = NONE;
@@ -36,36 +36,40 @@ export class RunningNode {
   constructor(
     world: World,
     internals: MemberInternals,
-    life: Life,
+    incarnation: Incarnation,
     machine: { readonly name: string; readonly clock: MachineClock },
     mayHaveLostState: boolean,
   ) {
     ({ identity: this.member, replica: this.replica, stored: this.stored, requests: this.requests } = internals);
-    ({ authenticator: this.authenticator, isLinkUp: this.isLinkUp, isServing: this.isServing } = internals);
+    ({
+      authenticator: this.authenticator,
+      isPeerConnected: this.isPeerConnected,
+      isServing: this.isServing,
+    } = internals);
     this.observation = internals.observation;
     this.#world = world;
-    this.#life = life;
-    this.#fire = (kind) => life.isAlive && world.triggers.fire(kind, machine.name);
+    this.#incarnation = incarnation;
+    this.#fire = (kind) => incarnation.isAlive && world.triggers.fire(kind, machine.name);
     const { nodeId } = this.member;
     world.identities.started(this.member);
     world.checker.opened(nodeId, this.stored.log, mayHaveLostState);
-    world.time.noteProcess(this.replica, machine.clock, life, world.scheduler.nowMs);
+    world.time.noteProcess(this.replica, machine.clock, incarnation, world.scheduler.nowMs);
     this.#seen = world.checker.begins(nodeId, this.replica);
-    const isReachable = (id: number): boolean => id === nodeId || this.isLinkUp(id);
-    const fail = (violation: Violation): void => void (life.isAlive && world.fail(violation));
+    const isReachable = (id: number): boolean => id === nodeId || this.isPeerConnected(id);
+    const fail = (violation: Violation): void => void (incarnation.isAlive && world.fail(violation));
     watchRemovals(this.replica, isReachable, fail);
-    watchAnswers(this.replica, this.#fire, fail);
+    watchResponses(this.replica, this.#fire, fail);
     watchExecutions(this.replica, (identity, input) => world.model.noteInput(identity, input));
     const countRefusal = (): void => {
       world.counts.copiesRefusedByPeers += 1;
     };
-    watchCopies(this.replica, world.copyLives, countRefusal, fail);
+    watchCopies(this.replica, world.copyIncarnations, countRefusal, fail);
     world.proxies.watch(this.requests);
     this.#fire('start');
   }
 
   /** Called at the end of every event that reached this node. */
-  look(): void {
+  check(): void {
     const { checker, trace, counts } = this.#world;
     const seen = this.#seen;
     const { applied } = seen;
@@ -73,7 +77,7 @@ export class RunningNode {
       counts.statesSent += 1;
       this.#fire('snapshot');
     }
-    checker.look(seen);
+    checker.check(seen);
     checkLease(this.replica.raft, checker.committed);
     trace.note(seen.nodeId * 31 + seen.term * 131 + seen.commit * 8_191 + seen.applied * 65_537);
     if (this.replica.raft.lead !== this.#lead) this.#leaderChanged();
@@ -98,9 +102,9 @@ export class RunningNode {
     this.#lead = lead;
     world.trace.line(`n${nodeId}`, () => `follows n${lead} in term ${term}`);
     if (lead === nodeId && term > (world.leader?.term ?? 0))
-      world.leader = { replica: this.replica, term, life: this.#life };
+      world.leader = { replica: this.replica, term, incarnation: this.#incarnation };
     if (lead === nodeId) this.#fire('election');
-    if (lead !== NONE) world.time.noteLeader(this.replica, this.#life);
+    if (lead !== NONE) world.time.noteLeader(this.replica, this.#incarnation);
     world.isTimeInDoubt ||= world.time.isInDoubt;
   }
 }

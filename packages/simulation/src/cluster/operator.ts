@@ -81,14 +81,14 @@ export class Operator {
   }
 
   /** Sends a request to the node of a machine. Never rejects, and never settles if the node dies. */
-  request({ node, life }: Machine, query: MembersQuery | DrainQuery): Promise<void> {
+  request({ node, incarnation }: Machine, query: MembersQuery | DrainQuery): Promise<void> {
     const { trace } = this.#world;
     trace.line('operator', () => JSON.stringify(query));
     return new Promise((resolve) => {
       if (node === undefined) return resolve();
       const requester = new Requester(node.requests, rootPrincipal('operator'), COMMAND_TIMEOUT_MS);
       const onRefusal = (error: unknown) => trace.line('operator', () => `is refused: ${problemOf(error)}`);
-      life?.enter(
+      incarnation?.enter(
         () =>
           void requester
             .execute(query)
@@ -118,9 +118,9 @@ export class Operator {
     const emptied = this.#initial.filter((machine) => this.#reinstalled.has(machine) && machine.member === undefined);
     const members = this.#initial.filter(({ member }) => member !== undefined);
     if (emptied.length < expect || members.length === 0) return false;
-    const reaches = (from: Machine, { name, node, life }: Machine): boolean =>
+    const reaches = (from: Machine, { name, node, incarnation }: Machine): boolean =>
       node !== undefined &&
-      life?.isPaused === false &&
+      incarnation?.isPaused === false &&
       !network.link(from.name, name).isBlocked &&
       !network.link(name, from.name).isBlocked;
     return emptied.filter((machine) => !members.some((member) => reaches(machine, member))).length >= expect;
@@ -146,7 +146,7 @@ export class Operator {
     this.#world.scheduler.after(POLL_EVERY_MS, () => {
       const { leader } = this.#cluster;
       if (leader !== undefined) {
-        for (const machine of this.#cluster.machines) this.#tend(machine, leader.node);
+        for (const machine of this.#cluster.machines) this.#reconcile(machine, leader.node);
         if (this.#world.scheduler.nowMs >= this.#busyUntilMs) this.#changeMembers(leader.machine, leader.node);
       }
       this.#poll();
@@ -154,7 +154,7 @@ export class Operator {
   }
 
   /** Installs, restarts or uninstalls one machine as needed. All wanted machines join concurrently. */
-  #tend(machine: Machine, { replica }: RunningNode): void {
+  #reconcile(machine: Machine, { replica }: RunningNode): void {
     const { service, member } = machine;
     const isWanted = this.wanted.has(machine);
     if (service === undefined) {

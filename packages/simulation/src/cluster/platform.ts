@@ -11,7 +11,7 @@ import { RESERVE_BYTES } from '../disk/disk-trouble.ts';
 import { SimulatedEngine } from '../disk/simulated-engine.ts';
 import type { World } from '../world/world.ts';
 import { type Hardware, NORMAL_MEMORY_SHARE } from './hardware.ts';
-import type { Life } from './life.ts';
+import type { Incarnation } from './life.ts';
 
 export const DATA_DIRECTORY = '/data';
 /** The root secret of every simulated cluster. */
@@ -64,13 +64,13 @@ export function configOf({ profile, seed }: World, hardware: Hardware): Omit<Nod
   };
 }
 
-export function platformOf(world: World, hardware: Hardware, life: Life, hooks: ProcessHooks): Platform {
+export function platformOf(world: World, hardware: Hardware, incarnation: Incarnation, hooks: ProcessHooks): Platform {
   const { network, profile, random } = world;
-  const storage = storagePorts(world, hardware, life, hooks.report);
+  const storage = storagePorts(world, hardware, incarnation, hooks.report);
   const { disk, randomBytes, yieldTurn } = storage;
   // Without a CPU clock, the stalls of a busy host count against the time limits of scripts, as the other seeds need.
-  const cpuClock = profile.faults.has('even-slowness') && { cpuMs: () => life.cpuMs };
-  const clock = world.host.slowDown({ ...hardware.clock.of(life), ...cpuClock });
+  const cpuClock = profile.faults.has('even-slowness') && { cpuMs: () => incarnation.cpuMs };
+  const clock = world.host.slowDown({ ...hardware.clock.of(incarnation), ...cpuClock });
   const peerIdOf = (key: Uint8Array): string => `peer-${Buffer.from(key).toString('hex')}`;
   const ballast = new Ballast(disk, DATA_DIRECTORY, profile.logSegmentBytes);
   const { directory: _, ...storageOverrides } = storage;
@@ -78,7 +78,7 @@ export function platformOf(world: World, hardware: Hardware, life: Life, hooks: 
     clock,
     random: random.product.next,
     randomBytes,
-    soon: soonOf(world, life),
+    soon: soonOf(world, incarnation),
     yieldTurn,
     disk,
     openDirectory: (path) => DataDirectory.openSimulated(disk, path),
@@ -91,9 +91,9 @@ export function platformOf(world: World, hardware: Hardware, life: Life, hooks: 
     async createHost({ listen, privateKey = randomBytes(KEY_BYTES) }) {
       const peerId = peerIdOf(privateKey);
       if (listen !== undefined) hooks.onListening?.(peerId);
-      return network.createHost({ name: hardware.name, life }, { peerId, ip: hardware.ip, address: listen });
+      return network.createHost({ name: hardware.name, incarnation }, { peerId, ip: hardware.ip, address: listen });
     },
-    placesOf: async (address) => [address],
+    resolveAddress: async (address) => [address],
     canConnect: async (address) => network.listenerAt(address) !== undefined,
     async openRedisPort({ listen }, backend, statistics) {
       const port = RedisPort.unbound(backend, statistics);
@@ -129,10 +129,10 @@ export function platformOf(world: World, hardware: Hardware, life: Life, hooks: 
   };
 }
 
-export function soonOf({ profile, random }: World, life: Life): Platform['soon'] {
+export function soonOf({ profile, random }: World, incarnation: Incarnation): Platform['soon'] {
   return (run) => {
-    if (profile.turnMsMax > 0) life.after(random.turns.between(0, profile.turnMsMax), run);
-    else void endOfTurn.then(() => life.isAlive && run());
+    if (profile.turnMsMax > 0) incarnation.after(random.turns.between(0, profile.turnMsMax), run);
+    else void endOfTurn.then(() => incarnation.isAlive && run());
   };
 }
 
@@ -156,15 +156,20 @@ export function observed<Ports extends Pick<StorageBootPorts, 'machineOptions'>>
 }
 
 /** The storage dependencies of a node or an offline command. */
-export function storagePorts(world: World, hardware: Hardware, life: Life, report: Logger): StorageBootPorts {
+export function storagePorts(
+  world: World,
+  hardware: Hardware,
+  incarnation: Incarnation,
+  report: Logger,
+): StorageBootPorts {
   const path = DATA_DIRECTORY;
   const { random, profile, counts } = world;
   const { blockBytes } = profile;
   const disk = hardware.disk.mount();
   const delay = (): Promise<void> => {
-    if (life.isAlive) world.triggers.fire('checkpoint', hardware.name);
-    if (life.isAlive) hardware.trouble.onEngineWrite?.();
-    return life.sleep(random.disk.between(0, profile.engineWriteMsMax));
+    if (incarnation.isAlive) world.triggers.fire('checkpoint', hardware.name);
+    if (incarnation.isAlive) hardware.diskHealth.onEngineWrite?.();
+    return incarnation.sleep(random.disk.between(0, profile.engineWriteMsMax));
   };
   return {
     disk,
@@ -184,7 +189,7 @@ export function storagePorts(world: World, hardware: Hardware, life: Life, repor
     randomBytes: random.product.bytes,
     hashBytes: checksum,
     // A real delay, so that entries are applied between the steps of a long job.
-    yieldTurn: () => new Promise((resolve) => life.after(1, resolve)),
+    yieldTurn: () => new Promise((resolve) => incarnation.after(1, resolve)),
     versions: { min: 1, max: hardware.version, ofCommand },
     logCacheBytes: profile.logCacheBytes,
     logKeepBytes: profile.logKeepBytes,

@@ -1,5 +1,5 @@
 import type { DiskOperation, MemoryDiskOptions } from '@holdfast/storage';
-import type { Life } from '../cluster/life.ts';
+import type { Incarnation } from '../cluster/life.ts';
 import type { Random } from '../world/random.ts';
 
 /** The duration of a sync on a healthy disk. */
@@ -11,10 +11,10 @@ const SLOW_SYNC_MS = 20;
 export const RESERVE_BYTES = 1_048_576;
 
 /** The active faults of one machine's disk. */
-export class DiskTrouble {
+export class DiskHealth {
   readonly #random: Random;
   /** The process that uses the disk. */
-  life: Life | undefined;
+  incarnation: Incarnation | undefined;
   /** Free space is below the reserve. */
   isLow = false;
   isFull = false;
@@ -35,7 +35,7 @@ export class DiskTrouble {
   /** Called in the event in which an operation takes effect. */
   onStep: ((operation: DiskOperation, path: string) => void) | undefined;
   /** The path of each slow sync that is running, and its process. */
-  readonly #slowSyncs = new Map<string, Life>();
+  readonly #slowSyncs = new Map<string, Incarnation>();
   #isHung = false;
   #waiting: (() => void)[] = [];
 
@@ -48,7 +48,8 @@ export class DiskTrouble {
   }
 
   hasSlowSyncOutside(directory: string): boolean {
-    for (const [path, life] of this.#slowSyncs) if (life.isAlive && !path.startsWith(directory)) return true;
+    for (const [path, incarnation] of this.#slowSyncs)
+      if (incarnation.isAlive && !path.startsWith(directory)) return true;
     return false;
   }
 
@@ -57,7 +58,7 @@ export class DiskTrouble {
     this.#isHung = true;
   }
 
-  letGo(): void {
+  unblock(): void {
     this.#isHung = false;
     for (const goOn of this.#waiting.splice(0)) goOn();
   }
@@ -69,7 +70,7 @@ export class DiskTrouble {
     this.slowMs = 0;
     this.syncMs = undefined;
     this.failsNextSync = false;
-    this.letGo();
+    this.unblock();
   }
 
   /** The hooks that inject these faults into a disk. The process can crash at the start or end of any operation. */
@@ -95,7 +96,7 @@ export class DiskTrouble {
   }
 
   #fault(operation: DiskOperation): string | undefined {
-    if (this.life?.effect() === false) return undefined;
+    if (this.incarnation?.effect() === false) return undefined;
     if (operation !== 'sync' || !this.failsNextSync) return undefined;
     this.failsNextSync = false;
     this.hasRefused = true;
@@ -103,20 +104,22 @@ export class DiskTrouble {
   }
 
   #delay(operation: DiskOperation, path: string): Promise<void> | undefined {
-    const { life } = this;
-    if (life === undefined) return undefined;
-    if (!life.isAlive) return new Promise(() => {});
+    const { incarnation } = this;
+    if (incarnation === undefined) return undefined;
+    if (!incarnation.isAlive) return new Promise(() => {});
     if (operation === 'sync') this.onSync();
     if (this.#isHung) {
-      return new Promise((resolve) => this.#waiting.push(() => life.enter(() => life.effect() && resolve())));
+      return new Promise((resolve) =>
+        this.#waiting.push(() => incarnation.enter(() => incarnation.effect() && resolve())),
+      );
     }
     const delayMs = this.#durationMs(operation, path);
     if (delayMs === 0) return undefined;
     if (operation === 'sync' && delayMs > SLOW_SYNC_MS) {
-      this.#slowSyncs.set(path, life);
-      life.after(delayMs, () => this.#slowSyncs.delete(path));
+      this.#slowSyncs.set(path, incarnation);
+      incarnation.after(delayMs, () => this.#slowSyncs.delete(path));
     }
-    return new Promise((resolve) => void life.after(delayMs, () => life.effect() && resolve()));
+    return new Promise((resolve) => void incarnation.after(delayMs, () => incarnation.effect() && resolve()));
   }
 
   #durationMs(operation: DiskOperation, path: string): number {

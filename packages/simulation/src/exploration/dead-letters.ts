@@ -12,8 +12,8 @@ export function isDead(receiver: LocalState, { message }: NetworkMessage, step: 
   if (term === 0 || receiver.disk.durableTerm < term) return false;
   const isOver = receiver.disk.durableTerm > term;
   const isLateVote = type === 'MsgVoteResp';
-  const isLateAnswer = type === 'MsgAppResp' && !(isLeader(receiver) && termOf(receiver) === term);
-  if (!isOver && !isLateVote && !isLateAnswer) return false;
+  const isLateResponse = type === 'MsgAppResp' && !(isLeader(receiver) && termOf(receiver) === term);
+  if (!isOver && !isLateVote && !isLateResponse) return false;
   const { after, sent } = step();
   return after === receiver && sent.length === 0;
 }

@@ -3,7 +3,7 @@ import { commitOf, isLeader, type LocalState, termOf } from './local-state.ts';
 import { upTo } from './log-prefix.ts';
 
 /** Describes a single-node invariant that the step violated, if any. */
-export function brokenPromise(
+export function brokenLocalInvariant(
   before: LocalState,
   after: LocalState,
   sent: readonly Message[],
@@ -28,14 +28,14 @@ export function brokenPromise(
     }
   }
   for (const message of sent) {
-    const problem = toldTooEarly(after, message);
+    const problem = sentBeforeDurable(after, message);
     if (problem !== undefined) return problem;
   }
   return undefined;
 }
 
 /** Describes the violation if a message depends on state that is not yet durable. */
-function toldTooEarly(
+function sentBeforeDurable(
   { node, disk, durable }: LocalState,
   { type, to, term, reject, index, logTerm }: Message,
 ): string | undefined {

@@ -10,7 +10,7 @@ import {
 } from '@holdfast/raft';
 import type { Event } from './event.ts';
 import { Interning } from './interning.ts';
-import { brokenPromise } from './local-promises.ts';
+import { brokenLocalInvariant } from './local-promises.ts';
 import { type LocalState, type LocalStep, logOf } from './local-state.ts';
 import { emptyLog, grow, type LogPrefix } from './log-prefix.ts';
 import type { NetworkMessage } from './network-message.ts';
@@ -78,7 +78,7 @@ export class LocalSteps {
       problem = `node ${before.node} stops: ${error instanceof Error ? error.message : error}`;
     }
     const after = problem === undefined ? this.#stateOf(draft) : before;
-    problem ??= brokenPromise(before, after, draft.sent, event.kind === 'crash');
+    problem ??= brokenLocalInvariant(before, after, draft.sent, event.kind === 'crash');
     const sent = draft.sent.map((message) => this.messages.of(message, (id) => ({ id, message })));
     return { after, sent, reads: draft.reads, problem };
   }

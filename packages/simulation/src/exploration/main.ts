@@ -76,26 +76,26 @@ function main(): number {
     const result = walk(scope, walks, new Random(number('seed', 1, SEED_MAX), 'walks'));
     return conclude(describeWalks(result, secondsSinceStart()), result.violation, 'nothing found');
   }
-  let toldAtSeconds = 0;
+  let reportedAtSeconds = 0;
   const result = explore(scope, (depth, states) => {
-    if (secondsSinceStart() - toldAtSeconds < 10) return;
-    toldAtSeconds = secondsSinceStart();
-    console.log(`  ${depth} events: ${format(states)} states after ${toldAtSeconds.toFixed(0)} s`);
+    if (secondsSinceStart() - reportedAtSeconds < 10) return;
+    reportedAtSeconds = secondsSinceStart();
+    console.log(`  ${depth} events: ${format(states)} states after ${reportedAtSeconds.toFixed(0)} s`);
   });
-  const praise = result.isComplete
+  const successText = result.isComplete
     ? 'holds'
     : 'nothing found, but not complete: raise --states or make the scope smaller';
-  return conclude(describeExploration(result, secondsSinceStart()), result.violation, praise);
+  return conclude(describeExploration(result, secondsSinceStart()), result.violation, successText);
 }
 
-function conclude(summary: string, violation: Violation | undefined, praise: string): number {
+function conclude(summary: string, violation: Violation | undefined, successText: string): number {
   console.log(summary);
   if (violation !== undefined) {
     console.log(`\n${violation.trace.join('\n')}\n\n${violation.problem}`);
     console.log('DOES NOT HOLD');
     return 1;
   }
-  console.log(praise);
+  console.log(successText);
   return 0;
 }
 

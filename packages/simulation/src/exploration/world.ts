@@ -93,8 +93,8 @@ export class Worlds {
       budget === undefined ? 0 : countUsed(used, budget),
     );
     if (problem !== undefined) return { problem };
-    const asked = event.kind === 'read' ? this.#histories.withRead(world.history) : world.history;
-    const observed = this.#histories.observe(asked, after, reads);
+    const historyBefore = event.kind === 'read' ? this.#histories.withRead(world.history) : world.history;
+    const observed = this.#histories.observe(historyBefore, after, reads);
     if (observed.problem !== undefined) return { problem: observed.problem };
     const locals = world.locals.map((local) => (local === before ? after : local));
     const broken = brokenInvariant(locals, after, observed.history);

@@ -55,7 +55,7 @@ export const clockFaults = {
       for (const { clock } of cluster.machines) clock.jump(byMs && byMs + ownErrorMs(nemesis));
     };
     const restartAll = (byMs: number): void => {
-      const machines = cluster.machines.filter(({ life }) => life !== undefined);
+      const machines = cluster.machines.filter(({ incarnation }) => incarnation !== undefined);
       for (const machine of machines) machine.crash();
       jump(byMs);
       for (const machine of machines) machine.start();
@@ -97,7 +97,7 @@ export const clockFaults = {
     if (isBusy(world)) return undefined;
     const { scheduler, random, counts } = world;
     const { nemesis } = random;
-    const machines = cluster.machines.filter(({ life }) => life !== undefined);
+    const machines = cluster.machines.filter(({ incarnation }) => incarnation !== undefined);
     const beforeMs = nemesis.pick(cluster.machines).clock.wallErrorMs;
     const isMinority = nemesis.chance(0.3);
     const first = nemesis.below(cluster.machines.length);

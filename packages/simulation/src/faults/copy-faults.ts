@@ -1,7 +1,7 @@
 import { type MemberInternals, startNodeOn } from '@holdfast/node/simulated';
 import { CopiedDirectoryError } from '@holdfast/replica';
 import { Hardware } from '../cluster/hardware.ts';
-import { Life } from '../cluster/life.ts';
+import { Incarnation } from '../cluster/life.ts';
 import type { Machine } from '../cluster/machine.ts';
 import { configOf, platformOf } from '../cluster/platform.ts';
 import { Violation } from '../invariants/violation.ts';
@@ -61,22 +61,22 @@ class Copy {
     const { network, random, scheduler } = world;
     const hardware = this.#hardware;
     network.setLink(hardware.name, this.#original.name, random.copies.chance(0.5) ? 'open' : 'broken');
-    const life = new Life(scheduler);
-    hardware.trouble.life = life;
+    const incarnation = new Incarnation(scheduler);
+    hardware.diskHealth.incarnation = incarnation;
     let outcome: 'was refused' | 'ran' | 'did not start' = 'did not start';
     const onMember = (copy: MemberInternals): void => {
       outcome = 'ran';
-      world.copyLives.add(copy.replica.trust.claim.life);
+      world.copyIncarnations.add(copy.replica.trust.claim.life);
     };
-    const platform = platformOf(world, hardware, life, { onMember, isCopy: true, report: () => {} });
+    const platform = platformOf(world, hardware, incarnation, { onMember, isCopy: true, report: () => {} });
     const config = { ...configOf(world, hardware), name: this.#original.name, join: [], log: () => {} };
     startNodeOn(platform, config).catch((error: unknown) => {
-      if (error instanceof CopiedDirectoryError && life.isAlive && outcome !== 'ran') outcome = 'was refused';
+      if (error instanceof CopiedDirectoryError && incarnation.isAlive && outcome !== 'ran') outcome = 'was refused';
     });
     await scheduler.sleep(random.copies.between(10, 600));
-    life.end();
+    incarnation.end();
     hardware.disk.crash(random.copies.next);
-    network.leave(life, false);
+    network.leave(incarnation, false);
     return outcome;
   }
 }

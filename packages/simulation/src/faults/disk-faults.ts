@@ -8,7 +8,7 @@ const MEMORY_MS = 7_000;
 export const diskFaults = {
   'fsync-error': (target) => {
     const machine = victim(target);
-    if (machine !== undefined) machine.trouble.failsNextSync = true;
+    if (machine !== undefined) machine.diskHealth.failsNextSync = true;
     return undefined;
   },
 
@@ -17,34 +17,34 @@ export const diskFaults = {
     const { machines } = target.cluster;
     // If all disks are hit, they only run low: without a majority that can write, nothing would be tested.
     const areAll = nemesis.chance(0.25);
-    const troubles = (areAll ? machines : [nemesis.pick(machines)]).map(({ trouble }) => trouble);
+    const disks = (areAll ? machines : [nemesis.pick(machines)]).map(({ diskHealth }) => diskHealth);
     const isFull = !areAll && nemesis.chance(0.7);
-    for (const trouble of troubles) {
-      trouble.isLow = true;
-      trouble.isFull = isFull;
+    for (const diskHealth of disks) {
+      diskHealth.isLow = true;
+      diskHealth.isFull = isFull;
     }
     return () => {
-      for (const trouble of troubles) {
-        trouble.isLow = false;
-        trouble.isFull = false;
+      for (const diskHealth of disks) {
+        diskHealth.isLow = false;
+        diskHealth.isFull = false;
       }
     };
   },
 
   'slow-disk': (target) => {
     const { nemesis } = target.world.random;
-    const { trouble } = victim(target) ?? nemesis.pick(target.cluster.machines);
-    trouble.slowPath = DATA_DIRECTORY + nemesis.pick(['', '', '/log', '/log', '/engine', '/snapshots']);
-    trouble.slowMs = nemesis.pick([10, 60, 300]);
+    const { diskHealth } = victim(target) ?? nemesis.pick(target.cluster.machines);
+    diskHealth.slowPath = DATA_DIRECTORY + nemesis.pick(['', '', '/log', '/log', '/engine', '/snapshots']);
+    diskHealth.slowMs = nemesis.pick([10, 60, 300]);
     return () => {
-      trouble.slowMs = 0;
+      diskHealth.slowMs = 0;
     };
   },
 
   'hung-disk': (target) => {
-    const trouble = victim(target)?.trouble;
-    trouble?.hang();
-    return () => trouble?.letGo();
+    const diskHealth = victim(target)?.diskHealth;
+    diskHealth?.hang();
+    return () => diskHealth?.unblock();
   },
 
   /** Crashes a node and flips a bit in one of its files. */
@@ -124,14 +124,20 @@ function rollBack({ world, operator }: Target, machine: Machine): void {
     machine.crash();
     const downAtMs = scheduler.nowMs;
     const others = [...operator.wanted].filter((other) => other !== machine);
-    const lives = others.map(({ life, node }) => (node === undefined ? undefined : life));
+    const incarnations = others.map(({ incarnation, node }) => (node === undefined ? undefined : incarnation));
     scheduler.after(MEMORY_MS, () => {
       if (machine.member?.nonce !== member.nonce || world.hasHealed) return;
-      const haveRun = others.every(({ life, trouble }, i) => {
-        if (life === undefined || life !== lives[i] || life.isPaused || life.resumedAtMs > downAtMs) return false;
-        return !trouble.isHung && !trouble.isFull;
+      const haveRun = others.every(({ incarnation, diskHealth }, i) => {
+        if (
+          incarnation === undefined ||
+          incarnation !== incarnations[i] ||
+          incarnation.isPaused ||
+          incarnation.resumedAtMs > downAtMs
+        )
+          return false;
+        return !diskHealth.isHung && !diskHealth.isFull;
       });
-      if (machine.life === undefined && haveRun && operator.wanted.size === others.length + 1) {
+      if (machine.incarnation === undefined && haveRun && operator.wanted.size === others.length + 1) {
         machine.rollBack(copy);
       }
       machine.isMarked = false;

@@ -44,11 +44,11 @@ export const electionFaults = {
     if (leader === undefined || cluster.running.length < 3 || world.network.interceptor !== undefined) return undefined;
     const { id, term } = leader.node.replica.raft;
     const isFirstUnheard = nemesis.pick([hasEntries, isCommitNotice]);
-    const trouble = isFirstUnheard === hasEntries && nemesis.chance(0.5) ? leader.machine.trouble : undefined;
+    const diskHealth = isFirstUnheard === hasEntries && nemesis.chance(0.5) ? leader.machine.diskHealth : undefined;
     /** The held deliveries, by receiver. */
     const held = new Map<NodeId, (() => void)[]>();
     const informed = new Set<NodeId>();
-    trouble?.hang();
+    diskHealth?.hang();
     const end = intercept(target, (messages, deliver, from, to) => {
       if (from === id && !informed.has(to) && (held.size > 0 || messages.some(isFirstUnheard))) {
         held.set(to, [...(held.get(to) ?? []), deliver]);
@@ -57,7 +57,7 @@ export const electionFaults = {
       deliver();
       if (informed.has(to) || !messages.some((message) => hasEntries(message) && message.term > term)) return;
       informed.add(to);
-      if (to === id) trouble?.letGo();
+      if (to === id) diskHealth?.unblock();
       world.scheduler.after(nemesis.between(0, LATE_MS_MAX), () => {
         for (const deliverLate of held.get(to) ?? []) deliverLate();
         if (informed.size >= cluster.running.length - 1) end();
@@ -65,7 +65,7 @@ export const electionFaults = {
     });
     world.scheduler.after(DEPOSAL_TIMEOUTS * electionTimeoutMs(world.profile.tickMs), () => {
       end();
-      trouble?.letGo();
+      diskHealth?.unblock();
     });
     return undefined;
   },

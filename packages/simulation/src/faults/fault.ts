@@ -16,11 +16,11 @@ export type Fault = (target: Target) => (() => void) | undefined;
 
 /** Picks a running machine: `aim` if possible, or else a random one, favoring the leader. */
 export function victim({ world, cluster, aim }: Target): Machine | undefined {
-  if (aim?.life !== undefined) return aim;
+  if (aim?.incarnation !== undefined) return aim;
   const { nemesis } = world.random;
   const { leader, machines } = cluster;
   if (leader !== undefined && nemesis.chance(0.4)) return leader.machine;
-  const alive = machines.filter(({ life }) => life !== undefined);
+  const alive = machines.filter(({ incarnation }) => incarnation !== undefined);
   return alive.length === 0 ? undefined : nemesis.pick(alive);
 }
 

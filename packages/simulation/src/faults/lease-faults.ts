@@ -31,11 +31,11 @@ export const leaseFaults = {
       }
       scheduler.after(CAMPAIGN_EVERY_MS, campaign);
       if (followers.length === 0) return;
-      const { node, life } = nemesis.pick(followers);
-      if (node === undefined || life?.isPaused !== false) return;
+      const { node, incarnation } = nemesis.pick(followers);
+      if (node === undefined || incarnation?.isPaused !== false) return;
       const { replica } = node;
       if (replica.raft.lead !== id && replica.raft.lead !== 0) return;
-      life.enter(() => {
+      incarnation.enter(() => {
         replica.raft.forgetLeader();
         if (replica.raft.state !== 'StateCandidate') replica.raft.campaign();
         replica.onUnreachable(id);
@@ -64,7 +64,7 @@ export const leaseFaults = {
     });
     const abortMs = nemesis.between(5, 100);
     const to = nemesis.pick(others);
-    leader.machine.life?.enter(() => void replica.transferLeadership(to, abortMs));
+    leader.machine.incarnation?.enter(() => void replica.transferLeadership(to, abortMs));
     scheduler.after(abortMs + nemesis.between(0, 200), () => {
       isCutOff = true;
       for (const deliver of held) deliver();

@@ -18,8 +18,8 @@ export const unsettlingFaults: readonly FaultKind[] = [
   'upgrade',
 ];
 
-export const ways = ['dead', 'dead', 'paused', 'stalled', 'broken', 'deaf', 'mute'] as const;
-type Way = (typeof ways)[number];
+export const failureModes = ['dead', 'dead', 'paused', 'stalled', 'broken', 'deaf', 'mute'] as const;
+type FailureMode = (typeof failureModes)[number];
 const CUT_AGAIN_MS = 50;
 
 interface LostMinority {
@@ -37,10 +37,10 @@ export function loseMinority(target: Target): LostMinority | undefined {
   while (2 * (rest.size - 1) > operator.wanted.size) {
     const leader = cluster.leader?.machine;
     const machine = leader !== undefined && rest.has(leader) && nemesis.chance(0.6) ? leader : nemesis.pick([...rest]);
-    const way = nemesis.pick(ways);
+    const mode = nemesis.pick(failureModes);
     rest.delete(machine);
-    world.trace.line('nemesis', () => `${machine.who} stays ${way}`);
-    ends.push(breakMachine(target, machine, way));
+    world.trace.line('nemesis', () => `${machine.who} stays ${mode}`);
+    ends.push(breakMachine(target, machine, mode));
   }
   if (ends.length === 0) return undefined;
   world.counts.lostMinorities += 1;
@@ -51,9 +51,9 @@ export function loseMinority(target: Target): LostMinority | undefined {
 }
 
 /** @returns a function that ends the fault, but neither starts the node nor opens its links */
-export function breakMachine(target: Target, machine: Machine, way: Way): () => void {
-  const { life, service } = machine;
-  switch (way) {
+export function breakMachine(target: Target, machine: Machine, mode: FailureMode): () => void {
+  const { incarnation, service } = machine;
+  switch (mode) {
     case 'dead':
       machine.service = () => undefined;
       machine.crash();
@@ -61,14 +61,14 @@ export function breakMachine(target: Target, machine: Machine, way: Way): () => 
         machine.service = service;
       };
     case 'paused':
-      life?.pause();
-      return () => life?.resume();
+      incarnation?.pause();
+      return () => incarnation?.resume();
     case 'deaf':
       return cutOff(target, machine, 'stalled', 'open');
     case 'mute':
       return cutOff(target, machine, 'open', 'stalled');
     default:
-      return cutOff(target, machine, way, way);
+      return cutOff(target, machine, mode, mode);
   }
 }
 

@@ -1,11 +1,11 @@
 /** Every disk but one is destroyed, and the operator recovers the cluster from the survivor. */
 import { openSurvivor, planRecovery, recover, type StorageBootPorts } from '@holdfast/replica';
 import { type NodeRecord, readNodeRecord, settleRecovery } from '@holdfast/storage';
-import { Life } from '../cluster/life.ts';
+import { Incarnation } from '../cluster/life.ts';
 import type { Machine } from '../cluster/machine.ts';
 import { observed, storagePorts } from '../cluster/platform.ts';
 import { Checker } from '../invariants/checker.ts';
-import { ClusterTime } from '../invariants/cluster-time.ts';
+import { TimeChecker } from '../invariants/cluster-time.ts';
 import { Violation } from '../invariants/violation.ts';
 import type { World } from '../world/world.ts';
 import type { Target } from './fault.ts';
@@ -43,7 +43,7 @@ export function destroyQuorum({ world, cluster, operator }: Target): Disaster | 
   );
   for (const other of cluster.machines) if (other !== machine) other.clear();
   machine.crash();
-  machine.trouble.heal();
+  machine.diskHealth.heal();
   // Without its service the machine ignores pending restarts.
   const { service } = machine;
   machine.service = undefined;
@@ -62,19 +62,19 @@ export async function recoverCluster(world: World, disaster: Disaster): Promise<
         world.trace.line(machine.name, () => 'crashes during the recovery');
         if (nemesis.chance(0.5)) machine.disk.kill();
         else machine.disk.crash(disk.next);
-        life.end();
+        incarnation.end();
         resolve(false);
       };
-      const life = new Life(world.scheduler, () => {}, crash);
-      machine.trouble.life = life;
-      if (crashes > 0) life.crashAtEffect(1 + nemesis.below(EFFECTS_MAX));
-      attempt(world, disaster, life).then(() => resolve(true), reject);
+      const incarnation = new Incarnation(world.scheduler, () => {}, crash);
+      machine.diskHealth.incarnation = incarnation;
+      if (crashes > 0) incarnation.crashAtEffect(1 + nemesis.below(EFFECTS_MAX));
+      attempt(world, disaster, incarnation).then(() => resolve(true), reject);
     });
   }
   world.counts[isLossless ? 'losslessRecoveries' : 'lossyRecoveries'] += 1;
   // Raft's invariants hold within one epoch.
   world.checker = new Checker();
-  world.time = new ClusterTime();
+  world.time = new TimeChecker();
   world.leader = undefined;
   machine.service = service;
   machine.start();
@@ -92,18 +92,18 @@ async function onCopy<T>(
   run: (ports: StorageBootPorts, record: NodeRecord) => Promise<T>,
 ): Promise<T> {
   const copy = machine.disk.copy();
-  const life = new Life(world.scheduler);
-  machine.trouble.life = life;
-  const ports = offlinePorts(world, machine, life);
+  const incarnation = new Incarnation(world.scheduler);
+  machine.diskHealth.incarnation = incarnation;
+  const ports = offlinePorts(world, machine, incarnation);
   const result = await run(ports, await recordIn(ports));
-  life.end();
+  incarnation.end();
   machine.disk.kill();
   machine.disk.restore(copy);
   return result;
 }
 
-async function attempt(world: World, { machine, isLossless }: Disaster, life: Life): Promise<void> {
-  const offline = offlinePorts(world, machine, life);
+async function attempt(world: World, { machine, isLossless }: Disaster, incarnation: Incarnation): Promise<void> {
+  const offline = offlinePorts(world, machine, incarnation);
   // After a loss, the survivor's log may continue with entries of an older term, which the model has seen replaced.
   const ports = isLossless ? observed(world, offline) : offline;
   const { disk, directory } = ports;
@@ -115,9 +115,9 @@ async function attempt(world: World, { machine, isLossless }: Disaster, life: Li
   await recover(ports, survivor, planRecovery(survivor, { wallMs: machine.clock.wallMs, dropSessions: !isLossless }));
 }
 
-function offlinePorts(world: World, machine: Machine, life: Life): StorageBootPorts {
-  return storagePorts(world, machine, life, (level, message) => {
-    if (level === 'error' && life.isAlive) world.fail(new Violation('checkpoints are intact', message));
+function offlinePorts(world: World, machine: Machine, incarnation: Incarnation): StorageBootPorts {
+  return storagePorts(world, machine, incarnation, (level, message) => {
+    if (level === 'error' && incarnation.isAlive) world.fail(new Violation('checkpoints are intact', message));
   });
 }
 

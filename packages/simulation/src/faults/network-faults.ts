@@ -1,18 +1,18 @@
 import type { Machine } from '../cluster/machine.ts';
 import type { LinkState } from '../host/link.ts';
-import { trappedProtocols, type Weather } from '../host/network.ts';
+import { type NetworkConditions, trappedProtocols } from '../host/network.ts';
 import { type Fault, installed, type Target } from './fault.ts';
 
 const FAILOVER_MS_MAX = 3_000;
 const REOPEN_MS_MAX = 700;
 
 export const networkFaults = {
-  loss: ({ world }) => changeWeather(world, { lost: world.random.nemesis.pick([0.01, 0.1, 0.4]) }),
-  duplication: ({ world }) => changeWeather(world, { duplicated: world.random.nemesis.pick([0.05, 0.5]) }),
-  reordering: ({ world }) => changeWeather(world, { reorderMsMax: 40 }),
-  stragglers: ({ world }) => changeWeather(world, { straggling: world.random.nemesis.pick([0.05, 0.3, 0.6]) }),
-  delay: ({ world }) => changeWeather(world, { delayMsMax: world.random.nemesis.pick([20, 100, 600]) }),
-  unnoticed: ({ world }) => changeWeather(world, { noticed: world.random.nemesis.pick([0, 0.5]) }),
+  loss: ({ world }) => changeConditions(world, { lost: world.random.nemesis.pick([0.01, 0.1, 0.4]) }),
+  duplication: ({ world }) => changeConditions(world, { duplicated: world.random.nemesis.pick([0.05, 0.5]) }),
+  reordering: ({ world }) => changeConditions(world, { reorderMsMax: 40 }),
+  stragglers: ({ world }) => changeConditions(world, { straggling: world.random.nemesis.pick([0.05, 0.3, 0.6]) }),
+  delay: ({ world }) => changeConditions(world, { delayMsMax: world.random.nemesis.pick([20, 100, 600]) }),
+  unnoticed: ({ world }) => changeConditions(world, { noticed: world.random.nemesis.pick([0, 0.5]) }),
 
   /** Streams break at random for a while, and so does the next bootstrap request, join and snapshot transfer. */
   'stream-reset': ({ world }) => {
@@ -22,7 +22,7 @@ export const networkFaults = {
       const framesMax = protocol === 'snapshot' ? 24 : nemesis.pick([4, 4, 24]);
       world.network.traps.set(protocol, nemesis.below(framesMax));
     }
-    return changeWeather(world, { streamResets: nemesis.pick([0.03, 0.1, 0.3]) });
+    return changeConditions(world, { streamResets: nemesis.pick([0.03, 0.1, 0.3]) });
   },
 
   /** Splits the machines into two groups that cannot communicate. */
@@ -82,18 +82,18 @@ export const networkFaults = {
   clog: (target) => setLinks(target, 'stalled', () => target.world.random.nemesis.chance(0.3)),
 } satisfies Record<string, Fault>;
 
-function changeWeather({ network }: Target['world'], change: Partial<Weather>): () => void {
-  const before = network.weather;
-  network.weather = { ...before, ...change };
+function changeConditions({ network }: Target['world'], change: Partial<NetworkConditions>): () => void {
+  const before = network.conditions;
+  network.conditions = { ...before, ...change };
   return () => {
-    const now: Record<string, unknown> = { ...network.weather };
-    for (const key of Object.keys(change) as (keyof Weather)[]) now[key] = before[key];
-    network.weather = now as unknown as Weather;
+    const now: Record<string, unknown> = { ...network.conditions };
+    for (const key of Object.keys(change) as (keyof NetworkConditions)[]) now[key] = before[key];
+    network.conditions = now as unknown as NetworkConditions;
   };
 }
 
 function kindOfCut({ world: { network, random } }: Target): LinkState {
-  return random.nemesis.chance(0.6 * network.weather.noticed) ? 'broken' : random.nemesis.pick(['stalled', 'lossy']);
+  return random.nemesis.chance(0.6 * network.conditions.noticed) ? 'broken' : random.nemesis.pick(['stalled', 'lossy']);
 }
 
 function setLinks(target: Target, state: LinkState, isChosen: (from: Machine, to: Machine) => boolean): () => void {

@@ -36,7 +36,7 @@ export const processFaults = {
 
   /** A crash between any two effects: writes, fsyncs, frames or replies. */
   'crash-at-effect': (target) =>
-    down(target, (machine) => machine.life?.crashAtEffect(1 + target.world.random.nemesis.below(EFFECTS_MAX))),
+    down(target, (machine) => machine.incarnation?.crashAtEffect(1 + target.world.random.nemesis.below(EFFECTS_MAX))),
 
   /** Power cuts during a few of the next fsyncs, the only time when a write can be torn. */
   'crash-in-sync': ({ world, cluster }) => {
@@ -69,9 +69,9 @@ export const processFaults = {
     const { random, scheduler, counts } = target.world;
     const machine = victim(target);
     if (machine === undefined) return undefined;
-    machine.trouble.onEngineWrite = () => {
+    machine.diskHealth.onEngineWrite = () => {
       if (random.nemesis.chance(0.7)) return;
-      machine.trouble.onEngineWrite = undefined;
+      machine.diskHealth.onEngineWrite = undefined;
       if (random.nemesis.chance(0.5)) machine.kill();
       else machine.crash();
       counts.crashes += 1;
@@ -84,7 +84,9 @@ export const processFaults = {
   'crash-many': (target) => {
     const { nemesis } = target.world.random;
     const share = nemesis.pick([0.5, 0.7, 1]);
-    const chosen = target.cluster.machines.filter(({ life }) => life !== undefined && nemesis.chance(share));
+    const chosen = target.cluster.machines.filter(
+      ({ incarnation }) => incarnation !== undefined && nemesis.chance(share),
+    );
     for (const machine of chosen) machine.crash();
     target.world.counts.crashes += chosen.length;
     return () => {
@@ -94,9 +96,9 @@ export const processFaults = {
 
   pause: (target) => {
     const machine = victim(target);
-    const life = machine?.life;
-    life?.pause();
-    return () => life?.resume();
+    const incarnation = machine?.incarnation;
+    incarnation?.pause();
+    return () => incarnation?.resume();
   },
 } satisfies Record<string, Fault>;
 

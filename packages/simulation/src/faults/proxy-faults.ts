@@ -10,17 +10,17 @@ export const proxyFaults = {
   'proxy-crash': (target) => {
     const { nemesis } = target.world.random;
     const proxy = someProxy(target);
-    const way = nemesis.pick(['kill', 'power cut', 'at an effect', 'restart']);
-    if (way === 'at an effect') proxy?.life?.crashAtEffect(1 + nemesis.below(EFFECTS_MAX));
-    else if (way === 'restart') void proxy?.stop().then(() => proxy.start());
-    else proxy?.crash(way === 'power cut');
+    const mode = nemesis.pick(['kill', 'power cut', 'at an effect', 'restart']);
+    if (mode === 'at an effect') proxy?.incarnation?.crashAtEffect(1 + nemesis.below(EFFECTS_MAX));
+    else if (mode === 'restart') void proxy?.stop().then(() => proxy.start());
+    else proxy?.crash(mode === 'power cut');
     return () => proxy?.start();
   },
 
   'proxy-pause': (target) => {
-    const life = someProxy(target)?.life;
-    life?.pause();
-    return () => life?.resume();
+    const incarnation = someProxy(target)?.incarnation;
+    incarnation?.pause();
+    return () => incarnation?.resume();
   },
 
   /** A proxy loses some nodes or all. Often only their responses are held up, so that its writes take effect. */
@@ -30,15 +30,15 @@ export const proxyFaults = {
     const proxy = someProxy(target);
     if (proxy === undefined) return undefined;
     const share = nemesis.pick([0.5, 1]);
-    const way = nemesis.pick(['responses', 'responses', 'requests', 'both', 'broken']);
+    const mode = nemesis.pick(['responses', 'responses', 'requests', 'both', 'broken']);
     counts.proxyPartitions += 1;
     const lengthMs = Math.min(nemesis.pick(CUTS_MS), 0.6 * profile.faultMs);
     for (const { name } of installed(target).filter((node) => node === target.aim || nemesis.chance(share))) {
       const setLinks = (state: 'open' | 'stalled' | 'broken'): void => {
-        if (way !== 'responses') network.setLink(proxy.name, name, state);
-        if (way !== 'requests') network.setLink(name, proxy.name, state);
+        if (mode !== 'responses') network.setLink(proxy.name, name, state);
+        if (mode !== 'requests') network.setLink(name, proxy.name, state);
       };
-      setLinks(way === 'broken' ? 'broken' : 'stalled');
+      setLinks(mode === 'broken' ? 'broken' : 'stalled');
       // Reopen the links at different times, so that requests held on one arrive after later requests on another.
       scheduler.after(nemesis.between(0.8, 1.2) * lengthMs, () => setLinks('open'));
     }

@@ -19,10 +19,10 @@ export interface Slowness {
 export function throttledDisk({ random }: World, syncMs: number): Slowness {
   return {
     description: `fsyncs of ${Math.round(syncMs)} ms`,
-    begin({ trouble }) {
-      trouble.syncMs = () => syncMs * random.disk.between(0.9, 1.2);
+    begin({ diskHealth }) {
+      diskHealth.syncMs = () => syncMs * random.disk.between(0.9, 1.2);
       return () => {
-        trouble.syncMs = undefined;
+        diskHealth.syncMs = undefined;
       };
     },
   };
@@ -40,10 +40,10 @@ export function shortOfCpu(
     begin(machine) {
       let resume: (() => void) | undefined;
       const stop = (): void => {
-        const { life } = machine;
-        life?.pause();
-        if (life !== undefined && reason === 'busy') life.cpuMs += share * periodMs;
-        resume = () => life?.resume();
+        const { incarnation } = machine;
+        incarnation?.pause();
+        if (incarnation !== undefined && reason === 'busy') incarnation.cpuMs += share * periodMs;
+        resume = () => incarnation?.resume();
         timer = scheduler.after(share * periodMs, run);
       };
       const run = (): void => {
@@ -120,7 +120,7 @@ export function slowDown({ trace, slowMachines }: World, machine: Machine, slown
 }
 
 /** @param draw gets a function that picks an amount, with every order of magnitude equally likely */
-function lasting(draw: (world: World, between: (min: number, max: number) => number) => Slowness): Fault {
+function slowFault(draw: (world: World, between: (min: number, max: number) => number) => Slowness): Fault {
   return (target) => {
     const { world } = target;
     const { nemesis } = world.random;
@@ -134,10 +134,10 @@ function lasting(draw: (world: World, between: (min: number, max: number) => num
 
 /** The amounts range from those that nobody notices to those that cause elections. */
 export const slowFaults = {
-  'throttled-disk': lasting((world, between) => throttledDisk(world, between(12, 900))),
-  'starved-cpu': lasting((world, between) => shortOfCpu(world, 1 - between(0.01, 0.7), 'starved')),
-  'slow-links': lasting((world, between) =>
+  'throttled-disk': slowFault((world, between) => throttledDisk(world, between(12, 900))),
+  'starved-cpu': slowFault((world, between) => shortOfCpu(world, 1 - between(0.01, 0.7), 'starved')),
+  'slow-links': slowFault((world, between) =>
     world.random.nemesis.chance(0.5) ? packetLoss(world, between(0.02, 0.3)) : congestion(world, between(10, 300)),
   ),
-  bandwidth: lasting((world, between) => limitedBandwidth(world, between(8_000, 1_000_000))),
+  bandwidth: slowFault((world, between) => limitedBandwidth(world, between(8_000, 1_000_000))),
 } satisfies Record<string, Fault>;

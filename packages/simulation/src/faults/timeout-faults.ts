@@ -3,7 +3,7 @@
  * its sender has done since giving up.
  */
 import type { Machine } from '../cluster/machine.ts';
-import type { Link } from '../host/link.ts';
+import type { NetworkLink } from '../host/link.ts';
 import { type Fault, installed, type Target, victim } from './fault.ts';
 
 /** Retry intervals and timeouts lie between 100 ms and 5 s. */
@@ -59,20 +59,20 @@ function withholdResponses(target: Target, machine: Machine, kind: 'write' | 're
   const machines = installed(target);
   const links = linksOf(target, machine, 'to');
   // Outages that overlap would leave no time for requests.
-  if (machines.some(({ trouble }) => trouble.isHung) || links.some(({ isBlocked }) => isBlocked)) return;
+  if (machines.some(({ diskHealth }) => diskHealth.isHung) || links.some(({ isBlocked }) => isBlocked)) return;
   const hangsDisks = machines.length === 1 || (kind === 'write' && random.nemesis.chance(0.3));
   trace.line('nemesis', () => `a ${kind} of ${machine.who} times out: ${hangsDisks ? 'disks hang' : 'it is deaf'}`);
   counts.outages += 1;
-  if (hangsDisks) for (const { trouble } of machines) trouble.hang();
+  if (hangsDisks) for (const { diskHealth } of machines) diskHealth.hang();
   else for (const link of links) link.state = 'stalled';
   scheduler.after(random.nemesis.pick(OUTAGES_MS), () => {
-    if (hangsDisks) for (const { trouble } of machines) trouble.letGo();
+    if (hangsDisks) for (const { diskHealth } of machines) diskHealth.unblock();
     else for (const link of links) link.state = 'open';
   });
 }
 
 /** The machine's links to or from its peers. Outbound links include those to native clients and proxies. */
-function linksOf(target: Target, { name }: Machine, direction: 'to' | 'from'): Link[] {
+function linksOf(target: Target, { name }: Machine, direction: 'to' | 'from'): NetworkLink[] {
   const { network, proxies } = target.world;
   const peers = installed(target).flatMap((other) => (other.name === name ? [] : other.name));
   if (direction === 'to') return peers.map((peer) => network.link(peer, name));

@@ -25,26 +25,26 @@ interface Task {
   readonly readers: readonly string[] | undefined;
 }
 
-type Told =
+type WorkerMessage =
   | { readonly type: 'input'; readonly reader: string; readonly number: number }
   | { readonly type: 'finding'; readonly finding: FuzzFinding; readonly number: number }
   | { readonly type: 'end'; readonly inputs: number; readonly summary: readonly string[] };
 
 async function fuzzAll({ seed, count, readers: wanted }: Task): Promise<void> {
-  const tell = (told: Told) => process.send?.(told);
+  const send = (message: WorkerMessage) => process.send?.(message);
   const readers = await fuzzReaders(new Random(seed, 'good files'));
   const chosen = readers.filter(({ name }) => wanted === undefined || wanted.includes(name));
   const summary: string[] = [];
   for (const reader of chosen) {
     const tally = newTally(reader.name);
     for (let number = 0; number < count; number += 1) {
-      if (number % 16 === 0) tell({ type: 'input', reader: reader.name, number });
+      if (number % 16 === 0) send({ type: 'input', reader: reader.name, number });
       const finding = await fuzzOnce(reader, seed, number, tally);
-      if (finding !== undefined) tell({ type: 'finding', finding, number });
+      if (finding !== undefined) send({ type: 'finding', finding, number });
     }
     summary.push(describe(tally));
   }
-  tell({ type: 'end', inputs: count * chosen.length, summary });
+  send({ type: 'end', inputs: count * chosen.length, summary });
 }
 
 async function main(): Promise<number> {
@@ -64,7 +64,7 @@ async function main(): Promise<number> {
   const child = fork(fileURLToPath(import.meta.url), [JSON.stringify(task)], { execArgv: process.execArgv });
   let findings = 0;
   let last = 'making the good files';
-  const end = await new Promise<Extract<Told, { type: 'end' }> | undefined>((resolve, reject) => {
+  const end = await new Promise<Extract<WorkerMessage, { type: 'end' }> | undefined>((resolve, reject) => {
     let timer: NodeJS.Timeout;
     const watch = () => {
       clearTimeout(timer);
@@ -72,16 +72,16 @@ async function main(): Promise<number> {
     };
     watch();
     child.on('exit', (code) => reject(new Error(`the readers' process ended with ${code} at ${last}`)));
-    child.on('message', (told: Told) => {
+    child.on('message', (message: WorkerMessage) => {
       watch();
-      if (told.type === 'input') last = `input ${told.number} or one of the next, ${told.reader}`;
-      else if (told.type === 'finding') {
+      if (message.type === 'input') last = `input ${message.number} or one of the next, ${message.reader}`;
+      else if (message.type === 'finding') {
         findings += 1;
-        const { reader, mutation, problem } = told.finding;
-        console.log(`input ${told.number}, ${reader}: ${mutation.path}: ${mutation.what}\n  ${problem}`);
+        const { reader, mutation, problem } = message.finding;
+        console.log(`input ${message.number}, ${reader}: ${mutation.path}: ${mutation.what}\n  ${problem}`);
       } else {
         clearTimeout(timer);
-        resolve(told);
+        resolve(message);
       }
     });
   });

@@ -110,8 +110,8 @@ function remove(bytes: Uint8Array, random: Random): ReturnType<Change> {
 /** Copies valid bytes to a wrong offset, which a checksum of the contents alone would miss. */
 function copyWithin(bytes: Uint8Array, random: Random): ReturnType<Change> {
   const align = random.pick([1, 8, 512]);
-  const place = () => align * random.below(Math.ceil(bytes.length / align));
-  const [from, at] = [place(), place()];
+  const randomOffset = () => align * random.below(Math.ceil(bytes.length / align));
+  const [from, at] = [randomOffset(), randomOffset()];
   const length = Math.min(1 + random.below(2_048), bytes.length - Math.max(from, at));
   return [
     bytes.slice().copyWithin(at, from, from + length),

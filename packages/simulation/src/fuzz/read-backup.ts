@@ -14,14 +14,14 @@ export async function backupReader(name: string, random: Random, keyring?: Keyri
   const ports = { directory: DIRECTORY, keyring, randomBytes: random.bytes };
   const backup = await BackupDirectory.open({ disk, ...ports });
   const chunks = Array.from({ length: 6 }, (_, i) => random.bytes(50 + i * 300));
-  const facts = { clusterId: 'cluster', chainId: 'b', term: 3, machineVersion: 1, sessions: 9, shardsDigest: 77 };
+  const info = { clusterId: 'cluster', chainId: 'b', term: 3, machineVersion: 1, sessions: 9, shardsDigest: 77 };
   for (const number of [1, 2]) {
-    const writer = await backup.begin({ ...facts, index: number * 100, revision: number * 10, logTimeMs: number });
+    const writer = await backup.begin({ ...info, index: number * 100, revision: number * 10, logTimeMs: number });
     for (const chunk of chunks) await writer.write(chunk);
     await writer.commit();
   }
-  const { links } = await BackupDirectory.open({ disk, ...ports });
-  const good = { links: JSON.stringify(links), bytes: Buffer.concat(chunks), copy: disk.copy() };
+  const { links: parts } = await BackupDirectory.open({ disk, ...ports });
+  const good = { links: JSON.stringify(parts), bytes: Buffer.concat(chunks), copy: disk.copy() };
   return {
     name,
     files: good.copy.files,
@@ -30,10 +30,10 @@ export async function backupReader(name: string, random: Random, keyring?: Keyri
       changed.restore({ files: changedFiles, directories: good.copy.directories });
       const opened = await BackupDirectory.open({ disk: changed, ...ports });
       if (JSON.stringify(opened.links) !== good.links) return `its links are ${JSON.stringify(opened.links)}`;
-      for (const link of opened.links) {
+      for (const part of opened.links) {
         const found: Uint8Array[] = [];
-        for await (const chunk of opened.read(link)) found.push(chunk);
-        if (Buffer.compare(Buffer.concat(found), good.bytes) !== 0) return `link ${link.number} holds something else`;
+        for await (const chunk of opened.read(part)) found.push(chunk);
+        if (Buffer.compare(Buffer.concat(found), good.bytes) !== 0) return `link ${part.number} holds something else`;
       }
       return undefined;
     },

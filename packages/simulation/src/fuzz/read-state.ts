@@ -42,7 +42,12 @@ export async function stateReader(name: string): Promise<FuzzReader> {
     ...Array.from({ length: SESSIONS - basicKinds.length }, (_, i) => storeOf(i)),
   ];
   for (const [i, command] of writes.entries()) {
-    const identity = { clientId: new Uint8Array(16).fill(i % 5), bornMs: 1_000, sequence: 1 + i, lowestUnanswered: 1 };
+    const identity = {
+      clientId: new Uint8Array(16).fill(i % 5),
+      createdMs: 1_000,
+      sequence: 1 + i,
+      lowestUnanswered: 1,
+    };
     const entry: BatchCommand = {
       identity,
       operationCode: operationCodes[command.type],
@@ -51,7 +56,7 @@ export async function stateReader(name: string): Promise<FuzzReader> {
     const header = { originNode: 1, originIncarnation: 7, batchNumber: 1 + i, timeMs: 2_000 };
     machine.apply({ index: 2 + i, term: 1, payload: encodeBatch(header, [entry]) });
   }
-  if (machine.facts.sessions !== SESSIONS) throw new Error('a write of the state to fuzz failed');
+  if (machine.info.sessions !== SESSIONS) throw new Error('a write of the state to fuzz failed');
   const { chunks, release } = await machine.snapshotChunks();
   const parts: Uint8Array[] = [];
   for await (const chunk of chunks) parts.push(chunk);

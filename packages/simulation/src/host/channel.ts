@@ -1,5 +1,5 @@
 import { type Channel, defaultHostLimits, type Remote, TransportError } from '@holdfast/transport';
-import type { Connection } from './connection.ts';
+import type { TcpConnection } from './connection.ts';
 
 /** As in the real channel: `onDrain` is called when a queue that has reached the first size is below the second. */
 const DRAIN_BYTES_MIN = 65_536;
@@ -23,7 +23,7 @@ export class SimulatedChannel implements Channel {
   onDrain: (() => void) | undefined;
   /** The other end; `this` until the peer has accepted the stream. */
   far: SimulatedChannel = this;
-  readonly #connection: Connection;
+  readonly #connection: TcpConnection;
   readonly #ports: ChannelPorts;
   readonly #unsubscribe: () => void;
   readonly #onFinished: () => void;
@@ -41,7 +41,7 @@ export class SimulatedChannel implements Channel {
   #unreadBytes = 0;
   #queuedPeak = 0;
 
-  constructor(connection: Connection, selfId: string, remote: Remote, ports: ChannelPorts, onFinished: () => void) {
+  constructor(connection: TcpConnection, selfId: string, remote: Remote, ports: ChannelPorts, onFinished: () => void) {
     this.selfId = selfId;
     this.remote = remote;
     this.#connection = connection;
@@ -70,7 +70,7 @@ export class SimulatedChannel implements Channel {
 
   set onClose(onClose: Channel['onClose']) {
     this.#onClose = onClose;
-    if (this.#state === 'closed') this.#soon(() => this.#tellClosed());
+    if (this.#state === 'closed') this.#soon(() => this.#notifyClosed());
   }
 
   send(...parts: Uint8Array[]): void {
@@ -78,7 +78,7 @@ export class SimulatedChannel implements Channel {
     const sizeBytesMax = Math.max(defaultHostLimits.frameBytesMax, this.frameBytesMax);
     if (frame.length > sizeBytesMax) throw tooLarge(frame, sizeBytesMax);
     // The process may crash between any two frames.
-    if (this.#state !== 'open' || !this.#connection.endpoint.life.effect()) return;
+    if (this.#state !== 'open' || !this.#connection.endpoint.incarnation.effect()) return;
     this.#unreadBytes += frame.length;
     this.#queuedPeak = Math.max(this.#queuedPeak, this.queuedBytes);
     const sentAtMs = this.#ports.nowMs();
@@ -119,7 +119,7 @@ export class SimulatedChannel implements Channel {
     this.#connection.send(() => this.far === this || this.far.#farEnded());
     const finish = () => this.#finish(undefined);
     if (this.#hasFarEnded) this.#soon(finish);
-    else this.#connection.endpoint.life.after(FAR_CLOSE_MS, finish);
+    else this.#connection.endpoint.incarnation.after(FAR_CLOSE_MS, finish);
   }
 
   #farEnded(): void {
@@ -143,8 +143,8 @@ export class SimulatedChannel implements Channel {
   }
 
   #read(): void {
-    const { life } = this.#connection.endpoint;
-    while (this.#state === 'open' && !this.#isPaused && this.#onFrame !== undefined && life.isAlive) {
+    const { incarnation } = this.#connection.endpoint;
+    while (this.#state === 'open' && !this.#isPaused && this.#onFrame !== undefined && incarnation.isAlive) {
       const frame = this.#inbox.shift();
       if (frame === undefined) break;
       this.far.#wasRead(frame.length);
@@ -167,18 +167,18 @@ export class SimulatedChannel implements Channel {
     this.#closeError = error;
     this.#unsubscribe();
     this.#onClosed?.();
-    this.#tellClosed();
+    this.#notifyClosed();
     this.#onFinished();
   }
 
-  #tellClosed(): void {
+  #notifyClosed(): void {
     const onClose = this.#onClose;
     this.#onClose = undefined;
     onClose?.(this.#closeError);
   }
 
   #soon(run: () => void): void {
-    void Promise.resolve().then(() => this.#connection.endpoint.life.isAlive && run());
+    void Promise.resolve().then(() => this.#connection.endpoint.incarnation.isAlive && run());
   }
 
   #lost(): TransportError {

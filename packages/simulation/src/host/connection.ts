@@ -1,6 +1,6 @@
-import type { Life } from '../cluster/life.ts';
+import type { Incarnation } from '../cluster/life.ts';
 import type { Scheduler } from '../world/scheduler.ts';
-import type { Link } from './link.ts';
+import type { NetworkLink } from './link.ts';
 
 /** A packet that waits for bandwidth notices within this time that the limit has ended. */
 const QUEUE_POLL_MS = 50;
@@ -9,13 +9,13 @@ const QUEUE_POLL_MS = 50;
 export interface Endpoint {
   /** The machine's name, which identifies its network links. */
   readonly name: string;
-  readonly life: Life;
+  readonly incarnation: Incarnation;
 }
 
 /** The network, as a connection uses it. */
 export interface Medium {
   readonly scheduler: Scheduler;
-  link(from: string, to: string): Link;
+  link(from: string, to: string): NetworkLink;
   /** How long the next packet takes. */
   latencyMs(): number;
 }
@@ -30,22 +30,22 @@ interface Burst {
 }
 
 /** One end of a TCP connection. A packet is a function that runs in the far process; packets keep their order. */
-export class Connection {
+export class TcpConnection {
   readonly endpoint: Endpoint;
-  readonly far: Connection;
+  readonly far: TcpConnection;
   readonly #medium: Medium;
-  readonly #link: Link;
+  readonly #link: NetworkLink;
   readonly #bursts: Burst[] = [];
   readonly #closeListeners = new Set<() => void>();
   #isOpen = true;
   #isDelivering = false;
 
   /** Creates both ends. */
-  constructor(medium: Medium, near: Endpoint, far: Endpoint, farEnd?: Connection) {
+  constructor(medium: Medium, near: Endpoint, far: Endpoint, farEnd?: TcpConnection) {
     this.endpoint = near;
     this.#medium = medium;
     this.#link = medium.link(near.name, far.name);
-    this.far = farEnd ?? new Connection(medium, far, near, this);
+    this.far = farEnd ?? new TcpConnection(medium, far, near, this);
   }
 
   get isOpen(): boolean {
@@ -73,7 +73,7 @@ export class Connection {
   drop(): void {
     if (!this.#isOpen) return;
     this.#isOpen = false;
-    if (this.endpoint.life.isAlive) for (const listener of [...this.#closeListeners]) listener();
+    if (this.endpoint.incarnation.isAlive) for (const listener of [...this.#closeListeners]) listener();
   }
 
   #enqueue(packet: () => void, sizeBytes = 0): void {
@@ -100,12 +100,13 @@ export class Connection {
     const leftMs = this.#link.hasLimitedBandwidth ? (this.#bursts[0]?.transmittedAtMs ?? 0) - scheduler.nowMs : 0;
     if (leftMs > 0) scheduler.after(Math.min(leftMs, QUEUE_POLL_MS), this.#arrive);
     else if (this.#link.isBlocked) this.#link.whenUnblocked(this.#scheduleNext);
-    else if (this.far.isOpen) this.far.endpoint.life.enter(this.#deliver);
+    else if (this.far.isOpen) this.far.endpoint.incarnation.enter(this.#deliver);
   };
 
   readonly #deliver = (): void => {
     const { far } = this;
-    for (const packet of this.#bursts.shift()?.packets ?? []) if (far.isOpen && far.endpoint.life.isAlive) packet();
+    for (const packet of this.#bursts.shift()?.packets ?? [])
+      if (far.isOpen && far.endpoint.incarnation.isAlive) packet();
     this.#scheduleNext();
   };
 }

@@ -8,7 +8,7 @@ import {
   TransportError,
 } from '@holdfast/transport';
 import { type ChannelPorts, SimulatedChannel } from './channel.ts';
-import { Connection, type Endpoint, type Medium } from './connection.ts';
+import { type Endpoint, type Medium, TcpConnection } from './connection.ts';
 
 /** The network, as a host uses it. */
 export interface Fabric extends Medium {
@@ -33,7 +33,7 @@ type DialOptions = Parameters<Host['dial']>[2];
 
 /** A connection whose handshake has completed at this end. */
 interface Session {
-  readonly connection: Connection;
+  readonly connection: TcpConnection;
   readonly peer: SimulatedHost;
   readonly channels: Set<Channel>;
   /** It was dialled without a peer ID, so it closes with its last channel. */
@@ -51,10 +51,10 @@ export class SimulatedHost implements Host {
   onPeerDisconnect: ((peerId: string) => void) | undefined;
   readonly endpoint: Endpoint;
   /** All connections, including those still in their handshake. */
-  readonly connections = new Set<Connection>();
+  readonly connections = new Set<TcpConnection>();
   readonly #fabric: Fabric;
   readonly #ip: string;
-  readonly #sessions = new Map<Connection, Session>();
+  readonly #sessions = new Map<TcpConnection, Session>();
   readonly #handlers = new Map<string, (channel: Channel) => void>();
   readonly #topics = new Map<string, (message: Uint8Array, from: string) => void>();
   #gossipPeers: readonly string[] = [];
@@ -88,7 +88,9 @@ export class SimulatedHost implements Host {
     const existing = this.#sessionWith(peerId);
     if (existing !== undefined) {
       // A connection that does not answer is dead, and is replaced once.
-      const silence = this.endpoint.life.after(defaultHostLimits.streamTimeoutMs, () => existing.connection.reset());
+      const silence = this.endpoint.incarnation.after(defaultHostLimits.streamTimeoutMs, () =>
+        existing.connection.reset(),
+      );
       try {
         return await this.#open(existing, address, protocol, signal, () => silence.cancel());
       } catch (error) {
@@ -119,18 +121,18 @@ export class SimulatedHost implements Host {
   async #connect(address: string, expected: string | undefined, signal: DialOptions['signal']): Promise<Session> {
     if (this.#closed !== undefined) throw new TransportError({ code: 'CLOSED', problem: 'the transport is closed' });
     const fabric = this.#fabric;
-    const { name, life } = this.endpoint;
+    const { name, incarnation } = this.endpoint;
     const peer = fabric.listenerAt(address);
     const to = peer?.endpoint.name ?? name;
     if (peer === undefined || fabric.link(name, to).state === 'broken' || fabric.link(to, name).state === 'broken') {
       return this.#await(address, signal, undefined, (_resolve, reject) => {
         if (peer === undefined && !fabric.refusesDial()) return;
-        life.after(fabric.latencyMs(), () => reject(unreachable(address, 'connection refused')));
+        incarnation.after(fabric.latencyMs(), () => reject(unreachable(address, 'connection refused')));
       });
     }
     if (this.address === undefined && this.#hasDialled) fabric.onReconnect(to);
     this.#hasDialled = true;
-    const connection = new Connection(fabric, this.endpoint, peer.endpoint);
+    const connection = new TcpConnection(fabric, this.endpoint, peer.endpoint);
     this.#track(connection);
     peer.#track(connection.far);
     try {
@@ -151,18 +153,18 @@ export class SimulatedHost implements Host {
     }
   }
 
-  #track(connection: Connection): void {
+  #track(connection: TcpConnection): void {
     this.connections.add(connection);
     connection.onClose(() => this.connections.delete(connection));
   }
 
-  #establish(connection: Connection, peer: SimulatedHost): Session {
+  #establish(connection: TcpConnection, peer: SimulatedHost): Session {
     const session: Session = { connection, peer, channels: new Set(), isTransient: false };
     this.#sessions.set(connection, session);
     connection.onClose(() => {
       this.#sessions.delete(connection);
       // As in libp2p, report the disconnect after the channels have closed.
-      this.endpoint.life.after(0, () => this.#sessionWith(peer.peerId) ?? this.onPeerDisconnect?.(peer.peerId));
+      this.endpoint.incarnation.after(0, () => this.#sessionWith(peer.peerId) ?? this.onPeerDisconnect?.(peer.peerId));
     });
     return session;
   }
@@ -220,7 +222,7 @@ export class SimulatedHost implements Host {
   #await<T>(
     address: string,
     signal: DialOptions['signal'],
-    connection: Connection | undefined,
+    connection: TcpConnection | undefined,
     begin: (resolve: (value: T) => boolean, reject: (error: Error) => void) => void,
   ): Promise<T> {
     return new Promise((resolve, reject) => {
@@ -235,12 +237,12 @@ export class SimulatedHost implements Host {
       };
       const fail = (error: Error): void => void (settle() && reject(error));
       const giveUp = (): void => fail(givenUp(address, signal));
-      const timer = signal ? undefined : this.endpoint.life.after(defaultHostLimits.dialTimeoutMs, giveUp);
+      const timer = signal ? undefined : this.endpoint.incarnation.after(defaultHostLimits.dialTimeoutMs, giveUp);
       const unsubscribe = connection?.onClose(() => fail(unreachable(address, 'connection reset')));
       signal?.addEventListener('abort', giveUp);
       if (signal?.aborted === true) giveUp();
       else if (connection?.isOpen === false) fail(unreachable(address, 'connection reset'));
-      else if (this.endpoint.life.isAlive) {
+      else if (this.endpoint.incarnation.isAlive) {
         begin((value) => {
           resolve(value);
           return settle();
@@ -252,7 +254,7 @@ export class SimulatedHost implements Host {
   /** Sends to every connected peer, as flood publishing does. Peers do not relay. */
   #publish(topic: string, message: Uint8Array): void {
     checkGossipSize(message);
-    if (!this.endpoint.life.isAlive) return;
+    if (!this.endpoint.incarnation.isAlive) return;
     for (const session of this.#sessions.values()) {
       const { connection, peer } = session;
       if (!peer.#topics.has(topic) || session !== this.#sessionWith(peer.peerId)) continue;

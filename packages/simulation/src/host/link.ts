@@ -8,7 +8,7 @@ import type { NetworkCard } from './network-card.ts';
 export type LinkState = 'open' | 'stalled' | 'broken' | 'lossy';
 
 /** One direction between two machines. */
-export class Link {
+export class NetworkLink {
   /** Extra latency for a packet that is sent now. */
   lagMs: (() => number) | undefined;
   #state: LinkState = 'open';

@@ -2,7 +2,7 @@ import { crc32 } from 'node:zlib';
 import { splitHostPort } from '@holdfast/base';
 import type { Message, NodeId } from '@holdfast/raft';
 import { TransportError } from '@holdfast/transport';
-import type { Life } from '../cluster/life.ts';
+import type { Incarnation } from '../cluster/life.ts';
 import type { Counts } from '../world/counts.ts';
 import type { Random } from '../world/random.ts';
 import type { Scheduler } from '../world/scheduler.ts';
@@ -11,14 +11,14 @@ import type { Triggers } from '../world/triggers.ts';
 import type { ChannelPorts } from './channel.ts';
 import type { Endpoint } from './connection.ts';
 import { type Fabric, type HostIdentity, SimulatedHost } from './host.ts';
-import { Link, type LinkState } from './link.ts';
+import { type LinkState, NetworkLink } from './link.ts';
 import type { NetworkCard } from './network-card.ts';
 
 /** A peer that vanishes without a reset is noticed by a keepalive within this range. */
 const KEEPALIVE_MS = [500, 15_000] as const;
 
 /** Conditions on the whole network. Chances are per frame. */
-export interface Weather {
+export interface NetworkConditions {
   readonly delayMsMin: number;
   readonly delayMsMax: number;
   /** These four affect Raft messages only: see `raft-tap.ts`. */
@@ -33,7 +33,7 @@ export interface Weather {
   readonly noticed: number;
 }
 
-const fairWeather: Weather = {
+const healthyConditions: NetworkConditions = {
   delayMsMin: 0.1,
   delayMsMax: 1,
   lost: 0,
@@ -51,7 +51,7 @@ export type Interceptor = (messages: readonly Message[], deliver: () => void, fr
 export const trappedProtocols = ['join', 'found', 'snapshot', 'forward'] as const;
 type TrappedProtocol = (typeof trappedProtocols)[number];
 
-interface Surroundings {
+interface Dependencies {
   readonly scheduler: Scheduler;
   readonly random: Random;
   readonly trace: Trace;
@@ -62,7 +62,7 @@ interface Surroundings {
 /** The only virtual network: hosts, host names, and one-way links between machines, each of which can fail by itself. */
 export class Network implements Fabric {
   readonly scheduler: Scheduler;
-  weather: Weather = fairWeather;
+  conditions: NetworkConditions = healthyConditions;
   interceptor: Interceptor | undefined;
   /** Flow control window of every channel. */
   windowBytes = 1_048_576;
@@ -70,12 +70,12 @@ export class Network implements Fabric {
   readonly dns = new Map<string, string>();
   /** For each of these protocols, the number of frames after which one of its streams is reset, whenever that is. */
   readonly traps = new Map<TrappedProtocol, number>();
-  readonly #world: Surroundings;
+  readonly #world: Dependencies;
   readonly #hosts = new Set<SimulatedHost>();
-  readonly #links = new Map<string, Link>();
+  readonly #links = new Map<string, NetworkLink>();
   readonly #cards = new Map<string, NetworkCard>();
 
-  constructor(world: Surroundings) {
+  constructor(world: Dependencies) {
     this.scheduler = world.scheduler;
     this.#world = world;
   }
@@ -87,7 +87,7 @@ export class Network implements Fabric {
       throw new TransportError({ code: 'ADDRESS_IN_USE', address });
     }
     const host = new SimulatedHost(this, endpoint, identity);
-    if (endpoint.life.isAlive) this.#hosts.add(host);
+    if (endpoint.incarnation.isAlive) this.#hosts.add(host);
     return host;
   }
 
@@ -96,11 +96,11 @@ export class Network implements Fabric {
   }
 
   /** A process has ended. After a power cut, no kernel is left to reset its connections until it has booted again. */
-  leave(life: Life, isPowerCut: boolean): void {
+  leave(incarnation: Incarnation, isPowerCut: boolean): void {
     const { random } = this.#world;
-    const isNoticed = random.chance(this.weather.noticed * (isPowerCut ? 0.7 : 1));
+    const isNoticed = random.chance(this.conditions.noticed * (isPowerCut ? 0.7 : 1));
     for (const host of this.#hosts) {
-      if (host.endpoint.life !== life) continue;
+      if (host.endpoint.incarnation !== incarnation) continue;
       this.#hosts.delete(host);
       for (const connection of host.connections) {
         if (isNoticed) connection.reset();
@@ -117,11 +117,11 @@ export class Network implements Fabric {
   }
 
   refusesDial(): boolean {
-    return this.#world.random.chance(this.weather.noticed);
+    return this.#world.random.chance(this.conditions.noticed);
   }
 
   latencyMs(): number {
-    return this.#world.random.between(this.weather.delayMsMin, this.weather.delayMsMax);
+    return this.#world.random.between(this.conditions.delayMsMin, this.conditions.delayMsMax);
   }
 
   onReconnect(machineName: string): void {
@@ -140,7 +140,7 @@ export class Network implements Fabric {
         trace.note(crc32(frame));
         if (isForwarding) counts.forwardedFrames += 1;
         if (isForwarding) triggers?.fire('forward', 'a peer');
-        const { streamResets } = this.weather;
+        const { streamResets } = this.conditions;
         const isHit = trapped !== undefined && this.#springsTrap(trapped);
         if (!isHit && (isRaftLane || streamResets === 0 || !random.chance(streamResets))) return true;
         trace.line('network', () => `resets a stream of ${protocol}`);
@@ -164,11 +164,11 @@ export class Network implements Fabric {
   }
 
   /** The one-way link between two named machines. */
-  link(from: string, to: string): Link {
+  link(from: string, to: string): NetworkLink {
     const key = `${from}>${to}`;
     let link = this.#links.get(key);
     if (link === undefined) {
-      link = new Link(this.card(from), this.card(to));
+      link = new NetworkLink(this.card(from), this.card(to));
       this.#links.set(key, link);
     }
     return link;
@@ -179,18 +179,18 @@ export class Network implements Fabric {
     this.link(from, to).state = state;
     if (state !== 'broken') return;
     for (const host of this.#hosts) {
-      const { name, life } = host.endpoint;
+      const { name, incarnation } = host.endpoint;
       if (name !== from && name !== to) continue;
       for (const connection of host.connections) {
         if (connection.far.endpoint.name !== (name === from ? to : from)) continue;
-        life.after(this.#world.random.between(0.5, 3), () => connection.drop());
+        incarnation.after(this.#world.random.between(0.5, 3), () => connection.drop());
       }
     }
   }
 
   /** Opens all links; what was stalled is delivered now. */
   heal(): void {
-    this.weather = fairWeather;
+    this.conditions = healthyConditions;
     this.interceptor = undefined;
     this.traps.clear();
     for (const link of this.#links.values()) {

@@ -18,7 +18,7 @@ const STRAGGLER_MS_MAX = 2_500;
  */
 export function raftTap(
   world: World,
-  { name, life }: Endpoint,
+  { name, incarnation }: Endpoint,
   machineNameOf: (nodeId: NodeId) => string | undefined,
   ownId: () => NodeId,
 ): RaftTap {
@@ -26,14 +26,14 @@ export function raftTap(
   const random = world.random.network;
   return {
     sent(messages) {
-      if (!life.isAlive) return;
+      if (!incarnation.isAlive) return;
       world.checker.sent(ownId(), messages);
       if (!trace.isRead) return;
       for (const message of messages)
         trace.line(`n${ownId()}`, () => `to n${message.to}: ${describeMessages([message])}`);
     },
     received(from, messages, deliver) {
-      const { lost, duplicated, reorderMsMax, straggling } = network.weather;
+      const { lost, duplicated, reorderMsMax, straggling } = network.conditions;
       if (network.link(machineNameOf(from) ?? name, name).state === 'lossy' || (lost > 0 && random.chance(lost))) {
         counts.lostFrames += 1;
         return;
@@ -44,13 +44,13 @@ export function raftTap(
       };
       const arrive = (frame: readonly Message[]): void => {
         if (network.interceptor === undefined) receive(frame);
-        else network.interceptor(frame, () => life.enter(() => receive(frame)), from, ownId());
+        else network.interceptor(frame, () => incarnation.enter(() => receive(frame)), from, ownId());
       };
       const arriveLater = (frame: readonly Message[], delayMsMax: number): void =>
-        void life.after(random.between(0, delayMsMax), () => arrive(frame));
+        void incarnation.after(random.between(0, delayMsMax), () => arrive(frame));
       if (duplicated > 0 && random.chance(duplicated)) {
         counts.duplicatedFrames += 1;
-        arriveLater(copyOf(messages), reorderMsMax + network.weather.delayMsMax);
+        arriveLater(copyOf(messages), reorderMsMax + network.conditions.delayMsMax);
       }
       if (straggling > 0 && random.chance(straggling)) {
         counts.reorderedFrames += 1;

@@ -4,7 +4,7 @@ import type { SessionMachine } from '@holdfast/sessions';
 import type { AppendWork, Log } from '@holdfast/storage';
 import { CommittedLog, type Quorums } from './committed-log.ts';
 import { CountedReads } from './counted-reads.ts';
-import { checkDeparture } from './departures.ts';
+import { checkSentMessage } from './departures.ts';
 import { WorkBound } from './entry-work.ts';
 import { checkMemberTable } from './identities.ts';
 import { LogMatching } from './log-matching.ts';
@@ -113,17 +113,17 @@ export class Checker {
     };
     this.#seen.set(nodeId, seen);
     this.#newCommit(seen, this.mirror(nodeId).written.hardState.commit);
-    this.look(seen);
+    this.check(seen);
     return seen;
   }
 
   sent(nodeId: NodeId, messages: readonly Message[]): void {
     const mirror = this.mirror(nodeId);
-    for (const message of messages) checkDeparture(nodeId, message, mirror);
+    for (const message of messages) checkSentMessage(nodeId, message, mirror);
   }
 
   /** Checks a node after an event has reached it. */
-  look(seen: Seen): void {
+  check(seen: Seen): void {
     const { nodeId, replica } = seen;
     const { raft, machine } = replica;
     if (raft.term !== seen.term) this.#newTerm(seen);
@@ -230,13 +230,13 @@ export class Checker {
     if (commit < seen.commit) {
       throw new Violation('commit grows', `node ${nodeId} goes from ${seen.commit} to ${commit}`);
     }
-    const isNews = commit > this.committed.lastIndex;
+    const isNewCommit = commit > this.committed.lastIndex;
     this.committed.advance(nodeId, term, seen.commit, commit, this.mirror(nodeId));
     seen.commit = commit;
     const before = seen.quorums;
     seen.quorums = quorumsOf(replica);
     // A configuration change may have been committed under the previous configuration.
-    if (isNews && isLeader) {
+    if (isNewCommit && isLeader) {
       this.committed.checkOwnTerm(nodeId, term, commit);
       this.committed.checkQuorum(nodeId, commit, this.#mirrors, [before, seen.quorums]);
     }

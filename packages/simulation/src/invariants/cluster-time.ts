@@ -2,7 +2,7 @@ import { allThresholds } from '@holdfast/base';
 import { sinceVersion } from '@holdfast/protocol';
 import type { NodeId, Term } from '@holdfast/raft';
 import type { Replica } from '@holdfast/replica';
-import type { Life } from '../cluster/life.ts';
+import type { Incarnation } from '../cluster/life.ts';
 import { type MachineClock, WALL_START_MS } from '../cluster/machine-clock.ts';
 import type { FaultKind } from '../faults/kinds.ts';
 import { Violation } from './violation.ts';
@@ -27,10 +27,10 @@ interface Recorded {
 
 interface Process {
   readonly clock: MachineClock;
-  readonly life: Life;
+  readonly incarnation: Incarnation;
   readonly startedAtMs: number;
   /** The processes that had ended when this one started. */
-  readonly ended: ReadonlySet<Life>;
+  readonly ended: ReadonlySet<Incarnation>;
   /** The latest term in which it has led or followed, or 0. */
   term: Term;
 }
@@ -61,7 +61,7 @@ interface Measurement {
  * slewing may explain that. The exception is a start of the whole cluster, which may move the time as far as the true
  * errors of the clocks explain. Whether there was such a start follows from which processes ran, not from what they claim.
  */
-export class ClusterTime {
+export class TimeChecker {
   readonly #processes = new Map<NodeId, Process>();
   #electedTerm: Term = 0;
   #appliedIndex = 0;
@@ -84,9 +84,11 @@ export class ClusterTime {
     return this.#isInDoubt;
   }
 
-  noteProcess(replica: Replica, clock: MachineClock, life: Life, realMs: number): void {
-    const ended = new Set([...this.#processes.values()].flatMap((other) => (other.life.isAlive ? [] : other.life)));
-    this.#processes.set(replica.raft.id, { clock, life, startedAtMs: realMs, ended, term: 0 });
+  noteProcess(replica: Replica, clock: MachineClock, incarnation: Incarnation, realMs: number): void {
+    const ended = new Set(
+      [...this.#processes.values()].flatMap((other) => (other.incarnation.isAlive ? [] : other.incarnation)),
+    );
+    this.#processes.set(replica.raft.id, { clock, incarnation, startedAtMs: realMs, ended, term: 0 });
     if (this.#last !== undefined) return;
     // The check begins anew after a recovery, but log time continues from the survivor's state.
     const { logTimeMs: entryMs, wallOffsetMs, stepBack } = replica.machine;
@@ -98,14 +100,16 @@ export class ClusterTime {
   }
 
   /** A node has begun to lead or follow. The cluster was stopped if a quorum of its voters has not seen the last leader. */
-  noteLeader(replica: Replica, life: Life): void {
+  noteLeader(replica: Replica, incarnation: Incarnation): void {
     const { raft, machine } = replica;
     const own = this.#processes.get(raft.id);
-    if (own?.life !== life) return;
+    if (own?.incarnation !== incarnation) return;
     if (raft.isLeader && own.term === 0) {
       const voters = machine.conf.voters.flatMap((id) => this.#processes.get(id) ?? []);
-      const present = voters.filter((voter) => !own.ended.has(voter.life));
-      const running = present.filter((voter) => voter.life.isAlive && voter.term >= Math.max(1, this.#electedTerm));
+      const present = voters.filter((voter) => !own.ended.has(voter.incarnation));
+      const running = present.filter(
+        (voter) => voter.incarnation.isAlive && voter.term >= Math.max(1, this.#electedTerm),
+      );
       const quorum = (voters.length >> 1) + 1;
       if (present.length - running.length >= quorum || machine.version < sinceVersion.timeTerm) {
         const start: Start = { sinceMs: own.startedAtMs, quorum, clocks: [] };

@@ -8,13 +8,13 @@ import { Violation } from './violation.ts';
  */
 export function watchCopies(
   { trust, raft }: Replica,
-  copyLives: ReadonlySet<number>,
+  copyIncarnations: ReadonlySet<number>,
   onRefused: () => void,
   onViolation: (violation: Violation) => void,
 ): void {
   const admit = trust.admit.bind(trust);
   trust.admit = (nodeId, claim, isConnectedElsewhere) => {
-    if (!copyLives.has(claim.life)) return admit(nodeId, claim, isConnectedElsewhere);
+    if (!copyIncarnations.has(claim.life)) return admit(nodeId, claim, isConnectedElsewhere);
     if (isConnectedElsewhere !== true) return 'DUPLICATE';
     const refusal = admit(nodeId, claim, isConnectedElsewhere);
     if (refusal !== undefined) onRefused();

@@ -3,7 +3,7 @@ import type { LogMirror } from './log-mirror.ts';
 import { Violation } from './violation.ts';
 
 /** Checks that an outgoing vote, vote request or acknowledgement rests on durable state (Raft thesis §3.8, §10.2.1). */
-export function checkDeparture(nodeId: NodeId, message: Message, mirror: LogMirror): void {
+export function checkSentMessage(nodeId: NodeId, message: Message, mirror: LogMirror): void {
   if (message.reject) return;
   const { durable } = mirror;
   const { term, vote } = durable.hardState;

@@ -3,7 +3,7 @@ import type { Entry, LogIndex, Term } from '@holdfast/raft';
 import { Violation } from './violation.ts';
 
 /** Identifies the entry at one index and term, and its predecessor. */
-interface Place {
+interface EntryDigest {
   readonly previousTerm: Term;
   readonly checksum: number;
 }
@@ -13,7 +13,7 @@ interface Place {
  * agree at one index agree at all earlier ones.
  */
 export class LogMatching {
-  readonly #places = new Map<number, Place>();
+  readonly #digests = new Map<number, EntryDigest>();
 
   /** @param previousTerm the term of the entry before `entries` */
   appended(nodeId: number, entries: readonly Entry[], previousTerm: Term): void {
@@ -22,8 +22,8 @@ export class LogMatching {
       const { index, term, data } = entry;
       const checksum = crc32(data, entry.type.length);
       const key = keyOf(index, term);
-      const known = this.#places.get(key);
-      if (known === undefined) this.#places.set(key, { previousTerm: previous, checksum });
+      const known = this.#digests.get(key);
+      if (known === undefined) this.#digests.set(key, { previousTerm: previous, checksum });
       else if (known.previousTerm !== previous || known.checksum !== checksum) {
         throw new Violation(
           'log matching',

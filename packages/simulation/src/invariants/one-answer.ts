@@ -4,7 +4,7 @@ import type { TriggerKind } from '../world/triggers.ts';
 import { Violation } from './violation.ts';
 
 /** Checks that a replica responds only once per request. Connections ignore a second response, so no client would notice. */
-export function watchAnswers(
+export function watchResponses(
   { requests }: Replica,
   fire: (kind: TriggerKind) => void,
   fail: (violation: Violation) => void,
@@ -12,9 +12,9 @@ export function watchAnswers(
   const [submitWrite, submitQuery] = [requests.submitWrite.bind(requests), requests.submitQuery.bind(requests)];
   const once = (kind: TriggerKind, target: ReplyTarget): ReplyTarget => {
     fire(kind);
-    let answers = 0;
+    let responses = 0;
     const count = (): ReplyTarget => {
-      if (++answers > 1) fail(new Violation('one answer', 'a replica answers a request twice'));
+      if (++responses > 1) fail(new Violation('one answer', 'a replica answers a request twice'));
       fire('answer');
       return target;
     };

@@ -2,7 +2,7 @@ import type { Answers } from '@holdfast/protocol';
 import { restoreChunks } from '@holdfast/sessions';
 import { checksum } from '@holdfast/storage';
 import type { RunningNode } from '../cluster/node.ts';
-import type { Client } from '../workload/client.ts';
+import type { WorkloadClient } from '../workload/client.ts';
 import type { World } from '../world/world.ts';
 import { Violation } from './violation.ts';
 
@@ -11,7 +11,7 @@ const RETRY_MS = 100;
 /** Deletes every collection through `node`, after which no page may remain. */
 export async function checkForOrphanPages(
   { scheduler, counts }: World,
-  client: Client,
+  client: WorkloadClient,
   node: RunningNode,
 ): Promise<void> {
   const pages = await countPages(node);
@@ -19,7 +19,9 @@ export async function checkForOrphanPages(
   const { replica } = node;
   const retry = () => scheduler.sleep(RETRY_MS);
   for (let cursor: string | null = null; ; await retry()) {
-    const page = (await client.ask({ type: 'list', filter: {}, limit: 1_000, cursor })) as Answers['list'] | undefined;
+    const page = (await client.query({ type: 'list', filter: {}, limit: 1_000, cursor })) as
+      | Answers['list']
+      | undefined;
     if (page === undefined) continue;
     const ids = page.items.map(({ id }) => id).filter((id) => replica.machine.get(id)?.collectionBytes);
     if (ids.length > 0) await client.submit({ type: 'delete', ids });
@@ -27,7 +29,7 @@ export async function checkForOrphanPages(
     else cursor = page.cursor;
   }
   // Expired collections are not listed.
-  while ((await client.ask({ type: 'cleanup' })) === undefined) await retry();
+  while ((await client.query({ type: 'cleanup' })) === undefined) await retry();
   while (replica.machine.hasGarbage) await retry();
   const orphans = await countPages(node);
   if (orphans > 0) throw new Violation('no orphan pages', `${orphans} pages remain after all collections were deleted`);

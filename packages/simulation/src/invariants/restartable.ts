@@ -6,7 +6,7 @@ import { problemOf } from '@holdfast/protocol';
 import { openStorage, type StorageBootPorts } from '@holdfast/replica';
 import { type DiskCopy, type DiskOperation, MemoryDisk, readNodeRecord } from '@holdfast/storage';
 import type { Hardware } from '../cluster/hardware.ts';
-import { Life } from '../cluster/life.ts';
+import { Incarnation } from '../cluster/life.ts';
 import { DATA_DIRECTORY, storagePorts } from '../cluster/platform.ts';
 import { SimulatedEngine } from '../disk/simulated-engine.ts';
 import { newCounts } from '../world/counts.ts';
@@ -48,7 +48,7 @@ export class RestartCheck {
     if (!STEPS.has(operation) || this.#isDue || this.#copiedBytes > COPIED_BYTES_MAX) return;
     if (this.#promised() === undefined) return;
     const directory = directoryOf(path);
-    const isSlow = this.#hardware.trouble.hasSlowSyncOutside(directory);
+    const isSlow = this.#hardware.diskHealth.hasSlowSyncOutside(directory);
     const kind = `${operation} ${directory} ${isSlow}`;
     const count = (this.#steps.get(kind) ?? 0) + 1;
     this.#steps.set(kind, count);
@@ -98,7 +98,7 @@ export class RestartCheck {
     disk.restore(copy);
     const atOnce = async (): Promise<void> => {};
     // A start would rebuild a damaged engine, and so hide the bug that damaged it.
-    const ports = storagePorts(world, this.#hardware, new Life(world.scheduler), (level, message, fields) => {
+    const ports = storagePorts(world, this.#hardware, new Incarnation(world.scheduler), (level, message, fields) => {
       if (level === 'error') throw new Error(`${message} ${JSON.stringify(fields ?? {})}`);
     });
     return {

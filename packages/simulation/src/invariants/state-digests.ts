@@ -1,5 +1,5 @@
 import { crc32 } from 'node:zlib';
-import { type EffectsAnswer, keptOutputBytesMax } from '@holdfast/protocol';
+import { CACHED_OUTPUT_BYTES_MAX, type EffectsResult } from '@holdfast/protocol';
 import type { LogIndex, NodeId } from '@holdfast/raft';
 import type { Applied, Reply, SessionMachine } from '@holdfast/sessions';
 import { Violation } from './violation.ts';
@@ -7,7 +7,7 @@ import { Violation } from './violation.ts';
 /** The interval, in entries, at which members, configuration and versions are also compared. */
 const WHOLE_EVERY = 8;
 
-interface Answered {
+interface ReplyDigest {
   readonly nodeId: NodeId;
   /** Hash of the replies without their long outputs. `whole` includes them. */
   readonly digest: number;
@@ -28,7 +28,7 @@ interface State {
 /** Checks that replicas have equal states and replies at each applied index. */
 export class StateDigests {
   readonly #states = new Map<LogIndex, State>();
-  readonly #replies = new Map<LogIndex, Answered>();
+  readonly #replies = new Map<LogIndex, ReplyDigest>();
 
   checkState(nodeId: NodeId, machine: SessionMachine): void {
     const { appliedIndex, logTimeMs, revision } = machine;
@@ -69,7 +69,7 @@ export class StateDigests {
 
 function withoutLongOutput(reply: Reply): Reply {
   if (!reply.ok || reply.operation !== 'effects') return reply;
-  const isLong = ((reply.answer as EffectsAnswer).output?.length ?? 0) > keptOutputBytesMax;
+  const isLong = ((reply.answer as EffectsResult).output?.length ?? 0) > CACHED_OUTPUT_BYTES_MAX;
   return isLong ? { ...reply, answer: { ...reply.answer, output: null } } : reply;
 }
 

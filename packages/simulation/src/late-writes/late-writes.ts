@@ -1,6 +1,6 @@
 import { Requester, rootPrincipal, Sender } from '@holdfast/frontend';
 import { quickWriteBytesMax } from '@holdfast/protocol';
-import type { Life } from '../cluster/life.ts';
+import type { Incarnation } from '../cluster/life.ts';
 import type { Machine } from '../cluster/machine.ts';
 import { WALL_START_MS } from '../cluster/machine-clock.ts';
 import { Violation } from '../invariants/violation.ts';
@@ -28,7 +28,7 @@ type Server = Machine | ProxyServer;
 /** A write in progress. */
 interface Sent {
   /** Resolves to true if the write is acknowledged. */
-  readonly answered: Promise<unknown>;
+  readonly acknowledged: Promise<unknown>;
   close(): void;
 }
 
@@ -130,12 +130,12 @@ export class LateWrites implements Scenario {
     const some = running.filter((other) => random.chance(isCutOff && other !== target ? 0.8 : 0.5));
     // A logout can overtake a write only while a quorum runs.
     const frozen = (isLong || random.chance(0.2) ? some : [random.pick([target, target, leader])]).map(
-      ({ life }) => life,
+      ({ incarnation }) => incarnation,
     );
     const pauseMs = isLong ? BOUND_MS + random.between(3_000, 5_000) : this.#shortPauseMs();
-    for (const life of frozen) life?.pause();
+    for (const incarnation of frozen) incarnation?.pause();
     const resumed = scheduler.sleep(pauseMs).then(() => {
-      for (const life of frozen) life?.resume();
+      for (const incarnation of frozen) incarnation?.resume();
     });
     await write(6, isLong ? 200 : pauseMs / 3);
     if (isCutOff) network.setLink(leader.name, target.name, 'open');
@@ -153,14 +153,14 @@ export class LateWrites implements Scenario {
   async #freezeProxy(): Promise<void> {
     const { scheduler, proxies } = this.#world;
     const proxy = this.#random.pick(proxies.honest);
-    const { life } = proxy;
+    const { incarnation } = proxy;
     const pauseMs = this.#shortPauseMs();
-    life?.pause();
+    incarnation?.pause();
     const writes = Array.from({ length: 4 }, () =>
       scheduler.sleep(this.#random.between(0, pauseMs / 2)).then(() => this.#saveAndLogOut(proxy)),
     );
     await scheduler.sleep(pauseMs);
-    life?.resume();
+    incarnation?.resume();
     await Promise.all([...writes, scheduler.sleep(500)]);
   }
 
@@ -213,14 +213,14 @@ export class LateWrites implements Scenario {
     const steps: string[] = [];
     let machine = first;
     /** The proxies that have had a save abandoned. Only they can fence it off, so the promise ends with them. */
-    const fencers: (Life | undefined)[] = [];
+    const fencers: (Incarnation | undefined)[] = [];
     for (const action of ['save', 'logout'] as const) {
       for (let isDone = false; !isDone; ) {
         if (this.#isOver) return;
         const sentAtMs = Math.round(scheduler.nowMs);
-        const { life } = machine;
+        const { incarnation } = machine;
         isDone = await this.#attempt(machine, id, action, TIMEOUT_MS);
-        if (!isDone && action === 'save' && isProxy(machine)) fencers.push(life);
+        if (!isDone && action === 'save' && isProxy(machine)) fencers.push(incarnation);
         steps.push(
           `${action} at ${machine.name} ${sentAtMs}-${Math.round(scheduler.nowMs)} ms${isDone ? '' : ' failed'}`,
         );
@@ -230,7 +230,7 @@ export class LateWrites implements Scenario {
         await scheduler.sleep(scheduler.nowMs - sentAtMs < TIMEOUT_MS / 2 ? 50 : 0);
       }
     }
-    if (fencers.every((life) => life?.isAlive !== false)) this.#loggedOut.set(id, steps.join(', '));
+    if (fencers.every((incarnation) => incarnation?.isAlive !== false)) this.#loggedOut.set(id, steps.join(', '));
   }
 
   /** A node's client fails over to the next node. A proxy's client reconnects, or its user moves to another proxy. */
@@ -254,9 +254,9 @@ export class LateWrites implements Scenario {
   async #attempt(machine: Server, id: string, action: 'save' | 'logout', timeoutMs: number): Promise<boolean> {
     const isRedis = isProxy(machine) || this.#random.chance(0.6);
     const sent = isRedis ? this.#sendRedis(machine, id, action) : this.#sendHttp(machine, id, action);
-    const isAnswered = await Promise.race([sent.answered, this.#world.scheduler.sleep(timeoutMs)]);
+    const isAcknowledged = await Promise.race([sent.acknowledged, this.#world.scheduler.sleep(timeoutMs)]);
     sent.close();
-    return isAnswered === true;
+    return isAcknowledged === true;
   }
 
   /** A plain SET is proposed by the node, and the other saves are executed by the leader. */
@@ -279,16 +279,16 @@ export class LateWrites implements Scenario {
     // An earlier save of the other type proves as well that the session exists.
     const isDone = (value: Resp): boolean =>
       value instanceof Error ? value.message.startsWith('WRONGTYPE') : value !== undefined;
-    return { answered: reply.then(isDone), close: redis.end };
+    return { acknowledged: reply.then(isDone), close: redis.end };
   }
 
   /** Submits a write as the HTTP listener does. The write of a client that keeps waiting may share its log entry. */
-  #sendHttp({ life, node }: Machine, id: string, action: 'save' | 'logout'): Sent {
+  #sendHttp({ incarnation, node }: Machine, id: string, action: 'save' | 'logout'): Sent {
     let onClose = (): void => {};
     const isLarge = this.#random.chance(0.3);
     const data = 'x'.repeat(isLarge ? quickWriteBytesMax + 1 : 1);
-    const answered = new Promise((resolve) => {
-      life?.enter(() => {
+    const acknowledged = new Promise((resolve) => {
+      incarnation?.enter(() => {
         if (node === undefined) return;
         const { requests } = node;
         const principal = rootPrincipal('http');
@@ -301,6 +301,6 @@ export class LateWrites implements Scenario {
         if (isLarge) new Requester(requests, principal, LONG_TIMEOUT_MS).store('late:patient', data).catch(() => {});
       });
     });
-    return { answered, close: () => void life?.after(0.1, () => onClose()) };
+    return { acknowledged, close: () => void incarnation?.after(0.1, () => onClose()) };
   }
 }

@@ -40,7 +40,7 @@ export class Overwrites {
     const running = this.#machines.filter(({ node }) => node !== undefined);
     const leader = running.find(({ node }) => node?.replica.raft.isLeader);
     if (!isServed || leader === undefined || !this.#isHealthy()) return scheduler.sleep(HEALTHY_MS);
-    const { life } = proxy;
+    const { incarnation } = proxy;
     const others = proxies.honest.filter((other) => other !== proxy);
     const settled = this.#pause(leader, running, proxy).then(() => scheduler.sleep(TIMEOUT_MS));
     const problems = await Promise.all(
@@ -50,7 +50,7 @@ export class Overwrites {
       }),
     );
     const problem = problems.find((found) => found !== undefined);
-    if (problem !== undefined && counts.faults === faults && life?.isAlive === true && this.#isHealthy())
+    if (problem !== undefined && counts.faults === faults && incarnation?.isAlive === true && this.#isHealthy())
       throw new Violation('no late write', problem);
   }
 
@@ -58,13 +58,13 @@ export class Overwrites {
   async #pause(leader: Machine, running: readonly Machine[], proxy: RedisServer): Promise<void> {
     const { scheduler, network, profile } = this.#world;
     const random = this.#random;
-    const paused = (random.chance(0.7) ? running : [leader]).map(({ life }) => life);
+    const paused = (random.chance(0.7) ? running : [leader]).map(({ incarnation }) => incarnation);
     const marginMs = Object.keys(profile.thresholds).length > 0 ? DELAYED_MS : RACE_MS;
-    for (const life of paused) life?.pause();
+    for (const incarnation of paused) incarnation?.pause();
     // A resumed process reads its sockets in any order. Make the proxy's socket the last.
     network.setLink(proxy.name, leader.name, 'stalled');
     await scheduler.sleep(TIMEOUT_MS + marginMs + random.between(100, 500));
-    for (const life of paused) life?.resume();
+    for (const incarnation of paused) incarnation?.resume();
     await scheduler.sleep(random.between(0, 5));
     network.setLink(proxy.name, leader.name, 'open');
   }
@@ -101,15 +101,15 @@ export class Overwrites {
   /** No process is paused or slow, and the network delays nothing. */
   #isHealthy(): boolean {
     const { network, proxies, slowMachines } = this.#world;
-    const { delayMsMax, reorderMsMax, straggling, streamResets } = network.weather;
-    const servers = [...this.#machines, ...proxies.honest].filter(({ life }) => life !== undefined);
+    const { delayMsMax, reorderMsMax, straggling, streamResets } = network.conditions;
+    const servers = [...this.#machines, ...proxies.honest].filter(({ incarnation }) => incarnation !== undefined);
     const links = servers.flatMap((from) => servers.map((to) => network.link(from.name, to.name)));
     return (
       slowMachines.size === 0 &&
       delayMsMax <= 1 &&
       reorderMsMax + straggling + streamResets === 0 &&
       network.interceptor === undefined &&
-      servers.every(({ life }) => life?.isPaused === false) &&
+      servers.every(({ incarnation }) => incarnation?.isPaused === false) &&
       links.every(({ isBlocked, lagMs }) => !isBlocked && lagMs === undefined)
     );
   }

@@ -36,7 +36,7 @@ export interface Caller {
 export function beginWindow(world: World): () => Window {
   const { leader, model } = world;
   const from = model.history.position;
-  const isLeading = leader?.life.isAlive && !leader.life.isPaused && leader.replica.raft.isLeader;
+  const isLeading = leader?.incarnation.isAlive && !leader.incarnation.isPaused && leader.replica.raft.isLeader;
   const clusterTimeMs = isLeading ? leader.replica.clusterClock.nowMs() : 0;
   // The clock of a later leader may be behind.
   return () => ({ from, to: model.history.position, earliestMs: world.leader === leader ? clusterTimeMs : 0 });

@@ -5,7 +5,7 @@ import { idOf } from '@holdfast/redis/values';
 import type { Machine } from '../cluster/machine.ts';
 import { ROOT_SECRET } from '../cluster/platform.ts';
 import { asViolation, Violation } from '../invariants/violation.ts';
-import { Client } from '../workload/client.ts';
+import { WorkloadClient } from '../workload/client.ts';
 import type { Scenario } from '../workload/scenario.ts';
 import type { Random } from '../world/random.ts';
 import type { TriggerKind } from '../world/triggers.ts';
@@ -46,7 +46,7 @@ const SILENCE_CHANCE = 0.01;
 /** About how many log entries a companion workload writes. */
 const COMPANION_ENTRIES = 40;
 const CALM_BURST = 8;
-const KEPT_REPLIES = 60;
+const CACHED_RESPONSES = 60;
 const REFUSALS_MAX = 30;
 
 /**
@@ -92,7 +92,7 @@ export class Mix implements Scenario {
       this.#world.profile.workload === 'restores' || commands.some(({ name }) => name.startsWith('flush'));
     const recorded = changesAll ? [] : (['recorded', 'recorded'] as const);
     const callers = [...this.#shape.callers, ...recorded];
-    await Promise.all([...callers.map((kind, i) => this.#live(kind, i)), hasQuota && this.#setQuota()]);
+    await Promise.all([...callers.map((kind, i) => this.#runCaller(kind, i)), hasQuota && this.#setQuota()]);
     await Promise.all(this.#readBacks);
   }
 
@@ -155,7 +155,7 @@ export class Mix implements Scenario {
       const caller = this.#auditor([machine]);
       while (!(await caller.run([listOfAll]))) await this.#world.scheduler.sleep(100);
     }
-    if (this.#world.profile.workload === 'callers') await this.#keepReplies();
+    if (this.#world.profile.workload === 'callers') await this.#fillResponseCache();
   }
 
   /** Each scope has request IDs of its own, so one ID must write once in every scope. */
@@ -181,20 +181,20 @@ export class Mix implements Scenario {
   }
 
   /** A caller that chooses its request IDs never acknowledges a reply. It must be able to write all the same. */
-  async #keepReplies(): Promise<void> {
+  async #fillResponseCache(): Promise<void> {
     const caller = new SessionCaller(this.#portsOf(this.#machines, root, 'auditor'), 'http with IDs');
     const thenDo = Array(10).fill(incrementCommand('kept', 'count', { create: true }));
-    for (let [left, refusals] = [KEPT_REPLIES, 0]; left > 0; ) {
+    for (let [left, refusals] = [CACHED_RESPONSES, 0]; left > 0; ) {
       if (await caller.run([{ type: 'txn', guards: [], thenDo, elseDo: [] }])) [left, refusals] = [left - 1, 0];
       else if (++refusals === REFUSALS_MAX)
         throw new Violation(
           'a new client can write',
-          `the idle cluster refuses transaction ${KEPT_REPLIES - left + 1}`,
+          `the idle cluster refuses transaction ${CACHED_RESPONSES - left + 1}`,
         );
     }
   }
 
-  async #live(kind: Shape['callers'][number] | 'recorded', number: number): Promise<void> {
+  async #runCaller(kind: Shape['callers'][number] | 'recorded', number: number): Promise<void> {
     const random = this.#random;
     const { scopedShare, pinnedShare, rounds, keys } = this.#shape;
     const { scheduler, profile } = this.#world;
@@ -331,8 +331,8 @@ export class Mix implements Scenario {
     return this.#administer({ type: 'set-quota', prefix: 'a/', db: 0, sessionsMax, sizeBytesMax, evictAfterMs });
   }
 
-  async #administer(command: Parameters<Client['submit']>[0]): Promise<boolean> {
-    const admin = new Client(this.#world, this.#machines, 1);
+  async #administer(command: Parameters<WorkloadClient['submit']>[0]): Promise<boolean> {
+    const admin = new WorkloadClient(this.#world, this.#machines, 1);
     const submitted = await admin.submit(command);
     admin.close();
     return typeof submitted !== 'string';

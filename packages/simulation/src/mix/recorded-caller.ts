@@ -1,6 +1,6 @@
 import type { Operation, Output, Status } from '@holdfast/linearizability';
 import { type Answers, type ClientCommand, decodeValue, encodeValue, storeCommand } from '@holdfast/protocol';
-import { Client } from '../workload/client.ts';
+import { WorkloadClient } from '../workload/client.ts';
 import type { Caller, CallerPorts } from './caller.ts';
 
 const BURST_MAX = 3;
@@ -17,13 +17,13 @@ interface Ending {
 export class RecordedCaller implements Caller {
   readonly #ports: CallerPorts;
   readonly #history: Operation[];
-  readonly #client: Client;
+  readonly #client: WorkloadClient;
 
   /** @param history shared by all such callers */
   constructor(ports: CallerPorts, history: Operation[], number: number) {
     this.#ports = ports;
     this.#history = history;
-    this.#client = new Client(ports.world, ports.machines, number);
+    this.#client = new WorkloadClient(ports.world, ports.machines, number);
   }
 
   async burst(size: number): Promise<boolean> {

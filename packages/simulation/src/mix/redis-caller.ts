@@ -84,10 +84,10 @@ export class RedisCaller implements Caller {
     }
     if (session !== undefined && inputs.random.chance(CLOSE_CHANCE))
       await world.scheduler.sleep(inputs.random.between(0, 20)).then(session.client.end);
-    const answered = (await Promise.all(sent)).filter(Boolean).length;
+    const completed = (await Promise.all(sent)).filter(Boolean).length;
     if (session?.isProxied === true && inputs.random.chance(GETS_CHANCE)) await this.#sendGets(session);
     if (session === undefined || session.client.isClosed || session.client.hasEnded) this.leave();
-    return 2 * answered > sent.length;
+    return 2 * completed > sent.length;
   }
 
   async #connect(): Promise<Session | undefined> {

@@ -1,10 +1,10 @@
 import { Requester } from '@holdfast/frontend';
 import {
   type Answers,
-  bornTooLateMs,
   checkCommand,
   checkQuery,
-  type EventPlace,
+  createdInFutureMs,
+  type EventCursor,
   type Failure,
   idsOf,
   isRequestError,
@@ -22,7 +22,7 @@ import { matches, show } from '../model/compare.ts';
 import { acknowledgedBy } from '../model/deletions.ts';
 import { isWithin, type Position } from '../model/history.ts';
 import { type Account, nameOfCommand } from '../model/ledger.ts';
-import { checkAnswer, checkEvents, checkListing, type Window } from '../model/replies.ts';
+import { checkEvents, checkListing, checkResponse, type Window } from '../model/replies.ts';
 import { withRequester } from '../redis/simulated-target.ts';
 import { ClientProcess, chooseMachine, type Outcome, outcomeOf } from '../workload/native-client.ts';
 import { beginWindow, type Caller, type CallerPorts } from './caller.ts';
@@ -58,12 +58,12 @@ export class SessionCaller implements Caller {
   /** Writes whose outcome is unknown. */
   readonly #abandoned: Call[] = [];
   /** Successful writes whose request IDs this caller chose. */
-  readonly #answered: { readonly request: Request; readonly requestId: string; readonly outcome: Outcome }[] = [];
+  readonly #completed: { readonly request: Request; readonly requestId: string; readonly outcome: Outcome }[] = [];
   /** A request ID without its sequence number. */
   #idPrefix: string | undefined;
   #sequence = 0;
   #process: ClientProcess | undefined;
-  #cursor: EventPlace | null = null;
+  #cursor: EventCursor | null = null;
 
   constructor(ports: CallerPorts, kind: 'native' | 'http' | 'http with IDs') {
     this.#ports = ports;
@@ -88,7 +88,7 @@ export class SessionCaller implements Caller {
 
   burst(size: number, { operations }: Shape): Promise<boolean> {
     const { inputs, principal } = this.#ports;
-    if (this.#answered.length > 0) void this.#repeatOldWrite();
+    if (this.#completed.length > 0) void this.#repeatOldWrite();
     const draw = (): Request => sessionRequests[inputs.random.pick(operations)](inputs.begin(principal.scope));
     return this.run(Array.from({ length: size }, draw));
   }
@@ -131,7 +131,7 @@ export class SessionCaller implements Caller {
 
   /** Resends a completed write, whose cached response may be gone. The model detects if it is applied again. */
   async #repeatOldWrite(): Promise<void> {
-    const { request, requestId, outcome } = this.#ports.inputs.random.pick(this.#answered);
+    const { request, requestId, outcome } = this.#ports.inputs.random.pick(this.#completed);
     this.#ports.world.counts.repeatedRequests += 1;
     const again = await this.#send(request, requestId);
     if (again.ok && !matches(outcome, again))
@@ -177,7 +177,7 @@ export class SessionCaller implements Caller {
       outcome = await this.#send(request, outcome.failure.requestId);
     }
     world.trace.line(name, () => `gets ${show(outcome)} for ${request.type}`);
-    if (requestId !== undefined && outcome.ok) this.#answered.push({ request, requestId, outcome });
+    if (requestId !== undefined && outcome.ok) this.#completed.push({ request, requestId, outcome });
     return { request, account, outcome, window: endWindow(), isRepeat, process };
   }
 
@@ -223,21 +223,21 @@ export class SessionCaller implements Caller {
     if (idsIn(request).some((id) => !isWithin(scope, id)) || (principal.role === 'read' && account !== undefined))
       throw new Violation('scopes hold', `${principal.name} gets ${show(outcome)} for ${show(request)}`);
     counts[account === undefined ? 'reads' : 'acknowledged'] += 1;
-    const answer = outcome.ok ? outcome.answer : undefined;
-    if (request.type === 'list') checkListing(model, request.filter, (answer as Answers['list']).items, window, scope);
+    const result = outcome.ok ? outcome.answer : undefined;
+    if (request.type === 'list') checkListing(model, request.filter, (result as Answers['list']).items, window, scope);
     else if (request.type === 'count')
-      checkListing(model, request.filter, (answer as Answers['count']).count, window, scope);
+      checkListing(model, request.filter, (result as Answers['count']).count, window, scope);
     else if (request.type === 'watch') {
-      checkEvents(model, request, answer as Answers['watch'], scope);
-      this.#cursor = (answer as Answers['watch']).next;
+      checkEvents(model, request, result as Answers['watch'], scope);
+      this.#cursor = (result as Answers['watch']).next;
     } else if (request.type === 'stats')
-      checkListing(model, {}, (answer as Answers['stats']).totalSessions, window, scope);
+      checkListing(model, {}, (result as Answers['stats']).totalSessions, window, scope);
     else if ('stale' in request && request.stale) {
-      if (outcome.ok) checkAnswer(model, request, outcome, { ...window, from: 0, earliestMs: 0 });
+      if (outcome.ok) checkResponse(model, request, outcome, { ...window, from: 0, earliestMs: 0 });
     } else if (request.type !== 'cleanup') {
-      const position = checkAnswer(model, request, outcome, window, scope, account);
+      const position = checkResponse(model, request, outcome, window, scope, account);
       if (outcome.ok || outcome.failure.code === 'NOT_FOUND')
-        model.oracle.acknowledged(acknowledgedBy(request, answer, scope), window);
+        model.oracle.acknowledged(acknowledgedBy(request, result, scope), window);
       return position;
     }
     return undefined;
@@ -253,7 +253,7 @@ export class SessionCaller implements Caller {
     if (failure.code !== 'VALIDATION') return verdicts.includes(failure.code);
     // Older versions refuse some inputs.
     const mayBeOutdated = !isCalm && world.profile.firstVersion < sinceVersion.exactText;
-    return isWrite(request) && bornTooLateMs(failure) === undefined && !mayBeOutdated;
+    return isWrite(request) && createdInFutureMs(failure) === undefined && !mayBeOutdated;
   }
 
   /** Whether a healthy cluster may have a reason for this failure. */

@@ -17,12 +17,12 @@ export function covers(deletion: Deletion, id: string, session: Session): boolea
 }
 
 /** The deletions that this response acknowledges. An undefined response means NOT_FOUND. */
-export function acknowledgedBy(request: Request, answer: object | undefined, scope: Scope | undefined): Deletion[] {
+export function acknowledgedBy(request: Request, result: object | undefined, scope: Scope | undefined): Deletion[] {
   if (request.type === 'take') return [{ id: request.id }];
-  if (answer === undefined || ('left' in answer && answer.left !== 0)) return [];
+  if (result === undefined || ('left' in result && result.left !== 0)) return [];
   if (request.type === 'delete') return request.ids.map((id) => ({ id }));
   if (request.type !== 'txn') return byUser(request, scope);
-  const branch = 'succeeded' in answer && answer.succeeded ? request.thenDo : request.elseDo;
+  const branch = 'succeeded' in result && result.succeeded ? request.thenDo : request.elseDo;
   return branch.flatMap((part) => acknowledgedBy(part, {}, scope));
 }
 

@@ -3,8 +3,8 @@ import {
   type ClientCommand,
   type Command,
   decodeCommandBody,
-  type EffectsAnswer,
   type EffectsCommand,
+  type EffectsResult,
   isRetryable,
   type RefreshCommand,
   type RequestIdentity,
@@ -262,7 +262,7 @@ export class Model {
   }
 
   #followEffects({ operations, output, revision }: EffectsCommand, step: Step): void {
-    if (!step.reply.ok || (step.reply.answer as EffectsAnswer).outcome !== 'applied') return;
+    if (!step.reply.ok || (step.reply.answer as EffectsResult).outcome !== 'applied') return;
     // Plain SETs, which the leader has not executed.
     if (revision === null && operations.every(({ type }) => type === 'store')) {
       const reply = { ok: true, operation: 'store', answer: {} } as const;
@@ -349,7 +349,7 @@ export function checkRights({ keys, written }: PlainKeyspace, { principal, comma
 
 function hasMoreConflicts(expected: Expected, reply: Reply): boolean {
   if (!reply.ok) return reply.failure.code === 'CONFLICT';
-  const conflictsIn = (answer: object): number => (answer as { conflicts: number }).conflicts;
+  const conflictsIn = (result: object): number => (result as { conflicts: number }).conflicts;
   return expected.ok && conflictsIn(reply.answer) > conflictsIn(expected.answer);
 }
 

@@ -1,7 +1,7 @@
 /** Checks what clients were told against the states that the cluster had during their calls. */
 import {
   type ClientCommand,
-  type EventPlace,
+  type EventCursor,
   isWrite,
   type ListFilter,
   type ListItem,
@@ -50,7 +50,7 @@ function unexplained(request: unknown, actual: unknown, expected: unknown, { fro
 }
 
 /** Checks the response to a write or single-session read. Ends the call, and returns its position. @throws {Violation} */
-export function checkAnswer(
+export function checkResponse(
   model: Model,
   request: Request,
   actual: Expected,
@@ -192,7 +192,7 @@ export function checkListing(
 export function checkEvents(
   model: Model,
   { from, filter }: Pick<RequestOf<'watch'>, 'from' | 'filter'>,
-  { events, next }: { readonly events: readonly Omit<SessionEvent, 'data' | 'order'>[]; readonly next: EventPlace },
+  { events, next }: { readonly events: readonly Omit<SessionEvent, 'data' | 'order'>[]; readonly next: EventCursor },
   scope?: Scope,
 ): void {
   if (from === null) return;

@@ -30,7 +30,7 @@ export type Expected =
 type Fields = Map<string, Uint8Array | undefined>;
 
 /** Thrown instead of an error, which would be slow. */
-class Refusal {
+class ExpectedFailure {
   readonly failure: object;
 
   constructor(failure: object) {
@@ -57,10 +57,10 @@ export class Write {
   /** Undefined for a command that is not about sessions. */
   run(command: ClientCommand | RefreshCommand): Expected | undefined {
     try {
-      const answer = this.#run(command);
-      return answer && { ok: true, answer };
+      const result = this.#run(command);
+      return result && { ok: true, answer: result };
     } catch (error) {
-      if (!(error instanceof Refusal)) throw error;
+      if (!(error instanceof ExpectedFailure)) throw error;
       this.changes.clear();
       this.events.length = 0;
       return { ok: false, failure: error.failure };
@@ -175,7 +175,7 @@ export class Write {
     return isChange || after.ttlMs !== before.ttlMs ? this.#put(id, after) : this.#revise(id, after);
   }
 
-  #save({ id, baseRevision, ownChanges, set, unset, policy, labels, ...life }: RequestOf<'save'>): object {
+  #save({ id, baseRevision, ownChanges, set, unset, policy, labels, ...expiry }: RequestOf<'save'>): object {
     const before = this.#get(id);
     if (before === undefined || before.createdRevision > baseRevision) return { metadata: null, conflicts: 0 };
     const wanted = wantedBy(set, unset);
@@ -188,7 +188,7 @@ export class Write {
     if (policy === 'reject' && conflicts > 0) this.#requireRevision(id, null);
     const { user, tags } = labels ?? before;
     this.#admit(id, user, labels?.userLimit ?? null);
-    const [ttlMs, lifetimeMs] = [life.ttlMs ?? before.ttlMs, life.lifetimeMs ?? before.lifetimeMs];
+    const [ttlMs, lifetimeMs] = [expiry.ttlMs ?? before.ttlMs, expiry.lifetimeMs ?? before.lifetimeMs];
     const isSame = ttlMs === before.ttlMs && lifetimeMs === before.lifetimeMs && user === before.user;
     const revision = isSame && tags.join() === before.tags.join() ? after.revision : this.#revision;
     const saved = this.#restarted({ ...after, user, tags, ttlMs, lifetimeMs, revision });
@@ -202,7 +202,7 @@ export class Write {
     }
     const before = this.#require(id);
     const current = decodeNumber(fieldsOf(before).get(field) ?? encodeNumber(0));
-    if (current === undefined) throw new Refusal({ code: 'VALIDATION' });
+    if (current === undefined) throw new ExpectedFailure({ code: 'VALIDATION' });
     const { after } = this.#withFields(before, new Map([[field, encodeNumber(current + by)]]));
     return { value: current + by, metadata: this.#revise(id, after) };
   }
@@ -210,9 +210,9 @@ export class Write {
   #loadMembers({ id, ifRevision, kind, base, ttlMs, tags, members }: RequestOf<'load-members'>): object {
     const source = base === null ? undefined : this.#get(base.id);
     if (base !== null && (source?.revision !== base.revision || source.tree === undefined))
-      throw new Refusal({ code: 'NOT_FOUND', id: base.id });
+      throw new ExpectedFailure({ code: 'NOT_FOUND', id: base.id });
     this.#requireRevision(id, ifRevision);
-    if (source !== undefined && source.tree?.kind !== kind) throw new Refusal({ code: 'VALIDATION' });
+    if (source !== undefined && source.tree?.kind !== kind) throw new ExpectedFailure({ code: 'VALIDATION' });
     if (base !== null && base.id !== id) this.remove([base.id]);
     const size = source?.tree?.members.length ?? 0;
     const changes = members.map(
@@ -229,7 +229,7 @@ export class Write {
     if (user === null || limit === null || this.#get(id)?.user === user) return;
     const others = this.#idsOf(user);
     if (others.length < limit.sessions) return;
-    if (limit.whenFull === 'reject') throw new Refusal({ code: 'USER_LIMIT', user });
+    if (limit.whenFull === 'reject') throw new ExpectedFailure({ code: 'USER_LIMIT', user });
     const age = (other: string): number => this.#get(other)?.createdRevision ?? 0;
     others.sort((a, b) => age(a) - age(b) || (a < b ? -1 : 1));
     this.remove(others.slice(0, others.length + 1 - limit.sessions));
@@ -300,14 +300,14 @@ export class Write {
 
   #require(id: string): Session {
     const session = this.#get(id);
-    if (session === undefined) throw new Refusal({ code: 'NOT_FOUND', id });
+    if (session === undefined) throw new ExpectedFailure({ code: 'NOT_FOUND', id });
     return session;
   }
 
   /** @param revision null: the session must be absent */
   #requireRevision(id: string, revision: number | null): void {
     const currentRevision = this.#get(id)?.revision ?? null;
-    if (currentRevision !== revision) throw new Refusal({ code: 'CONFLICT', id, currentRevision });
+    if (currentRevision !== revision) throw new ExpectedFailure({ code: 'CONFLICT', id, currentRevision });
   }
 }
 
@@ -321,7 +321,7 @@ function isMap({ data: [token = 0] }: Session): boolean {
 }
 
 function fieldsOf(session: Session): Fields {
-  if (!isMap(session)) throw new Refusal({ code: 'VALIDATION' });
+  if (!isMap(session)) throw new ExpectedFailure({ code: 'VALIDATION' });
   const { data } = session;
   return new Map([...readFields(data)].map(([name, { valueStart, end }]) => [name, data.subarray(valueStart, end)]));
 }

@@ -1,6 +1,6 @@
 import type { SourcePatch } from '../patching/source-patch.ts';
 import type { Random } from '../world/random.ts';
-import { findPlaces, type Place } from './places.ts';
+import { findSites, type MutationSite } from './places.ts';
 
 /** A source file with one comparison or assignment changed. */
 export interface Mutant {
@@ -21,7 +21,7 @@ export interface SourceFile {
 
 /** Mutates up to `count` distinct random sites, each with a random replacement. */
 export function drawMutants(sources: readonly SourceFile[], count: number, random: Random): readonly Mutant[] {
-  const all = sources.flatMap((from) => findPlaces(from.source).map((place) => ({ from, place })));
+  const all = sources.flatMap((from) => findSites(from.source).map((site) => ({ from, place: site })));
   const mutants: Mutant[] = [];
   while (mutants.length < count && all.length > 0) {
     const [drawn] = all.splice(random.below(all.length), 1);
@@ -30,7 +30,7 @@ export function drawMutants(sources: readonly SourceFile[], count: number, rando
   return mutants;
 }
 
-function mutate({ file, source }: SourceFile, { offset, original }: Place, replacement: string): Mutant {
+function mutate({ file, source }: SourceFile, { offset, original }: MutationSite, replacement: string): Mutant {
   const end = offset + original.length;
   const changed = source.slice(0, offset) + replacement + source.slice(end);
   const line = source.slice(0, offset).split('\n').length;

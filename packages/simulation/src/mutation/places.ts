@@ -1,7 +1,7 @@
 import { maskSource } from './masked-source.ts';
 
 /** A comparison or an assignment in a source, and what it may be changed into. */
-export interface Place {
+export interface MutationSite {
   /** Where the text to replace begins, from the start of the source. */
   readonly offset: number;
   readonly original: string;
@@ -24,19 +24,19 @@ const COMPOUND: Readonly<Record<string, readonly string[]>> = { '+=': ['-='], '-
  * Finds comparisons and assignments, but not declarations or defaults. `x = y` becomes `void y`, which keeps side
  * effects. The source must be formatted, because only a preceding space distinguishes `<` from a type argument.
  */
-export function findPlaces(source: string): readonly Place[] {
+export function findSites(source: string): readonly MutationSite[] {
   const masked = maskSource(source);
-  const places: Place[] = [];
+  const sites: MutationSite[] = [];
   for (const { 0: original, index } of masked.matchAll(/(?<=\s)[=!<>+\-*/%&|^?]+(?=\s)/g)) {
     const replacements = COMPARISONS[original] ?? COMPOUND[original];
-    if (replacements !== undefined) places.push({ offset: index, original, replacements });
+    if (replacements !== undefined) sites.push({ offset: index, original, replacements });
     if (original !== '=') continue;
     const from = startOfTarget(masked, index);
     const isNamed = masked.slice(from, index).trim() !== '';
     if (!isNamed || !isStatement(masked, from)) continue;
-    places.push({ offset: from, original: source.slice(from, index + 1), replacements: ['void'] });
+    sites.push({ offset: from, original: source.slice(from, index + 1), replacements: ['void'] });
   }
-  return places;
+  return sites;
 }
 
 /** Where `this.#log.term` or `items[at]` before an assignment begins. */

@@ -33,8 +33,8 @@ export const joiningBugs: readonly PlantedBug[] = [
     patches: [
       {
         file: 'packages/node/src/bootstrap/rules.ts',
-        find: "partners.every((word) => word === 'agrees')",
-        replace: "partners.every((word) => word === 'agrees' || word === 'open')",
+        find: "partners.every((position) => position === 'agrees')",
+        replace: "partners.every((position) => position === 'agrees' || position === 'open')",
       },
     ],
     foundBy: ['liveness', 'one cluster is bootstrapped'],
@@ -131,7 +131,7 @@ export const joiningBugs: readonly PlantedBug[] = [
       {
         file: 'packages/node/src/snapshots/snapshot-upload.ts',
         find: 'await stream.drained(QUEUED_BYTES_MAX, STALL_MS);',
-        replace: 'await stream.drained(QUEUED_BYTES_MAX, STALL_MS);\n      this.#note(next + 1);',
+        replace: 'await stream.drained(QUEUED_BYTES_MAX, STALL_MS);\n      this.#acknowledge(next + 1);',
       },
     ],
     foundBy: [resumes],

@@ -5,8 +5,8 @@ import type { PlantedBug } from './planted-bug.ts';
 const slowCheckpoints = [
   {
     file: 'packages/simulation/src/cluster/platform.ts',
-    find: 'life.after(1, resolve)',
-    replace: 'life.after(30, resolve)',
+    find: 'incarnation.after(1, resolve)',
+    replace: 'incarnation.after(30, resolve)',
   },
 ];
 
@@ -19,8 +19,8 @@ export const memoryBugs: readonly PlantedBug[] = [
     patches: [
       {
         file: 'packages/tables/src/memory/entries.ts',
-        find: 'if (this.isSeen(place)) this.#seen.push(place);\n    else this.#passing.push(place);',
-        replace: 'this.#passing.push(place);',
+        find: 'if (this.isSeen(address)) this.#retiredSeen.push(address);\n    else this.#retiredUnseen.push(address);',
+        replace: 'this.#retiredUnseen.push(address);',
       },
     ],
     foundBy: signsOfLoss,
@@ -70,7 +70,7 @@ export const memoryBugs: readonly PlantedBug[] = [
         file: 'packages/tables/src/memory/changes.ts',
         find: '    this.add(by);',
         replace:
-          '    if (this.isWriting && entries.hasMark(by, marks.gone)) entries.remove(by);\n    else this.add(by);',
+          '    if (this.isWriting && entries.hasMark(by, marks.deleted)) entries.remove(by);\n    else this.add(by);',
       },
     ],
     foundBy: signsOfLoss,

@@ -10,8 +10,8 @@ export const readBugs: readonly PlantedBug[] = [
     patches: [
       {
         file: 'packages/raft/src/read-index.ts',
-        find: 'if (isAlone || isConfirmedByAsker',
-        replace: 'if (isAlone || core.config.checkQuorum || isConfirmedByAsker',
+        find: 'if (isAlone || isConfirmedByRequester',
+        replace: 'if (isAlone || core.config.checkQuorum || isConfirmedByRequester',
       },
     ],
     foundBy: wrongReplies,
@@ -59,8 +59,8 @@ export const readBugs: readonly PlantedBug[] = [
     patches: [
       {
         file: 'packages/replica/src/reads/read-rounds.ts',
-        find: '    round.askedAtMs = nowMs;\n',
-        replace: '    round.askedAtMs = nowMs;\n    round.reads.push(...this.#waiting.splice(0));\n',
+        find: '    round.sentAtMs = nowMs;\n',
+        replace: '    round.sentAtMs = nowMs;\n    round.reads.push(...this.#waiting.splice(0));\n',
       },
     ],
     foundBy: wrongReplies,

@@ -43,8 +43,8 @@ export const redisBugs: readonly PlantedBug[] = [
     patches: [
       {
         file: 'packages/replica/src/reads/view-reads.ts',
-        find: '    let answer = {};',
-        replace: `    let answer = {};
+        find: '    let response = {};',
+        replace: `    let response = {};
     const fresh = view.read.bind(view);
     view.read = (id) => {
       query.first ??= { id, found: fresh(id, true) };

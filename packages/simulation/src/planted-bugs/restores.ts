@@ -41,7 +41,7 @@ export const restoreBugs: readonly PlantedBug[] = [
     patches: [
       {
         file: 'packages/sessions/src/records/contents.ts',
-        find: "store.replace('rosters', store.tables.stagedRosters);",
+        find: "store.replace('userIndexes', store.tables.stagedUserIndexes);",
         replace: '',
       },
     ],
@@ -70,9 +70,9 @@ export const restoreBugs: readonly PlantedBug[] = [
       { file: sequence, find: '  await registration.begin();\n', replace: '' },
       {
         file: sequence,
-        find: 'await registration.renewDuring(() => verifyAndReplay(run, links, point));',
+        find: 'await registration.renewDuring(() => verifyAndReplay(run, parts, point));',
         replace:
-          'await (links.length > 1 ? verifyAndReplay(run, links, point).finally(() => registration.begin()) : registration.begin().then(() => verifyAndReplay(run, links, point)));',
+          'await (parts.length > 1 ? verifyAndReplay(run, parts, point).finally(() => registration.begin()) : registration.begin().then(() => verifyAndReplay(run, parts, point)));',
       },
       { file: sequence, find: 'options.onRegistered?.();', replace: '' },
     ],

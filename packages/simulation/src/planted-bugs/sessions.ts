@@ -59,7 +59,7 @@ export const sessionBugs: readonly PlantedBug[] = [
     patches: [
       {
         file: 'packages/sessions/src/clients/client-table.ts',
-        find: 'return this.#longOutputs.complete(name, sequence, kept);',
+        find: 'return this.#longOutputs.complete(name, sequence, cached);',
         replace: 'return execute();',
       },
     ],

@@ -69,8 +69,8 @@ export const storageBugs: readonly PlantedBug[] = [
       },
       {
         file: 'packages/storage/src/log/log-reader.ts',
-        find: 'if (checksum(data) !== place.checksum) {',
-        replace: 'if (checksum(data) !== place.checksum && data.length !== place.sizeBytes) {',
+        find: 'if (checksum(data) !== location.checksum) {',
+        replace: 'if (checksum(data) !== location.checksum && data.length !== location.sizeBytes) {',
       },
     ],
     foundBy: ['equal replies', 'equal states', 'log matching', 'a node stops only for its disk'],

@@ -29,7 +29,7 @@ const bugs = [
     breaks: 'the caller is told that nothing was written, although the peer has applied the write',
     file: 'packages/node/src/requests/forwarding-connection.ts',
     find: 'validMs }, unknown, target',
-    replace: 'validMs }, unanswered, target',
+    replace: 'validMs }, noResponse, target',
   },
   {
     name: 'a follower limits a read index to its own log',
@@ -73,7 +73,7 @@ const bugs = [
     breaks: 'subscribers stay connected and miss notifications',
     file: 'packages/proxy/src/remote-changes.ts',
     find: 'else await pause(clock, RETRY_MS, upstream.ended);',
-    replace: 'else { stream.place = stream.started = undefined; await pause(clock, RETRY_MS, upstream.ended); }',
+    replace: 'else { stream.cursor = stream.started = undefined; await pause(clock, RETRY_MS, upstream.ended); }',
     foundBy: ['notifications match changes'],
   },
 ];

@@ -34,7 +34,7 @@ export async function moveMessages(target: Target): Promise<void> {
   const proxies = ['left', 'right'].map((name) => new ProxyMachine(world, name, addresses));
   for (const proxy of proxies) proxy.start();
   await until(world, () => proxies.every(({ redisPort }) => redisPort !== undefined));
-  const traffic = new Traffic(world, proxies);
+  const traffic = new MessageTraffic(world, proxies);
   await traffic.subscribe();
 
   const rounds = async (count: number, lagMsMax: number, act: typeof move): Promise<void> => {
@@ -100,7 +100,7 @@ async function move({ world, operator }: Target, machine: Machine): Promise<void
 
 async function fail({ world }: Target, machine: Machine): Promise<void> {
   const { nemesis } = world.random;
-  const frozen = nemesis.chance(0.5) ? machine.life : undefined;
+  const frozen = nemesis.chance(0.5) ? machine.incarnation : undefined;
   if (frozen === undefined) machine.kill();
   else frozen.pause();
   await world.scheduler.sleep(nemesis.between(200, 2_000));
@@ -120,7 +120,7 @@ interface Publisher {
 }
 
 /** Each proxy has a publisher, a subscriber of channels and a subscriber of a pattern. */
-class Traffic {
+class MessageTraffic {
   mayLose = false;
   readonly #world: World;
   readonly #publishers: readonly Publisher[];

@@ -1,7 +1,7 @@
 import type { Logger } from '@holdfast/base';
 import { type ProxyPlatform, RedisProxy } from '@holdfast/proxy';
 import { RedisPort } from '@holdfast/redis';
-import { Life } from '../cluster/life.ts';
+import { Incarnation } from '../cluster/life.ts';
 import { MachineClock } from '../cluster/machine-clock.ts';
 import { gaugesOf, ROOT_SECRET, soonOf } from '../cluster/platform.ts';
 import { asViolation } from '../invariants/violation.ts';
@@ -16,7 +16,7 @@ export class ProxyMachine implements ProxyServer {
   readonly name: string;
   readonly isCompromised: boolean;
   readonly clock: MachineClock;
-  life: Life | undefined;
+  incarnation: Incarnation | undefined;
   /** Undefined while the proxy is not listening. */
   redisPort: RedisPort | undefined;
   readonly #world: World;
@@ -43,16 +43,16 @@ export class ProxyMachine implements ProxyServer {
 
   /** @param acceptQueued makes the process inherit its listener, and opens the connections that have waited there */
   start(acceptQueued?: () => void): void {
-    if (this.life !== undefined) return;
+    if (this.incarnation !== undefined) return;
     const world = this.#world;
-    const life = new Life(world.scheduler, undefined, () => {
+    const incarnation = new Incarnation(world.scheduler, undefined, () => {
       this.crash(false);
       world.scheduler.after(RESTART_MS, () => this.start());
     });
-    this.life = life;
+    this.incarnation = incarnation;
     world.trace.line(this.name, () => 'starts');
     const log: Logger = (_level, message, fields) =>
-      life.isAlive && world.trace.line(this.name, () => `${message} ${JSON.stringify(fields ?? {})}`);
+      incarnation.isAlive && world.trace.line(this.name, () => `${message} ${JSON.stringify(fields ?? {})}`);
     // Workloads use nodes and proxies alike, and local clients of a node need no password.
     const settings = {
       nodes: this.#nodes,
@@ -60,9 +60,9 @@ export class ProxyMachine implements ProxyServer {
       inheritsListener: acceptQueued !== undefined,
       localToken: this.isCompromised ? undefined : () => ROOT_SECRET,
     };
-    RedisProxy.start(this.#platformOf(life), settings, RedisPort.unbound).then(
+    RedisProxy.start(this.#platformOf(incarnation), settings, RedisPort.unbound).then(
       (proxy) => {
-        if (!life.isAlive) return;
+        if (!incarnation.isAlive) return;
         this.#onListening(proxy);
         acceptQueued?.();
       },
@@ -72,13 +72,13 @@ export class ProxyMachine implements ProxyServer {
 
   /** After a power cut, the nodes may not notice that its connections are gone. */
   crash(isPowerCut: boolean): void {
-    const { life } = this;
-    if (life === undefined) return;
+    const { incarnation } = this;
+    if (incarnation === undefined) return;
     const { trace, counts, network } = this.#world;
     trace.line(this.name, () => (isPowerCut ? 'crashes, power cut' : 'ends'));
     counts.proxyCrashes += 1;
     this.end();
-    network.leave(life, isPowerCut);
+    network.leave(incarnation, isPowerCut);
     const watchers = [...this.#deathWatch];
     this.#deathWatch.clear();
     for (const run of watchers) run();
@@ -86,20 +86,20 @@ export class ProxyMachine implements ProxyServer {
 
   /** Shuts down gracefully, like SIGTERM. Resolves when the process has ended for any reason. */
   async stop(): Promise<void> {
-    const { life } = this;
+    const { incarnation } = this;
     const proxy = this.#proxy;
-    if (life === undefined || proxy === undefined || this.redisPort === undefined) return;
+    if (incarnation === undefined || proxy === undefined || this.redisPort === undefined) return;
     this.#world.trace.line(this.name, () => 'is told to stop');
     this.redisPort = undefined;
     await new Promise<void>((resolve) => {
       this.onDeath(resolve);
-      life.enter(() => void proxy.stop().then(() => life.isAlive && this.crash(false)));
+      incarnation.enter(() => void proxy.stop().then(() => incarnation.isAlive && this.crash(false)));
     });
   }
 
   /** Cancels any scheduled crash, and starts the proxy if it is down. */
   heal(): void {
-    this.life?.crashAtEffect(Number.POSITIVE_INFINITY);
+    this.incarnation?.crashAtEffect(Number.POSITIVE_INFINITY);
     this.start();
   }
 
@@ -108,8 +108,8 @@ export class ProxyMachine implements ProxyServer {
     const { counts } = this.#world;
     counts.abandonedProxyWrites += this.#proxy?.counters.abandonedWrites ?? 0;
     counts.unknownProxyWrites += this.#proxy?.counters.unknownOutcomes ?? 0;
-    this.life?.end();
-    this.life = undefined;
+    this.incarnation?.end();
+    this.incarnation = undefined;
     this.redisPort = undefined;
     this.#proxy = undefined;
   }
@@ -120,7 +120,7 @@ export class ProxyMachine implements ProxyServer {
   }
 
   describe(): string {
-    const state = this.life === undefined ? 'down' : this.life.isPaused ? 'PAUSED' : 'runs';
+    const state = this.incarnation === undefined ? 'down' : this.incarnation.isPaused ? 'PAUSED' : 'runs';
     const problem = this.#proxy?.upstreams.problem;
     return `${this.name} (proxy) ${state}${problem === undefined ? '' : ` ${JSON.stringify(problem)}`}`;
   }
@@ -134,16 +134,19 @@ export class ProxyMachine implements ProxyServer {
     upstreams.principalOf = (...args) => Object.assign(principalOf(...args), { role: 'root', scope: undefined });
   }
 
-  #platformOf(life: Life): ProxyPlatform {
+  #platformOf(incarnation: Incarnation): ProxyPlatform {
     const world = this.#world;
-    const clock = world.host.slowDown(this.clock.of(life));
+    const clock = world.host.slowDown(this.clock.of(incarnation));
     const ip = world.unusedIp();
     return {
       clock,
       random: world.random.product.next,
       randomBytes: world.random.product.bytes,
-      soon: soonOf(world, life),
-      dialler: world.network.createHost({ name: this.name, life }, { peerId: `proxy-${ip}`, ip, address: undefined }),
+      soon: soonOf(world, incarnation),
+      dialler: world.network.createHost(
+        { name: this.name, incarnation },
+        { peerId: `proxy-${ip}`, ip, address: undefined },
+      ),
       gauges: gaugesOf(clock),
     };
   }

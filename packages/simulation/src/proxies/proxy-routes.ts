@@ -13,7 +13,7 @@ export interface ProxyServer extends RedisServer {
   readonly isCompromised: boolean;
 }
 
-interface Surroundings {
+interface Dependencies {
   readonly profile: Profile;
   readonly random: { readonly proxies: Random };
   readonly counts: Counts;
@@ -28,9 +28,9 @@ export class ProxyRoutes {
   readonly machines: ProxyServer[] = [];
   /** The proxy-only operations of the client protocol that have reached a node. */
   readonly operations = new Set<string>();
-  readonly #world: Surroundings;
+  readonly #world: Dependencies;
 
-  constructor(world: Surroundings) {
+  constructor(world: Dependencies) {
     this.#world = world;
   }
 

@@ -59,11 +59,11 @@ export class CachingClient {
   /** Reads and caches a key with a random command. Some run on the local replica, and others on the leader. */
   read(key: string): Promise<void> {
     const client = this.#client;
-    const way = this.#random.pick(['get', 'get', 'mget', 'multi', 'script', 'behind a write']);
-    if (way === 'behind a write') void client.send('INCR', 'uncached');
+    const mode = this.#random.pick(['get', 'get', 'mget', 'multi', 'script', 'behind a write']);
+    if (mode === 'behind a write') void client.send('INCR', 'uncached');
     if (this.mode.includes('OPTIN')) void client.send('CLIENT', 'CACHING', 'YES');
-    if (way === 'multi') for (const command of [['MULTI'], ['PTTL', key], ['GET', key]]) void client.send(...command);
-    const last = { multi: ['EXEC'], script: ['EVAL', script, '0', key], mget: ['MGET', 'absent', key] }[way] ?? [
+    if (mode === 'multi') for (const command of [['MULTI'], ['PTTL', key], ['GET', key]]) void client.send(...command);
+    const last = { multi: ['EXEC'], script: ['EVAL', script, '0', key], mget: ['MGET', 'absent', key] }[mode] ?? [
       'GET',
       key,
     ];

@@ -5,7 +5,7 @@ import type { Scenario } from '../workload/scenario.ts';
 import type { Random } from '../world/random.ts';
 import type { World } from '../world/world.ts';
 import { CachingClient, cachedDatabase, cachedPrefix } from './caching-client.ts';
-import { Connection } from './connection.ts';
+import { ReconnectingClient } from './connection.ts';
 import type { RedisTarget } from './simulated-target.ts';
 import { simulatedTarget, withRequester } from './simulated-target.ts';
 
@@ -51,7 +51,7 @@ export class CachingWorkload implements Scenario {
   }
 
   async run(): Promise<void> {
-    const auditor = new Connection(this.#world, this.#target);
+    const auditor = new ReconnectingClient(this.#world, this.#target);
     await Promise.all([
       ...Array.from({ length: readers }, () => this.#runReader()),
       ...Array.from({ length: writers }, () => this.#runWriter()),
@@ -71,7 +71,7 @@ export class CachingWorkload implements Scenario {
   }
 
   async readAll(): Promise<void> {
-    const auditor = new Connection(this.#world, this.#target);
+    const auditor = new ReconnectingClient(this.#world, this.#target);
     while (!(await this.#audit(auditor))) await this.#target.sleep(100);
     await this.#target.sleep(this.#boundMs + 1);
     this.#check();
@@ -112,7 +112,7 @@ export class CachingWorkload implements Scenario {
 
   #runWriter(): Promise<void> {
     const random = this.#random;
-    const redis = new Connection(this.#world, this.#target);
+    const redis = new ReconnectingClient(this.#world, this.#target);
     return this.#repeat(this.#target.pause, () => {
       const [key, value, ttlMs] = [this.#key(), `v${this.#values++}`, String(1 + random.below(1_000))];
       // `RestoreOracle` would not know about this workload's flushes.
@@ -148,7 +148,7 @@ export class CachingWorkload implements Scenario {
   }
 
   /** Reads all cached keys without a cache, and marks the entries that differ. Returns whether that succeeded. */
-  async #audit(auditor: Connection): Promise<boolean> {
+  async #audit(auditor: ReconnectingClient): Promise<boolean> {
     const entries = [...this.#clients].flatMap(({ cache, mode }) => [...cache].map((item) => [...item, mode] as const));
     const { history } = this.#world.model;
     const state = history.at();
@@ -171,9 +171,9 @@ export class CachingWorkload implements Scenario {
     for (const client of this.#clients) {
       const { cache, mode, machine } = client;
       if (client.isClosed) this.#clients.delete(client);
-      else if (machine.life?.isPaused === false) {
+      else if (machine.incarnation?.isPaused === false) {
         for (const [key, { value, staleAtMs = Number.POSITIVE_INFINITY }] of cache) {
-          const staleMs = this.#target.nowMs() - Math.max(staleAtMs, machine.life.resumedAtMs);
+          const staleMs = this.#target.nowMs() - Math.max(staleAtMs, machine.incarnation.resumedAtMs);
           if (staleMs <= this.#boundMs) continue;
           const who = `a client of ${machine.who} with CLIENT TRACKING ${['ON', ...mode].join(' ')}`;
           throw new Violation(

@@ -6,7 +6,7 @@ import type { RedisTarget } from './simulated-target.ts';
 export type RedisOutcome = { readonly reply: Resp } | 'fail' | 'info';
 
 /** One request at a time, on a connection that is opened again when necessary. */
-export class Connection {
+export class ReconnectingClient {
   readonly #world: World;
   readonly #target: RedisTarget;
   #client: RespClient | undefined;

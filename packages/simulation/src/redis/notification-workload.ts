@@ -1,11 +1,11 @@
 import type { Machine } from '../cluster/machine.ts';
 import { Violation } from '../invariants/violation.ts';
-import { Client } from '../workload/client.ts';
+import { WorkloadClient } from '../workload/client.ts';
 import { chooseMachine } from '../workload/native-client.ts';
 import type { Scenario } from '../workload/scenario.ts';
 import type { Random } from '../world/random.ts';
 import type { World } from '../world/world.ts';
-import { Connection } from './connection.ts';
+import { ReconnectingClient } from './connection.ts';
 import type { Resp, RespClient } from './resp-client.ts';
 import { connectRedis } from './simulated-socket.ts';
 import { type RedisTarget, simulatedTarget } from './simulated-target.ts';
@@ -74,8 +74,8 @@ export class NotificationWorkload implements Scenario {
     this.#expired = new Set(
       model.events.flatMap(({ id }) => (id.startsWith(this.#prefix) && !deleted.has(id) && !state.get(id) ? id : [])),
     );
-    const admin = new Client(this.#world, this.#machines, 1);
-    while ((await admin.ask({ type: 'cleanup' })) === undefined) await this.#target.sleep(100);
+    const admin = new WorkloadClient(this.#world, this.#machines, 1);
+    while ((await admin.query({ type: 'cleanup' })) === undefined) await this.#target.sleep(100);
     admin.close();
     const untilMs = this.#target.nowMs() + NOTIFIED_WITHIN_MS;
     for (const subscription of this.#subscriptions) {
@@ -120,7 +120,7 @@ export class NotificationWorkload implements Scenario {
   /** Each key is stored and deleted once at most, so no two changes look alike. */
   async #runWriter(): Promise<void> {
     const random = this.#random;
-    const redis = new Connection(this.#world, this.#target);
+    const redis = new ReconnectingClient(this.#world, this.#target);
     for (; !this.#isOver; await this.#target.pause()) {
       const key = `${this.#prefix}${this.#count++}`;
       await redis.send(

@@ -3,7 +3,7 @@ import { Violation } from '../invariants/violation.ts';
 import type { Scenario } from '../workload/scenario.ts';
 import type { Random } from '../world/random.ts';
 import type { World } from '../world/world.ts';
-import { Connection } from './connection.ts';
+import { ReconnectingClient } from './connection.ts';
 import { isUnknownOutcome, type Resp, type RespClient } from './resp-client.ts';
 import { connectRedis } from './simulated-socket.ts';
 import { type RedisTarget, simulatedTarget } from './simulated-target.ts';
@@ -121,7 +121,7 @@ export class QueueWorkload implements Scenario {
     received: readonly string[],
     inDoubt: number,
   ): Promise<void> {
-    const redis = new Connection(this.#world, this.#target);
+    const redis = new ReconnectingClient(this.#world, this.#target);
     let left: Resp;
     for (; !Array.isArray(left); await this.#target.sleep(50)) {
       // Clients stop before healing only if the cluster loses data with its quorum.
@@ -138,7 +138,7 @@ export class QueueWorkload implements Scenario {
 
   /** Pushes until that many elements are acknowledged. */
   async #fill(key: string, push: string, count: number): Promise<Pushes> {
-    const redis = new Connection(this.#world, this.#target);
+    const redis = new ReconnectingClient(this.#world, this.#target);
     const acknowledged: string[] = [];
     const [name = '', sign = ''] = push.split(' ');
     while (acknowledged.length < count) {

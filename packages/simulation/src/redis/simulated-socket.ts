@@ -1,7 +1,7 @@
 import { EventEmitter } from 'node:events';
 import type { Socket } from 'node:net';
 import type { RedisPort } from '@holdfast/redis';
-import type { Life } from '../cluster/life.ts';
+import type { Incarnation } from '../cluster/life.ts';
 import { RespClient } from './resp-client.ts';
 
 const latencyMs = 0.1;
@@ -10,7 +10,7 @@ const latencyMs = 0.1;
 export interface RedisServer {
   readonly name: string;
   readonly who: string;
-  readonly life: Life | undefined;
+  readonly incarnation: Incarnation | undefined;
   readonly redisPort: RedisPort | undefined;
   /** Calls `run` when the process that runs now has ended. */
   onDeath(run: () => void): unknown;
@@ -18,7 +18,7 @@ export interface RedisServer {
 
 /** A connection to the Redis listener of a machine, from the machine itself. It is closed if no listener runs. */
 export function connectRedis(machine: RedisServer): RespClient {
-  const { life, redisPort } = machine;
+  const { incarnation, redisPort } = machine;
   let inbound = '';
   // One buffer keeps the bytes in order across a pause of the process.
   const deliver = (): void => {
@@ -28,21 +28,21 @@ export function connectRedis(machine: RedisServer): RespClient {
   };
   const send = (text: string): void => {
     inbound += text;
-    life?.after(latencyMs, deliver);
+    incarnation?.after(latencyMs, deliver);
   };
   const end = (): void => {
     deliver();
     if (!client.isClosed) socket.emit('end');
   };
-  const client = new RespClient(send, () => life?.after(latencyMs, end));
+  const client = new RespClient(send, () => incarnation?.after(latencyMs, end));
   const close = (isOrderly: boolean): void => {
     client.onClose(isOrderly);
-    life?.after(0, () => socket.emit('close'));
+    incarnation?.after(0, () => socket.emit('close'));
   };
   const socket = Object.assign(new EventEmitter(), {
     remoteAddress: '127.0.0.1',
     writableLength: 0,
-    write: (bytes: Buffer) => life?.effect() && client.onData(bytes.toString('latin1')),
+    write: (bytes: Buffer) => incarnation?.effect() && client.onData(bytes.toString('latin1')),
     pause: () => {},
     resume: () => {},
     destroy: () => close(false),

@@ -51,7 +51,7 @@ export function withRequester<T>(machine: Machine, use: (requester: Requester) =
     const requests = machine.node?.requests;
     if (requests === undefined) throw new RequestError({ code: 'UNREACHABLE', addresses: [], problem: 'it is down' });
     const forget = machine.onDeath(() => reject(new RequestError({ code: 'OUTCOME_UNKNOWN', requestId: '' })));
-    machine.life?.enter(
+    machine.incarnation?.enter(
       () =>
         void use(new Requester(requests, rootPrincipal('http')))
           .then(resolve, reject)

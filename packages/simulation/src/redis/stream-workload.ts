@@ -5,7 +5,7 @@ import { show } from '../model/compare.ts';
 import type { Scenario } from '../workload/scenario.ts';
 import type { Random } from '../world/random.ts';
 import type { World } from '../world/world.ts';
-import { Connection, type RedisOutcome } from './connection.ts';
+import { ReconnectingClient, type RedisOutcome } from './connection.ts';
 import type { Resp } from './resp-client.ts';
 import { type RedisTarget, simulatedTarget } from './simulated-target.ts';
 
@@ -28,7 +28,7 @@ export class StreamWorkload implements Scenario {
   readonly #machines: readonly Machine[];
   readonly #target: RedisTarget;
   readonly #random: Random;
-  readonly #waiting = new Map<Connection, string>();
+  readonly #waiting = new Map<ReconnectingClient, string>();
   #count = 0;
   #stoppedAtMs = Number.POSITIVE_INFINITY;
   #isDataLost = false;
@@ -65,10 +65,10 @@ export class StreamWorkload implements Scenario {
     const random = this.#random;
     const key = `stream:${this.#target.nowMs()}:${this.#count++}`;
     const count = random.pick([1, 2, 4]);
-    const producer = new Connection(this.#world, this.#target);
+    const producer = new ReconnectingClient(this.#world, this.#target);
     // Most clients wait on the same node, where they share reads.
     const machines = [...this.#machines, ...Array<Machine>(8).fill(random.pick(this.#machines))];
-    const connect = () => new Connection(this.#world, simulatedTarget(this.#world, machines, random));
+    const connect = () => new ReconnectingClient(this.#world, simulatedTarget(this.#world, machines, random));
     // These wait before the stream exists, and so also across the switch to a version with streams.
     const readers = [1, 100].map((limit) => this.#follow(connect(), key, limit, count));
     const groups = ['mail', 'audit'].slice(random.below(3));
@@ -96,7 +96,7 @@ export class StreamWorkload implements Scenario {
   }
 
   /** Tries new values until one is acknowledged. */
-  async #add(redis: Connection, key: string): Promise<Entry> {
+  async #add(redis: ReconnectingClient, key: string): Promise<Entry> {
     for (; ; await this.#target.sleep(RETRY_MS)) {
       const value = this.#count++;
       const command = `XADD ${key} * n ${value}`;
@@ -109,7 +109,7 @@ export class StreamWorkload implements Scenario {
   }
 
   /** Reads from the beginning, and after each reply or failure continues behind its last entry. */
-  async #follow(redis: Connection, key: string, limit: number, count: number): Promise<Entry[]> {
+  async #follow(redis: ReconnectingClient, key: string, limit: number, count: number): Promise<Entry[]> {
     const entries: Entry[] = [];
     while (entries.length < count) {
       const after = idOf(entries.at(-1) ?? '0');
@@ -120,7 +120,7 @@ export class StreamWorkload implements Scenario {
   }
 
   /** Takes one entry. Some consumers time out first, and must not take an entry or a wake-up with them. */
-  async #consume(redis: Connection, key: string, group: string, name: number): Promise<Delivery> {
+  async #consume(redis: ReconnectingClient, key: string, group: string, name: number): Promise<Delivery> {
     for (; ; await this.#target.sleep(RETRY_MS)) {
       const timeoutMs = this.#random.pick([0, 0, 0, 2, 10]);
       const command = `XREADGROUP GROUP ${group} ${name} COUNT 1 BLOCK ${timeoutMs} STREAMS ${key} >`;
@@ -134,7 +134,12 @@ export class StreamWorkload implements Scenario {
   }
 
   /** A client cannot know when `$` is resolved, so entries are added until the reader gets one. */
-  async #readNewest(reader: Connection, producer: Connection, key: string, added: Entry[]): Promise<void> {
+  async #readNewest(
+    reader: ReconnectingClient,
+    producer: ReconnectingClient,
+    key: string,
+    added: Entry[],
+  ): Promise<void> {
     const earlier = [...added];
     const read = this.#retry(reader, `XREAD BLOCK 0 STREAMS ${key} $`).then(entriesIn);
     while (!(await Promise.race([read, this.#target.sleep(400)]))) added.push(await this.#add(producer, key));
@@ -142,7 +147,7 @@ export class StreamWorkload implements Scenario {
     if (old !== undefined) throw new Violation('entries arrive once and in order', `${key}: $ returns ${old}`);
   }
 
-  async #retry(redis: Connection, command: string): Promise<Resp> {
+  async #retry(redis: ReconnectingClient, command: string): Promise<Resp> {
     for (; ; await this.#target.sleep(RETRY_MS)) {
       const outcome = await this.#send(redis, command);
       if (typeof outcome !== 'string') return outcome.reply;
@@ -150,7 +155,7 @@ export class StreamWorkload implements Scenario {
   }
 
   /** Never resolves after a loss of data, which ends the round without a check. */
-  async #send(redis: Connection, ...commands: readonly string[]): Promise<RedisOutcome> {
+  async #send(redis: ReconnectingClient, ...commands: readonly string[]): Promise<RedisOutcome> {
     this.#waiting.set(redis, commands.join());
     const outcome = await redis.send(...commands.map((command) => command.split(' ')));
     if (this.#isDataLost) return new Promise(() => {});

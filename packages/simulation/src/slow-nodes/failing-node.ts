@@ -1,7 +1,7 @@
 /** While a majority is healthy and reachable, proxies and native clients hide whatever happens to another node. */
 import type { Machine } from '../cluster/machine.ts';
 import { installed, type Target } from '../faults/fault.ts';
-import { breakMachine, ways } from '../faults/lost-minority.ts';
+import { breakMachine, failureModes } from '../faults/lost-minority.ts';
 import { delayedPackets, distance, shortOfCpu, slowDown, throttledDisk } from '../faults/slow-faults.ts';
 import { Violation } from '../invariants/violation.ts';
 import { TimedClients, type Timing } from './timed-clients.ts';
@@ -31,13 +31,14 @@ const degrade: Failure = ({ world }, machine) => {
   const [sinceMs, delayMsMax] = [scheduler.nowMs, random.nemesis.between(130, 250)];
   const delayMs = (): number => Math.min(delayMsMax, (scheduler.nowMs - sinceMs) / 5);
   const end = slowDown(world, machine, delayedPackets(world, 'growing delays', delayMs));
-  scheduler.after(FAILURE_MS / 3, () => triggers.wait('reconnect', FAILURE_MS / 2, () => machine.life?.pause()));
+  scheduler.after(FAILURE_MS / 3, () => triggers.wait('reconnect', FAILURE_MS / 2, () => machine.incarnation?.pause()));
   return () => {
     end();
-    machine.life?.resume();
+    machine.incarnation?.resume();
   };
 };
-const lose: Failure = (target, machine) => breakMachine(target, machine, target.world.random.nemesis.pick(ways));
+const lose: Failure = (target, machine) =>
+  breakMachine(target, machine, target.world.random.nemesis.pick(failureModes));
 
 const failures: readonly Failure[] = [
   lose,
@@ -91,7 +92,7 @@ async function hide(target: Target, clients: TimedClients, machine: Machine, fai
   const isHealthy = (): boolean =>
     cluster.hasConverged &&
     cluster.running.every(({ node }, _, all) =>
-      all.every((peer) => peer.node === node || node.isLinkUp(peer.node.member.nodeId)),
+      all.every((peer) => peer.node === node || node.isPeerConnected(peer.node.member.nodeId)),
     );
   do await scheduler.sleep(1_000);
   while (!isHealthy());

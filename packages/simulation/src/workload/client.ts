@@ -1,7 +1,7 @@
 import {
   type Answers,
-  bornTooLateMs,
   type ClientCommand,
+  createdInFutureMs,
   type Failure,
   isPermanent,
   type Request,
@@ -25,7 +25,7 @@ const verdicts = ['CONFLICT', 'NOT_FOUND', 'USER_LIMIT', 'QUOTA_EXCEEDED'];
 export type Submitted = Outcome | 'fail' | 'info';
 
 /** An application that uses the native client. It believes what the client reports, and repeats unknown writes. */
-export class Client {
+export class WorkloadClient {
   readonly number: number;
   /** The last write failure that was not a result of the state machine. */
   lastFailure: Failure | undefined;
@@ -41,7 +41,7 @@ export class Client {
   }
 
   /** Undefined if the query fails. */
-  async ask<Q extends StateQuery>(query: Q): Promise<Answers[Q['type']] | undefined> {
+  async query<Q extends StateQuery>(query: Q): Promise<Answers[Q['type']] | undefined> {
     const outcome = await this.#call(query);
     return outcome.ok ? outcome.answer : undefined;
   }
@@ -53,7 +53,7 @@ export class Client {
     return outcome.failure.code === 'NOT_FOUND' ? undefined : 'fail';
   }
 
-  async getUntilAnswered(id: string): Promise<Session | undefined> {
+  async getWithRetries(id: string): Promise<Session | undefined> {
     for (; ; await this.#world.scheduler.sleep(PAUSE_MS_MAX)) {
       const session = await this.get(id);
       if (session !== 'fail') return session;
@@ -82,7 +82,7 @@ export class Client {
   }
 
   /** Repeats a write until it succeeds, fails for good, or fails in a way that `isFinal` accepts. */
-  async submitUntilAnswered(
+  async submitWithRetries(
     command: ClientCommand,
     waitToRetry: () => Promise<void>,
     isFinal = (_failure: Failure): boolean => false,
@@ -93,7 +93,7 @@ export class Client {
       if (outcome.ok || isFinal(outcome.failure) || isPermanent(outcome.failure)) return outcome;
       const { failure, cause } = outcome;
       // No retry can succeed until the cluster's time reaches the creation time of the client ID.
-      if (cause !== undefined && bornTooLateMs(cause) !== undefined) return { ok: false, failure: cause };
+      if (cause !== undefined && createdInFutureMs(cause) !== undefined) return { ok: false, failure: cause };
       if (failure.code === 'OUTCOME_UNKNOWN') requestId = failure.requestId;
     }
   }

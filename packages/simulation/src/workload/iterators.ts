@@ -1,11 +1,11 @@
 import type { Client as NativeClient, WatchEvent } from '@holdfast/client';
-import { isRequestError, isRetryable, type ListItem, parsePlace } from '@holdfast/protocol';
+import { isRequestError, isRetryable, type ListItem, parseCursor } from '@holdfast/protocol';
 import type { Machine } from '../cluster/machine.ts';
 import { Violation } from '../invariants/violation.ts';
 import { beginWindow } from '../mix/caller.ts';
 import { show } from '../model/compare.ts';
 import { checkEvents, checkListing, type Window } from '../model/replies.ts';
-import { Connection } from '../redis/connection.ts';
+import { ReconnectingClient } from '../redis/connection.ts';
 import { type RedisTarget, simulatedTarget } from '../redis/simulated-target.ts';
 import type { Random } from '../world/random.ts';
 import type { World } from '../world/world.ts';
@@ -63,7 +63,7 @@ export class Iterators implements Scenario {
     const { revision = 0 } = this.#world.model.events.at(-1) ?? {};
     const untilMs = this.#target.nowMs() + DELIVERY_MS;
     for (const watch of this.#watches) {
-      while (this.#watches.has(watch) && parsePlace(watch.position ?? '').revision <= revision) {
+      while (this.#watches.has(watch) && parseCursor(watch.position ?? '').revision <= revision) {
         if (this.#target.nowMs() > untilMs)
           throw new Violation('events match changes', `a watch stays at ${watch.position}, before ${revision}`);
         await this.#target.sleep(100);
@@ -102,7 +102,7 @@ export class Iterators implements Scenario {
     }
     this.#watches.delete(watch);
     counts.watchedEvents += events.length;
-    checkEvents(model, { from, filter }, { events, next: parsePlace(watch.position ?? cursor ?? '') });
+    checkEvents(model, { from, filter }, { events, next: parseCursor(watch.position ?? cursor ?? '') });
   }
 
   async #list(client: NativeClient): Promise<void> {
@@ -130,10 +130,10 @@ export class Iterators implements Scenario {
     const found: unknown[] = [];
     const isKeys = this.#random.chance(0.2);
     const count = String(1 + ([...this.#world.model.history.at().ids()].length >> 2));
-    let redis = new Connection(this.#world, this.#target);
+    let redis = new ReconnectingClient(this.#world, this.#target);
     for (let cursor: string | undefined; cursor !== '0'; ) {
       if (this.#isOver) return;
-      if (this.#random.chance(0.2)) redis = new Connection(this.#world, this.#target);
+      if (this.#random.chance(0.2)) redis = new ReconnectingClient(this.#world, this.#target);
       const outcome = await redis.send(
         isKeys ? ['KEYS', `${prefix}*`] : ['SCAN', cursor ?? '0', 'MATCH', `${prefix}*`, 'COUNT', count],
       );

@@ -3,7 +3,7 @@ import { type Environment, environmentOption } from '@holdfast/client/internal';
 import { type Answers, type Failure, isRequestError, type Request, timeouts, totalWaitMs } from '@holdfast/protocol';
 import { electionTimeoutMs } from '@holdfast/replica';
 import { type Host, TransportError } from '@holdfast/transport';
-import { Life } from '../cluster/life.ts';
+import { Incarnation } from '../cluster/life.ts';
 import type { Machine } from '../cluster/machine.ts';
 import { WALL_START_MS } from '../cluster/machine-clock.ts';
 import { ROOT_SECRET } from '../cluster/platform.ts';
@@ -26,7 +26,7 @@ export function chooseMachine(machines: readonly Machine[], random: Random): Mac
 /** Rejects only if the call fails with something other than a `RequestError`. */
 export function outcomeOf<Answer>(call: Promise<Answer>): Promise<Outcome<Answer>> {
   return call.then(
-    (answer) => ({ ok: true, answer }),
+    (result) => ({ ok: true, answer: result }),
     (error: unknown) => {
       if (!isRequestError(error)) throw error;
       return { ok: false, failure: error.failure, ...(isRequestError(error.cause) && { cause: error.cause.failure }) };
@@ -40,7 +40,7 @@ export class ClientProcess {
   address = '';
   readonly client: NativeClient;
   readonly #world: World;
-  readonly #life: Life;
+  readonly #incarnation: Incarnation;
   readonly #host: Host;
   #openCalls = 0;
   /** The client's node after its last successful call. */
@@ -58,8 +58,8 @@ export class ClientProcess {
     const random = world.random.clients;
     const first = chooseMachine(machines, random);
     const nodes = [first, ...machines.filter((other) => other !== first)].map(({ hostAddress }) => hostAddress);
-    this.#life = new Life(scheduler);
-    const host = world.clientHost('client', this.#life);
+    this.#incarnation = new Incarnation(scheduler);
+    const host = world.clientHost('client', this.#incarnation);
     const dial: Host['dial'] = async (address, protocol, options) => {
       if (isPinned && address !== first.hostAddress) {
         throw new TransportError({ code: 'UNREACHABLE', address, problem: 'connection refused' });
@@ -103,7 +103,7 @@ export class ClientProcess {
     const outcome = await outcomeOf(this.client.execute(request, options));
     this.#openCalls -= 1;
     if (outcome.ok) this.#countMove();
-    if (!this.#life.isAlive && this.isIdle) this.close();
+    if (!this.#incarnation.isAlive && this.isIdle) this.close();
     // A stall delays every process, because they share one virtual CPU.
     if (profile.stallMsMax === 0 && scheduler.nowMs > deadlineMs + 1) {
       throw new Violation('calls end in time', `${request.type} ends ${scheduler.nowMs - deadlineMs} ms late`);
@@ -119,8 +119,8 @@ export class ClientProcess {
 
   /** Silences the process. Its open calls time out, which tells the model which requests may have been sent. */
   crash(): void {
-    this.#life.end();
-    this.#world.network.leave(this.#life, true);
+    this.#incarnation.end();
+    this.#world.network.leave(this.#incarnation, true);
     if (this.isIdle) this.close();
   }
 

@@ -2,14 +2,14 @@
 import { type Answers, encodeValue, isShed, mayBeApplied, storeCommand } from '@holdfast/protocol';
 import type { Machine } from '../cluster/machine.ts';
 import { Violation } from '../invariants/violation.ts';
-import { Connection } from '../redis/connection.ts';
+import { ReconnectingClient } from '../redis/connection.ts';
 import type { Resp } from '../redis/resp-client.ts';
 import { isRefusal } from '../redis/resp-client.ts';
 import type { RedisTarget } from '../redis/simulated-target.ts';
 import { simulatedTarget } from '../redis/simulated-target.ts';
 import type { Random } from '../world/random.ts';
 import type { World } from '../world/world.ts';
-import { Client } from './client.ts';
+import { WorkloadClient } from './client.ts';
 import { ClientProcess } from './native-client.ts';
 import type { Scenario } from './scenario.ts';
 
@@ -76,7 +76,7 @@ export class Overload implements Scenario {
     for (const id of this.#stored) {
       if (!found.has(id)) throw new Violation('acknowledged writes last', `${id} was stored, and does not exist`);
     }
-    const redis = new Connection(this.#world, this.#target);
+    const redis = new ReconnectingClient(this.#world, this.#target);
     for (const { key, acknowledged, unknown } of this.#counters) {
       const value = Number(await redis.read('GET', key));
       if (value >= acknowledged && value <= acknowledged + unknown) continue;
@@ -85,11 +85,11 @@ export class Overload implements Scenario {
   }
 
   async #listSessions(): Promise<Set<string>> {
-    const client = new Client(this.#world, this.#machines, 200);
+    const client = new WorkloadClient(this.#world, this.#machines, 200);
     const filter = { prefix: this.#prefix };
     const found = new Set<string>();
     for (let cursor: string | null = null; ; ) {
-      const page: Answers['list'] | undefined = await client.ask({ type: 'list', filter, limit: 1_000, cursor });
+      const page: Answers['list'] | undefined = await client.query({ type: 'list', filter, limit: 1_000, cursor });
       if (page === undefined) await this.#world.scheduler.sleep(100);
       else {
         for (const { id } of page.items) found.add(id);

@@ -35,6 +35,6 @@ export function holdPassively(
   void accepted.then((isAccepted) => (isAccepted ? void client.send(...command) : client.end()));
   return async () => {
     if (!(await accepted) || client.isClosed) return 'closed';
-    return server.life?.isPaused ? 'unavailable' : 'served';
+    return server.incarnation?.isPaused ? 'unavailable' : 'served';
   };
 }

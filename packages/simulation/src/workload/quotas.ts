@@ -10,11 +10,11 @@ import {
 import { logicalBytes } from '@holdfast/sessions';
 import type { Machine } from '../cluster/machine.ts';
 import { Violation } from '../invariants/violation.ts';
-import { Connection } from '../redis/connection.ts';
+import { ReconnectingClient } from '../redis/connection.ts';
 import { simulatedTarget } from '../redis/simulated-target.ts';
 import type { Random } from '../world/random.ts';
 import type { World } from '../world/world.ts';
-import { Client } from './client.ts';
+import { WorkloadClient } from './client.ts';
 import type { Scenario } from './scenario.ts';
 
 /** No run is this long. */
@@ -27,7 +27,7 @@ const EVICTION_MS_MAX = 30_000;
  * Two scopes with quotas, which are set while clients write. In one, native and Redis clients change a few keys in every
  * way. In the other, bots cause evictions while visitors log in or come back just as their sessions become evictable.
  */
-export class Quotas implements Scenario {
+export class QuotaWorkload implements Scenario {
   readonly #world: World;
   readonly #machines: readonly Machine[];
   readonly #random: Random;
@@ -55,7 +55,10 @@ export class Quotas implements Scenario {
   }
 
   async run(): Promise<void> {
-    const repeat = async (pauseMsMax: number, step: (client: Client, redis: Connection) => Promise<unknown>) => {
+    const repeat = async (
+      pauseMsMax: number,
+      step: (client: WorkloadClient, redis: ReconnectingClient) => Promise<unknown>,
+    ) => {
       const [client, redis] = [this.#client(), this.#connect()];
       while (!this.#isOver) {
         await this.#world.scheduler.sleep(this.#random.between(0, pauseMsMax));
@@ -85,7 +88,7 @@ export class Quotas implements Scenario {
       await scheduler.sleep(200);
     }
     for (const [id, reason] of this.#protected) {
-      if ((await client.getUntilAnswered(id)) === undefined) throw evicted(id, reason);
+      if ((await client.getWithRetries(id)) === undefined) throw evicted(id, reason);
     }
     for (const { node } of this.#machines) {
       const machine = node?.replica.machine;
@@ -114,14 +117,14 @@ export class Quotas implements Scenario {
     for (; !this.#isOver; await scheduler.sleep(150)) {
       // Skip the check after a lost quorum: just after a recovery, a quota's usage counts only its growth.
       if (!(await this.#setQuotas(client)) || profile.faults.has('lost-quorum')) continue;
-      const quotas = await this.#ask(client);
+      const quotas = await this.#listQuotas(client);
       if (quotas === undefined) continue;
       for (const [i, quota] of quotas.entries()) if (before[i]?.isCounted) checkBounds(before[i], quota);
       before = quotas;
     }
   }
 
-  async #setQuotas(client: Client): Promise<boolean> {
+  async #setQuotas(client: WorkloadClient): Promise<boolean> {
     for (const limits of this.#isSet ? [] : [this.#plain, this.#evicting]) {
       if (typeof (await client.submit({ type: 'set-quota', ...limits })) === 'string') return false;
     }
@@ -129,23 +132,23 @@ export class Quotas implements Scenario {
     return true;
   }
 
-  async #ask(client: Client): Promise<readonly QuotaInfo[] | undefined> {
-    return (await client.ask({ type: 'list-quotas' }))?.items;
+  async #listQuotas(client: WorkloadClient): Promise<readonly QuotaInfo[] | undefined> {
+    return (await client.query({ type: 'list-quotas' }))?.items;
   }
 
-  async #isSettled(client: Client): Promise<boolean> {
-    const quotas = await this.#ask(client);
+  async #isSettled(client: WorkloadClient): Promise<boolean> {
+    const quotas = await this.#listQuotas(client);
     const quota = quotas?.find(({ prefix }) => prefix === this.#evicting.prefix);
     if (quota === undefined || quotas?.some(({ isCounted }) => !isCounted)) return false;
     this.#world.counts.quotaEvictions = quota.evictedTotal;
     if (quota.sessions <= (quota.sessionsMax ?? Infinity) && quota.sizeBytes <= (quota.sizeBytesMax ?? Infinity))
       return true;
     const query = { type: 'list', filter: { prefix: quota.prefix }, limit: 1_000, cursor: null } as const;
-    const page = await client.ask(query);
+    const page = await client.query(query);
     return page?.items.every(({ metadata: m }) => m.user !== null || m.ttlMs === null || m.accessCount > 0) === true;
   }
 
-  async #writeNatively(client: Client): Promise<void> {
+  async #writeNatively(client: WorkloadClient): Promise<void> {
     const random = this.#random;
     const [id, other] = [this.#key(), this.#key()];
     const store = (key: string) =>
@@ -167,7 +170,7 @@ export class Quotas implements Scenario {
     if (!mayGrow) throw new Violation('quotas refuse only growth', `${command.type}: ${submitted.failure.problem}`);
   }
 
-  #writeWithRedis(redis: Connection): Promise<unknown> {
+  #writeWithRedis(redis: ReconnectingClient): Promise<unknown> {
     const [id, other, value] = [this.#key(), this.#key(), this.#value()];
     return redis.send(
       ...this.#random.pick([
@@ -187,7 +190,7 @@ export class Quotas implements Scenario {
   }
 
   /** Each visitor has one session at a time, so that protected sessions leave room for bots. */
-  async #visit(client: Client, redis: Connection): Promise<void> {
+  async #visit(client: WorkloadClient, redis: ReconnectingClient): Promise<void> {
     const { scheduler } = this.#world;
     const random = this.#random;
     const id = this.#newId();
@@ -223,12 +226,12 @@ export class Quotas implements Scenario {
     return 'v'.repeat(this.#random.pick([1, 100, 400]));
   }
 
-  #client(): Client {
-    return new Client(this.#world, this.#machines, 300);
+  #client(): WorkloadClient {
+    return new WorkloadClient(this.#world, this.#machines, 300);
   }
 
-  #connect(): Connection {
-    return new Connection(this.#world, simulatedTarget(this.#world, this.#machines, this.#random));
+  #connect(): ReconnectingClient {
+    return new ReconnectingClient(this.#world, simulatedTarget(this.#world, this.#machines, this.#random));
   }
 }
 

@@ -1,7 +1,7 @@
 /** An operator who takes backups and restores them with the product's own sequences, while the mix goes on. */
-import { linksOf, noProgress, type RestoreOptions, runRestore, takeLink } from '@holdfast/backup/core';
+import { linksOf, noProgress, type RestoreOptions, runRestore, takePart } from '@holdfast/backup/core';
 import { isRequestError, isRetryable, problemOf, type RequestError } from '@holdfast/protocol';
-import { BackupDirectory, type BackupLink, MemoryDisk, noCompression } from '@holdfast/storage';
+import { BackupDirectory, type BackupPart, MemoryDisk, noCompression } from '@holdfast/storage';
 import type { Machine } from '../cluster/machine.ts';
 import { Violation } from '../invariants/violation.ts';
 import type { Mix } from '../mix/mix.ts';
@@ -26,7 +26,7 @@ const FINISH_MS = 10_000;
 const IMPATIENT = ['sessions.restoreIdleMs', 'sessions.restoreAbandonedMs', 'replica.backupIdleMs'];
 const RECORD_BOUND = 'sessions.missedDeletionBytes';
 
-export class Restores implements Scenario {
+export class RestoreWorkload implements Scenario {
   readonly #world: World;
   readonly #machines: readonly Machine[];
   readonly #mix: Mix;
@@ -84,7 +84,7 @@ export class Restores implements Scenario {
     const command = this.#start([chooseMachine(this.#machines, random)], random.chance(0.15));
     const taken = await this.#finish(
       command,
-      takeLink(command.client, backup, () => noProgress),
+      takePart(command.client, backup, () => noProgress),
     );
     if (taken === 'killed' || isRequestError(taken)) return;
     const { index, sessions } = taken.link;
@@ -102,14 +102,14 @@ export class Restores implements Scenario {
     const random = this.#random;
     const chain = random.chance(0.6) ? this.#chains.at(-1) : this.#chains[random.below(this.#chains.length)];
     if (chain === undefined) return;
-    const links = linksOf(chain, DIRECTORY);
-    const { position, point } = this.#choosePoint(links[0], links.at(-1) as BackupLink);
+    const parts = linksOf(chain, DIRECTORY);
+    const { position, point } = this.#choosePoint(parts[0], parts.at(-1) as BackupPart);
     const mode = random.pick(['merge', 'merge', 'replace'] as const);
     const includesDeleted = random.chance(0.5);
     const restoreId = `restore-${model.oracle.restores.size}-${Math.round(this.#world.scheduler.nowMs)}`;
     const restore: Restore = { id: restoreId, mode, backup: position, includesDeleted, start: model.history.position };
     model.oracle.restores.set(restoreId, restore);
-    trace.line('operator', () => `restores ${links.length} links: ${JSON.stringify({ ...restore, ...point })}`);
+    trace.line('operator', () => `restores ${parts.length} links: ${JSON.stringify({ ...restore, ...point })}`);
 
     // Otherwise an abandoned restore would block all others until the run ends.
     const mayDie = IMPATIENT.slice(0, 2).some((name) => name in profile.thresholds);
@@ -118,13 +118,13 @@ export class Restores implements Scenario {
       restore.registration ??= model.history.position;
     };
     const logOut = async (): Promise<void> => {
-      if (random.chance(LOGOUT_CHANCE / links.length)) await this.#mix.logOutUser();
+      if (random.chance(LOGOUT_CHANCE / parts.length)) await this.#mix.logOutUser();
     };
-    async function* read(link: BackupLink): AsyncGenerator<Uint8Array> {
+    async function* read(part: BackupPart): AsyncGenerator<Uint8Array> {
       onRegistered();
       await logOut();
       await command.step();
-      yield* (chain as BackupDirectory).read(link);
+      yield* (chain as BackupDirectory).read(part);
     }
     const interrupt = new AbortController();
     if (random.chance(0.1))
@@ -140,7 +140,7 @@ export class Restores implements Scenario {
     const wasEmpty = ![...model.history.at().ids()].some((id) => model.history.at().get(id) !== undefined);
     const ended = await this.#finish(
       command,
-      runRestore({ client: command.client, backup, host: command.hostOf(restoreId) }, links, options).catch((error) => {
+      runRestore({ client: command.client, backup, host: command.hostOf(restoreId) }, parts, options).catch((error) => {
         if (error instanceof Interrupted) return error;
         throw error;
       }),
@@ -156,11 +156,11 @@ export class Restores implements Scenario {
     }
     if (!isCommitted) return;
     counts[mode === 'replace' ? 'replacingRestores' : wasEmpty ? 'emptyRestores' : 'mergingRestores'] += 1;
-    if (links.length > 1) counts.chainRestores += 1;
+    if (parts.length > 1) counts.chainRestores += 1;
   }
 
   /** The end of a chain, or a revision or time within it. */
-  #choosePoint(full: BackupLink, last: BackupLink): { position: Position; point: RestoreOptions } {
+  #choosePoint(full: BackupPart, last: BackupPart): { position: Position; point: RestoreOptions } {
     const { model } = this.#world;
     const within = model.points.filter(
       ({ index, revision }) => index > full.index && index <= last.index && Number.isInteger(revision),

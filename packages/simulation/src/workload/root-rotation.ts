@@ -14,14 +14,14 @@ const PAUSE_MS_MAX = 2_000;
 /** Gives a node a second root secret, and withdraws it. Other clients go on with the first. */
 export async function rotateRootSecret({ scheduler }: World, machine: Machine, random: Random): Promise<void> {
   await scheduler.sleep(random.between(0, PAUSE_MS_MAX));
-  const { serving, life } = machine;
-  if (serving === undefined || life === undefined) return;
+  const { serving, incarnation } = machine;
+  if (serving === undefined || incarnation === undefined) return;
   const secret = Buffer.from(random.bytes(32)).toString('hex');
   /** False if the process has ended. */
   const inProcess = async (action: () => unknown): Promise<boolean> => {
     try {
-      if (machine.life === life) await withRequester(machine, async () => action());
-      return machine.life === life;
+      if (machine.incarnation === incarnation) await withRequester(machine, async () => action());
+      return machine.incarnation === incarnation;
     } catch (error) {
       if (isRequestError(error)) return false;
       throw error;
@@ -30,11 +30,11 @@ export async function rotateRootSecret({ scheduler }: World, machine: Machine, r
   if (!(await inProcess(() => serving.setRootSecrets(ROOT_SECRET, Buffer.from(secret))))) return;
   const client = connectRedis(machine);
   const reply = await client.send('AUTH', secret);
-  if (machine.life === life && reply instanceof Error && reply.message.startsWith('WRONGPASS'))
+  if (machine.incarnation === incarnation && reply instanceof Error && reply.message.startsWith('WRONGPASS'))
     throw new Violation('valid tokens are accepted', `${machine.who} refuses its next root secret`);
   const withdraw = (): Promise<void> => {
     serving.setRootSecrets(ROOT_SECRET);
-    return life.sleep(CLOSED_WITHIN_MS);
+    return incarnation.sleep(CLOSED_WITHIN_MS);
   };
   if (!(await inProcess(withdraw)) || reply !== 'OK') return;
   if ((await client.send('ECHO', 'served')) === 'served')

@@ -18,7 +18,7 @@ import { connectRedis, type RedisServer } from '../redis/simulated-socket.ts';
 import { withRequester } from '../redis/simulated-target.ts';
 import type { Random } from '../world/random.ts';
 import type { World } from '../world/world.ts';
-import { Client } from './client.ts';
+import { WorkloadClient } from './client.ts';
 import { ClientProcess, chooseMachine, outcomeOf } from './native-client.ts';
 import { holdPassively } from './passive-holder.ts';
 import { rotateRootSecret } from './root-rotation.ts';
@@ -77,7 +77,7 @@ export class TokenWorkload implements Scenario {
 
   async run(): Promise<void> {
     const administer = async (_: unknown, i: number): Promise<void> => {
-      const admin = new Client(this.#world, this.#machines, 300 + i);
+      const admin = new WorkloadClient(this.#world, this.#machines, 300 + i);
       while (!this.#isOver) {
         const name = `token-${this.#names++}`;
         // A name can be used again, with another secret.
@@ -109,7 +109,7 @@ export class TokenWorkload implements Scenario {
   }
 
   /** Resolves to whether the token was revoked. */
-  async #issue(admin: Client, name: string): Promise<boolean> {
+  async #issue(admin: WorkloadClient, name: string): Promise<boolean> {
     const { scheduler, counts } = this.#world;
     const random = this.#random;
     while (this.#isIssuingPaused && !this.#isOver) await scheduler.sleep(RETRY_MS);
@@ -248,7 +248,7 @@ export class TokenWorkload implements Scenario {
         refusals += 1;
       }
       const lateMs = Math.round(sentAtMs - Math.min(token.revokedAtMs, expiredAtMs));
-      const hasJustResumed = sentAtMs <= (proxy.life?.resumedAtMs ?? sentAtMs) + PROXY_KNOWN_MS;
+      const hasJustResumed = sentAtMs <= (proxy.incarnation?.resumedAtMs ?? sentAtMs) + PROXY_KNOWN_MS;
       // A node that lags may confirm the token for as long as it accepts it from its own clients.
       const mayLag = lateMs <= LAGGING_MS + PROXY_KNOWN_MS && sentAtMs <= unknownAtMs + PROXY_KNOWN_MS;
       if (response === 'served' && lateMs > boundMs && !hasJustResumed && !mayLag)
@@ -279,7 +279,7 @@ export class TokenWorkload implements Scenario {
     const scale = faults.has('clock-drift') ? DRIFT_MAX : 1;
     // A process that was paused closes nothing until it has run again.
     const after = (sinceMs: number, boundMs: number): number =>
-      Math.max(sinceMs, machine.life?.resumedAtMs ?? sentAtMs) + scale * boundMs + 4 * stallMsMax;
+      Math.max(sinceMs, machine.incarnation?.resumedAtMs ?? sentAtMs) + scale * boundMs + 4 * stallMsMax;
     if (sentAtMs <= Math.min(after(knownSinceMs, KNOWN_MS), after(token.revokedAtMs, LAGGING_MS + graceMs))) return;
     const lateMs = Math.round(sentAtMs - Math.min(knownSinceMs, token.revokedAtMs));
     throw new Violation(

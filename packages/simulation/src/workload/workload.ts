@@ -12,11 +12,11 @@ import { NotificationWorkload } from '../redis/notification-workload.ts';
 import { QueueWorkload } from '../redis/queue-workload.ts';
 import { StreamWorkload } from '../redis/stream-workload.ts';
 import type { World } from '../world/world.ts';
-import { Client } from './client.ts';
+import { WorkloadClient } from './client.ts';
 import { Iterators } from './iterators.ts';
 import { Overload } from './overload.ts';
-import { Quotas } from './quotas.ts';
-import { Restores } from './restores.ts';
+import { QuotaWorkload } from './quotas.ts';
+import { RestoreWorkload } from './restores.ts';
 import type { Scenario } from './scenario.ts';
 import { TokenWorkload } from './tokens.ts';
 
@@ -73,7 +73,7 @@ export class Workload {
 
   /** Writes through these machines and reads it back. False while that does not succeed. */
   async canWrite(machines: readonly Machine[]): Promise<boolean> {
-    const client = new Client(this.#world, machines, 1_000);
+    const client = new WorkloadClient(this.#world, machines, 1_000);
     const id = `written through ${machines.map(({ name }) => name)}`;
     const isWritten = typeof (await client.submit(storeCommand(id, encodeValue(1), {}))) !== 'string';
     const session = isWritten ? await client.get(id) : 'fail';
@@ -88,7 +88,7 @@ export class Workload {
   async readAll(machine: Machine): Promise<void> {
     for (const scenario of this.#scenarios) await scenario.readAll();
     this.#world.model.closeAccounts();
-    const client = new Client(this.#world, [machine], 2_000);
+    const client = new WorkloadClient(this.#world, [machine], 2_000);
     if (machine.node !== undefined) await checkSweep(this.#world, client, machine.node);
     if (machine.node !== undefined) await checkForOrphanPages(this.#world, client, machine.node);
   }
@@ -109,7 +109,7 @@ function scenarioOf(kind: WorkloadKind, world: World, machines: readonly Machine
     case 'notifications':
       return new NotificationWorkload(world, machines, random);
     case 'quotas':
-      return new Quotas(world, machines, random);
+      return new QuotaWorkload(world, machines, random);
     case 'overload':
       return new Overload(world, machines, random);
     case 'tokens':
@@ -117,7 +117,7 @@ function scenarioOf(kind: WorkloadKind, world: World, machines: readonly Machine
     case 'late-writes':
       return new LateWrites(world, machines, random);
     case 'restores':
-      return new Restores(world, machines, mix);
+      return new RestoreWorkload(world, machines, mix);
     default:
       return undefined;
   }

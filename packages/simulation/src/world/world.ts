@@ -1,11 +1,11 @@
 import type { Replica } from '@holdfast/replica';
 import type { Host } from '@holdfast/transport';
 import { BusyHost } from '../cluster/busy-host.ts';
-import { Life } from '../cluster/life.ts';
+import { Incarnation } from '../cluster/life.ts';
 import type { Profile } from '../faults/profile.ts';
 import { Network } from '../host/network.ts';
 import { Checker } from '../invariants/checker.ts';
-import { ClusterTime } from '../invariants/cluster-time.ts';
+import { TimeChecker } from '../invariants/cluster-time.ts';
 import { Identities } from '../invariants/identities.ts';
 import { asViolation, Violation } from '../invariants/violation.ts';
 import { Model } from '../model/model.ts';
@@ -27,15 +27,15 @@ export class World {
   readonly proxies = new ProxyRoutes(this);
   /** Replaced after recovery from a lost quorum. */
   checker = new Checker();
-  time = new ClusterTime();
+  time = new TimeChecker();
   /** Replaced by a recovery that loses data. */
   model: Model;
   readonly triggers: Triggers;
   /** The node that won the latest election. */
-  leader: { readonly replica: Replica; readonly term: number; readonly life: Life } | undefined;
+  leader: { readonly replica: Replica; readonly term: number; readonly incarnation: Incarnation } | undefined;
   readonly identities = new Identities();
   /** The incarnation numbers of nodes that run on a copied disk. */
-  readonly copyLives = new Set<number>();
+  readonly copyIncarnations = new Set<number>();
   /** One random stream per subsystem, so that an extra draw in one does not change the others. */
   readonly random: Readonly<
     Record<
@@ -44,7 +44,7 @@ export class World {
     >
   >;
   /** The machines that the current event has reached. */
-  readonly touched = new Set<{ readonly node: { look(): void } | undefined }>();
+  readonly touched = new Set<{ readonly node: { check(): void } | undefined }>();
   /** The names of the machines that a fault is currently slowing down. */
   readonly slowMachines = new Set<string>();
   readonly counts: Counts = newCounts();
@@ -89,9 +89,9 @@ export class World {
   }
 
   /** A transport host for a client on the named machine. It fails only if `incarnation` ends. */
-  clientHost(name = 'client', life = new Life(this.scheduler)): Host {
+  clientHost(name = 'client', incarnation = new Incarnation(this.scheduler)): Host {
     const ip = this.unusedIp();
-    const endpoint = { name, life };
+    const endpoint = { name, incarnation };
     return this.network.createHost(endpoint, { peerId: `client-${ip}`, ip, address: undefined });
   }
 
@@ -124,7 +124,7 @@ export class World {
 
   #endTurn(): void {
     this.trace.note(Math.round(this.scheduler.nowMs * 1_000));
-    for (const { node } of this.touched) node?.look();
+    for (const { node } of this.touched) node?.check();
     this.touched.clear();
     this.model.followRestore();
     if (this.#failure !== undefined) throw this.#failure;

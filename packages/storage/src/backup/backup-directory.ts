@@ -7,10 +7,10 @@ import { errnoOf, StorageError } from '../errors.ts';
 import { readSnapshot, SnapshotWriter } from '../snapshots/snapshot-file.ts';
 import type { SnapshotEnvelope } from '../snapshots/snapshot-seal.ts';
 import { dataName, manifestName, manifestsOf, type RemainingFiles, remainingFiles } from './file-names.ts';
-import { type BackupLink, damaged, decodeManifest, encodeManifest, MANIFEST_BYTES_MAX } from './manifest.ts';
+import { type BackupPart, damaged, decodeManifest, encodeManifest, MANIFEST_BYTES_MAX } from './manifest.ts';
 
-const HASHED_AT_ONCE = 1_048_576;
-const nobody = { voters: [], votersOutgoing: [], learners: [], learnersNext: [], autoLeave: false };
+const HASH_CHUNK_BYTES = 1_048_576;
+const emptyConf = { voters: [], votersOutgoing: [], learners: [], learnersNext: [], autoLeave: false };
 
 export interface BackupPorts {
   readonly disk: Disk;
@@ -23,7 +23,7 @@ export interface BackupPorts {
 }
 
 /** The manifest fields that the caller supplies. The others are derived when the part is written. */
-export type NewLink = Omit<BackupLink, 'number' | 'kind' | 'bytes' | 'sha256' | 'keyId' | 'salt' | 'previous'>;
+export type NewPart = Omit<BackupPart, 'number' | 'kind' | 'bytes' | 'sha256' | 'keyId' | 'salt' | 'previous'>;
 
 /**
  * A backup: one full part followed by incremental parts. Each has a data file in the snapshot format, and a manifest
@@ -31,19 +31,19 @@ export type NewLink = Omit<BackupLink, 'number' | 'kind' | 'bytes' | 'sha256' | 
  */
 export class BackupDirectory {
   readonly #ports: BackupPorts;
-  #links: readonly BackupLink[];
+  #parts: readonly BackupPart[];
   /** Checksum of the last manifest. */
   #last: string | null;
   #remaining: RemainingFiles;
 
   private constructor(
     ports: BackupPorts,
-    links: readonly BackupLink[],
+    parts: readonly BackupPart[],
     last: string | null,
     remaining: RemainingFiles,
   ) {
     this.#ports = ports;
-    this.#links = links;
+    this.#parts = parts;
     this.#last = last;
     this.#remaining = remaining;
   }
@@ -55,7 +55,7 @@ export class BackupDirectory {
   static async open(ports: BackupPorts): Promise<BackupDirectory> {
     const { disk, directory, keyring } = ports;
     const names = await list(disk, directory);
-    const links: BackupLink[] = [];
+    const parts: BackupPart[] = [];
     let last: string | null = null;
     for (const name of manifestsOf(names)) {
       const file = `${directory}/${name}`;
@@ -63,26 +63,26 @@ export class BackupDirectory {
         throw unreadable(file, 'read', error);
       });
       if (bytes === undefined || bytes.length > MANIFEST_BYTES_MAX) throw damaged(file, 'not a backup manifest');
-      const { link, checksum } = decodeManifest(bytes, keyring, file);
-      const before = links.at(-1);
-      if (link.number !== links.length + 1 || manifestName(link.number) !== name) {
-        throw damaged(file, `backup ${links.length + 1} of the chain is missing or was renamed`);
+      const { part, checksum } = decodeManifest(bytes, keyring, file);
+      const before = parts.at(-1);
+      if (part.number !== parts.length + 1 || manifestName(part.number) !== name) {
+        throw damaged(file, `backup ${parts.length + 1} of the chain is missing or was renamed`);
       }
-      if (link.previous !== last) throw damaged(file, 'it does not continue the previous backup in the chain');
-      if ((link.kind === 'full') !== (before === undefined))
+      if (part.previous !== last) throw damaged(file, 'it does not continue the previous backup in the chain');
+      if ((part.kind === 'full') !== (before === undefined))
         throw damaged(file, 'a backup chain must start with a full backup and contain only one');
-      if (before !== undefined && !follows(link, before)) {
+      if (before !== undefined && !follows(part, before)) {
         throw damaged(file, 'it comes from a different cluster history than the previous backup in the chain');
       }
-      links.push(link);
+      parts.push(part);
       last = checksum;
     }
-    return new BackupDirectory(ports, links, last, remainingFiles(directory, names, links.length));
+    return new BackupDirectory(ports, parts, last, remainingFiles(directory, names, parts.length));
   }
 
   /** Oldest first. */
-  get links(): readonly BackupLink[] {
-    return this.#links;
+  get links(): readonly BackupPart[] {
+    return this.#parts;
   }
 
   /** The other files found by `open`, except unfinished files that a new part has since replaced. */
@@ -95,27 +95,27 @@ export class BackupDirectory {
   }
 
   /** Begins the next part, which is incremental unless it is the first. @throws {StorageError} `NO_SPACE`, `IO` */
-  async begin(link: NewLink): Promise<BackupWriter> {
+  async begin(part: NewPart): Promise<BackupWriter> {
     const { disk, directory } = this.#ports;
-    const number = this.#links.length + 1;
+    const number = this.#parts.length + 1;
     const kind = number === 1 ? 'full' : 'incremental';
     const path = this.#dataPath(number);
     await makeBackupDirectory(disk, directory);
     await disk.remove(`${path}.partial`);
     const metaBytes = new TextEncoder().encode(JSON.stringify([kind, number, this.#last]));
-    const { clusterId, index, term } = link;
-    const header = { clusterId, meta: { index, term, conf: nobody }, metaBytes };
+    const { clusterId, index, term } = part;
+    const header = { clusterId, meta: { index, term, conf: emptyConf }, metaBytes };
     const envelope = this.#envelope(this.#ports.keyring);
     const file = await SnapshotWriter.begin(disk, `${path}.partial`, path, header, envelope, () => {});
-    return new BackupWriter(file, () => this.#finish({ number, kind, ...link }));
+    return new BackupWriter(file, () => this.#finish({ number, kind, ...part }));
   }
 
   /**
    * Yields a part's data in verified chunks. Only a complete iteration verifies the whole file.
    * @throws {StorageError} `BACKUP_DAMAGED`, `KEY_MISSING`, `IO`
    */
-  async *read(link: BackupLink): AsyncGenerator<Uint8Array> {
-    const { number, clusterId, keyId } = link;
+  async *read(part: BackupPart): AsyncGenerator<Uint8Array> {
+    const { number, clusterId, keyId } = part;
     const { disk, keyring } = this.#ports;
     const file = this.#dataPath(number);
     const envelope = this.#envelope(keyId === null ? undefined : keyring);
@@ -124,17 +124,17 @@ export class BackupDirectory {
       yield* readSnapshot(disk, file, clusterId, envelope, (bytes) => hash.update(bytes));
     } catch (error) {
       // If the file does not match its manifest, that is the cause to report.
-      await this.checkBytes(link);
+      await this.checkBytes(part);
       const isDamage = error instanceof StorageError && /^(SNAPSHOT_|WRONG_CLUSTER|NOT_SEALED)/.test(error.code);
       throw isDamage ? damaged(file, error.message) : error;
     }
-    if (hash.digest('hex') !== link.sha256) throw damaged(file, 'checksum mismatch');
+    if (hash.digest('hex') !== part.sha256) throw damaged(file, 'checksum mismatch');
   }
 
   /** Checks that every data file exists with the size in its manifest. @throws {StorageError} `BACKUP_DAMAGED`, `IO` */
   async checkSizes(): Promise<void> {
     const { disk } = this.#ports;
-    for (const { number, bytes } of this.#links) {
+    for (const { number, bytes } of this.#parts) {
       const path = this.#dataPath(number);
       refuseOtherSize(path, await withFile(disk, path, (file) => file.sizeBytes()), bytes);
     }
@@ -146,7 +146,7 @@ export class BackupDirectory {
    * @throws {StorageError} `BACKUP_DAMAGED`, `IO`
    */
   async checkBytes(
-    { number, bytes, sha256 }: BackupLink,
+    { number, bytes, sha256 }: BackupPart,
     onRead?: (sizeBytes: number) => Promise<void> | void,
   ): Promise<void> {
     const file = this.#dataPath(number);
@@ -155,18 +155,18 @@ export class BackupDirectory {
     if (found.sha256 !== sha256) throw damaged(file, 'checksum mismatch');
   }
 
-  async #finish(link: NewLink & Pick<BackupLink, 'number' | 'kind'>): Promise<BackupLink> {
+  async #finish(part: NewPart & Pick<BackupPart, 'number' | 'kind'>): Promise<BackupPart> {
     const { disk, directory, keyring, randomBytes } = this.#ports;
     // Read the file back, so that the manifest describes the bytes actually stored.
-    const data = await hashFile(disk, this.#dataPath(link.number));
-    const seal =
+    const data = await hashFile(disk, this.#dataPath(part.number));
+    const encryption =
       keyring === undefined
         ? { keyId: null, salt: null }
         : { keyId: keyring.newest.id, salt: Buffer.from(randomBytes(SALT_BYTES)).toString('hex') };
-    const finished: BackupLink = { ...link, ...data, ...seal, previous: this.#last };
+    const finished: BackupPart = { ...part, ...data, ...encryption, previous: this.#last };
     const { bytes, checksum } = encodeManifest(finished, keyring, directory);
-    await replaceWholeFile(disk, directory, manifestName(link.number), [bytes]);
-    this.#links = [...this.#links, finished];
+    await replaceWholeFile(disk, directory, manifestName(part.number), [bytes]);
+    this.#parts = [...this.#parts, finished];
     this.#last = checksum;
     this.#remaining = { ...this.#remaining, unfinished: [] };
     return finished;
@@ -193,20 +193,20 @@ export async function makeBackupDirectory(disk: Disk, directory: string): Promis
 /** Writes the data of one backup part. */
 export class BackupWriter {
   readonly #file: SnapshotWriter;
-  readonly #finish: () => Promise<BackupLink>;
+  readonly #finish: () => Promise<BackupPart>;
 
-  constructor(file: SnapshotWriter, finish: () => Promise<BackupLink>) {
+  constructor(file: SnapshotWriter, finish: () => Promise<BackupPart>) {
     this.#file = file;
     this.#finish = finish;
   }
 
   /** Writes a chunk of at most 256 KiB. @throws {StorageError} `NO_SPACE`, `IO` */
-  write(piece: Uint8Array): Promise<void> {
-    return this.#file.write(piece);
+  write(chunk: Uint8Array): Promise<void> {
+    return this.#file.write(chunk);
   }
 
   /** Adds the part to the backup, durably. @throws {StorageError} `NO_SPACE`, `IO` */
-  async commit(): Promise<BackupLink> {
+  async commit(): Promise<BackupPart> {
     await this.#file.commit();
     return this.#finish();
   }
@@ -224,14 +224,14 @@ async function hashFile(
 ): Promise<{ readonly bytes: number; readonly sha256: string }> {
   return withFile(disk, path, async (file) => {
     const hash = createHash('sha256');
-    const piece = new Uint8Array(HASHED_AT_ONCE);
+    const chunk = new Uint8Array(HASH_CHUNK_BYTES);
     let bytes = 0;
     for (;;) {
-      const count = await file.read(piece, bytes).catch((error: unknown) => {
+      const count = await file.read(chunk, bytes).catch((error: unknown) => {
         throw unreadable(path, 'read', error);
       });
       if (count === 0) return { bytes, sha256: hash.digest('hex') };
-      hash.update(piece.subarray(0, count));
+      hash.update(chunk.subarray(0, count));
       bytes += count;
       await onRead?.(count);
     }
@@ -272,8 +272,8 @@ async function list(disk: Disk, directory: string): Promise<string[]> {
 }
 
 /** Whether a part can follow `before`: the identifiers are equal, and no counter has decreased. */
-function follows(link: BackupLink, before: BackupLink): boolean {
+function follows(part: BackupPart, before: BackupPart): boolean {
   const names = ['clusterId', 'chainId', 'machineVersion'] as const;
   const growing = ['index', 'term', 'revision', 'logTimeMs'] as const;
-  return names.every((name) => link[name] === before[name]) && growing.every((name) => link[name] >= before[name]);
+  return names.every((name) => part[name] === before[name]) && growing.every((name) => part[name] >= before[name]);
 }

@@ -2,7 +2,7 @@
 import { damaged } from './manifest.ts';
 
 const MANIFEST_NAME = /^\d{4,}\.manifest$/;
-const LINK_NAME = /^(\d{4,})\.(data|data\.partial|manifest|manifest\.new)$/;
+const partNamePattern = /^(\d{4,})\.(data|data\.partial|manifest|manifest\.new)$/;
 /** The lock held by the process that adds a part. */
 const LOCK_NAME = /^lock$/;
 
@@ -31,21 +31,21 @@ export function manifestsOf(names: readonly string[]): readonly string[] {
  * Classifies the files that do not belong to the first `parts` parts.
  * @throws {StorageError} `BACKUP_DAMAGED` if a file's number shows that an earlier part is missing
  */
-export function remainingFiles(directory: string, names: readonly string[], links: number): RemainingFiles {
+export function remainingFiles(directory: string, names: readonly string[], parts: number): RemainingFiles {
   const named = new Set<string>();
-  for (let number = 1; number <= links; number += 1) named.add(manifestName(number)).add(dataName(number));
+  for (let number = 1; number <= parts; number += 1) named.add(manifestName(number)).add(dataName(number));
   const rest = names.filter((name) => !named.has(name) && !LOCK_NAME.test(name)).sort();
-  const later = rest.find((name) => numberOf(name) > links + 1);
+  const later = rest.find((name) => numberOf(name) > parts + 1);
   if (later !== undefined) {
-    throw damaged(`${directory}/${manifestName(links + 1)}`, `the file is missing, but the later file ${later} exists`);
+    throw damaged(`${directory}/${manifestName(parts + 1)}`, `the file is missing, but the later file ${later} exists`);
   }
-  const isNext = (name: string) => numberOf(name) === links + 1;
+  const isNext = (name: string) => numberOf(name) === parts + 1;
   return { unfinished: rest.filter(isNext), others: rest.filter((name) => !isNext(name)) };
 }
 
 /** The number of the part that a file belongs to, or 0. */
 function numberOf(name: string): number {
-  return Number(LINK_NAME.exec(name)?.[1] ?? 0);
+  return Number(partNamePattern.exec(name)?.[1] ?? 0);
 }
 
 function padded(number: number): string {

@@ -13,7 +13,7 @@ export const MANIFEST_BYTES_MAX = 65_536;
 const backupKinds = ['full', 'incremental'] as const;
 
 /** One part of a backup: the full state, or the log entries from the previous part up to `index`. */
-export interface BackupLink {
+export interface BackupPart {
   /** Consecutive, starting at 1. */
   readonly number: number;
   readonly kind: (typeof backupKinds)[number];
@@ -45,7 +45,7 @@ export interface BackupLink {
 }
 
 export interface ReadManifest {
-  readonly link: BackupLink;
+  readonly part: BackupPart;
   /** This manifest's checksum, which the next one stores as `previous`. */
   readonly checksum: string;
 }
@@ -54,14 +54,14 @@ const encoder = new TextEncoder();
 const NOTHING: readonly Uint8Array[] = [];
 
 export function encodeManifest(
-  link: BackupLink,
+  part: BackupPart,
   keyring: Keyring | undefined,
   file: string,
 ): ReadManifest & { bytes: Uint8Array } {
-  const json = JSON.stringify(link, null, 2);
+  const json = JSON.stringify(part, null, 2);
   const checksum = checksumOf(FORMAT_VERSION, json);
-  const seal = sealOf(link, json, keyring, file);
-  return { link, checksum, bytes: encoder.encode(`holdfast backup ${FORMAT_VERSION} ${checksum} ${seal}\n${json}`) };
+  const authTag = authTagOf(part, json, keyring, file);
+  return { part, checksum, bytes: encoder.encode(`holdfast backup ${FORMAT_VERSION} ${checksum} ${authTag}\n${json}`) };
 }
 
 /** @throws {StorageError} `BACKUP_DAMAGED`, `NEWER_VERSION`, `KEY_MISSING`, `NOT_SEALED` */
@@ -76,10 +76,10 @@ export function decodeManifest(bytes: Uint8Array, keyring: Keyring | undefined, 
   if (version > FORMAT_VERSION) {
     throw new StorageError({ code: 'NEWER_VERSION', file, what: 'backup format', version, versionMax: FORMAT_VERSION });
   }
-  const link = version === FORMAT_VERSION ? parse(json) : undefined;
-  if (link === undefined) throw damaged(file, 'invalid manifest contents');
-  if (sealOf(link, json, keyring, file) !== head[3]) throw damaged(file, 'the manifest failed authentication');
-  return { link, checksum: head[2] ?? '' };
+  const part = version === FORMAT_VERSION ? parse(json) : undefined;
+  if (part === undefined) throw damaged(file, 'invalid manifest contents');
+  if (authTagOf(part, json, keyring, file) !== head[3]) throw damaged(file, 'the manifest failed authentication');
+  return { part, checksum: head[2] ?? '' };
 }
 
 function checksumOf(version: number, json: string): string {
@@ -87,8 +87,8 @@ function checksumOf(version: number, json: string): string {
 }
 
 /** The tag that authenticates the manifest under its key, or `-` without a key. */
-function sealOf(
-  { keyId, salt, clusterId }: BackupLink,
+function authTagOf(
+  { keyId, salt, clusterId }: BackupPart,
   json: string,
   keyring: Keyring | undefined,
   file: string,
@@ -99,12 +99,12 @@ function sealOf(
     return '-';
   }
   if (keyring === undefined) throw new StorageError({ code: 'KEY_MISSING', file, keyId, givenKeyIds: [] });
-  const sealer = keyring.key(keyId, file).sealer(Buffer.from(salt, 'hex'), `backup manifest of ${clusterId}`);
-  const [tag = new Uint8Array(0)] = sealer.seal(0, encoder.encode(json), NOTHING);
+  const cipher = keyring.key(keyId, file).sealer(Buffer.from(salt, 'hex'), `backup manifest of ${clusterId}`);
+  const [tag = new Uint8Array(0)] = cipher.seal(0, encoder.encode(json), NOTHING);
   return Buffer.from(tag).toString('hex');
 }
 
-function parse(json: string): BackupLink | undefined {
+function parse(json: string): BackupPart | undefined {
   let value: unknown;
   try {
     value = JSON.parse(json);
@@ -119,7 +119,7 @@ function parse(json: string): BackupLink | undefined {
   };
   const text = (name: string) => (typeof fields.get(name) === 'string' ? (fields.get(name) as string) : undefined);
   const textOrNull = (name: string) => (fields.get(name) === null ? null : text(name));
-  const link = {
+  const part = {
     number: number('number'),
     kind: backupKinds.find((kind) => kind === fields.get('kind')),
     clusterId: text('clusterId'),
@@ -138,16 +138,16 @@ function parse(json: string): BackupLink | undefined {
     previous: textOrNull('previous'),
   };
   const wallOffsetMs = fields.get('wallOffsetMs') ?? 0;
-  if (Object.values(link).includes(undefined) || !Number.isSafeInteger(wallOffsetMs)) return undefined;
-  return { ...link, ...(wallOffsetMs !== 0 && { wallOffsetMs }) } as BackupLink;
+  if (Object.values(part).includes(undefined) || !Number.isSafeInteger(wallOffsetMs)) return undefined;
+  return { ...part, ...(wallOffsetMs !== 0 && { wallOffsetMs }) } as BackupPart;
 }
 
 /**
  * When a part ends, by the members' wall clocks.
  * @param last the chain's last part. Clock steps are usually corrections, so its offset is the most accurate.
  */
-export function wallTimeOf(link: BackupLink, last: BackupLink = link): number {
-  return link.logTimeMs + (last.wallOffsetMs ?? 0);
+export function wallTimeOf(part: BackupPart, last: BackupPart = part): number {
+  return part.logTimeMs + (last.wallOffsetMs ?? 0);
 }
 
 export function damaged(file: string, problem: string): StorageError {

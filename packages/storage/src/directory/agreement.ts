@@ -1,30 +1,30 @@
 /** `founding.json` stores an empty node's agreement with its peers to bootstrap a cluster. */
 import type { Disk } from '../disk/disk.ts';
 import { readJsonFile, replaceJsonFile, unusable } from './json-file.ts';
-import type { Founder } from './node-record.ts';
+import type { InitialMember } from './node-record.ts';
 
 const FILE = 'founding.json';
-const BEGIN_ANEW = 'empty the data directory and restart the node to bootstrap again';
+const START_OVER_HINT = 'empty the data directory and restart the node to bootstrap again';
 
 /** A promise to bootstrap this cluster with exactly these initial members. */
 export interface Agreement {
   /** Chosen at random by the proposing node. */
   readonly clusterId: string;
   readonly shards: number;
-  readonly founders: readonly Founder[];
+  readonly founders: readonly InitialMember[];
   /** This node has withdrawn its promise, and waits until no other node holds the agreement. */
   readonly isWithdrawn: boolean;
 }
 
 /** Null when there is none. @throws {StorageError} `DIRECTORY_UNUSABLE`, `NEWER_VERSION` */
 export async function readAgreement(disk: Disk, directory: string): Promise<Agreement | null> {
-  const value = (await readJsonFile(disk, directory, FILE, BEGIN_ANEW)) as Partial<Agreement> | undefined;
+  const value = (await readJsonFile(disk, directory, FILE, START_OVER_HINT)) as Partial<Agreement> | undefined;
   if (value === undefined) return null;
   const { clusterId, shards, founders, isWithdrawn } = value;
   if (typeof clusterId === 'string' && Number.isSafeInteger(shards) && Array.isArray(founders)) {
     return { clusterId, shards: Number(shards), founders, isWithdrawn: isWithdrawn === true };
   }
-  throw unusable(`${directory}/${FILE}`, 'missing or invalid fields', BEGIN_ANEW);
+  throw unusable(`${directory}/${FILE}`, 'missing or invalid fields', START_OVER_HINT);
 }
 
 /** Durable when it resolves; null removes it. @throws {StorageError} `NO_SPACE`, `IO` */

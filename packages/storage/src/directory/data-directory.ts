@@ -1,7 +1,7 @@
 import { chmod, stat } from 'node:fs/promises';
 import { join, posix } from 'node:path';
 import type { Logger } from '@holdfast/base';
-import { makeRoomToStart } from '../disk/ballast.ts';
+import { freeSpaceForStartup } from '../disk/ballast.ts';
 import type { Disk } from '../disk/disk.ts';
 import { makeDirectories } from '../disk/make-directories.ts';
 import { NodeDisk } from '../disk/node-disk.ts';
@@ -9,7 +9,7 @@ import { errnoOf, StorageError } from '../errors.ts';
 import { type Agreement, readAgreement, writeAgreement } from './agreement.ts';
 import { acquireLock, type DirectoryLock } from './directory-lock.ts';
 import { unusable } from './json-file.ts';
-import { NODE_FILE, type NodeRecord, RESTORE_RECORD, readNodeRecord, writeNodeRecord } from './node-record.ts';
+import { NODE_FILE, type NodeRecord, RESTORE_RECORD_HINT, readNodeRecord, writeNodeRecord } from './node-record.ts';
 import { readWholeFile, replaceWholeFile } from './whole-file.ts';
 
 const KEY_FILE = 'peer.key';
@@ -48,13 +48,13 @@ export class DataDirectory {
     const lock = await acquireLock(path).catch(async (error: unknown) => {
       // Removing the ballast is safe: if another process held the lock, the error would be `DIRECTORY_LOCKED`.
       if (!(error instanceof StorageError) || error.code !== 'NO_SPACE') throw error;
-      await makeRoomToStart(disk, path);
+      await freeSpaceForStartup(disk, path);
       return acquireLock(path);
     });
     const directory = new DataDirectory(path, disk, lock);
     try {
       // The lock may have used the last free space.
-      await makeRoomToStart(disk, path);
+      await freeSpaceForStartup(disk, path);
       await directory.#refuseFiles();
     } catch (error) {
       await lock.release();
@@ -66,7 +66,7 @@ export class DataDirectory {
   /** Opens a directory on a simulated disk, which has one process at a time, and no locks or permissions. */
   static async openSimulated(disk: Disk, path: string): Promise<DataDirectory> {
     await disk.makeDirectory(path);
-    await makeRoomToStart(disk, path);
+    await freeSpaceForStartup(disk, path);
     return new DataDirectory(path, disk, undefined);
   }
 
@@ -105,7 +105,7 @@ export class DataDirectory {
     throw unusable(
       this.#pathOf(NODE_FILE),
       `the file is missing, but the directory contains node data: ${data.join(', ')}`,
-      RESTORE_RECORD,
+      RESTORE_RECORD_HINT,
     );
   }
 
@@ -127,7 +127,7 @@ export class DataDirectory {
    * @throws {StorageError} `DIRECTORY_UNUSABLE`, `NO_SPACE`, `IO`
    */
   async nonce(generate: () => string): Promise<string> {
-    const kept = await readIfThere(this.#disk, this.#pathOf(NONCE_FILE));
+    const kept = await readIfExists(this.#disk, this.#pathOf(NONCE_FILE));
     if (kept !== undefined && kept.length > 0) return kept.toString('utf8').trim();
     const nonce = generate();
     await replaceWholeFile(this.#disk, this.path, NONCE_FILE, [Buffer.from(nonce)]);
@@ -141,7 +141,7 @@ export class DataDirectory {
    */
   async privateKey(generate: () => Promise<Uint8Array>, mustExist: boolean, log?: Logger): Promise<Uint8Array> {
     const file = this.keyFile;
-    const kept = await readIfThere(this.#disk, file);
+    const kept = await readIfExists(this.#disk, file);
     if (kept !== undefined) {
       const hasModes = this.#lock !== undefined && process.platform !== 'win32';
       if (hasModes) await restrictToOwner(file, log);
@@ -185,7 +185,7 @@ export class DataDirectory {
   }
 }
 
-async function readIfThere(disk: Disk, file: string): Promise<Buffer | undefined> {
+async function readIfExists(disk: Disk, file: string): Promise<Buffer | undefined> {
   try {
     const bytes = await readWholeFile(disk, file);
     return bytes && Buffer.from(bytes);

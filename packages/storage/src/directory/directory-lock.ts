@@ -54,7 +54,7 @@ export async function acquireLock(directory: string): Promise<DirectoryLock> {
     await noteHolder(path);
     return new HeldDirectory(path, inner, outer, await lockedFiles(path));
   } catch (error) {
-    await giveBack(inner);
+    await releaseLock(inner);
     throw error;
   }
 }
@@ -112,9 +112,9 @@ class HeldDirectory implements DirectoryLock {
       () => {},
     );
     try {
-      await giveBack(this.#outer);
+      await releaseLock(this.#outer);
     } finally {
-      await giveBack(this.#inner);
+      await releaseLock(this.#inner);
     }
   }
 }
@@ -125,7 +125,7 @@ async function lockedFiles(path: string): Promise<string> {
   return (await Promise.all(files)).map(({ dev, ino }) => `${dev}:${ino}`).join(' ');
 }
 
-async function giveBack(lock: HeldLock): Promise<void> {
+async function releaseLock(lock: HeldLock): Promise<void> {
   held.delete(lock);
   await lock.close();
 }

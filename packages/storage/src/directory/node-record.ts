@@ -3,7 +3,7 @@ import { readJsonFile, replaceJsonFile, unusable } from './json-file.ts';
 
 export const NODE_FILE = 'node.json';
 /** The advice shown if `node.json` is lost or damaged. */
-export const RESTORE_RECORD =
+export const RESTORE_RECORD_HINT =
   'nothing was changed. Restore this file from a copy of the directory, or move the directory aside and join again';
 
 /** A cluster member, as last known to this node. */
@@ -16,7 +16,7 @@ export interface KnownMember {
 }
 
 /** A node that bootstraps the cluster, as recorded in the initial state. */
-export interface Founder extends KnownMember {
+export interface InitialMember extends KnownMember {
   /** Identifies the member's data directory. A wiped directory counts as a different node. */
   readonly nonce: string;
   /** The newest version of the state machine it can run. */
@@ -58,14 +58,16 @@ export interface NodeRecord {
   /** The node has run with the cluster's token. Restarted without it, the node would serve only its own machine. */
   readonly hasToken?: boolean;
   /** The initial members, including this node. Kept only until the log, which begins with them, has been created. */
-  readonly founders?: readonly Founder[];
+  readonly founders?: readonly InitialMember[];
 }
 
 /** Undefined for a directory that no node has used yet. @throws {StorageError} `DIRECTORY_UNUSABLE`, `NEWER_VERSION` */
 export async function readNodeRecord(disk: Disk, directory: string): Promise<NodeRecord | undefined> {
-  const record = (await readJsonFile(disk, directory, NODE_FILE, RESTORE_RECORD)) as Partial<NodeRecord> | undefined;
+  const record = (await readJsonFile(disk, directory, NODE_FILE, RESTORE_RECORD_HINT)) as
+    | Partial<NodeRecord>
+    | undefined;
   if (record === undefined || isNodeRecord(record)) return record;
-  throw unusable(`${directory}/${NODE_FILE}`, 'missing or invalid fields', RESTORE_RECORD);
+  throw unusable(`${directory}/${NODE_FILE}`, 'missing or invalid fields', RESTORE_RECORD_HINT);
 }
 
 /** Replaces `node.json` atomically and durably. @throws {StorageError} `NO_SPACE`, `IO` */

@@ -15,7 +15,7 @@ import { isNodeRecord, NODE_FILE, type NodeRecord, readNodeRecord, writeNodeReco
 import { readWholeFile, replaceWholeFile } from './whole-file.ts';
 
 const FILE = 'replacement.json';
-const BEGIN_ANEW = 'move the data directory aside, then start with an empty one and --join';
+const START_OVER_HINT = 'move the data directory aside, then start with an empty one and --join';
 /** The files to move aside. `node.json` is copied instead, so that the directory always has an identity. */
 const DATA = [
   'log',
@@ -43,9 +43,9 @@ export interface Replacement {
 
 /** Undefined if no replacement is in progress. @throws {StorageError} `DIRECTORY_UNUSABLE`, `NEWER_VERSION` */
 export async function readReplacement(disk: Disk, directory: string): Promise<Replacement | undefined> {
-  const value = (await readJsonFile(disk, directory, FILE, BEGIN_ANEW)) as Partial<Replacement> | undefined;
+  const value = (await readJsonFile(disk, directory, FILE, START_OVER_HINT)) as Partial<Replacement> | undefined;
   if (value === undefined || isReplacement(value)) return value;
-  throw unusable(`${directory}/${FILE}`, 'missing or invalid fields', BEGIN_ANEW);
+  throw unusable(`${directory}/${FILE}`, 'missing or invalid fields', START_OVER_HINT);
 }
 
 /** Records that the data is lost. An unfinished replacement with the same cause resumes with its original nonce. */

@@ -2,7 +2,7 @@ import { readdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { ClassicLevel } from 'classic-level';
 import { makeDirectories } from '../disk/make-directories.ts';
-import { errnoOfNoRoom, isDamage, isHeldElsewhere, messageOf } from '../engine/level-failures.ts';
+import { isDamage, isHeldElsewhere, messageOf, noSpaceErrnoOf } from '../engine/level-failures.ts';
 import { loadLevelDb } from '../engine/leveldb/load-leveldb.ts';
 import { StorageError } from '../errors.ts';
 
@@ -49,7 +49,7 @@ async function emptyDatabase(directory: string): Promise<void> {
 }
 
 function unusable(directory: string, what: string, cause: unknown): StorageError {
-  const errno = errnoOfNoRoom(cause);
+  const errno = noSpaceErrnoOf(cause);
   if (errno !== undefined) return new StorageError({ code: 'NO_SPACE', file: directory, errno }, { cause });
   const problem = `${what} (${messageOf(cause)})`;
   const hint = 'check that the directory is writable and that its file system supports locks';

@@ -55,7 +55,7 @@ export class Ballast {
 }
 
 /** Removes the ballast if the disk has too little free space for startup. */
-export async function makeRoomToStart(disk: Disk, directory: string): Promise<void> {
+export async function freeSpaceForStartup(disk: Disk, directory: string): Promise<void> {
   const { freeBytes } = await disk.space(directory).catch((error: unknown) => {
     if (errnoOf(error) === 'ENOENT') return { freeBytes: Number.POSITIVE_INFINITY };
     throw error;

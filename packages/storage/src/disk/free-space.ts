@@ -46,14 +46,14 @@ export class FreeSpace {
     if (type !== FUSE) return bavail * bsize;
     let blockSize = this.#blockSizes.get(directory);
     if (blockSize === undefined) {
-      blockSize = this.#askBlockSize(directory, blocks, bsize);
+      blockSize = this.#queryBlockSize(directory, blocks, bsize);
       this.#blockSizes.set(directory, blockSize);
     }
     return bavail * (await blockSize);
   }
 
   /** Divides the total size from `df` by the block count. Falls back to `bsize` without `df`. */
-  async #askBlockSize(directory: string, blocks: number, bsize: number): Promise<number> {
+  async #queryBlockSize(directory: string, blocks: number, bsize: number): Promise<number> {
     const text = await this.#ports.df(directory).catch(() => '');
     const kibibytes = Number(/^.*\s(\d+)\s+\d+\s+-?\d+\s+\S+\s+\/.*$/m.exec(text)?.[1]);
     // Both inputs are rounded, and a block size is a power of two.

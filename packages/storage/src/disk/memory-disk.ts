@@ -50,7 +50,7 @@ export class MemoryDisk implements Disk {
   #changes: DirectoryChange[] = [];
   readonly #options: MemoryDiskOptions;
   /** Incremented at every crash, which invalidates the handles of earlier incarnations. */
-  #life = 0;
+  #incarnation = 0;
 
   constructor(options: MemoryDiskOptions = {}) {
     this.#options = options;
@@ -61,7 +61,7 @@ export class MemoryDisk implements Disk {
    * invalid: their writes fail, and their in-flight operations never complete.
    */
   crash(random: () => number): void {
-    this.#life += 1;
+    this.#incarnation += 1;
     this.#revertChanges((_directory, count) => Math.floor(random() * (count + 1)));
     this.#changes = [];
     for (const inode of this.#files.values()) tear(inode, random);
@@ -93,7 +93,7 @@ export class MemoryDisk implements Disk {
 
   /** Simulates a process kill. Unsynced writes stay readable, but a later power cut may still lose them. */
   kill(): void {
-    this.#life += 1;
+    this.#incarnation += 1;
   }
 
   /** Copies the current contents, for `restore`. */
@@ -105,7 +105,7 @@ export class MemoryDisk implements Disk {
 
   /** Durably replaces all contents with a copy. Existing handles become invalid. */
   restore({ files, directories }: DiskCopy): void {
-    this.#life += 1;
+    this.#incarnation += 1;
     this.#changes = [];
     this.#files.clear();
     this.#directories.clear();
@@ -133,20 +133,20 @@ export class MemoryDisk implements Disk {
 
   /** The disk as one process sees it. After the next crash, its operations have no effect and never complete. */
   mount(): Disk {
-    const life = this.#life;
+    const incarnation = this.#incarnation;
     return {
-      open: (path, options) => this.#run(life, 'open', path, () => this.#open(life, path, options)),
-      list: (directory) => this.#run(life, 'list', directory, () => this.#list(directory)),
+      open: (path, options) => this.#run(incarnation, 'open', path, () => this.#open(incarnation, path, options)),
+      list: (directory) => this.#run(incarnation, 'list', directory, () => this.#list(directory)),
       makeDirectory: (directory) =>
-        this.#run(life, 'makeDirectory', directory, () => void this.#directories.add(directory)),
-      rename: (from, to) => this.#run(life, 'rename', from, () => this.#rename(from, to)),
-      remove: (path) => this.#run(life, 'remove', path, () => this.#remove(path)),
-      space: (directory) => this.#run(life, 'space', directory, () => ({ freeBytes: this.#freeBytes() })),
+        this.#run(incarnation, 'makeDirectory', directory, () => void this.#directories.add(directory)),
+      rename: (from, to) => this.#run(incarnation, 'rename', from, () => this.#rename(from, to)),
+      remove: (path) => this.#run(incarnation, 'remove', path, () => this.#remove(path)),
+      space: (directory) => this.#run(incarnation, 'space', directory, () => ({ freeBytes: this.#freeBytes() })),
       syncDirectory: (directory) => {
         // A sync covers only the changes made before the call.
         const covered = new Set(this.#changes);
         const isLeft = (change: DirectoryChange) => !covered.has(change) || change.directory !== directory;
-        return this.#run(life, 'syncDirectory', directory, () => {
+        return this.#run(incarnation, 'syncDirectory', directory, () => {
           this.#changes = this.#changes.filter(isLeft);
         });
       },
@@ -187,14 +187,14 @@ export class MemoryDisk implements Disk {
     }
   }
 
-  #open(life: number, path: string, options: OpenOptions): DiskFile {
+  #open(incarnation: number, path: string, options: OpenOptions): DiskFile {
     let inode = this.#files.get(path);
     if (inode === undefined) {
       if (options.readOnly || !options.create) throw errno('ENOENT', path);
       inode = newInode();
       this.#setEntry(path, inode);
     }
-    return this.#handle(life, path, inode, options.readOnly === true);
+    return this.#handle(incarnation, path, inode, options.readOnly === true);
   }
 
   #list(directory: string): string[] {
@@ -277,7 +277,7 @@ export class MemoryDisk implements Disk {
     if (code !== undefined) throw errno(code, path);
   }
 
-  #takeRoom(path: string, sizeBytes: number): void {
+  #requireSpace(path: string, sizeBytes: number): void {
     if (this.#options.isFull?.(sizeBytes) === true) throw errno('ENOSPC', path);
   }
 
@@ -288,18 +288,18 @@ export class MemoryDisk implements Disk {
   }
 
   /** Runs an asynchronous operation. If its process has crashed, the operation never completes. */
-  async #run<T>(life: number, operation: DiskOperation, path: string, effect: () => T): Promise<T> {
-    if (life !== this.#life) return never();
+  async #run<T>(incarnation: number, operation: DiskOperation, path: string, effect: () => T): Promise<T> {
+    if (incarnation !== this.#incarnation) return never();
     this.#fault(operation, path);
     await this.#options.delay?.(operation, path);
     // Checked in the same turn as the effect: no crash may come between.
-    return life === this.#life ? effect() : never();
+    return incarnation === this.#incarnation ? effect() : never();
   }
 
-  #handle(life: number, path: string, inode: Inode, isReadOnly: boolean): DiskFile {
-    const run = <T>(operation: DiskOperation, effect: () => T) => this.#run(life, operation, path, effect);
+  #handle(incarnation: number, path: string, inode: Inode, isReadOnly: boolean): DiskFile {
+    const run = <T>(operation: DiskOperation, effect: () => T) => this.#run(incarnation, operation, path, effect);
     const runSync = (operation: DiskOperation) => {
-      if (life !== this.#life) throw errno('EBADF', path);
+      if (incarnation !== this.#incarnation) throw errno('EBADF', path);
       this.#fault(operation, path);
     };
     return {
@@ -307,7 +307,7 @@ export class MemoryDisk implements Disk {
         if (isReadOnly) throw errno('EBADF', path);
         runSync('write');
         const sizeBytes = parts.reduce((sum, part) => sum + part.length, 0);
-        if (position + sizeBytes > inode.size) this.#takeRoom(path, position + sizeBytes - inode.size);
+        if (position + sizeBytes > inode.size) this.#requireSpace(path, position + sizeBytes - inode.size);
         let at = position;
         for (const part of parts) {
           write(inode, part, at);
@@ -330,7 +330,7 @@ export class MemoryDisk implements Disk {
       },
       allocate: (sizeBytes) =>
         run('allocate', () => {
-          this.#takeRoom(path, sizeBytes - inode.size);
+          this.#requireSpace(path, sizeBytes - inode.size);
           inode.bytes = new Uint8Array(sizeBytes);
           inode.size = sizeBytes;
           inode.undo = new Map();

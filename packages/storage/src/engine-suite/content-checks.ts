@@ -21,7 +21,7 @@ export function contentChecks(under: EngineUnderTest): readonly EngineCheck[] {
     run: () => withEngine(under, under.newLocation(), work),
   });
   return [
-    check('reads stored values synchronously', givesBack),
+    check('reads stored values synchronously', readsValues),
     check('applies batches and their operations in order', keepsOrder),
     check('accepts binary keys and orders them as unsigned bytes', ordersKeys),
     check('accepts empty and large values', takesLargeValues),
@@ -42,7 +42,7 @@ function assertSame(found: Uint8Array | undefined, expected: Uint8Array, what: s
   assert.ok(found !== undefined && Buffer.compare(found, expected) === 0, what);
 }
 
-async function givesBack(engine: Engine): Promise<void> {
+async function readsValues(engine: Engine): Promise<void> {
   await engine.write([put('a', 'one'), put('b', 'two')]);
   assertSame(engine.get(bytes('a')), bytes('one'), 'a');
   assert.equal(engine.get(bytes('c')), undefined);
@@ -57,7 +57,7 @@ async function keepsOrder(engine: Engine): Promise<void> {
 
 async function ordersKeys(engine: Engine): Promise<void> {
   const keys = [[0], [0, 0], [0, 1], [1], [127], [128], [128, 0], [200, 255], [254, 255, 255, 255, 255]];
-  const shuffled = [3, 8, 0, 5, 1, 7, 2, 6, 4].map((place) => Uint8Array.from(keys[place] ?? []));
+  const shuffled = [3, 8, 0, 5, 1, 7, 2, 6, 4].map((position) => Uint8Array.from(keys[position] ?? []));
   await engine.write(shuffled.map((key): EngineWrite => ({ type: 'put', key, value: key })));
   const snapshot = engine.snapshot();
   const found = await snapshot.read(EVERYTHING);

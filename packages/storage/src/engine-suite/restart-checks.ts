@@ -22,7 +22,7 @@ export function restartChecks(under: EngineUnderTest): readonly EngineCheck[] {
       name: 'keeps all data across a clean restart, or none if it has no checkpoints',
       run: () => restart(under),
     },
-    { name: 'accepts writes after a restart', run: () => goesOn(under) },
+    { name: 'accepts writes after a restart', run: () => writesAfterRestart(under) },
     {
       name: 'keeps batches written during a checkpoint',
       run: () => writtenMeanwhile(under),
@@ -52,7 +52,7 @@ async function restart(under: EngineUnderTest): Promise<void> {
   if (makesCheckpoints || found.length > 0) assert.deepEqual(found, contentsAfter(BATCHES));
 }
 
-async function goesOn(under: EngineUnderTest): Promise<void> {
+async function writesAfterRestart(under: EngineUnderTest): Promise<void> {
   if (!(await isPermanent(under))) return;
   const location = under.newLocation();
   for (let batch = 1; batch <= 4; batch += 1) {

@@ -1,9 +1,9 @@
 import { randomBytes } from 'node:crypto';
 import { ByteReader, ByteWriter } from '../bytes/bytes.ts';
 import { KEY_ID_BYTES, type Keyring, keyIdOf, type MasterKey, SALT_BYTES } from '../envelope/keyring.ts';
-import type { Sealer } from '../envelope/sealer.ts';
+import type { Cipher } from '../envelope/sealer.ts';
 import { StorageError } from '../errors.ts';
-import { BOOK_KEY } from './engine-markers.ts';
+import { keyTableKey } from './engine-markers.ts';
 import { unwrapValue, wrapValue } from './engine-values.ts';
 import { type LevelDatabase, VIEWS } from './level-port.ts';
 
@@ -17,7 +17,7 @@ export interface Epoch {
   /** Starts at 1, and is stored in every record. */
   readonly number: number;
   readonly keyId: string;
-  readonly sealer: Sealer;
+  readonly cipher: Cipher;
 }
 
 interface StoredEpoch {
@@ -36,7 +36,7 @@ interface Contents {
  * keys. The name key is random and created with the engine. It is wrapped by the newest master key, so that a key
  * rotation does not change the record keys.
  */
-export class EngineBook {
+export class KeyTable {
   readonly #database: LevelDatabase;
   readonly #directory: string;
   readonly #keyring: Keyring;
@@ -57,8 +57,8 @@ export class EngineBook {
     this.#keyring = keyring;
     this.#nameKey = contents.nameKey;
     this.#stored = contents.epochs;
-    for (const stored of contents.epochs) this.#epochs.set(stored.number, this.#withSealer(stored));
-    this.#current = this.#withSealer(begun);
+    for (const stored of contents.epochs) this.#epochs.set(stored.number, this.#withCipher(stored));
+    this.#current = this.#withCipher(begun);
     this.#epochs.set(begun.number, this.#current);
   }
 
@@ -72,17 +72,17 @@ export class EngineBook {
     directory: string,
     keyring: Keyring | undefined,
     isNew: boolean,
-  ): Promise<EngineBook | undefined> {
-    const stored = database.getSync(BOOK_KEY, VIEWS);
+  ): Promise<KeyTable | undefined> {
+    const stored = database.getSync(keyTableKey, VIEWS);
     if (stored === undefined) {
       if (keyring === undefined) return undefined;
       if (!isNew)
         throw new StorageError({ code: 'ENGINE_DAMAGED', directory, problem: 'its records are not encrypted' });
       const contents = { nameKey: new Uint8Array(randomBytes(NAME_KEY_BYTES)), epochs: [] };
-      return EngineBook.#opened(database, directory, keyring, contents);
+      return KeyTable.#opened(database, directory, keyring, contents);
     }
-    const { keyring: keys, ...contents } = decodeBook(unwrapValue(BOOK_KEY, stored), directory, keyring);
-    return EngineBook.#opened(database, directory, keys, contents);
+    const { keyring: keys, ...contents } = decodeKeyTable(unwrapValue(keyTableKey, stored), directory, keyring);
+    return KeyTable.#opened(database, directory, keys, contents);
   }
 
   static async #opened(
@@ -90,11 +90,11 @@ export class EngineBook {
     directory: string,
     keyring: Keyring,
     contents: Contents,
-  ): Promise<EngineBook> {
+  ): Promise<KeyTable> {
     const begun = nextEpoch(contents.epochs, keyring);
-    const book = new EngineBook(database, directory, keyring, contents, begun);
-    await book.#save([...contents.epochs, begun]);
-    return book;
+    const keyTable = new KeyTable(database, directory, keyring, contents, begun);
+    await keyTable.#save([...contents.epochs, begun]);
+    return keyTable;
   }
 
   get nameKey(): Uint8Array {
@@ -118,7 +118,7 @@ export class EngineBook {
   /** Begins an epoch of the newest key, durably. When that fails, it is not known which epochs are stored. */
   async renew(): Promise<void> {
     const begun = nextEpoch(this.#stored, this.#keyring);
-    const epoch = this.#withSealer(begun);
+    const epoch = this.#withCipher(begun);
     await this.#save([...this.#stored, begun]);
     this.#epochs.set(epoch.number, epoch);
     this.#current = epoch;
@@ -132,15 +132,15 @@ export class EngineBook {
     return this.#save(this.#stored.filter((epoch) => epoch.number >= number));
   }
 
-  #withSealer({ number, keyId, salt }: StoredEpoch): Epoch {
-    return { number, keyId, sealer: this.#keyring.key(keyId, this.#directory).sealer(salt, 'engine') };
+  #withCipher({ number, keyId, salt }: StoredEpoch): Epoch {
+    return { number, keyId, cipher: this.#keyring.key(keyId, this.#directory).sealer(salt, 'engine') };
   }
 
   /** Syncs the table, because a record that survived a crash without its epoch could never be decrypted. */
   async #save(epochs: readonly StoredEpoch[]): Promise<void> {
     const batch = this.#database.batch();
-    const book = encodeBook({ nameKey: this.#nameKey, epochs }, this.#keyring.newest);
-    batch.put(BOOK_KEY, wrapValue(BOOK_KEY, book), VIEWS);
+    const keyTable = encodeKeyTable({ nameKey: this.#nameKey, epochs }, this.#keyring.newest);
+    batch.put(keyTableKey, wrapValue(keyTableKey, keyTable), VIEWS);
     await batch.write({ sync: true });
     // Third-party engine modules may ignore `sync`.
     await this.#database.flush?.();
@@ -150,7 +150,7 @@ export class EngineBook {
 
 /** The last epoch's number, or 0 if the table is damaged. A stored table ends with that number, a key ID and a salt. */
 export function lastEpochIn(stored: Uint8Array): number {
-  const bytes = unwrapValue(BOOK_KEY, stored);
+  const bytes = unwrapValue(keyTableKey, stored);
   return bytes === undefined ? 0 : new ByteReader(bytes.subarray(-(12 + KEY_ID_BYTES + SALT_BYTES))).uint32();
 }
 
@@ -160,7 +160,7 @@ function nextEpoch(epochs: readonly StoredEpoch[], keyring: Keyring): StoredEpoc
 }
 
 /** Wraps the name key with a fresh salt each time, so that nonce 0 is never reused under one key. */
-function encodeBook({ nameKey, epochs }: Contents, key: MasterKey): Uint8Array {
+function encodeKeyTable({ nameKey, epochs }: Contents, key: MasterKey): Uint8Array {
   const salt = new Uint8Array(randomBytes(SALT_BYTES));
   const wrapped = Buffer.concat(key.sealer(salt, NAME_KEY_PURPOSE).seal(0, NOTHING, [nameKey]));
   const writer = new ByteWriter();
@@ -171,7 +171,7 @@ function encodeBook({ nameKey, epochs }: Contents, key: MasterKey): Uint8Array {
   return writer.finish();
 }
 
-function decodeBook(
+function decodeKeyTable(
   bytes: Uint8Array | undefined,
   directory: string,
   keyring: Keyring | undefined,

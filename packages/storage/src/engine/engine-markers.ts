@@ -19,7 +19,7 @@ const CHECKPOINT_KEY = Uint8Array.of(0xff, 0xff, 0xff, 0xff, 1);
 const MARKER_PREFIX_BYTES = 5;
 const MARKERS_FROM = Uint8Array.of(0xff, 0xff, 0xff, 0xff, 2);
 /** The record that holds the encryption key table (key-table.ts). */
-export const BOOK_KEY = Uint8Array.of(0xff, 0xff, 0xff, 0xff, 3);
+export const keyTableKey = Uint8Array.of(0xff, 0xff, 0xff, 0xff, 3);
 const FORMAT_VERSION = 1;
 
 export interface MarkerState {
@@ -72,7 +72,7 @@ export async function readMarkers(database: LevelDatabase): Promise<MarkerState 
   for await (const [key, stored] of pairs(database, RESERVED_FROM)) {
     const value = unwrapValue(key, stored);
     if (value === undefined) return 'checksum mismatch in a marker';
-    if (key[MARKER_PREFIX_BYTES - 1] === BOOK_KEY[MARKER_PREFIX_BYTES - 1]) continue;
+    if (key[MARKER_PREFIX_BYTES - 1] === keyTableKey[MARKER_PREFIX_BYTES - 1]) continue;
     if (key.length > MARKER_PREFIX_BYTES) sequences.push(sequenceOf(key));
     else {
       checkpoint = getCounter(viewOf(value), 0);

@@ -1,8 +1,8 @@
 import { unpack } from '../envelope/compression.ts';
 import type { EnginePair } from './engine.ts';
-import { EngineBook } from './engine-book.ts';
-import { SealedRecords } from './engine-seal.ts';
-import { unwrapValue, wrapInPassing } from './engine-values.ts';
+import { KeyTable } from './engine-book.ts';
+import { EncryptedRecords } from './engine-seal.ts';
+import { unwrapValue, wrapInScratch } from './engine-values.ts';
 import type { LevelDatabase } from './level-port.ts';
 import type { RecordFormat, RecordOptions } from './record-format.ts';
 
@@ -16,21 +16,21 @@ export async function openRecords(
   { sealing }: RecordOptions,
   isNew: boolean,
 ): Promise<RecordFormat> {
-  const book = await EngineBook.open(database, directory, sealing?.keyring, isNew);
-  if (book === undefined || sealing === undefined) return new PlainRecords();
-  return new SealedRecords(book, sealing.secretParts ?? (() => []));
+  const keyTable = await KeyTable.open(database, directory, sealing?.keyring, isNew);
+  if (keyTable === undefined || sealing === undefined) return new PlainRecords();
+  return new EncryptedRecords(keyTable, sealing.secretParts ?? (() => []));
 }
 
 /** Stores keys unchanged, and values with a checksum. */
 class PlainRecords implements RecordFormat {
-  readonly book = undefined;
+  readonly keyTable = undefined;
 
   storedKey(key: Uint8Array): Uint8Array {
     return key;
   }
 
   encode(storedKey: Uint8Array, _key: Uint8Array, packed: readonly Uint8Array[]): Uint8Array {
-    return wrapInPassing(storedKey, packed);
+    return wrapInScratch(storedKey, packed);
   }
 
   decode(storedKey: Uint8Array, stored: Uint8Array): EnginePair | string {

@@ -2,7 +2,7 @@ import { createHmac, createSecretKey, type KeyObject } from 'node:crypto';
 import { getCounter, setCounter, viewOf } from '../bytes/bytes.ts';
 import { unpack } from '../envelope/compression.ts';
 import type { EnginePair, KeyPart, SecretParts } from './engine.ts';
-import type { EngineBook } from './engine-book.ts';
+import type { KeyTable } from './engine-book.ts';
 import type { RecordFormat } from './record-format.ts';
 
 /** The header before the ciphertext: u32 epoch, u64 record number. */
@@ -16,19 +16,19 @@ const KEY_LENGTH_BYTES = 2;
  * Stores encrypted values under keys whose secret parts are hashed. The original key is encrypted with the value, so
  * that a scan can return it. The stored key is the associated data, so a record cannot be moved.
  */
-export class SealedRecords implements RecordFormat {
-  readonly book: EngineBook;
+export class EncryptedRecords implements RecordFormat {
+  readonly keyTable: KeyTable;
   readonly #secretParts: SecretParts;
   readonly #nameKey: KeyObject;
   /** The number of the last record encrypted in this epoch, which is its nonce. */
   #number = 0;
   #epochNumber: number;
 
-  constructor(book: EngineBook, secretParts: SecretParts) {
-    this.book = book;
+  constructor(keyTable: KeyTable, secretParts: SecretParts) {
+    this.keyTable = keyTable;
     this.#secretParts = secretParts;
-    this.#nameKey = createSecretKey(book.nameKey);
-    this.#epochNumber = book.current.number;
+    this.#nameKey = createSecretKey(keyTable.nameKey);
+    this.#epochNumber = keyTable.current.number;
   }
 
   /** Replaces each secret part with an HMAC of the key up to that part's end, so equal parts under other prefixes differ. */
@@ -52,21 +52,21 @@ export class SealedRecords implements RecordFormat {
   }
 
   encode(storedKey: Uint8Array, key: Uint8Array, packed: readonly Uint8Array[]): Uint8Array {
-    const { number: epoch, sealer } = this.book.current;
+    const { number: epoch, cipher } = this.keyTable.current;
     if (epoch !== this.#epochNumber) {
       this.#epochNumber = epoch;
       this.#number = 0;
     }
     this.#number += 1;
     const keyLength = Uint8Array.of(key.length & 0xff, key.length >>> 8);
-    const sealed = sealer.seal(this.#number, storedKey, [keyLength, key, ...packed]);
+    const encrypted = cipher.seal(this.#number, storedKey, [keyLength, key, ...packed]);
     let length = HEAD_BYTES;
-    for (const part of sealed) length += part.length;
+    for (const part of encrypted) length += part.length;
     const stored = new Uint8Array(length);
     viewOf(stored).setUint32(0, epoch, true);
     setCounter(viewOf(stored), 4, this.#number);
     let at = HEAD_BYTES;
-    for (const part of sealed) {
+    for (const part of encrypted) {
       stored.set(part, at);
       at += part.length;
     }
@@ -77,8 +77,8 @@ export class SealedRecords implements RecordFormat {
     if (stored.length < HEAD_BYTES) return 'the length';
     const view = viewOf(stored);
     try {
-      const epoch = this.book.epoch(view.getUint32(0, true));
-      const opened = epoch?.sealer.open(getCounter(view, 4), storedKey, stored.subarray(HEAD_BYTES));
+      const epoch = this.keyTable.epoch(view.getUint32(0, true));
+      const opened = epoch?.cipher.open(getCounter(view, 4), storedKey, stored.subarray(HEAD_BYTES));
       if (opened === undefined || opened.length < KEY_LENGTH_BYTES) return 'the authentication tag';
       const keyEnd = KEY_LENGTH_BYTES + viewOf(opened).getUint16(0, true);
       return { key: opened.subarray(KEY_LENGTH_BYTES, keyEnd), value: unpack(opened.subarray(keyEnd)) };

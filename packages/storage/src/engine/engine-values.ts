@@ -10,11 +10,11 @@ const CHECKSUM_BYTES = 4;
 const scratch = new Uint8Array(131_072);
 
 export function wrapValue(key: Uint8Array, ...parts: readonly Uint8Array[]): Uint8Array {
-  return wrapInPassing(key, parts).slice();
+  return wrapInScratch(key, parts).slice();
 }
 
 /** Prepends the checksum. The result is valid only until the next value is wrapped. */
-export function wrapInPassing(key: Uint8Array, parts: readonly Uint8Array[]): Uint8Array {
+export function wrapInScratch(key: Uint8Array, parts: readonly Uint8Array[]): Uint8Array {
   let end = CHECKSUM_BYTES + key.length;
   for (const part of parts) end += part.length;
   // Adjacent key and value are checksummed in one call. The checksum then overwrites the four bytes before the value.

@@ -1,7 +1,7 @@
 import type { StorageError } from '../errors.ts';
 import { isBlockKey } from './block-keys.ts';
 import type { Engine, EnginePair, EngineRange, EngineSnapshot, EngineWrite } from './engine.ts';
-import type { EngineBook } from './engine-book.ts';
+import type { KeyTable } from './engine-book.ts';
 import { BEYOND_ALL_KEYS, markerKey, RESERVED_FROM, readMarkers, writeCheckpoint } from './engine-markers.ts';
 import { openRecords } from './engine-records.ts';
 import { rewriteAll } from './engine-rewrite.ts';
@@ -16,7 +16,7 @@ import { ValuePacker } from './value-packer.ts';
 const PAIRS_PER_READ = 1_000;
 /** A large batch is built over many event loop turns. An operation takes about 2 µs, or 20 µs with encryption. */
 const OPERATIONS_PER_TURN = 1_024;
-const SEALED_OPERATIONS_PER_TURN = 96;
+const ENCRYPTED_OPERATIONS_PER_TURN = 96;
 /** Limits the value bytes that this thread encodes in one event loop turn. */
 const VALUE_BYTES_PER_TURN = 393_216;
 const READ_AHEAD_BYTES_MAX = 262_144;
@@ -24,7 +24,7 @@ const READ_AHEAD_BYTES_MAX = 262_144;
 /** An engine over any abstract-level database. */
 export class LevelEngine implements Engine {
   readonly kind: Engine['kind'];
-  #ended = new Ended();
+  #failureSignal = new FailureSignal();
   readonly #options: LevelEngineOptions;
   #database: LevelDatabase;
   #records: RecordFormat;
@@ -35,7 +35,7 @@ export class LevelEngine implements Engine {
   #sequence = 0;
   #checkpoint = 0;
   /** Set by `renewKey`: all records use this key epoch or a later one, but the key table still lists older epochs. */
-  #renewed: { readonly book: EngineBook; readonly number: number } | undefined;
+  #renewed: { readonly keyTable: KeyTable; readonly number: number } | undefined;
   /** The tail of the promise chain that serializes writes. */
   #last: Promise<unknown> = Promise.resolve();
   #failure: StorageError | undefined;
@@ -80,11 +80,11 @@ export class LevelEngine implements Engine {
   }
 
   get failed(): Promise<StorageError> {
-    return this.#ended.failed;
+    return this.#failureSignal.failed;
   }
 
   reportDamage(problem: string, cause?: unknown): StorageError {
-    return this.#told(damaged(this.#options, problem, cause));
+    return this.#reportIfDamaged(damaged(this.#options, problem, cause));
   }
 
   write(batch: Iterable<EngineWrite>): Promise<void> {
@@ -130,7 +130,7 @@ export class LevelEngine implements Engine {
           await this.#options.discard();
           this.#database = await openDatabase(this.#options);
         }
-        this.#ended = new Ended();
+        this.#failureSignal = new FailureSignal();
         if (!this.#hasMarkers) return;
         if ((await readMarkers(this.#database)) !== undefined)
           throw this.#failed('it stores records outside its directory');
@@ -145,32 +145,32 @@ export class LevelEngine implements Engine {
   }
 
   get keyIds(): readonly string[] {
-    return this.#records.book?.keyIds ?? [];
+    return this.#records.keyTable?.keyIds ?? [];
   }
 
   async renewKey(report: (records: number) => void): Promise<void> {
-    const { book } = this.#records;
-    if (book === undefined) return;
-    await this.#inOrder(() => this.#writeThrough(() => book.renew()));
-    const { number } = book.current;
+    const { keyTable } = this.#records;
+    if (keyTable === undefined) return;
+    await this.#inOrder(() => this.#writeThrough(() => keyTable.renew()));
+    const { number } = keyTable.current;
     await rewriteAll({
       database: this.#database,
-      exclusively: (work) => this.#inOrder(async () => (this.#records.book === book ? work() : undefined)),
+      exclusively: (work) => this.#inOrder(async () => (this.#records.keyTable === keyTable ? work() : undefined)),
       decode: (storedKey, stored) => this.#decode(storedKey, stored),
       write: (batch) => this.#write(batch),
       translate: (error) => this.#translate(error),
       yieldTurn: this.#options.yieldTurn,
       report,
     });
-    this.#renewed = { book, number };
+    this.#renewed = { keyTable, number };
   }
 
   async forgetOlderKeys(): Promise<void> {
     const renewed = this.#renewed;
     this.#renewed = undefined;
     // A key table that `clear` has recreated has no older keys.
-    if (renewed === undefined || renewed.book !== this.#records.book) return;
-    await this.#inOrder(() => this.#writeThrough(() => renewed.book.forgetBefore(renewed.number)));
+    if (renewed === undefined || renewed.keyTable !== this.#records.keyTable) return;
+    await this.#inOrder(() => this.#writeThrough(() => renewed.keyTable.forgetBefore(renewed.number)));
   }
 
   async stats(): Promise<Record<string, number | string>> {
@@ -202,7 +202,7 @@ export class LevelEngine implements Engine {
       const chained = this.#database.batch();
       const { encoding } = this.#options;
       const records = this.#records;
-      const perTurn = records.book !== undefined ? SEALED_OPERATIONS_PER_TURN : OPERATIONS_PER_TURN;
+      const perTurn = records.keyTable !== undefined ? ENCRYPTED_OPERATIONS_PER_TURN : OPERATIONS_PER_TURN;
       const { copiesValues = false, ordersBlocks = false } = this.#database.supports;
       // Batches of only blocks skip the marker, whose key would make their table files overlap all later ones.
       let needsMarker = !ordersBlocks;
@@ -309,7 +309,7 @@ export class LevelEngine implements Engine {
     const decoded = this.#records.decode(storedKey, stored);
     if (typeof decoded !== 'string') return decoded;
     const shown = Buffer.from(storedKey).toString('hex', 0, 64);
-    throw this.#told(damaged(this.#options, `${decoded} is invalid in the record with key ${shown}`));
+    throw this.#reportIfDamaged(damaged(this.#options, `${decoded} is invalid in the record with key ${shown}`));
   }
 
   #inOrder<T>(work: () => Promise<T>): Promise<T> {
@@ -337,16 +337,16 @@ export class LevelEngine implements Engine {
   #fail(error: unknown): StorageError {
     this.#failure ??= translateWrite(this.#options, error);
     void this.#database.close().catch(() => {});
-    this.#ended.tell(this.#failure);
+    this.#failureSignal.report(this.#failure);
     return this.#failure;
   }
 
   #translate(error: unknown): StorageError {
-    return this.#told(translate(this.#options, error));
+    return this.#reportIfDamaged(translate(this.#options, error));
   }
 
-  #told(error: StorageError): StorageError {
-    if (error.code === 'ENGINE_DAMAGED') this.#ended.tell(error);
+  #reportIfDamaged(error: StorageError): StorageError {
+    if (error.code === 'ENGINE_DAMAGED') this.#failureSignal.report(error);
     return error;
   }
 
@@ -356,10 +356,10 @@ export class LevelEngine implements Engine {
 }
 
 /** Signals the engine's first fatal error since the last `clear`. */
-class Ended {
-  tell: (error: StorageError) => void = () => {};
+class FailureSignal {
+  report: (error: StorageError) => void = () => {};
   readonly failed = new Promise<StorageError>((resolve) => {
-    this.tell = resolve;
+    this.report = resolve;
   });
 }
 

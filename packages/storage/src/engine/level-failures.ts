@@ -23,7 +23,7 @@ export function damaged({ directory }: Located, problem: string, cause?: unknown
 }
 
 export function failed({ directory }: Located, problem: string, cause?: unknown): StorageError {
-  const errno = errnoOfNoRoom(cause, problem);
+  const errno = noSpaceErrnoOf(cause, problem);
   if (errno !== undefined) return new StorageError({ code: 'ENGINE_FULL', directory, problem, errno }, { cause });
   return new StorageError({ code: 'ENGINE_FAILED', directory, problem }, { cause });
 }
@@ -42,7 +42,7 @@ function isLockError(error: unknown): boolean {
 }
 
 /** LevelDB reports only the text of a system error, so these patterns recover the errno. */
-const noRoom = [
+const noSpacePatterns = [
   [/no space left on device/i, 'ENOSPC'],
   [/quota exceeded/i, 'EDQUOT'],
   [/file too large/i, 'EFBIG'],
@@ -50,8 +50,8 @@ const noRoom = [
 ] as const;
 
 /** The errno if disk space, a quota or file descriptors ran out. Otherwise undefined. */
-export function errnoOfNoRoom(cause: unknown, problem = messageOf(cause)): string | undefined {
-  return isNoSpace(cause) ? errnoOf(cause) : noRoom.find(([words]) => words.test(problem))?.[1];
+export function noSpaceErrnoOf(cause: unknown, problem = messageOf(cause)): string | undefined {
+  return isNoSpace(cause) ? errnoOf(cause) : noSpacePatterns.find(([words]) => words.test(problem))?.[1];
 }
 
 /** Whether LevelDB found a file corrupt, missing, empty or on a bad sector. */

@@ -1,12 +1,12 @@
 import type { Compression } from '../envelope/compression.ts';
 import type { Keyring } from '../envelope/keyring.ts';
 import type { EnginePair, SecretParts } from './engine.ts';
-import type { EngineBook } from './engine-book.ts';
+import type { KeyTable } from './engine-book.ts';
 
 /** Converts records to and from their stored form. */
 export interface RecordFormat {
   /** Undefined without encryption. */
-  readonly book: EngineBook | undefined;
+  readonly keyTable: KeyTable | undefined;
   /** Maps a key, or a range bound, to its stored form. */
   storedKey(key: Uint8Array): Uint8Array;
   /** The result is valid only until the next record is encoded. */

@@ -1,6 +1,6 @@
 import { createHmac, createSecretKey, hkdfSync, type KeyObject } from 'node:crypto';
 import { StorageError } from '../errors.ts';
-import { Sealer } from './sealer.ts';
+import { Cipher } from './sealer.ts';
 
 export const MASTER_KEY_BYTES = 32;
 export const KEY_ID_BYTES = 8;
@@ -8,7 +8,7 @@ export const KEY_ID_BYTES = 8;
 export const SALT_BYTES = 32;
 
 /** The inputs from which a file's key is derived. */
-export interface SealedWith {
+export interface KeyDerivation {
   readonly keyId: string;
   readonly salt: Uint8Array;
 }
@@ -41,9 +41,9 @@ export class MasterKey {
    * Derives the cipher for one file from that file's salt.
    * @param purpose names the file's kind and owner. A key for one purpose decrypts nothing of another.
    */
-  sealer(salt: Uint8Array, purpose: string): Sealer {
+  sealer(salt: Uint8Array, purpose: string): Cipher {
     const key = hkdfSync('sha256', this.#secret, salt, `holdfast ${purpose}`, MASTER_KEY_BYTES);
-    return new Sealer(createSecretKey(new Uint8Array(key)));
+    return new Cipher(createSecretKey(new Uint8Array(key)));
   }
 }
 

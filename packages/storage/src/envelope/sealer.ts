@@ -3,7 +3,7 @@ import { plainView, setCounter, viewOf } from '../bytes/bytes.ts';
 
 /** The size of an AES-256-GCM authentication tag. */
 export const TAG_BYTES = 16;
-const CIPHER = 'aes-256-gcm';
+const ALGORITHM = 'aes-256-gcm';
 const NONCE_BYTES = 12;
 const NOTHING = new Uint8Array(0);
 
@@ -11,7 +11,7 @@ const NOTHING = new Uint8Array(0);
  * Encrypts and decrypts with one key. The nonce is a counter (48 bits suffice for any file), which the caller must
  * never reuse under the same key. Every file and every start therefore derives its own key.
  */
-export class Sealer {
+export class Cipher {
   readonly #key: KeyObject;
 
   constructor(key: KeyObject) {
@@ -22,29 +22,29 @@ export class Sealer {
    * Returns the encrypted parts, with unchanged lengths, followed by the tag.
    * @param aad associated data that identifies the location. Decryption fails at any other.
    */
-  seal(number: number, place: Uint8Array, parts: readonly Uint8Array[]): Uint8Array[] {
-    const cipher = createCipheriv(CIPHER, this.#key, nonceOf(number), { authTagLength: TAG_BYTES });
-    cipher.setAAD(place);
-    const sealed: Uint8Array[] = parts.map((part) => cipher.update(part));
+  seal(number: number, aad: Uint8Array, parts: readonly Uint8Array[]): Uint8Array[] {
+    const cipher = createCipheriv(ALGORITHM, this.#key, nonceOf(number), { authTagLength: TAG_BYTES });
+    cipher.setAAD(aad);
+    const encrypted: Uint8Array[] = parts.map((part) => cipher.update(part));
     cipher.final();
-    sealed.push(cipher.getAuthTag());
-    return sealed;
+    encrypted.push(cipher.getAuthTag());
+    return encrypted;
   }
 
   /** Returns the plaintext, or undefined if the ciphertext, nonce or associated data differs from the original. */
-  open(number: number, place: Uint8Array, sealed: Uint8Array): Uint8Array | undefined {
-    const end = sealed.length - TAG_BYTES;
+  open(number: number, aad: Uint8Array, encrypted: Uint8Array): Uint8Array | undefined {
+    const end = encrypted.length - TAG_BYTES;
     if (end < 0) return undefined;
-    const decipher = createDecipheriv(CIPHER, this.#key, nonceOf(number), { authTagLength: TAG_BYTES });
-    decipher.setAAD(place);
-    decipher.setAuthTag(sealed.subarray(end));
-    const opened = end === 0 ? NOTHING : plainView(decipher.update(sealed.subarray(0, end)));
+    const decipher = createDecipheriv(ALGORITHM, this.#key, nonceOf(number), { authTagLength: TAG_BYTES });
+    decipher.setAAD(aad);
+    decipher.setAuthTag(encrypted.subarray(end));
+    const plaintext = end === 0 ? NOTHING : plainView(decipher.update(encrypted.subarray(0, end)));
     try {
       decipher.final();
     } catch {
       return undefined;
     }
-    return opened;
+    return plaintext;
   }
 }
 

@@ -1,7 +1,7 @@
 import type { LogIndex, Term } from '@holdfast/raft';
 
 /** The location of an entry's data. `segment` is an in-memory ordinal, or 0 until the entry is written. */
-export interface EntryPlace {
+export interface EntryLocation {
   readonly segment: number;
   readonly offset: number;
   readonly sizeBytes: number;
@@ -50,7 +50,7 @@ export class EntryIndex {
     return this.#has(index) ? this.#termAt(index) : undefined;
   }
 
-  place(index: LogIndex): EntryPlace {
+  location(index: LogIndex): EntryLocation {
     if (!this.#has(index)) throw new RangeError(`entry ${index} is not in ${this.firstIndex}..${this.lastIndex}`);
     const slot = index & this.#mask;
     return {

@@ -1,10 +1,10 @@
 import type { Entry, LogIndex } from '@holdfast/raft';
 import { checksum } from '../bytes/bytes.ts';
 import { errnoOf, StorageError } from '../errors.ts';
-import type { EntryIndex, EntryPlace } from './log-index.ts';
+import type { EntryIndex, EntryLocation } from './log-index.ts';
 import { entryTypeOf } from './log-payload.ts';
 import { RECORD_HEADER_BYTES, readRecordHeader } from './log-record.ts';
-import { type SegmentSeal, sealedSizeBytes } from './log-seal.ts';
+import { encryptedSizeBytes, type SegmentCipher } from './log-seal.ts';
 import type { Segment } from './log-segment.ts';
 import type { LogTail } from './log-tail.ts';
 
@@ -12,12 +12,12 @@ import type { LogTail } from './log-tail.ts';
 const SPAN_BYTES_MAX = 1_048_576;
 
 interface Run {
-  readonly place: EntryPlace;
+  readonly location: EntryLocation;
   readonly index: LogIndex;
 }
 
 /** The decrypted metadata and data of a record. */
-interface OpenedRecord {
+interface DecryptedRecord {
   readonly segment: Segment;
   readonly start: number;
   readonly payload: Uint8Array;
@@ -29,7 +29,7 @@ export class LogReader {
   readonly #tail: LogTail;
   readonly #segmentOf: (ordinal: number) => Segment | undefined;
   /** Caches the last decrypted record, because its entries are usually read consecutively. */
-  #opened: OpenedRecord | undefined;
+  #opened: DecryptedRecord | undefined;
 
   constructor(index: EntryIndex, tail: LogTail, segmentOf: (ordinal: number) => Segment | undefined) {
     this.#index = index;
@@ -47,15 +47,15 @@ export class LogReader {
     let run: Run[] = [];
     for (let index = low; index < high; index += 1) {
       const cached = this.#tail.get(index);
-      const place = cached === undefined ? this.#index.place(index) : undefined;
-      sizeBytes += cached?.data.length ?? place?.sizeBytes ?? 0;
+      const location = cached === undefined ? this.#index.location(index) : undefined;
+      sizeBytes += cached?.data.length ?? location?.sizeBytes ?? 0;
       if (index > low && sizeBytes > sizeBytesMax) break;
-      if (place !== undefined) {
-        if (!joins(run, place)) {
+      if (location !== undefined) {
+        if (!joins(run, location)) {
           this.#readRun(run, entries);
           run = [];
         }
-        run.push({ place, index });
+        run.push({ location, index });
       } else if (cached !== undefined) {
         this.#readRun(run, entries);
         run = [];
@@ -70,35 +70,37 @@ export class LogReader {
     const first = run[0];
     const last = run.at(-1);
     if (first === undefined || last === undefined) return;
-    const segment = this.#segmentOf(first.place.segment);
-    if (segment === undefined) throw new RangeError(`an entry's segment ${first.place.segment} is not open`);
-    const { seal } = segment;
-    const start = first.place.offset;
+    const segment = this.#segmentOf(first.location.segment);
+    if (segment === undefined) throw new RangeError(`an entry's segment ${first.location.segment} is not open`);
+    const { cipher } = segment;
+    const start = first.location.offset;
     const bytes =
-      seal === undefined ? this.#read(segment, start, last.place.offset + last.place.sizeBytes - start) : undefined;
-    for (const { place, index } of run) {
+      cipher === undefined
+        ? this.#read(segment, start, last.location.offset + last.location.sizeBytes - start)
+        : undefined;
+    for (const { location, index } of run) {
       const data =
-        bytes?.subarray(place.offset - start, place.offset - start + place.sizeBytes) ??
-        this.#unsealed(segment, seal, place);
-      if (checksum(data) !== place.checksum) {
-        throw damaged(segment, place.offset, `checksum mismatch in entry ${index}`);
+        bytes?.subarray(location.offset - start, location.offset - start + location.sizeBytes) ??
+        this.#decrypted(segment, cipher, location);
+      if (checksum(data) !== location.checksum) {
+        throw damaged(segment, location.offset, `checksum mismatch in entry ${index}`);
       }
-      into.push({ term: this.#index.term(index) ?? 0, index, type: entryTypeOf(place.typeCode), data });
+      into.push({ term: this.#index.term(index) ?? 0, index, type: entryTypeOf(location.typeCode), data });
     }
   }
 
   /** Returns one entry's plaintext. It reads the whole record, because the authentication tag covers all of it. */
-  #unsealed(segment: Segment, seal: SegmentSeal | undefined, place: EntryPlace): Uint8Array {
-    const start = seal?.recordStart(place.offset) ?? 0;
+  #decrypted(segment: Segment, cipher: SegmentCipher | undefined, location: EntryLocation): Uint8Array {
+    const start = cipher?.recordStart(location.offset) ?? 0;
     if (this.#opened?.segment !== segment || this.#opened.start !== start) {
       const header = readRecordHeader(this.#read(segment, start, RECORD_HEADER_BYTES));
       if (header === undefined) throw damaged(segment, start, 'no valid record found');
-      const payload = seal?.open(this.#read(segment, start, sealedSizeBytes(header)), header, start);
+      const payload = cipher?.decrypt(this.#read(segment, start, encryptedSizeBytes(header)), header, start);
       if (payload === undefined) throw damaged(segment, start, 'the record failed authentication');
       this.#opened = { segment, start, payload };
     }
-    const at = place.offset - start - RECORD_HEADER_BYTES;
-    return this.#opened.payload.subarray(at, at + place.sizeBytes);
+    const at = location.offset - start - RECORD_HEADER_BYTES;
+    return this.#opened.payload.subarray(at, at + location.sizeBytes);
   }
 
   #read(segment: Segment, offset: number, length: number): Uint8Array {
@@ -119,13 +121,13 @@ function damaged(segment: Segment, offset: number, problem: string): StorageErro
   return new StorageError({ code: 'LOG_DAMAGED', file: segment.path, offset, problem });
 }
 
-function joins(run: readonly Run[], place: EntryPlace): boolean {
+function joins(run: readonly Run[], location: EntryLocation): boolean {
   const first = run[0];
   const last = run.at(-1);
   if (first === undefined || last === undefined) return true;
   return (
-    first.place.segment === place.segment &&
-    place.offset >= last.place.offset + last.place.sizeBytes &&
-    place.offset + place.sizeBytes - first.place.offset <= SPAN_BYTES_MAX
+    first.location.segment === location.segment &&
+    location.offset >= last.location.offset + last.location.sizeBytes &&
+    location.offset + location.sizeBytes - first.location.offset <= SPAN_BYTES_MAX
   );
 }

@@ -36,8 +36,8 @@ export interface RecordHeader {
 }
 
 /** A record's size in the file, with padding. `tagBytes` is 0 without encryption. */
-export function recordSizeBytes(metaBytes: number, dataBytes: number, sealBytes: number): number {
-  const size = RECORD_HEADER_BYTES + metaBytes + dataBytes + sealBytes;
+export function recordSizeBytes(metaBytes: number, dataBytes: number, tagBytes: number): number {
+  const size = RECORD_HEADER_BYTES + metaBytes + dataBytes + tagBytes;
   return Math.ceil(size / RECORD_ALIGNMENT_BYTES) * RECORD_ALIGNMENT_BYTES;
 }
 

@@ -15,7 +15,7 @@ import {
 } from './log-payload.ts';
 import { beginsRecordOf, RECORD_HEADER_BYTES, RECORD_KIND_MAX, recordKinds } from './log-record.ts';
 import { FileWindow, floorBeyond, type ScannedRecord, scanRecord } from './log-scan.ts';
-import { SegmentSeal } from './log-seal.ts';
+import { SegmentCipher } from './log-seal.ts';
 import {
   decodeFloor,
   decodeSegmentHeader,
@@ -100,7 +100,7 @@ async function openSegment(file: DiskFile, path: string, keyring: Keyring | unde
     file,
     id: header.segmentId,
     firstSequence: firstSequenceOf(path.slice(path.lastIndexOf('/') + 1)) ?? 0,
-    seal: SegmentSeal.of(path, header, keyring),
+    cipher: SegmentCipher.of(path, header, keyring),
     usedBytes: SEGMENT_HEADER_BYTES,
     capacityBytes: sizeBytes,
     indexMax: 0,
@@ -137,7 +137,7 @@ async function readSegment(
   replay.provenBytes = SEGMENT_HEADER_BYTES;
   for (let previous = 0; replay.sequence + 1 !== nextSequence; ) {
     const offset = segment.usedBytes;
-    const expected = { segmentId: segment.id, sequence: replay.sequence + 1, previous, seal: segment.seal };
+    const expected = { segmentId: segment.id, sequence: replay.sequence + 1, previous, cipher: segment.cipher };
     const record = await scanRecord(window, offset, expected);
     if (typeof record === 'string') {
       if (nextSequence === undefined && truncatesDamage) return;
@@ -153,7 +153,7 @@ async function readSegment(
       const problem = `${record}, ${gapBefore(expected.sequence, floor, nextSequence)}`;
       throw new StorageError({ code: 'LOG_DAMAGED', file: path, offset, problem });
     }
-    segment.seal?.note(offset);
+    segment.cipher?.note(offset);
     apply(path, offset, replay, segment, record);
     previous = record.header.checksum;
     segment.usedBytes = record.endOffset;

@@ -13,7 +13,7 @@ import {
   recordSizeBytes,
   sameBytes,
 } from './log-record.ts';
-import type { SegmentSeal } from './log-seal.ts';
+import type { SegmentCipher } from './log-seal.ts';
 import { SEGMENT_HEADER_BYTES } from './log-segment.ts';
 
 const WINDOW_BYTES = 1_048_576;
@@ -57,7 +57,7 @@ export interface Expectation {
   readonly segmentId: Uint8Array;
   readonly sequence: number;
   readonly previous: number;
-  readonly seal: SegmentSeal | undefined;
+  readonly cipher: SegmentCipher | undefined;
 }
 
 /** Returns the fully verified record at `offset`, or the reason why it is invalid. */
@@ -70,8 +70,8 @@ export async function scanRecord(
   const header = head === undefined ? undefined : readRecordHeader(head);
   if (header === undefined) return 'no valid record found';
   if (!sameBytes(header.segmentId, expected.segmentId)) return 'the record belongs to another segment';
-  const sealBytes = expected.seal === undefined ? 0 : TAG_BYTES;
-  const size = recordSizeBytes(header.metaBytes, header.dataBytes, sealBytes);
+  const tagBytes = expected.cipher === undefined ? 0 : TAG_BYTES;
+  const size = recordSizeBytes(header.metaBytes, header.dataBytes, tagBytes);
   const record = await window.view(offset, size);
   if (record === undefined) return 'the record extends past the end of the file';
   const dataStart = RECORD_HEADER_BYTES + header.metaBytes;
@@ -82,9 +82,9 @@ export async function scanRecord(
   }
   if (header.previous !== expected.previous) return 'the record does not chain to the previous record';
   const found = { header, dataOffset: offset + dataStart, endOffset: offset + size };
-  if (expected.seal !== undefined) {
+  if (expected.cipher !== undefined) {
     // The authentication tag covers the entries too, so their checksums need no check.
-    const opened = expected.seal.open(record.subarray(0, dataStart + header.dataBytes + sealBytes), header, offset);
+    const opened = expected.cipher.decrypt(record.subarray(0, dataStart + header.dataBytes + tagBytes), header, offset);
     return opened === undefined
       ? 'the record failed authentication'
       : { ...found, meta: opened.subarray(0, header.metaBytes) };

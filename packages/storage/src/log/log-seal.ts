@@ -1,6 +1,6 @@
 import { setCounter, viewOf } from '../bytes/bytes.ts';
-import { type Keyring, type MasterKey, SALT_BYTES, type SealedWith } from '../envelope/keyring.ts';
-import { type Sealer, TAG_BYTES } from '../envelope/sealer.ts';
+import { type KeyDerivation, type Keyring, type MasterKey, SALT_BYTES } from '../envelope/keyring.ts';
+import { type Cipher, TAG_BYTES } from '../envelope/sealer.ts';
 import { StorageError } from '../errors.ts';
 import { CHECKED_HEADER_BYTES, RECORD_HEADER_BYTES, type RecordHeader } from './log-record.ts';
 
@@ -9,22 +9,22 @@ import { CHECKED_HEADER_BYTES, RECORD_HEADER_BYTES, type RecordHeader } from './
  * sequence, and the associated data is its header and offset, so no record can be changed, moved or substituted. The
  * record checksum covers the stored bytes, so torn writes and damage can be distinguished without a key.
  */
-export class SegmentSeal implements SealedWith {
+export class SegmentCipher implements KeyDerivation {
   readonly keyId: string;
   readonly salt: Uint8Array;
-  readonly #sealer: Sealer;
+  readonly #cipher: Cipher;
   /** The offset of each record, ascending. Reading an entry requires decrypting its whole record. */
   readonly #starts: number[] = [];
 
   private constructor(key: MasterKey, salt: Uint8Array, clusterId: string) {
     this.keyId = key.id;
     this.salt = salt;
-    this.#sealer = key.sealer(salt, `log segment of ${clusterId}`);
+    this.#cipher = key.sealer(salt, `log segment of ${clusterId}`);
   }
 
   /** Creates the cipher for a new segment. */
-  static begin(key: MasterKey, clusterId: string, randomBytes: (count: number) => Uint8Array): SegmentSeal {
-    return new SegmentSeal(key, randomBytes(SALT_BYTES), clusterId);
+  static begin(key: MasterKey, clusterId: string, randomBytes: (count: number) => Uint8Array): SegmentCipher {
+    return new SegmentCipher(key, randomBytes(SALT_BYTES), clusterId);
   }
 
   /**
@@ -33,33 +33,33 @@ export class SegmentSeal implements SealedWith {
    */
   static of(
     file: string,
-    { sealedWith, clusterId }: { readonly sealedWith: SealedWith | undefined; readonly clusterId: string },
+    { keyDerivation, clusterId }: { readonly keyDerivation: KeyDerivation | undefined; readonly clusterId: string },
     keyring: Keyring | undefined,
-  ): SegmentSeal | undefined {
-    if (sealedWith === undefined) {
+  ): SegmentCipher | undefined {
+    if (keyDerivation === undefined) {
       if (keyring !== undefined) throw new StorageError({ code: 'NOT_SEALED', file });
       return undefined;
     }
-    const { keyId, salt } = sealedWith;
+    const { keyId, salt } = keyDerivation;
     if (keyring === undefined) throw new StorageError({ code: 'KEY_MISSING', file, keyId, givenKeyIds: [] });
-    return new SegmentSeal(keyring.key(keyId, file), salt, clusterId);
+    return new SegmentCipher(keyring.key(keyId, file), salt, clusterId);
   }
 
   /**
    * Encrypts a record's metadata in place. Its header must be complete except for the checksum.
    * @returns the encrypted data and the tag, to be written after the metadata
    */
-  seal(record: Uint8Array, data: readonly Uint8Array[], sequence: number, offset: number): Uint8Array[] {
+  encrypt(record: Uint8Array, data: readonly Uint8Array[], sequence: number, offset: number): Uint8Array[] {
     const meta = record.subarray(RECORD_HEADER_BYTES);
-    const [sealedMeta = meta, ...following] = this.#sealer.seal(sequence, placeOf(record, offset), [meta, ...data]);
-    meta.set(sealedMeta);
+    const [encryptedMeta = meta, ...following] = this.#cipher.seal(sequence, aadOf(record, offset), [meta, ...data]);
+    meta.set(encryptedMeta);
     this.note(offset);
     return following;
   }
 
   /** Decrypts a whole record, including its tag, to metadata and data. Undefined if it was changed or moved. */
-  open(record: Uint8Array, { sequence }: RecordHeader, offset: number): Uint8Array | undefined {
-    return this.#sealer.open(sequence, placeOf(record, offset), record.subarray(RECORD_HEADER_BYTES));
+  decrypt(record: Uint8Array, { sequence }: RecordHeader, offset: number): Uint8Array | undefined {
+    return this.#cipher.open(sequence, aadOf(record, offset), record.subarray(RECORD_HEADER_BYTES));
   }
 
   /** Registers a record's offset. Offsets must ascend. */
@@ -81,13 +81,13 @@ export class SegmentSeal implements SealedWith {
 }
 
 /** Size of a whole record without its padding. */
-export function sealedSizeBytes({ metaBytes, dataBytes }: RecordHeader): number {
+export function encryptedSizeBytes({ metaBytes, dataBytes }: RecordHeader): number {
   return RECORD_HEADER_BYTES + metaBytes + dataBytes + TAG_BYTES;
 }
 
-function placeOf(record: Uint8Array, offset: number): Uint8Array {
-  const place = new Uint8Array(CHECKED_HEADER_BYTES + 8);
-  place.set(record.subarray(0, CHECKED_HEADER_BYTES));
-  setCounter(viewOf(place), CHECKED_HEADER_BYTES, offset);
-  return place;
+function aadOf(record: Uint8Array, offset: number): Uint8Array {
+  const aad = new Uint8Array(CHECKED_HEADER_BYTES + 8);
+  aad.set(record.subarray(0, CHECKED_HEADER_BYTES));
+  setCounter(viewOf(aad), CHECKED_HEADER_BYTES, offset);
+  return aad;
 }

@@ -1,9 +1,9 @@
 import type { LogIndex, NodeId } from '@holdfast/raft';
 import { checksum, getCounter, setCounter, viewOf } from '../bytes/bytes.ts';
 import type { DiskFile } from '../disk/disk.ts';
-import { KEY_ID_BYTES, keyIdOf, SALT_BYTES, type SealedWith } from '../envelope/keyring.ts';
+import { KEY_ID_BYTES, type KeyDerivation, keyIdOf, SALT_BYTES } from '../envelope/keyring.ts';
 import { StorageError } from '../errors.ts';
-import type { SegmentSeal } from './log-seal.ts';
+import type { SegmentCipher } from './log-seal.ts';
 
 /**
  * A segment begins with two sectors: its identity, and its floor, the highest record sequence known to be durable.
@@ -29,7 +29,7 @@ export interface Segment {
   readonly id: Uint8Array;
   readonly firstSequence: number;
   /** Undefined without encryption. */
-  readonly seal: SegmentSeal | undefined;
+  readonly cipher: SegmentCipher | undefined;
   /** End of the last record. */
   usedBytes: number;
   /** The file's preallocated size. */
@@ -45,7 +45,7 @@ export interface SegmentHeader {
   readonly segmentId: Uint8Array;
   readonly firstSequence: number;
   /** Undefined without encryption. */
-  readonly sealedWith: SealedWith | undefined;
+  readonly keyDerivation: KeyDerivation | undefined;
 }
 
 /** Marks the entries at and after `from` as superseded in all segments. */
@@ -76,9 +76,9 @@ export function encodeSegmentHeader(header: SegmentHeader): Uint8Array {
   setCounter(view, 24, header.nodeId);
   view.setUint32(32, clusterId.length, true);
   bytes.set(clusterId, CLUSTER_ID_OFFSET);
-  if (header.sealedWith !== undefined) {
-    bytes.set(Buffer.from(header.sealedWith.keyId, 'hex'), KEY_ID_OFFSET);
-    bytes.set(header.sealedWith.salt, SALT_OFFSET);
+  if (header.keyDerivation !== undefined) {
+    bytes.set(Buffer.from(header.keyDerivation.keyId, 'hex'), KEY_ID_OFFSET);
+    bytes.set(header.keyDerivation.salt, SALT_OFFSET);
   }
   view.setUint32(CHECKSUM_OFFSET, checksum(bytes.subarray(0, CHECKSUM_OFFSET)), true);
   bytes.set(encodeFloor(header.segmentId, header.firstSequence - 1), SECTOR_BYTES);
@@ -112,7 +112,7 @@ export function decodeSegmentHeader(file: string, bytes: Uint8Array): SegmentHea
     segmentId: bytes.slice(8, 16),
     firstSequence: getCounter(view, 16),
     nodeId: getCounter(view, 24),
-    sealedWith: keyId === undefined ? undefined : { keyId, salt },
+    keyDerivation: keyId === undefined ? undefined : { keyId, salt },
     clusterId: new TextDecoder().decode(bytes.subarray(CLUSTER_ID_OFFSET, CLUSTER_ID_OFFSET + clusterIdBytes)),
   };
 }

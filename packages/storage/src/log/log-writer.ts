@@ -8,7 +8,7 @@ import type { LogOptions } from './log-options.ts';
 import { type Checkpoint, encodeState, type LogPosition } from './log-payload.ts';
 import { closeRecord, RECORD_HEADER_BYTES, recordKinds, recordSizeBytes, writeRecordHeader } from './log-record.ts';
 import type { LogIdentity } from './log-recovery.ts';
-import { SegmentSeal } from './log-seal.ts';
+import { SegmentCipher } from './log-seal.ts';
 import { encodeSegmentHeader, SEGMENT_HEADER_BYTES, type Segment, segmentName, supersede } from './log-segment.ts';
 import type { Spare, SpareSegments } from './log-spares.ts';
 
@@ -68,7 +68,7 @@ export class LogWriter {
   readonly segments: Segment[];
   readonly #options: LogWriterOptions;
   /** The bytes that encryption adds to each record. */
-  readonly #sealBytes: number;
+  readonly #tagBytes: number;
   #written: WrittenState;
   #sequence: number;
   /** Every record up to here is durable. */
@@ -91,7 +91,7 @@ export class LogWriter {
 
   constructor(options: LogWriterOptions, segments: Segment[], written: WrittenState, sequence: number) {
     this.#options = options;
-    this.#sealBytes = options.keyring === undefined ? 0 : TAG_BYTES;
+    this.#tagBytes = options.keyring === undefined ? 0 : TAG_BYTES;
     this.segments = segments;
     this.#written = written;
     this.#sequence = sequence;
@@ -161,7 +161,7 @@ export class LogWriter {
   }
 
   /** Writes the floor to the segment header and syncs it, for the next start. */
-  async sealFloor(): Promise<void> {
+  async syncFloor(): Promise<void> {
     const active = this.#active();
     this.#floors.write(active, this.#floor);
     await active.file.sync();
@@ -172,8 +172,9 @@ export class LogWriter {
     const { disk, directory, identity, randomBytes, keyring } = this.#options;
     const firstSequence = this.#sequence + 1;
     const id = randomBytes(8);
-    const seal = keyring === undefined ? undefined : SegmentSeal.begin(keyring.newest, identity.clusterId, randomBytes);
-    const header = encodeSegmentHeader({ ...identity, segmentId: id, firstSequence, sealedWith: seal });
+    const cipher =
+      keyring === undefined ? undefined : SegmentCipher.begin(keyring.newest, identity.clusterId, randomBytes);
+    const header = encodeSegmentHeader({ ...identity, segmentId: id, firstSequence, keyDerivation: cipher });
     const record = encodeState(this.#written);
     writeRecordHeader(record, {
       kind: recordKinds.state,
@@ -183,11 +184,11 @@ export class LogWriter {
       floor: this.#sequence,
       previous: 0,
     });
-    const sealed = seal?.seal(record, [], firstSequence, SEGMENT_HEADER_BYTES) ?? [];
+    const encrypted = cipher?.encrypt(record, [], firstSequence, SEGMENT_HEADER_BYTES) ?? [];
     const sum = closeRecord(record);
     const path = `${directory}/${segmentName(firstSequence)}`;
     try {
-      spare.file.writeSync([header, record, ...sealed], 0);
+      spare.file.writeSync([header, record, ...encrypted], 0);
       // The name comes last: a file of this name always has its header and first record.
       await spare.file.sync();
       await disk.rename(spare.path, path);
@@ -202,8 +203,8 @@ export class LogWriter {
       file: spare.file,
       id,
       firstSequence,
-      seal,
-      usedBytes: SEGMENT_HEADER_BYTES + recordSizeBytes(record.length - RECORD_HEADER_BYTES, 0, this.#sealBytes),
+      cipher,
+      usedBytes: SEGMENT_HEADER_BYTES + recordSizeBytes(record.length - RECORD_HEADER_BYTES, 0, this.#tagBytes),
       capacityBytes: spare.sizeBytes,
       indexMax: 0,
     });
@@ -285,7 +286,7 @@ export class LogWriter {
       if (work.record === undefined) continue;
       parts.push(work.record, ...this.#complete(active, work, work.record, end));
       const size = this.#sizeOf(work);
-      const padding = size - work.record.length - work.dataBytes - this.#sealBytes;
+      const padding = size - work.record.length - work.dataBytes - this.#tagBytes;
       if (padding > 0) parts.push(PADDING.subarray(0, padding));
       end += size;
     }
@@ -315,7 +316,7 @@ export class LogWriter {
     });
     const data: Uint8Array[] = [];
     for (const entry of work.entries) if (entry.data.length > 0) data.push(entry.data);
-    const following = active.seal?.seal(record, data, this.#sequence, offset) ?? data;
+    const following = active.cipher?.encrypt(record, data, this.#sequence, offset) ?? data;
     this.#previous = closeRecord(record);
     return following;
   }
@@ -384,7 +385,7 @@ export class LogWriter {
   }
 
   #sizeOf({ record, dataBytes }: LogWork): number {
-    return record === undefined ? 0 : recordSizeBytes(record.length - RECORD_HEADER_BYTES, dataBytes, this.#sealBytes);
+    return record === undefined ? 0 : recordSizeBytes(record.length - RECORD_HEADER_BYTES, dataBytes, this.#tagBytes);
   }
 
   #wake(): void {

@@ -168,7 +168,7 @@ export class Log implements Omit<LogView, 'snapshot'> {
 
   /** The IDs of the keys that the log's files are encrypted with. Empty without encryption. */
   get keyIds(): readonly string[] {
-    const ids = [...this.#writer.segments, ...this.#trimmed].map(({ seal }) => seal?.keyId);
+    const ids = [...this.#writer.segments, ...this.#trimmed].map(({ cipher }) => cipher?.keyId);
     return [...new Set(ids.filter((id) => id !== undefined))];
   }
 
@@ -178,7 +178,7 @@ export class Log implements Omit<LogView, 'snapshot'> {
    */
   renewKey(): void {
     const { keyring } = this.#options;
-    const active = this.#writer.segments.at(-1)?.seal;
+    const active = this.#writer.segments.at(-1)?.cipher;
     if (keyring !== undefined && active?.keyId !== keyring.newest.id) this.#writer.beginSegment();
   }
 
@@ -300,7 +300,7 @@ export class Log implements Omit<LogView, 'snapshot'> {
     for (;;) {
       const oldest = segments[0];
       if (oldest === undefined || segments.length === 1 || oldest.indexMax > limit) break;
-      const isOfOlderKey = oldest.seal !== undefined && oldest.seal.keyId !== this.#options.keyring?.newest.id;
+      const isOfOlderKey = oldest.cipher !== undefined && oldest.cipher.keyId !== this.#options.keyring?.newest.id;
       if (sizeBytes - oldest.usedBytes < keepSizeBytes && !isOfOlderKey) break;
       segments.shift();
       sizeBytes -= oldest.usedBytes;
@@ -323,7 +323,7 @@ export class Log implements Omit<LogView, 'snapshot'> {
     if (commit !== this.#hardState.commit) this.append({ entries: [], mustSync: true }, () => {});
     this.#isClosed = true;
     await this.#writer.settled();
-    if (this.#writer.isIdle && this.failed === undefined) await this.#writer.sealFloor().catch(() => {});
+    if (this.#writer.isIdle && this.failed === undefined) await this.#writer.syncFloor().catch(() => {});
     else this.#writer.abandon(this.#closedError());
     await this.#sweeping;
     await this.#spares.close();
@@ -338,7 +338,7 @@ export class Log implements Omit<LogView, 'snapshot'> {
   #continueAt(entries: readonly Entry[]): LogPosition {
     const first = entries[0];
     if (first === undefined) return { index: this.#index.lastIndex, term: this.#index.lastTerm };
-    checkRow(entries, first.index);
+    checkContiguous(entries, first.index);
     const index = first.index - 1;
     const term = this.#index.term(index);
     if (term === undefined) {
@@ -352,7 +352,7 @@ export class Log implements Omit<LogView, 'snapshot'> {
   }
 
   #restartAt({ index, term }: SnapshotMeta, entries: readonly Entry[]): LogPosition {
-    checkRow(entries, index + 1);
+    checkContiguous(entries, index + 1);
     this.#index.reset({ index, term });
     this.#tail.truncateFrom(0);
     return { index, term };
@@ -364,7 +364,7 @@ export class Log implements Omit<LogView, 'snapshot'> {
       this.#index.locate(entry.index, entry.term, segment.ordinal, at);
       at += entry.data.length;
     }
-    this.#tail.trim((index) => this.#index.place(index).segment !== 0);
+    this.#tail.trim((index) => this.#index.location(index).segment !== 0);
   }
 
   #checkpointed(checkpoint: Checkpoint, done: (error?: StorageError) => void, error: StorageError | undefined): void {
@@ -388,7 +388,7 @@ export class Log implements Omit<LogView, 'snapshot'> {
   }
 }
 
-function checkRow(entries: readonly Entry[], firstIndex: LogIndex): void {
+function checkContiguous(entries: readonly Entry[], firstIndex: LogIndex): void {
   let index = firstIndex;
   for (const entry of entries) {
     if (entry.index !== index) throw new RangeError(`found entry ${entry.index}, expected entry ${index}`);

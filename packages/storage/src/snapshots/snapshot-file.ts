@@ -9,7 +9,7 @@ import {
   SNAPSHOT_HEADER_BYTES_MAX,
   type SnapshotHeader,
 } from './snapshot-header.ts';
-import { CHUNK_ENVELOPE_BYTES_MAX, ChunkCodec, newSeal, type SnapshotEnvelope } from './snapshot-seal.ts';
+import { CHUNK_ENVELOPE_BYTES_MAX, ChunkCodec, newKeyDerivation, type SnapshotEnvelope } from './snapshot-seal.ts';
 
 /** Syncing at this interval limits the writer to the disk's speed. */
 const SYNC_EVERY_BYTES = 4 * 1_048_576;
@@ -52,13 +52,13 @@ export class SnapshotWriter {
     disk: Disk,
     temporaryPath: string,
     path: string,
-    header: Omit<SnapshotHeader, 'sealedWith'>,
+    header: Omit<SnapshotHeader, 'keyDerivation'>,
     envelope: SnapshotEnvelope,
     onCommit: () => void,
   ): Promise<SnapshotWriter> {
-    const sealed = { ...header, sealedWith: newSeal(envelope) };
-    const headerBytes = encodeSnapshotHeader(sealed);
-    const chunks = ChunkCodec.of(path, sealed, headerBytes, envelope);
+    const fullHeader = { ...header, keyDerivation: newKeyDerivation(envelope) };
+    const headerBytes = encodeSnapshotHeader(fullHeader);
+    const chunks = ChunkCodec.of(path, fullHeader, headerBytes, envelope);
     const file = await disk.open(temporaryPath, { create: true }).catch((error) => {
       throw translate(error, temporaryPath, 'open');
     });
@@ -139,7 +139,7 @@ export async function readSnapshotHeader(
 ): Promise<SnapshotHeader> {
   const file = await openFile(disk, path);
   try {
-    const { header, headerBytes } = await new FrameReader(file, path).header(clusterId);
+    const { header, headerBytes } = await new SnapshotFrameReader(file, path).header(clusterId);
     // Report a missing encryption key now, rather than when the chunks are read.
     ChunkCodec.of(path, header, headerBytes, envelope);
     return header;
@@ -164,7 +164,7 @@ export async function* readSnapshot(
 ): AsyncGenerator<Uint8Array> {
   const file = await openFile(disk, path);
   try {
-    const reader = new FrameReader(file, path, onBytes);
+    const reader = new SnapshotFrameReader(file, path, onBytes);
     const { header, headerBytes } = await reader.header(clusterId);
     const chunks = ChunkCodec.of(path, header, headerBytes, envelope);
     const decode = async (payload: Uint8Array, number: number): Promise<Uint8Array> => {
@@ -187,7 +187,7 @@ export async function* readSnapshot(
   }
 }
 
-class FrameReader {
+class SnapshotFrameReader {
   readonly #file: DiskFile;
   readonly #path: string;
   readonly #checker = new FrameChecker();

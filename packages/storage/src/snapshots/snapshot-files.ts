@@ -56,9 +56,9 @@ export class SnapshotFiles {
       if (TEMPORARY_NAME.test(name)) await disk.remove(path);
       if (!SNAPSHOT_NAME.test(name)) continue;
       try {
-        const { meta, sealedWith } = await readSnapshotHeader(disk, path, clusterId, envelope);
+        const { meta, keyDerivation } = await readSnapshotHeader(disk, path, clusterId, envelope);
         if (nameOf(meta) !== name) throw damagedName(path);
-        files.#add({ meta, keyId: sealedWith?.keyId });
+        files.#add({ meta, keyId: keyDerivation?.keyId });
       } catch (error) {
         if (!(error instanceof StorageError) || error.code !== 'SNAPSHOT_DAMAGED') throw error;
         files.#damaged.push(error);

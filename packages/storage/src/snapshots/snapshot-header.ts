@@ -1,7 +1,7 @@
 import type { SnapshotMeta } from '@holdfast/raft';
 import { ByteReader, ByteWriter } from '../bytes/bytes.ts';
 import { readConf, writeConf } from '../bytes/conf-bytes.ts';
-import type { SealedWith } from '../envelope/keyring.ts';
+import type { KeyDerivation } from '../envelope/keyring.ts';
 
 export const SNAPSHOT_FORMAT_VERSION = 1;
 /** Largest header frame: a configuration of thousands of members, and the caller's own bytes. */
@@ -15,16 +15,16 @@ export interface SnapshotHeader {
   /** Opaque data of the caller. */
   readonly metaBytes: Uint8Array;
   /** Undefined without encryption. */
-  readonly sealedWith: SealedWith | undefined;
+  readonly keyDerivation: KeyDerivation | undefined;
 }
 
-export function encodeSnapshotHeader({ clusterId, meta, metaBytes, sealedWith }: SnapshotHeader): Uint8Array {
+export function encodeSnapshotHeader({ clusterId, meta, metaBytes, keyDerivation }: SnapshotHeader): Uint8Array {
   const writer = new ByteWriter();
   writer.uint32(SNAPSHOT_MAGIC).uint32(SNAPSHOT_FORMAT_VERSION).block(new TextEncoder().encode(clusterId));
   writer.counter(meta.index).counter(meta.term);
   writeConf(writer, meta.conf);
   writer.block(metaBytes);
-  writer.block(Buffer.from(sealedWith?.keyId ?? '', 'hex')).block(sealedWith?.salt ?? new Uint8Array(0));
+  writer.block(Buffer.from(keyDerivation?.keyId ?? '', 'hex')).block(keyDerivation?.salt ?? new Uint8Array(0));
   const bytes = writer.finish();
   if (bytes.length > SNAPSHOT_HEADER_BYTES_MAX) throw new RangeError('the header of a snapshot is too long');
   return bytes;
@@ -43,5 +43,5 @@ export function decodeSnapshotHeader(bytes: Uint8Array): SnapshotHeader | { read
   const metaBytes = reader.block().slice();
   const keyId = Buffer.from(reader.block()).toString('hex');
   const salt = reader.block().slice();
-  return { clusterId, meta, metaBytes, sealedWith: keyId === '' ? undefined : { keyId, salt } };
+  return { clusterId, meta, metaBytes, keyDerivation: keyId === '' ? undefined : { keyId, salt } };
 }

@@ -6,8 +6,8 @@ import {
   unpack,
   unpackOffThread,
 } from '../envelope/compression.ts';
-import { type Keyring, SALT_BYTES, type SealedWith } from '../envelope/keyring.ts';
-import type { Sealer } from '../envelope/sealer.ts';
+import { type KeyDerivation, type Keyring, SALT_BYTES } from '../envelope/keyring.ts';
+import type { Cipher } from '../envelope/sealer.ts';
 import { StorageError } from '../errors.ts';
 
 /** How the chunks of snapshot files are stored. */
@@ -25,7 +25,7 @@ const POOR_RATIO = 0.8;
 const SKIPPED_CHUNKS = 32;
 
 /** Chooses the master key and salt for a new file. Undefined without encryption. */
-export function newSeal({ keyring, randomBytes }: SnapshotEnvelope): SealedWith | undefined {
+export function newKeyDerivation({ keyring, randomBytes }: SnapshotEnvelope): KeyDerivation | undefined {
   return keyring === undefined ? undefined : { keyId: keyring.newest.id, salt: randomBytes(SALT_BYTES) };
 }
 
@@ -35,30 +35,30 @@ export function newSeal({ keyring, randomBytes }: SnapshotEnvelope): SealedWith 
  */
 export class ChunkCodec {
   readonly #envelope: SnapshotEnvelope;
-  readonly #sealer: Sealer | undefined;
+  readonly #cipher: Cipher | undefined;
   readonly #header: Uint8Array;
   #chunksToSkip = 0;
 
   /** @param header the payload of the header's frame */
-  constructor(envelope: SnapshotEnvelope, sealer: Sealer | undefined, header: Uint8Array) {
+  constructor(envelope: SnapshotEnvelope, cipher: Cipher | undefined, header: Uint8Array) {
     this.#envelope = envelope;
-    this.#sealer = sealer;
+    this.#cipher = cipher;
     this.#header = header;
   }
 
   /** Creates the codec for a file with this header. @throws {StorageError} `KEY_MISSING`, `NOT_SEALED` */
   static of(
     file: string,
-    { clusterId, sealedWith }: { readonly clusterId: string; readonly sealedWith: SealedWith | undefined },
+    { clusterId, keyDerivation }: { readonly clusterId: string; readonly keyDerivation: KeyDerivation | undefined },
     header: Uint8Array,
     envelope: SnapshotEnvelope,
   ): ChunkCodec {
     const { keyring } = envelope;
-    if (sealedWith === undefined) {
+    if (keyDerivation === undefined) {
       if (keyring !== undefined) throw new StorageError({ code: 'NOT_SEALED', file });
       return new ChunkCodec(envelope, undefined, header);
     }
-    const { keyId, salt } = sealedWith;
+    const { keyId, salt } = keyDerivation;
     if (keyring === undefined) throw new StorageError({ code: 'KEY_MISSING', file, keyId, givenKeyIds: [] });
     return new ChunkCodec(envelope, keyring.key(keyId, file).sealer(salt, `snapshot of ${clusterId}`), header);
   }
@@ -81,12 +81,12 @@ export class ChunkCodec {
   }
 
   encrypt(packed: readonly Uint8Array[], number: number): readonly Uint8Array[] {
-    return this.#sealer?.seal(number, this.#header, packed) ?? packed;
+    return this.#cipher?.seal(number, this.#header, packed) ?? packed;
   }
 
   /** Returns the chunk, or a description of its damage. Several calls may be in flight. */
   async decode(stored: Uint8Array, number: number): Promise<Uint8Array | string> {
-    const packed = this.#sealer === undefined ? stored : this.#sealer.open(number, this.#header, stored);
+    const packed = this.#cipher === undefined ? stored : this.#cipher.open(number, this.#header, stored);
     if (packed === undefined) return 'a chunk failed authentication';
     try {
       return this.isOffThread ? await unpackOffThread(packed) : unpack(packed);

@@ -49,8 +49,8 @@ describe('compression', () => {
     fc.assert(
       fc.property(fc.constantFrom(...samples), fc.nat(), fc.nat({ max: 254 }), fc.nat(), (sample, at, by, length) => {
         const changed = sample.slice(0, 1 + (length % sample.length));
-        const place = at % changed.length;
-        changed[place] = ((changed[place] ?? 0) + 1 + by) & 0xff;
+        const aad = at % changed.length;
+        changed[aad] = ((changed[aad] ?? 0) + 1 + by) & 0xff;
         try {
           unpack(changed);
         } catch (error) {
@@ -73,44 +73,39 @@ describe('encryption', () => {
 
   it('hides the plaintext, and decrypts it again', () => {
     fc.assert(
-      fc.property(
-        fc.array(payloads, { maxLength: 4 }),
-        fc.nat(),
-        fc.uint8Array({ maxLength: 40 }),
-        (parts, n, place) => {
-          const sealed = joined(key.sealer(salt, 'test').seal(n, place, parts));
-          const plain = joined(parts);
-          assert.equal(sealed.length, plain.length + TAG_BYTES);
-          assert.deepEqual(new Uint8Array(key.sealer(salt, 'test').open(n, place, sealed) ?? []), plain);
-          if (plain.length >= 8) assert.equal(Buffer.from(sealed).indexOf(plain.subarray(0, 8)), -1);
-        },
-      ),
+      fc.property(fc.array(payloads, { maxLength: 4 }), fc.nat(), fc.uint8Array({ maxLength: 40 }), (parts, n, aad) => {
+        const encrypted = joined(key.sealer(salt, 'test').seal(n, aad, parts));
+        const plain = joined(parts);
+        assert.equal(encrypted.length, plain.length + TAG_BYTES);
+        assert.deepEqual(new Uint8Array(key.sealer(salt, 'test').open(n, aad, encrypted) ?? []), plain);
+        if (plain.length >= 8) assert.equal(Buffer.from(encrypted).indexOf(plain.subarray(0, 8)), -1);
+      }),
     );
   });
 
   it('opens nothing of which a bit has changed', () => {
-    const place = Uint8Array.of(1, 2, 3);
-    const sealed = joined(key.sealer(salt, 'test').seal(7, place, [new Uint8Array(50)]));
-    for (let bit = 0; bit < sealed.length * 8; bit += 1) {
-      const changed = sealed.slice();
+    const aad = Uint8Array.of(1, 2, 3);
+    const encrypted = joined(key.sealer(salt, 'test').seal(7, aad, [new Uint8Array(50)]));
+    for (let bit = 0; bit < encrypted.length * 8; bit += 1) {
+      const changed = encrypted.slice();
       changed[bit >> 3] = (changed[bit >> 3] ?? 0) ^ (1 << (bit & 7));
-      assert.equal(key.sealer(salt, 'test').open(7, place, changed), undefined, `bit ${bit}`);
+      assert.equal(key.sealer(salt, 'test').open(7, aad, changed), undefined, `bit ${bit}`);
     }
-    for (let length = 0; length < sealed.length; length += 1) {
-      assert.equal(key.sealer(salt, 'test').open(7, place, sealed.subarray(0, length)), undefined);
+    for (let length = 0; length < encrypted.length; length += 1) {
+      assert.equal(key.sealer(salt, 'test').open(7, aad, encrypted.subarray(0, length)), undefined);
     }
   });
 
   it('fails to decrypt with other associated data, nonce, salt, purpose or key', () => {
-    const place = Uint8Array.of(1, 2, 3);
-    const sealed = joined(key.sealer(salt, 'test').seal(7, place, [Uint8Array.of(9)]));
+    const aad = Uint8Array.of(1, 2, 3);
+    const encrypted = joined(key.sealer(salt, 'test').seal(7, aad, [Uint8Array.of(9)]));
     const other = new MasterKey(new Uint8Array(32).fill(2));
-    assert.equal(key.sealer(salt, 'test').open(8, place, sealed), undefined);
-    assert.equal(key.sealer(salt, 'test').open(7, Uint8Array.of(1, 2, 4), sealed), undefined);
-    assert.equal(key.sealer(salt, 'log').open(7, place, sealed), undefined);
-    assert.equal(key.sealer(new Uint8Array(32), 'test').open(7, place, sealed), undefined);
-    assert.equal(other.sealer(salt, 'test').open(7, place, sealed), undefined);
-    assert.deepEqual(key.sealer(salt, 'test').open(7, place, sealed)?.at(0), 9);
+    assert.equal(key.sealer(salt, 'test').open(8, aad, encrypted), undefined);
+    assert.equal(key.sealer(salt, 'test').open(7, Uint8Array.of(1, 2, 4), encrypted), undefined);
+    assert.equal(key.sealer(salt, 'log').open(7, aad, encrypted), undefined);
+    assert.equal(key.sealer(new Uint8Array(32), 'test').open(7, aad, encrypted), undefined);
+    assert.equal(other.sealer(salt, 'test').open(7, aad, encrypted), undefined);
+    assert.deepEqual(key.sealer(salt, 'test').open(7, aad, encrypted)?.at(0), 9);
   });
 });
 

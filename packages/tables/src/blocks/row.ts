@@ -16,7 +16,7 @@ export class Row {
   /** The row's segment slot and ordinal as one number, or 0 for a row in a slab. */
   location = 0;
   /** The row's heap address, or 0 for a row in a block. */
-  place = 0;
+  address = 0;
 
   get key(): Uint8Array {
     return this.bytes.subarray(this.keyAt, this.valueAt);

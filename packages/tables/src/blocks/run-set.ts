@@ -1,6 +1,6 @@
 import { invariant } from '@holdfast/base';
 import { endOfGroup } from '../memory/expiry-bounds.ts';
-import { PlaceTable } from '../memory/place-table.ts';
+import { AddressTable } from '../memory/place-table.ts';
 import type { Pacer } from '../pacer.ts';
 import type { Block, BlockIo } from './block-io.ts';
 import { type Directory, ordinalBits, ordinalMask } from './directory.ts';
@@ -49,7 +49,7 @@ export class RunSet {
   /** By slot. Slot 0 is unused, so that no location is 0. */
   readonly #segments: (Segment | undefined)[] = [undefined];
   readonly #freeSlots: number[] = [];
-  readonly #index = new PlaceTable((location) => this.#endsSearch(location));
+  readonly #index = new AddressTable((location) => this.#endsSearch(location));
   #wantedKey = noKey;
   #wantedFrom = 0;
   #wantedTo = 0;
@@ -91,7 +91,7 @@ export class RunSet {
 
   /** See `Entries.prefetch`. */
   prefetch(hashes: Uint32Array): void {
-    this.#index.guess(hashes);
+    this.#index.prefetch(hashes);
   }
 
   /** False if no row has this hash. It reads no block. */

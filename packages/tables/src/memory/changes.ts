@@ -2,8 +2,8 @@ import { invariant } from '@holdfast/base';
 import type { Pacer } from '../pacer.ts';
 import { Entries, marks, type View } from './entries.ts';
 import { ExpiryBounds } from './expiry-bounds.ts';
-import type { Place } from './heap.ts';
-import { PlaceList } from './place-list.ts';
+import type { Address } from './heap.ts';
+import { AddressList } from './place-list.ts';
 
 /** The changed entries at one point in time. */
 export interface ChangesView {
@@ -12,7 +12,7 @@ export interface ChangesView {
   readonly view: View;
 }
 
-class ChangeList extends PlaceList {
+class ChangeList extends AddressList {
   readonly bounds = new ExpiryBounds();
 }
 
@@ -60,32 +60,34 @@ export class Changes {
   }
 
   /** Whether the entry changed after the last checkpoint began. */
-  isFresh(place: Place): boolean {
-    return this.entries.hasMark(place, marks.changed) && this.entries.hasMark(place, marks.generation) === this.#isOdd;
+  isFresh(address: Address): boolean {
+    return (
+      this.entries.hasMark(address, marks.changed) && this.entries.hasMark(address, marks.generation) === this.#isOdd
+    );
   }
 
-  add(place: Place): void {
-    this.#note(place, this.#listOf(place).push(place));
+  add(address: Address): void {
+    this.#note(address, this.#listOf(address).push(address));
   }
 
   /** Replaces an entry by a changed one with the same key. */
-  replace(place: Place, by: Place): void {
+  replace(address: Address, by: Address): void {
     const { entries } = this;
-    const position = entries.positionOf(place);
-    entries.replace(place, by);
-    if (this.isFresh(place)) {
-      this.#freshBytes -= entries.sizeOf(place);
+    const position = entries.positionOf(address);
+    entries.replace(address, by);
+    if (this.isFresh(address)) {
+      this.#freshBytes -= entries.sizeOf(address);
       this.#listOf(by).set(position, by);
       this.#note(by, position);
       return;
     }
-    if (entries.hasMark(place, marks.changed)) this.#leaveWrite(place);
+    if (entries.hasMark(address, marks.changed)) this.#leaveWrite(address);
     this.add(by);
   }
 
   /** The entry must be fresh (see `isFresh`). */
-  noteExpiry(place: Place, expiresAt: number): void {
-    this.#listOf(place).bounds.note(this.entries.positionOf(place), expiresAt);
+  noteExpiry(address: Address, expiresAt: number): void {
+    this.#listOf(address).bounds.note(this.entries.positionOf(address), expiresAt);
   }
 
   /** Freezes both generations until the view is closed. */
@@ -116,13 +118,13 @@ export class Changes {
   async end({ view }: ChangesView, pacer: Pacer): Promise<void> {
     const { entries } = this;
     entries.closeView(view);
-    for (const places of this.#writing ?? []) {
-      for (let i = 0; places !== undefined && i < places.length; i += 1) {
-        const place = places.at(i);
-        if (place === 0) continue;
-        this.#leaveWrite(place);
-        entries.mark(place, marks.changed, false);
-        if (entries.hasMark(place, marks.gone) || entries.memoryBytes === 0) entries.remove(place);
+    for (const addresses of this.#writing ?? []) {
+      for (let i = 0; addresses !== undefined && i < addresses.length; i += 1) {
+        const address = addresses.at(i);
+        if (address === 0) continue;
+        this.#leaveWrite(address);
+        entries.mark(address, marks.changed, false);
+        if (entries.hasMark(address, marks.deleted) || entries.memoryBytes === 0) entries.remove(address);
         if (pacer.spend(0.25)) await pacer.pause();
       }
     }
@@ -131,28 +133,28 @@ export class Changes {
     this.#frozenBytes = 0;
   }
 
-  #leaveWrite(place: Place): void {
-    this.#listOf(place, this.#writing).set(this.entries.positionOf(place), 0);
-    this.#writingBytes -= this.entries.sizeOf(place);
+  #leaveWrite(address: Address): void {
+    this.#listOf(address, this.#writing).set(this.entries.positionOf(address), 0);
+    this.#writingBytes -= this.entries.sizeOf(address);
   }
 
-  #moved(from: Place, to: Place): void {
+  #moved(from: Address, to: Address): void {
     if (!this.entries.hasMark(to, marks.changed)) return;
     this.#listOf(to, this.isFresh(to) ? this.#fresh : this.#writing).set(this.entries.positionOf(from), to);
   }
 
-  #listOf(place: Place, lists = this.#fresh): ChangeList {
-    const partition = this.entries.hashOf(place) % this.#partitions;
+  #listOf(address: Address, lists = this.#fresh): ChangeList {
+    const partition = this.entries.hashOf(address) % this.#partitions;
     while (lists.length <= partition) lists.push(undefined);
     lists[partition] ??= new ChangeList();
     return lists[partition];
   }
 
-  #note(place: Place, position: number): void {
+  #note(address: Address, position: number): void {
     const entries = this.entries;
-    entries.setPosition(place, position);
-    entries.mark(place, marks.changed);
-    entries.mark(place, marks.generation, this.#isOdd);
-    this.#freshBytes += entries.sizeOf(place);
+    entries.setPosition(address, position);
+    entries.mark(address, marks.changed);
+    entries.mark(address, marks.generation, this.#isOdd);
+    this.#freshBytes += entries.sizeOf(address);
   }
 }

@@ -10,11 +10,11 @@
  */
 
 import { copyBytes, debugChecks, invariant } from '@holdfast/base';
-import { Heap, type Place, type Slab } from './heap.ts';
-import { PlaceList } from './place-list.ts';
-import { PlaceTable } from './place-table.ts';
+import { type Address, Heap, type Slab } from './heap.ts';
+import { AddressList } from './place-list.ts';
+import { AddressTable } from './place-table.ts';
 
-const at = { hash: 0, position: 4, moment: 8, valueBytes: 16, keyBytes: 20, marks: 22 } as const;
+const at = { hash: 0, position: 4, epoch: 8, valueBytes: 16, keyBytes: 20, marks: 22 } as const;
 const headBytes = 24;
 const cacheLineBytes = 64;
 
@@ -27,7 +27,7 @@ export const marks = {
   /** The entry was looked up since the CLOCK hand last passed it. */
   used: 4,
   /** The entry is a deletion marker for its key. */
-  gone: 8,
+  deleted: 8,
   /** Changed entries only: the runs are known to hold an older row with this key. */
   stored: 16,
   /** Like `stored`, for that row's overflow: the separately stored end of a large value. */
@@ -37,18 +37,18 @@ export const marks = {
 } as const;
 
 /** Starts at 1 and increases with every opened view. It may exceed 32 bits. */
-type Moment = number;
+type Epoch = number;
 
 /** A point-in-time view, for a reader that spans many turns of the event loop. */
 export interface View {
   /** The view sees the entries that were current when this epoch began. */
-  readonly at: Moment;
+  readonly at: Epoch;
 }
 
 /** The work of one `freeMemory` call: a fixed amount, plus some steps for each new entry. */
 const freedPerTurn = 2_048;
 const clockStepsPerTurn = 256;
-const stepsPerPlace = 8;
+const STEPS_PER_ENTRY = 8;
 /** A large entry may have to displace many small ones. */
 const bytesPerStep = 64;
 /** Beyond this excess and a 64th of the budget, even recently used entries are evicted: peak memory is never returned. */
@@ -63,7 +63,7 @@ export interface EntriesOptions {
   /** The size of the changed entries, which cannot be evicted. */
   readonly changedBytes: () => number;
   /** Called when defragmentation has moved an entry. */
-  readonly onMoved: (from: Place, to: Place) => void;
+  readonly onMoved: (from: Address, to: Address) => void;
 }
 
 export class Entries {
@@ -72,23 +72,23 @@ export class Entries {
   sharesWith: Entries | undefined;
   readonly #options: EntriesOptions;
   readonly heap = new Heap();
-  readonly #table = new PlaceTable((place) => this.#hasWantedKey(place));
+  readonly #table = new AddressTable((address) => this.#hasWantedKey(address));
   #wantedKey: DataView = new DataView(new ArrayBuffer(0));
   #wantedBytes = 0;
   #wantedFrom = 0;
-  #now: Moment = 1;
+  #epoch: Epoch = 1;
   /** Open views, oldest first. */
   #views: readonly View[] = [];
   /** Retired entries that a view may still see, in the order of their retirement. */
-  readonly #seen = new PlaceList();
+  readonly #retiredSeen = new AddressList();
   /** Retired entries that only the log entry being applied may still refer to. */
-  readonly #passing = new PlaceList();
-  #clock = 0;
+  readonly #retiredUnseen = new AddressList();
+  #clockHand = 0;
   /** Extra steps that the next `freeMemory` must take for the entries allocated since the last one. */
   #stepsOwed = 0;
   #currentBytes = 0;
   /** The remaining slots of the slab that is being emptied. */
-  #toMove: Place[] = [];
+  #toMove: Address[] = [];
 
   constructor(options: EntriesOptions) {
     this.#options = options;
@@ -101,7 +101,7 @@ export class Entries {
   }
 
   /** Finds the entry whose key is the `keyBytes` bytes at `keyFrom`. Returns 0 if there is none. */
-  find(hash: number, key: DataView, keyBytes: number, keyFrom = 0): Place {
+  find(hash: number, key: DataView, keyBytes: number, keyFrom = 0): Address {
     this.#wantedKey = key;
     this.#wantedFrom = keyFrom;
     this.#wantedBytes = keyBytes;
@@ -109,11 +109,11 @@ export class Entries {
   }
 
   /** Compares four bytes at a time. A bytewise comparison would take a third of a lookup's time. */
-  #hasWantedKey(place: Place): boolean {
+  #hasWantedKey(address: Address): boolean {
     const length = this.#wantedBytes;
-    if (this.keyBytesOf(place) !== length) return false;
-    const { view } = this.heap.slabOf(place);
-    const start = this.heap.offsetOf(place) + headBytes;
+    if (this.keyBytesOf(address) !== length) return false;
+    const { view } = this.heap.slabOf(address);
+    const start = this.heap.offsetOf(address) + headBytes;
     const key = this.#wantedKey;
     const from = this.#wantedFrom;
     let i = 0;
@@ -128,12 +128,12 @@ export class Entries {
    * @param hashes overwritten with the loaded bytes, so that the compiler cannot eliminate the loads
    */
   prefetch(hashes: Uint32Array): void {
-    this.#table.guess(hashes);
+    this.#table.prefetch(hashes);
     for (let i = 0; i < hashes.length; i += 1) {
-      const place = hashes[i] as number;
-      if (place === 0) continue;
-      const { view, slotBytes } = this.heap.slabOf(place);
-      const start = this.heap.offsetOf(place);
+      const address = hashes[i] as number;
+      if (address === 0) continue;
+      const { view, slotBytes } = this.heap.slabOf(address);
+      const start = this.heap.offsetOf(address);
       const step = Math.min(cacheLineBytes, slotBytes >> 2);
       const first = view.getUint8(start) + view.getUint8(start + step);
       hashes[i] = first + view.getUint8(start + 2 * step) + view.getUint8(start + 3 * step);
@@ -141,40 +141,40 @@ export class Entries {
   }
 
   /** Allocates an entry without adding it to the hash table. The caller writes its value. */
-  make(hash: number, key: Uint8Array, keyBytes: number, valueBytes: number, keyFrom = 0): Place {
+  make(hash: number, key: Uint8Array, keyBytes: number, valueBytes: number, keyFrom = 0): Address {
     invariant(keyBytes <= 0xffff, 'a key length fits into 16 bits');
-    const place = this.heap.allocate(headBytes + keyBytes + valueBytes);
-    const { bytes, view } = this.heap.slabOf(place);
-    const start = this.heap.offsetOf(place);
+    const address = this.heap.allocate(headBytes + keyBytes + valueBytes);
+    const { bytes, view } = this.heap.slabOf(address);
+    const start = this.heap.offsetOf(address);
     view.setUint32(start + at.hash, hash);
-    view.setFloat64(start + at.moment, this.#now);
+    view.setFloat64(start + at.epoch, this.#epoch);
     view.setUint32(start + at.valueBytes, valueBytes);
     view.setUint16(start + at.keyBytes, keyBytes);
     view.setUint16(start + at.marks, marks.used << 8);
-    const sizeBytes = this.sizeOf(place);
-    this.#stepsOwed += Math.max(stepsPerPlace, Math.floor(sizeBytes / bytesPerStep));
+    const sizeBytes = this.sizeOf(address);
+    this.#stepsOwed += Math.max(STEPS_PER_ENTRY, Math.floor(sizeBytes / bytesPerStep));
     this.#currentBytes += sizeBytes;
     copyBytes(key, keyFrom, keyFrom + keyBytes, bytes, start + headBytes);
-    return place;
+    return address;
   }
 
   /** Changes the length of a value in place. False if its slot would be too small or mostly empty. */
-  resize(place: Place, valueBytes: number): boolean {
-    if (valueBytes === this.valueBytesOf(place)) return true;
-    const { view, slotBytes } = this.heap.slabOf(place);
-    const sizeBytes = headBytes + this.keyBytesOf(place) + valueBytes;
+  resize(address: Address, valueBytes: number): boolean {
+    if (valueBytes === this.valueBytesOf(address)) return true;
+    const { view, slotBytes } = this.heap.slabOf(address);
+    const sizeBytes = headBytes + this.keyBytesOf(address) + valueBytes;
     if (sizeBytes > slotBytes || 2 * sizeBytes < slotBytes) return false;
-    view.setUint32(this.heap.offsetOf(place) + at.valueBytes, valueBytes);
+    view.setUint32(this.heap.offsetOf(address) + at.valueBytes, valueBytes);
     return true;
   }
 
   /** The entry with this hash, or 0 unless there is exactly one. */
-  only(hash: number): Place {
+  only(hash: number): Address {
     return this.#table.only(hash);
   }
 
-  add(place: Place): void {
-    this.#table.add(this.hashOf(place), place);
+  add(address: Address): void {
+    this.#table.add(this.hashOf(address), address);
   }
 
   /** The memory of all entries that are not retired. */
@@ -183,39 +183,39 @@ export class Entries {
   }
 
   /** Replaces an entry by another with the same key. */
-  replace(place: Place, by: Place): void {
-    this.#table.replace(this.hashOf(place), place, by);
-    this.#retire(place);
+  replace(address: Address, by: Address): void {
+    this.#table.replace(this.hashOf(address), address, by);
+    this.#retire(address);
   }
 
-  remove(place: Place): void {
-    this.#table.remove(this.hashOf(place), place);
-    this.#retire(place);
+  remove(address: Address): void {
+    this.#table.remove(this.hashOf(address), address);
+    this.#retire(address);
   }
 
   /** Queues an unlinked entry to be freed. It stays intact until the next `freeMemory`, and while a view may see it. */
-  #retire(place: Place): void {
-    invariant(this.isCurrent(place), 'an entry is retired once');
-    this.#currentBytes -= this.sizeOf(place);
-    if (this.isSeen(place)) this.#seen.push(place);
-    else this.#passing.push(place);
-    this.#setMoment(place, -this.#now);
+  #retire(address: Address): void {
+    invariant(this.isCurrent(address), 'an entry is retired once');
+    this.#currentBytes -= this.sizeOf(address);
+    if (this.isSeen(address)) this.#retiredSeen.push(address);
+    else this.#retiredUnseen.push(address);
+    this.#setEpoch(address, -this.#epoch);
   }
 
   /** Whether an open view sees the entry. If so, it must not be changed in place. */
-  isSeen(place: Place): boolean {
+  isSeen(address: Address): boolean {
     const youngest = this.#views.at(-1);
-    return youngest !== undefined && this.isSeenBy(youngest, place);
+    return youngest !== undefined && this.isSeenBy(youngest, address);
   }
 
-  isSeenBy(view: View, place: Place): boolean {
-    return this.#momentOf(place) < view.at;
+  isSeenBy(view: View, address: Address): boolean {
+    return this.#epochOf(address) < view.at;
   }
 
   /** The current entries stay readable until `closeView`. */
   openView(): View {
-    this.#now += 1;
-    const view = { at: this.#now };
+    this.#epoch += 1;
+    const view = { at: this.#epoch };
     this.#views = [...this.#views, view];
     return view;
   }
@@ -224,67 +224,67 @@ export class Entries {
     this.#views = this.#views.filter((open) => open !== view);
   }
 
-  isCurrent(place: Place): boolean {
-    return this.#momentOf(place) > 0;
+  isCurrent(address: Address): boolean {
+    return this.#epochOf(address) > 0;
   }
 
-  hashOf(place: Place): number {
-    return this.#numberAt(place, at.hash);
+  hashOf(address: Address): number {
+    return this.#numberAt(address, at.hash);
   }
 
   /** The position of a changed entry in its change list. */
-  positionOf(place: Place): number {
-    return this.#numberAt(place, at.position);
+  positionOf(address: Address): number {
+    return this.#numberAt(address, at.position);
   }
 
-  setPosition(place: Place, position: number): void {
-    this.heap.slabOf(place).view.setUint32(this.heap.offsetOf(place) + at.position, position);
+  setPosition(address: Address, position: number): void {
+    this.heap.slabOf(address).view.setUint32(this.heap.offsetOf(address) + at.position, position);
   }
 
-  marksOf(place: Place): number {
-    return this.heap.slabOf(place).view.getUint8(this.heap.offsetOf(place) + at.marks);
+  marksOf(address: Address): number {
+    return this.heap.slabOf(address).view.getUint8(this.heap.offsetOf(address) + at.marks);
   }
 
-  hasMark(place: Place, mark: number): boolean {
-    return (this.marksOf(place) & mark) !== 0;
+  hasMark(address: Address, mark: number): boolean {
+    return (this.marksOf(address) & mark) !== 0;
   }
 
-  mark(place: Place, mark: number, isSet = true): void {
-    const { view } = this.heap.slabOf(place);
-    const offset = this.heap.offsetOf(place) + at.marks;
+  mark(address: Address, mark: number, isSet = true): void {
+    const { view } = this.heap.slabOf(address);
+    const offset = this.heap.offsetOf(address) + at.marks;
     const before = view.getUint8(offset);
     const after = isSet ? before | mark : before & ~mark;
     // Avoid dirtying the CPU cache line of an entry that is only read.
     if (after !== before) view.setUint8(offset, after);
   }
 
-  slabOf(place: Place): Slab {
-    return this.heap.slabOf(place);
+  slabOf(address: Address): Slab {
+    return this.heap.slabOf(address);
   }
 
   /** Where the value begins in its slab. */
-  valueAt(place: Place): number {
-    return this.heap.offsetOf(place) + headBytes + this.keyBytesOf(place);
+  valueAt(address: Address): number {
+    return this.heap.offsetOf(address) + headBytes + this.keyBytesOf(address);
   }
 
-  valueBytesOf(place: Place): number {
-    return this.#numberAt(place, at.valueBytes);
+  valueBytesOf(address: Address): number {
+    return this.#numberAt(address, at.valueBytes);
   }
 
-  keyBytesOf(place: Place): number {
-    return this.heap.slabOf(place).view.getUint16(this.heap.offsetOf(place) + at.keyBytes);
+  keyBytesOf(address: Address): number {
+    return this.heap.slabOf(address).view.getUint16(this.heap.offsetOf(address) + at.keyBytes);
   }
 
   /** Not a copy: valid until the next `freeMemory`. */
-  keyOf(place: Place): Uint8Array {
-    const start = this.heap.offsetOf(place) + headBytes;
-    return this.heap.slabOf(place).bytes.subarray(start, start + this.keyBytesOf(place));
+  keyOf(address: Address): Uint8Array {
+    const start = this.heap.offsetOf(address) + headBytes;
+    return this.heap.slabOf(address).bytes.subarray(start, start + this.keyBytesOf(address));
   }
 
   /** Negative if the entry's key sorts before `key`, bytewise. */
-  compareKey(place: Place, key: Uint8Array): number {
-    const { bytes, view } = this.heap.slabOf(place);
-    const start = this.heap.offsetOf(place);
+  compareKey(address: Address, key: Uint8Array): number {
+    const { bytes, view } = this.heap.slabOf(address);
+    const start = this.heap.offsetOf(address);
     const ownBytes = view.getUint16(start + at.keyBytes);
     for (let i = 0, end = Math.min(ownBytes, key.length); i < end; i += 1) {
       const difference = (bytes[start + headBytes + i] as number) - (key[i] as number);
@@ -294,58 +294,58 @@ export class Entries {
   }
 
   /** Four bytes of the key as a big-endian number, padded with zeros past its end. */
-  keyWordOf(place: Place, from: number): number {
-    const { bytes } = this.heap.slabOf(place);
-    const start = this.heap.offsetOf(place) + headBytes;
-    const length = this.keyBytesOf(place);
+  keyWordOf(address: Address, from: number): number {
+    const { bytes } = this.heap.slabOf(address);
+    const start = this.heap.offsetOf(address) + headBytes;
+    const length = this.keyBytesOf(address);
     let word = 0;
     for (let i = from; i < from + 4; i += 1) word = word * 256 + (i < length ? (bytes[start + i] as number) : 0);
     return word;
   }
 
   /** Not a copy: valid until the next `freeMemory`. */
-  valueOf(place: Place): Uint8Array {
-    const start = this.valueAt(place);
-    return this.heap.slabOf(place).bytes.subarray(start, start + this.valueBytesOf(place));
+  valueOf(address: Address): Uint8Array {
+    const start = this.valueAt(address);
+    return this.heap.slabOf(address).bytes.subarray(start, start + this.valueBytesOf(address));
   }
 
   /** The size of the entry's slot. */
-  sizeOf(place: Place): number {
-    return this.heap.slabOf(place).slotBytes;
+  sizeOf(address: Address): number {
+    return this.heap.slabOf(address).slotBytes;
   }
 
   /**
    * Does a bounded amount of freeing retired entries, evicting and defragmenting. Call it only when no address is held
    * outside the hash table, the change lists and open views, as between log entries.
    */
-  tidy(extraSteps = 0): void {
+  freeMemory(extraSteps = 0): void {
     if (this.heap.usedBytes === 0) return;
     this.#stepsOwed += extraSteps;
-    this.#giveBack(freedPerTurn + this.#stepsOwed);
+    this.#freeRetired(freedPerTurn + this.#stepsOwed);
     if (this.#excessBytes() > 0 && this.#currentBytes > this.#options.changedBytes()) {
       const steps = clockStepsPerTurn + this.#stepsOwed;
-      this.#clock = this.#table.walk(this.#clock, steps, (place) => this.#letGo(place));
+      this.#clockHand = this.#table.walk(this.#clockHand, steps, (address) => this.#evictStep(address));
     }
     this.#stepsOwed = 0;
     const freeBytes = this.heap.heldBytes - this.heap.usedBytes;
     if (this.#toMove.length === 0 && freeBytes > spareBytes && freeBytes * 4 > this.heap.heldBytes) {
       this.#toMove = [...(this.heap.closeSparse() ?? [])];
     }
-    for (const place of this.#toMove.splice(-movesPerTurn)) this.#move(place);
+    for (const address of this.#toMove.splice(-movesPerTurn)) this.#move(address);
   }
 
   /** Frees up to `count` retired entries that no view can see. */
-  #giveBack(count: number): void {
+  #freeRetired(count: number): void {
     let left = count;
-    for (; left > 0 && this.#passing.length > 0; left -= 1) this.#free(this.#passing.pop());
+    for (; left > 0 && this.#retiredUnseen.length > 0; left -= 1) this.#free(this.#retiredUnseen.pop());
     const oldest = this.#views[0]?.at ?? Number.POSITIVE_INFINITY;
     let unseen = 0;
-    for (const end = Math.min(left, this.#seen.length); unseen < end; unseen += 1) {
-      const place = this.#seen.at(unseen);
-      if (-this.#momentOf(place) >= oldest) break;
-      this.#free(place);
+    for (const end = Math.min(left, this.#retiredSeen.length); unseen < end; unseen += 1) {
+      const address = this.#retiredSeen.at(unseen);
+      if (-this.#epochOf(address) >= oldest) break;
+      this.#free(address);
     }
-    this.#seen.dropFirst(unseen);
+    this.#retiredSeen.dropFirst(unseen);
   }
 
   /** The memory over budget. Retired entries do not count, because they will be freed without eviction. */
@@ -354,17 +354,17 @@ export class Entries {
   }
 
   /** One CLOCK step: evicts an unchanged entry, or gives it a second chance. Returns whether to continue. */
-  #letGo(place: Place): boolean {
-    if (this.hasMark(place, marks.changed)) return true;
+  #evictStep(address: Address): boolean {
+    if (this.hasMark(address, marks.changed)) return true;
     const excessBytes = this.#excessBytes();
     const isNearBudget = excessBytes < Math.max(excessBytesMin, this.memoryBytes / 64);
-    if (isNearBudget && this.hasMark(place, marks.used)) this.mark(place, marks.used, false);
-    else this.remove(place);
+    if (isNearBudget && this.hasMark(address, marks.used)) this.mark(address, marks.used, false);
+    else this.remove(address);
     return this.#excessBytes() > 0;
   }
 
   /** Moves a current entry out of a slab that is being emptied. */
-  #move(from: Place): void {
+  #move(from: Address): void {
     if (!this.heap.isClosing(from)) return;
     if (!this.isCurrent(from)) return;
     const size = headBytes + this.keyBytesOf(from) + this.valueBytesOf(from);
@@ -377,22 +377,22 @@ export class Entries {
     this.#options.onMoved(from, to);
   }
 
-  #free(place: Place): void {
-    invariant(this.#momentOf(place) < 0, 'only a retired entry is freed, and only once');
-    if (debugChecks.overwritesFreedMemory) this.heap.overwrite(place);
-    this.#setMoment(place, 0);
-    this.heap.free(place);
+  #free(address: Address): void {
+    invariant(this.#epochOf(address) < 0, 'only a retired entry is freed, and only once');
+    if (debugChecks.overwritesFreedMemory) this.heap.overwrite(address);
+    this.#setEpoch(address, 0);
+    this.heap.free(address);
   }
 
-  #numberAt(place: Place, offset: number): number {
-    return this.heap.slabOf(place).view.getUint32(this.heap.offsetOf(place) + offset);
+  #numberAt(address: Address, offset: number): number {
+    return this.heap.slabOf(address).view.getUint32(this.heap.offsetOf(address) + offset);
   }
 
-  #momentOf(place: Place): Moment {
-    return this.heap.slabOf(place).view.getFloat64(this.heap.offsetOf(place) + at.moment);
+  #epochOf(address: Address): Epoch {
+    return this.heap.slabOf(address).view.getFloat64(this.heap.offsetOf(address) + at.epoch);
   }
 
-  #setMoment(place: Place, moment: Moment): void {
-    this.heap.slabOf(place).view.setFloat64(this.heap.offsetOf(place) + at.moment, moment);
+  #setEpoch(address: Address, epoch: Epoch): void {
+    this.heap.slabOf(address).view.setFloat64(this.heap.offsetOf(address) + at.epoch, epoch);
   }
 }

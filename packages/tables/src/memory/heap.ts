@@ -10,7 +10,7 @@ import { invariant, Threshold, viewOf } from '@holdfast/base';
 import { SlabBuffers, slabBytesMax } from './slab-buffers.ts';
 
 /** A slab number and a slot within that slab, packed into 32 bits. 0 is the null address. */
-export type Place = number;
+export type Address = number;
 
 /** A buffer cut into slots of one size. */
 export interface Slab {
@@ -56,7 +56,7 @@ function slotBytesFor(sizeBytes: number): number {
 }
 
 /** Slabs with slots of one size. */
-interface Room {
+interface SizeClass {
   /** The numbers of the slabs that may have free slots. The last is filled first. */
   readonly open: number[];
   /** The size of the next slab. */
@@ -68,7 +68,7 @@ export class Heap {
   readonly #slabs: (OwnedSlab | undefined)[] = [undefined];
   readonly #freeNumbers: number[] = [];
   /** Keyed by slot size. */
-  readonly #rooms = new Map<number, Room>();
+  readonly #sizeClasses = new Map<number, SizeClass>();
   #buffers = new SlabBuffers();
   #usedBytes = 0;
   #heldBytes = 0;
@@ -91,7 +91,7 @@ export class Heap {
 
   /** Stops reusing the current slabs, so that their memory is garbage-collected after their last allocation is freed. */
   retire(): void {
-    for (const { open } of this.#rooms.values()) open.length = 0;
+    for (const { open } of this.#sizeClasses.values()) open.length = 0;
     for (const [number, slab] of this.#slabs.entries()) {
       if (slab === undefined) continue;
       slab.isOpen = false;
@@ -104,10 +104,10 @@ export class Heap {
   }
 
   /** Allocates a slot. Its contents are uninitialized. */
-  allocate(sizeBytes: number): Place {
+  allocate(sizeBytes: number): Address {
     const isShared = !sharedBytesMax.isExceededBy(sizeBytes);
     const slotBytes = slotBytesFor(sizeBytes);
-    const number = isShared ? this.#slabWithRoom(slotBytes) : this.#addSlab(slotBytes, 1);
+    const number = isShared ? this.#slabWithFreeSlot(slotBytes) : this.#addSlab(slotBytes, 1);
     const slab = this.#slabs[number] as OwnedSlab;
     let slot = slab.firstFree;
     if (slot === none) slot = slab.untouched++;
@@ -118,10 +118,10 @@ export class Heap {
     return number * (slotMask + 1) + slot;
   }
 
-  free(place: Place): void {
-    const number = place >>> slotBits;
+  free(address: Address): void {
+    const number = address >>> slotBits;
     const slab = this.#slabs[number];
-    const slot = place & slotMask;
+    const slot = address & slotMask;
     invariant(
       slab !== undefined && slab.used > 0 && slot < slab.untouched && slot !== slab.firstFree,
       'a freed slot is in use',
@@ -144,18 +144,18 @@ export class Heap {
   }
 
   /** Fills a slot with a byte that is valid in neither MessagePack nor UTF-8. */
-  overwrite(place: Place): void {
-    const { bytes, slotBytes } = this.slabOf(place);
-    bytes.fill(0xc1, this.offsetOf(place), this.offsetOf(place) + slotBytes);
+  overwrite(address: Address): void {
+    const { bytes, slotBytes } = this.slabOf(address);
+    bytes.fill(0xc1, this.offsetOf(address), this.offsetOf(address) + slotBytes);
   }
 
-  slabOf(place: Place): Slab {
-    return this.#slabs[place >>> slotBits] as OwnedSlab;
+  slabOf(address: Address): Slab {
+    return this.#slabs[address >>> slotBits] as OwnedSlab;
   }
 
   /** The byte offset of an allocation in its slab. */
-  offsetOf(place: Place): number {
-    return (place & slotMask) * (this.#slabs[place >>> slotBits] as OwnedSlab).slotBytes;
+  offsetOf(address: Address): number {
+    return (address & slotMask) * (this.#slabs[address >>> slotBits] as OwnedSlab).slotBytes;
   }
 
   /**
@@ -163,8 +163,8 @@ export class Heap {
    * that slab's allocations, so that it can be released.
    * @returns the addresses of the slab's slots, including freed ones; undefined if no slab qualifies
    */
-  closeSparse(): readonly Place[] | undefined {
-    for (const { open } of this.#rooms.values()) {
+  closeSparse(): readonly Address[] | undefined {
+    for (const { open } of this.#sizeClasses.values()) {
       let free = 0;
       let sparsest = none;
       let emptiness = sparseFrom;
@@ -186,17 +186,17 @@ export class Heap {
   }
 
   /** Whether the slab of this address is still being emptied. */
-  isClosing(place: Place): boolean {
-    return this.#slabs[place >>> slotBits]?.isClosing === true;
+  isClosing(address: Address): boolean {
+    return this.#slabs[address >>> slotBits]?.isClosing === true;
   }
 
-  #slabWithRoom(slotBytes: number): number {
-    let room = this.#rooms.get(slotBytes);
-    if (room === undefined) {
-      room = { open: [], slabBytes: Math.max(slabBytesMin, 4 * slotBytes) };
-      this.#rooms.set(slotBytes, room);
+  #slabWithFreeSlot(slotBytes: number): number {
+    let sizeClass = this.#sizeClasses.get(slotBytes);
+    if (sizeClass === undefined) {
+      sizeClass = { open: [], slabBytes: Math.max(slabBytesMin, 4 * slotBytes) };
+      this.#sizeClasses.set(slotBytes, sizeClass);
     }
-    const { open } = room;
+    const { open } = sizeClass;
     for (;;) {
       const number = open.at(-1);
       if (number === undefined) break;
@@ -205,8 +205,8 @@ export class Heap {
       slab.isOpen = false;
       open.pop();
     }
-    const number = this.#addSlab(slotBytes, Math.floor(room.slabBytes / slotBytes), room.slabBytes);
-    room.slabBytes = Math.min(2 * room.slabBytes, slabBytesMax);
+    const number = this.#addSlab(slotBytes, Math.floor(sizeClass.slabBytes / slotBytes), sizeClass.slabBytes);
+    sizeClass.slabBytes = Math.min(2 * sizeClass.slabBytes, slabBytesMax);
     open.push(number);
     return number;
   }
@@ -218,7 +218,7 @@ export class Heap {
       view: viewOf(bytes),
       slotBytes,
       slots,
-      open: this.#rooms.get(slotBytes)?.open ?? [],
+      open: this.#sizeClasses.get(slotBytes)?.open ?? [],
       used: 0,
       firstFree: none,
       untouched: 0,
@@ -237,7 +237,7 @@ export class Heap {
     this.#slabs[number] = undefined;
     this.#freeNumbers.push(number);
     this.#heldBytes -= slab.bytes.length;
-    if (!slab.isRetired) this.#buffers.giveBack(slab.bytes);
+    if (!slab.isRetired) this.#buffers.release(slab.bytes);
     if (slab.isOpen) open.splice(open.indexOf(number), 1);
   }
 }

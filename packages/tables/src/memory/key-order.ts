@@ -6,21 +6,21 @@ export const sortLengthMax = 8_192;
 const depthMax = 128;
 
 /** Sorts by four key bytes at a time: numbers are sorted natively, without a call for each comparison. */
-export function sortByKey(entries: Entries, places: Uint32Array, depth = 0): void {
-  if (places.length < 4 || depth >= depthMax) {
-    places.sort((left, right) => entries.compareKey(left, entries.keyOf(right)));
+export function sortByKey(entries: Entries, addresses: Uint32Array, depth = 0): void {
+  if (addresses.length < 4 || depth >= depthMax) {
+    addresses.sort((left, right) => entries.compareKey(left, entries.keyOf(right)));
     return;
   }
-  const unsorted = places.slice();
-  const ranks = new Float64Array(places.length);
+  const unsorted = addresses.slice();
+  const ranks = new Float64Array(addresses.length);
   for (let i = 0; i < ranks.length; i += 1)
-    ranks[i] = entries.keyWordOf(places[i] as number, depth) * sortLengthMax + i;
+    ranks[i] = entries.keyWordOf(addresses[i] as number, depth) * sortLengthMax + i;
   ranks.sort();
   const wordAt = (i: number) => Math.floor((ranks[i] as number) / sortLengthMax);
   for (let i = 0, first = 0; i < ranks.length; i += 1) {
-    places[i] = unsorted[(ranks[i] as number) - wordAt(i) * sortLengthMax] as number;
+    addresses[i] = unsorted[(ranks[i] as number) - wordAt(i) * sortLengthMax] as number;
     if (i + 1 < ranks.length && wordAt(i + 1) === wordAt(first)) continue;
-    if (i > first) sortByKey(entries, places.subarray(first, i + 1), depth + 4);
+    if (i > first) sortByKey(entries, addresses.subarray(first, i + 1), depth + 4);
     first = i + 1;
   }
 }

@@ -1,12 +1,12 @@
 import { invariant } from '@holdfast/base';
-import type { Place } from './heap.ts';
+import type { Address } from './heap.ts';
 
-const placesMin = 32;
+const ADDRESSES_MIN = 32;
 const nothing = new Uint32Array(0);
 
 /** A growable list of heap addresses, in a typed array that the garbage collector does not scan. */
-export class PlaceList {
-  #places = nothing;
+export class AddressList {
+  #addresses = nothing;
   #length = 0;
 
   get length(): number {
@@ -14,37 +14,37 @@ export class PlaceList {
   }
 
   /** @returns the position of the new element */
-  push(place: Place): number {
-    if (this.#length === this.#places.length) {
-      const larger = new Uint32Array(Math.max(placesMin, 2 * this.#length));
-      larger.set(this.#places);
-      this.#places = larger;
+  push(address: Address): number {
+    if (this.#length === this.#addresses.length) {
+      const larger = new Uint32Array(Math.max(ADDRESSES_MIN, 2 * this.#length));
+      larger.set(this.#addresses);
+      this.#addresses = larger;
     }
-    this.#places[this.#length] = place;
+    this.#addresses[this.#length] = address;
     return this.#length++;
   }
 
-  pop(): Place {
+  pop(): Address {
     this.#length -= 1;
-    return this.#places[this.#length] as number;
+    return this.#addresses[this.#length] as number;
   }
 
-  at(position: number): Place {
-    return this.#places[position] as number;
+  at(position: number): Address {
+    return this.#addresses[position] as number;
   }
 
-  set(position: number, place: Place): void {
+  set(position: number, address: Address): void {
     invariant(position < this.#length, 'a position lies within its list');
-    this.#places[position] = place;
+    this.#addresses[position] = address;
   }
 
   copy(): Uint32Array {
-    return this.#places.slice(0, this.#length);
+    return this.#addresses.slice(0, this.#length);
   }
 
   dropFirst(count: number): void {
     if (count === 0) return;
-    this.#places.copyWithin(0, count, this.#length);
+    this.#addresses.copyWithin(0, count, this.#length);
     this.#length -= count;
   }
 }

@@ -1,4 +1,4 @@
-import type { Place } from './heap.ts';
+import type { Address } from './heap.ts';
 
 /** The top bits of a hash select a segment. Segments grow independently, so that no rehash takes long. */
 const segmentBits = 8;
@@ -9,26 +9,26 @@ const segments = 1 << segmentBits;
 const noSlots = new Uint32Array(2);
 
 /** A hash table from key hashes to addresses, with linear probing. It does not store the keys. */
-export class PlaceTable {
+export class AddressTable {
   size = 0;
-  readonly #isWanted: (place: Place) => boolean;
+  readonly #isWanted: (address: Address) => boolean;
   /** For each segment, pairs of hash and address. Address 0 marks an empty slot. */
   readonly #slots = Array.from({ length: segments }, (): Uint32Array => noSlots);
   readonly #counts = new Uint32Array(segments);
 
   /** @param isWanted whether an address with a matching hash holds the key that `find` is looking for */
-  constructor(isWanted: (place: Place) => boolean) {
+  constructor(isWanted: (address: Address) => boolean) {
     this.#isWanted = isWanted;
   }
 
   /** Returns 0 if there is no match. */
-  find(hash: number): Place {
+  find(hash: number): Address {
     const slots = this.#slotsOf(hash);
     const mask = slots.length - 1;
     for (let at = homeOf(hash) & mask; ; at = (at + 2) & mask) {
-      const place = slots[at + 1] as number;
-      if (place === 0) return 0;
-      if (slots[at] === hash && this.#isWanted(place)) return place;
+      const address = slots[at + 1] as number;
+      if (address === 0) return 0;
+      if (slots[at] === hash && this.#isWanted(address)) return address;
     }
   }
 
@@ -40,7 +40,7 @@ export class PlaceTable {
   }
 
   /** The address with this hash, or 0 unless there is exactly one. */
-  only(hash: number): Place {
+  only(hash: number): Address {
     const slots = this.#slotsOf(hash);
     const mask = slots.length - 1;
     let found = 0;
@@ -53,7 +53,7 @@ export class PlaceTable {
   }
 
   /** Overwrites each hash with the first address that has it, or with 0. See `Entries.prefetch`. */
-  guess(hashes: Uint32Array): void {
+  prefetch(hashes: Uint32Array): void {
     let sum = 0;
     for (let i = 0; i < hashes.length; i += 1) {
       const hash = hashes[i] as number;
@@ -69,23 +69,23 @@ export class PlaceTable {
     }
   }
 
-  add(hash: number, place: Place): void {
+  add(hash: number, address: Address): void {
     const slots = this.#slotsOf(hash);
     if (this.#count(hash, 1) * 8 > slots.length * 3) this.#slots[hash >>> segmentShift] = grown(slots);
-    insert(this.#slotsOf(hash), hash, place);
+    insert(this.#slotsOf(hash), hash, address);
   }
 
-  replace(hash: number, place: Place, by: Place): void {
+  replace(hash: number, address: Address, by: Address): void {
     const slots = this.#slotsOf(hash);
-    slots[this.#slotOf(slots, hash, place) + 1] = by;
+    slots[this.#slotOf(slots, hash, address) + 1] = by;
   }
 
-  remove(hash: number, place: Place): void {
+  remove(hash: number, address: Address): void {
     const slots = this.#slotsOf(hash);
     const mask = slots.length - 1;
     this.#count(hash, -1);
     // Later entries shift back into the hole, but never before their home slot, so that no probe ends early.
-    let hole = this.#slotOf(slots, hash, place);
+    let hole = this.#slotOf(slots, hash, address);
     for (let at = (hole + 2) & mask; slots[at + 1] !== 0; at = (at + 2) & mask) {
       const wanted = homeOf(slots[at] as number) & mask;
       if (((at - wanted) & mask) < ((at - hole) & mask)) continue;
@@ -97,7 +97,7 @@ export class PlaceTable {
   }
 
   /** Visits up to `steps` slots in a cycle, and stops early if `visit` returns false. @returns the next call's `from` */
-  walk(from: number, steps: number, visit: (place: Place) => boolean): number {
+  walk(from: number, steps: number, visit: (address: Address) => boolean): number {
     let segment = from >>> segmentShift;
     let at = from & ((1 << segmentShift) - 1);
     for (let left = steps; left > 0; left -= 1) {
@@ -107,9 +107,9 @@ export class PlaceTable {
         at = 0;
         continue;
       }
-      const place = slots[2 * at + 1] as number;
+      const address = slots[2 * at + 1] as number;
       at += 1;
-      if (place !== 0 && !visit(place)) break;
+      if (address !== 0 && !visit(address)) break;
     }
     return ((segment << segmentShift) | at) >>> 0;
   }
@@ -126,11 +126,11 @@ export class PlaceTable {
     return count;
   }
 
-  #slotOf(slots: Uint32Array, hash: number, place: Place): number {
+  #slotOf(slots: Uint32Array, hash: number, address: Address): number {
     const mask = slots.length - 1;
     let at = homeOf(hash) & mask;
-    while (slots[at + 1] !== place) {
-      if (slots[at + 1] === 0) throw new Error(`address ${place} is not in the table`);
+    while (slots[at + 1] !== address) {
+      if (slots[at + 1] === 0) throw new Error(`address ${address} is not in the table`);
       at = (at + 2) & mask;
     }
     return at;
@@ -142,19 +142,19 @@ function homeOf(hash: number): number {
   return (Math.imul(hash, 0x9e3779b1) >>> 12) << 1;
 }
 
-function insert(slots: Uint32Array, hash: number, place: Place): void {
+function insert(slots: Uint32Array, hash: number, address: Address): void {
   const mask = slots.length - 1;
   let at = homeOf(hash) & mask;
   while (slots[at + 1] !== 0) at = (at + 2) & mask;
   slots[at] = hash;
-  slots[at + 1] = place;
+  slots[at + 1] = address;
 }
 
 function grown(slots: Uint32Array): Uint32Array {
   const larger = new Uint32Array(2 * Math.max(slotsMin, slots.length));
   for (let at = 0; at < slots.length; at += 2) {
-    const place = slots[at + 1] as number;
-    if (place !== 0) insert(larger, slots[at] as number, place);
+    const address = slots[at + 1] as number;
+    if (address !== 0) insert(larger, slots[at] as number, address);
   }
   return larger;
 }

@@ -29,7 +29,7 @@ export class SlabBuffers {
     return new Uint8Array(this.#block, this.#used - slabBytesMax, slabBytesMax);
   }
 
-  giveBack(bytes: Uint8Array): void {
+  release(bytes: Uint8Array): void {
     if (bytes.buffer.byteLength === blockBytes) this.#free.push(bytes);
     else this.#singleBytes -= Math.min(bytes.length, slabBytesMax);
   }

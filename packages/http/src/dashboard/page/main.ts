@@ -3,7 +3,7 @@ import { ClusterFeed } from './feeds/cluster-feed.ts';
 import { moveByArrows } from './markup/arrows.ts';
 import { duration } from './markup/figures.ts';
 import { showHints } from './markup/hints.ts';
-import { type Child, piece } from './markup/piece.ts';
+import { type Child, vnode } from './markup/piece.ts';
 import { drawWith, redraw } from './markup/redraw.ts';
 import { show } from './markup/show.ts';
 import { type Address, readAddress } from './pages/address.ts';
@@ -15,7 +15,7 @@ import { sessionPage } from './pages/session.ts';
 import { sessionsPage } from './pages/sessions.ts';
 import { slowLogPage } from './pages/slow-log.ts';
 import { tabIcon } from './parts/tab-icon.ts';
-import { standOf, verdict } from './parts/verdict.ts';
+import { bannerOf, verdict } from './parts/verdict.ts';
 
 const links = [
   ['', 'Overview'],
@@ -38,12 +38,12 @@ function pageOf({ name, id, query }: Address): Page {
 
 function draw(): void {
   const isOverview = page === overviewPage;
-  const { level, title } = standOf(feed);
+  const { level, title } = bannerOf(feed);
   document.title = `${level === 'good' ? '' : `${title} · `}${page.title} · Holdfast`;
   tabIcon(level);
   show(document.getElementById('page') as HTMLElement, [
     header(),
-    piece(
+    vnode(
       'main',
       { 'data-old': feed.isOld && feed.overview !== undefined },
       verdict(feed, isOverview),
@@ -55,21 +55,21 @@ function draw(): void {
 function header(): Child {
   const { overview, isOld, ageMs } = feed;
   const current = links.some(([name]) => name === address.name) ? address.name : '';
-  return piece(
+  return vnode(
     'header',
     {},
-    piece('a', { class: 'brand', href: '#/' }, 'Holdfast'),
+    vnode('a', { class: 'brand', href: '#/' }, 'Holdfast'),
     overview !== undefined &&
-      piece('span', { class: 'cluster', 'data-hint': `cluster ${overview.clusterId}` }, overview.clusterId.slice(0, 8)),
-    piece(
+      vnode('span', { class: 'cluster', 'data-hint': `cluster ${overview.clusterId}` }, overview.clusterId.slice(0, 8)),
+    vnode(
       'nav',
       { 'aria-label': 'Pages' },
       ...links.map(([name, label]) =>
-        piece('a', { href: `#/${name}`, 'aria-current': name === current && 'page' }, label),
+        vnode('a', { href: `#/${name}`, 'aria-current': name === current && 'page' }, label),
       ),
     ),
     overview !== undefined &&
-      piece('span', { class: 'told' }, `reported by ${overview.toldBy}${isOld ? ` ${duration(ageMs)} ago` : ''}`),
+      vnode('span', { class: 'told' }, `reported by ${overview.toldBy}${isOld ? ` ${duration(ageMs)} ago` : ''}`),
   );
 }
 

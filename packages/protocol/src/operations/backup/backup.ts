@@ -1,13 +1,13 @@
 /** The operations for taking backups. A backup consists of one full part and any number of incremental parts. */
 
 import {
-  answer,
   boolean,
   bytesOrNull,
   integer,
   members,
   nestedOrNull,
   request,
+  response,
   text,
   trailing,
 } from '../../bytes/parts.ts';
@@ -16,7 +16,7 @@ import { limits } from '../../limits/limits.ts';
 import { query, write } from '../definition.ts';
 
 /** The log position at which one part of a backup ends and the next begins. */
-export interface BackupPlace {
+export interface BackupCursor {
   /** The log index. Together with that entry's term, it identifies one history. */
   readonly index: number;
   readonly term: number;
@@ -30,10 +30,10 @@ export interface BackupPlace {
  */
 export interface BackupBeginQuery {
   readonly type: 'backup-begin';
-  readonly since: BackupPlace | null;
+  readonly since: BackupCursor | null;
 }
 /** A backup part that a node has begun. Even for an incremental part, the totals describe the whole state at `index`. */
-export interface BackupBegun extends BackupPlace {
+export interface BackupBegun extends BackupCursor {
   /** Valid only on the node that issued it, until a minute after the last chunk was read. */
   readonly backupId: string;
   readonly clusterId: string;
@@ -59,9 +59,9 @@ export const backupBegin = query({
   access: 'admin',
   keys: 'all',
   request: request<BackupBeginQuery>('backup-begin', {
-    since: nestedOrNull(members<BackupPlace>({ index: integer, term: integer, machineVersion: integer })),
+    since: nestedOrNull(members<BackupCursor>({ index: integer, term: integer, machineVersion: integer })),
   }),
-  answer: answer<BackupBegun>({
+  answer: response<BackupBegun>({
     backupId: text,
     clusterId: text,
     revision: integer,
@@ -96,7 +96,7 @@ export const backupRead = query({
     checkCount(number, 'the number of the chunk');
   },
   /** `chunk` is null after the last chunk. */
-  answer: answer<{ readonly chunk: Uint8Array | null }>({ chunk: bytesOrNull }),
+  answer: response<{ readonly chunk: Uint8Array | null }>({ chunk: bytesOrNull }),
   isLinearizable: () => false,
 });
 
@@ -112,7 +112,7 @@ export const backupEnd = query({
   keys: 'all',
   request: request<BackupEndQuery>('backup-end', { backupId: text }),
   check: ({ backupId }) => checkText(backupId, 'the backup id', limits.nameBytesMax),
-  answer: answer<{ readonly ended: boolean }>({ ended: boolean }),
+  answer: response<{ readonly ended: boolean }>({ ended: boolean }),
   isLinearizable: () => false,
 });
 
@@ -140,7 +140,7 @@ export const backupHold = write({
     checkCount(index, 'the log index of the backup');
   },
   /** How many backups hold the log now. */
-  answer: answer<{ readonly holds: number }>({ holds: integer }),
+  answer: response<{ readonly holds: number }>({ holds: integer }),
 });
 
 /** Ends the hold of a backup. */
@@ -158,5 +158,5 @@ export const backupRelease = write({
   grows: false,
   request: request<BackupReleaseCommand>('backup-release', { chainId: text }),
   check: ({ chainId }) => checkText(chainId, 'the id of the backup', limits.nameBytesMax),
-  answer: answer<{ readonly released: boolean }>({ released: boolean }),
+  answer: response<{ readonly released: boolean }>({ released: boolean }),
 });

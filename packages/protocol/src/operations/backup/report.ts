@@ -1,4 +1,4 @@
-import { answer, integerOrNull, request, textOrNull } from '../../bytes/parts.ts';
+import { integerOrNull, request, response, textOrNull } from '../../bytes/parts.ts';
 import { query } from '../definition.ts';
 
 /** The outcome of one run of an off-site backup job. Nodes keep it in memory, for monitoring only. */
@@ -22,7 +22,7 @@ export const backupReport = query({
     problem: textOrNull,
     staleAfterMs: integerOrNull,
   }),
-  answer: answer<Record<never, never>>({}),
+  answer: response<Record<never, never>>({}),
   isLinearizable: () => false,
-  isAlwaysAnswered: true,
+  isAlwaysServed: true,
 });

@@ -1,7 +1,6 @@
 /** The operations for restoring sessions from a backup. */
 
 import {
-  answer,
   boolean,
   bytes,
   choice,
@@ -10,6 +9,7 @@ import {
   members,
   nested,
   request,
+  response,
   text,
   trailing,
 } from '../../bytes/parts.ts';
@@ -54,7 +54,7 @@ export const restoreBegin = write({
     checkRestoreId(restoreId);
     if (deletedAfter !== null) checkCount(deletedAfter, 'the revision of the backup');
   },
-  answer: answer<{ readonly nextChunk: number }>({ nextChunk: integer }),
+  answer: response<{ readonly nextChunk: number }>({ nextChunk: integer }),
 });
 
 /**
@@ -76,7 +76,7 @@ export const restoreCopy = write({
   grows: true,
   request: request<RestoreCopyCommand>('restore-copy', { restoreId: text }),
   check: ({ restoreId }) => checkRestoreId(restoreId),
-  answer: answer<{ readonly isDone: boolean }>({ isDone: boolean }),
+  answer: response<{ readonly isDone: boolean }>({ isDone: boolean }),
 });
 
 /** Adds the next sessions to the staging area. */
@@ -104,7 +104,7 @@ export const restoreChunk = write({
       throw tooLarge('the chunk', chunk.length, limits.restoreChunkBytesMax);
     }
   },
-  answer: answer<{ readonly nextChunk: number }>({ nextChunk: integer }),
+  answer: response<{ readonly nextChunk: number }>({ nextChunk: integer }),
 });
 
 /**
@@ -136,7 +136,7 @@ export const restoreCommit = write({
     checkRestoreId(restoreId);
     checkCount(chunks, 'the number of chunks');
   },
-  answer: answer<{ readonly chunks: number }>({ chunks: integer }),
+  answer: response<{ readonly chunks: number }>({ chunks: integer }),
 });
 
 /** Discards the staged sessions. */
@@ -154,7 +154,7 @@ export const restoreDrop = write({
   grows: false,
   request: request<RestoreDropCommand>('restore-drop', { restoreId: text }),
   check: ({ restoreId }) => checkRestoreId(restoreId),
-  answer: answer<{ readonly dropped: boolean }>({ dropped: boolean }),
+  answer: response<{ readonly dropped: boolean }>({ dropped: boolean }),
 });
 
 export interface BackupPosition {
@@ -200,7 +200,7 @@ export const restoreStatus = query({
     withSalvage: trailing(boolean),
   }),
   check: ({ restoreId }) => checkRestoreId(restoreId),
-  answer: answer<RestoreOutcome>({
+  answer: response<RestoreOutcome>({
     state: choice('unknown', 'staging', 'done'),
     restored: integer,
     skipped: integer,

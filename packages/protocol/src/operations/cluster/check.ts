@@ -1,4 +1,4 @@
-import { answer, boolean, integer, members, request, rows, text, textsOrNull } from '../../bytes/parts.ts';
+import { boolean, integer, members, request, response, rows, text, textsOrNull } from '../../bytes/parts.ts';
 import { query } from '../definition.ts';
 
 /** Hashes of every node at one applied index; `shardHashes` null for a node that did not answer. */
@@ -14,7 +14,7 @@ export const check = query({
   access: 'monitor',
   keys: 'all',
   request: request<{ readonly type: 'check' }>('check', {}),
-  answer: answer<CheckReport>({
+  answer: response<CheckReport>({
     appliedIndex: integer,
     equal: boolean,
     nodes: rows(members({ name: text, shardHashes: textsOrNull })),

@@ -1,4 +1,4 @@
-import { answer, integer, request } from '../../bytes/parts.ts';
+import { integer, request, response } from '../../bytes/parts.ts';
 import { query } from '../definition.ts';
 
 export interface Cleanup {
@@ -13,6 +13,6 @@ export const cleanup = query({
   access: 'write',
   keys: 'all',
   request: request<{ readonly type: 'cleanup' }>('cleanup', {}),
-  answer: answer<Cleanup>({ removed: integer, removedSinceLastCleanup: integer }),
+  answer: response<Cleanup>({ removed: integer, removedSinceLastCleanup: integer }),
   isLinearizable: () => true,
 });

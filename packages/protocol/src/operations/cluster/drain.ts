@@ -1,4 +1,4 @@
-import { answer, integer, request, text } from '../../bytes/parts.ts';
+import { integer, request, response, text } from '../../bytes/parts.ts';
 import { query } from '../definition.ts';
 
 /** Marks a node as about to stop, so that its `/readyz` fails. Any node forwards the request. */
@@ -16,6 +16,6 @@ export const drain = query({
   keys: 'none',
   request: request<DrainQuery>('drain', { nodeId: integer, forMs: integer }),
   /** Name of the node. */
-  answer: answer<{ readonly node: string }>({ node: text }),
+  answer: response<{ readonly node: string }>({ node: text }),
   isLinearizable: () => false,
 });

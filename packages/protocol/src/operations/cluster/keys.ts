@@ -1,11 +1,11 @@
 import {
-  answer,
   boolean,
   choice,
   integer,
   members,
   nestedOrNull,
   request,
+  response,
   text,
   textOrNull,
   texts,
@@ -40,7 +40,7 @@ export const keys = query({
   access: ({ rotate }: KeysQuery) => (rotate ? 'admin' : 'monitor'),
   keys: 'none',
   request: request<KeysQuery>('keys', { rotate: boolean }),
-  answer: answer<KeyReport>({
+  answer: response<KeyReport>({
     node: text,
     keys: nestedOrNull(members({ newest: text, inUse: texts })),
     rotation: nestedOrNull(
@@ -52,5 +52,5 @@ export const keys = query({
     ),
   }),
   isLinearizable: () => false,
-  isAlwaysAnswered: true,
+  isAlwaysServed: true,
 });

@@ -1,4 +1,4 @@
-import { answer, choice, integer, members as membersOf, request, rows, text } from '../../bytes/parts.ts';
+import { choice, integer, members as membersOf, request, response, rows, text } from '../../bytes/parts.ts';
 import { query } from '../definition.ts';
 
 export interface MemberInfo {
@@ -13,7 +13,7 @@ export interface MemberList {
 }
 
 /** The response of all operations that return the member list. */
-export const memberListAnswer = answer<MemberList>({
+export const memberListCodec = response<MemberList>({
   items: rows(
     membersOf<MemberInfo>({
       nodeId: integer,
@@ -31,7 +31,7 @@ export const members = query({
   access: 'monitor',
   keys: 'none',
   request: request<{ readonly type: 'members' }>('members', {}),
-  answer: memberListAnswer,
+  answer: memberListCodec,
   isLinearizable: () => false,
-  isAlwaysAnswered: true,
+  isAlwaysServed: true,
 });

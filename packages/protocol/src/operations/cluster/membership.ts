@@ -1,7 +1,7 @@
 /** Leadership and membership changes. They are safe to repeat. Only the leader serves them; others return NOT_READY. */
-import { answer, integer, integerOrNull, request, text } from '../../bytes/parts.ts';
+import { integer, integerOrNull, request, response, text } from '../../bytes/parts.ts';
 import { query } from '../definition.ts';
-import { memberListAnswer } from './members.ts';
+import { memberListCodec } from './members.ts';
 
 /** Transfers leadership to the voter `to`, or if that is null, to the voter that can take over soonest. */
 export interface StepDownQuery {
@@ -33,11 +33,11 @@ export const stepDown = query({
   keys: 'none',
   request: request<StepDownQuery>('step-down', { to: integerOrNull }),
   /** Name of the node that leads now. */
-  answer: answer<{ readonly leader: string }>({ leader: text }),
+  answer: response<{ readonly leader: string }>({ leader: text }),
   isLinearizable: () => false,
 });
 
-const memberChange = { access: 'admin', keys: 'none', answer: memberListAnswer, isLinearizable: () => false } as const;
+const memberChange = { access: 'admin', keys: 'none', answer: memberListCodec, isLinearizable: () => false } as const;
 
 /** Returns the remaining members. */
 export const removeMember = query({

@@ -1,4 +1,4 @@
-import { answer, type Part, request } from '../../bytes/parts.ts';
+import { type Part, request, response } from '../../bytes/parts.ts';
 import type { Overview } from '../../overview/overview.ts';
 import { query } from '../definition.ts';
 
@@ -24,7 +24,7 @@ export const overview = query({
   access: 'monitor',
   keys: 'all',
   request: request<{ readonly type: 'overview' }>('overview', {}),
-  answer: answer<{ readonly overview: Overview }>({ overview: jsonDocument<Overview>() }),
+  answer: response<{ readonly overview: Overview }>({ overview: jsonDocument<Overview>() }),
   isLinearizable: () => false,
-  isAlwaysAnswered: true,
+  isAlwaysServed: true,
 });

@@ -1,6 +1,6 @@
 /** Limits on the sessions of a scope. They apply to its keys, whichever token writes them. */
 
-import { answer, boolean, each, integer, integerOrNull, members, nested, request, text } from '../../bytes/parts.ts';
+import { boolean, each, integer, integerOrNull, members, nested, request, response, text } from '../../bytes/parts.ts';
 import { invalid } from '../../errors.ts';
 import { sinceVersion } from '../../machine-versions.ts';
 import { query, write } from '../definition.ts';
@@ -63,7 +63,7 @@ export const setQuota = write({
     if (evictAfterMs !== null && sessionsMax === null && sizeBytesMax === null)
       throw invalid('eviction needs a limit', 'specify --max-sessions or --max-bytes');
   },
-  answer: answer<{ readonly existed: boolean }>({ existed: boolean }),
+  answer: response<{ readonly existed: boolean }>({ existed: boolean }),
 });
 
 const usageParts = { sessions: integer, sizeBytes: integer, isCounted: boolean, evictedTotal: integer };
@@ -76,7 +76,7 @@ export const listQuotas = query({
   isLinearizable: () => true,
   isQuick: true,
   request: request<{ readonly type: 'list-quotas' }>('list-quotas', {}),
-  answer: answer<{ readonly items: readonly QuotaInfo[] }>({
+  answer: response<{ readonly items: readonly QuotaInfo[] }>({
     items: each(nested(members<QuotaInfo>({ ...limitParts, ...usageParts }))),
   }),
 });

@@ -1,4 +1,4 @@
-import { answer, boolean, integer, request, textOrNull } from '../../bytes/parts.ts';
+import { boolean, integer, request, response, textOrNull } from '../../bytes/parts.ts';
 import type { SlowLogPage } from '../../overview/slow-log.ts';
 import { query } from '../definition.ts';
 import { jsonDocument } from './overview.ts';
@@ -20,7 +20,7 @@ export const slowlog = query({
   access: ({ reset }: SlowLogQuery) => (reset ? 'admin' : 'monitor'),
   keys: 'token',
   request: request<SlowLogQuery>('slowlog', { limit: integer, token: textOrNull, reset: boolean }),
-  answer: answer<{ readonly page: SlowLogPage }>({ page: jsonDocument<SlowLogPage>() }),
+  answer: response<{ readonly page: SlowLogPage }>({ page: jsonDocument<SlowLogPage>() }),
   isLinearizable: () => false,
-  isAlwaysAnswered: true,
+  isAlwaysServed: true,
 });

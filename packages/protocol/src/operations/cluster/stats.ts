@@ -1,6 +1,6 @@
 import type { Fields } from '../../bytes/fields.ts';
 import type { Packed } from '../../bytes/pack.ts';
-import { answer, integer, nested, type Part, request } from '../../bytes/parts.ts';
+import { integer, nested, type Part, request, response } from '../../bytes/parts.ts';
 import { query } from '../definition.ts';
 
 export interface Stats {
@@ -18,7 +18,7 @@ export const stats = query({
   access: 'monitor',
   keys: 'all',
   request: request<{ readonly type: 'stats' }>('stats', {}),
-  answer: answer<Stats>({
+  answer: response<Stats>({
     totalSessions: integer,
     totalSizeBytes: integer,
     conflictsTotal: integer,

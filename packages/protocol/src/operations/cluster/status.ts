@@ -1,5 +1,4 @@
 import {
-  answer,
   choice,
   choiceOrNull,
   integer,
@@ -8,6 +7,7 @@ import {
   nestedOrNull,
   type Part,
   request,
+  response,
   rows,
   text,
   textOrNull,
@@ -28,12 +28,12 @@ export interface NodeStatus {
   readonly sessions: number | null;
   readonly version: string | null;
   /** Null when not known. */
-  readonly disk: DiskRoom | null;
+  readonly disk: DiskState | null;
   /** Null if the node takes no scheduled backups, or its status is unknown. */
   readonly backup: BackupStatus | null;
 }
 /** `low`: free space is below the reserve. `full`: the log cannot allocate its next file. */
-export type DiskRoom = 'ok' | 'low' | 'full';
+export type DiskState = 'ok' | 'low' | 'full';
 
 export interface ClusterStatus {
   readonly clusterId: string;
@@ -69,7 +69,7 @@ export const status = query({
   // Applications use it as a health check. Scoped tokens get it without session counts.
   keys: 'none',
   request: request<{ readonly type: 'status' }>('status', {}),
-  answer: answer<ClusterStatus>({
+  answer: response<ClusterStatus>({
     clusterId: text,
     leader: textOrNull,
     term: integer,
@@ -77,5 +77,5 @@ export const status = query({
     nodes: rows(node),
   }),
   isLinearizable: () => false,
-  isAlwaysAnswered: true,
+  isAlwaysServed: true,
 });

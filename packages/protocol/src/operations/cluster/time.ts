@@ -1,4 +1,4 @@
-import { answer, integer, request } from '../../bytes/parts.ts';
+import { integer, request, response } from '../../bytes/parts.ts';
 import { query } from '../definition.ts';
 
 export interface ClusterTime {
@@ -13,6 +13,6 @@ export const time = query({
   access: 'monitor',
   keys: 'none',
   request: request<{ readonly type: 'time' }>('time', {}),
-  answer: answer<ClusterTime>({ logTimeMs: integer, wallOffsetMs: integer }),
+  answer: response<ClusterTime>({ logTimeMs: integer, wallOffsetMs: integer }),
   isLinearizable: () => true,
 });

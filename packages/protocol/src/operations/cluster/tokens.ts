@@ -1,7 +1,6 @@
 /** The replicated token table. Only verifiers reach a node: the caller generates the token and keeps it. */
 
 import {
-  answer,
   boolean,
   bytes,
   choice,
@@ -11,6 +10,7 @@ import {
   members,
   nested,
   request,
+  response,
   text,
   textOrNull,
 } from '../../bytes/parts.ts';
@@ -85,7 +85,7 @@ export const createToken = write({
       throw invalid(`the keys of the verifier are not ${keyBytes} bytes long`, 'use holdfast token create');
     }
   },
-  answer: answer<TokenInfo>(info),
+  answer: response<TokenInfo>(info),
 });
 
 export const revokeToken = write({
@@ -97,7 +97,7 @@ export const revokeToken = write({
   grows: false,
   request: request<RevokeTokenCommand>('revoke-token', { name: text }),
   check: ({ name }) => checkName(name),
-  answer: answer<{ readonly revoked: boolean }>({ revoked: boolean }),
+  answer: response<{ readonly revoked: boolean }>({ revoked: boolean }),
 });
 
 export const listTokens = query({
@@ -108,7 +108,7 @@ export const listTokens = query({
   isLinearizable: () => true,
   isQuick: true,
   request: request<{ readonly type: 'list-tokens' }>('list-tokens', {}),
-  answer: answer<{ readonly items: readonly TokenInfo[] }>({ items: each(nested(members<TokenInfo>(info))) }),
+  answer: response<{ readonly items: readonly TokenInfo[] }>({ items: each(nested(members<TokenInfo>(info))) }),
 });
 
 export function isTokenExpired({ expiresAt }: TokenInfo, nowMs: number): boolean {

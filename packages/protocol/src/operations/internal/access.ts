@@ -1,4 +1,4 @@
-import { answer, integer } from '../../bytes/parts.ts';
+import { integer, response } from '../../bytes/parts.ts';
 import { checkCount, checkHowMany, checkId } from '../../limits/check-values.ts';
 import { systemWrite } from '../definition.ts';
 import { type AccessCommand, decodeAccessBody, encodeAccessBody } from '../shared/access-body.ts';
@@ -19,5 +19,5 @@ export const access = systemWrite({
     }
   },
   /** `counted` excludes accesses to sessions that have since been removed or recreated. */
-  answer: answer<{ readonly counted: number }>({ counted: integer }),
+  answer: response<{ readonly counted: number }>({ counted: integer }),
 });

@@ -1,7 +1,6 @@
 /** Requests that the leader executes, and the effects that it logs in their place. The Redis listener uses them. */
 
 import {
-  answer,
   bytes,
   bytesOrNull,
   choice,
@@ -12,6 +11,7 @@ import {
   nested,
   type Part,
   request,
+  response,
   text,
   trailing,
 } from '../../bytes/parts.ts';
@@ -88,7 +88,7 @@ export interface EffectsDependencies {
   readonly reads: readonly KeyRead[];
 }
 
-export interface EffectsAnswer {
+export interface EffectsResult {
   /** `retry`: nothing was applied, and the request may be sent again under a new identity. */
   readonly outcome: 'applied' | 'retry';
   /** Null in the reply to a duplicate, if it was too long for the deduplication table and the node no longer has it. */
@@ -96,9 +96,9 @@ export interface EffectsAnswer {
 }
 
 /** Longer outputs are not encoded, because the encoding goes only into the deduplication table, which must stay small. */
-export const keptOutputBytesMax = 512;
-const keptOutput: Part<Uint8Array | null> = {
-  write: (value, to) => bytesOrNull.write(value !== null && value.length <= keptOutputBytesMax ? value : null, to),
+export const CACHED_OUTPUT_BYTES_MAX = 512;
+const cachedOutput: Part<Uint8Array | null> = {
+  write: (value, to) => bytesOrNull.write(value !== null && value.length <= CACHED_OUTPUT_BYTES_MAX ? value : null, to),
   read: bytesOrNull.read,
 };
 
@@ -150,7 +150,7 @@ export const effects = systemWrite({
     // Only the command's size limits the number of items.
     { depthMax: 2, itemsMax: Number.MAX_SAFE_INTEGER },
   ),
-  answer: answer<EffectsAnswer>({ outcome: choice('applied', 'retry'), output: keptOutput }),
+  answer: response<EffectsResult>({ outcome: choice('applied', 'retry'), output: cachedOutput }),
 });
 
 export const execute = systemWrite({

@@ -1,4 +1,4 @@
-import { answer, each, flag, integer, request, text } from '../../bytes/parts.ts';
+import { each, flag, integer, request, response, text } from '../../bytes/parts.ts';
 import { checkHowMany, checkId } from '../../limits/check-values.ts';
 import { systemWrite } from '../definition.ts';
 
@@ -27,5 +27,5 @@ export const expire = systemWrite({
     if (endsCleanup !== true || ids.length > 0) checkHowMany(ids.length, 'the expire command', 'id');
     for (const id of ids) checkId(id);
   },
-  answer: answer<Expired>({ removed: integer, removedSinceLastCleanup: integer, left: integer }),
+  answer: response<Expired>({ removed: integer, removedSinceLastCleanup: integer, left: integer }),
 });

@@ -1,4 +1,4 @@
-import { answer, integer, members, nestedOrNull, request, text } from '../../bytes/parts.ts';
+import { integer, members, nestedOrNull, request, response, text } from '../../bytes/parts.ts';
 import { sinceVersion } from '../../machine-versions.ts';
 import { systemWrite } from '../definition.ts';
 import type { Scope } from '../shared/scope.ts';
@@ -16,5 +16,5 @@ export const flush = systemWrite({
   since: sinceVersion.mergeRule,
   changedIdsOf: () => [],
   request: request<FlushCommand>('flush', { scope: nestedOrNull(members<Scope>({ prefix: text, db: integer })) }),
-  answer: answer<Record<never, never>>({}),
+  answer: response<Record<never, never>>({}),
 });

@@ -1,4 +1,4 @@
-import { answer, integer, request } from '../../bytes/parts.ts';
+import { integer, request, response } from '../../bytes/parts.ts';
 import { systemWrite } from '../definition.ts';
 
 /** Every node keeps its per-shard hashes as of this entry, so that they can be compared. */
@@ -8,5 +8,5 @@ export const mark = systemWrite({
   since: 1,
   request: request<{ readonly type: 'mark' }>('mark', {}),
   /** The log index at which the hashes were recorded. */
-  answer: answer<{ readonly index: number }>({ index: integer }),
+  answer: response<{ readonly index: number }>({ index: integer }),
 });

@@ -1,6 +1,6 @@
 /** Commands that record each member's name, address and supported state machine version. */
 
-import { answer, boolean, integer, request, text, trailing } from '../../bytes/parts.ts';
+import { boolean, integer, request, response, text, trailing } from '../../bytes/parts.ts';
 import { checkCount, checkText } from '../../limits/check-values.ts';
 import { limits } from '../../limits/limits.ts';
 import { systemWrite } from '../definition.ts';
@@ -22,10 +22,10 @@ export const allocateMember = systemWrite({
   check({ peerId, nonce, name, address }) {
     checkText(peerId, 'the peer id', limits.nameBytesMax);
     checkText(nonce, 'the nonce', limits.nameBytesMax);
-    checkPlace(name, address);
+    checkNameAndAddress(name, address);
   },
   /** `created` is false when this peer id and nonce had the id already. */
-  answer: answer<{ readonly nodeId: number; readonly created: boolean }>({ nodeId: integer, created: boolean }),
+  answer: response<{ readonly nodeId: number; readonly created: boolean }>({ nodeId: integer, created: boolean }),
 });
 
 /** A member's name or address changed, or it runs another version of holdfast. */
@@ -50,13 +50,13 @@ export const updateMember = systemWrite({
   }),
   check({ nodeId, name, address, machineVersion }) {
     checkCount(nodeId, 'the node id');
-    checkPlace(name, address);
+    checkNameAndAddress(name, address);
     if (machineVersion !== undefined) checkCount(machineVersion, 'the version of the state machine');
   },
-  answer: answer<{ readonly changed: boolean }>({ changed: boolean }),
+  answer: response<{ readonly changed: boolean }>({ changed: boolean }),
 });
 
-function checkPlace(name: string, address: string): void {
+function checkNameAndAddress(name: string, address: string): void {
   checkText(name, 'the node name', limits.nameBytesMax);
   checkText(address, 'the node address', limits.nameBytesMax);
 }

@@ -1,6 +1,6 @@
 /** The commands that the leader proposes to enforce quotas. */
 
-import { answer, boolean, each, integer, request, text } from '../../bytes/parts.ts';
+import { boolean, each, integer, request, response, text } from '../../bytes/parts.ts';
 import { sinceVersion } from '../../machine-versions.ts';
 import { systemWrite } from '../definition.ts';
 import type { Scope } from '../shared/scope.ts';
@@ -25,7 +25,7 @@ export const quotaBaseline = systemWrite({
     sessions: integer,
     sizeBytes: integer,
   }),
-  answer: answer<{ readonly isApplied: boolean }>({ isApplied: boolean }),
+  answer: response<{ readonly isApplied: boolean }>({ isApplied: boolean }),
 });
 
 /** Removes those of `ids` that the scope's quota may evict at the entry's time, until enough space is free. */
@@ -40,5 +40,5 @@ export const evict = systemWrite({
   since: sinceVersion.quotas,
   request: request<EvictCommand>('evict', { prefix: text, db: integer, ids: each(text, 'id') }),
   /** `left` counts trailing IDs left unprocessed, because the command reached its limit of removed data. */
-  answer: answer<{ readonly evicted: number; readonly left: number }>({ evicted: integer, left: integer }),
+  answer: response<{ readonly evicted: number; readonly left: number }>({ evicted: integer, left: integer }),
 });

@@ -1,4 +1,4 @@
-import { answer, boolean, integer, request } from '../../bytes/parts.ts';
+import { boolean, integer, request, response } from '../../bytes/parts.ts';
 import { sinceVersion } from '../../machine-versions.ts';
 import { systemWrite } from '../definition.ts';
 
@@ -16,5 +16,5 @@ export const reclaim = systemWrite({
   // It frees only pages that hold no members.
   changedIdsOf: () => [],
   request: request<ReclaimCommand>('reclaim', { pages: integer }),
-  answer: answer<{ readonly isDone: boolean }>({ isDone: boolean }),
+  answer: response<{ readonly isDone: boolean }>({ isDone: boolean }),
 });

@@ -1,5 +1,5 @@
 import { idRequest } from '../../bytes/id-request.ts';
-import { answer, boolean, integer, request, text } from '../../bytes/parts.ts';
+import { boolean, integer, request, response, text } from '../../bytes/parts.ts';
 import { sinceVersion } from '../../machine-versions.ts';
 import { systemWrite } from '../definition.ts';
 
@@ -10,7 +10,7 @@ export interface RefreshCommand {
   readonly ttlMs: number;
 }
 
-export interface RefreshAnswer {
+export interface RefreshResult {
   readonly isFound: boolean;
 }
 
@@ -24,5 +24,5 @@ export const refresh = systemWrite({
     ({ ttlMs }) => ttlMs,
     (id, ttlMs): RefreshCommand | undefined => (typeof ttlMs === 'number' ? { type: 'refresh', id, ttlMs } : undefined),
   ),
-  answer: answer<RefreshAnswer>({ isFound: boolean }),
+  answer: response<RefreshResult>({ isFound: boolean }),
 });

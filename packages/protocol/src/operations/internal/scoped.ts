@@ -3,7 +3,7 @@
  * service wraps it, so that only sessions in the scope count. The reply is that of the wrapped command.
  */
 
-import { answer, boolean, bytes, each, integer, members, nested, request, text, texts } from '../../bytes/parts.ts';
+import { boolean, bytes, each, integer, members, nested, request, response, text, texts } from '../../bytes/parts.ts';
 import { sinceVersion } from '../../machine-versions.ts';
 import { systemWrite } from '../definition.ts';
 
@@ -39,7 +39,7 @@ export const scopedWrite = systemWrite({
   since: sinceVersion.tokens,
   grows: true,
   request: request<ScopedCommand<'scoped-write'>>('scoped-write', fields),
-  answer: answer<Record<never, never>>({}),
+  answer: response<Record<never, never>>({}),
 });
 
 /** Unlike `scoped-write`, it is accepted while disks are nearly full. */

@@ -1,4 +1,4 @@
-import { answer, integer, request } from '../../bytes/parts.ts';
+import { integer, request, response } from '../../bytes/parts.ts';
 import { checkCount } from '../../limits/check-values.ts';
 import { systemWrite } from '../definition.ts';
 
@@ -15,5 +15,5 @@ export const setVersion = systemWrite({
   request: request<SetVersionCommand>('set-version', { version: integer }),
   check: ({ version }) => checkCount(version, 'the version of the state machine'),
   /** The version in force from the next entry on. */
-  answer: answer<{ readonly version: number }>({ version: integer }),
+  answer: response<{ readonly version: number }>({ version: integer }),
 });

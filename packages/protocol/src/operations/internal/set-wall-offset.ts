@@ -1,4 +1,4 @@
-import { answer, integer, request } from '../../bytes/parts.ts';
+import { integer, request, response } from '../../bytes/parts.ts';
 import { sinceVersion } from '../../machine-versions.ts';
 import { systemWrite } from '../definition.ts';
 
@@ -14,5 +14,5 @@ export const setWallOffset = systemWrite({
   code: 148,
   since: sinceVersion.wallOffset,
   request: request<SetWallOffsetCommand>('set-wall-offset', { wallOffsetMs: integer }),
-  answer: answer<{ readonly previousMs: number }>({ previousMs: integer }),
+  answer: response<{ readonly previousMs: number }>({ previousMs: integer }),
 });

@@ -1,6 +1,5 @@
 /** The queries of a Redis proxy. The node that receives one answers it with its own Redis front end. */
 import {
-  answer,
   boolean,
   bytes,
   bytesOrNull,
@@ -13,6 +12,7 @@ import {
   nestedOrNull,
   type Part,
   request,
+  response,
   rows,
   text,
   texts,
@@ -21,7 +21,7 @@ import { checkId } from '../../limits/check-values.ts';
 import { query, type RequestOfDefinition } from '../definition.ts';
 import type { ChangeCause } from '../internal/execute.ts';
 import { eventTypes, type SessionEvent, watch } from '../sessions/watch.ts';
-import type { EventPlace } from '../shared/event-place.ts';
+import type { EventCursor } from '../shared/event-place.ts';
 import type { Scope } from '../shared/scope.ts';
 
 /** The caller's rights and the state of the cluster, confirmed by a quorum. */
@@ -42,7 +42,7 @@ export interface KeyChange extends Pick<SessionEvent, 'type' | 'id' | 'revision'
 }
 
 export interface KeyChangePage {
-  readonly next: EventPlace;
+  readonly next: EventCursor;
   /** The page reaches the last change that was committed before the request. */
   readonly isCurrent: boolean;
   readonly changes: readonly KeyChange[];
@@ -105,26 +105,26 @@ export interface ProxyPublication {
   readonly message: Uint8Array;
 }
 
-type Asking<Type extends string, Fields = unknown> = { readonly type: Type } & Readonly<Fields>;
+type QueryOf<Type extends string, Fields = unknown> = { readonly type: Type } & Readonly<Fields>;
 
 /** The GETs of one connection's pipeline, or one each of several connections. */
-type GetsQuery = Asking<'redis-get', { ids: readonly string[]; isPipeline: boolean }>;
-type ChangesQuery = Asking<'redis-changes', { from: EventPlace | null; waitMs: number; removesExpired: boolean }>;
-type PublishQuery = Asking<
+type GetsQuery = QueryOf<'redis-get', { ids: readonly string[]; isPipeline: boolean }>;
+type ChangesQuery = QueryOf<'redis-changes', { from: EventCursor | null; waitMs: number; removesExpired: boolean }>;
+type PublishQuery = QueryOf<
   'redis-publish',
   { database: number; isSharded: boolean; channel: Uint8Array; message: Uint8Array }
 >;
-type BatchQuery = Asking<
+type BatchQuery = QueryOf<
   'redis-publish-batch',
   { publisher: Uint8Array; first: number; messages: readonly ProxyPublication[] }
 >;
-type UpdateQuery = Asking<
+type UpdateQuery = QueryOf<
   'redis-stream-update',
   { stream: number | null; waitsForPeers: boolean; changes: readonly ProxySubscription[] }
 >;
-type ReadQuery = Asking<'redis-stream-read', { stream: number; waitMs: number; from: StreamPosition | null }>;
+type ReadQuery = QueryOf<'redis-stream-read', { stream: number; waitMs: number; from: StreamPosition | null }>;
 
-const place: Part<EventPlace> = members({ revision: integer, order: integer });
+const cursor: Part<EventCursor> = members({ revision: integer, order: integer });
 const subscriptionName = { kind: choice('named', 'patterns', 'shard'), name: bytes };
 const changes = rows(members<ProxySubscription>({ ...subscriptionName, count: integer }));
 const messages = rows(members<ProxyMessage>({ ...subscriptionName, channel: bytes, message: bytesOrNull }));
@@ -141,8 +141,8 @@ export const proxyQueries = [
     type: 'redis-status',
     code: 110,
     access: 'monitor',
-    request: request<Asking<'redis-status'>>('redis-status', {}),
-    answer: answer<ProxyStatus>({
+    request: request<QueryOf<'redis-status'>>('redis-status', {}),
+    answer: response<ProxyStatus>({
       name: text,
       role: choice('root', 'admin', 'app', 'read', 'monitor'),
       scope: nestedOrNull(members<Scope>({ prefix: text, db: integer })),
@@ -158,9 +158,9 @@ export const proxyQueries = [
     type: 'redis-read',
     code: 111,
     access: 'monitor',
-    request: request<Asking<'redis-read', { units: Uint8Array }>>('redis-read', { units: bytes }),
+    request: request<QueryOf<'redis-read', { units: Uint8Array }>>('redis-read', { units: bytes }),
     // A null output means that only the leader can execute the first unit (a command, transaction or script).
-    answer: answer<{ readonly output: Uint8Array | null }>({ output: bytesOrNull }),
+    answer: response<{ readonly output: Uint8Array | null }>({ output: bytesOrNull }),
     isQuick: true,
   }),
   query({
@@ -168,13 +168,13 @@ export const proxyQueries = [
     type: 'redis-watch',
     code: 112,
     keys: 'named',
-    idsOf: ({ ids }: Asking<'redis-watch', { ids: readonly string[] }>) => ids,
-    request: request<Asking<'redis-watch', { ids: readonly string[] }>>('redis-watch', { ids: texts }, manyItems),
+    idsOf: ({ ids }: QueryOf<'redis-watch', { ids: readonly string[] }>) => ids,
+    request: request<QueryOf<'redis-watch', { ids: readonly string[] }>>('redis-watch', { ids: texts }, manyItems),
     check({ ids }) {
       for (const id of ids) checkId(id);
     },
     // An expiry is 0 for a key that is absent, and null for one that never expires.
-    answer: answer<{ readonly revision: number; readonly expiries: readonly (number | null)[] }>({
+    answer: response<{ readonly revision: number; readonly expiries: readonly (number | null)[] }>({
       revision: integer,
       expiries: each(integerOrNull),
     }),
@@ -185,13 +185,13 @@ export const proxyQueries = [
     type: 'redis-changes',
     code: 113,
     request: request<ChangesQuery>('redis-changes', {
-      from: nestedOrNull(place),
+      from: nestedOrNull(cursor),
       waitMs: integer,
       removesExpired: boolean,
     }),
     check: ({ from, waitMs }) => watch.check?.({ type: 'watch', from, waitMs, filter: {} }),
-    answer: answer<KeyChangePage>({
-      next: place,
+    answer: response<KeyChangePage>({
+      next: cursor,
       isCurrent: boolean,
       changes: rows(
         members<KeyChange>({
@@ -207,24 +207,24 @@ export const proxyQueries = [
     ...common,
     type: 'redis-subscribe',
     code: 114,
-    request: request<Asking<'redis-subscribe', { stream: number | null; changes: readonly ProxySubscription[] }>>(
+    request: request<QueryOf<'redis-subscribe', { stream: number | null; changes: readonly ProxySubscription[] }>>(
       'redis-subscribe',
       { stream: integerOrNull, changes },
       manyItems,
     ),
-    answer: answer<{ readonly stream: number | null }>({ stream: integerOrNull }),
+    answer: response<{ readonly stream: number | null }>({ stream: integerOrNull }),
     isQuick: true,
   }),
   query({
     ...common,
     type: 'redis-receive',
     code: 115,
-    request: request<Asking<'redis-receive', { stream: number; waitMs: number }>>('redis-receive', {
+    request: request<QueryOf<'redis-receive', { stream: number; waitMs: number }>>('redis-receive', {
       stream: integer,
       waitMs: integer,
     }),
     check: ({ waitMs }) => watch.check?.({ type: 'watch', from: null, waitMs, filter: {} }),
-    answer: answer<MessagePage>({
+    answer: response<MessagePage>({
       first: integerOrNull,
       messages,
     }),
@@ -235,7 +235,7 @@ export const proxyQueries = [
     code: 116,
     access: 'write',
     request: request<PublishQuery>('redis-publish', publication),
-    answer: answer<{ readonly receivers: number }>({ receivers: integer }),
+    answer: response<{ readonly receivers: number }>({ receivers: integer }),
     isQuick: true,
   }),
   query({
@@ -243,12 +243,12 @@ export const proxyQueries = [
     type: 'redis-call',
     code: 117,
     access: 'monitor',
-    request: request<Asking<'redis-call', { version: number; args: readonly Uint8Array[] }>>(
+    request: request<QueryOf<'redis-call', { version: number; args: readonly Uint8Array[] }>>(
       'redis-call',
       { version: integer, args: each(bytes) },
       manyItems,
     ),
-    answer: answer<{ readonly reply: Uint8Array }>({ reply: bytes }),
+    answer: response<{ readonly reply: Uint8Array }>({ reply: bytes }),
   }),
   query({
     ...common,
@@ -260,7 +260,7 @@ export const proxyQueries = [
       { publisher: bytes, first: integer, messages: rows(members<ProxyPublication>(publication)) },
       { depthMax: 3, itemsMax: 10_008 },
     ),
-    answer: answer<{ readonly receivers: readonly number[] }>({ receivers: each(integer) }),
+    answer: response<{ readonly receivers: readonly number[] }>({ receivers: each(integer) }),
     isQuick: true,
   }),
   query({
@@ -273,7 +273,7 @@ export const proxyQueries = [
       manyItems,
     ),
     // The offsets are those at which a new stream starts.
-    answer: answer<{ readonly stream: number | null; readonly offsets: readonly MessageId[] }>({
+    answer: response<{ readonly stream: number | null; readonly offsets: readonly MessageId[] }>({
       stream: integerOrNull,
       offsets,
     }),
@@ -289,7 +289,7 @@ export const proxyQueries = [
       { ...manyItems, depthMax: 4 },
     ),
     check: ({ waitMs }) => watch.check?.({ type: 'watch', from: null, waitMs, filter: {} }),
-    answer: answer<StreamPage>({ number: integerOrNull, hasGap: boolean, offsets, messages, incomplete: integer }),
+    answer: response<StreamPage>({ number: integerOrNull, hasGap: boolean, offsets, messages, incomplete: integer }),
   }),
   query({
     ...common,
@@ -302,7 +302,7 @@ export const proxyQueries = [
       for (const id of ids) checkId(id);
     },
     // The values of a leading part of `ids`, which may be empty. A missing key gives null.
-    answer: answer<{ readonly values: readonly (Uint8Array | null)[] }>({ values: each(bytesOrNull) }),
+    answer: response<{ readonly values: readonly (Uint8Array | null)[] }>({ values: each(bytesOrNull) }),
     isQuick: true,
   }),
 ] as const;

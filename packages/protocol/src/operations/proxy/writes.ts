@@ -3,7 +3,6 @@
  * internal command in its place, so none of these codes reaches the log.
  */
 import {
-  answer,
   boolean,
   bytes,
   bytesOrNull,
@@ -13,12 +12,13 @@ import {
   integerOrNull,
   members,
   request,
+  response,
   text,
 } from '../../bytes/parts.ts';
 import { sinceVersion } from '../../machine-versions.ts';
 import { write } from '../definition.ts';
-import type { EffectsAnswer } from '../internal/execute.ts';
-import type { RefreshAnswer } from '../internal/refresh.ts';
+import type { EffectsResult } from '../internal/execute.ts';
+import type { RefreshResult } from '../internal/refresh.ts';
 import { deleteSessions } from '../sessions/delete.ts';
 import { store, storeCommand } from '../sessions/store.ts';
 import { touch } from '../sessions/touch.ts';
@@ -63,7 +63,7 @@ export type ProxyWrite =
   | RedisExpireCommand
   | RedisFlushCommand;
 
-const effectsAnswer = answer<EffectsAnswer>({ outcome: choice('applied', 'retry'), output: bytesOrNull });
+const effectsCodec = response<EffectsResult>({ outcome: choice('applied', 'retry'), output: bytesOrNull });
 const since = sinceVersion.proxies;
 
 export function storesOf({ items }: RedisSetCommand): ReturnType<typeof storeCommand>[] {
@@ -80,7 +80,7 @@ export const proxyWrites = [
     access: 'read',
     keys: 'none',
     request: request<RedisWriteCommand>('redis-write', { units: bytes }),
-    answer: effectsAnswer,
+    answer: effectsCodec,
   }),
   write({
     type: 'redis-set',
@@ -98,7 +98,7 @@ export const proxyWrites = [
     check(command) {
       for (const each of storesOf(command)) store.check?.(each);
     },
-    answer: effectsAnswer,
+    answer: effectsCodec,
   }),
   write({
     type: 'redis-expire',
@@ -110,7 +110,7 @@ export const proxyWrites = [
     idsOf: ({ id }: RedisExpireCommand) => [id],
     request: request<RedisExpireCommand>('redis-expire', { id: text, ttlMs: integer }),
     check: ({ id, ttlMs }) => touch.check?.({ type: 'touch', id, ttlMs }),
-    answer: answer<RefreshAnswer>({ isFound: boolean }),
+    answer: response<RefreshResult>({ isFound: boolean }),
   }),
   write({
     type: 'redis-flush',
@@ -122,7 +122,7 @@ export const proxyWrites = [
     idsOf: ({ ids }: RedisFlushCommand) => ids,
     request: request<RedisFlushCommand>('redis-flush', { ids: each(text, 'id') }),
     check: ({ ids }) => deleteSessions.check?.({ type: 'delete', ids }),
-    answer: effectsAnswer,
+    answer: effectsCodec,
   }),
   write({
     type: 'redis-begin-flush',
@@ -132,6 +132,6 @@ export const proxyWrites = [
     access: 'write',
     keys: 'none',
     request: request<RedisBeginFlushCommand>('redis-begin-flush', { database: integerOrNull }),
-    answer: answer<Record<never, never>>({}),
+    answer: response<Record<never, never>>({}),
   }),
 ] as const;

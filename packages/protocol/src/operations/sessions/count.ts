@@ -1,4 +1,4 @@
-import { answer, integer, nested, request } from '../../bytes/parts.ts';
+import { integer, nested, request, response } from '../../bytes/parts.ts';
 import { query } from '../definition.ts';
 import { checkFilter, filter, type ListFilter } from '../shared/list-filter.ts';
 
@@ -15,6 +15,6 @@ export const count = query({
   keys: 'filter',
   request: request<CountQuery>('count', { filter: nested(filter) }),
   check: ({ filter }) => checkFilter(filter),
-  answer: answer<{ readonly count: number }>({ count: integer }),
+  answer: response<{ readonly count: number }>({ count: integer }),
   isLinearizable: () => true,
 });

@@ -1,4 +1,4 @@
-import { answer, integer, request, text } from '../../bytes/parts.ts';
+import { integer, request, response, text } from '../../bytes/parts.ts';
 import { checkText } from '../../limits/check-values.ts';
 import { limits } from '../../limits/limits.ts';
 import { write } from '../definition.ts';
@@ -20,5 +20,5 @@ export const deleteByUser = write({
   request: request<DeleteByUserCommand>('delete-by-user', { user: text }),
   check: ({ user }) => checkText(user, 'the user', limits.userBytesMax),
   /** `left` counts the user's sessions that one command could not find or remove. The caller lists and deletes them. */
-  answer: answer<Deleted>({ deleted: integer, left: integer }),
+  answer: response<Deleted>({ deleted: integer, left: integer }),
 });

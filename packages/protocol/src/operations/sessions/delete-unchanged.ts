@@ -1,4 +1,4 @@
-import { answer, each, integer, members, request, text } from '../../bytes/parts.ts';
+import { each, integer, members, request, response, text } from '../../bytes/parts.ts';
 import { checkCount, checkHowMany, checkId } from '../../limits/check-values.ts';
 import { write } from '../definition.ts';
 
@@ -33,5 +33,5 @@ export const deleteUnchanged = write({
       checkCount(revision, 'the revision to compare with');
     }
   },
-  answer: answer<DeletedUnchanged>({ deleted: integer, changed: integer, left: integer }),
+  answer: response<DeletedUnchanged>({ deleted: integer, changed: integer, left: integer }),
 });

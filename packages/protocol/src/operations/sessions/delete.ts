@@ -1,4 +1,4 @@
-import { answer, each, integer, request, text } from '../../bytes/parts.ts';
+import { each, integer, request, response, text } from '../../bytes/parts.ts';
 import { checkHowMany, checkId, checkList } from '../../limits/check-values.ts';
 import { part } from '../txn-part.ts';
 
@@ -27,7 +27,7 @@ export const deleteSessions = part({
     checkHowMany(ids.length, 'the delete command', 'id');
     for (const id of ids) checkId(id);
   },
-  answer: answer<Deleted>({ deleted: integer, left: integer }),
+  answer: response<Deleted>({ deleted: integer, left: integer }),
   shape: { ids: 'texts' },
   commandOf: (write: DeleteCommand) => write,
 });

@@ -2,7 +2,7 @@ import { idRequest } from '../../bytes/id-request.ts';
 import { boolean, request, text } from '../../bytes/parts.ts';
 import { checkId } from '../../limits/check-values.ts';
 import { query } from '../definition.ts';
-import { sessionAnswer } from '../shared/session-body.ts';
+import { sessionCodec } from '../shared/session-body.ts';
 
 /** Reads a session, and counts an access. */
 export interface GetQuery {
@@ -26,7 +26,7 @@ export const get = query({
     (id, stale): GetQuery | undefined => (typeof stale === 'boolean' ? { type: 'get', id, stale } : undefined),
   ),
   check: ({ id }) => checkId(id),
-  answer: sessionAnswer,
+  answer: sessionCodec,
   isLinearizable: ({ stale }) => !stale,
   isQuick: true,
 });

@@ -1,4 +1,4 @@
-import { answer, boolean, integerOrNull, number, request, text } from '../../bytes/parts.ts';
+import { boolean, integerOrNull, number, request, response, text } from '../../bytes/parts.ts';
 import { storedName } from '../../bytes/stored-text.ts';
 import { invalid } from '../../errors.ts';
 import { checkField } from '../../limits/check-client.ts';
@@ -64,7 +64,7 @@ export const increment = part({
     checkTtl(ttlMs);
     if (!Number.isFinite(by)) throw invalid(`the increment is ${by}`, 'use a finite number');
   },
-  answer: answer<Incremented>({ value: number, metadata }),
+  answer: response<Incremented>({ value: number, metadata }),
   shape: { id: 'text', field: 'text', 'by?': 'number', 'create?': 'boolean', 'ttlMs?': 'number' },
   commandOf: (write: IncrementWrite) => incrementCommand(write.id, write.field, write),
 });

@@ -1,5 +1,4 @@
 import {
-  answer,
   bytesOrNull,
   flag,
   integer,
@@ -7,6 +6,7 @@ import {
   nested,
   type Part,
   request,
+  response,
   rows,
   text,
   textOrNull,
@@ -59,6 +59,6 @@ export const list = query({
     }
     if (cursor !== null) checkText(cursor, 'the cursor', limits.cursorBytesMax);
   },
-  answer: answer<ListPage>({ cursor: textOrNull, items: rows(item) }),
+  answer: response<ListPage>({ cursor: textOrNull, items: rows(item) }),
   isLinearizable: () => true,
 });

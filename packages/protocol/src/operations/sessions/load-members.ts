@@ -12,7 +12,7 @@ import { checkStreamRow } from '../../stream-rows.ts';
 import { write } from '../definition.ts';
 import { collectionMembers } from '../shared/collection-member.ts';
 import type { SessionMetadata } from '../shared/session.ts';
-import { metadataAnswer } from '../shared/session-body.ts';
+import { metadataCodec } from '../shared/session-body.ts';
 
 /** Stores a collection that consists of `base` and `members`. An import builds large collections with it in steps. */
 export interface LoadMembersCommand {
@@ -59,7 +59,7 @@ export const loadMembers = write({
     if (command.kind === 'stream') checkStreamRows(command);
     else for (const member of command.members) checkMember(command.kind, member);
   },
-  answer: metadataAnswer,
+  answer: metadataCodec,
 });
 
 function checkStreamRows({ members, base }: LoadMembersCommand): void {

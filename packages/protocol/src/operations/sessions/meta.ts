@@ -1,7 +1,7 @@
 import { boolean, request, text } from '../../bytes/parts.ts';
 import { checkId } from '../../limits/check-values.ts';
 import { query } from '../definition.ts';
-import { metadataAnswer } from '../shared/session-body.ts';
+import { metadataCodec } from '../shared/session-body.ts';
 
 /** Reads a session's metadata without counting an access. */
 export interface MetaQuery {
@@ -19,7 +19,7 @@ export const meta = query({
   idsOf: ({ id }: MetaQuery) => [id],
   request: request<MetaQuery>('meta', { id: text, stale: boolean }),
   check: ({ id }) => checkId(id),
-  answer: metadataAnswer,
+  answer: metadataCodec,
   isLinearizable: ({ stale }) => !stale,
   isQuick: true,
 });

@@ -3,7 +3,7 @@ import { invalid } from '../../errors.ts';
 import { checkChanges } from '../../limits/check-client.ts';
 import { checkCount, checkId } from '../../limits/check-values.ts';
 import { type FieldChanges, type FieldValue, fieldsOf, fieldValues } from '../shared/field-changes.ts';
-import { metadataAnswer } from '../shared/session-body.ts';
+import { metadataCodec } from '../shared/session-body.ts';
 import { part } from '../txn-part.ts';
 
 /** Sets and removes top-level fields of a live session whose data is a map. The expiry is unchanged. */
@@ -35,7 +35,7 @@ export const patch = part({
     if (command.set.length + command.unset.length === 0) throw invalid('the patch is empty', 'set or unset a field');
     if (command.ifRevision !== null) checkCount(command.ifRevision, 'the revision to compare with');
   },
-  answer: metadataAnswer,
+  answer: metadataCodec,
   shape: { id: 'text', 'set?': 'object', 'unset?': 'texts', 'ifRevision?': 'number' },
   commandOf: (write: PatchWrite) => patchCommand(write.id, write, write.ifRevision),
 });

@@ -1,7 +1,7 @@
 import { request, text } from '../../bytes/parts.ts';
 import { checkId } from '../../limits/check-values.ts';
 import { sinceVersion } from '../../machine-versions.ts';
-import { metadataAnswer } from '../shared/session-body.ts';
+import { metadataCodec } from '../shared/session-body.ts';
 import { part } from '../txn-part.ts';
 
 /** Removes a live session's sliding time to live, but not its maximum lifetime. */
@@ -20,7 +20,7 @@ export const persist = part({
   idsOf: ({ id }: PersistCommand) => [id],
   request: request<PersistCommand>('persist', { id: text }),
   check: ({ id }) => checkId(id),
-  answer: metadataAnswer,
+  answer: metadataCodec,
   shape: { id: 'text' },
   commandOf: (write: PersistCommand) => write,
 });

@@ -1,4 +1,4 @@
-import { answer, boolean, choice, integer, request, text, trailing } from '../../bytes/parts.ts';
+import { boolean, choice, integer, request, response, text, trailing } from '../../bytes/parts.ts';
 import { type CollectionKind, type CollectionMember, collectionKinds } from '../../collection.ts';
 import { isRequestError } from '../../errors.ts';
 import { checkCount, checkHowMany, checkId } from '../../limits/check-values.ts';
@@ -45,7 +45,7 @@ export const readMembers = query({
     checkCount(offset, 'the offset');
     checkHowMany(limit, 'the page', 'member', limits.listLimitMax);
   },
-  answer: answer<MemberPage>({
+  answer: response<MemberPage>({
     kind: choice(...collectionKinds),
     size: integer,
     revision: integer,

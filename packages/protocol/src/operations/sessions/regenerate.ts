@@ -2,7 +2,7 @@ import { request, text } from '../../bytes/parts.ts';
 import { invalid } from '../../errors.ts';
 import { checkId, checkText } from '../../limits/check-values.ts';
 import { limits } from '../../limits/limits.ts';
-import { metadataAnswer } from '../shared/session-body.ts';
+import { metadataCodec } from '../shared/session-body.ts';
 import { part } from '../txn-part.ts';
 
 /** Moves a live session to a new ID, with its data, times and labels. Later saves to the old ID are dropped. */
@@ -29,7 +29,7 @@ export const regenerate = part({
     if (id === newId) throw invalid('the new id is the same as the old id', 'use a different id');
   },
   // The session's metadata under its new ID.
-  answer: metadataAnswer,
+  answer: metadataCodec,
   shape: { id: 'text', newId: 'text' },
   commandOf: (write: RegenerateCommand) => write,
 });

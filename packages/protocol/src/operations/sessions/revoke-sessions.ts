@@ -1,4 +1,4 @@
-import { answer, integer, request, text } from '../../bytes/parts.ts';
+import { integer, request, response, text } from '../../bytes/parts.ts';
 import { checkPrefix, checkText } from '../../limits/check-values.ts';
 import { limits } from '../../limits/limits.ts';
 import { sinceVersion } from '../../machine-versions.ts';
@@ -26,5 +26,5 @@ export const revokeSessions = write({
     checkPrefix(prefix);
   },
   /** `left`: the user's sessions beyond `limits.sessionsPerUserMax`, with any prefix. Only a list finds them. */
-  answer: answer<Deleted>({ deleted: integer, left: integer }),
+  answer: response<Deleted>({ deleted: integer, left: integer }),
 });

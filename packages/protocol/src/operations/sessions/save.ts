@@ -1,5 +1,4 @@
 import {
-  answer,
   choice,
   each,
   integer,
@@ -8,6 +7,7 @@ import {
   nested,
   nestedOrNull,
   request,
+  response,
   text,
   texts,
 } from '../../bytes/parts.ts';
@@ -129,7 +129,7 @@ export const save = write({
       );
     }
   },
-  answer: answer<SaveAnswer>({ conflicts: integer, metadata: nestedOrNull(metadata) }),
+  answer: response<SaveAnswer>({ conflicts: integer, metadata: nestedOrNull(metadata) }),
 });
 
 function checkOwnChanges(changes: readonly OwnChange[]): void {

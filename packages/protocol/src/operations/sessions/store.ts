@@ -3,7 +3,7 @@ import { invalid } from '../../errors.ts';
 import { checkData, checkLabels } from '../../limits/check-client.ts';
 import { checkCount, checkId, checkLifetime, checkTtl } from '../../limits/check-values.ts';
 import type { UserLimit } from '../shared/labels.ts';
-import { metadataAnswer } from '../shared/session-body.ts';
+import { metadataCodec } from '../shared/session-body.ts';
 import { decodeStoreBody, encodeStoreBody, type StoreCommand } from '../shared/store-body.ts';
 import { part } from '../txn-part.ts';
 
@@ -51,7 +51,7 @@ export const store = part({
       throw invalid('if-absent and if-revision are mutually exclusive', 'specify only one of them');
     }
   },
-  answer: metadataAnswer,
+  answer: metadataCodec,
   shape: {
     id: 'text',
     data: 'any',

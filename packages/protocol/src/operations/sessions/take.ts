@@ -3,7 +3,7 @@ import { utf8Bytes } from '../../bytes/text.ts';
 import { checkId } from '../../limits/check-values.ts';
 import { legacyLimits } from '../../limits/limits.ts';
 import { write } from '../definition.ts';
-import { sessionAnswer } from '../shared/session-body.ts';
+import { sessionCodec } from '../shared/session-body.ts';
 
 /** Atomically reads and removes a session, so that only one caller receives it. */
 export interface TakeCommand {
@@ -21,7 +21,7 @@ export const take = write({
   idsOf: ({ id }: TakeCommand) => [id],
   request: request<TakeCommand>('take', { id: text }),
   check: ({ id }) => checkId(id),
-  answer: sessionAnswer,
+  answer: sessionCodec,
   kept: {
     bytesOf: ({ id, data }) => data.length + Math.max(0, utf8Bytes(id) - legacyLimits.idBytesMax),
     bytesMaxOf: () => undefined,

@@ -1,4 +1,4 @@
-import { answer, boolean, integerOrNull, number, request, text } from '../../bytes/parts.ts';
+import { boolean, integerOrNull, number, request, response, text } from '../../bytes/parts.ts';
 import { invalid } from '../../errors.ts';
 import { checkId, checkTtl } from '../../limits/check-values.ts';
 import { query } from '../definition.ts';
@@ -34,7 +34,7 @@ export const touchDue = query({
       throw invalid(`skipBelow is ${skipBelow}`, 'use a fraction of the time to live, from 0 to 1');
     }
   },
-  answer: answer<TouchDue>({ isDue: boolean, metadata }),
+  answer: response<TouchDue>({ isDue: boolean, metadata }),
   isLinearizable: () => true,
   isQuick: true,
 });

@@ -1,7 +1,7 @@
 import { idRequest } from '../../bytes/id-request.ts';
 import { integerOrNull, request, text } from '../../bytes/parts.ts';
 import { checkId, checkTtl } from '../../limits/check-values.ts';
-import { metadataAnswer } from '../shared/session-body.ts';
+import { metadataCodec } from '../shared/session-body.ts';
 import { part } from '../txn-part.ts';
 
 /** Updates the last access time and resets the sliding expiry, optionally with a new `ttlMs`. Never creates a session. */
@@ -33,7 +33,7 @@ export const touch = part({
     checkId(id);
     checkTtl(ttlMs);
   },
-  answer: metadataAnswer,
+  answer: metadataCodec,
   shape: { id: 'text', 'ttlMs?': 'number' },
   commandOf: (write: TouchWrite): TouchCommand => ({ type: 'touch', id: write.id, ttlMs: write.ttlMs ?? null }),
 });

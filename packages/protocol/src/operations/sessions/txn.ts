@@ -1,14 +1,14 @@
 import { encodeValue } from '../../bytes/encode-value.ts';
 import type { Fields } from '../../bytes/fields.ts';
 import type { Packed } from '../../bytes/pack.ts';
-import { answer, boolean, each, nested, type Part, request, rows } from '../../bytes/parts.ts';
+import { boolean, each, nested, type Part, request, response, rows } from '../../bytes/parts.ts';
 import { storedName } from '../../bytes/stored-text.ts';
 import { excerpt } from '../../bytes/text.ts';
 import { invalid, unsupportedFormat } from '../../errors.ts';
 import { checkField, checkValue } from '../../limits/check-client.ts';
 import { checkCount, checkHowMany, checkId, checkList, checkObject } from '../../limits/check-values.ts';
 import { limits } from '../../limits/limits.ts';
-import { type AnswerOfDefinition, type RequestOfDefinition, write } from '../definition.ts';
+import { type RequestOfDefinition, type ResponseOfDefinition, write } from '../definition.ts';
 import { txnParts } from '../txn-parts.ts';
 
 type PartDefinition = (typeof txnParts)[number];
@@ -56,12 +56,12 @@ export interface TxnAnswer {
 export type TxnResult = {
   readonly [D in PartDefinition as D['type']]: {
     readonly operation: D['type'];
-    readonly answer: AnswerOfDefinition<D>;
+    readonly answer: ResponseOfDefinition<D>;
   };
 }[PartDefinition['type']];
 
 /** An upper bound on one operation's result in the response that is cached for retries. */
-const keptResultBytes = 2_048;
+const CACHED_RESULT_BYTES = 2_048;
 
 export const txnOperation: Part<TxnOperation> = { write: writeOperation, read: readOperation };
 
@@ -91,10 +91,10 @@ export const txn = write({
       if (count > 0) checkHowMany(count, 'a branch of the transaction', 'operation', limits.txnOperationsMax);
     }
   },
-  answer: answer<TxnAnswer>({ succeeded: boolean, results: nested(each({ write: writeResult, read: readResult })) }),
+  answer: response<TxnAnswer>({ succeeded: boolean, results: nested(each({ write: writeResult, read: readResult })) }),
   kept: {
-    bytesOf: ({ results }) => results.length * keptResultBytes,
-    bytesMaxOf: ({ thenDo, elseDo }) => Math.max(thenDo.length, elseDo.length) * keptResultBytes,
+    bytesOf: ({ results }) => results.length * CACHED_RESULT_BYTES,
+    bytesMaxOf: ({ thenDo, elseDo }) => Math.max(thenDo.length, elseDo.length) * CACHED_RESULT_BYTES,
   },
 });
 
@@ -187,14 +187,14 @@ function readOperation(from: Fields): TxnOperation {
   return request.decode(from.bytes('body'), `the ${type} command`);
 }
 
-function writeResult({ operation, answer }: TxnResult, to: Packed[]): void {
+function writeResult({ operation, answer: response }: TxnResult, to: Packed[]): void {
   const definition = partOf(operation);
-  to.push(definition.code, definition.answer.encode(answer as never));
+  to.push(definition.code, definition.answer.encode(response as never));
 }
 
 function readResult(from: Fields): TxnResult {
-  const { type, answer } = readPart(from);
-  return { operation: type, answer: answer.decode(from.bytes('answer'), `the answer to ${type}`) } as TxnResult;
+  const { type, answer: response } = readPart(from);
+  return { operation: type, answer: response.decode(from.bytes('answer'), `the answer to ${type}`) } as TxnResult;
 }
 
 /** Throws UPGRADE_REQUIRED for an operation from a later version, which a node must not skip in the log. */

@@ -1,5 +1,4 @@
 import {
-  answer,
   bytesOrNull,
   choice,
   flag,
@@ -9,6 +8,7 @@ import {
   optional,
   type Part,
   request,
+  response,
   rows,
   text,
   textOrNull,
@@ -17,13 +17,13 @@ import { invalid } from '../../errors.ts';
 import { checkCount, checkId, checkPrefix, checkText } from '../../limits/check-values.ts';
 import { limits } from '../../limits/limits.ts';
 import { query } from '../definition.ts';
-import type { EventPlace } from '../shared/event-place.ts';
+import type { EventCursor } from '../shared/event-place.ts';
 import { metadata, type SessionMetadata } from '../shared/session.ts';
 
 export const eventTypes = ['create', 'update', 'delete', 'expire', 'touch'] as const;
 
 /** A change to a session, with its position in the event stream. */
-export interface SessionEvent extends EventPlace {
+export interface SessionEvent extends EventCursor {
   readonly type: (typeof eventTypes)[number];
   readonly id: string;
   /** Milliseconds since 1970 by the cluster's clock. */
@@ -45,20 +45,20 @@ export interface EventPage {
   /** In the order in which they happened. */
   readonly events: readonly SessionEvent[];
   /** The cursor for the next request. */
-  readonly next: EventPlace;
+  readonly next: EventCursor;
 }
 
 /** Long-polls for events from a cursor; repeat with `next`. Fails with COMPACTED if the events are no longer retained. */
 export interface WatchQuery {
   readonly type: 'watch';
   /** Null returns the current cursor immediately, with no events. */
-  readonly from: EventPlace | null;
+  readonly from: EventCursor | null;
   readonly filter: EventFilter;
   /** Maximum time to wait for an event. */
   readonly waitMs: number;
 }
 
-const place: Part<EventPlace> = members({ revision: integer, order: integer });
+const cursor: Part<EventCursor> = members({ revision: integer, order: integer });
 const filter: Part<EventFilter> = members<EventFilter>({
   id: optional(textOrNull),
   prefix: optional(textOrNull),
@@ -80,7 +80,7 @@ export const watch = query({
   code: 74,
   access: 'read',
   keys: 'filter',
-  request: request<WatchQuery>('watch', { from: nestedOrNull(place), filter, waitMs: integer }),
+  request: request<WatchQuery>('watch', { from: nestedOrNull(cursor), filter, waitMs: integer }),
   check({ from, filter, waitMs }) {
     if (from !== null) {
       checkCount(from.revision, 'the revision to watch from');
@@ -98,6 +98,6 @@ export const watch = query({
       );
     }
   },
-  answer: answer<EventPage>({ next: place, events: rows(event) }),
+  answer: response<EventPage>({ next: cursor, events: rows(event) }),
   isLinearizable: () => true,
 });

@@ -1,7 +1,7 @@
 /** The body of an `access` command: u8 format, u16 row count, then the rows of `AccessRows`. */
 import { setUint16, uint16At } from '../../bytes/in-place.ts';
 import { malformed } from '../../bytes/pack.ts';
-import { passingBytes } from '../../bytes/passing-bytes.ts';
+import { pooledBytes } from '../../bytes/passing-bytes.ts';
 import { AccessRows } from './access-rows.ts';
 
 /** Reads counted by one node. */
@@ -14,7 +14,7 @@ const format = 1;
 const headBytes = 3;
 
 export function encodeAccessBody({ accesses }: AccessCommand): Uint8Array {
-  const body = passingBytes(headBytes + accesses.end);
+  const body = pooledBytes(headBytes + accesses.end);
   body[0] = format;
   setUint16(body, 1, accesses.length);
   body.set(accesses.bytes.subarray(0, accesses.end), headBytes);

@@ -93,7 +93,7 @@ export class AccessRows {
   /** Appends a row with a count of 0. `id` must be within the size limit for IDs. */
   add(id: string, createdRevision: number): AccessRow {
     const row = this.end;
-    this.#makeRoom(row + at.id + 3 * id.length);
+    this.#reserve(row + at.id + 3 * id.length);
     this.end = setText(this.bytes, row + at.id, id);
     this.length += 1;
     this.view.setUint16(row + at.idBytes, this.end - row - at.id);
@@ -148,7 +148,7 @@ export class AccessRows {
     return (bits & 0x80808080) === 0;
   }
 
-  #makeRoom(sizeBytes: number): void {
+  #reserve(sizeBytes: number): void {
     if (sizeBytes <= this.bytes.length) return;
     const bytes = new Uint8Array(2 * sizeBytes);
     bytes.set(this.bytes);

@@ -1,7 +1,7 @@
 /** Positions in the event stream, and their text form, from which watchers resume. */
 import { invalid } from '../../errors.ts';
 
-export interface EventPlace {
+export interface EventCursor {
   /** The revision of the command that caused the event. The events of a transaction or sweep share one. */
   readonly revision: number;
   /** The index among the events of that revision, from 0. */
@@ -11,25 +11,25 @@ export interface EventPlace {
 /** A recovery from a lost quorum raises the revision by at least this much. */
 export const recoveryRevisionGap = 2 ** 40;
 
-export function isBefore(left: EventPlace, right: EventPlace): boolean {
+export function isBefore(left: EventCursor, right: EventCursor): boolean {
   return left.revision < right.revision || (left.revision === right.revision && left.order < right.order);
 }
 
 /** The cursor that resumes just after an event, whether the next event has the same revision or a later one. */
-export function placeAfter({ revision, order }: EventPlace): EventPlace {
+export function cursorAfter({ revision, order }: EventCursor): EventCursor {
   return { revision, order: order + 1 };
 }
 
 /** Formats a cursor as `REVISION.ORDER`. */
-export function formatPlace({ revision, order }: EventPlace): string {
+export function formatCursor({ revision, order }: EventCursor): string {
   return `${revision}.${order}`;
 }
 
 /** @throws {RequestError} VALIDATION unless the text has the form `REVISION.ORDER` */
-export function parsePlace(text: string): EventPlace {
+export function parseCursor(text: string): EventCursor {
   const [, revision, order] = /^([1-9]\d{0,15})\.(0|[1-9]\d{0,15})$/.exec(text) ?? [];
-  const place = { revision: Number(revision), order: Number(order) };
-  if (Number.isSafeInteger(place.revision) && Number.isSafeInteger(place.order)) return place;
+  const cursor = { revision: Number(revision), order: Number(order) };
+  if (Number.isSafeInteger(cursor.revision) && Number.isSafeInteger(cursor.order)) return cursor;
   throw invalid(
     `${JSON.stringify(String(text).slice(0, 40))} is not a valid watch cursor`,
     'use the `next` field of an event, such as 12.0',

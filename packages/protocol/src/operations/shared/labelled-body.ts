@@ -6,7 +6,7 @@
 import { setText, setUint16, uint16At } from '../../bytes/in-place.ts';
 import { layoutBytes, readTags, readText, tagsBytes, writeTags } from '../../bytes/layout.ts';
 import { malformed } from '../../bytes/pack.ts';
-import { passingBytes } from '../../bytes/passing-bytes.ts';
+import { pooledBytes } from '../../bytes/passing-bytes.ts';
 
 /** The layout parameters of one kind of body. */
 export interface LabelledLayout {
@@ -35,7 +35,7 @@ export function writeLabelled(layout: LabelledLayout, set: number, { id, user, t
   const { format, headBytes, userFlag } = layout;
   const idBytes = layoutBytes('the session id', id, 0xffff);
   const userBytes = user === null ? 0 : layoutBytes('the user', user, 0xffff);
-  const body = passingBytes(headBytes + idBytes + userBytes + tagsBytes(tags) + data.length);
+  const body = pooledBytes(headBytes + idBytes + userBytes + tagsBytes(tags) + data.length);
   body[0] = format;
   body[1] = set | (user === null ? 0 : userFlag);
   setUint16(body, 2, idBytes);

@@ -6,7 +6,7 @@
  */
 import { plainBytes } from '../../bytes/in-place.ts';
 import { malformed } from '../../bytes/pack.ts';
-import { passingBytes } from '../../bytes/passing-bytes.ts';
+import { pooledBytes } from '../../bytes/passing-bytes.ts';
 import type { CollectionKind, MemberChange } from '../../collection.ts';
 import type { StoreCommand } from './store-body.ts';
 
@@ -43,7 +43,7 @@ export function memberChangeBytes(change: MemberChange): number {
 }
 
 export function encodeMemberChanges(changes: readonly MemberChange[]): Uint8Array {
-  const data = passingBytes(changes.reduce((sum, change) => sum + memberChangeBytes(change), 0));
+  const data = pooledBytes(changes.reduce((sum, change) => sum + memberChangeBytes(change), 0));
   const view = new DataView(data.buffer, data.byteOffset, data.length);
   let at = 0;
   const integer = (value: number): void => {

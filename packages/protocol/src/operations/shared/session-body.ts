@@ -19,8 +19,8 @@ const numberBytes = new Uint8Array(layout.headBytes - numbersAt);
 const numbers = new DataView(numberBytes.buffer);
 const noData = new Uint8Array(0);
 
-export const sessionAnswer: Codec<Session> = { encode: encodeSessionBody, decode: decodeSessionBody };
-export const metadataAnswer: Codec<SessionMetadata> = { encode: encodeMetadataBody, decode: decodeMetadataBody };
+export const sessionCodec: Codec<Session> = { encode: encodeSessionBody, decode: decodeSessionBody };
+export const metadataCodec: Codec<SessionMetadata> = { encode: encodeMetadataBody, decode: decodeMetadataBody };
 
 function encodeMetadataBody(metadata: SessionMetadata): Uint8Array {
   return encodeSessionBody({ id: '', data: noData, metadata });

@@ -10,8 +10,8 @@ const KIND_AT = 6;
 /** A record is stored whole, or split into fragments at block boundaries. */
 const kinds = { whole: 1, first: 2, last: 4 } as const;
 
-export class LogReader {
-  #pieces: Uint8Array[] = [];
+export class LevelLogReader {
+  #fragments: Uint8Array[] = [];
 
   /**
    * Yields the records that end in these blocks, and undefined for each block whose rest is unreadable.
@@ -27,23 +27,23 @@ export class LogReader {
       }
       const end = at + HEADER_BYTES + view.getUint16(at + LENGTH_AT, true);
       if (end > blocks.length || maskedChecksum(blocks.subarray(at + KIND_AT, end)) !== view.getUint32(at, true)) {
-        this.#pieces = [];
+        this.#fragments = [];
         at = blockEnd;
         yield undefined;
         continue;
       }
       const kind = view.getUint8(at + KIND_AT);
-      const piece = blocks.subarray(at + HEADER_BYTES, end);
+      const fragment = blocks.subarray(at + HEADER_BYTES, end);
       at = end;
-      if (kind === kinds.whole || kind === kinds.first) this.#pieces = [];
-      else if (this.#pieces.length === 0) continue;
-      this.#pieces.push(piece);
-      if (kind === kinds.whole || kind === kinds.last) yield Buffer.concat(this.#pieces.splice(0));
+      if (kind === kinds.whole || kind === kinds.first) this.#fragments = [];
+      else if (this.#fragments.length === 0) continue;
+      this.#fragments.push(fragment);
+      if (kind === kinds.whole || kind === kinds.last) yield Buffer.concat(this.#fragments.splice(0));
     }
   }
 }
 
 /** Skips damaged records. */
 export function* intactLogRecords(file: Uint8Array): Generator<Uint8Array> {
-  for (const record of new LogReader().read(file)) if (record !== undefined) yield record;
+  for (const record of new LevelLogReader().read(file)) if (record !== undefined) yield record;
 }

@@ -7,7 +7,7 @@ import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { errnoOf } from '../../errors.ts';
 import { FieldReader } from './level-fields.ts';
-import { LOG_BLOCK_BYTES, LogReader } from './level-log.ts';
+import { LevelLogReader, LOG_BLOCK_BYTES } from './level-log.ts';
 
 const manifestName = /^MANIFEST-\d+/;
 const BLOCKS_PER_READ = 8;
@@ -49,7 +49,7 @@ export async function tablesOf(directory: string): Promise<TableFile[]> {
 
 /** Visits the records before the first damaged one. It streams the file, which grows as long as LevelDB stays open. */
 async function readRecords(path: string, visit: (record: Uint8Array) => void): Promise<void> {
-  const reader = new LogReader();
+  const reader = new LevelLogReader();
   for await (const blocks of createReadStream(path, { highWaterMark: BLOCKS_PER_READ * LOG_BLOCK_BYTES })) {
     for (const record of reader.read(blocks)) {
       if (record === undefined) return;

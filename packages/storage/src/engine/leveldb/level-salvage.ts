@@ -9,7 +9,7 @@ import { viewOf } from '../../bytes/bytes.ts';
 import { errnoOf } from '../../errors.ts';
 import { isBlockKey } from '../block-keys.ts';
 import { lastEpochIn } from '../engine-book.ts';
-import { BOOK_KEY, batchOf, RESERVED_FROM, writeCheckpoint } from '../engine-markers.ts';
+import { batchOf, keyTableKey, RESERVED_FROM, writeCheckpoint } from '../engine-markers.ts';
 import { translateWrite } from '../level-failures.ts';
 import { VIEWS } from '../level-port.ts';
 import { DiskDatabase } from './disk-database.ts';
@@ -57,7 +57,7 @@ export async function copyReadableRecords(source: string, target: string, rootKe
       for (const put of puts) if (!isBlockKey(put.key)) metadata.push({ ...put, value: new Uint8Array(put.value) });
     }
     const copy = (await readMetadataCopy(source)).map((pair) => ({ ...pair, sequence: 0 }));
-    await write([...newestCheckpoint(metadata, copy, rootKey), ...newestBook([...metadata, ...copy])]);
+    await write([...newestCheckpoint(metadata, copy, rootKey), ...newestKeyTable([...metadata, ...copy])]);
     await writeCheckpoint(database, 0, 0);
   } catch (error) {
     throw translateWrite({ directory: target }, error);
@@ -78,9 +78,9 @@ function newestCheckpoint(metadata: readonly Put[], copy: readonly Put[], rootKe
   return puts.filter(({ key }) => Buffer.compare(key, RESERVED_FROM) < 0);
 }
 
-function newestBook(puts: readonly Put[]): Put[] {
-  const books = puts.filter(({ key }) => Buffer.compare(key, BOOK_KEY) === 0);
-  return books.sort((a, b) => lastEpochIn(a.value) - lastEpochIn(b.value) || a.sequence - b.sequence).slice(-1);
+function newestKeyTable(puts: readonly Put[]): Put[] {
+  const keyTables = puts.filter(({ key }) => Buffer.compare(key, keyTableKey) === 0);
+  return keyTables.sort((a, b) => lastEpochIn(a.value) - lastEpochIn(b.value) || a.sequence - b.sequence).slice(-1);
 }
 
 async function putsIn(directory: string, name: string): Promise<Put[]> {

@@ -19,7 +19,7 @@ const RESTART_INTERVAL = 16;
 /** Verifying this many bytes takes less than a millisecond. */
 const BYTES_PER_TURN = 524_288;
 
-interface BlockPlace {
+interface BlockHandle {
   readonly offset: number;
   readonly sizeBytes: number;
 }
@@ -38,12 +38,12 @@ export async function checkTable(directory: string, number: number, pause: () =>
 async function problemIn(table: Uint8Array, pause: () => Promise<void>): Promise<string | undefined> {
   try {
     const footer = new FieldReader(table, table.length - FOOTER_BYTES);
-    const top = [placeAt(footer), placeAt(footer)];
-    for (const place of top) checkBlock(table, place);
+    const top = [handleAt(footer), handleAt(footer)];
+    for (const handle of top) checkBlock(table, handle);
     let checkedBytes = 0;
-    for (const place of top.flatMap((block) => placesIn(table, block))) {
-      checkBlock(table, place);
-      checkedBytes += place.sizeBytes;
+    for (const handle of top.flatMap((block) => handlesIn(table, block))) {
+      checkBlock(table, handle);
+      checkedBytes += handle.sizeBytes;
       if (checkedBytes < BYTES_PER_TURN) continue;
       checkedBytes = 0;
       await pause();
@@ -55,12 +55,12 @@ async function problemIn(table: Uint8Array, pause: () => Promise<void>): Promise
   }
 }
 
-function placeAt(reader: FieldReader): BlockPlace {
+function handleAt(reader: FieldReader): BlockHandle {
   return { offset: reader.number(), sizeBytes: reader.number() };
 }
 
 /** @throws {RangeError} if the block is truncated or fails its checksum */
-function checkBlock(table: Uint8Array, block: BlockPlace): BlockPlace {
+function checkBlock(table: Uint8Array, block: BlockHandle): BlockHandle {
   const { offset, sizeBytes } = block;
   const end = offset + sizeBytes;
   if (end + TRAILER_BYTES > table.length) throw new RangeError(`invalid block at byte ${offset}`);
@@ -72,17 +72,17 @@ function checkBlock(table: Uint8Array, block: BlockPlace): BlockPlace {
 }
 
 /** The block handles listed in an index or metaindex block. */
-function placesIn(table: Uint8Array, block: BlockPlace): BlockPlace[] {
+function handlesIn(table: Uint8Array, block: BlockHandle): BlockHandle[] {
   const reader = new FieldReader(table, block.offset);
-  const places: BlockPlace[] = [];
+  const handles: BlockHandle[] = [];
   for (const end = entriesEndOf(table, block); reader.at < end; ) {
-    places.push(placeAt(new FieldReader(entryAt(reader, table).value)));
+    handles.push(handleAt(new FieldReader(entryAt(reader, table).value)));
   }
-  return places;
+  return handles;
 }
 
 /** The entries of a block are followed by the offsets of its restart points (u32), and by their number. */
-function entriesEndOf(table: Uint8Array, { offset, sizeBytes }: BlockPlace): number {
+function entriesEndOf(table: Uint8Array, { offset, sizeBytes }: BlockHandle): number {
   const end = offset + sizeBytes;
   return end - 4 - 4 * viewOf(table).getUint32(end - 4, true);
 }
@@ -109,18 +109,18 @@ export function* intactTableEntries(table: Uint8Array): Generator<EnginePair> {
   }
 }
 
-function indexedBlocks(table: Uint8Array): BlockPlace[] {
+function indexedBlocks(table: Uint8Array): BlockHandle[] {
   const footer = new FieldReader(table, table.length - FOOTER_BYTES);
-  const [_metaindex, index] = [placeAt(footer), placeAt(footer)];
-  return placesIn(table, checkBlock(table, index));
+  const [_metaindex, index] = [handleAt(footer), handleAt(footer)];
+  return handlesIn(table, checkBlock(table, index));
 }
 
 /**
  * Finds the data blocks without the index, up to the first that is damaged. It does not search beyond that one, because a
  * stored value could contain what looks like a block.
  */
-function leadingBlocks(table: Uint8Array): BlockPlace[] {
-  const blocks: BlockPlace[] = [];
+function leadingBlocks(table: Uint8Array): BlockHandle[] {
+  const blocks: BlockHandle[] = [];
   for (let offset = 0; ; ) {
     const block = unlessDamaged(() => dataBlockAt(table, offset));
     if (block === undefined) return blocks;
@@ -129,7 +129,7 @@ function leadingBlocks(table: Uint8Array): BlockPlace[] {
   }
 }
 
-function dataBlockAt(table: Uint8Array, offset: number): BlockPlace {
+function dataBlockAt(table: Uint8Array, offset: number): BlockHandle {
   const reader = new FieldReader(table, offset);
   let entries = 0;
   // The entries end at the first restart offset, which is 0. No entry begins with four zero bytes.

@@ -4,7 +4,7 @@ export interface ErrorDocument {
 }
 
 /** A failed request, with the node's error code, message and hint. */
-export class Refusal extends Error {
+export class ApiError extends Error {
   readonly code: string;
   /** May be empty. */
   readonly hint: string;
@@ -20,22 +20,22 @@ export class Refusal extends Error {
  * Sends a request to the node that served this page. Paths are relative, to work under a proxy's path prefix.
  * @throws {ApiError}
  */
-export async function ask(path: string, options: RequestInit = {}): Promise<Response> {
+export async function callApi(path: string, options: RequestInit = {}): Promise<Response> {
   const response = await fetch(path, options).catch(() => {
     options.signal?.throwIfAborted();
-    throw new Refusal({ code: 'UNREACHABLE', message: 'this node is not responding' });
+    throw new ApiError({ code: 'UNREACHABLE', message: 'this node is not responding' });
   });
   if (response.ok) return response;
   const { error } = (await response.json().catch(() => ({}))) as ErrorDocument;
-  throw new Refusal(
+  throw new ApiError(
     error ?? { code: 'INTERNAL', message: `unexpected response: HTTP ${response.status} ${response.statusText}` },
   );
 }
 
 /** Converts any error to a form that the page can display. */
-export function refusalOf(error: unknown): Refusal {
-  if (error instanceof Refusal) return error;
-  return new Refusal({ code: 'INTERNAL', message: error instanceof Error ? error.message : String(error) });
+export function apiErrorOf(error: unknown): ApiError {
+  if (error instanceof ApiError) return error;
+  return new ApiError({ code: 'INTERNAL', message: error instanceof Error ? error.message : String(error) });
 }
 
 /** After these errors, a write may have been applied although its response is missing. */
@@ -43,7 +43,7 @@ const unknownOutcomes = ['OUTCOME_UNKNOWN', 'TIMEOUT', 'UNREACHABLE', 'INTERNAL'
 
 /** Describes a failed write, such as `ann is not logged out: …`. */
 export function notDone(who: string, done: string, error: unknown): string {
-  const { code, message } = refusalOf(error);
+  const { code, message } = apiErrorOf(error);
   if (unknownOutcomes.includes(code)) return `${who} may or may not be ${done}: ${message}. Try again.`;
   return `${who} is not ${done}: ${message}`;
 }

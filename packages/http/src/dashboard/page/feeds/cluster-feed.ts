@@ -1,6 +1,6 @@
 import type { Overview } from '@holdfast/protocol';
 import { redraw } from '../markup/redraw.ts';
-import { ask, type Refusal, refusalOf } from './ask.ts';
+import { type ApiError, apiErrorOf, callApi } from './ask.ts';
 import { documents } from './documents.ts';
 
 const AGAIN_MS = 1_000;
@@ -11,11 +11,11 @@ const HIDDEN_EVERY_MS = 10_000;
 /** Holds the latest overview from the node, and the error if updates have stopped. */
 export class ClusterFeed {
   overview: Overview | undefined;
-  refusal: Refusal | undefined;
-  #toldAtMs = 0;
+  refusal: ApiError | undefined;
+  #updatedAtMs = 0;
 
   get ageMs(): number {
-    return performance.now() - this.#toldAtMs;
+    return performance.now() - this.#updatedAtMs;
   }
 
   get isOld(): boolean {
@@ -36,13 +36,13 @@ export class ClusterFeed {
       try {
         const signal = AbortSignal.any([turn.signal, AbortSignal.timeout(SILENT_MS_MAX)]);
         // Fetch one overview first, because a plain request reports the cause of a failure and the stream does not.
-        this.#take((await (await ask('v1/cluster', { signal })).json()) as Overview);
+        this.#take((await (await callApi('v1/cluster', { signal })).json()) as Overview);
         if (!document.hidden) {
-          for await (const told of documents<Overview>('v1/cluster/stream', SILENT_MS_MAX, turn.signal))
-            this.#take(told);
+          for await (const update of documents<Overview>('v1/cluster/stream', SILENT_MS_MAX, turn.signal))
+            this.#take(update);
         }
       } catch (error) {
-        if (!turn.signal.aborted) this.refusal = refusalOf(error);
+        if (!turn.signal.aborted) this.refusal = apiErrorOf(error);
       }
       redraw();
       await pause(document.hidden ? HIDDEN_EVERY_MS : AGAIN_MS, turn.signal);
@@ -53,7 +53,7 @@ export class ClusterFeed {
   #take(overview: Overview): void {
     this.overview = overview;
     this.refusal = undefined;
-    this.#toldAtMs = performance.now();
+    this.#updatedAtMs = performance.now();
     redraw();
   }
 }

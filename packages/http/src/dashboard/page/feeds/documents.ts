@@ -1,4 +1,4 @@
-import { ask, type ErrorDocument, Refusal } from './ask.ts';
+import { ApiError, callApi, type ErrorDocument } from './ask.ts';
 
 /**
  * Yields the JSON documents of a server-sent event stream. Unlike `EventSource`, it reports why a request failed.
@@ -10,19 +10,19 @@ export async function* documents<T>(
   path: string,
   silentMsMax: number,
   signal: AbortSignal,
-  onSign: () => void = () => {},
+  onActivity: () => void = () => {},
 ): AsyncGenerator<T> {
   const silence = new AbortController();
-  const fallSilent = () => silence.abort(new Refusal({ code: 'TIMEOUT', message: 'this node is not responding' }));
+  const fallSilent = () => silence.abort(new ApiError({ code: 'TIMEOUT', message: 'this node is not responding' }));
   let timer = setTimeout(fallSilent, silentMsMax);
   try {
-    const response = await ask(path, { signal: AbortSignal.any([signal, silence.signal]) });
+    const response = await callApi(path, { signal: AbortSignal.any([signal, silence.signal]) });
     const reader = response.body?.pipeThrough(new TextDecoderStream()).getReader();
     let rest = '';
     for (;;) {
       const { done = true, value = '' } = (await reader?.read().catch(broken(signal, silence.signal))) ?? {};
       if (done) return;
-      onSign();
+      onActivity();
       clearTimeout(timer);
       timer = setTimeout(fallSilent, silentMsMax);
       const lines = (rest + value).split(/\r?\n/);
@@ -42,13 +42,13 @@ export async function* documents<T>(
 /** @throws {ApiError} if the node ends the stream with an error document */
 function read<T>(text: string): T {
   const { error, ...document } = JSON.parse(text) as T & ErrorDocument;
-  if (error !== undefined) throw new Refusal(error);
+  if (error !== undefined) throw new ApiError(error);
   return document as T;
 }
 
 function broken(...signals: readonly AbortSignal[]): () => never {
   return () => {
     for (const signal of signals) signal.throwIfAborted();
-    throw new Refusal({ code: 'UNREACHABLE', message: 'this node is not responding' });
+    throw new ApiError({ code: 'UNREACHABLE', message: 'this node is not responding' });
   };
 }

@@ -1,5 +1,5 @@
 /** Calls to the session routes of the node's HTTP API. */
-import { ask, Refusal, refusalOf } from './ask.ts';
+import { ApiError, apiErrorOf, callApi } from './ask.ts';
 
 /** Times are ISO-8601. */
 interface Metadata {
@@ -38,14 +38,18 @@ export async function findSessions(conditions: URLSearchParams, cursor: string |
   query.delete('minSize');
   if (minSize !== null) query.set('sizeBytesMin', `${bytesIn(minSize)}`);
   if (cursor !== null) query.set('cursor', cursor);
-  return (await (await ask(`v1/sessions?${query}`)).json()) as SessionPage;
+  return (await (await callApi(`v1/sessions?${query}`)).json()) as SessionPage;
 }
 
 /** Parses a size in the format of the command line or of this page. @throws {ApiError} */
 function bytesIn(size: string): number {
   const [, amount, unit = ''] = /^\s*(\d+(?:\.\d+)?)\s*([kmg]?)(?:i?b)?\s*$/i.exec(size) ?? [];
   if (amount !== undefined) return Math.ceil(Number(amount) * 1_024 ** ['', 'k', 'm', 'g'].indexOf(unit.toLowerCase()));
-  throw new Refusal({ code: 'VALIDATION', message: `"${size}" is not a size`, hint: 'write it as 2000, 500k or 1.5M' });
+  throw new ApiError({
+    code: 'VALIDATION',
+    message: `"${size}" is not a size`,
+    hint: 'write it as 2000, 500k or 1.5M',
+  });
 }
 
 /**
@@ -74,20 +78,20 @@ export function readMembers(id: string, offset: number): Promise<MemberPage> {
 
 async function read<T>(id: string, part: string, query = ''): Promise<T & { readonly isStale: boolean }> {
   try {
-    return { ...((await (await ask(pathOf(id, part) + query)).json()) as T), isStale: false };
+    return { ...((await (await callApi(pathOf(id, part) + query)).json()) as T), isStale: false };
   } catch (error) {
-    if (refusalOf(error).code === 'NOT_FOUND') throw error;
-    return { ...((await (await ask(`${pathOf(id, part)}${query}&stale`)).json()) as T), isStale: true };
+    if (apiErrorOf(error).code === 'NOT_FOUND') throw error;
+    return { ...((await (await callApi(`${pathOf(id, part)}${query}&stale`)).json()) as T), isStale: true };
   }
 }
 
 export async function deleteSession(id: string): Promise<void> {
-  await ask(pathOf(id), { method: 'DELETE' });
+  await callApi(pathOf(id), { method: 'DELETE' });
 }
 
 /** Resolves to how many sessions the user had. */
 export async function logOut(user: string): Promise<number> {
-  const response = await ask(`v1/sessions?${new URLSearchParams({ user })}`, { method: 'DELETE' });
+  const response = await callApi(`v1/sessions?${new URLSearchParams({ user })}`, { method: 'DELETE' });
   return ((await response.json()) as { readonly deleted: number }).deleted;
 }
 

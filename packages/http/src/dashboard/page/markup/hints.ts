@@ -8,18 +8,18 @@ export function showHints(box: HTMLElement): void {
   const hide = () => {
     box.hidden = true;
   };
-  const tell = ({ target }: Event) => {
+  const update = ({ target }: Event) => {
     const pointed = target instanceof Element ? target.closest<HTMLElement>('[data-hint]') : null;
-    const told = pointed ?? document.querySelector<HTMLElement>('[data-hint]:focus-visible');
-    if (told !== dismissed) dismissed = null;
-    if (told === null || told === dismissed) return hide();
-    shown = told;
-    box.textContent = told.dataset.hint ?? '';
+    const anchor = pointed ?? document.querySelector<HTMLElement>('[data-hint]:focus-visible');
+    if (anchor !== dismissed) dismissed = null;
+    if (anchor === null || anchor === dismissed) return hide();
+    shown = anchor;
+    box.textContent = anchor.dataset.hint ?? '';
     box.hidden = false;
-    placeBeside(told, box);
+    placeBeside(anchor, box);
   };
-  document.addEventListener('pointerover', tell);
-  document.addEventListener('focusin', tell);
+  document.addEventListener('pointerover', update);
+  document.addEventListener('focusin', update);
   document.addEventListener('focusout', hide);
   // The browser scrolls an element into view after focusing it, so the tooltip must follow.
   addEventListener('scroll', () => shown !== null && placeBeside(shown, box), { capture: true, passive: true });
@@ -30,10 +30,10 @@ export function showHints(box: HTMLElement): void {
   });
 }
 
-function placeBeside(told: HTMLElement, box: HTMLElement): void {
-  const { left, top, bottom, width } = told.getBoundingClientRect();
+function placeBeside(anchor: HTMLElement, box: HTMLElement): void {
+  const { left, top, bottom, width } = anchor.getBoundingClientRect();
   const middle = left + width / 2 - box.offsetWidth / 2;
-  const isRoomAbove = top > box.offsetHeight + GAP_PX;
+  const fitsAbove = top > box.offsetHeight + GAP_PX;
   box.style.left = `${Math.max(GAP_PX, Math.min(middle, innerWidth - box.offsetWidth - GAP_PX))}px`;
-  box.style.top = `${isRoomAbove ? top - box.offsetHeight - GAP_PX : bottom + GAP_PX}px`;
+  box.style.top = `${fitsAbove ? top - box.offsetHeight - GAP_PX : bottom + GAP_PX}px`;
 }

@@ -2,7 +2,7 @@
 
 type Attribute = string | number | boolean | null | undefined | ((event: never) => void);
 
-export interface Piece {
+export interface VNode {
   readonly tag: string;
   /** A `key` identifies a node among its siblings, so it keeps its DOM element when others are inserted before it. */
   readonly attributes: Readonly<Record<string, Attribute>>;
@@ -10,12 +10,12 @@ export interface Piece {
 }
 
 /** Null and false show nothing. */
-export type Child = Piece | string | null | false;
+export type Child = VNode | string | null | false;
 
-export function piece(tag: string, attributes: Piece['attributes'] = {}, ...children: readonly Child[]): Piece {
+export function vnode(tag: string, attributes: VNode['attributes'] = {}, ...children: readonly Child[]): VNode {
   return { tag, attributes, children };
 }
 
-export function button(label: string, onclick: (event: Event) => unknown, attributes?: Piece['attributes']): Piece {
-  return piece('button', { type: 'button', ...attributes, onclick }, label);
+export function button(label: string, onclick: (event: Event) => unknown, attributes?: VNode['attributes']): VNode {
+  return vnode('button', { type: 'button', ...attributes, onclick }, label);
 }

@@ -1,8 +1,8 @@
-import type { Child, Piece } from './piece.ts';
+import type { Child, VNode } from './piece.ts';
 
 const svgTags = new Set(['svg', 'path', 'circle', 'line']);
 /** The virtual node that each element last rendered. */
-const shown = new WeakMap<Element, Piece>();
+const shown = new WeakMap<Element, VNode>();
 
 /**
  * Updates an element's children to match the virtual nodes. Unchanged DOM nodes are kept, so focus, selection and
@@ -34,16 +34,16 @@ function textFrom(node: ChildNode | null, text: string): ChildNode {
   return node;
 }
 
-function elementFrom(next: ChildNode | null, piece: Piece, keyed: Map<unknown, Element>): Element {
-  const { key } = piece.attributes;
+function elementFrom(next: ChildNode | null, vnode: VNode, keyed: Map<unknown, Element>): Element {
+  const { key } = vnode.attributes;
   const there = key === undefined ? next : keyed.get(key);
   keyed.delete(key);
   const before = there instanceof Element ? shown.get(there) : undefined;
-  const fits = there instanceof Element && before?.tag === piece.tag && before.attributes.key === key;
-  const element = fits ? there : create(piece.tag);
-  setAttributes(element, piece.attributes, fits ? before?.attributes : undefined);
-  shown.set(element, piece);
-  show(element, piece.children);
+  const fits = there instanceof Element && before?.tag === vnode.tag && before.attributes.key === key;
+  const element = fits ? there : create(vnode.tag);
+  setAttributes(element, vnode.attributes, fits ? before?.attributes : undefined);
+  shown.set(element, vnode);
+  show(element, vnode.children);
   return element;
 }
 
@@ -51,7 +51,7 @@ function create(tag: string): Element {
   return svgTags.has(tag) ? document.createElementNS('http://www.w3.org/2000/svg', tag) : document.createElement(tag);
 }
 
-function setAttributes(element: Element, now: Piece['attributes'], before: Piece['attributes'] = {}): void {
+function setAttributes(element: Element, now: VNode['attributes'], before: VNode['attributes'] = {}): void {
   for (const name of new Set([...Object.keys(before), ...Object.keys(now)])) {
     const value = now[name];
     if (name === 'key' || value === before[name]) continue;

@@ -1,9 +1,9 @@
 import type { NodeOverview, OffsiteBackup } from '@holdfast/protocol';
 import { duration, exactTime } from '../markup/figures.ts';
-import { type Piece, piece } from '../markup/piece.ts';
+import { type VNode, vnode } from '../markup/piece.ts';
 import { command } from '../parts/command.ts';
 import { unknown } from '../parts/exact.ts';
-import { happened } from '../parts/happened.ts';
+import { eventList } from '../parts/happened.ts';
 import { panel } from '../parts/panel.ts';
 import { type Row, table } from '../parts/table.ts';
 import type { Page } from './page.ts';
@@ -23,7 +23,7 @@ const commands = [
 export const backupsPage: Page = {
   title: 'Backups',
   draw: ({ overview, nowMs }) => [
-    piece('h1', { tabindex: -1 }, 'Backups'),
+    vnode('h1', { tabindex: -1 }, 'Backups'),
     overview !== undefined && panel('Off-site backup', offsite(overview.offsiteBackup, nowMs)),
     overview !== undefined &&
       panel(
@@ -37,31 +37,31 @@ export const backupsPage: Page = {
     overview !== undefined &&
       panel(
         'Backup history',
-        happened(
+        eventList(
           overview.happened.filter(({ kind }) => kind === 'backup'),
           nowMs,
         ),
       ),
     panel(
       'Commands',
-      piece(
+      vnode(
         'dl',
         { class: 'commands' },
-        ...commands.flatMap(([what, text]) => [piece('dt', {}, what), piece('dd', {}, command(text))]),
+        ...commands.flatMap(([what, text]) => [vnode('dt', {}, what), vnode('dd', {}, command(text))]),
       ),
     ),
   ],
 };
 
-function offsite(backup: OffsiteBackup | null | undefined, nowMs: number): Piece {
-  if (!backup) return piece('p', {}, 'No off-site job has reported since the cluster started.');
+function offsite(backup: OffsiteBackup | null | undefined, nowMs: number): VNode {
+  if (!backup) return vnode('p', {}, 'No off-site job has reported since the cluster started.');
   const { copiedAtMs, problem, staleAfterMs } = backup;
-  return piece(
+  return vnode(
     'p',
     {},
     copiedAtMs === null ? 'No copy was reported.' : `The last copy is ${duration(nowMs - copiedAtMs)} old.`,
-    nowMs - (copiedAtMs ?? nowMs) > staleAfterMs && piece('strong', { class: 'alarm' }, ' The next is overdue.'),
-    problem !== null && piece('strong', { class: 'alarm' }, ` The last run failed: ${problem}.`),
+    nowMs - (copiedAtMs ?? nowMs) > staleAfterMs && vnode('strong', { class: 'alarm' }, ' The next is overdue.'),
+    problem !== null && vnode('strong', { class: 'alarm' }, ` The last run failed: ${problem}.`),
   );
 }
 
@@ -79,7 +79,7 @@ function rowOf({ name, address, backupAtMs, backupProblem }: NodeOverview, nowMs
             ? backupAtMs === null
               ? unknown
               : 'none'
-            : piece('strong', { class: 'alarm' }, backupProblem),
+            : vnode('strong', { class: 'alarm' }, backupProblem),
       },
     ],
   };

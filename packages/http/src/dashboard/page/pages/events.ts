@@ -1,8 +1,8 @@
-import { type Refusal, refusalOf } from '../feeds/ask.ts';
+import { type ApiError, apiErrorOf } from '../feeds/ask.ts';
 import { documents } from '../feeds/documents.ts';
 import type { SessionEvent } from '../feeds/sessions.ts';
 import { exactTime, time } from '../markup/figures.ts';
-import { button, piece } from '../markup/piece.ts';
+import { button, vnode } from '../markup/piece.ts';
 import { redraw } from '../markup/redraw.ts';
 import { refused } from '../parts/refused.ts';
 import { searchForm } from '../parts/search-form.ts';
@@ -19,14 +19,14 @@ const columns = [
   { name: 'Event' },
   { name: 'Session' },
   { name: 'User' },
-  { name: 'Revision', isFigure: true },
+  { name: 'Revision', isNumeric: true },
 ];
 
 /** Shows live events of the sessions that match the filters. After an interruption, it resumes at the last event. */
 export function eventsPage(conditions: URLSearchParams): Page {
   const end = new AbortController();
   let events: readonly SessionEvent[] = [];
-  let refusal: Refusal | undefined;
+  let refusal: ApiError | undefined;
   let isPaused = false;
   let from: string | undefined;
 
@@ -48,7 +48,7 @@ export function eventsPage(conditions: URLSearchParams): Page {
           if (!isPaused) redraw();
         }
       } catch (error) {
-        refusal = refusalOf(error);
+        refusal = apiErrorOf(error);
         // The missed events are no longer retained, so continue with new ones.
         if (refusal.code === 'COMPACTED') from = undefined;
       }
@@ -65,18 +65,18 @@ export function eventsPage(conditions: URLSearchParams): Page {
     draw: ({ nowMs }) => {
       if (!isPaused) shown = events;
       return [
-        piece('h1', { tabindex: -1 }, 'Events'),
+        vnode('h1', { tabindex: -1 }, 'Events'),
         searchForm('events', ['user', 'prefix'], conditions),
-        piece(
+        vnode(
           'div',
           { class: 'above' },
-          piece('p', {}, 'Live session changes, newest first. TTL refreshes are not shown.'),
+          vnode('p', {}, 'Live session changes, newest first. TTL refreshes are not shown.'),
           button('Pause', togglePause, { 'aria-pressed': `${isPaused}` }),
         ),
         refusal !== undefined && refused(refusal),
         shown.length === 0
-          ? piece('p', { role: 'status' }, 'No events yet.')
-          : piece(
+          ? vnode('p', { role: 'status' }, 'No events yet.')
+          : vnode(
               'section',
               { class: 'panel' },
               table(
@@ -97,8 +97,8 @@ function rowOf({ type, id, next, time: at, metadata }: SessionEvent, nowMs: numb
     cells: [
       { shown: time(Date.parse(at), nowMs), hint: exactTime(Date.parse(at)) },
       { shown: type },
-      { shown: piece('a', { class: 'id', href: sessionAddress(id) }, id) },
-      { shown: user === null ? '' : piece('a', { href: listAddress({ user }) }, user) },
+      { shown: vnode('a', { class: 'id', href: sessionAddress(id) }, id) },
+      { shown: user === null ? '' : vnode('a', { href: listAddress({ user }) }, user) },
       { shown: String(revision) },
     ],
   };

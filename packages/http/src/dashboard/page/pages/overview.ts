@@ -1,10 +1,10 @@
 import type { NodeOverview, Overview } from '@holdfast/protocol';
 import { bytes, count, many, millis, rate } from '../markup/figures.ts';
-import { type Child, piece } from '../markup/piece.ts';
+import { type Child, vnode } from '../markup/piece.ts';
 import { chart, rangeChoice } from '../parts/chart.ts';
 import { checks } from '../parts/checks.ts';
 import { unknown } from '../parts/exact.ts';
-import { happened } from '../parts/happened.ts';
+import { eventList } from '../parts/happened.ts';
 import { nodes } from '../parts/nodes.ts';
 import { panel } from '../parts/panel.ts';
 import { clientTraffic, tokenTraffic } from '../parts/traffic.ts';
@@ -17,20 +17,20 @@ export const overviewPage: Page = {
     if (overview === undefined) return [];
     return [
       panel('Nodes', nodes(overview, nowMs)),
-      panel('Cluster events', happened(overview.happened, nowMs)),
+      panel('Cluster events', eventList(overview.happened, nowMs)),
       rangeChoice(),
-      piece('div', { class: 'numbers' }, ...charts(overview)),
-      piece(
+      vnode('div', { class: 'numbers' }, ...charts(overview)),
+      vnode(
         'div',
         { class: 'columns' },
         panel('Traffic by token, last minute', tokenTraffic(overview.tokens ?? [])),
         panel('Busiest clients, last minute', clientTraffic(overview.clients ?? [])),
       ),
-      piece(
+      vnode(
         'div',
         { class: 'columns' },
-        piece('div', {}, overview.checks !== undefined && panel('Health checks', checks(overview.checks))),
-        piece(
+        vnode('div', {}, overview.checks !== undefined && panel('Health checks', checks(overview.checks))),
+        vnode(
           'div',
           {},
           panel('Median write latency by phase, last minute', writeParts(overview.writeParts)),
@@ -74,7 +74,7 @@ function charts({ sessions, sessionBytes, nodes, history, atMs, happened: events
 }
 
 function big(value: Child, beside: Child): Child {
-  return piece('p', { class: 'big' }, piece('strong', {}, value), ' ', piece('span', {}, beside));
+  return vnode('p', { class: 'big' }, vnode('strong', {}, value), ' ', vnode('span', {}, beside));
 }
 
 function sum(values: readonly number[]): number {
@@ -94,26 +94,26 @@ function redisListeners(nodes: readonly NodeOverview[]): Child {
   const rows = nodes.flatMap(({ name, redis, redisClients }) => {
     if (typeof redis !== 'string') return [];
     const clients = typeof redisClients === 'number' && `, ${many(redisClients, 'connection')}`;
-    return [piece('dt', {}, name), piece('dd', {}, piece('code', {}, redis), clients)];
+    return [vnode('dt', {}, name), vnode('dd', {}, vnode('code', {}, redis), clients)];
   });
-  return rows.length > 0 && panel('Redis listeners', piece('dl', { class: 'details' }, ...rows));
+  return rows.length > 0 && panel('Redis listeners', vnode('dl', { class: 'details' }, ...rows));
 }
 
 function writeParts(parts: Overview['writeParts']): Child {
-  if (parts.length === 0) return piece('p', {}, 'No data: the leader has received no recent writes from clients.');
+  if (parts.length === 0) return vnode('p', {}, 'No data: the leader has received no recent writes from clients.');
   const longest = Math.max(...parts.map(({ medianMs }) => medianMs));
-  return piece(
+  return vnode(
     'dl',
     { class: 'bars' },
     ...parts.flatMap(({ name, medianMs }) => [
-      piece('dt', {}, name),
-      piece(
+      vnode('dt', {}, name),
+      vnode(
         'dd',
         {},
-        piece(
+        vnode(
           'svg',
           { 'aria-hidden': 'true' },
-          piece('line', { x1: 0, x2: `${(medianMs / longest) * 100}%`, y1: '50%', y2: '50%' }),
+          vnode('line', { x1: 0, x2: `${(medianMs / longest) * 100}%`, y1: '50%', y2: '50%' }),
         ),
         millis(medianMs),
       ),

@@ -1,13 +1,13 @@
-import { type Refusal, refusalOf } from '../feeds/ask.ts';
+import { type ApiError, apiErrorOf } from '../feeds/ask.ts';
 import { deleteSession, type MemberPage, readData, readMembers, readMetadata } from '../feeds/sessions.ts';
 import { bytes, duration, exactTime, many } from '../markup/figures.ts';
 import { notice } from '../markup/notice.ts';
-import { button, type Child, piece } from '../markup/piece.ts';
+import { button, type Child, vnode } from '../markup/piece.ts';
 import { redraw } from '../markup/redraw.ts';
 import { logOutButton } from '../parts/log-out.ts';
 import { members } from '../parts/members.ts';
 import { panel } from '../parts/panel.ts';
-import { question } from '../parts/question.ts';
+import { confirmDialog } from '../parts/question.ts';
 import { refused } from '../parts/refused.ts';
 import { tags } from '../parts/tags.ts';
 import { listAddress } from './address.ts';
@@ -19,7 +19,7 @@ type Known = Awaited<ReturnType<typeof readMetadata>>;
 export function sessionPage(id: string): Page {
   let known: Known | undefined;
   let data: Child | undefined;
-  let refusal: Refusal | undefined;
+  let refusal: ApiError | undefined;
 
   /** Runs an action, then redraws with its result or error. */
   const attempt = async (act: () => Promise<void>) => {
@@ -27,7 +27,7 @@ export function sessionPage(id: string): Page {
       await act();
       refusal = undefined;
     } catch (error) {
-      refusal = refusalOf(error);
+      refusal = apiErrorOf(error);
     }
     redraw();
   };
@@ -43,7 +43,7 @@ export function sessionPage(id: string): Page {
       data =
         first !== undefined && needsTable(first)
           ? members(first, [0], showPage)
-          : piece('pre', { tabindex: 0 }, JSON.stringify(await readData(id), null, 2));
+          : vnode('pre', { tabindex: 0 }, JSON.stringify(await readData(id), null, 2));
     });
   const showPage = (offsets: readonly number[]): Promise<void> =>
     attempt(async () => {
@@ -51,7 +51,7 @@ export function sessionPage(id: string): Page {
     });
   const remove = async () => {
     const text = 'Its user will be logged out and its data deleted. This cannot be undone.';
-    if (!(await question({ title: 'Delete this session?', text, yes: 'Delete' }))) return;
+    if (!(await confirmDialog({ title: 'Delete this session?', text, yes: 'Delete' }))) return;
     await attempt(async () => {
       await deleteSession(id);
       notice('Session deleted.');
@@ -64,11 +64,11 @@ export function sessionPage(id: string): Page {
   return {
     title: `Session ${id}`,
     draw: ({ nowMs }) => [
-      piece('p', { class: 'path' }, piece('a', { href: '#/sessions' }, 'Sessions')),
-      piece('h1', { tabindex: -1, class: 'id' }, id),
+      vnode('p', { class: 'path' }, vnode('a', { href: '#/sessions' }, 'Sessions')),
+      vnode('h1', { tabindex: -1, class: 'id' }, id),
       refusal !== undefined && refused(refusal),
       known?.isStale === true &&
-        piece('p', { role: 'status' }, 'No quorum: showing the local copy, which may be stale.'),
+        vnode('p', { role: 'status' }, 'No quorum: showing the local copy, which may be stale.'),
       known !== undefined && panel('Metadata', details(known, nowMs)),
       known !== undefined && panel('Data', data ?? concealed(reveal)),
       known !== undefined && actions(known.metadata.user, remove, load),
@@ -82,16 +82,16 @@ function needsTable({ type, nextOffset }: MemberPage): boolean {
 }
 
 function concealed(reveal: () => unknown): Child {
-  return piece(
+  return vnode(
     'div',
     { class: 'above' },
-    piece('p', {}, 'Session data may be sensitive. Viewing it can count as an access.'),
+    vnode('p', {}, 'Session data may be sensitive. Viewing it can count as an access.'),
     button('Show data', reveal),
   );
 }
 
 function actions(user: string | null, remove: () => unknown, load: () => unknown): Child {
-  return piece(
+  return vnode(
     'div',
     { class: 'buttons' },
     button('Delete this session', remove, { class: 'danger' }),
@@ -102,7 +102,7 @@ function actions(user: string | null, remove: () => unknown, load: () => unknown
 function details({ metadata }: Known, nowMs: number): Child {
   const { createdAt, lastAccessedAt, expiresAt, ttlMs, lifetimeMs, sizeBytes, accessCount, revision, user } = metadata;
   const rows: readonly (readonly [string, Child])[] = [
-    ['User', user === null ? 'none' : piece('a', { href: listAddress({ user }) }, user)],
+    ['User', user === null ? 'none' : vnode('a', { href: listAddress({ user }) }, user)],
     ['Tags', metadata.tags.length === 0 ? 'none' : tags(metadata.tags)],
     ['Created', when(createdAt, nowMs)],
     ['Last access', when(lastAccessedAt, nowMs)],
@@ -112,12 +112,12 @@ function details({ metadata }: Known, nowMs: number): Child {
     ['Size', `${bytes(sizeBytes)}, read ${many(accessCount, 'time')}`],
     ['Revision', String(revision)],
   ];
-  const lines = rows.flatMap(([name, value]) => [piece('dt', {}, name), piece('dd', {}, value)]);
-  return piece('dl', { class: 'details' }, ...lines);
+  const lines = rows.flatMap(([name, value]) => [vnode('dt', {}, name), vnode('dd', {}, value)]);
+  return vnode('dl', { class: 'details' }, ...lines);
 }
 
 function when(time: string, nowMs: number): Child {
   const atMs = Date.parse(time);
   const near = atMs > nowMs ? `in ${duration(atMs - nowMs)}` : `${duration(nowMs - atMs)} ago`;
-  return piece('span', {}, `${near} `, piece('span', { class: 'below' }, exactTime(atMs)));
+  return vnode('span', {}, `${near} `, vnode('span', { class: 'below' }, exactTime(atMs)));
 }

@@ -1,7 +1,7 @@
-import { type Refusal, refusalOf } from '../feeds/ask.ts';
+import { type ApiError, apiErrorOf } from '../feeds/ask.ts';
 import { findSessions, type SessionItem, type SessionPage } from '../feeds/sessions.ts';
 import { bytes, count, duration, exactTime, many } from '../markup/figures.ts';
-import { button, piece } from '../markup/piece.ts';
+import { button, vnode } from '../markup/piece.ts';
 import { redraw } from '../markup/redraw.ts';
 import { logOutButton } from '../parts/log-out.ts';
 import { refused } from '../parts/refused.ts';
@@ -15,20 +15,20 @@ const columns = [
   { name: 'ID' },
   { name: 'User' },
   { name: 'Tags' },
-  { name: 'Size', isFigure: true },
-  { name: 'Last access', isFigure: true },
-  { name: 'Expires', isFigure: true },
+  { name: 'Size', isNumeric: true },
+  { name: 'Last access', isNumeric: true },
+  { name: 'Expires', isNumeric: true },
 ];
 
 /** Lists the sessions that match all filters in the URL. */
 export function sessionsPage(conditions: URLSearchParams): Page {
   let items: readonly SessionItem[] = [];
   let cursor: SessionPage['cursor'] = null;
-  let refusal: Refusal | undefined;
-  let isAsking = false;
+  let refusal: ApiError | undefined;
+  let isLoading = false;
 
   const load = async (from: SessionPage['cursor']) => {
-    isAsking = true;
+    isLoading = true;
     redraw();
     try {
       const page = await findSessions(conditions, from);
@@ -36,9 +36,9 @@ export function sessionsPage(conditions: URLSearchParams): Page {
       ({ cursor } = page);
       refusal = undefined;
     } catch (error) {
-      refusal = refusalOf(error);
+      refusal = apiErrorOf(error);
     }
-    isAsking = false;
+    isLoading = false;
     redraw();
   };
   void load(null);
@@ -47,25 +47,25 @@ export function sessionsPage(conditions: URLSearchParams): Page {
   return {
     title: 'Sessions',
     draw: ({ nowMs }) => [
-      piece('h1', { tabindex: -1 }, 'Sessions'),
+      vnode('h1', { tabindex: -1 }, 'Sessions'),
       searchForm('sessions', ['user', 'prefix', 'tag', 'minSize', 'shard'], conditions),
       refusal !== undefined && refused(refusal),
       // Listing needs a quorum, but one session can be read from the local copy by its ID.
       refusal !== undefined &&
         prefix !== null &&
-        piece('a', { href: sessionAddress(prefix) }, `View the local copy of ${prefix}`),
-      piece(
+        vnode('a', { href: sessionAddress(prefix) }, `View the local copy of ${prefix}`),
+      vnode(
         'div',
         { class: 'above' },
-        piece(
+        vnode(
           'p',
           { role: 'status' },
-          isAsking ? 'Searching…' : refusal === undefined ? found(items.length, cursor) : '',
+          isLoading ? 'Searching…' : refusal === undefined ? found(items.length, cursor) : '',
         ),
         user !== null && items.length > 0 && logOutButton(user, () => load(null)),
       ),
       items.length > 0 &&
-        piece(
+        vnode(
           'section',
           { class: 'panel' },
           table(
@@ -74,7 +74,7 @@ export function sessionsPage(conditions: URLSearchParams): Page {
             items.map((item) => rowOf(item, nowMs)),
           ),
         ),
-      cursor !== null && button('Show more', () => load(cursor), { disabled: isAsking }),
+      cursor !== null && button('Show more', () => load(cursor), { disabled: isLoading }),
     ],
   };
 }
@@ -90,8 +90,8 @@ function rowOf({ id, metadata }: SessionItem, nowMs: number): Row {
   return {
     key: id,
     cells: [
-      { shown: piece('a', { class: 'id', href: sessionAddress(id) }, id) },
-      { shown: user === null ? '' : piece('a', { href: listAddress({ user }) }, user) },
+      { shown: vnode('a', { class: 'id', href: sessionAddress(id) }, id) },
+      { shown: user === null ? '' : vnode('a', { href: listAddress({ user }) }, user) },
       { shown: tags(metadata.tags) },
       { shown: bytes(sizeBytes), hint: `${count(sizeBytes)} bytes` },
       { shown: `${duration(nowMs - accessedMs)} ago`, hint: exactTime(accessedMs) },

@@ -1,7 +1,7 @@
 import type { SlowEntry, SlowLogPage, SlowPhases, SlowReason } from '@holdfast/protocol';
-import { ask, type Refusal, refusalOf } from '../feeds/ask.ts';
+import { type ApiError, apiErrorOf, callApi } from '../feeds/ask.ts';
 import { bytes, count, exactTime, millis, time } from '../markup/figures.ts';
-import { button, type Child, piece } from '../markup/piece.ts';
+import { button, type Child, vnode } from '../markup/piece.ts';
 import { redraw } from '../markup/redraw.ts';
 import { panel } from '../parts/panel.ts';
 import { refused } from '../parts/refused.ts';
@@ -21,7 +21,7 @@ const sections: readonly (readonly [SlowReason, title: string, meaning: string])
 
 const columns = [
   ...['Time', 'Operation', 'Key', 'Client', 'Outcome', 'Spent on'].map((name) => ({ name })),
-  ...['Size', 'Duration'].map((name) => ({ name, isFigure: true })),
+  ...['Size', 'Duration'].map((name) => ({ name, isNumeric: true })),
 ];
 
 const phaseNames: Readonly<Record<keyof SlowPhases, string>> = {
@@ -34,7 +34,7 @@ const phaseNames: Readonly<Record<keyof SlowPhases, string>> = {
 /** The slow log of all nodes. It does not refresh by itself, so that an entry stays in place while it is read. */
 export function slowLogPage(conditions: URLSearchParams): Page {
   let page: SlowLogPage | undefined;
-  let refusal: Refusal | undefined;
+  let refusal: ApiError | undefined;
   let limit = FIRST_LIMIT;
 
   const load = async (nextLimit: number) => {
@@ -42,10 +42,10 @@ export function slowLogPage(conditions: URLSearchParams): Page {
     const query = new URLSearchParams(conditions);
     query.set('limit', `${limit}`);
     try {
-      page = (await (await ask(`v1/slowlog?${query}`)).json()) as SlowLogPage;
+      page = (await (await callApi(`v1/slowlog?${query}`)).json()) as SlowLogPage;
       refusal = undefined;
     } catch (error) {
-      refusal = refusalOf(error);
+      refusal = apiErrorOf(error);
     }
     redraw();
   };
@@ -54,19 +54,19 @@ export function slowLogPage(conditions: URLSearchParams): Page {
   return {
     title: 'Slow log',
     draw: ({ nowMs }) => [
-      piece('h1', { tabindex: -1 }, 'Slow log'),
+      vnode('h1', { tabindex: -1 }, 'Slow log'),
       searchForm('slowlog', ['token'], conditions),
       refusal !== undefined && refused(refusal),
-      piece(
+      vnode(
         'div',
         { class: 'above' },
-        piece('p', { role: 'status' }, page === undefined ? '' : statusOf(page)),
+        vnode('p', { role: 'status' }, page === undefined ? '' : statusOf(page)),
         button('Refresh', () => load(limit)),
       ),
       ...sections.map(([reason, title, meaning]) => {
         const rows = page?.entries.filter((entry) => entry.reason === reason).map((entry) => rowOf(entry, nowMs));
-        const body = rows?.length === 0 ? piece('p', {}, 'None.') : rows !== undefined && table(title, columns, rows);
-        return panel(title, piece('p', { class: 'below' }, meaning), piece('div', { class: 'slow' }, body));
+        const body = rows?.length === 0 ? vnode('p', {}, 'None.') : rows !== undefined && table(title, columns, rows);
+        return panel(title, vnode('p', { class: 'below' }, meaning), vnode('div', { class: 'slow' }, body));
       }),
       page !== undefined && page.total > page.entries.length && button('Show more', () => load(4 * limit)),
     ],
@@ -91,7 +91,7 @@ function rowOf(entry: SlowEntry, nowMs: number): Row {
       },
       { shown: keyOf(entry), below: database === 0 ? undefined : `database ${database}` },
       { shown: tokenLink(entry.token), below: entry.address },
-      { shown: outcome === 'ok' ? outcome : piece('strong', { class: 'alarm' }, outcome) },
+      { shown: outcome === 'ok' ? outcome : vnode('strong', { class: 'alarm' }, outcome) },
       spentOn(entry),
       { shown: bytes(sizeBytes), hint: `${count(sizeBytes)} bytes` },
       { shown: millis(durationMs) },
@@ -102,9 +102,9 @@ function rowOf(entry: SlowEntry, nowMs: number): Row {
 /** The key of a large request links to a search for large sessions with that prefix. */
 function keyOf({ key, reason, database, sizeBytes }: SlowEntry): Child {
   if (key === null) return '';
-  if (reason !== 'size' || database !== 0) return piece('code', {}, key);
+  if (reason !== 'size' || database !== 0) return vnode('code', {}, key);
   const href = listAddress({ prefix: key.slice(0, -1), minSize: `${Math.floor(sizeBytes / 4_096)}k` });
-  return piece('a', { href }, piece('code', {}, key));
+  return vnode('a', { href }, vnode('code', {}, key));
 }
 
 function spentOn({ phases, durationMs }: SlowEntry): Row['cells'][number] {

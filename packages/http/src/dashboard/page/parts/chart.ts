@@ -1,13 +1,13 @@
-import type { Happening } from '@holdfast/protocol';
+import type { ClusterEvent } from '@holdfast/protocol';
 import { time } from '../markup/figures.ts';
-import { button, type Child, piece } from '../markup/piece.ts';
+import { button, type Child, vnode } from '../markup/piece.ts';
 import { redraw } from '../markup/redraw.ts';
 
 const WIDTH = 240;
 const HEIGHT = 40;
 
 /** The index of each chart's selected sample, by chart name. */
-const looked = new Map<string, number>();
+const selected = new Map<string, number>();
 
 /** The time ranges on offer. A node keeps ten minutes of history. */
 const rangesMinutes = [1, 5, 10];
@@ -18,14 +18,14 @@ export function rangeChoice(): Child {
   const choice = (minutes: number) => {
     const onclick = () => {
       rangeMinutes = minutes;
-      looked.clear();
+      selected.clear();
       redraw();
     };
     return button(`${minutes} min`, onclick, { 'aria-pressed': `${minutes === rangeMinutes}` });
   };
   const attributes = { class: 'buttons range', role: 'group', 'aria-label': 'Time range' };
-  const legend = piece('span', { class: 'legend' }, 'Leader election');
-  return piece('div', attributes, legend, 'Time range', ...rangesMinutes.map(choice));
+  const legend = vnode('span', { class: 'legend' }, 'Leader election');
+  return vnode('div', attributes, legend, 'Time range', ...rangesMinutes.map(choice));
 }
 
 interface Samples {
@@ -33,7 +33,7 @@ interface Samples {
   readonly everyMs: number;
   /** The time of the last sample. */
   readonly endMs: number;
-  readonly elections: readonly Happening[];
+  readonly elections: readonly ClusterEvent[];
   readonly write: (value: number) => string;
   /** The caption while no sample is selected. Default: the peak value. */
   readonly note?: string | undefined;
@@ -46,21 +46,21 @@ export function chart(name: string, { values: all, everyMs, endMs, elections, wr
   const top = axisMaximum(peak);
   const last = values.length - 1;
   if (last < 1 || values.every((value) => value === null))
-    return piece('div', { class: 'chart' }, piece('p', { class: 'below' }, 'No data yet.'));
+    return vnode('div', { class: 'chart' }, vnode('p', { class: 'below' }, 'No data yet.'));
   const span = `${Math.round((last * everyMs) / 60_000)} min`;
   const x = (at: number) => (at / last) * WIDTH;
   const marks = elections.map(({ atMs }) => x(last - (endMs - atMs) / everyMs)).filter((mark) => mark >= 0);
-  const at = looked.get(name);
-  const tell = (at: number) => {
+  const at = selected.get(name);
+  const describeSample = (at: number) => {
     const value = values[at] ?? null;
     return `${value === null ? 'no data' : write(value)} at ${time(endMs - (last - at) * everyMs, endMs)}`;
   };
-  const look = (to: number | undefined) => {
-    if (to === undefined) looked.delete(name);
-    else looked.set(name, Math.max(0, Math.min(last, to)));
+  const select = (to: number | undefined) => {
+    if (to === undefined) selected.delete(name);
+    else selected.set(name, Math.max(0, Math.min(last, to)));
     redraw();
   };
-  return piece(
+  return vnode(
     'div',
     {
       class: 'chart',
@@ -70,50 +70,54 @@ export function chart(name: string, { values: all, everyMs, endMs, elections, wr
       'aria-valuemin': 0,
       'aria-valuemax': last,
       'aria-valuenow': at ?? last,
-      'aria-valuetext': tell(at ?? last),
+      'aria-valuetext': describeSample(at ?? last),
       onpointermove: ({ clientX, currentTarget }: PointerEvent) => {
         const plot = (currentTarget as Element).querySelector('svg') as Element;
         const { left, width } = plot.getBoundingClientRect();
-        look(Math.round(((clientX - left) / width) * last));
+        select(Math.round(((clientX - left) / width) * last));
       },
-      onpointerleave: () => look(undefined),
-      onblur: () => look(undefined),
+      onpointerleave: () => select(undefined),
+      onblur: () => select(undefined),
       onkeydown: (event: KeyboardEvent) => {
         const to = { ArrowLeft: (at ?? last) - 1, ArrowRight: (at ?? last) + 1, Home: 0, End: last }[event.key];
         if (to === undefined) return;
         event.preventDefault();
-        look(to);
+        select(to);
       },
     },
     axis('y', [top, top / 2, 0].map(write)),
-    piece(
+    vnode(
       'svg',
       { viewBox: `0 0 ${WIDTH} ${HEIGHT}`, preserveAspectRatio: 'none', 'aria-hidden': 'true' },
       ...runsOf(values).map(({ from, run }) => {
         const points = run.map((value, i) => `${x(from + i).toFixed(1)} ${heightOf(value, top).toFixed(1)}`);
         const line = `M${points.join('L')}`;
         const end = x(from + run.length - 1);
-        return piece(
+        return vnode(
           'svg',
           {},
-          piece('path', { class: 'area', d: `${line}L${end.toFixed(1)} ${HEIGHT}L${x(from).toFixed(1)} ${HEIGHT}Z` }),
-          piece('path', { class: 'line', d: line }),
+          vnode('path', { class: 'area', d: `${line}L${end.toFixed(1)} ${HEIGHT}L${x(from).toFixed(1)} ${HEIGHT}Z` }),
+          vnode('path', { class: 'line', d: line }),
         );
       }),
-      ...[0, HEIGHT / 2].map((y) => piece('line', { class: 'gridline', x1: 0, x2: WIDTH, y1: y, y2: y })),
-      ...marks.map((mark) => piece('line', { class: 'election', x1: mark, x2: mark, y1: 0, y2: HEIGHT })),
-      at !== undefined && piece('line', { class: 'looked', x1: x(at), x2: x(at), y1: 0, y2: HEIGHT }),
+      ...[0, HEIGHT / 2].map((y) => vnode('line', { class: 'gridline', x1: 0, x2: WIDTH, y1: y, y2: y })),
+      ...marks.map((mark) => vnode('line', { class: 'election', x1: mark, x2: mark, y1: 0, y2: HEIGHT })),
+      at !== undefined && vnode('line', { class: 'looked', x1: x(at), x2: x(at), y1: 0, y2: HEIGHT }),
     ),
     axis(
       'x',
       [endMs - last * everyMs, endMs].map((atMs) => time(atMs, endMs)),
     ),
-    piece('p', { class: 'below' }, at === undefined ? (note ?? `Peak ${write(peak)} in the last ${span}`) : tell(at)),
+    vnode(
+      'p',
+      { class: 'below' },
+      at === undefined ? (note ?? `Peak ${write(peak)} in the last ${span}`) : describeSample(at),
+    ),
   );
 }
 
 function axis(direction: 'x' | 'y', labels: readonly string[]): Child {
-  return piece('div', { class: `axis ${direction}` }, ...labels.map((label) => piece('span', {}, label)));
+  return vnode('div', { class: `axis ${direction}` }, ...labels.map((label) => vnode('span', {}, label)));
 }
 
 /** The next round number whose half is a whole number too. */

@@ -1,6 +1,6 @@
 import type { HealthCheck } from '@holdfast/protocol';
 import { many } from '../markup/figures.ts';
-import { type Child, piece } from '../markup/piece.ts';
+import { type Child, vnode } from '../markup/piece.ts';
 import { sign } from './sign.ts';
 
 /**
@@ -8,24 +8,24 @@ import { sign } from './sign.ts';
  * are folded into one line.
  */
 export function checks(all: readonly HealthCheck[]): Child {
-  const list = (some: readonly HealthCheck[]) => piece('ul', { class: 'checks' }, ...some.map(check));
+  const list = (some: readonly HealthCheck[]) => vnode('ul', { class: 'checks' }, ...some.map(check));
   const passed = all.filter(({ level }) => level === 'good');
-  const summary = piece('summary', {}, `${many(passed.length, 'check')} passed`);
-  return piece(
+  const summary = vnode('summary', {}, `${many(passed.length, 'check')} passed`);
+  return vnode(
     'div',
     {},
     list(all.filter(({ level }) => level !== 'good')),
-    passed.length > 0 && piece('details', { class: 'passed' }, summary, list(passed)),
+    passed.length > 0 && vnode('details', { class: 'passed' }, summary, list(passed)),
   );
 }
 
 function check({ name, level, summary, findings }: HealthCheck): Child {
   const notices = findings.filter((finding) => finding.level === 'notice');
-  return piece(
+  return vnode(
     'li',
     { 'data-level': level },
     sign(level),
-    piece('b', {}, name),
-    piece('div', {}, summary, ...notices.map(({ text }) => piece('p', { class: 'below' }, text))),
+    vnode('b', {}, name),
+    vnode('div', {}, summary, ...notices.map(({ text }) => vnode('p', { class: 'below' }, text))),
   );
 }

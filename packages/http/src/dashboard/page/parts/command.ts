@@ -1,12 +1,12 @@
 import { notice } from '../markup/notice.ts';
-import { button, type Child, piece } from '../markup/piece.ts';
+import { button, type Child, vnode } from '../markup/piece.ts';
 
 /** A command for a terminal, ready to copy. */
 export function command(text: string): Child {
-  return piece(
+  return vnode(
     'div',
     { class: 'command' },
-    piece('code', { tabindex: 0 }, text),
+    vnode('code', { tabindex: 0 }, text),
     button('Copy', (event) => copy(event, text), { 'aria-label': `Copy: ${text}` }),
   );
 }

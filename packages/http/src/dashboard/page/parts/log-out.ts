@@ -3,7 +3,7 @@ import { logOut } from '../feeds/sessions.ts';
 import { many } from '../markup/figures.ts';
 import { notice } from '../markup/notice.ts';
 import { button, type Child } from '../markup/piece.ts';
-import { question } from './question.ts';
+import { confirmDialog } from './question.ts';
 
 export function logOutButton(user: string, onDone: () => unknown): Child {
   return button(`Log out ${user} everywhere`, async () => (await askToLogOut(user)) && onDone(), { class: 'danger' });
@@ -11,7 +11,7 @@ export function logOutButton(user: string, onDone: () => unknown): Child {
 
 /** Logs a user out everywhere, once that was confirmed. Resolves to whether it was done. */
 async function askToLogOut(user: string): Promise<boolean> {
-  const isMeant = await question({
+  const isMeant = await confirmDialog({
     title: `Log out ${user} everywhere?`,
     text: 'All of this user’s sessions will be deleted. This cannot be undone.',
     yes: 'Log out',

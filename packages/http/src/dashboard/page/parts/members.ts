@@ -1,6 +1,6 @@
 import type { MemberPage } from '../feeds/sessions.ts';
 import { many } from '../markup/figures.ts';
-import { button, type Child, piece } from '../markup/piece.ts';
+import { button, type Child, vnode } from '../markup/piece.ts';
 import { table } from './table.ts';
 
 const charactersMax = 1_000;
@@ -17,17 +17,17 @@ export function members(
   const total = type === 'stream' ? many(count, 'entry', 'entries') : many(count, 'member');
   const columns = Object.keys(items[0] ?? {}).map((name) => ({
     name: name === 'id' ? 'ID' : name.charAt(0).toUpperCase() + name.slice(1),
-    isFigure: name === 'score',
+    isNumeric: name === 'score',
   }));
   const rows = items.map((item, i) => ({ key: String(i), cells: Object.values(item).map(cellOf) }));
-  return piece(
+  return vnode(
     'div',
     { class: 'members' },
-    piece(
+    vnode(
       'div',
       { class: 'above' },
-      piece('p', { role: 'status' }, `${typeNames[type]} of ${total}, ${range}`),
-      piece(
+      vnode('p', { role: 'status' }, `${typeNames[type]} of ${total}, ${range}`),
+      vnode(
         'div',
         { class: 'buttons' },
         button('Previous', () => show(offsets.slice(0, -1)), { disabled: offset === 0 }),

@@ -1,5 +1,5 @@
 import type { NodeOverview, Overview } from '@holdfast/protocol';
-import { type Child, piece } from '../markup/piece.ts';
+import { type Child, vnode } from '../markup/piece.ts';
 
 const loopback = /^(127\.[\d.]+|localhost|\[::1\]):/;
 
@@ -18,6 +18,6 @@ export function otherDashboards(overview: Overview | undefined): Child {
   const others =
     overview?.nodes.filter((node) => node.name !== overview.toldBy && dashboardUrl(node) !== undefined) ?? [];
   if (others.length === 0) return null;
-  const links = others.map((node) => piece('a', { href: dashboardUrl(node) }, node.name));
-  return piece('p', { class: 'node-links' }, 'Open the dashboard on another node: ', ...links);
+  const links = others.map((node) => vnode('a', { href: dashboardUrl(node) }, node.name));
+  return vnode('p', { class: 'node-links' }, 'Open the dashboard on another node: ', ...links);
 }

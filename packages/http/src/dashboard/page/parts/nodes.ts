@@ -1,6 +1,6 @@
 import type { NodeOverview, Overview } from '@holdfast/protocol';
 import { bytes, count, duration, exactTime, millis, percent, rate } from '../markup/figures.ts';
-import { type Child, piece } from '../markup/piece.ts';
+import { type Child, vnode } from '../markup/piece.ts';
 import { unknown } from './exact.ts';
 import { dashboardUrl } from './node-links.ts';
 import { type Column, type Row, table } from './table.ts';
@@ -21,8 +21,8 @@ const columns: readonly Column[] = [
     'Memory',
     'Disk free',
     'Clock offset',
-  ].map((name) => ({ name, isFigure: true })),
-  { name: 'Version', isFigure: true },
+  ].map((name) => ({ name, isNumeric: true })),
+  { name: 'Version', isNumeric: true },
 ];
 
 export function nodes({ nodes: all, toldBy }: Overview, nowMs: number): Child {
@@ -44,44 +44,44 @@ function rowOf(node: NodeOverview, isHere: boolean, nowMs: number): Row {
     ...(isDown && { state: 'down' }),
     cells: [
       {
-        shown: piece(
+        shown: vnode(
           'span',
           { class: 'name' },
-          piece('span', { class: 'dot', 'aria-hidden': 'true' }),
-          isHere || url === undefined ? name : piece('a', { href: url }, name),
+          vnode('span', { class: 'dot', 'aria-hidden': 'true' }),
+          isHere || url === undefined ? name : vnode('a', { href: url }, name),
         ),
         below: address,
         hint: http === null ? address : `${address}, HTTP at ${http}${isHere ? ' (this node)' : ''}`,
       },
       {
-        shown: piece('span', { class: role === 'leader' ? 'badge' : undefined }, isDown ? 'down' : (role ?? unknown)),
-        below: slow ? piece('strong', { class: 'alarm' }, `slow ${slow === 'cpu' ? 'CPU' : slow}`) : age,
+        shown: vnode('span', { class: role === 'leader' ? 'badge' : undefined }, isDown ? 'down' : (role ?? unknown)),
+        below: slow ? vnode('strong', { class: 'alarm' }, `slow ${slow === 'cpu' ? 'CPU' : slow}`) : age,
         hint: since === null ? undefined : `since ${exactTime(since)}`,
       },
-      figure(node.behind, count, (value) => `${value} entries behind the commit index`),
-      figure(node.roundTripMs, millis, exactMs),
-      figure(node.fsyncP99Ms, millis, exactMs),
+      metricCell(node.behind, count, (value) => `${value} entries behind the commit index`),
+      metricCell(node.roundTripMs, millis, exactMs),
+      metricCell(node.fsyncP99Ms, millis, exactMs),
       flow(node.readsPerSecond, node.readP99Ms),
       flow(node.writesPerSecond, node.writeP99Ms),
-      figure(node.errorsPerSecond ?? null, rate, (value) => `${value} per second over the last minute`),
-      figure(node.clients, count, (value) => `${value} client connections`),
-      figure(node.proxies ?? null, count, () => 'Connected proxies. One that writes also connects to the leader'),
+      metricCell(node.errorsPerSecond ?? null, rate, (value) => `${value} per second over the last minute`),
+      metricCell(node.clients, count, (value) => `${value} client connections`),
+      metricCell(node.proxies ?? null, count, () => 'Connected proxies. One that writes also connects to the leader'),
       {
-        ...figure(node.busyShare ?? null, percent, () => 'How much of the last 10 s its main thread was busy'),
+        ...metricCell(node.busyShare ?? null, percent, () => 'How much of the last 10 s its main thread was busy'),
         below: typeof node.eventLoopDelayP99Ms === 'number' ? `delay ${millis(node.eventLoopDelayP99Ms)}` : undefined,
       },
-      figure(node.memoryBytes, bytes, exactBytes),
+      metricCell(node.memoryBytes, bytes, exactBytes),
       {
-        ...figure(node.diskFreeBytes, bytes, exactBytes),
-        below: disk === null || disk === 'ok' ? undefined : piece('strong', { class: 'alarm' }, disk),
+        ...metricCell(node.diskFreeBytes, bytes, exactBytes),
+        below: disk === null || disk === 'ok' ? undefined : vnode('strong', { class: 'alarm' }, disk),
       },
-      figure(node.clockOffsetMs, signed, (value) => `${exactMs(value)} relative to the reporting node`),
+      metricCell(node.clockOffsetMs, signed, (value) => `${exactMs(value)} relative to the reporting node`),
       { shown: version ?? unknown },
     ],
   };
 }
 
-function figure(
+function metricCell(
   value: number | null,
   write: (value: number) => string,
   exact: (value: number) => string,
@@ -92,7 +92,7 @@ function figure(
 /** A cell with a rate and its p99 latency. */
 function flow(perSecond: number | null, p99Ms: number | null): Row['cells'][number] {
   return {
-    ...figure(
+    ...metricCell(
       perSecond,
       rate,
       (value) => `${value.toFixed(2)} per second${p99Ms === null ? '' : `, p99 ${exactMs(p99Ms)}`}`,

@@ -1,5 +1,5 @@
-import { type Child, piece } from '../markup/piece.ts';
+import { type Child, vnode } from '../markup/piece.ts';
 
 export function panel(title: string, ...children: readonly Child[]): Child {
-  return piece('section', { class: 'panel' }, piece('h2', {}, title), ...children);
+  return vnode('section', { class: 'panel' }, vnode('h2', {}, title), ...children);
 }

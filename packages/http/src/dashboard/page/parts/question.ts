@@ -1,7 +1,7 @@
-import { piece } from '../markup/piece.ts';
+import { vnode } from '../markup/piece.ts';
 import { show } from '../markup/show.ts';
 
-interface Question {
+interface Confirmation {
   readonly title: string;
   readonly text: string;
   /** The label of the confirming button. */
@@ -9,20 +9,20 @@ interface Question {
 }
 
 /** Asks the user to confirm an irreversible action. Escape cancels, and Cancel has the initial focus. */
-export async function question({ title, text, yes }: Question): Promise<boolean> {
+export async function confirmDialog({ title, text, yes }: Confirmation): Promise<boolean> {
   const dialog = document.createElement('dialog');
   dialog.setAttribute('aria-labelledby', 'question');
   show(dialog, [
-    piece(
+    vnode(
       'form',
       { method: 'dialog' },
-      piece('h2', { id: 'question' }, title),
-      piece('p', {}, text),
-      piece(
+      vnode('h2', { id: 'question' }, title),
+      vnode('p', {}, text),
+      vnode(
         'div',
         { class: 'buttons' },
-        piece('button', { value: 'no', autofocus: true }, 'Cancel'),
-        piece('button', { value: 'yes', class: 'danger' }, yes),
+        vnode('button', { value: 'no', autofocus: true }, 'Cancel'),
+        vnode('button', { value: 'yes', class: 'danger' }, yes),
       ),
     ),
   ]);

@@ -1,12 +1,12 @@
-import type { Refusal } from '../feeds/ask.ts';
-import { type Child, piece } from '../markup/piece.ts';
+import type { ApiError } from '../feeds/ask.ts';
+import { type Child, vnode } from '../markup/piece.ts';
 
 /** Shows an error message and its hint. */
-export function refused({ message, hint }: Refusal): Child {
-  return piece(
+export function refused({ message, hint }: ApiError): Child {
+  return vnode(
     'div',
     { class: 'refused', role: 'alert' },
-    piece('p', {}, piece('b', {}, message)),
-    hint !== '' && piece('p', {}, hint),
+    vnode('p', {}, vnode('b', {}, message)),
+    hint !== '' && vnode('p', {}, hint),
   );
 }

@@ -1,4 +1,4 @@
-import { type Child, piece } from '../markup/piece.ts';
+import { type Child, vnode } from '../markup/piece.ts';
 import { type ConditionedPage, conditionsAddress } from '../pages/address.ts';
 
 const labels = {
@@ -25,11 +25,11 @@ export function searchForm(
     else location.hash = address;
   };
   const inputs = names.map((name) =>
-    piece(
+    vnode(
       'label',
       { 'data-of': name },
       labels[name],
-      piece('input', {
+      vnode('input', {
         name,
         value: conditions.get(name) ?? '',
         placeholder: name === 'minSize' && '500k',
@@ -40,10 +40,10 @@ export function searchForm(
   );
   // Other filters get a new form element, which discards any typed text.
   const key = conditions.toString();
-  return piece(
+  return vnode(
     'form',
     { key, class: 'search', role: 'search', onsubmit: search },
     ...inputs,
-    piece('button', {}, 'Search'),
+    vnode('button', {}, 'Search'),
   );
 }

@@ -1,4 +1,4 @@
-import { type Child, piece } from '../markup/piece.ts';
+import { type Child, vnode } from '../markup/piece.ts';
 
 export type Level = 'good' | 'notice' | 'warning' | 'bad' | 'unknown';
 
@@ -14,9 +14,9 @@ export const shapes: Readonly<Record<Level, string>> = {
 };
 
 export function sign(level: Level): Child {
-  return piece(
+  return vnode(
     'svg',
     { class: 'sign', viewBox: '0 0 24 24', role: 'img', 'aria-label': words[level] },
-    piece('path', { d: shapes[level], 'fill-rule': 'evenodd' }),
+    vnode('path', { d: shapes[level], 'fill-rule': 'evenodd' }),
   );
 }

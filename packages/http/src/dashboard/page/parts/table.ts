@@ -1,9 +1,9 @@
-import { type Child, piece } from '../markup/piece.ts';
+import { type Child, vnode } from '../markup/piece.ts';
 
 export interface Column {
   readonly name: string;
   /** Numeric columns are right-aligned, so that their digits line up. */
-  readonly isFigure?: boolean;
+  readonly isNumeric?: boolean;
 }
 
 export interface Row {
@@ -26,28 +26,28 @@ interface Cell {
 export function table(label: string, columns: readonly Column[], rows: readonly Row[]): Child {
   // Only the first cell with a tooltip is a tab stop. Arrow keys reach the others.
   const first = rows.flatMap(({ cells }) => cells).find(({ hint }) => hint !== undefined);
-  const heads = columns.map(({ name, isFigure }) =>
-    piece('th', { role: 'columnheader', scope: 'col', class: isFigure && 'figure' }, name),
+  const heads = columns.map(({ name, isNumeric }) =>
+    vnode('th', { role: 'columnheader', scope: 'col', class: isNumeric && 'figure' }, name),
   );
   const cellOf = (cell: Cell, at: number) => {
-    const { name, isFigure } = columns[at] ?? { name: '' };
+    const { name, isNumeric } = columns[at] ?? { name: '' };
     const reach = cell.hint === undefined ? undefined : cell === first ? 0 : -1;
-    return piece(
+    return vnode(
       'td',
-      { role: 'gridcell', class: isFigure && 'figure', 'data-name': name, 'data-hint': cell.hint, tabindex: reach },
+      { role: 'gridcell', class: isNumeric && 'figure', 'data-name': name, 'data-hint': cell.hint, tabindex: reach },
       cell.shown,
-      cell.below !== undefined && piece('div', { class: 'below' }, cell.below),
+      cell.below !== undefined && vnode('div', { class: 'below' }, cell.below),
     );
   };
-  return piece(
+  return vnode(
     'table',
     { role: 'grid', 'aria-label': label, 'data-arrows': true },
-    piece('thead', { role: 'rowgroup' }, piece('tr', { role: 'row' }, ...heads)),
-    piece(
+    vnode('thead', { role: 'rowgroup' }, vnode('tr', { role: 'row' }, ...heads)),
+    vnode(
       'tbody',
       { role: 'rowgroup' },
       ...rows.map(({ key, state, cells }) =>
-        piece('tr', { role: 'row', key, 'data-state': state }, ...cells.map(cellOf)),
+        vnode('tr', { role: 'row', key, 'data-state': state }, ...cells.map(cellOf)),
       ),
     ),
   );

@@ -1,19 +1,22 @@
 import type { ClientTraffic, TokenTraffic } from '@holdfast/protocol';
 import { bytes, percent, rate } from '../markup/figures.ts';
-import { type Child, piece } from '../markup/piece.ts';
+import { type Child, vnode } from '../markup/piece.ts';
 import { conditionsAddress } from '../pages/address.ts';
 import { type Row, table } from './table.ts';
 
-const figures = ['Requests/s', 'Errors/s', 'Received/s', 'Sent/s', 'CPU'].map((name) => ({ name, isFigure: true }));
+const metricColumns = ['Requests/s', 'Errors/s', 'Received/s', 'Sent/s', 'CPU'].map((name) => ({
+  name,
+  isNumeric: true,
+}));
 
 export function tokenTraffic(tokens: readonly TokenTraffic[]): Child {
-  if (tokens.length === 0) return piece('p', {}, 'No requests in the last minute.');
+  if (tokens.length === 0) return vnode('p', {}, 'No requests in the last minute.');
   const rows = tokens.map((row) => ({ key: row.token, cells: [{ shown: tokenLink(row.token) }, ...cellsOf(row)] }));
-  return table('Traffic by token', [{ name: 'Token' }, ...figures], rows);
+  return table('Traffic by token', [{ name: 'Token' }, ...metricColumns], rows);
 }
 
 export function clientTraffic(clients: readonly ClientTraffic[]): Child {
-  if (clients.length === 0) return piece('p', {}, 'No requests in the last minute.');
+  if (clients.length === 0) return vnode('p', {}, 'No requests in the last minute.');
   const rows = clients.map((row) => ({
     key: `${row.token} ${row.host}`,
     cells: [
@@ -21,12 +24,12 @@ export function clientTraffic(clients: readonly ClientTraffic[]): Child {
       ...cellsOf(row),
     ],
   }));
-  return table('Busiest clients', [{ name: 'Token and busiest connection' }, ...figures], rows);
+  return table('Busiest clients', [{ name: 'Token and busiest connection' }, ...metricColumns], rows);
 }
 
 /** Leads to the token's entries in the slow log. */
 export function tokenLink(token: string): Child {
-  return piece('a', { href: conditionsAddress('slowlog', { token }) }, token);
+  return vnode('a', { href: conditionsAddress('slowlog', { token }) }, token);
 }
 
 function cellsOf(row: TokenTraffic): Row['cells'] {
@@ -34,7 +37,7 @@ function cellsOf(row: TokenTraffic): Row['cells'] {
   const isFailing = errorsPerSecond >= Math.max(0.1, requestsPerSecond / 100);
   return [
     { shown: rate(requestsPerSecond) },
-    { shown: isFailing ? piece('strong', { class: 'alarm' }, rate(errorsPerSecond)) : rate(errorsPerSecond) },
+    { shown: isFailing ? vnode('strong', { class: 'alarm' }, rate(errorsPerSecond)) : rate(errorsPerSecond) },
     { shown: bytes(receivedBytesPerSecond) },
     { shown: bytes(sentBytesPerSecond) },
     {

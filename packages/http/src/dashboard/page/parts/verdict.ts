@@ -1,41 +1,41 @@
 import type { Overview } from '@holdfast/protocol';
 import type { ClusterFeed } from '../feeds/cluster-feed.ts';
 import { duration, many } from '../markup/figures.ts';
-import { type Child, piece } from '../markup/piece.ts';
+import { type Child, vnode } from '../markup/piece.ts';
 import { command } from './command.ts';
 import { otherDashboards } from './node-links.ts';
 import { type Level, sign } from './sign.ts';
 
 /** The health banner: a headline and its findings. */
-export interface Stand {
+export interface Banner {
   readonly level: Level;
   readonly title: string;
   readonly findings: readonly { readonly text: string; readonly command: string | null }[];
 }
 
 /** Returns the cluster's verdict while it is current, and otherwise describes why this node is not reporting. */
-export function standOf(feed: ClusterFeed): Stand {
+export function bannerOf(feed: ClusterFeed): Banner {
   const { overview, refusal, isOld } = feed;
   if (overview !== undefined && !isOld) return overview.verdict;
   if (overview === undefined && refusal === undefined) return { level: 'unknown', title: 'Connecting…', findings: [] };
-  const [level, happens] = ways[refusal?.code ?? 'TIMEOUT'] ?? ['bad', 'cannot report the cluster status'];
+  const [level, happens] = bannerByError[refusal?.code ?? 'TIMEOUT'] ?? ['bad', 'cannot report the cluster status'];
   const title = `${overview?.toldBy ?? 'This node'} ${happens}`;
-  return { level, title, findings: [overview === undefined ? ofStranger(feed) : ofSilent(feed, overview)] };
+  return { level, title, findings: [overview === undefined ? noDataFinding(feed) : staleDataFinding(feed, overview)] };
 }
 
 /** The banner's level and wording when the node does not report, by error code. */
-const ways: Readonly<Record<string, readonly [Level, string]>> = {
+const bannerByError: Readonly<Record<string, readonly [Level, string]>> = {
   NOT_READY: ['warning', 'is starting'],
   TIMEOUT: ['bad', 'is not responding'],
   UNREACHABLE: ['bad', 'is not responding'],
 };
 
-function ofStranger({ refusal }: ClusterFeed): Stand['findings'][number] {
+function noDataFinding({ refusal }: ClusterFeed): Banner['findings'][number] {
   const why = [refusal?.message, refusal?.hint].filter((text) => text !== undefined && text !== '');
   return { text: `Cause: ${why.join('; ')}. Retrying every second.`, command: 'holdfast status' };
 }
 
-function ofSilent({ ageMs }: ClusterFeed, { nodes, toldBy, verdict }: Overview): Stand['findings'][number] {
+function staleDataFinding({ ageMs }: ClusterFeed, { nodes, toldBy, verdict }: Overview): Banner['findings'][number] {
   const others = nodes.filter(({ name }) => name !== toldBy).map(({ address }) => address);
   return {
     text: `The data below is ${duration(ageMs)} old. The last status was “${verdict.title}”. Retrying every second.`,
@@ -44,34 +44,34 @@ function ofSilent({ ageMs }: ClusterFeed, { nodes, toldBy, verdict }: Overview):
 }
 
 export function verdict(feed: ClusterFeed, isWhole: boolean): Child {
-  const { level, title, findings } = standOf(feed);
+  const { level, title, findings } = bannerOf(feed);
   if (!isWhole) {
-    return piece(
+    return vnode(
       'a',
       { class: 'verdict brief', 'data-level': level, href: '#/' },
       sign(level),
-      piece('span', {}, title),
+      vnode('span', {}, title),
     );
   }
-  return piece(
+  return vnode(
     'section',
     { class: 'verdict', 'data-level': level, 'aria-label': 'Cluster health' },
     sign(level),
-    piece(
+    vnode(
       'div',
       {},
-      piece('h1', { tabindex: -1, 'aria-live': 'polite' }, title),
-      feed.overview !== undefined && !feed.isOld && piece('p', { class: 'below' }, facts(feed.overview)),
-      piece(
+      vnode('h1', { tabindex: -1, 'aria-live': 'polite' }, title),
+      feed.overview !== undefined && !feed.isOld && vnode('p', { class: 'below' }, statusLine(feed.overview)),
+      vnode(
         'ul',
         {},
         ...findings.map(({ text, command: helps }, at) => {
           // Show a shared command only once, beside its last finding, which is the one that names the node.
           const isLast = findings.map((finding) => finding.command).lastIndexOf(helps) === at;
-          return piece(
+          return vnode(
             'li',
             {},
-            piece('p', {}, text),
+            vnode('p', {}, text),
             helps !== null && isLast && command(addressed(helps, feed.overview)),
           );
         }),
@@ -95,7 +95,7 @@ function nodeOption(addresses: readonly string[]): string {
   return `--node ${/^[\w.:,-]+$/.test(list) ? list : `'${list.replaceAll("'", "'\\''")}'`}`;
 }
 
-function facts({ leader, nodes, term }: Overview): string {
+function statusLine({ leader, nodes, term }: Overview): string {
   const up = nodes.filter(({ state }) => state === 'up').length;
   return `${leader === null ? 'No leader' : `Leader ${leader}`}, term ${term}. ${up} of ${many(nodes.length, 'node')} up.`;
 }
